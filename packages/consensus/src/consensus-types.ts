@@ -12,16 +12,19 @@ import type { Verifier, VerifierDeps, VerifyOptions } from './verifier-types.ts'
 import type { VoteStore } from './vote-store.ts'
 import type { Hash } from './wire.ts'
 
-/** `transport` must carry messages of `CONSENSUS_MESSAGE_BYTES`. */
+/** The dependencies of a member. `transport` must carry messages of `CONSENSUS_MESSAGE_BYTES`. */
 export interface ConsensusDeps extends VerifierDeps {
-  /** Vote key, votes, decisions: `openVoteFolder({ folder })`. Not closed with the member. */
+  /**
+   * The store for the vote key, votes and decisions, from `openVoteFolder({ folder })`. It is not
+   * closed with the member.
+   */
   readonly votes: VoteStore
   /**
-   * What this member thinks of a change, its own too. It may take days, and holds up nothing else;
-   * `signal` aborts when the answer is needed no more. It is asked again after a restart. To throw
-   * is to say no.
+   * Decides whether this member approves a change, including its own. It may take days without
+   * blocking anything else. `signal` aborts when the answer is no longer needed. It is called again
+   * after a restart, and throwing rejects the change.
    *
-   * @default no to all
+   * @default rejects every change
    */
   readonly approve?: (
     change: Proposal,
@@ -30,17 +33,19 @@ export interface ConsensusDeps extends VerifierDeps {
 }
 
 export interface ConsensusInit {
-  /** From `foundLog`; the same at every member and follower, for ever. */
+  /** The result of `foundLog`. It is the same for every member and follower, and never changes. */
   readonly genesis: LogGenesis
   /**
-   * A view lasts this x (1 + view / 4), 30 s at most. Below three message delays and the check of a
-   * batch, views are wasted; each height of a silent leader costs as much.
+   * The base view timeout. A view lasts this x (1 + view / 4), at most 30 s. If it is below three
+   * message delays plus the time to check a batch, views are wasted. Each height with a silent
+   * leader costs one timeout.
    *
    * @default 1000
    */
   readonly viewMs?: number
 }
 
+/** A proposed change. */
 export interface Proposal extends Change {
   /** The hash of all other fields. */
   readonly id: Hash
@@ -49,23 +54,31 @@ export interface Proposal extends Change {
   readonly expiresAt: UnixMs
 }
 
+/** A proposal that is not decided yet, with the members' answers so far. */
 export interface PendingChange extends Proposal {
   readonly approvedBy: readonly NodeId[]
   readonly rejectedBy: readonly NodeId[]
 }
 
+/** A decided change, with its proof. */
 export interface Decision extends Proposal {
-  /** Several decisions may have one height, and a height may have none. */
+  /** The height of the decision. A height may have several decisions or none. */
   readonly height: bigint
   readonly decidedAt: UnixMs
   readonly certificate: DecisionCertificate
 }
 
-/** With the same `after` and `expiresAt`, a node that has restarted takes a proposal up again. */
+/** A restarted node resumes a proposal by passing the same `after` and `expiresAt`. */
 export interface DecideOptions extends AbortOptions {
-  /** The height at which the caller read what it changes. @default `status.height` */
+  /**
+   * The height at which the caller read the state that it changes.
+   * @default `status.height`
+   */
   readonly after?: bigint
-  /** At most 30 days ahead. @default in 7 days */
+  /**
+   * When the proposal expires, at most 30 days ahead.
+   * @default in 7 days
+   */
   readonly expiresAt?: UnixMs
 }
 
@@ -75,81 +88,101 @@ export interface DecisionsOptions extends AbortOptions {
 }
 
 export interface FinalOptions extends Omit<VerifyOptions, 'peers' | 'liarsMax'> {
-  /** Members that can compute it: they are asked first. @default those that are connected */
+  /**
+   * The members that can compute the task, which are asked first.
+   * @default the connected members
+   */
   readonly peers?: readonly NodeId[]
 }
 
 export interface ConsensusStatus {
   readonly log: Hash
-  /** The last that is decided and applied here; 0: none. */
+  /** The last height that is decided and applied here, or 0 for none. */
   readonly height: bigint
-  /** Of the next height; above 1, leaders fail. */
+  /** The view of the next height. A value above 1 means that leaders are failing. */
   readonly view: number
-  /** `unseated`: a member with another vote key than the log knows. It needs a `seat` decided. */
+  /**
+   * This node's role. An `unseated` member has another vote key than the log knows, and needs a
+   * `seat` change decided.
+   */
   readonly role: 'member' | 'unseated' | 'follower'
   readonly members: readonly NodeId[]
-  /** Of the members, in their order. */
+  /** The members' seats (signed vote keys), in the order of `members`. */
   readonly seats: readonly Seat[]
   readonly quorum: number
-  /** 0: it bears crashes only. */
+  /** f, the number of Byzantine members tolerated. 0 means crash faults only. */
   readonly liarsMax: number
 }
 
+/** An event in a member's trust history. */
 export interface TrustPoint {
   readonly cause: TrustCause
-  /** After it. */
+  /** The trust after the event. */
   readonly trust: number
   readonly height: bigint
   readonly at: UnixMs
-  /** Of the entry that caused it; none for `founder` and `idle`. */
+  /** The certificate of the entry that caused it. There is none for `founder` and `idle`. */
   readonly certificate: DecisionCertificate | undefined
-  /** If that entry is evidence. */
+  /** The evidence, if that entry holds any. */
   readonly evidence: Evidence | undefined
 }
 
 export interface ConsensusEvents {
-  /** Found here, and on its way into the log. */
+  /** This node found evidence, and is submitting it to the log. */
   evidence: Evidence
-  /** A height is applied: members and trust may have changed. Not for those read at the start. */
+  /**
+   * A height was applied, so members and trust may have changed. It is not emitted for heights that
+   * are replayed at startup.
+   */
   height: ConsensusStatus
-  /** This node has stopped: its disk failed, or `ERR_CONSENSUS_DIVERGED`. */
+  /** This node has stopped, because its disk failed or with `ERR_CONSENSUS_DIVERGED`. */
   error: Error
 }
 
-/** A member of a group that decides together, or a follower, which does all but vote. */
+/** A member of a BFT replicated log, or a follower, which does everything except vote. */
 export interface Consensus
   extends Pick<Verifier, 'verify'>, Startable, TypedEvents<ConsensusEvents> {
   readonly status: ConsensusStatus
   /**
-   * Resolves when decided and applied here. An abort does not take it back. Rejects
-   * `ERR_CONSENSUS_SUPERSEDED`, `_REJECTED`, `_EXPIRED`, `_BUSY`; with a `RangeError` what is too
-   * large, and a change of members that is impossible.
+   * Proposes a change, and resolves when it is decided and applied here. An abort does not withdraw
+   * it. Rejects with `ERR_CONSENSUS_SUPERSEDED`, `_REJECTED`, `_EXPIRED` or `_BUSY`, and with a
+   * `RangeError` for an oversized change or an impossible membership change.
    */
   decide(change: Change, options?: DecideOptions): Promise<Decision>
   /**
-   * Every decision above the height `after` (0), in order, without gap, up to the height `until`
-   * or the stop. They are read from the store: a slow reader takes no memory.
+   * Yields every decision above the height `after` (default 0) in order, without gaps, until the
+   * height `until` or until the member stops. It reads from the store, so a slow reader uses no
+   * memory.
    */
   decisions(options?: DecisionsOptions): AsyncIterable<Decision>
-  /** What waits for approvals or for its height. A follower knows only its own. */
+  /** Returns the changes that wait for approvals or a height. A follower knows only its own. */
   pending(): PendingChange[]
-  /** By 2f+1 members: strangers may rely on it, and it counts for trust soon after. */
+  /**
+   * Verifies a task on 2f+1 members. Third parties can rely on the result, and it counts toward
+   * trust soon after.
+   */
   verifyFinally(task: Task, options?: FinalOptions): Promise<VerifiedResult>
   /**
-   * Brings evidence into the log. False: it changes nothing, being known, too old or against no
-   * member. Rejects `ERR_CONSENSUS_UNPROVEN`.
+   * Submits evidence to the log. Resolves to false if it changes nothing, because it is known, too
+   * old, or not against a member. Rejects with `ERR_CONSENSUS_UNPROVEN`.
    */
   report(evidence: Evidence, options?: AbortOptions): Promise<boolean>
-  /** 0..1000; `undefined`: no member. */
+  /** Returns a member's trust from 0 to 1000, or `undefined` for a non-member. */
   trustOf(node: NodeId): number | undefined
-  /** Until when a node gets no work; `Infinity`: until a `pardon`; `undefined`: it may work. */
+  /**
+   * Returns until when a node gets no work: `Infinity` until a `pardon`, or `undefined` if it is
+   * not barred.
+   */
   barredUntil(node: NodeId): UnixMs | undefined
-  /** The last 1,024 events that made the trust of a member, or of a former one; oldest first. */
+  /** Returns the last 1,024 trust events of a current or former member, oldest first. */
   explainTrust(node: NodeId): Promise<TrustPoint[]>
-  /** With it, anybody checks certificates and evidence of this log. */
+  /**
+   * Returns the membership history, with which anyone can verify this log's certificates and
+   * evidence.
+   */
   lineage(): Lineage
-  /** For `foundLog`, when a quorum is lost for good. */
+  /** Returns the state to pass to `foundLog` when the quorum is permanently lost. */
   lastState(): LastState
-  /** The votes of the quorums that this node saw at a height, for `findEquivocations`. */
+  /** Returns the votes of the quorums that this node saw at a height, for `findEquivocations`. */
   votesAt(height: bigint): Promise<Signed<Vote>[]>
 }

@@ -1,4 +1,4 @@
-/** The calls of a member, as promises over its driver and its verifier. */
+/** The promise-based API of a member, on top of its driver and its verifier. */
 import { createCrypto, type Crypto } from '@mycelium/identity'
 import {
   type AbortOptions,
@@ -51,9 +51,10 @@ type Dropped = Extract<News, { type: 'dropped' }>
 type Outcome = DecisionCertificate | Dropped
 
 /**
- * A member of the log that `init.genesis` founds, or a follower while the log does not name it.
+ * Creates a member of the log that `init.genesis` founds. It is a follower while the log does not
+ * name it.
  *
- * @throws {RangeError} the signer is not that of the transport, or its messages are too short
+ * @throws {RangeError} the signer is not the transport's, or its message limit is too small
  * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`: a founder has not signed its seat
  */
 export function createConsensus(
@@ -80,7 +81,10 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
   #state: 'new' | 'running' | 'stopped' = 'new'
   #starting: Promise<void> | undefined
   #failure: ErrorOptions | undefined
-  /** It grows with each call, so that two equal changes are two proposals, of which one wins. */
+  /**
+   * The last default expiry. It grows with each call, so two equal changes are distinct proposals,
+   * of which one wins.
+   */
   #lastExpiry = 0
 
   constructor(deps: Api.ConsensusDeps, init: Api.ConsensusInit, platform: Platform) {
@@ -144,7 +148,7 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
     const outcome = await this.#submit(item, options)
     if (!('reason' in outcome)) return decisionOf(item.id, entry, outcome)
     if (outcome.reason === 'superseded' && options.expiresAt !== undefined) {
-      // Taken up again, it may be superseded by itself.
+      // A resumed proposal may have been superseded by its own decision.
       const since = { ...options, after: BigInt(entry.after), until: this.status.height }
       for await (const decision of this.decisions(since)) {
         if (decision.id === item.id) return decision
@@ -259,7 +263,10 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
     return { type: 'change', key, data: new Uint8Array(data), after, proposer, expiresAt }
   }
 
-  /** By lot, those first who may work and can. Who is barred is asked only if too few are not. */
+  /**
+   * Orders the members randomly, with those that can compute first. Barred members are included
+   * only if there are too few others.
+   */
   #workers(preferred: readonly NodeId[] | undefined): NodeId[] {
     const { random, transport, compute } = this.#deps
     const { members, liarsMax } = this.status
@@ -291,7 +298,7 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
     return await outcome
   }
 
-  /** For what nobody waits for. */
+  /** Submits an entry whose outcome nobody waits for. */
   #offer(entry: Entry): void {
     const item = unlessRefused(() => this.#prove(entry))
     if (item !== undefined) this.#driver.step({ type: 'submit', item })

@@ -1,52 +1,67 @@
 export const HOUR_MS = 3_600_000
 export const DAY_MS = 86_400_000
 
-/** Every member checks the votes of all others: the work of a height grows with the square. */
+/**
+ * The maximum number of members. Each checks the votes of all others, so the work per height grows
+ * quadratically.
+ */
 export const MEMBERS_MAX = 31
-/** Each stays in memory and in every proof for outsiders, at 1 to 5 KiB. Then: a new log. */
+/**
+ * The maximum number of membership changes, after which a new log is needed. Each takes 1 to 5 KiB
+ * in memory and in every proof for third parties.
+ */
 export const MEMBER_CHANGES_MAX = 4_096
-/** An entry as it is encoded. */
+/** The maximum size of an encoded entry. */
 export const ENTRY_BYTES_MAX = 65_536
 export const KEY_CHARS_MAX = 256
-/** Entries of one height, and their bytes. */
+/** The maximum number of entries in one height. */
 export const BATCH_ENTRIES_MAX = 1_024
 export const BATCH_BYTES_MAX = 1_048_576
-/** Views of one height. The proof of the last has 1 MiB with 31 members. */
+/** The maximum number of views in one height. With 31 members, the last one's proof takes 1 MiB. */
 export const VIEWS_MAX = 700
-/** What the transport of a member must carry: a batch, its approvals and a proof. 2.5 MiB. */
+/**
+ * The message size that a member's transport must carry, 2.5 MiB: a batch, its approvals and a
+ * proof.
+ */
 export const CONSENSUS_MESSAGE_BYTES = 2_621_440
-/** What founders may hand to a log. */
+/** The maximum size of the application data in a genesis. */
 export const GENESIS_DATA_BYTES_MAX = 1_048_576
 
 export const VIEW_MS_DEFAULT = 1_000
 export const VIEW_MS_MAX = 30_000
-/** How far the time of a proposal may be from the clock of who votes for it. */
+/** How far the time of a proposal may differ from a voter's clock. */
 export const CLOCK_TOLERANCE_MS = 600_000
-/** Changes that a member approves with one signature. An entry needs a quorum of such lists. */
+/**
+ * The maximum number of changes that one signature approves. An entry needs a quorum of such lists.
+ */
 export const TURN_CHANGES_MAX = 128
-/** Approvals of one batch. One entry needs 90 KiB at worst. */
+/** The maximum size of a batch's approvals. One entry needs 90 KiB at worst. */
 export const APPROVALS_BYTES_MAX = 262_144
 export const PROPOSAL_MS_DEFAULT: number = 7 * DAY_MS
 export const PROPOSAL_MS_MAX: number = 30 * DAY_MS
-/** Changes that wait for each proposer; as many other entries for each sender. */
+/** The maximum number of pending changes per proposer, and of other entries per sender. */
 export const PENDING_MAX = 1_024
 export const PENDING_BYTES_MAX = 4_194_304
-/** All who are no members have together the room of so many. */
+/** All non-members together get the quota of this many members. */
 export const FOLLOWER_SHARES = 8
-/** Keys whose last height is known. A change that is older than the oldest is superseded. */
+/**
+ * How many keys have their last height remembered. A change older than the oldest is superseded.
+ */
 export const KEYS_MAX = 65_536
-/** Seals of one asker that the log takes within a day. */
+/** The maximum number of seals that the log accepts from one requester per day. */
 export const SEALS_MAX = 4_096
-/** A seal or evidence begins a height only if the log takes it for so much longer. */
+/** A seal or evidence starts a new height only if it stays acceptable for this much longer. */
 export const GRACE_MS = 600_000
-/** Evidence and final results are accepted for so long. */
+/** How long evidence and final results are accepted. */
 export const EVIDENCE_DAYS = 30
-/** Enough to explain the way from 10 to 1,000. */
+/** How many trust events are kept per member, enough to explain a rise from 10 to 1,000. */
 export const TRUST_POINTS_MAX = 1_024
-/** Heights in one answer to a node that is behind. */
+/** The maximum number of heights in one catch-up response. */
 export const CATCH_UP_HEIGHTS_MAX = 64
-/** A restart reads the snapshot and no more of the log than this, and one write. */
+/**
+ * The snapshot interval. A restart reads the snapshot, then at most this much log plus one write.
+ */
 export const SNAPSHOT_HEIGHTS = 1_024
 export const SNAPSHOT_BYTES = 4_194_304
-/** Messages of one peer that are read while one write lasts; more are lost. */
+/** How many messages of one peer are read during one write. Further ones are dropped. */
 export const TURN_MESSAGES_MAX = 1_024

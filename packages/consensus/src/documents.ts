@@ -1,4 +1,4 @@
-/** What is made, written, read and checked without a network. */
+/** Creates, encodes, decodes and verifies documents, without a network. */
 import { createCrypto, nodeIdOf, type Signer } from '@mycelium/identity'
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import { ENTRY_BYTES_MAX, GENESIS_DATA_BYTES_MAX, MEMBER_CHANGES_MAX } from './constants.ts'
@@ -34,7 +34,10 @@ import { decode, encode, nested, union, type Hash } from './wire.ts'
 const GENESIS_BYTES_MAX = 2 * GENESIS_DATA_BYTES_MAX
 const LINEAGE_BYTES_MAX = GENESIS_BYTES_MAX + MEMBER_CHANGES_MAX * 8_192
 
-/** What a node hands to the founder of a log, or to whoever proposes it as a member. Public. */
+/**
+ * Creates a node's seat: its signed vote key, which is public. Give it to the log's founder, or to
+ * whoever proposes the node as a member.
+ */
 export function createSeat({
   signer,
   votes,
@@ -47,22 +50,28 @@ export function createSeat({
 }
 
 export interface FoundLogInit {
-  /** For people; at most 256 characters. */
+  /** A display name of at most 256 characters. */
   readonly name: string
-  /** 1 to 31. One that is named by its id counts, and is silent until its seat is decided. */
+  /**
+   * The 1 to 31 founders. One given by its id is a member, but cannot vote until its seat is
+   * decided.
+   */
   readonly founders: readonly (Seat | NodeId)[]
-  /** @default now */
+  /**
+   * The founding time.
+   * @default now
+   */
   readonly foundedAt?: UnixMs
-  /** `lastState()` of a log that has lost its quorum: trust goes on from there. */
+  /** The `lastState()` of a log that has lost its quorum. Trust carries over from it. */
   readonly previous?: LastState
-  /** What the program begins with, 1 MiB at most: its state at the end of `previous`. */
+  /** The application's initial state, such as its state at the end of `previous`. At most 1 MiB. */
   readonly data?: Uint8Array
 }
 
 /**
- * The first entry of a new log. One node makes it and hands it to the others.
+ * Creates the genesis of a new log. One node creates it and gives it to the others.
  *
- * @throws {RangeError} a bound is exceeded, a founder is there twice or has not signed
+ * @throws {RangeError} a limit is exceeded, or a founder is listed twice or has not signed
  */
 export function foundLog(init: FoundLogInit): LogGenesis {
   const { name, foundedAt = Date.now(), previous, data = new Uint8Array() } = init
@@ -82,15 +91,15 @@ export function foundLog(init: FoundLogInit): LogGenesis {
 }
 
 /**
- * The members of all heights, from the founders on. Anybody can found a log: compare `log` of the
- * result with the id that you know.
+ * Verifies a lineage, and returns the members at every height. Anyone can found a log, so compare
+ * the result's `log` with the id that you know.
  *
  * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`
  */
 export const checkLineage = (lineage: Lineage): Roster => proveLineage(createCrypto(), lineage)
 
 /**
- * The entry that a certificate proves to be decided and in effect.
+ * Returns the entry that a certificate proves to be decided and in effect.
  *
  * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`
  */
@@ -126,7 +135,7 @@ export const decodeResultCertificate = (bytes: Uint8Array): ResultCertificate =>
   decode(RESULT_CERTIFICATE, bytes, ENTRY_BYTES_MAX)
 
 /**
- * What a certificate proves. A final one needs the members of its log.
+ * Verifies a result certificate. A final one needs the roster of its log.
  *
  * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`
  */
@@ -139,24 +148,27 @@ export function checkResultCertificate(
 }
 
 /**
- * Who is proven faulty. The kinds `votes` and `result` need the members of their log.
+ * Returns the nodes that evidence proves faulty. The kinds `votes` and `result` need the roster of
+ * their log.
  *
- * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`: nobody
+ * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`: it proves nothing
  */
 export const checkEvidence = (evidence: Evidence, roster?: Roster): NodeId[] =>
   proveEvidence(createCrypto(), evidence, roster)
 
+/** Returns the hash that identifies a piece of evidence. */
 export const evidenceIdOf = (evidence: Evidence): Hash => hashOf(createCrypto(), EVIDENCE, evidence)
 
 /**
- * Evidence against each member of whom two of these votes exclude each other. If a height ever has
- * two decisions and less than a quorum lies, `votesAt` of the honest members convicts f+1 or more.
+ * Returns evidence against each member that equivocated among these votes. If a height ever has two
+ * decisions and less than a quorum is Byzantine, the honest members' `votesAt` proves f+1 or more
+ * faulty.
  */
 export function findEquivocations(votes: Iterable<Signed<Vote>>, roster: Roster): Evidence[] {
   return equivocationsAmong(createCrypto(), roster, votes)
 }
 
-/** Evidence with all that an outsider needs to check it. */
+/** Evidence bundled with everything that a third party needs to verify it. */
 export interface Dossier {
   readonly lineage: Lineage
   readonly evidence: Evidence
@@ -176,7 +188,8 @@ export function decodeDossier(bytes: Uint8Array): Dossier {
 }
 
 /**
- * Compare `log` with the id that you know: the kind `result` is only as good as its judges.
+ * Verifies a dossier. Compare `log` with the id that you know, because the kind `result` is only as
+ * trustworthy as that log's members.
  *
  * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`
  */

@@ -1,4 +1,6 @@
-/** Store, transport and timer around a replica. Nothing leaves before its turn is durable. */
+/**
+ * Connects a replica to its store, transport and timer. Nothing is sent before its turn is durable.
+ */
 import { areEqual, type Crypto } from '@mycelium/identity/core'
 import type { NodeId } from '@mycelium/interface'
 import type { ConsensusDeps, ConsensusInit, ConsensusStatus } from './consensus-types.ts'
@@ -21,10 +23,10 @@ import { VoteFolderError } from './errors.ts'
 import { History } from './history.ts'
 import type { StoredRecord } from './vote-store.ts'
 
-/** What a simulation replaces. */
+/** The parts that a simulation replaces. */
 export interface Platform {
   readonly crypto: Crypto
-  /** Calls back when the inputs that are due now have come: they share a write and a batch. */
+  /** Calls back once the currently due inputs have arrived, so they share a write and a batch. */
   readonly defer: (callback: () => void) => void
   readonly snapshotHeights: number
 }
@@ -32,14 +34,14 @@ export interface Platform {
 export type News = Exclude<Effect, { type: 'note' | 'send' | 'serve' }>
 
 export interface Listener {
-  /** Of one turn, when it is durable. */
+  /** Receives the events of one turn, once it is durable. */
   hear(news: readonly News[]): void
   fail(error: Error): void
 }
 
 export class Driver {
   replica: Replica
-  /** As far as it is durable. */
+  /** The status as of the last durable turn. */
   status: ConsensusStatus
   readonly history: History
   readonly #deps: ConsensusDeps
@@ -50,7 +52,7 @@ export class Driver {
   readonly #stopping = new AbortController()
   /** What each peer has sent in this turn. */
   readonly #received = new Map<NodeId, { count: number; bytes: number }>()
-  /** The height from which each peer wants decisions; they are served one after the other. */
+  /** The height from which each peer wants decisions. Peers are served one at a time. */
   readonly #asking = new Map<NodeId, number>()
   #serving: Promise<void> | undefined
   #turn: Promise<void> | undefined

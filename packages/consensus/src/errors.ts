@@ -1,17 +1,17 @@
 import type { NodeId } from '@mycelium/interface'
 import { KnownError } from '@mycelium/interface/errors'
 
-/** Bytes are not the one encoding of what they should be, or exceed a bound. */
+/** The bytes are not the canonical encoding of the expected type, or exceed a limit. */
 export class MalformedError extends KnownError<typeof MalformedError> {
   static readonly kind = { name: 'MalformedError', code: 'ERR_CONSENSUS_MALFORMED' } as const
 }
 
-/** A certificate or evidence does not prove what it says. */
+/** A certificate or evidence does not prove what it claims. */
 export class UnprovenError extends KnownError<typeof UnprovenError> {
   static readonly kind = { name: 'UnprovenError', code: 'ERR_CONSENSUS_UNPROVEN' } as const
 }
 
-/** Not started, or stopped; `cause`, if by a failure. */
+/** The object was not started, or has stopped. `cause` is set if a failure stopped it. */
 export class ConsensusClosedError extends KnownError<typeof ConsensusClosedError> {
   static readonly kind = { name: 'ConsensusClosedError', code: 'ERR_CONSENSUS_CLOSED' } as const
 
@@ -20,12 +20,12 @@ export class ConsensusClosedError extends KnownError<typeof ConsensusClosedError
   }
 }
 
-/** Too many calls are open. */
+/** Too many calls are pending. */
 export class ConsensusBusyError extends KnownError<typeof ConsensusBusyError> {
   static readonly kind = { name: 'ConsensusBusyError', code: 'ERR_CONSENSUS_BUSY' } as const
 }
 
-/** Another change of the key came first. This one is never decided. */
+/** Another change of the key was decided first, so this one never will be. */
 export class SupersededError extends KnownError<typeof SupersededError> {
   static readonly kind = { name: 'SupersededError', code: 'ERR_CONSENSUS_SUPERSEDED' } as const
 
@@ -34,7 +34,7 @@ export class SupersededError extends KnownError<typeof SupersededError> {
   }
 }
 
-/** So many members said no that the others are no quorum. */
+/** So many members rejected the change that the others cannot form a quorum. */
 export class RejectedError extends KnownError<typeof RejectedError> {
   static readonly kind = { name: 'RejectedError', code: 'ERR_CONSENSUS_REJECTED' } as const
   readonly rejectedBy: readonly NodeId[]
@@ -45,12 +45,12 @@ export class RejectedError extends KnownError<typeof RejectedError> {
   }
 }
 
-/** Its time passed, and this node saw no decision. */
+/** The change expired before this node saw a decision. */
 export class ExpiredError extends KnownError<typeof ExpiredError> {
   static readonly kind = { name: 'ExpiredError', code: 'ERR_CONSENSUS_EXPIRED' } as const
 }
 
-/** A quorum signed for another state than this node has. It stops. */
+/** A quorum signed a different state than this node has, so the node stops. */
 export class DivergedError extends KnownError<typeof DivergedError> {
   static readonly kind = { name: 'DivergedError', code: 'ERR_CONSENSUS_DIVERGED' } as const
 
@@ -62,7 +62,7 @@ export class DivergedError extends KnownError<typeof DivergedError> {
   }
 }
 
-/** The folder of votes is in use, damaged, of another log or of a newer version. */
+/** The vote directory is in use, corrupt, from another log, or from a newer version. */
 export class VoteFolderError extends KnownError<typeof VoteFolderError> {
   static readonly kind = { name: 'VoteFolderError', code: 'ERR_CONSENSUS_FOLDER' } as const
 }
@@ -70,7 +70,7 @@ export class VoteFolderError extends KnownError<typeof VoteFolderError> {
 /** How far one worker got. */
 export type WorkerOutcome = { readonly worker: NodeId } & (
   | { readonly type: 'silent' | 'committed' }
-  /** `result`: SHA-256 of its output. */
+  /** `result` is the SHA-256 of the worker's output. */
   | { readonly type: 'opened'; readonly result: string }
   | { readonly type: 'failed' | 'cheated'; readonly code: string; readonly why: string }
 )

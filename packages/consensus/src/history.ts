@@ -1,4 +1,4 @@
-/** The decided heights, read from the store. */
+/** Reads decided heights from the store. */
 import type { Crypto } from '@mycelium/identity'
 import type { Decision, Proposal, TrustPoint } from './consensus-types.ts'
 import { BATCH_BYTES_MAX, CATCH_UP_HEIGHTS_MAX } from './constants.ts'
@@ -20,7 +20,7 @@ import { VoteFolderError } from './errors.ts'
 import type { VoteStore } from './vote-store.ts'
 import type { Hash } from './wire.ts'
 
-/** With a copy of the data: what a caller does to it must not reach the log. */
+/** Builds a proposal with a copy of the data, so a caller cannot modify the log's. */
 export function proposalOf(id: Hash, entry: ChangeEntry): Proposal {
   const { key, data, proposer, after, expiresAt } = entry
   return { id, key, data: data.slice(), proposer, after: BigInt(after), expiresAt }
@@ -71,7 +71,7 @@ export class History {
     return { cause, trust, height: BigInt(height), at: time, certificate, evidence }
   }
 
-  /** For a node that is behind: as many of these heights as fit into a message. */
+  /** Builds a catch-up response with as many of these heights as fit in a message. */
   async answer({
     first,
     last,

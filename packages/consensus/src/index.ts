@@ -1,6 +1,7 @@
 /**
- * Agreement that liars cannot break: decisions of a group in one order, results that several peers
- * compute and none can copy, evidence that anybody checks, and the trust that follows.
+ * Byzantine fault tolerant (BFT) consensus and verified computation: an ordered log of decisions,
+ * results that several peers compute independently, evidence that anyone can verify, and the trust
+ * derived from it.
  *
  * @packageDocumentation
  */

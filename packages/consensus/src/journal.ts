@@ -1,5 +1,5 @@
 /**
- * A file that only grows, one frame for each write. Integers are little-endian.
+ * An append-only file with one frame per write. Integers are little-endian.
  *
  * ```
  * head:   "MYCVOTES", version u32, the seed of the vote key (32), salt u32, CRC-32 of these
@@ -7,7 +7,7 @@
  * body:   for each record its height u48, its length u32, its bytes
  * ```
  *
- * The salt is secret, so no bytes that a peer gets into a record pass for the start of a frame.
+ * The salt is secret, so a peer's bytes in a record cannot pass for the start of a frame.
  */
 import { randomBytes } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
@@ -31,7 +31,7 @@ export function damaged(path: string, why: string): VoteFolderError {
   )
 }
 
-/** With a new vote key. */
+/** Returns the header of a new journal, with a new vote key. */
 export function newHead(): Buffer {
   const head = randomBytes(HEAD_BYTES)
   head.write(MAGIC)
@@ -52,7 +52,10 @@ export class Journal {
   readonly #file: FileHandle
   readonly #salt: number
 
-  /** @param file - opened to write through */
+  /**
+   * Opens a journal.
+   * @param file - must be opened in write-through mode
+   */
   static async open(path: string, file: FileHandle): Promise<Journal> {
     const head = await readAt(file, 0, HEAD_BYTES)
     if (head.length < HEAD_BYTES || head.toString('latin1', 0, 8) !== MAGIC) {
@@ -93,7 +96,7 @@ export class Journal {
     this.sizeBytes += frame.length
   }
 
-  /** Nothing if no whole frame begins there. */
+  /** Reads the frame at an offset, or returns undefined if no complete frame starts there. */
   async frameAt(offset: number): Promise<{ records: StoredRecord[]; end: number } | undefined> {
     const head = await readAt(this.#file, offset, FRAME_HEAD_BYTES)
     if (!this.#beginsFrame(head, 0)) return undefined
@@ -114,8 +117,8 @@ export class Journal {
   }
 
   /**
-   * Cuts off a write that a crash has torn: none of its votes has left. If another was begun
-   * behind it, it was no crash.
+   * Truncates a write that a crash has torn; none of its votes was sent. If another write follows
+   * it, the cause was no crash, and this throws.
    */
   async cutAt(offset: number): Promise<void> {
     for (let from = offset; from < this.sizeBytes; from += SEARCH_BYTES) {
@@ -128,7 +131,7 @@ export class Journal {
       }
     }
     await this.#file.truncate(offset)
-    // Also for a last frame that is whole: its writer may have died before it was on the disk.
+    // Sync even a complete last frame, whose writer may have died before it reached the disk.
     await this.#file.sync()
     this.sizeBytes = offset
   }

@@ -1,4 +1,4 @@
-/** The calls of `approve` that are under way. */
+/** Tracks the pending calls of `approve`. */
 import type { ConsensusDeps, Proposal } from './consensus-types.ts'
 import type { Hash } from './wire.ts'
 
@@ -10,12 +10,12 @@ export class Opinions {
     this.#approve = approve
   }
 
-  /** Never rejects. `answer` is not called after `cancel`. */
+  /** Calls `approve`. It never rejects, and does not call `answer` after `cancel`. */
   async ask(proposal: Proposal, answer: (isApproved: boolean) => void): Promise<void> {
     const { id } = proposal
     const asking = new AbortController()
     this.#open.set(id, asking)
-    // A signal is made when it is first read, which costs more than most answers.
+    // A signal is created when first read, which costs more than most answers.
     const options = {
       get signal(): AbortSignal {
         return asking.signal

@@ -15,45 +15,58 @@ import type { ResultEvidence } from './core/results/evidence.ts'
 export interface VerifierDeps {
   readonly clock: Clock
   readonly random: Random
-  /** With the key of `transport.self`. It signs as RFC 8032 says: the same in the same way. */
+  /** A signer with the key of `transport.self`. It must be deterministic, as RFC 8032 specifies. */
   readonly signer: Signer
-  /** For libp2p: `fabric.transport('verifier')` of `@mycelium/fabric`. 32 KiB a message or more. */
+  /**
+   * A transport for messages of 32 KiB or more. For libp2p, use `fabric.transport('verifier')` of
+   * `@mycelium/fabric`.
+   */
   readonly transport: MessageTransport
   /**
-   * Computes for others; without it this peer only asks. For one task it must give the same bytes
-   * on every machine, or reject: this peer answers for them with its signature. The asker is told
-   * `code` and `message` of a rejection.
+   * Computes tasks for other peers; without it, this peer only makes requests. It must return the
+   * same bytes for a task on every machine, or reject, because this peer signs the result. The
+   * requester gets the `code` and `message` of a rejection.
    */
   readonly compute?: (task: Task, options: AbortOptions) => Promise<Uint8Array>
 }
 
 export interface VerifyOptions extends AbortOptions {
-  /** The first 2t+1 are asked; this peer may be one. t+1 will do, as long as none of them fails. */
+  /**
+   * The candidate workers, which may include this peer. The first 2t+1 are asked. t+1 are enough if
+   * none of them fails.
+   */
   readonly peers: readonly NodeId[]
-  /** t: how many of those asked may lie, 0 to 15. @default 1 */
+  /**
+   * t, the number of Byzantine workers to tolerate, from 0 to 15.
+   * @default 1
+   */
   readonly liarsMax?: number
-  /** From when the workers are asked until it settles, up to 50 minutes. @default 60,000 */
+  /**
+   * The timeout from when the workers are asked, up to 50 minutes.
+   * @default 60,000
+   */
   readonly timeoutMs?: number
   /**
-   * How long the others are waited for when t+1 have answered; or twice as long as these took, if
-   * that is more. Longer: slow honest workers still count; shorter: a silent one costs less.
+   * How long to wait for the others once t+1 have responded, or twice as long as those took if that
+   * is more. With a longer wait, slow honest workers still count. With a shorter one, a silent
+   * worker costs less.
    * @default 2,000
    */
   readonly patienceMs?: number
 }
 
 export interface VerifierEvents {
-  /** A worker or an asker has signed what convicts it. */
+  /** A worker or a requester has signed proof of its own Byzantine fault. */
   evidence: ResultEvidence
 }
 
-/** Asks some peers of any libp2p program: no members, no log. */
+/** Verifies computations on the peers of any libp2p program, without members or a log. */
 export interface Verifier extends Startable, TypedEvents<VerifierEvents> {
   /**
-   * Resolves with what t+1 workers computed, each by itself. The input must not change before.
-   * 64 calls, with 128 MiB of input, are open at a time; 1,024 more wait.
+   * Resolves with the result that t+1 workers computed independently. Do not modify the input until
+   * then. Up to 64 calls with 128 MiB of input run at a time, and 1,024 more can wait.
    *
-   * Rejects `ERR_CONSENSUS_NO_RESULT` (too few agreed; `results` says who said what),
+   * Rejects with `ERR_CONSENSUS_NO_RESULT` (too few agreed; `results` has each worker's outcome),
    * `ERR_CONSENSUS_BUSY`, `ERR_CONSENSUS_CLOSED`, or a `RangeError`.
    */
   verify(task: Task, options: VerifyOptions): Promise<VerifiedResult>

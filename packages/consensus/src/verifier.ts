@@ -1,4 +1,4 @@
-/** Transport, timers and promises around the cores of asker and worker. */
+/** Connects the requester's and the worker's cores to a transport, timers and promises. */
 import { createCrypto, nodeIdOf, publicKeyIn, type Crypto } from '@mycelium/identity'
 import { type AbortOptions, checkRange, type Defaulted, type NodeId } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
@@ -35,16 +35,16 @@ import { ConsensusBusyError, ConsensusClosedError, NoResultError } from './error
 import type { Verifier, VerifierDeps, VerifierEvents, VerifyOptions } from './verifier-types.ts'
 import type { Hash } from './wire.ts'
 
-/** What a member of a group adds, for final results. */
+/** The hooks that a member of a group supplies for final results. */
 export interface Finality {
   readonly isFinal: IsFinal
-  /** Has the group decide the seal. Resolves with the proof. */
+  /** Has the group decide the seal, and resolves with the proof. */
   order(spec: Signed<Spec>, seal: Signed<Seal>, options: AbortOptions): Promise<Uint8Array>
 }
 
-/** A seal with its proof must fit. */
+/** The smallest usable message limit, which fits a seal with its proof. */
 const MESSAGE_BYTES_MIN = 32_768
-/** By how much the clocks of asker and worker may differ. */
+/** The tolerated clock skew between requester and worker. */
 const SKEW_MS = 300_000
 const TIMEOUT_MS_MAX = HOUR_MS - 2 * SKEW_MS
 const TIMEOUT_MS_DEFAULT = 60_000
@@ -53,16 +53,16 @@ const WAITING_MAX = 1_024
 
 interface Call extends PromiseWithResolvers<VerifiedResult> {
   readonly question: Omit<Question, 'spec'> & { readonly spec: Omit<Spec, 'expiresAt'> }
-  /** None while it waits. */
+  /** The call's state machine, which is absent while it is queued. */
   core?: AskerCore
   cancelTimer?: (() => void) | undefined
   ordering?: AbortController
 }
 
 /**
- * A peer that asks others for verified results, and computes for them.
+ * Creates a peer that requests verified results from others, and computes for them.
  *
- * @throws {RangeError} the signer is not that of the transport, or its messages are too short
+ * @throws {RangeError} the signer is not the transport's, or its message limit is too small
  */
 export function createVerifier(deps: Defaulted<VerifierDeps>): Verifier {
   return new PeerVerifier(withClockAndRandom(deps))
@@ -128,7 +128,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
     return await this.ask(task, options, undefined)
   }
 
-  /** As `verify`; with a group, which decides the seal, the result is final. */
+  /** Works like `verify`. With a group, which decides the seal, the result is final. */
   async ask(task: Task, options: VerifyOptions, group: Spec['group']): Promise<VerifiedResult> {
     const { signal } = options
     if (!this.#isRunning) throw new ConsensusClosedError()
@@ -188,7 +188,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
     return { spec, input, timeoutMs, patienceMs }
   }
 
-  /** No more than a worker takes of one asker. */
+  /** Starts queued calls, up to what a worker accepts from one requester. */
   #openWaiting(): void {
     const { clock } = this.#deps
     for (const call of this.#waiting) {
@@ -204,7 +204,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
         this.#open.set(call.core.id, call)
         this.#stepAsker(call, { type: 'tick' })
       } catch (error) {
-        call.reject(error) // not the call whose end made room for it
+        call.reject(error) // Fail this call, not the one whose end made room for it.
       }
     }
   }
@@ -253,7 +253,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
     }
   }
 
-  /** Never rejects. */
+  /** Runs a task for a requester. It never rejects. */
   async #compute(spec: Hash, task: Task): Promise<void> {
     const computing = new AbortController()
     const { signal } = computing
@@ -262,7 +262,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
     try {
       const output: unknown = await this.#deps.compute?.(task, { signal })
       if (!(output instanceof Uint8Array)) throw new Error('it computes no bytes for others')
-      // A copy: the program may use its buffer again.
+      // Copy the output, because the program may reuse its buffer.
       input = { type: 'computed', spec, output: new Uint8Array(output) }
     } catch (error) {
       const { code, message } = Object(error) as { code?: unknown; message?: unknown }

@@ -1,8 +1,8 @@
 /**
- * A {@link VoteStore} in three files. `journal` has the vote key and all records, so that the key
- * never outlives a vote. The others only save time, and are made anew from it: `index` has the
- * offset of the first frame of each height (u48), `snapshot` a CRC-32, the vote key, how far
- * journal and index went (u48 each), and the state.
+ * A {@link VoteStore} in three files. `journal` holds the vote key and all records, so the key
+ * never outlives a vote. The other two only save time and can be rebuilt from it. `index` holds the
+ * offset of each height's first frame (u48). `snapshot` holds a CRC-32, the vote key, the positions
+ * of journal and index (u48 each), and the state.
  */
 import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -28,16 +28,17 @@ const OFFSET_BYTES = 6
 const SNAPSHOT_HEAD_BYTES = 48
 const SNAPSHOT_BYTES_MAX = 2 ** 30
 
+/** A vote store in a directory. */
 export interface VoteFolder extends VoteStore, AsyncDisposable {
-  /** Idempotent. After the member has stopped. */
+  /** Closes the store. It is idempotent. Call it after the member has stopped. */
   close(): Promise<void>
 }
 
 /**
- * Opens the votes of one node in one log; a new folder gets a new vote key. Never back it up: a
+ * Opens one node's votes for one log. A new directory gets a new vote key. Never back it up: a
  * member that has forgotten a vote may contradict it, which is evidence against it.
  *
- * Rejects `ERR_CONSENSUS_FOLDER`, `ERR_DISK_UNSAFE_PATH`, or an error of the system.
+ * Rejects with `ERR_CONSENSUS_FOLDER`, `ERR_DISK_UNSAFE_PATH`, or a system error.
  */
 export async function openVoteFolder(init: { readonly folder: string }): Promise<VoteFolder> {
   const folder = await openPrivateFolder(init.folder)
@@ -72,10 +73,10 @@ class Folder implements VoteFolder {
   readonly #index: FileHandle
   readonly #held: AsyncDisposableStack
   readonly #serial = new Serial()
-  /** Heights in the index, and the offsets of those since. */
+  /** The number of heights in the index. `#offsets` has the offsets of later ones. */
   #indexedCount = 0
   #offsets: number[] = []
-  /** Closed, or a write has failed: what that left on the disk is known after the next opening. */
+  /** Set once closed, or after a failed write, whose effect on disk only the next open can tell. */
   #ended: ErrorOptions | undefined
 
   constructor(folder: string, journal: Journal, index: FileHandle, held: AsyncDisposableStack) {
@@ -86,7 +87,7 @@ class Folder implements VoteFolder {
     this.#held = held
   }
 
-  /** Reads the journal from the snapshot on. */
+  /** Reads the journal from the snapshot's position on. */
   async recover(): Promise<void> {
     const journal = this.#journal
     const snapshot = await this.#snapshot()
@@ -161,7 +162,7 @@ class Folder implements VoteFolder {
     await this.close()
   }
 
-  /** Nothing if it is damaged, or of another journal. */
+  /** Reads the snapshot, or returns undefined if it is missing, corrupt or from another journal. */
   async #snapshot(): Promise<Buffer | undefined> {
     const bytes = await readPrivateFile(this.#snapshotPath, SNAPSHOT_BYTES_MAX)
     if (bytes === undefined || bytes.length < SNAPSHOT_HEAD_BYTES) return undefined
@@ -172,7 +173,7 @@ class Folder implements VoteFolder {
   async #offsetOf(height: number): Promise<number> {
     if (height >= this.#indexedCount) return this.#offsets[height - this.#indexedCount] ?? Infinity
     const bytes = await readAt(this.#index, height * OFFSET_BYTES, OFFSET_BYTES)
-    // A false offset must fail as a frame, and not pass for a height without votes.
+    // A wrong offset must fail as a frame, rather than pass for a height without votes.
     return Math.min(bytes.readUIntLE(0, OFFSET_BYTES), this.#journal.sizeBytes - 1)
   }
 

@@ -5,15 +5,18 @@ export interface StoredRecord {
   readonly data: Uint8Array
 }
 
-/** What a member must not forget. One write at a time; reads may run beside it. */
+/** A member's durable state. It takes one write at a time, and reads may run concurrently. */
 export interface VoteStore {
-  /** The vote key. It is lost with the records, and never outlives one of them. */
+  /** The vote key. It is lost together with the records, and never outlives any of them. */
   readonly signer: Signer
-  /** Durable when it resolves, all or none. Heights begin at 0, never fall and have no gap. */
+  /**
+   * Appends records atomically, and resolves once they are durable. Heights start at 0, never
+   * decrease and have no gaps.
+   */
   append(records: readonly StoredRecord[]): Promise<void>
-  /** The records of a height, in order. */
+  /** Returns the records of a height, in order. */
   read(height: number): Promise<Uint8Array[]>
-  /** Replaces the snapshot, durably. Records stay. */
+  /** Durably replaces the snapshot. The records stay. */
   writeSnapshot(snapshot: Uint8Array): Promise<void>
   readSnapshot(): Promise<Uint8Array | undefined>
 }

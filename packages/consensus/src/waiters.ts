@@ -1,4 +1,4 @@
-/** Calls that wait for something with a name. One that is aborted leaves nothing behind. */
+/** Calls that wait for a named event. An aborted call leaves nothing behind. */
 export class Waiters<Value> {
   readonly #calls = new Map<string, Set<PromiseWithResolvers<Value>>>()
 
@@ -18,7 +18,10 @@ export class Waiters<Value> {
     }
   }
 
-  /** @param valueOf - not called if nobody waits */
+  /**
+   * Resolves the calls that wait for `name`.
+   * @param valueOf - not called if nobody waits
+   */
   resolve(name: string, valueOf: () => Value): void {
     for (const call of this.#calls.get(name) ?? []) call.resolve(valueOf())
   }

@@ -1,15 +1,18 @@
 /**
- * Shapes of canonical CBOR, each said once for writing and for reading. A structure is the list of
- * its fields in the order of their declaration: that order is part of the format.
+ * Codecs for canonical CBOR, each defined once for both directions. A struct is the list of its
+ * fields in declaration order, so that order is part of the format.
  */
 import { decodeCanonical, encodeCanonical, type CborValue } from '@mycelium/identity/core'
 import type { NodeId } from '@mycelium/interface'
 import { MalformedError } from './errors.ts'
 
-/** SHA-256 in lower-case hexadecimal; 32 bytes on the wire. */
+/** A SHA-256 hash in lower-case hexadecimal. It takes 32 bytes on the wire. */
 export type Hash = string
 
-/** Bounds a decoder's memory. Nothing long is denser than empty changes: 7 in 74 bytes. */
+/**
+ * The bytes assumed per CBOR item, which bounds a decoder's memory. The densest long input is empty
+ * changes, with 7 items in 74 bytes.
+ */
 const ITEM_BYTES = 10
 const ITEMS_FREE = 1_024
 
@@ -114,7 +117,7 @@ export const optional = <Value>(codec: Codec<Value>): Codec<Value | undefined> =
   read: (cbor) => (cbor === null ? undefined : codec.read(cbor)),
 })
 
-/** As a string of bytes: lists nest only so deep in canonical CBOR. */
+/** Embeds a value as a byte string, because canonical CBOR limits how deep lists nest. */
 export const nested = <Value>(codec: Codec<Value>, bytesMax: number): Codec<Value> => ({
   write: (value) => encode(codec, value),
   read: (cbor) => decode(codec, bytes(0, bytesMax).read(cbor), bytesMax),
@@ -140,7 +143,7 @@ export type Cases<Value extends { readonly type: string }> = {
   readonly [Case in Value as Case['type']]: Fields<Omit<Case, 'type'>>
 }
 
-/** A structure whose first field, `type`, says which others follow. */
+/** A tagged union: a struct whose first field, `type`, says which others follow. */
 export function union<Value extends { readonly type: string }>(cases: Cases<Value>): Codec<Value> {
   const codecs = new Map<unknown, Codec<Value>>()
   for (const [type, fields] of Object.entries<object>(cases)) {

@@ -1,7 +1,7 @@
 /** The `provisioner` of a StorageClass, and the `driver` of a PersistentVolume. */
 export const DRIVER = 'csi.mycelium.network'
 
-/** What a cluster needs once: the driver, and a default class. */
+/** The objects to apply once per cluster: the CSIDriver and a default StorageClass. */
 export const DRIVER_OBJECTS: readonly {
   readonly apiVersion: string
   readonly kind: string
@@ -26,15 +26,18 @@ export const DRIVER_OBJECTS: readonly {
   },
 ]
 
-/** On each PersistentVolume that the driver has made: it stays until its data is gone. */
+/** The finalizer that keeps a provisioned PersistentVolume until its data is deleted. */
 export const FINALIZER: string = `${DRIVER}/volume`
 
-/** Smaller claims get this much: ext4 needs room for its journal. */
+/** The minimum volume size. Smaller claims are rounded up, because ext4 needs a journal. */
 export const VOLUME_BYTES_MIN: number = 16 * 2 ** 20
 
-/** Calls that wait for one volume: a kubelet has 110 pods, and repeats each every two minutes. */
+/**
+ * The maximum number of calls queued for one volume. A kubelet has up to 110 pods, and repeats each
+ * call every two minutes.
+ */
 export const WAITING_MAX = 1_024
 
-/** After a failure of the provisioner: at first, then twice as long up to the other. */
+/** The provisioner's first retry delay. It doubles up to {@link RETRY_MS_MAX}. */
 export const RETRY_MS = 1_000
 export const RETRY_MS_MAX = 60_000

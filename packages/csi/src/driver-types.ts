@@ -1,34 +1,37 @@
 import type { StorageObjects } from './core/objects.ts'
 
-/** What the kubelet of this machine was told. */
+/** The settings of this machine's kubelet. */
 export interface KubeletInit {
-  /** The name of its Node. */
+  /** The name of the kubelet's Node object. */
   readonly nodeName: string
-  /** Its `--root-dir`. @default '/var/lib/kubelet' */
+  /**
+   * The kubelet's `--root-dir`.
+   * @default '/var/lib/kubelet'
+   */
   readonly kubeletFolder?: string | undefined
 }
 
-/** What a kubelet calls. Disposing of it is `stop`. */
+/** The CSI node plugin that a kubelet calls. Disposing of it calls `stop`. */
 export interface NodePlugin extends AsyncDisposable {
-  /** Listens where the kubelet looks for plugins, which may start before or after it. */
+  /** Listens where the kubelet looks for plugins. The kubelet may start earlier or later. */
   start(): Promise<void>
-  /** Whether the kubelet has taken it, and else why not. */
+  /** Returns why the plugin is not registered with the kubelet, or no `trouble` if it is. */
   status(): { readonly trouble: string | undefined }
-  /** What is mounted stays so. */
+  /** Stops serving. Mounted volumes stay mounted. */
   stop(): Promise<void>
   /**
-   * Takes down every volume that is staged here, without waiting for what cannot be written, and
-   * frees it for other machines: for when the pods were ended behind the kubelet's back.
-   * `isOrderly`: what can still be written is written first.
+   * Unmounts every volume that is staged here and frees it for other machines, without waiting for
+   * blocked writes. Use it when pods were killed without the kubelet's knowledge. With `isOrderly`,
+   * it tries a clean unmount first.
    */
   releaseAll(options?: { readonly isOrderly?: boolean }): Promise<void>
 }
 
-/** Makes, grows and deletes volumes as claims ask. Disposing of it is `stop`. */
+/** Creates, expands and deletes volumes for claims. Disposing of it calls `stop`. */
 export interface Provisioner extends AsyncDisposable {
   /**
-   * Call it once all lists are read, and after each change, however often: the latest counts.
-   * What fails becomes an Event of its object, and is tried again.
+   * Passes in the current objects. Call it once all lists are read, and after every change; the
+   * latest call wins. A failure becomes an Event on its object and is retried.
    */
   update(objects: StorageObjects): void
   stop(): Promise<void>

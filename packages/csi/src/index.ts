@@ -1,5 +1,5 @@
 /**
- * Volumes of the network as persistent volumes of Kubernetes.
+ * A CSI driver that provides the network's volumes as Kubernetes persistent volumes.
  *
  * @packageDocumentation
  */
@@ -26,15 +26,15 @@ export type { ProvisionerDeps } from './provisioner.ts'
 export type { VolumeStore } from './volume-store.ts'
 
 /**
- * For root, in the mount namespace of the kubelet.
+ * Creates the CSI node plugin. It must run as root, in the kubelet's mount namespace.
  *
- * @throws {RangeError} `kubeletFolder` is too long for a socket
+ * @throws {RangeError} `kubeletFolder` is too long for a socket path
  */
 export function createNodePlugin(init: NodePluginInit): NodePlugin {
   return new KubeletPlugin(init)
 }
 
-/** Let one run at a time. */
+/** Creates a provisioner. Only one may run in a cluster at a time. */
 export function createProvisioner(deps: Defaulted<ProvisionerDeps>): Provisioner {
   return new TaskProvisioner(withClock(deps))
 }

@@ -2,11 +2,11 @@ import { GrpcError } from '@mycelium/grpc'
 import { Serial } from '@mycelium/interface/serial'
 import { WAITING_MAX } from './constants.ts'
 
-/** Work on one volume takes turns. */
+/** Serializes the operations on each volume. */
 export class KeyedMutex {
   readonly #queues = new Map<string, { readonly serial: Serial; waiting: number }>()
 
-  /** The volumes that are worked on. */
+  /** The volumes with an operation in progress. */
   get busy(): string[] {
     return [...this.#queues.keys()]
   }

@@ -1,14 +1,15 @@
 import type { AbortOptions } from '@mycelium/interface'
 
 /**
- * The writes of a provisioner: to persistentvolumes, persistentvolumeclaims/status and events. A
- * path is as `/api/v1/persistentvolumes`. Each rejects if the server refuses, but for what it says.
+ * The writes that a provisioner makes to persistentvolumes, persistentvolumeclaims/status and
+ * events. A path looks like `/api/v1/persistentvolumes`. Each method rejects if the server refuses
+ * the request, except where noted.
  */
 export interface KubernetesApi {
-  /** POST to a collection. Resolves also if the name is taken (409). */
+  /** Sends a POST to a collection. It also resolves if the name is taken (409). */
   create(path: string, object: object, options: AbortOptions): Promise<unknown>
-  /** PATCH, as `application/merge-patch+json`. */
+  /** Sends a PATCH as `application/merge-patch+json`. */
   patch(path: string, patch: object, options: AbortOptions): Promise<unknown>
-  /** DELETE. Resolves also if it is gone (404). */
+  /** Sends a DELETE. It also resolves if the object is gone (404). */
   delete(path: string, options: AbortOptions): Promise<unknown>
 }

@@ -1,4 +1,4 @@
-/** The fields that the plugin uses of CSI 1.x, and of the kubelet's `pluginregistration`. */
+/** The protobuf messages of CSI 1.x and `pluginregistration`, with only the fields in use. */
 import { bool, int64, message, string } from '@mycelium/grpc'
 
 export const Nothing = message({})
@@ -7,7 +7,7 @@ const Capability = message({
   mount: [2, message({ fs_type: [1, string], mount_flags: [2, string, 'repeated'] })],
   access_mode: [3, message({ mode: [1, int64] })],
 })
-/** Of `access_mode`: those that begin with `MULTI_NODE`. */
+/** The values of `access_mode` whose names begin with `MULTI_NODE`. */
 export const MODES_OF_MANY: readonly number[] = [3, 4, 5]
 
 export const Stage = message({
@@ -24,7 +24,7 @@ export const Publish = message({
   readonly: [6, bool],
 })
 
-/** To unstage, to unpublish, and for statistics. */
+/** The request to unstage or unpublish a volume, or to get its statistics. */
 export const VolumeAt = message({ volume_id: [1, string], path: [2, string] })
 
 export const Expand = message({

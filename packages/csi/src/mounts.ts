@@ -1,7 +1,7 @@
 /**
- * Volumes as folders of this machine. `mycelium volume mount` makes them, with processes that
- * outlive this one. Whatever may wait for a volume is done by another process too: this one may be
- * the daemon that has to answer.
+ * Stages and publishes volumes as directories of this machine. `mycelium volume mount` makes the
+ * mounts, with processes that outlive this one. Anything that can block on a volume also runs in a
+ * child process, because this process may be the daemon that serves the volume.
  */
 import { execFile } from 'node:child_process'
 import { mkdir, readdir, rmdir } from 'node:fs/promises'
@@ -15,7 +15,7 @@ import {
 } from '@mycelium/disk'
 import { GrpcError, type Status } from '@mycelium/grpc'
 
-/** After these the kubelet knows that nothing is mounted; after any other it unstages. */
+/** The errors that tell the kubelet that nothing is mounted. After any other, it unstages. */
 const FINAL: Readonly<Record<string, Status>> = {
   ERR_NODE_CONFLICT: 'FAILED_PRECONDITION',
   ERR_STORAGE_NOT_FOUND: 'NOT_FOUND',
@@ -25,22 +25,28 @@ const PATH_BYTES_MAX = 4_096
 export interface Staging {
   readonly name: string
   readonly path: string
-  /** Of mount(8). */
+  /** The options for mount(8). */
   readonly flags: readonly string[]
 }
 
 export interface MountsInit {
-  /** Private, for a note of each volume that is staged. */
+  /** A private directory that holds one record file for each staged volume. */
   readonly folder: string
-  /** The program `mycelium`, and what comes before its words. @default ['mycelium'] */
+  /**
+   * The `mycelium` program and any arguments before the subcommand.
+   * @default ['mycelium']
+   */
   readonly command?: readonly string[]
-  /** Of its daemon. @default that of the system */
+  /**
+   * The daemon's data directory.
+   * @default the system's data directory
+   */
   readonly dataFolder?: string | undefined
 }
 
 interface Ran {
   readonly printed: string
-  /** None: it has succeeded. */
+  /** The error output, or undefined if the program succeeded. */
   readonly complaint: string | undefined
   readonly exitCode: unknown
 }
@@ -62,14 +68,14 @@ async function must(...words: string[]): Promise<string> {
   return printed
 }
 
-/** One column of findmnt(8), if something is mounted there. */
+/** Returns one column of findmnt(8), or undefined if nothing is mounted at `path`. */
 async function findMount(path: string, column: string): Promise<string | undefined> {
   const { printed, complaint, exitCode } = await run(['findmnt', '-nfvo', column, '-M', path])
   if (complaint === undefined || exitCode === 1) return printed || undefined
   throw new GrpcError('UNAVAILABLE', complaint)
 }
 
-/** The device that is mounted there. */
+/** Returns the device that is mounted at `path`. */
 export const deviceAt = (path: string): Promise<string | undefined> => findMount(path, 'SOURCE')
 
 const isReadOnlyAt = async (path: string): Promise<boolean | undefined> =>
@@ -78,7 +84,7 @@ const isReadOnlyAt = async (path: string): Promise<boolean | undefined> =>
 export const sizeOf = async (device: string): Promise<number> =>
   Number(await must('blockdev', '--getsize64', device))
 
-/** A mount has failed for good if another machine has had the volume meanwhile. */
+/** Checks a mount, which fails permanently once another machine has taken the volume. */
 const isWorking = (device: string): Promise<boolean> =>
   must('sync', device).then(
     () => true,
@@ -86,7 +92,7 @@ const isWorking = (device: string): Promise<boolean> =>
       error.message.endsWith('Input/output error') ? false : Promise.reject(error),
   )
 
-/** One call at a time for each volume. */
+/** The mounts of this machine. Callers must make one call at a time for each volume. */
 export class Mounts {
   readonly #init: MountsInit
 
@@ -108,7 +114,7 @@ export class Mounts {
       if (device !== undefined && (await isWorking(device))) return
       await this.release(name, { force: false })
     }
-    // Without a note nothing is ever unmounted: a person may have mounted it.
+    // Only recorded mounts are ever unmounted, because a person may have made the others.
     await replaceFile(this.#noteOf(name), Buffer.from(path))
     await this.#volume('mount', name, path).catch(async (error: GrpcError) => {
       if (error.status !== 'UNAVAILABLE') await removeFile(this.#noteOf(name))
@@ -125,18 +131,21 @@ export class Mounts {
     if ((await this.#stagedAt(name)) === path) await this.release(name, { force: false })
   }
 
-  /** With all that is published of it. @param force - what cannot be written now is lost */
+  /**
+   * Unmounts a volume and all its published bind mounts.
+   * @param force - drops data that cannot be written now
+   */
   async release(name: string, { force }: { readonly force: boolean }): Promise<void> {
     await this.#volume('unmount', name, ...(force ? ['--force'] : []))
     await removeFile(this.#noteOf(name))
   }
 
-  /** The kubelet stages once, however often the mount ends afterwards. */
+  /** Stages again if needed, because the kubelet stages only once even if the mount fails later. */
   async publish(staging: Staging, target: string, isReadOnly: boolean): Promise<void> {
     await this.stage(staging)
     const wasReadOnly = await isReadOnlyAt(target)
     if (wasReadOnly !== undefined) {
-      // A volume that is staged read-only is published so, whatever was asked.
+      // A volume that is staged read-only is published read-only, whatever was requested.
       if (wasReadOnly === (isReadOnly || (await isReadOnlyAt(staging.path)))) return
       const how = wasReadOnly ? 'read-only' : 'writable'
       throw new GrpcError('ALREADY_EXISTS', `${target} is published ${how}`)
@@ -173,7 +182,7 @@ export class Mounts {
     const { printed, complaint } = await run([...command, 'volume', ...words, ...at, '-o', 'json'])
     if (complaint === undefined) return
     const [, code = ''] = /"code": ?"(\w+)"/.exec(printed) ?? []
-    // The pod on that machine must go first, and then its kubelet does it.
+    // Drop the advice to unmount: the other machine's kubelet does that once its pod is gone.
     const message = complaint.replace(/^mycelium: /, '').replace(/ To do: there, .*/, '')
     throw new GrpcError(FINAL[code] ?? 'UNAVAILABLE', message)
   }

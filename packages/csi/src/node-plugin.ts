@@ -15,14 +15,14 @@ import { KeyedMutex } from './keyed-mutex.ts'
 
 export interface NodePluginInit extends KubeletInit, MountsInit {}
 
-/** Of the path of a unix socket. */
+/** The maximum length of a Unix socket path. */
 const SOCKET_BYTES_MAX = 107
 
 export class KubeletPlugin implements NodePlugin {
   readonly #init: NodePluginInit
   readonly #mounts: Mounts
   readonly #endpoint: string
-  /** The kubelet calls every socket that appears in its folder. */
+  /** The registration socket. The kubelet calls every socket that appears in its directory. */
   readonly #registration: string
   readonly #serial = new Serial()
   readonly #turns = new KeyedMutex()
@@ -69,7 +69,7 @@ export class KubeletPlugin implements NodePlugin {
     const release = (name: string): Promise<void> => this.#mounts.release(name, { force: true })
     const { busy } = this.#turns
     const releases = [...new Set([...busy, ...(await this.#mounts.list())])].map(async (name) => {
-      // The call under way may wait for the volume until that is cut off, or may yet mount it.
+      // A call in progress may block on the volume until it is forced off, or may still mount it.
       if (busy.includes(name)) await release(name).catch(() => {})
       await this.#turns.take(name, () =>
         isOrderly

@@ -1,4 +1,7 @@
-/** What a kubelet calls. It repeats each call until it succeeds, also after a restart. */
+/**
+ * The CSI Node and Identity services. The kubelet repeats each call until it succeeds, even across
+ * restarts.
+ */
 import { statfs } from 'node:fs/promises'
 import { GrpcError, type Methods, type ReadOf, unary } from '@mycelium/grpc'
 import { DRIVER } from './constants.ts'
@@ -43,7 +46,10 @@ async function statsOf(path: string): Promise<ReadOf<typeof csi.Stats>> {
   }
 }
 
-/** A mount keeps its size, and the next one grows the file system. */
+/**
+ * Succeeds only if the device is large enough already. A mount keeps its size, and the next mount
+ * grows the file system.
+ */
 async function expand(request: ReadOf<typeof csi.Expand>): Promise<ReadOf<typeof csi.Expanded>> {
   const bytes = await sizeOf(await requireDevice(request.volume_path))
   if (bytes >= (request.capacity_range?.required_bytes ?? 0)) return { capacity_bytes: bytes }
@@ -51,7 +57,7 @@ async function expand(request: ReadOf<typeof csi.Expand>): Promise<ReadOf<typeof
 }
 
 export function nodeService(mounts: Mounts, turns: KeyedMutex, nodeName: string): Methods {
-  /** A call whose caller has given up by then is dropped. */
+  /** Queues a call for its volume, and drops it if the caller has given up by its turn. */
   const inTurn = async (name: string, signal: AbortSignal, work: () => Promise<void>) => {
     if (!/^[a-z\d][a-z\d-]*$/.test(name))
       throw invalid(`no volume can be named ${JSON.stringify(name)}`)

@@ -16,16 +16,19 @@ export interface ProvisionerDeps {
   readonly logger?: Logger
 }
 
-/** Volumes that are worked on at once: one may wait a minute for a machine that is away. */
+/** How many volumes are handled at once. One may wait a minute for an unreachable machine. */
 const LANES = 4
-/** The API takes no longer `message` of an Event. */
+/** The API's limit on the `message` of an Event. */
 const MESSAGE_CHARACTERS_MAX = 1_024
 
 export class TaskProvisioner implements Provisioner {
   readonly #deps: ProvisionerDeps
   readonly #end = new AbortController()
   readonly #lanes = Array.from({ length: LANES }, () => new Serial())
-  /** By their JSON. One that is done stays while it is planned, and so is not done again. */
+  /**
+   * The planned tasks, keyed by their JSON. A finished task stays here while it is planned, so it
+   * does not run again.
+   */
   readonly #planned = new Map<string, AbortController>()
 
   constructor(deps: ProvisionerDeps) {
@@ -55,7 +58,10 @@ export class TaskProvisioner implements Provisioner {
     return this.stop()
   }
 
-  /** A try that has begun goes on when its task is no longer wanted, lest it stay half done. */
+  /**
+   * Retries a task until it succeeds or is no longer wanted. An attempt that has started runs to
+   * its end, so nothing is left half done.
+   */
   async #insist(task: Task, unwanted: AbortSignal): Promise<void> {
     const { clock } = this.#deps
     const lane = this.#lanes[Buffer.from(task.volume).reduce((sum, byte) => sum + byte, 0) % LANES]
@@ -97,7 +103,10 @@ export class TaskProvisioner implements Provisioner {
     }
   }
 
-  /** @returns whether Kubernetes has taken the Event */
+  /**
+   * Logs a failure and posts it as an Event.
+   * @returns whether Kubernetes accepted the Event
+   */
   async #warn({ about, reason, volume }: Task, message: string): Promise<boolean> {
     const { api, clock, logger } = this.#deps
     logger?.log('warn', 'csi:failed', { volume, reason, message })

@@ -1,6 +1,6 @@
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 
-/** The one timer of a core. */
+/** A single resettable timer, for the next deadline of a core state machine. */
 export class Alarm {
   readonly #clock: Clock
   readonly #ring: () => void

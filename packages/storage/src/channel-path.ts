@@ -20,10 +20,12 @@ interface ChannelPathDeps extends KeptCopiesDeps {
 }
 
 const PURPOSE = 'storage/'
-/** No frame is changed after it was sent, so the channel need not copy it. */
+/** Frames are never modified after sending, so the channel need not copy them. */
 const IN_PLACE = { onReleased: (): void => {} }
 
-/** A channel for each line, none for the own copy. */
+/**
+ * The TypeScript data path: one channel for each remote replica, direct calls for the local one.
+ */
 export class ChannelPath implements DataPath {
   readonly #deps: ChannelPathDeps
   readonly #self: NodeId
@@ -147,7 +149,7 @@ export class ChannelPath implements DataPath {
       }
       abort(new StorageClosedError())
     } catch (error) {
-      abort(error) // how every line ends: its owner knows why
+      abort(error) // Every connection ends this way, and its owner knows why.
     } finally {
       line.close()
     }

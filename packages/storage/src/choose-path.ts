@@ -3,10 +3,10 @@ import { fileURLToPath } from 'node:url'
 import type { DataPathChoice } from './data-path.ts'
 import type { StorageAddon } from './native/addon.ts'
 
-/** The folder that holds `prebuilds/`: right from src/, from dist/ and from a bundle's dist/. */
+/** The directory that holds `prebuilds/`. The path is valid from src/, dist/ and a bundle. */
 const root = fileURLToPath(new URL('..', import.meta.url))
 
-/** @returns the addon, or why the data path is TypeScript */
+/** Loads the native addon, or returns the reason for using the TypeScript data path. */
 export function choosePath(
   wish: 'auto' | DataPathChoice['kind'],
   hasOwnBlocks: boolean,

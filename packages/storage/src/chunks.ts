@@ -1,3 +1,4 @@
+/** Splits disks into chunks, the unit in which they are hashed, compared and sent. */
 import { hash } from 'node:crypto'
 import type { BlockVolume } from '@mycelium/interface'
 import { REGION_BYTES } from './core/disk-history.ts'
@@ -5,13 +6,16 @@ import type { DiskMap } from './core/disk-map.ts'
 import type { DiskWrite } from './core/disk-write.ts'
 import { SUM_BYTES } from './constants.ts'
 
-/** Larger: fewer sums and messages. Smaller: less is sent again for one block that differs. */
+/**
+ * The size of a chunk. Larger chunks need fewer hashes and messages; smaller ones resend less when
+ * one block differs.
+ */
 export const CHUNK_BYTES: number = 64 * 1024
 const CHUNKS_PER_REGION: number = REGION_BYTES / CHUNK_BYTES
-/** They are read, compared and sent together: with their heads they fit in one message. */
+/** How many chunks are read, compared and sent together. With headers, they fit in one message. */
 const GROUP_CHUNKS = 15
 
-/** Numbers of the chunks that lie in these regions, ascending. */
+/** Yields the numbers of the chunks in these regions, in ascending order. */
 export function* chunksOf(regions: DiskMap, sizeBytes: number): Generator<number, void, undefined> {
   const end = Math.ceil(sizeBytes / CHUNK_BYTES)
   for (const region of regions) {
@@ -20,7 +24,7 @@ export function* chunksOf(regions: DiskMap, sizeBytes: number): Generator<number
   }
 }
 
-/** The same numbers, so many together as make a group. */
+/** Splits chunk numbers into groups that each fit in one message. */
 export function* groupChunks(
   chunks: Iterable<number>,
 ): Generator<readonly number[], void, undefined> {
@@ -36,7 +40,7 @@ export function* groupChunks(
 
 const ZEROES: Buffer = Buffer.alloc(CHUNK_BYTES)
 
-/** Chunks as they are now: their bytes, or none of those that are zeroes. */
+/** Reads the current content of chunks. A chunk of zeroes has no `bytes`. */
 export async function readChunks(
   volume: BlockVolume,
   chunks: readonly number[],
@@ -52,7 +56,7 @@ async function readUnlessEmpty(volume: BlockVolume, chunk: number): Promise<Disk
   return await readChunk(volume, { offset, length })
 }
 
-/** From the disk, whatever its extents say: zeroes can be damaged too. */
+/** Reads a chunk from the disk, whatever its extents say, because zeroes can be damaged too. */
 export async function readChunk(
   volume: BlockVolume,
   { offset, length }: DiskWrite,
@@ -62,7 +66,10 @@ export async function readChunk(
   return bytes.equals(ZEROES.subarray(0, length)) ? { offset, length } : { offset, length, bytes }
 }
 
-/** Equal for equal content. All hosts trust each other: it is long enough for chance. */
+/**
+ * Returns a chunk's truncated hash. Hosts trust each other, so it only has to make accidental
+ * collisions unlikely.
+ */
 export function sumOfChunk({ bytes }: DiskWrite): Uint8Array {
   const sum = new Uint8Array(SUM_BYTES)
   return bytes ? hash('sha256', bytes, 'buffer').subarray(0, SUM_BYTES) : sum

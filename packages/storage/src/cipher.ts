@@ -1,4 +1,4 @@
-/** Owners encrypt, so that copies, their disks and their sums never see what a volume holds. */
+/** Block encryption. The owner encrypts, so replicas and their checksums never see plaintext. */
 import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto'
 import { BLOCK_BYTES } from './constants.ts'
 import type { VolumeRecord } from './core/record.ts'
@@ -9,21 +9,24 @@ const CHECK_BYTES = 16
 const ALGORITHM = 'aes-256-xts'
 const HOLE = Buffer.alloc(BLOCK_BYTES)
 
-/** With the uid in it, volumes that were given one key share no ciphertext. */
+/** Derives a subkey. The uid is the salt, so volumes with the same key share no ciphertext. */
 function derive(key: Uint8Array, uid: string, purpose: string, bytes: number): Buffer {
   if (!(key instanceof Uint8Array && key.length === KEY_BYTES))
     throw new RangeError(`key must be a Uint8Array of ${KEY_BYTES} random bytes`)
   return Buffer.from(hkdfSync('sha256', key, uid, `mycelium-storage ${purpose}`, bytes))
 }
 
-/** @throws {RangeError} */
+/**
+ * Returns the value that identifies a key in the volume's record.
+ * @throws {RangeError}
+ */
 export const keyCheckOf = (key: Uint8Array, uid: string): string =>
   derive(key, uid, 'check', CHECK_BYTES).toString('hex')
 
 /**
- * The key of XTS; none for a volume that is not encrypted.
+ * Returns the XTS key, or undefined if the volume is not encrypted.
  *
- * @throws {StorageKeyError} `key` is missing, is another, or was not asked for
+ * @throws {StorageKeyError} `key` is missing, wrong, or given for an unencrypted volume
  */
 export function blockKeyOf(
   id: string,
@@ -39,7 +42,7 @@ export function blockKeyOf(
   return derive(key, uid, 'blocks', KEY_BYTES)
 }
 
-/** The tweak is the number of the block, little-endian. */
+/** Yields each block with its XTS tweak, which is the little-endian block number. */
 function* blocksOf(offset: number, bytes: Uint8Array): Generator<[Uint8Array, Buffer]> {
   const tweak = Buffer.alloc(16)
   for (let at = 0; at < bytes.length; at += BLOCK_BYTES) {
@@ -48,13 +51,13 @@ function* blocksOf(offset: number, bytes: Uint8Array): Generator<[Uint8Array, Bu
   }
 }
 
-/** In place; `bytes` are whole blocks that begin at `offset` of the volume. */
+/** Encrypts in place. `bytes` holds whole blocks that start at `offset` in the volume. */
 export function encrypt(blockKey: Uint8Array, offset: number, bytes: Uint8Array): void {
   for (const [block, tweak] of blocksOf(offset, bytes))
     block.set(createCipheriv(ALGORITHM, blockKey, tweak).update(block))
 }
 
-/** In place. Stored zeroes stay zeroes: what was never written, or was discarded, takes no room. */
+/** Decrypts in place. Stored zeroes stay zeroes, so unwritten and discarded blocks use no space. */
 export function decrypt(blockKey: Uint8Array, offset: number, bytes: Uint8Array): void {
   for (const [block, tweak] of blocksOf(offset, bytes)) {
     if (!HOLE.equals(block)) block.set(createDecipheriv(ALGORITHM, blockKey, tweak).update(block))

@@ -1,4 +1,4 @@
-/** The files of one copy: those of `@mycelium/volume`, its marks, and `copy.json`. */
+/** The files of one replica: those of `@mycelium/volume`, its dirty marks, and `copy.json`. */
 import { access, readdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import {
@@ -29,7 +29,7 @@ import type { NativeThread } from './native/thread.ts'
 import { RegionMarks } from './region-marks.ts'
 import { isDiskFull, type Reserve } from './reserve.ts'
 
-/** Gives the blocks of a copy, as `openFileVolume` does. */
+/** Opens the block store of a replica, as `openFileVolume` does. */
 export type OpenBlocks = (folder: string, options: FileVolumeOptions) => Promise<BlockVolume>
 
 export interface CopyFolderDeps {
@@ -40,21 +40,26 @@ export interface CopyFolderDeps {
   readonly logger?: Logger
 }
 
-/** Of `copy.json`, and of the marks beside it. */
+/** The format version of `copy.json` and of the marks beside it. */
 const VERSION = 1
 /**
- * A mark counts if it is in either. One that a disk has lost would let old blocks pass for new, and
- * a sum could not tell such damage from a crash in the middle of a change.
+ * The marks are stored twice, and a mark counts if it is in either file. A lost mark would let old
+ * blocks pass for new, and a checksum could not tell such damage from a crash during an update.
  */
 const MARKS_FILES = ['marks', 'marks.2']
 const HEADER_FILE = 'copy.json'
-/** The blocks, as `@mycelium/volume` names their file. */
+/** The name that `@mycelium/volume` gives the file of blocks. */
 export const IMAGE_FILE = 'image'
 const HEADER_BYTES_MAX = 1024
-/** Epochs are promised in `copy.json`, for they change while the blocks are open. */
+/**
+ * A fixed epoch for the block store. The real one is in `copy.json`, because it changes while the
+ * blocks are open.
+ */
 const writer = { epoch: 1n }
 
-/** Does what the core of a copy says; that keeps apart what must not run at once. */
+/**
+ * Executes the disk operations of a replica's core, which never issues conflicting ones at once.
+ */
 export class CopyFolder {
   readonly #deps: CopyFolderDeps
   readonly #folder: string
@@ -73,12 +78,12 @@ export class CopyFolder {
     this.#marksPaths = MARKS_FILES.map((name) => join(folder, name))
   }
 
-  /** The `disk` of the files that are open. The folder may hold others by now, or none. */
+  /** The `disk` id of the open files. The directory may hold other files by now, or none. */
   get openDisk(): string | undefined {
     return this.#openDisk
   }
 
-  /** Never rejects. */
+  /** Executes an operation. It never rejects, and returns errors as faults. */
   async perform(operation: DiskOperation): Promise<DiskResult> {
     try {
       return (await this.#performWithReserve(operation)) ?? DONE
@@ -150,7 +155,7 @@ export class CopyFolder {
         return await this.#close()
       case 'erase':
         await this.#close()
-        // First: what a crash leaves of the rest is then nobody's copy.
+        // Remove the header first, so whatever a crash leaves behind is not a replica.
         await removeFile(this.#headerPath)
         return await rm(this.#folder, { recursive: true })
     }
@@ -160,7 +165,7 @@ export class CopyFolder {
     await openPrivateFolder(this.#folder)
     await this.#deps.reserve?.fill()
     const found = await readCopyHeader(this.#folder)
-    // The header is made last. A file that is missing beside it must not pass for an empty one.
+    // The header is created last, so a file missing beside it is lost and must not pass for empty.
     if (found) await Promise.all(this.#marksPaths.map((path) => access(path)))
     // Files that were deleted, or hidden by a mount, must not pass for those of this header.
     if (found === undefined || found.disk !== this.#openDisk) await this.#close()
@@ -173,7 +178,7 @@ export class CopyFolder {
       this.#wanted = new Set(this.#marks.flatMap(({ map }) => [...map]))
     }
     const header = found ?? { disk: newUid(this.#deps.random), promised: 0n, failedBoot: '' }
-    // A process that was killed may have left either in the cache alone.
+    // A killed process may have left the marks or the header only in the page cache.
     await this.#saveMarks()
     await (found ? syncFolder(this.#folder) : this.#save(header))
     this.#openDisk = header.disk
@@ -221,12 +226,12 @@ export class CopyFolder {
   }
 }
 
-/** These operations need little room or give room back, and can be repeated safely. */
+/** These operations need little space or free some, and can be repeated safely. */
 const mayUseReserve = (operation: DiskOperation): boolean =>
   ['open', 'save', 'mark', 'unmark'].includes(operation.type) ||
   (operation.type === 'zero' && operation.mayUnmap)
 
-/** A sector that cannot be read is mended like one that reads wrong: by writing it. */
+/** An unreadable sector is repaired like a corrupt one, by rewriting it. */
 const isDamage = (error: unknown): boolean =>
   error instanceof VolumeCorruptError || error instanceof VolumeIoError
 
@@ -249,7 +254,7 @@ async function hashesOf(volume: BlockVolume, range: Range): Promise<string[]> {
   return hashes
 }
 
-/** None: the folder is nobody's copy. */
+/** Reads `copy.json`. Returns undefined if the directory holds no replica. */
 async function readCopyHeader(folder: string): Promise<CopyHeader | undefined> {
   const path = join(folder, HEADER_FILE)
   const bytes = await readPrivateFile(path, HEADER_BYTES_MAX)

@@ -1,5 +1,5 @@
 /**
- * Where two disks may differ. It needs nothing of Node, so that cores can import it.
+ * Tracks where two disks may differ. It uses no Node APIs, so other cores can import it.
  *
  * @packageDocumentation
  */

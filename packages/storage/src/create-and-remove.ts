@@ -1,4 +1,7 @@
-/** A volume is there while its record is: copies are made before it, and erased after it. */
+/**
+ * Creates and removes volumes. A volume exists while its record does, so replicas are created
+ * before the record and erased after it.
+ */
 import type { FencingLeases, LeaseView, Logger, NodeId, Random } from '@mycelium/interface'
 import { keyCheckOf } from './cipher.ts'
 import { isFault, type Reply, type Request } from './core/messages.ts'
@@ -18,7 +21,7 @@ export interface Errands {
   readonly leases: FencingLeases
   readonly random: Random
   readonly logger?: Logger
-  /** Rejects if the copy does not answer in time. */
+  /** Sends one request to a replica. Rejects if it does not respond in time. */
   ask(node: NodeId, name: string, request: Request, signal?: AbortSignal): Promise<Reply>
 }
 
@@ -35,7 +38,7 @@ export async function createVolume(
   const encryption = key === undefined ? {} : { keyCheck: keyCheckOf(key, uid) }
   const { lease } = await acquireUnchanged(errands.leases, id, refuseExisting, { signal })
   try {
-    // By chance, so that no user of an earlier volume of this id can resume on this one.
+    // Start at a random value, so no user of an earlier volume with this id can resume on this one.
     const continuity = Number.parseInt(uid.slice(0, 12), 16)
     const base = { uid, sizeBytes, copiesMin, continuity, ...encryption }
     const name = copyName(id, base)
@@ -84,7 +87,7 @@ async function copyOf(node: NodeId, asked: Promise<Reply>): Promise<CopyRecord> 
   return { node, disk: reply.disk, boot: reply.boot, state: 'in-sync', isLeaving: false }
 }
 
-/** A copy that cannot be reached stays where it is. */
+/** Erases a volume's replicas. An unreachable replica is left in place. */
 async function destroy(errands: Errands, name: string, nodes: readonly NodeId[]): Promise<void> {
   const destroying = nodes.map(async (node) => {
     const error = await errands

@@ -1,52 +1,68 @@
 /**
- * An owner reaches copies through {@link DataPath}, and knows no channel, frame or file.
- * What passes it by under a mandate lies in `native/`.
+ * An owner reaches replicas through {@link DataPath}, and knows nothing of channels, frames or
+ * files. The fast path, which bypasses it during a delegation, is in `native/`.
  */
 import type { NodeId } from '@mycelium/interface'
 import type { Reply, Request } from './core/messages.ts'
 
+/** The data path that an engine uses. */
 export interface DataPathChoice {
   readonly kind: 'native' | 'typescript'
-  /** Why it is not native. */
+  /** Why the data path is not native. */
   readonly reason?: string
 }
 
-/** Where the native threads of other nodes connect. Nothing listens before the first one asks. */
+/**
+ * Where to accept lanes: the direct TLS connections from other nodes' native threads. Nothing
+ * listens until the first lane is requested.
+ */
 export interface LanesInit {
-  /** Addresses to listen on. */
+  /** The addresses to listen on. */
   readonly hosts: readonly string[]
-  /** Of TCP. @default any */
+  /**
+   * The TCP port.
+   * @default any free port
+   */
   readonly port?: number
-  /** Hosts under which others reach this node now. @default `hosts` */
+  /**
+   * Returns the hosts at which others can currently reach this node.
+   * @default `hosts`
+   */
   readonly reachable?: () => readonly string[]
 }
 
-/** To one copy: requests arrive in order, or it is lost. No method throws. */
+/** A connection to one replica. Requests arrive in order, or it is lost. No method throws. */
 export interface Line {
   send(id: number, request: Request): void
   close(): void
 }
 
-/** Never called from within a method of the line. */
+/** The callbacks of a connection. They are never called from within one of its methods. */
 export interface LineListener {
   readonly onReply: (id: number, reply: Reply) => void
   readonly onLost: (cause: unknown) => void
 }
 
-/** Keeps the copies of this node for all owners until it is disposed of. */
+/** Connects to replicas, and serves this node's replicas to all owners until it is disposed of. */
 export interface DataPath extends AsyncDisposable {
-  /** @param name - as {@link copyName} makes it */
+  /**
+   * Connects to a replica.
+   * @param name - the result of {@link copyName}
+   */
   connect(node: NodeId, name: string, listener: LineListener): Line
   /** See `EmbeddedEngine.discardBrokenCopy`. */
   discardBroken(name: string, signal: AbortSignal): Promise<void>
 }
 
-/** Also that of its folder. With the uid in it, no volume ever touches the files of another. */
+/**
+ * Returns the name of a replica and its directory. It includes the uid, so a volume never touches
+ * another's files.
+ */
 export const copyName = (id: string, { uid }: { readonly uid: string }): string => `${id}.${uid}`
 
 export const isCopyName = (name: string): boolean => /^[\w-]{1,64}[.][0-9a-f]{32}$/.test(name)
 
-/** On a line of its own. */
+/** Sends one request on a connection of its own. */
 export async function askOnce(
   connect: (listener: LineListener) => Line,
   request: Request,

@@ -55,10 +55,12 @@ import { acquireUnchanged, giveUp, leaseNameOf, recordIn } from './volume-leases
 import { WORD } from './wire.ts'
 
 export interface EmbeddedEngineDeps {
-  /** Whoever may open one for `storage/` may read, write and erase every copy of this node. */
+  /**
+   * Any node that can open a channel for `storage/` can read, write and erase every local replica.
+   */
   readonly channels: BulkChannelProvider
   readonly leases: FencingLeases
-  /** That of `leases`: `validUntil` is read by it. Both have the same default. */
+  /** The clock of `leases`, against which `validUntil` is checked. Both have the same default. */
   readonly clock: Clock
   readonly random: Random
   /** @default openFileVolume */
@@ -67,26 +69,35 @@ export interface EmbeddedEngineDeps {
 }
 
 export interface EmbeddedEngineInit {
-  /** As `channels` and `leases` call this node. */
+  /** This node's id in `channels` and `leases`. */
   readonly self: NodeId
-  /** For copies and sockets; made with mode 0700. */
+  /** The directory for replicas and sockets. It is created with mode 0700. */
   readonly folder: string
   /**
-   * A copy that leaves a request unanswered for so long is left behind; 100 to 600,000. Shorter:
-   * writes wait less for a dead one. Longer: a busy one need not catch up so often.
+   * The timeout after which an unresponsive replica is dropped from the in-sync set, from 100 to
+   * 600,000. With a shorter one, writes wait less for a failed replica. With a longer one, a busy
+   * replica has to catch up less often.
    *
    * @default 5_000
    */
   readonly slowMs?: number
-  /** Changes whenever the folder may have lost unflushed writes. @default the kernel's boot id */
+  /**
+   * An id that changes whenever the directory may have lost unflushed writes.
+   * @default the kernel's boot id
+   */
   readonly boot?: string
-  /** `auto`: native where it can be had. `native`: else `start` rejects. @default 'auto' */
+  /**
+   * `auto` uses the native path if it is available. With `native`, `start` rejects if it is not.
+   * @default 'auto'
+   */
   readonly dataPath?: 'auto' | DataPathChoice['kind']
-  /** Without it, owners on other nodes reach the copies of this one in TypeScript only. */
+  /**
+   * Without lanes, owners on other nodes reach this node's replicas only by the TypeScript path.
+   */
   readonly lanes?: LanesInit
   /**
-   * Room that the file `reserve` holds back, so that volumes open and take discards on a full
-   * disk; 0 to 64 MiB. It takes at most a sixteenth of the file system.
+   * The space that the file `reserve` holds back, so volumes can open and discard on a full disk; 0
+   * to 64 MiB. It takes at most a sixteenth of the file system.
    *
    * @default 0
    */
@@ -95,10 +106,13 @@ export interface EmbeddedEngineInit {
 
 type Config = EmbeddedEngineInit & { readonly slowMs: number; readonly boot: string }
 
-/** Keeps copies for all nodes between `start` and `stop`, which ends open volumes at once. */
+/**
+ * A volume engine that stores replicas for all nodes between `start` and `stop`. Stopping ends open
+ * volumes at once.
+ */
 export interface EmbeddedEngine extends VolumeEngine, Startable, TypedEvents<EmbeddedEngineEvents> {
   readonly dataPath: DataPathChoice
-  /** Requests of NBD clients that were answered without JavaScript so far. */
+  /** The number of NBD requests that the native thread has served without JavaScript. */
   readonly nativeRequests: number
   open(
     id: string,
@@ -119,7 +133,7 @@ export interface EmbeddedEngine extends VolumeEngine, Startable, TypedEvents<Emb
 }
 
 /**
- * The engine that needs nothing but the nodes: whole copies in their folders.
+ * Creates an engine that needs no external storage: each node keeps full replicas in a directory.
  *
  * @throws {RangeError} a value of `init` is out of range
  */
@@ -140,7 +154,7 @@ export function createEmbeddedEngine(
   return new Engine(withClockAndRandom({ ...deps, clock }), { ...init, slowMs, boot })
 }
 
-/** For making, erasing and closing, which must end: so long, or `slowMs` if that is longer. */
+/** The timeout for creating, erasing and closing. `slowMs` applies instead if it is longer. */
 const ERRAND_MS = 15_000
 
 class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine {
@@ -150,7 +164,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
   readonly #init: Config
   readonly #reserve: Reserve
   readonly #stopped = new AbortController()
-  /** Ids that are open or being opened. */
+  /** The ids of the volumes that are open or being opened. */
   readonly #taken = new Set<string>()
   readonly #drivers = new Set<OwnerDriver>()
   readonly #opened = new Set<AsyncDisposable>()
@@ -320,7 +334,9 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     })
   }
 
-  /** A thread that cannot start, for want of memory or descriptors, is done without. */
+  /**
+   * Creates a volume's fast path, unless the thread cannot start for lack of memory or descriptors.
+   */
   #deputyOf(volume: OwnedVolume, lease: FencingLease): NativeFastPath | undefined {
     if (this.#thread === undefined) return undefined
     try {
@@ -342,7 +358,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     if (lease.name !== name)
       throw new RangeError(`writer must be the lease ${name}, got ${lease.name}`)
     for (const driver of this.#drivers) driver.endIfFenced()
-    // Before the record is read: an owner that closes meanwhile may still change it.
+    // Check before reading the record, because an owner that is closing may still change it.
     if (this.#taken.has(id)) throw new StorageBusyError(`volume ${id}`)
     this.#taken.add(id)
     let driver: OwnerDriver | undefined
@@ -358,10 +374,10 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
       }
       const found = recordIn(id, view)
       if (key !== undefined) blockKeyOf(id, found, key)
-      // After a new user, no earlier one may go on with what it remembers of the disk.
+      // After a new user, no earlier one may resume with its cached view of the disk.
       const continuity = found.continuity + (isWriter && resume === undefined ? 1 : 0)
       driver = new OwnerDriver(
-        // Later: a listener must not enter the core while its effects are carried out.
+        // Events are deferred, because a listener must not reenter the core while its effects run.
         {
           ...this.#deps,
           path: this.#path,
@@ -407,7 +423,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     return this.#running.path
   }
 
-  /** `stop` aborts it, and waits for it. */
+  /** Runs `work` as a call that `stop` aborts and waits for. */
   async #call<Result>(
     options: AbortOptions | undefined,
     work: (signal: AbortSignal) => Promise<Result>,

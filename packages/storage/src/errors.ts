@@ -11,7 +11,7 @@ export class StorageNotFoundError extends KnownError<typeof StorageNotFoundError
   }
 }
 
-/** A volume has this id already. */
+/** A volume with this id already exists. */
 export class StorageExistsError extends KnownError<typeof StorageExistsError> {
   static readonly kind = { name: 'StorageExistsError', code: 'ERR_STORAGE_EXISTS' } as const
   readonly volume: string
@@ -22,7 +22,7 @@ export class StorageExistsError extends KnownError<typeof StorageExistsError> {
   }
 }
 
-/** The volume is open in this engine or is being moved, or another engine has the folder. */
+/** The volume is open in this engine or is being moved, or another engine uses the directory. */
 export class StorageBusyError extends KnownError<typeof StorageBusyError> {
   static readonly kind = { name: 'StorageBusyError', code: 'ERR_STORAGE_BUSY' } as const
   readonly what: string
@@ -33,7 +33,7 @@ export class StorageBusyError extends KnownError<typeof StorageBusyError> {
   }
 }
 
-/** A node did not make its copy of a new volume. */
+/** A node failed to create its replica of a new volume. */
 export class StorageCopyError extends KnownError<typeof StorageCopyError> {
   static readonly kind = { name: 'StorageCopyError', code: 'ERR_STORAGE_COPY' } as const
   readonly node: string
@@ -44,7 +44,7 @@ export class StorageCopyError extends KnownError<typeof StorageCopyError> {
   }
 }
 
-/** Answered writes may be gone, or written over: their writer must start anew. */
+/** Acknowledged writes may be lost or overwritten, so their writer must restart. */
 export class StorageWritesLostError extends KnownError<typeof StorageWritesLostError> {
   static readonly kind = {
     name: 'StorageWritesLostError',
@@ -58,7 +58,7 @@ export class StorageWritesLostError extends KnownError<typeof StorageWritesLostE
   }
 }
 
-/** The key is missing, or is not that of the volume. */
+/** The volume's key is missing or wrong. */
 export class StorageKeyError extends KnownError<typeof StorageKeyError> {
   static readonly kind = { name: 'StorageKeyError', code: 'ERR_STORAGE_KEY' } as const
   readonly volume: string
@@ -69,7 +69,7 @@ export class StorageKeyError extends KnownError<typeof StorageKeyError> {
   }
 }
 
-/** `dataPath` is `native`, which cannot be had here. */
+/** `dataPath` is `native`, but the native data path is not available here. */
 export class StorageNoNativeError extends KnownError<typeof StorageNoNativeError> {
   static readonly kind = { name: 'StorageNoNativeError', code: 'ERR_STORAGE_NO_NATIVE' } as const
 
@@ -78,7 +78,7 @@ export class StorageNoNativeError extends KnownError<typeof StorageNoNativeError
   }
 }
 
-/** Too few nodes are fit for the copies. */
+/** Too few nodes are eligible for the replicas. */
 export class StoragePlacementError extends KnownError<typeof StoragePlacementError> {
   static readonly kind = { name: 'StoragePlacementError', code: 'ERR_STORAGE_PLACEMENT' } as const
 
@@ -87,7 +87,7 @@ export class StoragePlacementError extends KnownError<typeof StoragePlacementErr
   }
 }
 
-/** A record, a file or a message is damaged, or of another version. */
+/** A record, file or message is corrupt, or has another version. */
 export class StorageFormatError extends KnownError<typeof StorageFormatError> {
   static readonly kind = { name: 'StorageFormatError', code: 'ERR_STORAGE_FORMAT' } as const
 
@@ -96,7 +96,7 @@ export class StorageFormatError extends KnownError<typeof StorageFormatError> {
   }
 }
 
-/** The engine does not run. */
+/** The engine is not running. */
 export class StorageClosedError extends KnownError<typeof StorageClosedError> {
   static readonly kind = { name: 'StorageClosedError', code: 'ERR_STORAGE_CLOSED' } as const
 

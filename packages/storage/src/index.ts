@@ -1,5 +1,5 @@
 /**
- * Volumes with copies on several machines, that outlive any one of them.
+ * Block volumes that are replicated across machines and survive the loss of any one.
  *
  * @packageDocumentation
  */

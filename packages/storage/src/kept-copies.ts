@@ -8,7 +8,7 @@ import { askOnce, type Line, type LineListener } from './data-path.ts'
 
 export interface KeptCopiesDeps extends CopyFolderDeps {
   readonly clock: Clock
-  /** An owner asked for the replica `disk`, and the folder `name` did not hold it. */
+  /** Called when an owner asks for the replica `disk` and the directory `name` does not hold it. */
   readonly onMissing: (name: string, disk: string) => void
 }
 
@@ -25,7 +25,7 @@ interface Kept {
   readonly sessions: Map<number, LineListener>
 }
 
-/** The copies of this node. Each is open while somebody has a line to it. */
+/** Serves this node's replicas. Each is open while an owner is connected to it. */
 export class KeptCopies {
   readonly #deps: KeptCopiesDeps
   readonly #init: KeptCopiesInit
@@ -85,7 +85,7 @@ export class KeptCopies {
       await askOnce((listener) => this.connect(name, listener), { type: 'destroy' }, signal)
   }
 
-  /** After the last line was closed: resolves when the files are. */
+  /** Resolves when all disk operations have finished. Call it after the last connection closes. */
   async idle(): Promise<void> {
     while (this.#working.size > 0) await Promise.all(this.#working)
   }

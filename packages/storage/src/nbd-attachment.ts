@@ -9,8 +9,8 @@ import type { ReplicatedVolume } from './replicated-volume.ts'
 import type { VolumeAttachment } from './volume-engine.ts'
 
 /**
- * Serves a volume on a socket below `folder`. Its path stays the same for as long as the
- * continuity does: a QEMU that reconnects by itself finds the disk as it left it, or none.
+ * Serves a volume on an NBD socket under `folder`. The path changes with the continuity, so a QEMU
+ * that reconnects finds either the disk as it left it or no socket.
  */
 export async function attachByNbd(
   volume: ReplicatedVolume,
@@ -18,7 +18,7 @@ export async function attachByNbd(
   deputy: NativeFastPath | undefined,
 ): Promise<VolumeAttachment<ReplicatedVolume>> {
   const { id, continuity } = volume
-  // Short, for the whole path of a socket has 107 bytes.
+  // The name is short, because a socket path is limited to 107 bytes.
   const name = hash('sha256', `${uid} ${continuity}`, 'base64url').slice(0, 12)
   const server = createNbdServer({
     folder: join(folder, name),
@@ -43,7 +43,7 @@ export async function attachByNbd(
       deputy?.resign()
       await server.stop()
       deputy?.close()
-      await rmdir(join(folder, name)).catch(() => {}) // a successor may be in it
+      await rmdir(join(folder, name)).catch(() => {}) // A successor may be using it.
       await volume[Symbol.asyncDispose]()
     },
   }

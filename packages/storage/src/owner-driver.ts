@@ -16,23 +16,28 @@ import { type Operation, Owner, type OwnerInput } from './core/owner.ts'
 import { encodeRecord, type VolumeRecord } from './core/record.ts'
 import { copyName, type DataPath, type Line } from './data-path.ts'
 
-/** All but `missing` are about the volumes that are open, or being opened, in this engine. */
+/**
+ * The engine's events. All but `missing` are about volumes that are open, or being opened, here.
+ */
 export interface EmbeddedEngineEvents {
-  /** The record was written. */
+  /** The volume's record was updated. */
   record: { readonly id: string; readonly record: VolumeRecord }
-  /** Writes wait, and why; without a reason: no longer. */
+  /** Writes are blocked for this reason. Without a reason, they have resumed. */
   waiting: { readonly id: string; readonly reason: WaitReason | undefined }
-  /** No copy that can be reached has the block at this offset whole. */
+  /** The block at this offset is damaged on every reachable replica. */
   damaged: { readonly id: string; readonly offset: number }
   /** An owner on any node asked this node for the replica `disk`, and its files were not here. */
   missing: { readonly id: string; readonly disk: string }
 }
 
-/** Who reads and writes under a mandate. */
+/** A fast path that serves reads and writes during a delegation. */
 export interface Deputy {
-  /** @returns false: it cannot, and is to be recalled */
+  /**
+   * Starts serving.
+   * @returns false if it cannot, and must be recalled
+   */
   serve(mandate: Mandate): boolean
-  /** It has stopped on return. */
+  /** Stops serving before it returns, and reports what it did. */
   recall(): Account
 }
 
@@ -56,7 +61,7 @@ interface OwnerDriverInit {
   readonly away: readonly NodeId[]
 }
 
-/** Carries out what the core of an owner says. It begins with its first operation. */
+/** Executes the effects of an owner's state machine. It starts with its first operation. */
 export class OwnerDriver {
   readonly #deps: OwnerDriverDeps
   readonly id: string
@@ -94,13 +99,13 @@ export class OwnerDriver {
     return this.#ended.signal.aborted ? undefined : this.#core.steadyNodes
   }
 
-  /** Resolves when the deputy has got its mandate, or gets none. */
+  /** Requests a delegation. Resolves when the fast path has got it or was refused. */
   async lend(deputy: Deputy, loan: number, signal: AbortSignal): Promise<void> {
     this.#candidate = deputy
     await this.run({ type: 'lend', loan }, signal)
   }
 
-  /** Takes the mandate back, if there is one. */
+  /** Ends the delegation, if there is one. */
   recall(): void {
     const account = this.#deputy?.recall()
     this.#deputy = undefined
@@ -127,7 +132,7 @@ export class OwnerDriver {
     }
   }
 
-  /** At once. All that waits, and all that comes later, is rejected with the reason. */
+  /** Ends the owner at once. Pending and later operations reject with the reason. */
   end(reason: unknown): void {
     if (this.#ended.signal.aborted) return
     this.#ended.abort(reason)
@@ -139,7 +144,10 @@ export class OwnerDriver {
     this.#deps.onEnded()
   }
 
-  /** By the time too: a process that was frozen sees replies before its timers. */
+  /**
+   * Ends the owner if the lease is lost. It checks the clock too, because a process that was frozen
+   * sees replies before its timers.
+   */
   endIfFenced(): void {
     const { clock, lease } = this.#deps
     if (lease.lost.aborted || clock.now() >= lease.validUntil) {
@@ -198,7 +206,7 @@ export class OwnerDriver {
     this.#lines.set(session, line)
   }
 
-  /** The same again until it is certain, for as long as the lease lasts. */
+  /** Writes the record, and retries until it succeeds or the lease ends. */
   #write(record: VolumeRecord): void {
     const { clock, lease, logger } = this.#deps
     const { signal } = this.#ended

@@ -4,8 +4,9 @@ import { REGION_BYTES } from './core/disk-history.ts'
 import { DiskMap, type Refusal } from './core/disk-map.ts'
 
 /**
- * Regions of a disk that may hold what no other host has: marked, durably, before the guest writes
- * there. A crash in the middle of a change leaves old and new marks mixed, and both are right.
+ * A write-intent bitmap: the regions of a disk that may hold data no other host has. A region is
+ * marked durably before the guest writes there. A crash during an update leaves a mix of old and
+ * new marks, and both are valid.
  */
 export class RegionMarks {
   readonly #file: FileHandle
@@ -18,7 +19,10 @@ export class RegionMarks {
     this.#map = map
   }
 
-  /** @throws a `Refused`: the file is that of a larger disk */
+  /**
+   * Opens or creates the file.
+   * @throws a `Refused` if the file belongs to a larger disk
+   */
   static async open(path: string, sizeBytes: number, Refused: Refusal): Promise<RegionMarks> {
     const none = new DiskMap(sizeBytes, REGION_BYTES)
     const file =
@@ -34,22 +38,21 @@ export class RegionMarks {
     }
   }
 
-  /** What is marked, and will be until the next change. */
+  /** The regions that are marked, and stay marked until the next change. */
   get map(): DiskMap {
     return this.#map
   }
 
   /**
-   * Marks these regions and no others, durably when it resolves. Calls that come while another one
-   * is at work are done together.
+   * Marks exactly these regions, durably once it resolves. Calls made during another are batched.
    *
-   * @param regions - called when nothing else is changed; the map is the caller's no longer
+   * @param regions - called when no other change is running; it gives up ownership of the map
    */
   async change(regions: () => DiskMap): Promise<void> {
     this.#next ??= this.#running.then(async () => {
       this.#next = undefined
       const wanted = regions()
-      // Until it is certain what is in the file, only what was there and stays counts.
+      // Until the write completes, only the marks in both the old and the new map are certain.
       this.#map.keep(wanted)
       await writeAll(this.#file, wanted.bytes, 0)
       this.#map = wanted

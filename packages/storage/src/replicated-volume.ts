@@ -20,19 +20,19 @@ import { StorageBusyError } from './errors.ts'
 import type { OwnerDriver } from './owner-driver.ts'
 
 /**
- * An open volume of the embedded engine. An aborted change may still be done, in whole or in part,
- * but never after one that is begun later. Disposing waits for what is under way, which may be
- * waiting for copies: abort that, or stop the engine.
+ * An open volume of the embedded engine. An aborted change may still be applied, fully or partly,
+ * but never after one that starts later. Disposing waits for pending operations, which may be
+ * waiting for replicas: abort them, or stop the engine.
  */
 export interface ReplicatedVolume extends BlockVolume {
-  /** For `resume` of the next owner. */
+  /** The value to pass as `resume` to the next owner. */
   readonly continuity: number
-  /** Reads all that the copies in sync have stored, and mends what is damaged or differs. */
+  /** Reads all data of the in-sync replicas, and repairs what is damaged or differs. */
   scrub(options?: AbortOptions): Promise<ScrubResult>
   /**
-   * Adds, replaces and removes copies. Resolves when exactly these nodes have one, all in sync;
-   * no other is given up before. The wish is recorded: an abort ends only the waiting, and the next
-   * owner goes on with it. Rejects `ERR_STORAGE_BUSY` when a later call takes its place.
+   * Adds, replaces and removes replicas. Resolves when exactly these nodes have one, all in sync;
+   * no other is dropped before that. The request is recorded, so an abort ends only the wait and
+   * the next owner continues the move. Rejects with `ERR_STORAGE_BUSY` if a later call replaces it.
    */
   moveTo(nodes: readonly NodeId[], options?: AbortOptions): Promise<void>
 }
@@ -42,14 +42,14 @@ interface OwnedVolumeInit {
   readonly writer: FencingEpoch | undefined
   readonly driver: OwnerDriver
   readonly key: Uint8Array | undefined
-  /** Called once, when nothing is under way. */
+  /** Called once, when no operation is pending. */
   readonly close: () => Promise<void>
 }
 
 type WriteOptions = AbortOptions & { readonly fua?: boolean }
 type Ask = (operation: Operation) => Promise<Outcome>
 
-/** Checks arguments, encrypts, and cuts operations to the size of messages. */
+/** Validates arguments, encrypts, and splits operations to fit in messages. */
 export class OwnedVolume implements ReplicatedVolume {
   readonly id: string
   readonly blockBytes: number = BLOCK_BYTES
@@ -66,7 +66,7 @@ export class OwnedVolume implements ReplicatedVolume {
     this.#blockKey = init.key && blockKeyOf(init.id, init.driver.record, init.key)
   }
 
-  /** None if it is not encrypted. Throws if it is, and was opened without its key. */
+  /** Returns the XTS key, if the volume is encrypted. Throws if it was opened without its key. */
   requireBlockKey(): Uint8Array | undefined {
     return this.#blockKey ?? blockKeyOf(this.id, this.#init.driver.record, undefined)
   }
@@ -111,7 +111,8 @@ export class OwnedVolume implements ReplicatedVolume {
       const key = this.requireBlockKey()
       for (const part of partsOf({ offset, length: all.length }, PIECE_BYTES)) {
         const from = part.offset - offset
-        // Copied: every copy gets the same, also when it is sent again after the answer.
+        // Copy the data, so every replica gets the same bytes even if they are resent after the
+        // call.
         const bytes = new Uint8Array(all.subarray(from, from + part.length))
         if (key) encrypt(key, part.offset, bytes)
         await ask({ type: 'write', ...part, bytes })
@@ -139,7 +140,7 @@ export class OwnedVolume implements ReplicatedVolume {
     })
   }
 
-  /** As zeroes: what is left undefined would differ from copy to copy. */
+  /** Discards by writing zeroes, because undefined content would differ between replicas. */
   discard(offset: number, length: number, options?: AbortOptions): Promise<void> {
     return this.writeZeroes(offset, length, options)
   }

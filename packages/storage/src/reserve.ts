@@ -12,8 +12,8 @@ export const isDiskFull = (error: unknown): boolean =>
   error instanceof VolumeFullError || diskRefusalOf(error)?.kind === 'full'
 
 /**
- * A file that holds back room for the small writes that opening a volume and discarding need.
- * Data writes wait while its room is lent, because they would take all of it at once.
+ * A file that reserves space for the small writes that opening a volume and discarding need. Data
+ * writes wait while the space is lent out, because they would use all of it at once.
  */
 export class Reserve {
   readonly #folder: string
@@ -37,14 +37,14 @@ export class Reserve {
     return this.#loan?.promise ?? (this.#isShort ? this.fill() : undefined)
   }
 
-  /** Takes the room that the file lacks, as far as the disk has it. It never rejects. */
+  /** Grows the file to its full size, as far as the disk allows. It never rejects. */
   fill(): Promise<void> {
     return (this.#filling ??= this.#change(async () => {
       if (this.#borrowers > 0 || this.#bytesMax === 0) return
       const { blocks, bsize } = await statfs(this.#folder)
       const wantedBytes = Math.min(this.#bytesMax, Math.floor(blocks * bsize * SHARE_MAX))
       const { size } = await stat(this.#path).catch(() => ({ size: 0 }))
-      // A file system that compresses would give no room to zeroes.
+      // The bytes are random, because a compressing file system would allocate no space for zeroes.
       for (let at = size; at < wantedBytes; at += PIECE_BYTES) {
         const bytes = randomBytes(Math.min(PIECE_BYTES, wantedBytes - at))
         await appendFile(this.#path, bytes, { mode: 0o600 })
@@ -52,7 +52,7 @@ export class Reserve {
     }).finally(() => (this.#filling = undefined)))
   }
 
-  /** Runs `work`. If the disk is full, it runs `work` once more with the room of the reserve. */
+  /** Runs `work`. If the disk is full, it frees the reserve and runs `work` once more. */
   async use<Result>(work: () => Promise<Result>): Promise<Result> {
     try {
       return await work()

@@ -1,5 +1,5 @@
 /**
- * The compliance suite of `VolumeEngine`, free of any test runner.
+ * The compliance suite of `VolumeEngine`, independent of any test runner.
  *
  * @packageDocumentation
  */
@@ -9,9 +9,9 @@ import type { VolumeEngine } from './volume-engine.ts'
 
 /** What a case of {@link volumeEngineCases} gets: a network without volumes. */
 export interface VolumeEngineSetup extends AsyncDisposable {
-  /** Of two different nodes. */
+  /** The engines of two different nodes. */
   readonly engines: readonly [VolumeEngine, VolumeEngine]
-  /** Where copies can be. */
+  /** The nodes that can store replicas. */
   readonly nodes: readonly NodeId[]
 }
 
@@ -40,7 +40,7 @@ async function asWriter(
   await writer.release()
 }
 
-/** Its body finds the volume {@link ID}. */
+/** Defines a case whose body starts with the volume {@link ID} already created. */
 function engineCase(
   name: string,
   body: (one: VolumeEngine, other: VolumeEngine, nodes: readonly NodeId[]) => Promise<void>,
@@ -55,7 +55,10 @@ function engineCase(
   }
 }
 
-/** What an open volume must do is in `blockVolumeCases` of `@mycelium/interface/testing`. */
+/**
+ * The cases for an engine. Those for an open volume are `blockVolumeCases` of
+ * `@mycelium/interface/testing`.
+ */
 export const volumeEngineCases: readonly ComplianceCase<VolumeEngineSetup>[] = [
   engineCase('an encrypted volume is read with its key alone', async (one, other, nodes) => {
     const [id, key] = ['secret', filled(7).subarray(0, 64)]

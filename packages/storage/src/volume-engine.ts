@@ -1,4 +1,4 @@
-/** The contract of whatever keeps volumes on several machines. */
+/** The interface of an engine that replicates volumes across machines. */
 import type {
   AbortOptions,
   BlockVolume,
@@ -9,62 +9,80 @@ import type {
 import type { VolumeRecord, VolumeSpec } from './core/record.ts'
 
 export interface AcquireOptions extends AbortOptions {
-  /** So long after its holder died, the volume can be had by another. @default 10_000 */
+  /**
+   * The lease TTL: how long after its holder fails another can take the volume.
+   * @default 10_000
+   */
   readonly ttlMs?: number
-  /** False: reject `ERR_LEASE_HELD` instead. @default true */
+  /**
+   * Whether to wait for a held lease, or else reject with `ERR_LEASE_HELD`.
+   * @default true
+   */
   readonly wait?: boolean
 }
 
 export interface OpenOptions extends AbortOptions {
   /**
-   * For a user that outlived the last owner, such as a running QEMU: the `continuity` under which
-   * it wrote. Rejects `ERR_STORAGE_WRITES_LOST` if an answered write may be gone, or another user
-   * was there since.
+   * The `continuity` under which a user that outlived the last owner, such as a running QEMU,
+   * wrote. The call rejects with `ERR_STORAGE_WRITES_LOST` if an acknowledged write may be lost, or
+   * if another user had the volume since.
    */
   readonly resume?: number
-  /** Nodes that seem dead. Once another copy in sync answers, theirs are not waited for. */
+  /**
+   * Nodes that appear to be down. Once another in-sync replica responds, they are not waited for.
+   */
   readonly away?: readonly NodeId[]
   /**
-   * That of its spec; any other rejects `ERR_STORAGE_KEY`. So do `attach`, reads and writes of an
-   * encrypted volume without it: it opens only to be looked after.
+   * The key from the volume's spec; any other rejects with `ERR_STORAGE_KEY`. Without its key, an
+   * encrypted volume opens only for maintenance: `attach`, reads and writes reject the same way.
    */
   readonly key?: Uint8Array
 }
 
-/** A volume as a disk of other programs on this machine. Disposing does not release the lease. */
+/** A volume served as a disk to other local programs. Disposing does not release the lease. */
 export interface VolumeAttachment<
   Volume extends BlockVolume = BlockVolume,
 > extends AsyncDisposable {
-  /** For `qemu-img`, `fio` and their like. */
+  /** The URI for `qemu-img`, `fio` and similar tools. */
   readonly uri: string
-  /** For `-blockdev` of QEMU, which wants a `node-name` besides. */
+  /** The options for QEMU's `-blockdev`, which also needs a `node-name`. */
   readonly blockdev: Readonly<Record<string, unknown>>
   /** See {@link OpenOptions.resume}. */
   readonly continuity: number
-  /** What is served; it is closed with the attachment. */
+  /** The volume that is served. It closes with the attachment. */
   readonly volume: Volume
 }
 
 /**
- * Volumes that every node can open, one at a time. An id has 1 to 64 letters, digits, `_` and `-`
- * (else `RangeError`); one that no volume has is `ERR_STORAGE_NOT_FOUND`. Errors of leases pass.
- * Where waiting can help, an open volume waits instead of failing, also for room.
+ * Manages volumes that any node can open, one node at a time. An id has 1 to 64 letters, digits,
+ * `_` and `-` (else `RangeError`), and an unknown id gives `ERR_STORAGE_NOT_FOUND`. Lease errors
+ * pass through. An open volume waits instead of failing wherever that can help, even on a full
+ * disk.
  */
 export interface VolumeEngine extends BlockVolumeProvider {
-  /** All zeroes, with a copy on each node. Rejects `ERR_STORAGE_EXISTS`, `ERR_STORAGE_COPY`. */
+  /**
+   * Creates a volume of zeroes with a replica on each node. Rejects with `ERR_STORAGE_EXISTS` or
+   * `ERR_STORAGE_COPY`.
+   */
   create(id: string, spec: VolumeSpec, on: readonly NodeId[], options?: AbortOptions): Promise<void>
-  /** With its data. Rejects `ERR_LEASE_HELD` while somebody holds it. */
+  /** Removes a volume and its data. Rejects with `ERR_LEASE_HELD` while its lease is held. */
   remove(id: string, options?: AbortOptions): Promise<void>
-  /** As its last owner saw it. */
+  /** Returns the record that the volume's last owner wrote. */
   status(id: string, options?: AbortOptions): Promise<VolumeRecord>
-  /** The right to write. Its record is the engine's: never update it, nor get it elsewhere. */
+  /**
+   * Acquires the volume's write lease. Its record belongs to the engine, so never update the lease
+   * or acquire it by other means.
+   */
   acquire(id: string, options?: AcquireOptions): Promise<FencingLease>
-  /** Resolves when older writers are fenced. A reader holds the lease itself while it is open. */
+  /**
+   * Opens a volume, and resolves once older writers are fenced. Without `writer` it is read-only,
+   * and holds the lease itself while open.
+   */
   open(
     id: string,
     init: { readonly writer?: FencingLease },
     options?: OpenOptions,
   ): Promise<BlockVolume>
-  /** Opens it for other programs. */
+  /** Opens a volume and serves it to other programs. */
   attach(id: string, writer: FencingLease, options?: OpenOptions): Promise<VolumeAttachment>
 }

@@ -1,4 +1,4 @@
-/** The lease of a volume holds its record; one without a record is that of no volume. */
+/** Helpers for a volume's lease, which holds its record. Without a record, there is no volume. */
 import {
   type AbortOptions,
   CodedError,
@@ -11,10 +11,16 @@ import { decodeRecord, type VolumeRecord } from './core/record.ts'
 import { StorageNotFoundError } from './errors.ts'
 import type { AcquireOptions } from './volume-engine.ts'
 
-/** Each try is lost to a change by a holder that lives: a standby sees so many in years. */
+/**
+ * The limit on attempts to acquire a lease. Each failed attempt is a record update by a live
+ * holder, and a standby takes years to see this many.
+ */
 const TRIES_MAX = 1_000_000
 
-/** @throws {RangeError} */
+/**
+ * Returns the name of a volume's lease.
+ * @throws {RangeError}
+ */
 export function leaseNameOf(id: string): string {
   if (typeof id === 'string' && /^[\w-]{1,64}$/.test(id)) return `volume/${id}`
   throw new RangeError(`id must be 1 to 64 letters, digits, _ and -, got ${JSON.stringify(id)}`)
@@ -26,9 +32,9 @@ export function recordIn(id: string, { record }: LeaseView): VolumeRecord {
 }
 
 /**
- * Acquires the lease with the record that it has at that very moment.
+ * Acquires the lease atomically with the record that it currently has.
  *
- * @param inspect - throws if it is not wanted as it is
+ * @param inspect - throws to refuse the lease in its current state
  */
 export async function acquireUnchanged<Found>(
   leases: FencingLeases,
@@ -50,7 +56,7 @@ export async function acquireUnchanged<Found>(
   }
 }
 
-/** If it cannot be released, it runs out. */
+/** Releases a lease, or lets it expire if that fails. */
 export async function giveUp(lease: FencingLease): Promise<void> {
   await lease.release().catch(() => lease[Symbol.asyncDispose]())
 }

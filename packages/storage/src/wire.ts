@@ -1,5 +1,5 @@
 /**
- * Requests and replies as bytes, little-endian. The head:
+ * Requests and replies as bytes, little-endian. The header:
  *
  * | at | bytes | what |
  * | --- | --- | --- |
@@ -48,7 +48,7 @@ const FIRST_REPLY = 128
 const FAULTS = ['fenced', 'full', 'failed', 'damaged', 'broken'] as const
 const KINDS = ['data', 'zero', 'hole'] as const
 const LENGTHS_MAX = { read: PIECE_BYTES, hashes: REGION_BYTES, extents: VOLUME_BYTES_MAX }
-/** Names of disks and boots, and hashes. */
+/** The pattern of disk ids, boot ids and hashes. */
 export const WORD: RegExp = /^[\w-]{0,36}$/
 
 interface Fields {
@@ -236,7 +236,7 @@ const decodeRegions = ({ bytes, length }: Fields): number[] => [
   ...DiskMap.decode(bytes, length, REGION_BYTES, StorageFormatError),
 ]
 
-/** 8 bytes each: the length, with the kind in the bits below a block. */
+/** Encodes each extent in 8 bytes: its length, with the kind in the bits below the block size. */
 function encodeExtents(extents: readonly Extent[]): Uint8Array {
   const bytes = new Uint8Array(8 * extents.length)
   for (const [at, { length, kind }] of extents.entries()) {

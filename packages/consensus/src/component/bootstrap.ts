@@ -1,4 +1,4 @@
-/** How a node comes by the charter of its network: it founds the log, or learns of it. */
+/** How a node gets its network's signed genesis: it founds the log, or learns it from a peer. */
 import { join } from 'node:path'
 import { type NodeContext, NotReadyError } from '@mycelium/component'
 import { createCrypto, type MandatedState } from '@mycelium/identity'
@@ -28,9 +28,9 @@ import { NOTHING_RESOLVED, type DecidedState } from './decided-state.ts'
 import { MEMBERS_FOR_A_LIAR } from './terms.ts'
 import type { VoteKeys } from './vote-keys.ts'
 
-/** So long an operator has to go from one node to the next. */
+/** How long consent to a new log lasts, so an operator can give it on each node in turn. */
 const CONSENT_MS = HOUR_MS
-/** The time of a log never goes back, so it must not begin far ahead. */
+/** How far in the future a genesis may be dated. The time of a log never goes back. */
 const AHEAD_MS_MAX = 300_000
 
 /** The log that a node follows. */
@@ -48,21 +48,21 @@ export interface BootstrapDeps {
   readonly followed: () => Followed | undefined
 }
 
-/** A log that this node would found. */
+/** The log that this node would found. */
 interface Plan {
   readonly generation: number
   readonly founders: readonly NodeId[]
 }
 
 export class Bootstrap {
-  /** With the id of its log. */
+  /** The signed genesis that this node follows, and the id of its log. */
   adopted: { readonly charter: SignedGenesis; readonly log: Hash } | undefined
   readonly #deps: BootstrapDeps
   readonly #crypto = createCrypto()
   readonly #serial = new Serial()
-  /** The genesis that this node has signed last. */
+  /** The genesis that this node signed last. */
   #pledged: LogGenesis | undefined
-  /** Of the operator, to give the log up. */
+  /** The operator's consent to abandon the log and found a new one. */
   #consent: (Plan & { readonly until: number }) | undefined
 
   constructor(deps: BootstrapDeps) {
@@ -79,13 +79,16 @@ export class Bootstrap {
     this.#pledged = await readKept(this.#pathOf('pledge'), GENESIS)
   }
 
-  /** @returns who is to found the next log */
+  /**
+   * Records the operator's consent to a new log.
+   * @returns the founders of that log
+   */
   consent(without: readonly NodeId[]): readonly NodeId[] {
     const { state, context, lobby } = this.#deps
     const founders = fullNodesIn(state)
       .filter((node) => !without.includes(node))
       .slice(0, MEMBERS_MAX)
-    // A first founding whose signatures are split is given up as a log is.
+    // A first founding with split signatures is abandoned in the same way as a log.
     const generation = Math.max(this.#generation, 1) + 1
     this.#consent = { generation, founders, until: context.clock.now() + CONSENT_MS }
     lobby.doubt()
@@ -93,10 +96,10 @@ export class Bootstrap {
   }
 
   /**
-   * One try.
+   * Makes one attempt to found the log.
    *
-   * @param awaited - founders that have to answer, beyond a quorum
-   * @returns why it has not worked
+   * @param awaited - founders that must respond even if there is a quorum without them
+   * @returns why it failed, if it did
    */
   async found(awaited: readonly NodeId[]): Promise<NotReadyError | undefined> {
     const plan = this.#plan
@@ -126,21 +129,23 @@ export class Bootstrap {
     })
   }
 
-  /** For a founder. */
+  /** Returns this node's seat to a founder, if this node plans a log of that generation. */
   async seat(generation: number): Promise<Seat | undefined> {
     if (this.#plan?.generation !== generation) return undefined
     return (await this.#deps.keys.open(generation)).seat
   }
 
-  /** For a founder: the one genesis that this node signs, which is `draft` if that is the first. */
+  /**
+   * Signs a genesis for a founder. A node signs only one, which is `draft` if it has signed none.
+   */
   pledge(draft: LogGenesis, from: NodeId): Promise<SignedGenesis | undefined> {
     return this.#serial.run(async () => {
       const plan = this.#plan
       if (plan === undefined) return undefined
-      // Who has split the signatures of one founding, and is left out, must not split the next.
+      // An excluded node that split the signatures of one founding must not split the next.
       if (plan.generation > 1 && !plan.founders.includes(from)) return undefined
       let genesis = this.#pledged
-      // Only an operator takes a pledge back.
+      // Only an operator can withdraw a signature.
       if (genesis === undefined || (plan.generation > 1 && !this.#fits(genesis))) {
         if (!this.#fits(draft)) return undefined
         await writeKept(this.#pathOf('pledge'), GENESIS, draft)
@@ -154,7 +159,7 @@ export class Bootstrap {
     })
   }
 
-  /** Takes the log of another node, if that is the network's. */
+  /** Adopts another node's log, if it is the network's. */
   async learn(from: NodeId): Promise<void> {
     const { lobby, state } = this.#deps
     const charter = await lobby.ask(from, { type: 'charter' }, CHARTER)
@@ -173,11 +178,14 @@ export class Bootstrap {
     const full = fullNodesIn(state)
     const left = followed()?.deciders.filter((node) => full.includes(node))
     if (left === undefined) return false
-    // Both: a node that is catching up knows the few members of long ago.
+    // Check both sets, because a node that is catching up knows only the few early members.
     return (left.length === 0 || hasHonest(holders, left)) && hasHonest(holders, full)
   }
 
-  /** One after the other: of two that found at once, the later takes over what the first began. */
+  /**
+   * Collects signatures one node at a time, so the later of two concurrent founders adopts the
+   * earlier one's genesis.
+   */
   async #gather(draft: LogGenesis, nodes: readonly NodeId[]): Promise<SignedGenesis> {
     let genesis = draft
     const pledges: Signed<Hash>[] = []
@@ -225,7 +233,7 @@ export class Bootstrap {
     })
   }
 
-  /** Whether this node would have drafted it too. */
+  /** Returns whether this node would have drafted the same genesis. */
   #fits(genesis: LogGenesis): boolean {
     const plan = this.#plan
     const { founders, foundedAt } = genesis

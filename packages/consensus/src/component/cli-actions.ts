@@ -1,4 +1,4 @@
-/** What the commands do, and print. */
+/** The actions and the output of the consensus commands. */
 import { type ClientInit, EXIT_NOT_READY, EXIT_OK, nodeId, UsageError } from '@mycelium/component'
 import {
   type CommandContext,

@@ -1,4 +1,4 @@
-/** What people type. What the commands do is imported when one is called. */
+/** The command-line definitions. A command's action is imported only when it runs. */
 import {
   type Act,
   type AddCommand,

@@ -10,7 +10,7 @@ import {
 import * as z from 'zod'
 import { ROTATED } from './terms.ts'
 
-/** A log may have to be founded first. */
+/** The command timeout. It allows for the log to be founded first. */
 const FOUNDING_SILENCE_MS = 120_000
 
 const byId = z.lazy(() =>
@@ -22,12 +22,12 @@ export const logStatus = z.lazy(() =>
     log: z.string(),
     height: z.int(),
     members: z.array(nodeId),
-    /** Members that are connected and can vote. */
+    /** The number of members that are connected and can vote. */
     reached: z.int(),
     quorum: z.int(),
-    /** 0: it bears crashes only. */
+    /** The number of Byzantine members tolerated. 0 means crash faults only. */
     liarsMax: z.int(),
-    /** Proposals to which this member has said nothing. */
+    /** The number of proposals that this member has neither approved nor rejected. */
     waiting: z.int(),
     message: z.string(),
   }),
@@ -39,13 +39,13 @@ const proposal = z.lazy(() =>
     what: z.string(),
     by: nodeId,
     state: z.enum(['pending', 'rejected', 'decided']),
-    /** Milliseconds since 1970: of its decision, or else of its proposal. */
+    /** When it was decided, or else proposed, in milliseconds since 1970. */
     at: z.int(),
     height: z.int().optional(),
-    /** Until it is decided: by connected members. */
+    /** The connected members that approve it. Present until it is decided. */
     approvedBy: z.array(nodeId).optional(),
     rejectedBy: z.array(nodeId).optional(),
-    /** Why this node does not sign it. */
+    /** Why this node refuses to sign it. */
     objection: z.string().optional(),
   }),
 )
@@ -59,7 +59,7 @@ const VOTING = {
 } as const
 const READING = { authority: 'read', where: 'daemon' } as const
 
-/** What a node can be asked about decisions, trust and evidence. */
+/** The commands that a node serves for decisions, trust and evidence. */
 export const CONSENSUS_COMMANDS = {
   propose: {
     summary: "Propose a change to the full nodes, with this node's approval",
@@ -92,7 +92,7 @@ export const CONSENSUS_COMMANDS = {
     input: z.lazy(() => z.object({ last: z.int().min(1).max(1_000).default(20) })),
     output: z.lazy(() =>
       z.object({
-        /** Absent: the network has no log yet. */
+        /** The log's status, which is absent if the network has no log yet. */
         status: logStatus.optional(),
         message: z.string(),
         policies: z.record(z.string(), z.string()),
@@ -104,7 +104,7 @@ export const CONSENSUS_COMMANDS = {
     summary: 'Agree to start a new log from the last state after permanent quorum loss',
     ...VOTING,
     input: z.lazy(() => z.object({ without: z.array(nodeId).max(1_024).default([]) })),
-    /** `status`: of the new log; absent: more of `founders` have to agree. */
+    /** `status` is that of the new log. It is absent while more of `founders` must agree. */
     output: z.lazy(() => z.object({ founders: z.array(nodeId), status: logStatus.optional() })),
   },
   trust: {
@@ -123,9 +123,9 @@ export const CONSENSUS_COMMANDS = {
             height: z.int(),
             at: z.int(),
             cause: z.string(),
-            /** After it. */
+            /** The trust after the event. */
             points: z.int(),
-            /** Absent where time alone was the cause. `bytes`: base64. */
+            /** The proof, with `bytes` in base64. It is absent if only time caused the event. */
             certificate: z
               .object({ id: z.string(), signers: z.array(nodeId), bytes: z.string() })
               .optional(),
@@ -160,4 +160,5 @@ export type CommandResult<Name extends keyof Commands> = ResultOf<Commands[Name]
 export type LogStatus = z.output<typeof logStatus>
 export type ProposalStatus = z.output<typeof proposal>
 
+/** Sends a consensus command to the daemon. */
 export const carryOut: Client<Commands> = clientOf(CONSENSUS_COMMANDS)

@@ -7,7 +7,7 @@ import { CONSENSUS_COMMANDS, logStatus, type LogStatus } from './commands.ts'
 import { metricsOf } from './metrics.ts'
 import { RULES, SERVICE } from './terms.ts'
 
-/** What the full nodes decide together, and the trust that follows from it, in a node. */
+/** The component for the BFT decisions of full nodes, and the trust that follows from them. */
 export const consensusComponent: Component = defineComponent({
   name: 'consensus',
   isJudge: true,
@@ -15,7 +15,7 @@ export const consensusComponent: Component = defineComponent({
   isWantedAtStart: (_, { dataFolder }) => existsSync(join(dataFolder, 'components/consensus')),
   settings: {
     shape: {
-      /** Proposals that this node approves without a person. */
+      /** The kinds of proposals that this node approves automatically. */
       autoApprove: z
         .array(z.enum(RULES, `must be of ${RULES.join(', ')}`), 'must be a list of texts')
         .default(['exclude-proven']),

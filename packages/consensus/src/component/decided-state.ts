@@ -1,17 +1,17 @@
-/** What holds after the decisions so far: the same on every node. */
+/** The state that results from the decisions so far. It is the same on every node. */
 import { type Act, type Mandate, permitOf, publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { list, nested, optional, pair, struct, text } from '../wire.ts'
 import { MANDATE, type Motion, PROPOSAL, type Proposal, PROPOSAL_BYTES_MAX } from './proposal.ts'
 
-/** The newest are kept: each is carried out within moments of its decision. */
+/** How many of the newest duties are kept. Each is executed moments after its decision. */
 const DUTIES_MAX = 64
 
 export interface DecidedState {
   readonly policies: readonly (readonly [name: string, value: string])[]
-  /** Absent: one authority's signature admits, excludes and rotates. */
+  /** The quorum policy. Without one, a single authority can admit, exclude and rotate keys. */
   readonly mandate: Mandate | undefined
-  /** Decided proposals that somebody has to carry out, or has. */
+  /** The decided proposals that a node must execute, or has executed. */
   readonly duties: readonly Proposal[]
 }
 
@@ -41,7 +41,7 @@ export function decidedStateAfter(before: DecidedState, proposal: Proposal): Dec
   return { ...before, mandate, duties: [...before.duties, proposal].slice(-DUTIES_MAX) }
 }
 
-/** A pardon is good once. */
+/** Returns the state without the node's pending pardons, because a pardon applies only once. */
 export function decidedStateAfterPardon(before: DecidedState, node: NodeId): DecidedState {
   const isOther = ({ body: { motion } }: Proposal): boolean =>
     motion.type !== 'pardon' || motion.node !== node
@@ -53,7 +53,7 @@ function membersAfter(members: readonly NodeId[], motion: Motion): readonly Node
   return motion.type === 'exclude' ? members.filter((node) => node !== motion.node) : members
 }
 
-/** Of the facts by which authorities carry it out. */
+/** Returns the permits for the facts with which authorities execute a proposal. */
 export const permitsOf = (proposal: Proposal): readonly string[] => actsOf(proposal).map(permitOf)
 
 function actsOf({ body: { motion }, signer }: Proposal): readonly Act[] {

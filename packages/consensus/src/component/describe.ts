@@ -1,4 +1,4 @@
-/** A log, its proposals and its members' trust, as people are told of them. */
+/** Describes a log, its proposals and its members' trust for users. */
 import type { ComponentStatus, Standing } from '@mycelium/component'
 import { createCrypto } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
@@ -28,7 +28,7 @@ const CAUSES: Readonly<Record<TrustCause, string>> = {
 
 const counted = (count: number, what: string): string => `${count} ${what}${count === 1 ? '' : 's'}`
 
-/** What so many members bear. */
+/** Describes the quorum and the fault tolerance of a log with this many members. */
 export function bearingOf(count: number): string {
   const liars = liarsMaxOf(count)
   const bears =
@@ -89,7 +89,7 @@ export function warningsOf(council: Reconciler): NonNullable<ComponentStatus['wa
 export const decidedOf = ({ minutes }: Reconciler): ProposalStatus[] =>
   minutes.decided.map((one) => ({ ...one, state: 'decided' }))
 
-/** Oldest first. */
+/** Lists the undecided proposals, oldest first. */
 export function openProposalsOf({ docket }: ReconcilerDeps, council: Reconciler): ProposalStatus[] {
   const items = [...docket.items].filter(([id]) => !council.isDecided(id))
   if (items.length === 0) return []

@@ -1,4 +1,4 @@
-/** Evidence as a text that outlives mail, chat and editors. */
+/** Encodes evidence as text that survives mail, chat and editors. */
 import { UsageError } from '@mycelium/component'
 import { decodeText } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
@@ -8,7 +8,7 @@ import { MalformedError, UnprovenError } from '../errors.ts'
 import type { Hash } from '../wire.ts'
 import { asOneWord } from './terms.ts'
 
-/** The longest dossier, in base64 and UTF-16. */
+/** The maximum file size, which fits the longest dossier in base64 and UTF-16. */
 export const EVIDENCE_FILE_BYTES_MAX = 2 ** 27
 
 const BEGIN = '-----BEGIN MYCELIUM EVIDENCE-----'
@@ -26,7 +26,7 @@ export interface Verdict {
   readonly against: readonly NodeId[]
   readonly type: Evidence['type']
   readonly what: string
-  /** As the log names it. */
+  /** The network's name, as the log gives it. */
   readonly network: string
   readonly log: Hash
 }
@@ -40,9 +40,10 @@ export function evidenceFileOf(dossier: Dossier): string {
 }
 
 /**
- * @param expected - the id of a log
- * @throws {UsageError} it is no file of evidence
- * @throws {UnprovenError} it proves nothing, is of another log, or needs `expected`
+ * Verifies a file of evidence.
+ * @param expected - the id of the log that it must come from
+ * @throws {UsageError} the file holds no evidence
+ * @throws {UnprovenError} it proves nothing, belongs to another log, or needs `expected`
  */
 export function checkEvidenceFile(file: Uint8Array, expected?: string): Verdict {
   if (expected !== undefined && !/^[0-9a-f]{64}$/i.test(expected)) {
@@ -78,7 +79,7 @@ function bytesIn(text: string): Uint8Array {
   if (more !== undefined)
     throw new UsageError('the file has several pieces of evidence: check each alone')
   if (!rest.includes(END)) throw new UsageError('the evidence is cut off: its last line is missing')
-  // Line ends as JSON writes them, and the marks of a quoted mail.
+  // Strip JSON-escaped line ends and the quote marks of mail.
   const base64 = rest.slice(0, rest.indexOf(END)).replace(/\\[nr]|[\s>]/g, '')
   return new Uint8Array(Buffer.from(base64, 'base64'))
 }

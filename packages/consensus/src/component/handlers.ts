@@ -1,4 +1,4 @@
-/** The commands, in a daemon. */
+/** The daemon's handlers for the consensus commands. */
 import { ConflictError, type Handlers, NotReadyError, UsageError } from '@mycelium/component'
 import { createCrypto, createSigner, publicKeyOf, mandatedOf } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
@@ -27,9 +27,9 @@ import { bearingOf, decidedOf, openProposalsOf, statusOf, trustOf } from './desc
 import { policyIn } from './decided-state.ts'
 import { MEMBERSHIP, POLICIES, shortOf } from './terms.ts'
 
-/** For what other nodes have had for a moment: a proposal, a new log. */
+/** How long to wait for a proposal or a new log that other nodes have just got. */
 const NEWS_MS = 2_000
-/** A command waits so long for the decision of what has its approvals. */
+/** How long a command waits for the decision on a proposal that has enough approvals. */
 const DECISION_MS = 15_000
 
 type Outcome = CommandResult<'propose'>
@@ -63,13 +63,13 @@ export function handlersOf(chamber: LogManager): Handlers<Commands> {
   }
 }
 
-/** `undefined`: there is no log. */
+/** Returns the log's reconciler, or undefined if there is no log. Throws if it failed to open. */
 function councilOf({ council, failure }: LogManager): Reconciler | undefined {
   if (council || failure === undefined) return council
   throw new NotReadyError(`the log of decisions is not open: ${failure}`)
 }
 
-/** Without a log, as it would be with one. */
+/** Returns this node's view of the network. Without a log, it assumes the would-be founders. */
 function outlookIn({ council, state, context, resolved }: LogManager): Outlook {
   const deciders = fullNodesIn(state).slice(0, MEMBERS_MAX)
   return (
@@ -112,7 +112,7 @@ async function propose(
   const objection = objectionTo(motion, outlookIn(chamber))
   if (objection) throw new UsageError(`cannot propose ${what}: ${objection}`)
   const council = await chamber.convene(options)
-  // Two people who want the same must not split the approvals.
+  // Reuse an equal proposal, so two operators who want the same do not split the approvals.
   const same = openProposalsOf(chamber, council).find(
     (one) =>
       one.what === what &&
@@ -252,7 +252,7 @@ interface Listed {
   readonly against: NodeId[]
 }
 
-/** The log takes only evidence that changes somebody's trust. */
+/** Lists the evidence in the log, which accepts only evidence that changes a member's trust. */
 async function evidenceIn(council: Reconciler | undefined): Promise<Listed[]> {
   if (council === undefined) return []
   const found = new Map<Hash, Listed>()

@@ -1,2 +1,2 @@
-/** This package as a part of a node. It needs the optional peer dependencies. */
+/** The node component of this package. It needs the optional peer dependencies. */
 export { consensusComponent } from './component.ts'

@@ -1,4 +1,4 @@
-/** The parts of the component, and their life: from no log to one, and from one to the next. */
+/** Owns the component's parts, and manages the lifecycle from no log to a log, and to the next. */
 import { join } from 'node:path'
 import {
   codeOf,
@@ -25,11 +25,14 @@ import { VoteKeys } from './vote-keys.ts'
 
 /** The time between two passes of the reconcile loop while nothing wakes it. */
 const POLL_INTERVAL_MS = 1_000
-/** The others start their component first. For half of it, all connected ones are awaited. */
+/**
+ * How long founding may take, since the others must start their component first. For the first
+ * half, it waits for all connected nodes.
+ */
 const FOUNDING_MS = 20_000
-/** For the other members to open a log that this node has just opened. */
+/** How long to wait for the other members to open a log that this node has just opened. */
 const SEATING_MS = 5_000
-/** After each failure but the first, as of a full disk. */
+/** The delay before reopening the log after any failure but the first, such as a full disk. */
 const REOPEN_MS = 10_000
 
 export class LogManager implements ReconcilerDeps, AsyncDisposable {
@@ -40,13 +43,13 @@ export class LogManager implements ReconcilerDeps, AsyncDisposable {
   readonly lobby: PeerRpc
   readonly looks: ReconcileLoop
   readonly founding: Bootstrap
-  /** Absent: there is no log, or it cannot be opened. */
+  /** The open log's reconciler. It is absent if there is no log or it cannot be opened. */
   council: Reconciler | undefined
-  /** Of the last look, in words. */
+  /** Why the last reconcile pass failed, if it did. */
   failure: string | undefined
   readonly #keys: VoteKeys
   readonly #ended = new AbortController()
-  /** While there is no council. */
+  /** The saved progress, which is used while no log is open. */
   #minutes: Progress | undefined
   #founders = 0
   #openedAt = 0
@@ -79,7 +82,7 @@ export class LogManager implements ReconcilerDeps, AsyncDisposable {
     this.founding = new Bootstrap({ context, state, lobby, keys, followed: () => this.council })
   }
 
-  /** It has a log, or is founding one. */
+  /** Whether this node has a log or is founding one. */
   get isInUse(): boolean {
     return this.founding.adopted !== undefined || this.#founders > 0
   }
@@ -88,7 +91,7 @@ export class LogManager implements ReconcilerDeps, AsyncDisposable {
     return (this.council?.minutes ?? this.#minutes)?.resolved ?? NOTHING_RESOLVED
   }
 
-  /** Before the node listens: from here on what was decided holds. */
+  /** Loads the saved state. Call it before the node listens, so decisions apply from the start. */
   async load(): Promise<void> {
     this.#minutes = await openProgress(this.context)
     await this.founding.load()
@@ -101,7 +104,7 @@ export class LogManager implements ReconcilerDeps, AsyncDisposable {
     this.#looking = this.looks.run(() => this.#look())
   }
 
-  /** Founds the log if there is none. Rejects `ERR_NODE_NOT_READY`. */
+  /** Returns the open log, founding it if there is none. Rejects with `ERR_NODE_NOT_READY`. */
   async convene(options: AbortOptions): Promise<Reconciler> {
     const { clock, fabric } = this.context
     const patientUntil = clock.now() + FOUNDING_MS / 2
@@ -123,7 +126,7 @@ export class LogManager implements ReconcilerDeps, AsyncDisposable {
     await this.looks.until(() => this.#isOpen || this.failure !== undefined, options)
     const { council } = this
     if (!council) throw new NotReadyError(`the log of decisions is not open: ${this.failure}`)
-    // The others open a new log a moment later, and would miss what is asked of them until then.
+    // The others open a new log a moment later, and would miss requests sent before that.
     const isFull = (): boolean => {
       const { deciders, voters } = council
       return fabric.peers.every(({ peer }) => !deciders.includes(peer) || voters.includes(peer))
@@ -227,7 +230,7 @@ export class LogManager implements ReconcilerDeps, AsyncDisposable {
   async #hear(from: NodeId, card: Card): Promise<void> {
     const { founding } = this
     if (card.log === undefined) {
-      // That it has none may be what was missing to believe another.
+      // That this node has no log may be the missing fact for accepting another node's log.
       const holder = [...this.lobby.cards].find(([, { log }]) => log !== undefined)
       if (holder && !founding.adopted) await founding.learn(holder[0])
     } else if (card.log === founding.adopted?.log) await this.council?.hear(from, card)

@@ -1,7 +1,7 @@
 import type { Metric } from '@mycelium/component'
 import type { LogStatus } from './commands.ts'
 
-/** All are 0 without a log. */
+/** Returns the metrics of the log. All are 0 without one. */
 export function metricsOf(status: LogStatus | undefined, barred: number): readonly Metric[] {
   const gauge = (name: string, help: string, value = 0): Metric => ({
     name: `mycelium_decisions_${name}`,

@@ -1,4 +1,4 @@
-/** What nodes tell each other beside the log: which log they follow, and what they approve. */
+/** The RPC between nodes outside the log: which log each follows, and what it approves. */
 import type { Clock, Logger, MessageTransport, NodeId } from '@mycelium/interface'
 import { GENESIS_DATA_BYTES_MAX, MEMBERS_MAX } from '../constants.ts'
 import { GENESIS, type LogGenesis } from '../core/lineage.ts'
@@ -8,19 +8,19 @@ import { optional, struct, union } from '../wire.ts'
 import { PROPOSALS_MAX } from './proposal.ts'
 
 export const PEER_MESSAGE_BYTES = 2 * GENESIS_DATA_BYTES_MAX
-/** A card is asked for again after so long: the word that it has changed may be lost. */
+/** How often a status card is fetched again, because a change notification may be lost. */
 const CARD_MS = 30_000
-/** The same for a node that did not answer. */
+/** The same interval for a node that did not respond. */
 const SILENT_MS = 5_000
 const ANSWER_MS = 5_000
 
-/** What a node says of itself. */
+/** The status that a node publishes about itself. */
 export interface Card {
   readonly log: Hash | undefined
-  /** Of its minutes. */
+  /** The height of its saved progress. */
   readonly height: number
   readonly seat: Seat | undefined
-  /** Ids of open proposals. */
+  /** The ids of the open proposals that it approves. */
   readonly approved: readonly Hash[]
   readonly rejected: readonly Hash[]
 }
@@ -55,9 +55,9 @@ export interface PeerRpcDeps {
   readonly transport: MessageTransport
   readonly signal: AbortSignal
   readonly card: () => Card
-  /** `undefined`: no. */
+  /** Handles a request. `undefined` declines it. */
   readonly answer: (from: NodeId, question: Question) => Promise<Uint8Array | undefined>
-  /** A card has come. The next one of this node waits for it. */
+  /** Handles a node's card. The next card from that node is not fetched until it resolves. */
   readonly heard: (from: NodeId, card: Card) => Promise<void>
 }
 
@@ -67,14 +67,16 @@ export class PeerRpc {
   readonly #dueAt = new Map<NodeId, number>()
   readonly #reading = new Map<NodeId, Promise<void>>()
   #told: Uint8Array = new Uint8Array()
-  /** The transport took no word of the card for them, as just after they have refused a stream. */
+  /**
+   * The peers that the transport could not notify, for example just after they refused a stream.
+   */
   #untold: readonly NodeId[] = []
 
   constructor(deps: PeerRpcDeps) {
     this.#deps = deps
   }
 
-  /** Of connected nodes that have answered, and of this one. */
+  /** The cards of this node and of the connected nodes that have responded. */
   get cards(): ReadonlyMap<NodeId, Card> {
     return new Map([...this.#cards, [this.#deps.transport.self, this.#deps.card()]])
   }
@@ -97,7 +99,7 @@ export class PeerRpc {
     signal.addEventListener('abort', end)
   }
 
-  /** Tells all if the card of this node has changed, and reads those of `nodes` that are due. */
+  /** Notifies all peers if this node's card has changed, and fetches the due cards of `nodes`. */
   look(nodes: readonly NodeId[]): void {
     const { transport, card } = this.#deps
     const own = encode(CARD, card())
@@ -109,10 +111,13 @@ export class PeerRpc {
     for (const peer of peers) if (nodes.includes(peer)) this.#read(peer)
   }
 
-  /** `undefined`: it says no, nothing, or nonsense. This node may be asked too. */
+  /**
+   * Sends a request to a node, which may be this one. Returns undefined if it declines, does not
+   * respond, or sends an invalid response.
+   */
   async ask<Answer>(node: NodeId, asked: Asked, codec: Codec<Answer>): Promise<Answer | undefined> {
     const { transport, logger } = this.#deps
-    // What fails here, as a full disk, is for the caller to tell.
+    // A local failure, such as a full disk, is thrown for the caller to report.
     const own = node === transport.self ? await this.#answer(node, asked) : undefined
     const timeout = AbortSignal.timeout(ANSWER_MS)
     const signal = AbortSignal.any([this.#deps.signal, timeout])
@@ -125,12 +130,12 @@ export class PeerRpc {
     }
   }
 
-  /** All cards are read again at the next look. */
+  /** Marks all cards as stale, so the next poll fetches them again. */
   doubt(): void {
     this.#dueAt.clear()
   }
 
-  /** After its signal has aborted. */
+  /** Waits for pending fetches. Call it after the signal has aborted. */
   async settled(): Promise<void> {
     await Promise.all(this.#reading.values())
   }
@@ -156,7 +161,7 @@ export class PeerRpc {
       .catch((error: unknown) => logger.log('warn', 'a card is not taken', { node, error }))
       .finally(() => {
         this.#reading.delete(node)
-        // It has changed meanwhile.
+        // The card changed meanwhile.
         if (!this.#dueAt.has(node) && this.#deps.transport.peers().includes(node)) this.#read(node)
       })
     this.#reading.set(node, reading)

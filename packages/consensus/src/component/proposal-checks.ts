@@ -1,4 +1,4 @@
-/** What a node thinks of a motion before a person does. */
+/** The automatic checks that a node makes on a proposal before an operator sees it. */
 import type { MemberStatus } from '@mycelium/component'
 import {
   type Mandate,
@@ -16,20 +16,23 @@ import { MANDATE_ITEMS_MAX, type Motion } from './proposal.ts'
 import { permitsOf, type DecidedState } from './decided-state.ts'
 import { MEMBERS_FOR_A_LIAR, MEMBERSHIP, POLICIES, type Rule } from './terms.ts'
 
-/** A liar that asked for one after the other would use up the changes of members of a log. */
+/**
+ * How many new vote keys a node may get per day. Without a limit, a Byzantine node could use up the
+ * log's membership changes.
+ */
 export const DAILY_SEATS_MAX = 8
 
 /** The network as one node sees it. */
 export interface Outlook {
   readonly state: Pick<MandatedState, 'acts' | 'isNodeRevoked' | 'lastNumberOf'>
   readonly resolved: DecidedState
-  /** Members of the network that it has heard of. */
+  /** The network members that this node has heard of. */
   readonly known: readonly NodeId[]
-  /** Of those, who is one for sure: full nodes, and the connected. */
+  /** Those of `known` that are certainly members: the full nodes and the connected ones. */
   readonly certain: readonly NodeId[]
   readonly deciders: readonly NodeId[]
   readonly barred: readonly NodeId[]
-  /** Of whom a lie is proven. */
+  /** The members with a proven Byzantine fault. */
   readonly liars: readonly NodeId[]
 }
 
@@ -46,18 +49,18 @@ export function outlookOf(
   return { ...log, state, known, certain: among(members.filter((one) => one.state !== 'away')) }
 }
 
-/** Members and keys as they are, and as is decided. */
+/** Returns the quorum policy that covers the current and the decided members and keys. */
 export function mandateOf({ state, known, resolved }: Outlook): Mandate {
   const permits = [...state.acts.map(({ permit }) => permit), ...resolved.duties.flatMap(permitsOf)]
   return { members: known, permits: [...new Set(permits)] }
 }
 
-/** Whether all that counts now goes on counting without the facts of a node above a number. */
+/** Returns whether all current acts stay valid without the node's facts above `lastNumber`. */
 function mayCut({ state, resolved }: Outlook, node: NodeId, lastNumber: number): boolean {
   const kept = state.acts.filter(
     ({ fact }) => fact.number <= lastNumber || nodeIdOf(fact.issuer) !== node,
   )
-  // Any full node states these again.
+  // Exclusions are safe, because any full node issues them again.
   const exclusions = resolved.duties.filter(({ body }) => body.motion.type === 'exclude')
   const safe = new Set([...kept.map(({ permit }) => permit), ...exclusions.flatMap(permitsOf)])
   return (
@@ -66,7 +69,7 @@ function mayCut({ state, resolved }: Outlook, node: NodeId, lastNumber: number):
   )
 }
 
-/** Why this node does not sign it, whoever says yes. */
+/** Returns why this node refuses to sign a motion, even if its operator approves. */
 export function objectionTo(motion: Motion, outlook: Outlook): string | undefined {
   const { mandate } = outlook.resolved
   if (motion.type === 'policy') return objectionToPolicy(motion.name, motion.value)
@@ -122,13 +125,16 @@ function objectionToMandate(mandate: Mandate | undefined, outlook: Outlook): str
   return isTrue ? undefined : 'members or keys are not as it says: propose it again'
 }
 
-/** The rule that would approve it. Who decides about members is always up to people. */
+/**
+ * Returns the auto-approval rule that covers a motion. The membership policy and pardons always
+ * need an operator.
+ */
 export function ruleFor(motion: Motion, { liars }: Outlook): Rule | undefined {
   if (motion.type === 'exclude') return liars.includes(motion.node) ? 'exclude-proven' : undefined
   return motion.type === 'membership' || motion.type === 'pardon' ? undefined : motion.type
 }
 
-/** Whether a node may get another vote key, after these changes of members. */
+/** Returns whether a node may get another vote key, given these membership changes. */
 export function maySeat(
   node: NodeId,
   entries: readonly { readonly body: Entry; readonly header: { readonly time: UnixMs } }[],

@@ -1,4 +1,4 @@
-/** What a full node puts to the members. */
+/** The proposals that a full node puts to the members. */
 import type { Mandate } from '@mycelium/identity'
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import { DAY_MS } from '../constants.ts'
@@ -8,22 +8,27 @@ import { bytes, decode, encode, HASH, type Hash, integer, list, NODE } from '../
 import { oneOf, optional, struct, text, union } from '../wire.ts'
 import { asOneWord, MEMBERSHIP, ROTATED, type Rotated } from './terms.ts'
 
+/** How long a proposal stays open. */
 export const PROPOSAL_MS = 7 * DAY_MS
-/** It has to fit into an entry. */
+/** The maximum size of a proposal, which must fit in a log entry. */
 export const PROPOSAL_BYTES_MAX = 60_000
-/** Open ones of one proposer. */
+/** The maximum number of open proposals per proposer. */
 export const PROPOSALS_MAX = 256
-/** Members of a mandate, and its permits: it has to fit into the genesis of a new log. */
+/**
+ * The maximum number of members, and of permits, in a quorum policy. It must fit in the genesis of
+ * a new log.
+ */
 export const MANDATE_ITEMS_MAX = 4_096
 
+/** The change that a proposal asks for. */
 export type Motion =
   | { readonly type: 'policy'; readonly name: string; readonly value: string }
-  /** With the members and keys as they are; without: back to one signature. */
+  /** Switches to a quorum policy with the current members and keys, or back to one signature. */
   | { readonly type: 'membership'; readonly mandate: Mandate | undefined }
   | { readonly type: 'admit'; readonly node: NodeId; readonly isFull: boolean }
-  /** Its facts up to `lastNumber` go on counting. */
+  /** Excludes a node. Its facts up to `lastNumber` stay valid. */
   | { readonly type: 'exclude'; readonly node: NodeId; readonly lastNumber: number }
-  /** `next`: the public network key, or the hash of the isolation key. */
+  /** Rotates a key. `next` is the public network key, or the hash of the isolation key. */
   | { readonly type: 'rotate'; readonly what: Rotated; readonly next: Uint8Array }
   | { readonly type: 'pardon'; readonly node: NodeId }
 
@@ -56,10 +61,10 @@ export const PROPOSAL_BODY = kind(
   }),
 )
 
-/** Its hash is the id of a proposal. */
+/** The codec of a signed proposal, whose hash is the proposal's id. */
 export const PROPOSAL = kind('signed-motion', signed(PROPOSAL_BODY))
 
-/** One for all: each is judged by what those before it have left. */
+/** All proposals share one key, so each is checked against the state that earlier ones left. */
 const KEY = 'network/proposal'
 
 export const changeOf = (proposal: Proposal): Change => ({
@@ -70,7 +75,7 @@ export const changeOf = (proposal: Proposal): Change => ({
 export const proposalIn = ({ key, data }: Change): Proposal | undefined =>
   key === KEY ? unlessRefused(() => decode(PROPOSAL, data, PROPOSAL_BYTES_MAX)) : undefined
 
-/** As it is typed after `mycelium propose`. */
+/** Formats a motion as it is typed after `mycelium propose`. */
 export function wordsOf(motion: Motion): string {
   switch (motion.type) {
     case 'policy':

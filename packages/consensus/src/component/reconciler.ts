@@ -1,4 +1,4 @@
-/** A node in one log: it follows what is decided, and does its part as a member. */
+/** A node's part in one log: it applies the decisions, and does the work of a member. */
 import { createHmac } from 'node:crypto'
 import { codeOf, type NodeContext, NotReadyError, type ReconcileLoop } from '@mycelium/component'
 import { createCrypto, type MandatedState, mandatedOf } from '@mycelium/identity'
@@ -40,11 +40,14 @@ import {
 import { type Rule, shortOf } from './terms.ts'
 import type { VoteKey } from './vote-keys.ts'
 
-/** Signatures are gathered when a quorum has said yes, and are good for so long: clocks differ. */
+/**
+ * How long an entry's signatures are valid, allowing for clock skew. They are collected once a
+ * quorum has approved.
+ */
 const ENTRY_MS = 600_000
-/** So long the others leave it to the proposer to state an exclusion: once is enough. */
+/** How long other nodes leave it to the proposer to issue an exclusion, since once is enough. */
 const DEPUTY_MS = 5_000
-/** Before a change is tried again that failed, and not for another that came first. */
+/** The delay before retrying a change that failed for any reason but being superseded. */
 const RETRY_MS = 5_000
 
 export interface ReconcilerDeps {
@@ -64,7 +67,7 @@ export interface ReconcilerInit {
 
 export const idOf = (proposal: Proposal): Hash => hashOf(createCrypto(), PROPOSAL, proposal)
 
-/** The next key of a rotation. Derived, so that its proposer has it after any restart. */
+/** Derives the next key of a rotation, so its proposer still has it after a restart. */
 export const secretOf = (seed: Uint8Array, nonce: Uint8Array): Uint8Array =>
   new Uint8Array(createHmac('sha256', seed).update('mycelium/rotation/1\0').update(nonce).digest())
 
@@ -73,11 +76,11 @@ export class Reconciler implements AsyncDisposable {
   readonly charter: SignedGenesis
   readonly seat: Seat
   minutes: Progress
-  /** It has stopped by itself. */
+  /** The error with which consensus stopped by itself. */
   failure: Error | undefined
   readonly #deps: ReconcilerDeps
   readonly #self: NodeId
-  /** Changes that are under way, or have failed: when each may be tried again. */
+  /** When each pending or failed change may be tried again. */
   readonly #tries = new Map<Hash, number>()
   readonly #absences = new Absences()
   #appliedHeight: bigint
@@ -103,7 +106,7 @@ export class Reconciler implements AsyncDisposable {
           if (!trust.compute) throw new NotReadyError('this node does not lend its processors')
           return await trust.compute(task, options)
         },
-        // Never no: the asker may have heard of something a moment earlier.
+        // Wait instead of rejecting, because the proposer may have newer information.
         approve: (asked, options) => deps.looks.until(() => this.#signs(asked), options),
       },
       { genesis: charter.genesis },
@@ -116,7 +119,7 @@ export class Reconciler implements AsyncDisposable {
     return this.consensus.status.members
   }
 
-  /** Those that are connected, and have the vote key that the log knows. */
+  /** The members that are connected and have the vote key that the log knows. */
   get voters(): readonly NodeId[] {
     const seated = this.consensus.status.seats.filter((seat) => this.#holds(seat))
     return seated.map(({ signer }) => signer)
@@ -146,7 +149,7 @@ export class Reconciler implements AsyncDisposable {
     return this.consensus.lastState()
   }
 
-  /** Connected members that say so. */
+  /** Returns the connected members that have approved, or rejected, a proposal. */
   who(said: 'approved' | 'rejected', id: Hash): NodeId[] {
     const { cards } = this.#deps.lobby
     return this.deciders.filter((node) => cards.get(node)?.[said].includes(id))
@@ -178,7 +181,7 @@ export class Reconciler implements AsyncDisposable {
     }
   }
 
-  /** Goes by what is there, not by what happens: a restart loses nothing. */
+  /** Runs one pass. It acts on state rather than on events, so a restart loses nothing. */
   async look(): Promise<void> {
     await this.#follow()
     await this.#tendProposals()
@@ -201,7 +204,7 @@ export class Reconciler implements AsyncDisposable {
   async #follow(): Promise<void> {
     const { context, state, lobby } = this.#deps
     const [after, until] = [this.#appliedHeight, this.consensus.status.height]
-    // A mandate of long ago would undo later members and keys, and cut this node off halfway.
+    // An old quorum policy would undo later members and keys, and cut this node off midway.
     const { log, isBound } = this.minutes
     if (!isBound && isBehind({ log, height: Number(until) }, state, lobby.cards)) return
     let next = this.minutes
@@ -282,7 +285,8 @@ export class Reconciler implements AsyncDisposable {
 
   #signs(asked: Asked): boolean {
     const { context, docket, state } = this.#deps
-    // A liar must not lay signatures by, for a state or a time in which nobody would give them.
+    // A Byzantine node must not stockpile signatures for a state or time in which nobody would
+    // sign.
     if (asked.after > this.#appliedHeight) return false
     if (asked.expiresAt > context.clock.unixMs() + 2 * ENTRY_MS) return false
     const change = decodeMemberChange(asked)
@@ -294,7 +298,10 @@ export class Reconciler implements AsyncDisposable {
     return objectionTo(proposal.body.motion, this.outlook) === undefined
   }
 
-  /** The members follow the full nodes, except that a new member replaces an absent one. */
+  /**
+   * Returns whether this node supports a membership change. The members follow the full nodes,
+   * except that a new member replaces an absent one.
+   */
   #wants(change: MemberChange, full: readonly NodeId[]): boolean {
     const { clock } = this.#deps.context
     if (change.type === 'remove') {
@@ -316,7 +323,7 @@ export class Reconciler implements AsyncDisposable {
     return maySeat(node, entries, clock.unixMs())
   }
 
-  /** Whether its node says that it has this vote key now. */
+  /** Returns whether the seat's node reports that it currently has this vote key. */
   #holds({ signer, body }: Seat): boolean {
     const { log, seat } = this.#deps.lobby.cards.get(signer) ?? {}
     return (

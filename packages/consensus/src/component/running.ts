@@ -1,4 +1,4 @@
-/** What a node asks of the component. */
+/** Wires the running component into the node. */
 import {
   type Judge,
   type NodeContext,
@@ -19,7 +19,7 @@ import { standingOf, statusOf, warningsOf } from './describe.ts'
 import { policyIn } from './decided-state.ts'
 import { MEMBERS_FOR_A_LIAR, type Rule, SERVICE } from './terms.ts'
 
-/** For members that are connected, and may still be opening the log. */
+/** How long to wait for connected members that may still be opening the log. */
 const VOTERS_MS = 20_000
 
 export async function createConsensusComponent(
@@ -35,7 +35,7 @@ export async function createConsensusComponent(
     start: () => chamber.start(),
     isBusy: () => chamber.isInUse,
     offers: () => (chamber.isInUse ? [{ service: SERVICE }] : []),
-    // Without a quorum a node serves all the same.
+    // A node without a quorum still counts as healthy.
     checks: () => {
       const message = chamber.failure ?? status()?.message ?? 'nothing so far'
       return [{ name: 'decisions', ok: chamber.failure === undefined, message }]
@@ -49,7 +49,10 @@ export async function createConsensusComponent(
   }
 }
 
-/** A task that has its result waits for the final one: it must not wait for a lost quorum. */
+/**
+ * Throws unless a quorum can vote, so a finished task never waits on a lost quorum for its final
+ * result.
+ */
 export function checkJudges(members: readonly NodeId[], there: readonly NodeId[]): void {
   if (members.length < MEMBERS_FOR_A_LIAR) {
     throw new NotReadyError(`a final result takes ${MEMBERS_FOR_A_LIAR} full nodes`)

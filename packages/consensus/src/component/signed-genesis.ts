@@ -1,6 +1,7 @@
 /**
- * Which log is that of the network. A quorum of the full nodes signs its genesis, and each signs
- * one: two quorums share an honest node, so there is one log. The shared state has no say.
+ * Determines which log is the network's. A quorum of the full nodes signs its genesis, and each
+ * node signs only one. Two quorums share an honest node, so there is only one log. The shared state
+ * plays no part.
  */
 import { type Crypto, type MandatedState, nodeIdOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
@@ -14,7 +15,7 @@ import { RESOLVED, type DecidedState } from './decided-state.ts'
 
 /** The `data` of a genesis. */
 export interface Beginning {
-  /** 1, and one more whenever operators give a log up. */
+  /** The generation starts at 1, and grows whenever operators abandon a log. */
   readonly generation: number
   readonly resolved: DecidedState
 }
@@ -23,11 +24,11 @@ export const BEGINNING = struct<Beginning>({ generation: integer(1), resolved: R
 export const beginningOf = ({ data }: LogGenesis): Beginning =>
   decode(BEGINNING, data, GENESIS_DATA_BYTES_MAX)
 
-/** A founder's word that this is the id of the log. */
+/** A founder's signature on the id of the log. */
 export const PLEDGE = kind('pledge', HASH)
 
 export interface SignedGenesis {
-  /** Its name is the id of the network. */
+  /** The genesis, whose name is the id of the network. */
   readonly genesis: LogGenesis
   readonly pledges: readonly Signed<Hash>[]
 }
@@ -41,13 +42,14 @@ export const foundersOf = ({ founders }: LogGenesis): NodeId[] =>
 
 type Facts = Pick<MandatedState, 'authorities' | 'isNodeRevoked' | 'mandate' | 'acts' | 'genesis'>
 
-/** In the order of their ids. */
+/** Returns the full nodes, sorted by id. */
 export function fullNodesIn(state: Facts): NodeId[] {
   const nodes = state.authorities.filter((key) => !state.isNodeRevoked(key)).map(nodeIdOf)
   return nodes.filter((node) => state.mandate?.members.includes(node) ?? true).sort()
 }
 
 /**
+ * Verifies a signed genesis.
  * @returns the id of its log
  * @throws {UnprovenError | MalformedError} it is not signed by a quorum of its founders
  */
@@ -69,7 +71,7 @@ export function verifySignedGenesis(
   return log
 }
 
-/** Whether one of some nodes must be an honest member. */
+/** Returns whether `nodes` includes more than f members, so that at least one is honest. */
 export function hasHonest(nodes: readonly NodeId[], members: readonly NodeId[]): boolean {
   const count = members.filter((node) => nodes.includes(node)).length
   return count > Math.max(0, liarsMaxOf(members.length))
@@ -77,7 +79,7 @@ export function hasHonest(nodes: readonly NodeId[], members: readonly NodeId[]):
 
 type Progress = Pick<Card, 'log' | 'height'>
 
-/** Whether an honest full node knows of a later decision in the same log. */
+/** Returns whether an honest full node knows of a later decision in the same log. */
 export function isBehind(
   own: Progress,
   state: Facts,
@@ -89,9 +91,9 @@ export function isBehind(
 }
 
 /**
- * Whether a node that has no log takes this one, which is proven.
+ * Returns whether a node without a log should adopt this verified genesis.
  *
- * @param heard - the log of each node that has answered, this one among them
+ * @param heard - the log of each node that has responded, including this one
  */
 export function isOfNetwork(
   { genesis, pledges }: SignedGenesis,
@@ -105,7 +107,8 @@ export function isOfNetwork(
   const answered = full.filter((node) => heard.has(node))
   if (answered.length < quorumOf(full.length)) return false
   if (answered.some((node) => (heard.get(node) ?? log) !== log)) return false
-  // Most have come since, and are as new as this node: the full nodes of then are the founders.
+  // Most full nodes joined later and know no more than this one. Check that the founders were the
+  // full nodes at that time.
   const since = new Map(state.genesis.genesisNodes.map((key) => [nodeIdOf(key), -Infinity]))
   for (const { fact } of state.acts) {
     const { statement, at } = fact

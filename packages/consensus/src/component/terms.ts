@@ -1,14 +1,17 @@
-/** What people name in proposals and settings. Every command line imports this. */
+/** The names that users give in proposals and settings. Every command imports this file. */
 
-/** Nodes that follow the log, or found it, offer it: that starts the component everywhere. */
+/**
+ * The service that nodes announce while they follow or found a log. It starts the component on all
+ * other nodes.
+ */
 export const SERVICE = 'mycelium-consensus'
 
-/** So many members bear one liar. */
+/** The number of members needed to tolerate one Byzantine fault. */
 export const MEMBERS_FOR_A_LIAR = 4
 
 /** A policy whose value is a whole number. */
 export interface Policy {
-  /** Holds until another is decided. */
+  /** The minimum, which is also the value until another is decided. */
   readonly min: number
   readonly max: number
 }
@@ -18,18 +21,21 @@ export const POLICIES: ReadonlyMap<string, Policy> = new Map([
   ['volumes.copies', { min: 1, max: 5 }],
 ])
 
-/** The policy of who admits, excludes and rotates keys: `authority` or `quorum`. */
+/** The policy that says who admits, excludes and rotates keys: `authority` or `quorum`. */
 export const MEMBERSHIP = 'membership'
 
-/** What a node may approve without a person. */
+/** The kinds of proposals that a node can approve automatically. */
 export const RULES = ['exclude-proven', 'policy', 'admit', 'rotate'] as const
 export type Rule = (typeof RULES)[number]
 
 export const ROTATED = ['isolation-key', 'network-key'] as const
 export type Rotated = (typeof ROTATED)[number]
 
-/** Of a hash, for people. */
+/** Shortens a hash for display. */
 export const shortOf = (hash: string): string => hash.slice(0, 16)
 
-/** Of what a liar may have chosen: it can steer neither a terminal nor its reader. */
+/**
+ * Sanitizes text that a Byzantine node may have chosen, so it can mislead neither a terminal nor a
+ * reader.
+ */
 export const asOneWord = (text: string): string => text.replace(/[^\w.-]/g, '?')

@@ -13,8 +13,9 @@ export interface VoteKey {
 }
 
 /**
- * The vote folders of a node, one for each generation of the log. A copy of one may lack votes that
- * its key has signed, and to sign again would convict the node: it is put aside for a new one.
+ * A node's vote directories, one for each generation of the log. A copied directory may lack votes
+ * that its key has signed, and signing again would be equivocation, so a copy is moved aside and
+ * replaced.
  */
 export class VoteKeys implements AsyncDisposable {
   readonly #context: NodeContext
@@ -46,7 +47,7 @@ export class VoteKeys implements AsyncDisposable {
     if (key.status === 'fulfilled') await key.value?.votes[Symbol.asyncDispose]()
   }
 
-  /** It is damaged, or lacks votes: the next opening puts it aside. */
+  /** Marks a directory as corrupt or incomplete, so the next `open` moves it aside. */
   async disown(generation: number): Promise<void> {
     await rm(`${this.#folderOf(generation)}.origin`, { force: true })
   }
@@ -72,11 +73,11 @@ export class VoteKeys implements AsyncDisposable {
     return { votes, seat: createSeat({ signer, votes }) }
   }
 
-  /** What no copy has. `undefined`: there is no folder. */
+  /** Returns a fingerprint of the directory that no copy shares, or undefined if it is missing. */
   async #originOf(folder: string): Promise<string | undefined> {
     try {
       const { ino, birthtimeNs } = await stat(folder, { bigint: true })
-      // Where the system tells no time of birth, Node gives that of the last change.
+      // Where the system reports no birth time, Node returns the time of the last change.
       const old = await stat(this.#context.paths.dataFolder, { bigint: true })
       const birth = old.birthtimeNs === old.ctimeNs ? 0n : birthtimeNs
       return `${this.#context.membership.node} ${ino} ${birth}`

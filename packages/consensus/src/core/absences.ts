@@ -12,13 +12,13 @@ import { liarsMaxOf } from './members.ts'
 export const ABSENT_MS = 15_000
 
 interface Contact {
-  /** Infinity while the member answers. */
+  /** When the member became unreachable, or Infinity while it responds. */
   readonly unreachableSince: number
   /** The fewest members that the log has had since the member last answered. */
   readonly membersCountMin: number
 }
 
-/** What one node has observed itself. It takes no other node's word for an absence. */
+/** The absences that one node has observed itself. It never relies on another node's report. */
 export class Absences {
   #contacts = new Map<NodeId, Contact>()
 

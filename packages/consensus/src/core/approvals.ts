@@ -1,4 +1,4 @@
-/** Which approvals count. Each signature is checked once, and only if it is needed. */
+/** Validates approvals. Each signature is checked once, and only when it is needed. */
 import type { Crypto } from '@mycelium/identity/core'
 import type { NodeId } from '@mycelium/interface'
 import type { Hash } from '../wire.ts'
@@ -6,14 +6,17 @@ import type { Ledger } from './ledger.ts'
 import { APPROVAL, type Approval, type Opinion } from './messages.ts'
 import { isSigned } from './signed.ts'
 
-/** Twice the turns of all that one proposer can have open. */
+/**
+ * How many early opinions are kept per member: twice the messages that cover all of one proposer's
+ * pending changes.
+ */
 const EARLY_MAX = 16
 
 export class Approvals {
   readonly #crypto: Crypto
   readonly #ledger: Ledger
   readonly #validity = new WeakMap<Approval, boolean>()
-  /** The last opinions of each member that came before their change. */
+  /** Each member's latest opinions that arrived before their change. */
   readonly early: Map<NodeId, readonly Opinion[]> = new Map()
 
   constructor(crypto: Crypto, ledger: Ledger) {
@@ -25,7 +28,7 @@ export class Approvals {
     this.early.set(from, [...(this.early.get(from) ?? []), opinion].slice(-EARLY_MAX))
   }
 
-  /** For the own. */
+  /** Marks this node's own approval as valid without checking it. */
   believe(approval: Approval): void {
     this.#validity.set(approval, true)
   }
@@ -38,7 +41,7 @@ export class Approvals {
     return isValid
   }
 
-  /** Finds, for the id of a change, those of some approvals that count, one for each member. */
+  /** Returns a lookup from a change's id to its valid approvals among these, one per member. */
   index(approvals: readonly Approval[]): (id: Hash) => Approval[] {
     let byId: Map<Hash, Map<NodeId, Approval>> | undefined
     return (id) => {

@@ -1,4 +1,4 @@
-/** The entries of one height, and the quorums that vote on them. */
+/** The batch of entries in one height, and the quorums that vote on it. */
 import type { Crypto } from '@mycelium/identity/core'
 import { BATCH_BYTES_MAX, BATCH_ENTRIES_MAX, ENTRY_BYTES_MAX, MEMBERS_MAX } from '../constants.ts'
 import { encode, integer, list, pair, struct, type Codec, type Hash } from '../wire.ts'
@@ -8,6 +8,7 @@ import type { Seat } from './members.ts'
 import { treeOf, type Tree } from './merkle.ts'
 import { demand, hashOf, hashOfBytes, SIGNATURE, type Signed } from './signed.ts'
 
+/** An entry with its hash and size. */
 export interface Leaf {
   readonly entry: Entry
   readonly id: Hash
@@ -19,7 +20,7 @@ export function leafOf(crypto: Crypto, entry: Entry): Leaf {
   return { entry, id: hashOfBytes(crypto, encoded), sizeBytes: encoded.length }
 }
 
-/** A batch as it travels and is kept. */
+/** A batch as it is sent and stored. */
 export interface Block {
   readonly header: Header
   readonly entries: readonly Entry[]
@@ -49,7 +50,7 @@ export function batchOf(
   return { header, entries, value: hashOf(crypto, HEADER, header), leaves, tree }
 }
 
-/** Its value follows from the entries, whatever the header says of them. */
+/** Hashes a block. Its value is computed from the entries, whatever root the header claims. */
 export const openBlock = (crypto: Crypto, { header, entries }: Block): Batch =>
   batchOf(
     crypto,
@@ -57,11 +58,17 @@ export const openBlock = (crypto: Crypto, { header, entries }: Block): Batch =>
     entries.map((entry) => leafOf(crypto, entry)),
   )
 
-/** Halves with each view: a member keeps all that it notarizes, and slow links get their turn. */
+/**
+ * Returns a view's batch size limit. It halves with each view, because a member keeps all that it
+ * notarizes, and so that slow links can succeed.
+ */
 export const batchBytesMaxIn = (view: number): number =>
   Math.max(ENTRY_BYTES_MAX, BATCH_BYTES_MAX / 2 ** (view - 1))
 
-/** One vote with the signatures of a quorum, each beside the index of its member, ascending. */
+/**
+ * A quorum certificate: one vote with the signatures of a quorum, each paired with its member's
+ * index, in ascending order.
+ */
 export interface Quorum {
   readonly vote: Vote
   readonly signatures: readonly (readonly [number, Uint8Array])[]
@@ -80,7 +87,7 @@ export function votesOf({ vote, signatures }: Quorum, seats: readonly Seat[]): S
   })
 }
 
-/** A height that is decided. */
+/** A decided height. */
 export interface Decided {
   readonly batch: Batch
   readonly votes: readonly Signed<Vote>[]

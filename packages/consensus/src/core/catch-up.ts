@@ -1,15 +1,18 @@
-/** Asks those who say that they are ahead, one at a time and in turn: any of them may lie. */
+/**
+ * Fetches missed heights from peers that claim to be ahead. It asks one at a time, in turn, because
+ * any of them may be Byzantine.
+ */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import { MEMBERS_MAX } from '../constants.ts'
 import { send, type Context } from './effects.ts'
 
-/** Questions in vain after which a peer has to say it again. */
+/** After this many useless requests, a peer is ignored until it claims a lead again. */
 const TRIES_MAX = 3
 
 export class CatchUp {
   deadline: MonotonicMs | undefined
   readonly #context: Context
-  /** The next to be asked first. */
+  /** The peers that claim to be ahead, the next one to ask first. */
   readonly #ahead = new Map<NodeId, { height: number; tries: number }>()
   #asked: NodeId | undefined
 
@@ -18,8 +21,8 @@ export class CatchUp {
   }
 
   /**
-   * Who is no member here may be one by now. `isUrgent` is false if the votes that are under way
-   * will probably do.
+   * Notes that a peer is ahead. Non-members count too, because they may be members by now.
+   * `isUrgent` is false if the votes in flight will probably suffice.
    */
   hear(
     from: NodeId,
@@ -37,7 +40,7 @@ export class CatchUp {
     this.deadline = Math.min(at, this.deadline ?? at)
   }
 
-  /** Its answer has brought this node further. */
+  /** Notes that a peer's response advanced this node. */
   helped(from: NodeId): void {
     const peer = this.#ahead.get(from)
     if (peer !== undefined) peer.tries = 0

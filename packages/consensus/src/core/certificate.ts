@@ -1,4 +1,4 @@
-/** Votes, the value that they name, and the proof that an entry is decided. */
+/** Votes, the header that they vote on, and the certificate that proves an entry is decided. */
 import type { Crypto } from '@mycelium/identity/core'
 import type { UnixMs } from '@mycelium/interface'
 import { BATCH_ENTRIES_MAX, MEMBERS_MAX, VIEWS_MAX } from '../constants.ts'
@@ -9,13 +9,13 @@ import { quorumOf, type Seat } from './members.ts'
 import { rootOf } from './merkle.ts'
 import { demand, hashOf, isSigned, kind, signed, type Kind, type Signed } from './signed.ts'
 
-/** Signed with the vote key of a member. */
+/** A vote, which a member signs with its vote key. */
 export interface Vote {
   readonly log: Hash
   readonly height: number
   readonly view: number
   readonly kind: 'notarize' | 'nullify' | 'finalize'
-  /** The hash of a header; none to nullify. */
+  /** The hash of a header. A nullify vote has none. */
   readonly value: Hash | undefined
 }
 
@@ -30,17 +30,17 @@ export const VOTE: Kind<Vote> = kind(
   }),
 )
 
-/** What is decided at a height. */
+/** The value that is decided at a height. */
 export interface Header {
   readonly height: number
-  /** Changes of members before this height. */
+  /** The number of membership changes before this height. */
   readonly epoch: number
-  /** The time of the log: a quorum found it near their clocks, or it stands still. */
+  /** The log's time. Either a quorum found it close to their clocks, or it has not advanced. */
   readonly time: UnixMs
-  /** The value of the height before, and the hash of the state after that. */
+  /** The value of the previous height. `state` is the hash of the state after that height. */
   readonly previous: Hash
   readonly state: Hash
-  /** The root of the tree of the entries. */
+  /** The Merkle root of the entries. */
   readonly entries: Hash
 }
 
@@ -56,7 +56,7 @@ export const HEADER: Kind<Header> = kind(
   }),
 )
 
-/** With its path to a header. */
+/** An entry with its Merkle path to a header. */
 export interface Proven<Body> {
   readonly body: Body
   readonly header: Header
@@ -64,7 +64,7 @@ export interface Proven<Body> {
   readonly path: readonly Uint8Array[]
 }
 
-/** A quorum of FINALIZE votes of one view, and an entry of the value that they name. */
+/** The proof of a decision: a quorum of FINALIZE votes of one view, and an entry of their value. */
 export interface DecisionCertificate {
   readonly votes: readonly Signed<Vote>[]
   readonly entry: Proven<Entry>
@@ -80,17 +80,17 @@ export const DECISION_CERTIFICATE: Codec<DecisionCertificate> = struct<DecisionC
   }),
 })
 
-/** The members of a log at all its heights, checked. */
+/** The verified members of a log at every height. */
 export interface Roster {
   readonly log: Hash
-  /** The founders first. `from`: the first height at which these vote. */
+  /** The membership periods, the founders first. `from` is the first height at which each votes. */
   readonly epochs: readonly { readonly from: number; readonly seats: readonly Seat[] }[]
 }
 
 export const seatsAt = ({ epochs }: Roster, height: number): readonly Seat[] =>
   epochs.findLast(({ from }) => from <= height)?.seats ?? []
 
-/** Whether a member of its height has signed a vote for this log. */
+/** Returns whether a vote for this log is signed by a member at its height. */
 export function isVoteOf(crypto: Crypto, roster: Roster, vote: Signed<Vote>): boolean {
   const seat = seatsAt(roster, vote.body.height).find(({ signer }) => signer === vote.signer)
   if (seat === undefined || vote.body.log !== roster.log) return false
@@ -98,7 +98,8 @@ export function isVoteOf(crypto: Crypto, roster: Roster, vote: Signed<Vote>): bo
 }
 
 /**
- * @returns the members of its height
+ * Verifies a decision certificate.
+ * @returns the seats at its height
  * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`
  */
 export function proveDecision(

@@ -1,4 +1,4 @@
-/** What an entry says, once its signatures are checked. */
+/** Verifies the signatures in an entry, and extracts what it claims. */
 import type { Crypto } from '@mycelium/identity/core'
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import { ENTRY_BYTES_MAX, HOUR_MS } from '../constants.ts'
@@ -13,15 +13,18 @@ import { proveResult, RESULT_CERTIFICATE } from './results/certificate.ts'
 import { isSoundSeal, isSoundSpec, taskOf, type Spec } from './results/documents.ts'
 import { demand } from './signed.ts'
 
-/** A task expires within an hour by the clock of its workers; the log allows for that clock. */
+/** How far ahead a task may expire: one hour by its workers' clocks, plus room for their skew. */
 export const AHEAD_MS_MAX: number = 2 * HOUR_MS
 
-/** `superseded`: it would have no effect. All but the first two drop an entry. */
+/**
+ * Whether an entry can be decided. `superseded` means that it would have no effect. Any verdict but
+ * `now` and `later` drops it.
+ */
 export type Verdict = 'now' | 'later' | 'superseded' | 'expired' | 'busy'
 
 export interface SealClaim {
   readonly type: 'seal'
-  /** Of the spec. */
+  /** The hash of the spec. */
   readonly id: Hash
   readonly spec: Spec
 }
@@ -29,11 +32,11 @@ export interface SealClaim {
 export interface Finding {
   readonly node: NodeId
   readonly cause: 'agreed' | 'contradicted' | 'lied'
-  /** It counts once for each, in however many forms it is shown. */
+  /** The incident. A finding counts once per incident, in however many forms it is shown. */
   readonly occasion: string
 }
 
-/** A final result, or evidence. Its age is that of the votes in it, and of its task. */
+/** The claim of a final result or of evidence. Its age is that of its votes and of its task. */
 export interface ConductClaim {
   readonly type: 'conduct'
   readonly findings: readonly Finding[]
@@ -43,12 +46,16 @@ export interface ConductClaim {
 
 export interface Item extends Leaf {
   readonly claim: ChangeEntry | SealClaim | ConductClaim
-  /** A height has one entry for each subject, so that its entries can be judged apart. */
+  /**
+   * What the entry affects. A height has one entry per subject, so its entries can be judged
+   * independently.
+   */
   readonly subject: string
 }
 
 /**
- * @param height - the next; the members of later ones are not known
+ * Verifies an entry.
+ * @param height - the next height; the members of later ones are not known
  * @throws {UnprovenError | MalformedError}
  */
 export function proveEntry(

@@ -1,4 +1,4 @@
-/** What the parts of a replica share, and what they want done. */
+/** The context that the parts of a replica share, and the effects that they request. */
 import type { Crypto, Signer } from '@mycelium/identity/core'
 import type { MonotonicMs, NodeId, UnixMs } from '@mycelium/interface'
 import type { Hash } from '../wire.ts'
@@ -8,16 +8,16 @@ import type { Evidence } from './evidence.ts'
 import type { Message, Note } from './messages.ts'
 import type { Author } from './signed.ts'
 
-/** Why an entry waits no more. `superseded`: it would have no effect. */
+/** Why a pending entry was dropped. `superseded` means that it would have no effect. */
 export type DropReason = 'superseded' | 'expired' | 'rejected' | 'busy'
 
-/** All notes of a turn are durable before any other of its effects is carried out. */
+/** An effect of a turn. All its notes (log records) are durable before any other effect runs. */
 export type Effect =
   | { readonly type: 'note'; readonly height: number; readonly note: Note }
   | { readonly type: 'send'; readonly to: readonly NodeId[]; readonly message: Message }
-  /** Send it the decisions from this height on. */
+  /** Send the peer the decisions from this height on. */
   | { readonly type: 'serve'; readonly to: NodeId; readonly height: number }
-  /** Find out what this member thinks. */
+  /** Ask the application whether this member approves. */
   | { readonly type: 'consider'; readonly id: Hash; readonly entry: ChangeEntry }
   | { readonly type: 'decided'; readonly decided: Decided }
   | {

@@ -1,4 +1,4 @@
-/** All that convicts, checked from its own bytes and the members of its height. */
+/** Evidence of Byzantine faults, verifiable from its own bytes and the members at its height. */
 import type { Crypto } from '@mycelium/identity/core'
 import type { NodeId } from '@mycelium/interface'
 import { ENTRY_BYTES_MAX } from '../constants.ts'
@@ -13,6 +13,7 @@ import {
 } from './results/evidence.ts'
 import { demand, kind, signed, type Kind, type Signed } from './signed.ts'
 
+/** Two signed documents that together prove a Byzantine fault. */
 export type Evidence =
   { readonly type: 'votes'; readonly pair: readonly [Signed<Vote>, Signed<Vote>] } | ResultEvidence
 
@@ -29,7 +30,10 @@ export const encodeEvidence = (evidence: Evidence): Uint8Array => encode(EVIDENC
 export const decodeEvidence = (bytes: Uint8Array): Evidence =>
   decode(EVIDENCE, bytes, ENTRY_BYTES_MAX)
 
-/** To notarize and then nullify is honest, and so is to finalize what others have notarized. */
+/**
+ * Returns whether two votes are an equivocation. An honest member may notarize and then nullify, or
+ * finalize what others notarized.
+ */
 export function excludeEachOther(one: Vote, other: Vote): boolean {
   if (one.view !== other.view || one.height !== other.height || one.log !== other.log) return false
   if (one.kind === other.kind) return one.value !== other.value
@@ -41,9 +45,9 @@ export function votesEvidenceOf(crypto: Crypto, one: Signed<Vote>, other: Signed
 }
 
 /**
- * Who is proven faulty.
+ * Verifies evidence, and returns the nodes that it proves faulty.
  *
- * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`: nobody
+ * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`: it proves nothing
  */
 export function proveEvidence(crypto: Crypto, evidence: Evidence, roster?: Roster): NodeId[] {
   if (evidence.type !== 'votes') {
@@ -59,7 +63,7 @@ export function proveEvidence(crypto: Crypto, evidence: Evidence, roster?: Roste
   return [one.signer]
 }
 
-/** One piece against each member of whom two of these votes exclude each other. */
+/** Returns one piece of evidence against each member that equivocated among these votes. */
 export function equivocationsAmong(
   crypto: Crypto,
   roster: Roster,

@@ -1,4 +1,7 @@
-/** What makes a result final: members work, f of them may lie, and the seal is in their log. */
+/**
+ * The rules for a final result: the workers are members, up to f of them may be Byzantine, and the
+ * seal is decided in their log.
+ */
 import { areEqual, type Crypto } from '@mycelium/identity/core'
 import type { NodeId } from '@mycelium/interface'
 import { decode, encode, struct, type Codec } from '../wire.ts'
@@ -19,11 +22,14 @@ export const SEAL_ENTRY: Codec<Omit<Sealed, 'sealProof'>> = struct({
   seal: signed(SEAL),
 })
 
-/** @param members - at the height of the seal: an asker cannot choose members of the past */
+/**
+ * Returns whether a spec qualifies for a final result.
+ * @param members - those at the seal's height, so a requester cannot choose former members
+ */
 export const isFinalAmong = (members: readonly NodeId[], { workers, liarsMax }: Spec): boolean =>
   liarsMax >= liarsMaxOf(members.length) && workers.every((node) => members.includes(node))
 
-/** Not yet checked. */
+/** Decodes the certificate of a seal's decision, without verifying it. */
 export function decisionOf({ sealProof }: Sealed): DecisionCertificate {
   demand(sealProof !== undefined, 'the result is not final')
   return decode(DECISION_CERTIFICATE, sealProof, SEAL_PROOF_BYTES_MAX)

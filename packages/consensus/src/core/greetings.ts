@@ -1,11 +1,14 @@
 /**
- * Peers that have not told their height since they came. A transport may lose the first messages of
- * a connection, and in a quiet log nothing else shows a node that it is behind.
+ * Tracks the peers that have not reported their height since connecting. A transport may lose the
+ * first messages of a connection, and in an idle log nothing else tells a node that it is behind.
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Context } from './effects.ts'
 
-/** With pauses that double: four minutes by default. A peer may follow no log at all. */
+/**
+ * How often a greeting is repeated, with doubling delays: four minutes by default. A peer may
+ * follow no log at all.
+ */
 const REPEATS_MAX = 8
 
 export class Greetings {
@@ -25,12 +28,15 @@ export class Greetings {
     this.#unheard.set(peer, { at: now.monotonicMs + viewMs * 2 ** repeats, repeats })
   }
 
-  /** @returns whether it was expected */
+  /**
+   * Stops waiting for a peer.
+   * @returns whether it was expected
+   */
   end(peer: NodeId): boolean {
     return this.#unheard.delete(peer)
   }
 
-  /** Who is to be greeted again now. */
+  /** Returns the peers that are due to be greeted again. */
   takeDue(): NodeId[] {
     const due = [...this.#unheard].filter(([, { at }]) => at <= this.#context.now.monotonicMs)
     for (const [peer, { repeats }] of due) {

@@ -1,4 +1,4 @@
-/** What follows from the decided heights, the same at every node. All of it is bounded. */
+/** The replicated state machine: the bounded state that every node derives from decided heights. */
 import type { Crypto } from '@mycelium/identity/core'
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import { ENTRY_BYTES_MAX, KEY_CHARS_MAX, KEYS_MAX, MEMBER_CHANGES_MAX } from '../constants.ts'
@@ -54,7 +54,7 @@ export const SNAPSHOT: Codec<Snapshot> = struct<Snapshot>({
   trust: TRUST_STATE,
 })
 
-/** The hash of a state is that of the one before and of what a height has made of it. */
+/** A state's hash chains the previous hash with the changes that one height made. */
 const STATE = kind(
   'state',
   struct<{ before: Hash; counts: readonly number[]; changed: readonly Standing[] }>({
@@ -65,31 +65,31 @@ const STATE = kind(
 )
 
 export class Ledger {
-  /** The last that is applied, its time and its value. */
+  /** The last applied height, followed by its time and its value. */
   height: number
   time: UnixMs
   value: Hash
   roster: Roster
-  /** Of the next height. */
+  /** The seats for the next height. */
   seats: readonly Seat[] = []
   members: readonly NodeId[] = []
   readonly changes: DecisionCertificate[] = []
   readonly trust: TrustBook
   readonly #crypto: Crypto
   #state: Hash
-  /** The last height of each key, oldest first; `horizon`: the newest that is forgotten. */
+  /** The last height of each key, oldest first. `horizon` is the newest forgotten height. */
   readonly #keys: Map<string, number>
   #horizon: number
   readonly #seals: SealBook
 
-  /** @param snapshot - from `snapshot()` of the same log */
+  /** @param snapshot - the result of `snapshot()` for the same log */
   constructor(crypto: Crypto, genesis: LogGenesis, snapshot?: Uint8Array) {
     const kept = snapshot && decode(SNAPSHOT, snapshot, Infinity)
     this.#crypto = crypto
     this.roster = proveLineage(crypto, { genesis, changes: [] })
     this.#seat(kept?.changes ?? [])
     this.height = kept?.height ?? 0
-    // Not `foundedAt`: that is the word of one node, and time never goes back.
+    // Not `foundedAt`, which is only one node's claim, because time never goes back.
     this.time = kept?.time ?? 0
     this.value = kept?.value ?? this.roster.log
     this.#state = kept?.state ?? this.roster.log
@@ -118,7 +118,7 @@ export class Ledger {
     })
   }
 
-  /** The time that a height would have by this clock. */
+  /** Returns the time that a height would have by this clock. */
   timeAt(unixMs: UnixMs): UnixMs {
     return Math.max(this.time, Math.floor(unixMs))
   }
@@ -139,7 +139,7 @@ export class Ledger {
   }
 
   /**
-   * The costly checks. What has passed them stays true until `judge` drops it.
+   * Runs the expensive checks on an entry. Their result holds until `judge` drops it.
    *
    * @throws {UnprovenError | MalformedError}
    */
@@ -153,7 +153,7 @@ export class Ledger {
     return proveEntry(this.#crypto, this.roster, this.height + 1, leaf)
   }
 
-  /** Whether an entry would have its effect at the next height, if that had this time. */
+  /** Returns whether an entry would take effect at the next height, if that had this time. */
   judge({ claim }: Item, time: UnixMs): Verdict {
     switch (claim.type) {
       case 'change':

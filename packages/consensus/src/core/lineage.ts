@@ -1,4 +1,6 @@
-/** The first entry of a log, and the way from its founders to the members of any height. */
+/**
+ * The genesis of a log, and the chain of changes from its founders to the members at any height.
+ */
 import type { Crypto } from '@mycelium/identity/core'
 import type { UnixMs } from '@mycelium/interface'
 import {
@@ -28,7 +30,7 @@ import { decodeMemberChange, isVacant, SEAT, SEAT_BODY, seatsAfter, type Seat } 
 import { demand, hashOf, isSigned, kind, type Kind } from './signed.ts'
 import { STANDING, type Standing } from './trust.ts'
 
-/** Where a log has got to: a new one can be founded on it. */
+/** The last state of a log, on which a new log can be founded. */
 export interface LastState {
   readonly log: Hash
   readonly height: number
@@ -36,14 +38,14 @@ export interface LastState {
   readonly standings: readonly Standing[]
 }
 
-/** Its hash is the id of the log. */
+/** The first entry of a log. Its hash is the log's id. */
 export interface LogGenesis {
   readonly name: string
   readonly foundedAt: UnixMs
-  /** In the order of their ids. */
+  /** The founders' seats, sorted by node id. */
   readonly founders: readonly Seat[]
   readonly previous: LastState | undefined
-  /** The program's own: what it begins with. */
+  /** The application's initial state. */
   readonly data: Uint8Array
 }
 
@@ -65,10 +67,10 @@ export const GENESIS: Kind<LogGenesis> = kind(
   }),
 )
 
-/** All that an outsider needs beside a certificate or evidence. */
+/** A log's membership history: all that a third party needs to verify a certificate or evidence. */
 export interface Lineage {
   readonly genesis: LogGenesis
-  /** Every change of members, in order. */
+  /** Every membership change, in order. */
   readonly changes: readonly DecisionCertificate[]
 }
 
@@ -77,7 +79,7 @@ export const LINEAGE: Codec<Lineage> = struct<Lineage>({
   changes: list(DECISION_CERTIFICATE, MEMBER_CHANGES_MAX),
 })
 
-/** The roster after a change of members that is known to be decided. */
+/** Returns the roster after a membership change that is known to be decided. */
 export function rosterAfter(
   crypto: Crypto,
   { log, epochs }: Roster,
@@ -90,7 +92,10 @@ export function rosterAfter(
   return { log, epochs: [...epochs, { from: entry.header.height + 1, seats }] }
 }
 
-/** @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN` */
+/**
+ * Verifies a lineage, and returns its roster.
+ * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`
+ */
 export function proveLineage(crypto: Crypto, { genesis, changes }: Lineage): Roster {
   const seats = genesis.founders
   seats.forEach((seat, index) => {

@@ -1,4 +1,4 @@
-/** Who votes, how many must agree, and how that changes. */
+/** The voting members, the quorum size, and membership changes. */
 import type { Crypto } from '@mycelium/identity/core'
 import type { NodeId } from '@mycelium/interface'
 import { ENTRY_BYTES_MAX, MEMBERS_MAX } from '../constants.ts'
@@ -6,12 +6,15 @@ import { bytes, decode, encode, NODE, struct, union, type Codec } from '../wire.
 import type { Change } from './entry.ts'
 import { demand, isSigned, kind, signed, type Kind, type Signed } from './signed.ts'
 
-/** The word of a node, signed with the key of its id, that it answers for a vote key. */
+/** A node's statement, signed with its identity key, that a vote key is its own. */
 export type Seat = Signed<{ readonly voteKey: Uint8Array }>
 export const SEAT_BODY: Kind<Seat['body']> = kind('seat', struct({ voteKey: bytes(32) }))
 export const SEAT: Codec<Seat> = signed(SEAT_BODY)
 
-/** Of a founder that is away. No signature holds for a key of zeros, so it needs no consent. */
+/**
+ * Returns the seat of an unreachable founder. No signature verifies under a key of zeros, so it
+ * needs no consent.
+ */
 export const vacantSeatOf = (node: NodeId): Seat => ({
   body: { voteKey: new Uint8Array(32) },
   signer: node,
@@ -19,19 +22,23 @@ export const vacantSeatOf = (node: NodeId): Seat => ({
 })
 export const isVacant = ({ body }: Seat): boolean => body.voteKey.every((byte) => byte === 0)
 
-/** f: how many of so many members may lie. */
+/** Returns f, the number of Byzantine members that this many members tolerate. */
 export const liarsMaxOf = (count: number): number => Math.floor((count - 1) / 3)
-/** q: two quorums share an honest member. 2f+1 does that only for 3f+1 members. */
+/**
+ * Returns the quorum size, such that two quorums share an honest member. 2f+1 ensures that only for
+ * exactly 3f+1 members.
+ */
 export const quorumOf = (count: number): number => Math.floor((count + liarsMaxOf(count)) / 2) + 1
 
 export const sortSeats = (seats: readonly Seat[]): Seat[] =>
   seats.toSorted((one, other) => (one.signer < other.signer ? -1 : 1))
 
+/** A change to the members of a log. */
 export type MemberChange =
-  /** A new member, or a new vote key of a member. */
+  /** Adds a member, or replaces a member's vote key. */
   | { readonly type: 'seat'; readonly seat: Seat }
   | { readonly type: 'remove'; readonly node: NodeId }
-  /** A member that lied or was contradicted works again, with the trust of a new one at least. */
+  /** Lets a barred member work again, with at least the trust of a new member. */
   | { readonly type: 'pardon'; readonly node: NodeId }
 
 const MEMBER_CHANGE = union<MemberChange>({
@@ -40,24 +47,27 @@ const MEMBER_CHANGE = union<MemberChange>({
   pardon: { node: NODE },
 })
 
-/** All changes of members have this key, so that they are decided one at a time. */
+/** The key of all membership changes, so that they are decided one at a time. */
 export const MEMBERS_KEY = 'consensus/members'
 
-/** What to give to `decide`. It holds from the height after its decision. */
+/** Encodes a membership change for `decide`. It applies from the height after its decision. */
 export function encodeMemberChange(change: MemberChange): Change {
   return { key: MEMBERS_KEY, data: encode(MEMBER_CHANGE, change) }
 }
 
 /**
- * Nothing for a change of another key.
+ * Decodes a membership change, or returns undefined for a change with another key.
  *
- * @throws {MalformedError} `ERR_CONSENSUS_MALFORMED`; never for what `approve` is asked
+ * @throws {MalformedError} `ERR_CONSENSUS_MALFORMED`; never for a change passed to `approve`
  */
 export function decodeMemberChange({ key, data }: Change): MemberChange | undefined {
   return key === MEMBERS_KEY ? decode(MEMBER_CHANGE, data, ENTRY_BYTES_MAX) : undefined
 }
 
-/** @throws {UnprovenError} the change is impossible */
+/**
+ * Returns the seats after a change.
+ * @throws {UnprovenError} the change is impossible
+ */
 export function seatsAfter(
   crypto: Crypto,
   seats: readonly Seat[],

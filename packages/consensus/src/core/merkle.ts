@@ -1,11 +1,13 @@
-/** A tree of hashes over the entries of a height, so that each is proven without the others. */
+/** A Merkle tree over the entries of a height, so each can be proven without the others. */
 import type { Crypto } from '@mycelium/identity/core'
 import { HASH, type Hash } from '../wire.ts'
 
-/** In the place of a missing sibling, and the root of no entries. */
+/** The hash of a missing sibling, and the root of an empty tree. */
 const NOTHING = new Uint8Array(32)
 
-/** Begins with a 1, which no entry does: they are lists. */
+/**
+ * Hashes an inner node. Its input starts with a 1, which no entry does, since entries are lists.
+ */
 function parentOf(crypto: Crypto, left: Uint8Array, right: Uint8Array): Uint8Array {
   const both = new Uint8Array(65)
   both[0] = 1
@@ -16,7 +18,7 @@ function parentOf(crypto: Crypto, left: Uint8Array, right: Uint8Array): Uint8Arr
 
 export interface Tree {
   readonly root: Hash
-  /** The siblings of a leaf, from below. */
+  /** Returns the siblings on a leaf's path, from the bottom up. */
   pathOf(index: number): Uint8Array[]
 }
 

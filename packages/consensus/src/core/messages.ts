@@ -1,4 +1,6 @@
-/** What members say to each other, and what they write down. Unknown messages are ignored. */
+/**
+ * The messages between members, and the records that they persist. Unknown messages are ignored.
+ */
 import {
   CATCH_UP_HEIGHTS_MAX,
   CONSENSUS_MESSAGE_BYTES,
@@ -12,16 +14,19 @@ import { VOTE, type Vote } from './certificate.ts'
 import type { Entry } from './entry.ts'
 import { kind, SIGNATURE, signed, type Kind, type Signed } from './signed.ts'
 
-/** Yes to the changes of one turn, signed with the key of the node: it outlasts a vote key. */
+/** An approval of one turn's changes. It is signed with the node key, so it outlasts a vote key. */
 export type Approval = Signed<{ readonly log: Hash; readonly ids: readonly Hash[] }>
 
 const ids = list(HASH, TURN_CHANGES_MAX, 1)
 export const APPROVAL: Kind<Approval['body']> = kind('approval', struct({ log: HASH, ids }))
 
-/** The encoding of an approval of so many changes is no longer. */
+/** Returns an upper bound on the encoded size of an approval of this many changes. */
 export const approvalBytesOf = (count: number): number => 160 + 34 * count
 
-/** The way into a view: a notarization, if any, and a nullification of each view since. */
+/**
+ * The justification for entering a view: the last notarization, if any, and a nullification of each
+ * view since.
+ */
 export type Proof = readonly Quorum[]
 
 export interface Ballot {
@@ -29,7 +34,7 @@ export interface Ballot {
   readonly signature: Uint8Array
 }
 
-/** With the leader's own NOTARIZE. */
+/** A leader's proposal, which includes its own NOTARIZE vote. */
 export interface Propose extends Ballot {
   readonly type: 'propose'
   readonly proof: Proof
@@ -48,7 +53,7 @@ export type Opinion =
   | { readonly type: 'approve'; readonly approval: Approval }
   | { readonly type: 'reject'; readonly ids: readonly Hash[] }
 
-/** Changes of the sender that want approvals, and entries of anybody that need no more. */
+/** Offers the sender's changes for approval, and anyone's entries that need no more approvals. */
 export interface Offer {
   readonly type: 'offer'
   readonly log: Hash
@@ -57,7 +62,7 @@ export interface Offer {
   readonly approvals: readonly Approval[]
 }
 
-/** `height` is always the one that the sender has yet to decide. */
+/** A protocol message. `height` is always the one that the sender has yet to decide. */
 export type Message =
   | RoundMessage
   | Opinion
@@ -87,7 +92,7 @@ export const encodeMessage = (message: Message): Uint8Array => encode(MESSAGE, m
 export const decodeMessage = (bytes: Uint8Array): Message =>
   decode(MESSAGE, bytes, CONSENSUS_MESSAGE_BYTES)
 
-/** A height ends with a quorum that finalizes, after its block. */
+/** A record of the write-ahead log. A height ends with its finalizing quorum, after its block. */
 export type Note =
   | { readonly type: 'view'; readonly view: number }
   | ({ readonly type: 'vote' } & Ballot)
@@ -104,7 +109,7 @@ const NOTE = union<Note>({
 export const encodeNote = (note: Note): Uint8Array => encode(NOTE, note)
 export const decodeNote = (bytes: Uint8Array): Note => decode(NOTE, bytes, CONSENSUS_MESSAGE_BYTES)
 
-/** The decision among the notes of a height, if it has one. */
+/** Returns the decision among the notes of a height, if it has one. */
 export function decisionIn(notes: readonly Note[]): readonly [Quorum, Block] | undefined {
   const last = notes.at(-1)
   if (last?.type !== 'quorum' || last.quorum.vote.kind !== 'finalize') return undefined

@@ -1,6 +1,7 @@
 /**
- * Entries that wait: changes for the opinions of the members, then all for a height. Nothing here
- * is durable: who wants an entry offers it again until it is decided or dropped.
+ * The pool of pending entries. Changes wait for the members' approval, then all entries wait for a
+ * height. Nothing here is durable: the submitter offers an entry again until it is decided or
+ * dropped.
  */
 import type { MonotonicMs, NodeId, UnixMs } from '@mycelium/interface'
 import {
@@ -21,17 +22,17 @@ import { APPROVAL, type Approval, type Offer, type Opinion } from './messages.ts
 import { Accounts, FOLLOWERS, inTurns, Parcel } from './quotas.ts'
 import { sign, unlessRefused } from './signed.ts'
 
-/** Own entries are offered again after 2, 4, 8, ... ticks of `viewMs`, then at this distance. */
+/** Own entries are offered again after 2, 4, 8, ... ticks of `viewMs`, then at this interval. */
 const REPEAT_TICKS_MAX = 32
 
 export interface Waiting {
   readonly item: Item
   readonly accounts: readonly string[]
-  /** Of present members; no more than a quorum. */
+  /** The approvals of current members, up to a quorum. */
   readonly approvals: Map<NodeId, Approval>
   readonly rejectedBy: Set<NodeId>
   opinion: 'unasked' | 'asked' | 'approve' | 'reject'
-  /** Since this node wants it; `undefined`: it does not. */
+  /** The ticks since this node submitted the entry, or `undefined` if it has not. */
   ticks: number | undefined
 }
 
@@ -42,9 +43,9 @@ export class Pool {
   readonly #ledger: Ledger
   readonly #approvals: Approvals
   readonly #accounts = new Accounts()
-  /** Those that need no more approvals, oldest first. */
+  /** The entries that need no more approvals, oldest first. */
   readonly #ready = new Set<Waiting>()
-  /** What is to be sent at the end of the turn. */
+  /** The entries to offer, and below those to answer, at the end of the turn. */
   readonly #toOffer = new Set<Waiting>()
   readonly #toAnswer = new Set<Waiting>()
 
@@ -54,12 +55,12 @@ export class Pool {
     this.#approvals = new Approvals(context.crypto, ledger)
   }
 
-  /** Nothing if the entry is false. */
+  /** Returns the verified item for a leaf, or undefined if the entry is invalid. */
   itemOf(leaf: Leaf): Item | undefined {
     return this.waiting.get(leaf.id)?.item ?? unlessRefused(() => this.#ledger.prove(leaf))
   }
 
-  /** Ends with the effect `decided` or `dropped`. */
+  /** Submits an entry. It ends with the effect `decided` or `dropped`. */
   submit(item: Item): void {
     const { self, effects } = this.#context
     const accounts = this.#accountsOf(self.node, item)
@@ -105,7 +106,7 @@ export class Pool {
     if (!this.#hear(from, opinion)) this.#approvals.keepEarly(from, opinion)
   }
 
-  /** The answer to the effect `consider`. */
+  /** Takes the answer to the effect `consider`. */
   opine(id: Hash, isApproved: boolean): void {
     const waiting = this.waiting.get(id)
     if (waiting?.opinion !== 'asked') return
@@ -113,7 +114,7 @@ export class Pool {
     this.#toAnswer.add(waiting)
   }
 
-  /** Tells whether an entry needs no more approvals than are here or among these. */
+  /** Returns a test for whether an entry has enough approvals, in the pool or among these. */
   approvedWith(approvals: readonly Approval[]): (item: Item) => boolean {
     const approvalsOf = this.#approvals.index(approvals)
     const { quorum } = this.#ledger
@@ -123,7 +124,10 @@ export class Pool {
       approvalsOf(id).length >= quorum
   }
 
-  /** What needs no approvals must outlast the height: an empty one counts for nobody's quota. */
+  /**
+   * Returns whether to start a height. An entry that needs no approvals must not expire during it,
+   * because an empty height counts against nobody's quota.
+   */
   hasWork(): boolean {
     for (const { item } of this.#ready) {
       if (this.#ledger.judge(item, this.#time) !== 'now') continue
@@ -133,7 +137,7 @@ export class Pool {
     return false
   }
 
-  /** What can be decided together, from all senders in turn. */
+  /** Selects entries that can be decided together, round-robin across senders. */
   select(time: UnixMs, bytesMax: number): Parcel {
     const parcel = new Parcel(bytesMax)
     const subjects = new Set<string>()
@@ -144,12 +148,12 @@ export class Pool {
     return parcel
   }
 
-  /** Shows the others that there is work: a liar may have told only this member. */
+  /** Shows the others that there is work, since a Byzantine node may have told only this member. */
   forward(): void {
     this.#send(this.#others, this.select(this.#time, ENTRY_BYTES_MAX))
   }
 
-  /** Offers the own entries to a member that has come back. */
+  /** Offers this node's own entries to a member that has reconnected. */
   repeat(to: NodeId): void {
     this.#offer(
       [to],
@@ -157,7 +161,7 @@ export class Pool {
     )
   }
 
-  /** After a height. */
+  /** Updates the pool after a height is decided. */
   settle(decided: readonly Leaf[], hasNewMembers: boolean): void {
     for (const { id } of decided) {
       const waiting = this.waiting.get(id)
@@ -189,7 +193,10 @@ export class Pool {
     return this.#ledger.members.filter((node) => node !== this.#context.self.node)
   }
 
-  /** Changes that wait for people take no room from seals and evidence. */
+  /**
+   * Returns an entry's quota accounts. Changes that wait for operators have their own, so they
+   * cannot crowd out seals and evidence.
+   */
   #accountsOf(from: NodeId, { entry }: Item): string[] {
     const own = entry.type === 'change' && entry.proposer === from ? `${from} proposes` : from
     return this.#ledger.members.includes(from) ? [own] : [own, FOLLOWERS]
@@ -213,7 +220,7 @@ export class Pool {
     return waiting
   }
 
-  /** A member is asked only when it has applied all that the proposer had. */
+  /** Asks for this member's approval, once it has applied all that the proposer had. */
   #ask(waiting: Waiting): void {
     const { id, entry } = waiting.item
     const { height, members } = this.#ledger
@@ -223,7 +230,7 @@ export class Pool {
     this.#context.effects.push({ type: 'consider', id, entry })
   }
 
-  /** False: it speaks of a change that is not here. */
+  /** Counts an opinion. Returns false if it names a change that is not in the pool. */
   #hear(from: NodeId, opinion: Opinion): boolean {
     let isAllKnown = true
     for (const id of opinion.type === 'approve' ? opinion.approval.body.ids : opinion.ids) {
@@ -251,7 +258,7 @@ export class Pool {
     if (members.length - waiting.rejectedBy.size < quorum) this.#drop(waiting, 'rejected')
   }
 
-  /** Only the opinions of present members count. */
+  /** Recounts after a membership change, because only current members' opinions count. */
   #recount(): void {
     this.#approvals.early.clear()
     for (const waiting of this.waiting.values()) {

@@ -1,4 +1,4 @@
-/** What a leader may propose when no notarization binds it. */
+/** Builds and validates a leader's proposal when no notarization binds it. */
 import { CLOCK_TOLERANCE_MS } from '../constants.ts'
 import { batchBytesMaxIn, batchOf, type Batch } from './batch.ts'
 import type { Context } from './effects.ts'
@@ -12,8 +12,8 @@ export interface Draft {
 }
 
 /**
- * When every member has led in vain, their clocks may differ: then the time of the log stands
- * still, and decisions go on. Liars alone cannot bring that about.
+ * Once every member has failed as leader, their clocks may differ. The log's time then stops, and
+ * decisions continue. Byzantine members alone cannot cause this.
  */
 const isClockless = (ledger: Ledger, view: number): boolean => view > ledger.seats.length
 
@@ -28,7 +28,9 @@ export function draftBatch(
   return { batch: batchOf(crypto, ledger.nextHeader(time), items), approvals }
 }
 
-/** Each entry must have its effect, so that a certificate proves the effect. */
+/**
+ * Validates a proposed batch. Each entry must take effect, so that a certificate proves the effect.
+ */
 export function isAcceptable(
   { now }: Context,
   ledger: Ledger,

@@ -1,4 +1,4 @@
-/** Room for entries that wait and room in a batch, shared so that nobody takes another's. */
+/** Per-sender quotas for pending entries and batch space, so nobody can crowd out another. */
 import {
   APPROVALS_BYTES_MAX,
   BATCH_ENTRIES_MAX,
@@ -9,7 +9,7 @@ import {
 import type { Item } from './claim.ts'
 import { approvalBytesOf, type Approval } from './messages.ts'
 
-/** The account that all who are no members draw on, beside their own. */
+/** The account that all non-members share, in addition to their own. */
 export const FOLLOWERS = 'followers'
 
 export class Accounts {
@@ -32,7 +32,7 @@ export class Accounts {
   }
 }
 
-/** As many entries with their approvals as one message carries. */
+/** As many entries, with their approvals, as fit in one message. */
 export class Parcel {
   readonly items: Item[] = []
   readonly #approvals = new Set<Approval>()
@@ -47,7 +47,7 @@ export class Parcel {
     return [...this.#approvals]
   }
 
-  /** False: it does not fit. The first always does. */
+  /** Adds an entry, or returns false if it does not fit. The first always fits. */
   add(item: Item, approvals: Iterable<Approval>): boolean {
     if (this.items.length === BATCH_ENTRIES_MAX || item.sizeBytes > this.#bytesLeft) return false
     const further = [...approvals].filter((approval) => !this.#approvals.has(approval))
@@ -61,7 +61,7 @@ export class Parcel {
   }
 }
 
-/** The oldest of each owner, then the second of each, and so on. */
+/** Orders values round-robin: the oldest of each owner, then the second of each, and so on. */
 export function inTurns<Value>(
   values: Iterable<Value>,
   ownerOf: (value: Value) => unknown,

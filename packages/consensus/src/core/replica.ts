@@ -1,6 +1,6 @@
 /**
- * A member or follower of a log. It takes any number of inputs, then `endTurn` gives their effects
- * together: one write, one signature for all approvals, one batch.
+ * The state machine of a member or follower. It takes any number of inputs, then `endTurn` returns
+ * their effects together: one write, one signature for all approvals, and one batch.
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import { DivergedError } from '../errors.ts'
@@ -30,9 +30,9 @@ export class Replica {
   readonly #catchUp: CatchUp
   readonly #greetings: Greetings
   #lastRound: Round | undefined
-  /** Messages of the next height: one proposal and one vote of each kind for each member. */
+  /** Buffered messages for the next height: one proposal and one vote of each kind per member. */
   readonly #early = new Map<string, readonly [NodeId, RoundMessage]>()
-  /** Who is told this node's height at the end of the turn. */
+  /** The peers that are sent this node's height at the end of the turn. */
   readonly #toTell = new Set<NodeId>()
 
   constructor(config: ReplicaConfig, ledger: Ledger) {
@@ -45,7 +45,10 @@ export class Replica {
     this.#greetings = new Greetings(this.#context)
   }
 
-  /** Takes the notes of `round.height`, before any input. True: it was decided, go on. */
+  /**
+   * Replays the notes of `round.height`, before any input. Returns true if that height was decided,
+   * so the next one must follow.
+   */
   restore(notes: readonly Note[]): boolean {
     const decision = decisionIn(notes)
     if (decision === undefined) {
@@ -60,7 +63,7 @@ export class Replica {
     return true
   }
 
-  /** If this or `endTurn` throws, the replica is of no more use. */
+  /** Takes one input. If this or `endTurn` throws, the replica is unusable. */
   step(input: Input, now: Instant): void {
     this.#context.now = now
     switch (input.type) {
@@ -98,7 +101,7 @@ export class Replica {
     return this.#context.effects.splice(0)
   }
 
-  /** When `endTurn` is due without an input; `Infinity`: never. */
+  /** Returns when `endTurn` is due without an input, or `Infinity` for never. */
   nextDeadline(): MonotonicMs {
     const [round, pool, catchUp] = [this.round.deadline, this.pool.deadline, this.#catchUp.deadline]
     return Math.min(
@@ -113,7 +116,7 @@ export class Replica {
     const { height } = this.round
     switch (message.type) {
       case 'at':
-        // It may have missed the greeting of this node, and wait for one.
+        // The peer may have missed this node's greeting, and be waiting for one.
         if (this.#greetings.end(from)) this.#toTell.add(from)
         return this.#compare(from, message.height, true)
       case 'ask':
@@ -125,7 +128,7 @@ export class Replica {
           this.round.receiveDecision(quorum, block)
           if (!this.#conclude()) return
           this.#catchUp.helped(from)
-          // It says again that it is ahead, should a slow answer have made this node give up.
+          // This makes the peer repeat its lead, in case a slow response made this node give up.
           this.#toTell.add(from)
         }
         return
@@ -153,7 +156,7 @@ export class Replica {
     if (height === this.round.height) return this.round.receive(from, message)
     if (height === this.#lastRound?.height) {
       this.#lastRound.receiveLate(from, message)
-      // The votes beyond a quorum are always late. Who is really behind nullifies or enters.
+      // Votes beyond a quorum are always late. A member that is really behind nullifies or enters.
       if (kind !== 'nullify' && message.vote.view === 1) return
     }
     if (height === this.round.height + 1 && this.ledger.members.includes(from)) {
@@ -171,7 +174,7 @@ export class Replica {
     this.#catchUp.hear(from, height, { isMember, isUrgent })
   }
 
-  /** Goes on to the next height, if this one is decided. */
+  /** Advances to the next height if this one is decided. */
   #conclude(): boolean {
     this.#accuse(this.#lastRound)
     this.#accuse(this.round)

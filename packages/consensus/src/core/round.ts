@@ -1,7 +1,8 @@
 /**
- * One height, view by view: Simplex (Chan and Pass 2023) with one value for each height. There are
- * no locks: a proposal carries the proof that it may be made. All of safety is that a member never
- * notarizes twice, finalizes twice, or nullifies and finalizes in one view.
+ * BFT agreement on one height, view by view: Simplex (Chan and Pass 2023) with one value per
+ * height. There are no locks, because a proposal carries its own justification. Safety rests only
+ * on a member never notarizing twice, finalizing twice, or both nullifying and finalizing in one
+ * view.
  */
 import { areEqual } from '@mycelium/identity/core'
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
@@ -33,17 +34,21 @@ export class Round {
   readonly #pool: Pool
   readonly #seats: readonly Seat[]
   readonly #others: readonly NodeId[]
-  /** Of this member's seat; -1: it has no vote. */
+  /** The index of this member's seat, or -1 if it has no vote. */
   readonly #index: number
-  /** Durable, like the view: by kind and view, by kind and view, by value. */
+  /**
+   * The durable state besides the view: own votes and quorums by kind and view, batches by value.
+   */
   readonly #own = new Map<string, Ballot>()
   readonly #quorums = new Map<string, Quorum>()
   readonly #batches = new Map<Hash | undefined, Batch>()
   #finalization: Quorum | undefined
   #proposed: Propose | undefined
-  /** The value whose block was asked for since the last timer. */
+  /** The value whose block was requested since the last timeout. */
   #wanted: Hash | undefined
-  /** Who was given a block since then: a short question must not buy long answers without end. */
+  /**
+   * The peers that got a block since then. Short requests must not earn unlimited long responses.
+   */
   readonly #given = new Set<NodeId>()
 
   constructor(context: Context, ledger: Ledger, pool: Pool) {
@@ -80,7 +85,10 @@ export class Round {
     }
   }
 
-  /** @param message - of this log and height */
+  /**
+   * Handles a message.
+   * @param message - must belong to this log and height
+   */
   receive(from: NodeId, message: RoundMessage): void {
     const index = this.#indexOf(from)
     if (index < 0) return
@@ -106,7 +114,7 @@ export class Round {
     }
   }
 
-  /** A vote that comes after the decision can still convict. */
+  /** Takes a vote that arrives after the decision, because it can still prove equivocation. */
   receiveLate(from: NodeId, ballot: Ballot): void {
     this.tally.add(this.#indexOf(from), ballot, this.view)
   }
@@ -127,7 +135,7 @@ export class Round {
     return { batch, votes: votesOf(quorum, this.#seats) }
   }
 
-  /** Does what is due without a message: to lead, to give up on a leader, to set the timer. */
+  /** Does what is due without a message: propose, give up on a leader, or set the timer. */
   act(): void {
     if (!this.isSeated) return
     const { now, viewMs, connected } = this.#context
@@ -148,7 +156,7 @@ export class Round {
     this.deadline ??= now.monotonicMs + viewLengthMs(viewMs, this.view)
   }
 
-  /** Says again what may have been lost. */
+  /** Resends the messages that may have been lost. */
   repeat(to: readonly NodeId[]): void {
     if (this.#proposed === undefined) this.#announce(to)
     else send(this.#context, to, this.#proposed)
@@ -165,7 +173,7 @@ export class Round {
     this.#nullify()
   }
 
-  /** The last view has no end: it waits for its leader. */
+  /** Votes to skip this view. The last view never ends, and waits for its leader. */
   #nullify(): void {
     if (this.#has('nullify') || this.#has('finalize') || this.view === VIEWS_MAX) return
     this.#cast('nullify', undefined)
@@ -220,8 +228,9 @@ export class Round {
   }
 
   /**
-   * Also a view that is left is finalized. Else a liar who has each notarization first could take
-   * the honest from view to view before they finalize, up to the last.
+   * Finalizes a view that this member has already left. Otherwise a Byzantine member that gets each
+   * notarization first could push the honest ones from view to view before they finalize, up to the
+   * last.
    */
   #finalizeLate([first]: Proof): void {
     if (first?.vote.kind !== 'notarize' || !this.isSeated) return
@@ -255,7 +264,10 @@ export class Round {
     return proof
   }
 
-  /** Whether a proof leads into a view. Its quorums are kept: they convict if too many lie. */
+  /**
+   * Returns whether a proof justifies a view. Its quorums are kept, as evidence in case more than f
+   * members are Byzantine.
+   */
   #proves(proof: Proof, view: number): boolean {
     const isNotarized = proof[0]?.vote.kind === 'notarize'
     const first = view - proof.length
@@ -270,7 +282,7 @@ export class Round {
     })
   }
 
-  /** Whether a quorum that another has gathered is one. */
+  /** Verifies a quorum that another member collected. */
   #check(quorum: Quorum): boolean {
     const { vote, signatures } = quorum
     if (vote.log !== this.#ledger.roster.log || vote.height !== this.height) return false
@@ -298,7 +310,7 @@ export class Round {
     this.#note({ type: 'quorum', quorum })
   }
 
-  /** What a quorum has voted for; asks for it if it is not here. */
+  /** Returns the batch that a quorum voted for, or requests it if it is missing. */
   #batchOf({ vote: { value } }: Quorum): Batch | undefined {
     const batch = this.#batches.get(value)
     if (batch === undefined && value !== undefined && value !== this.#wanted) {
@@ -314,7 +326,10 @@ export class Round {
     if (batch.value === value) this.#keep(batch)
   }
 
-  /** @param batch - found acceptable here, or by a quorum */
+  /**
+   * Stores a batch.
+   * @param batch - one that this member or a quorum found acceptable
+   */
   #keep(batch: Batch): void {
     if (this.#batches.has(batch.value)) return
     if (!this.#ledger.isNext(batch.header)) throw new DivergedError(this.height)
@@ -341,7 +356,7 @@ export class Round {
     this.tally.add(this.#index, ballot, this.view, true)
   }
 
-  /** The own votes of this view. */
+  /** Returns this member's votes in the current view. */
   #ballots(): Ballot[] {
     const kinds = ['notarize', 'nullify', 'finalize'] as const
     return kinds.flatMap((kind) => this.#own.get(placeOf(kind, this.view)) ?? [])

@@ -1,6 +1,6 @@
 /**
- * The seals of the last day. No task lives so long, so no spec is sealed twice. Seals need no
- * approvals: their number a day is what bounds the disk that an asker can take.
+ * The seals of the last day. No task lives that long, so no spec is sealed twice. Seals need no
+ * approvals, so their daily limit is what bounds a requester's disk usage.
  */
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import { DAY_MS, FOLLOWER_SHARES, GRACE_MS, SEALS_MAX } from '../constants.ts'
@@ -26,7 +26,7 @@ const accountsOf = (asker: NodeId, members: readonly NodeId[]): string[] =>
 
 export class SealBook {
   readonly #seals = new Map<Hash, KeptSeal>()
-  /** Of each account; the oldest first. */
+  /** The seals of each account, oldest first. */
   readonly #queues = new Map<string, KeptSeal[]>()
 
   constructor(kept: readonly KeptSeal[]) {
@@ -41,7 +41,10 @@ export class SealBook {
     return [...this.#seals.values()]
   }
 
-  /** Seals of one height do not see each other: an account may overrun by a batch. */
+  /**
+   * Judges a seal. Those of one height are judged independently, so an account may overrun by a
+   * batch.
+   */
   judge({ id, spec }: SealClaim, members: readonly NodeId[], time: UnixMs): Verdict {
     if (spec.expiresAt + GRACE_MS < time) return 'expired'
     if (this.#seals.has(id) || !isFinalAmong(members, spec)) return 'superseded'

@@ -1,4 +1,4 @@
-/** Documents that are signed and hashed under a kind, so that none passes for another. */
+/** Signs and hashes documents with domain separation, so one kind cannot pass for another. */
 import { publicKeyIn, signedBytes, type Crypto, type Signer } from '@mycelium/identity/core'
 import type { NodeId } from '@mycelium/interface'
 import { MalformedError, UnprovenError } from '../errors.ts'
@@ -12,11 +12,11 @@ export interface Signed<Body> {
 
 /** A kind of document. */
 export interface Kind<Body> extends Codec<Body> {
-  /** What is signed, and what is hashed. */
+  /** Returns the bytes that are signed and hashed. */
   bytesOf(body: Body): Uint8Array
 }
 
-/** A node with a key of its own: that of its id, or its vote key. */
+/** A node with a signing key: its identity key or its vote key. */
 export interface Author {
   readonly node: NodeId
   readonly signer: Signer
@@ -35,7 +35,10 @@ export function sign<Body>({ node, signer }: Author, of: Kind<Body>, body: Body)
   return { body, signer: node, signature: signer.sign(of.bytesOf(body)) }
 }
 
-/** @param key - by default the one in the id of the signer */
+/**
+ * Verifies a signature.
+ * @param key - by default the key in the signer's id
+ */
 export function isSigned<Body>(
   crypto: Crypto,
   of: Kind<Body>,
@@ -51,12 +54,15 @@ export const hashOfBytes = (crypto: Crypto, input: Uint8Array): Hash =>
 export const hashOf = <Body>(crypto: Crypto, of: Kind<Body>, body: Body): Hash =>
   hashOfBytes(crypto, of.bytesOf(body))
 
-/** A step of a check. @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN` */
+/**
+ * Asserts one condition of a proof.
+ * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`
+ */
 export function demand(holds: boolean, otherwise: string): asserts holds {
   if (!holds) throw new UnprovenError(otherwise)
 }
 
-/** What a decoder or a check gives for the word of a peer; nothing if it refuses. */
+/** Runs a decoder or check on a peer's input, and returns undefined if it refuses the input. */
 export function unlessRefused<Value>(check: () => Value): Value | undefined {
   try {
     return check()

@@ -1,4 +1,6 @@
-/** The votes of one height. A signature is checked only when a quorum or evidence needs it. */
+/**
+ * Counts the votes of one height. A signature is checked only when a quorum or evidence needs it.
+ */
 import type { Crypto } from '@mycelium/identity/core'
 import type { Quorum } from './batch.ts'
 import { VOTE, type Vote } from './certificate.ts'
@@ -14,7 +16,7 @@ const isSame = (one: Vote, other: Vote): boolean =>
   one.view === other.view && one.kind === other.kind && one.value === other.value
 
 export class Tally {
-  /** At most one piece against each member, for the owner to take. */
+  /** The evidence found, at most one piece per member, for the caller to take. */
   readonly found: Evidence[] = []
   readonly #crypto: Crypto
   readonly #members: readonly { readonly seat: Seat; held: Held[]; isCaught: boolean }[]
@@ -24,16 +26,17 @@ export class Tally {
     this.#members = seats.map((seat) => ({ seat, held: [], isCaught: false }))
   }
 
-  /** Members that have voted at all. */
+  /** The number of members that have cast any vote. */
   get voterCount(): number {
     return this.#members.filter(({ held }) => held.length > 0).length
   }
 
   /**
-   * Keeps, for each member and kind, the vote of `view`, the newest above and the newest below; and
-   * FINALIZE of every view, for that of a slow member may complete any of them.
+   * Adds a vote. For each member and kind, it keeps the vote of `view`, the newest above and the
+   * newest below. It keeps FINALIZE votes of every view, because a slow member's vote may complete
+   * any of them.
    *
-   * @param isValid - left out only for what the member itself has sent
+   * @param isValid - omit it only for a vote that the member itself sent
    */
   add(index: number, { vote, signature }: Ballot, view: number, isValid?: true): void {
     const member = this.#members[index]
@@ -55,7 +58,7 @@ export class Tally {
     member.held = [...held.filter((it) => !sharesPlace(it)), fresh]
   }
 
-  /** The votes that are kept for a view. */
+  /** Returns the votes that are kept for a view. */
   votesIn(view: number): Vote[] {
     return this.#members
       .flatMap(({ held }) => held.map(({ vote }) => vote))
@@ -76,7 +79,10 @@ export class Tally {
     return valid.length < needed ? undefined : { vote, signatures: signatures.slice(0, needed) }
   }
 
-  /** Whether exactly a quorum has signed: more would make proofs longer than their bound. */
+  /**
+   * Returns whether exactly a quorum has signed. More signatures would push proofs over their
+   * limit.
+   */
   isQuorum({ vote, signatures }: Quorum): boolean {
     if (signatures.length !== quorumOf(this.#members.length)) return false
     const message = VOTE.bytesOf(vote)

@@ -1,6 +1,6 @@
 /**
- * The trust of all members, and which results and evidence the log accepts: only what changes a
- * standing. Gains are limited by days and falls by pardons, so nobody can fill the book.
+ * Tracks the members' trust. The log accepts only results and evidence that change a standing.
+ * Gains are limited per day and losses by pardons, so nobody can flood it.
  */
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import { DAY_MS, EVIDENCE_DAYS, TRUST_POINTS_MAX } from '../constants.ts'
@@ -14,7 +14,7 @@ import type { Standing, TrustCause } from './trust.ts'
 interface Moment {
   readonly height: number
   readonly time: UnixMs
-  /** Of an entry of that height. */
+  /** The index of an entry in that height. */
   readonly index?: number | undefined
 }
 
@@ -25,9 +25,9 @@ export interface Point extends Required<Moment> {
 
 export interface TrustState {
   readonly pages: readonly (readonly [Standing, readonly Point[]])[]
-  /** What has counted, until it is too old anyway. */
+  /** The findings that have been counted, each kept until it would be too old anyway. */
   readonly marks: readonly (readonly [string, UnixMs])[]
-  /** Recent days with their first height: votes name no time. */
+  /** The first height of each recent day, which dates votes, since they carry no time. */
   readonly days: readonly (readonly [number, number])[]
 }
 
@@ -49,9 +49,11 @@ const EVIDENCE_MS = EVIDENCE_DAYS * DAY_MS
 const markOf = ({ cause, node, occasion }: Finding): string => `${cause} ${node} ${occasion}`
 
 export class TrustBook {
-  /** By the last height. */
+  /** The standings that the last height changed. */
   changed: Standing[] = []
-  /** Of former members too: to leave and come back washes nothing. */
+  /**
+   * Each node's standing and history. Former members stay, so rejoining does not clear a record.
+   */
   readonly #pages: Map<NodeId, TrustState['pages'][number]>
   readonly #marks: Map<string, UnixMs>
   #days: TrustState['days']
@@ -109,7 +111,10 @@ export class TrustBook {
     }
   }
 
-  /** @param members - before the change */
+  /**
+   * Applies a membership change.
+   * @param members - the members before it
+   */
   changeMembers(change: MemberChange, members: readonly NodeId[], moment: Moment): void {
     if (change.type === 'pardon') this.#change(change.node, 'pardoned', moment)
     if (change.type !== 'seat' || members.includes(change.seat.signer)) return

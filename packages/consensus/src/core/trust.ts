@@ -1,4 +1,7 @@
-/** Trust: a number for each member that follows from the log. Days are those of its time, UTC. */
+/**
+ * The rules of trust, a score for each member that is derived from the log. Days are UTC days of
+ * the log's time.
+ */
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import { DAY_MS } from '../constants.ts'
 import { integer, NODE, struct, type Codec } from '../wire.ts'
@@ -6,26 +9,27 @@ import { integer, NODE, struct, type Codec } from '../wire.ts'
 export const TRUST_FOUNDER = 100
 export const TRUST_NEW = 10
 const TRUST_MAX = 1_000
-/** Work that is not final goes to members with so much, while there are enough. */
+/** Non-final work goes to members with at least this trust, while there are enough of them. */
 export const TRUST_PREFERRED = 60
-/** Trust above this does not soften a fall: to build it first buys no second lie. */
+/** Trust above this does not soften a penalty, so building it up first buys no second fault. */
 const TRUST_BEFORE_FALL_MAX = 120
 const BARRED_DAYS = 2
 const STRIKES_MAX = 3
 const IDLE_DAYS = 30
 
+/** A member's trust, and the state from which it evolves. */
 export interface Standing {
   readonly node: NodeId
-  /** 0..1000; 0: a proven lie. */
+  /** The trust from 0 to 1000. 0 means a proven Byzantine fault. */
   readonly trust: number
-  /** The day of its last gain; 0: none. */
+  /** The day of the last gain, or 0 for none. */
   readonly gainedDay: number
   /** Each day after this one costs a point. */
   readonly fadesAfterDay: number
-  /** How often it was contradicted. */
+  /** How many times a final result has contradicted the member. */
   readonly strikes: number
   readonly barredUntil: UnixMs
-  /** What it did up to this height and time is forgiven. */
+  /** The member's faults up to this height and time are pardoned. */
   readonly pardonedHeight: number
   readonly pardonedAt: UnixMs
 }
@@ -51,11 +55,11 @@ export function firstStanding(node: NodeId, trust: number, time: UnixMs): Standi
   return { node, trust, fadesAfterDay: dayOf(time) + IDLE_DAYS, ...clean }
 }
 
-/** Until when it is given no work; `Infinity`: until the members pardon it. */
+/** Returns until when a member gets no work. `Infinity` means until the members pardon it. */
 export const barredUntilOf = ({ trust, strikes, barredUntil }: Standing): UnixMs =>
   trust === 0 || strikes === STRIKES_MAX ? Infinity : barredUntil
 
-/** The same object if the event changes nothing. */
+/** Returns the standing after an event, which is the same object if nothing changes. */
 export function standingAfter(
   before: Standing,
   cause: Exclude<TrustCause, 'founder' | 'admitted'>,
@@ -93,5 +97,5 @@ export function standingAfter(
   }
 }
 
-/** Trust as `TrustSource` of `@mycelium/identity` counts it. */
+/** Converts trust to the scale of `TrustSource` in `@mycelium/identity`. */
 export const identityScoreOf = (trust: number): number => (trust === 0 ? 0 : 500 + (trust >> 1))

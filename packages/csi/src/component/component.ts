@@ -1,6 +1,8 @@
 import { type Component, defineComponent } from '@mycelium/component'
 
-/** Volumes for Kubernetes, in a node. It does nothing until the component that needs it asks. */
+/**
+ * The component that provides volumes to Kubernetes. It is idle until another component uses it.
+ */
 export const csiComponent: Component = defineComponent({
   name: 'csi',
   needs: ['volumes'],

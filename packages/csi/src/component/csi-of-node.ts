@@ -1,12 +1,15 @@
 import type { KubeletInit, NodePlugin, Provisioner } from '../driver-types.ts'
 import type { KubernetesApi } from '../kubernetes-api.ts'
 
-/** Comes with `needs: ['csi']`. Each loads its code; its caller stops what it gets. */
+/**
+ * What a component gets with `needs: ['csi']`. Each method loads its code lazily, and the caller
+ * must stop the object that it returns.
+ */
 export interface CsiOfNode {
   readonly csi: {
-    /** Starts the plugin: on each machine with a kubelet. */
+    /** Starts the CSI node plugin. Call it on every machine that runs a kubelet. */
     serve(init: KubeletInit): Promise<NodePlugin>
-    /** On one full node at a time, as under the lease of an operator. */
+    /** Starts the provisioner. Run it on one full node at a time, for example under a lease. */
     provision(api: KubernetesApi): Promise<Provisioner>
   }
 }

@@ -1,3 +1,3 @@
-/** This package as a part of a node. It needs the optional peer dependencies. */
+/** The node component of this package. It needs the optional peer dependencies. */
 export type { CsiOfNode } from './csi-of-node.ts'
 export { csiComponent } from './component.ts'

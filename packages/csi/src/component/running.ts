@@ -7,7 +7,7 @@ export function createCsi(context: NodeContext): RunningComponent<Record<never, 
     async serve(init) {
       const { KubeletPlugin } = await import('../node-plugin.ts')
       const command = [process.execPath, ...process.execArgv, process.argv[1] ?? '']
-      // Naming the usual data folder would move the socket.
+      // Passing the default data directory explicitly would change the socket path.
       const dataFolder = paths.socket === socketIn(paths.dataFolder) ? paths.dataFolder : undefined
       const plugin = new KubeletPlugin({ ...init, folder, command, dataFolder })
       await plugin.start()

@@ -3,7 +3,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import type { VolumeView } from '@mycelium/storage/component'
 import type { VolumeStore } from '../volume-store.ts'
 
-/** By the node's commands, so that the audit log has what Kubernetes does. */
+/** Returns a store that calls the node's commands, so the audit log shows what Kubernetes does. */
 export function storeOf({ call, membership, members }: NodeContext): VolumeStore {
   const show = (name: string, options: AbortOptions): Promise<VolumeView> =>
     call('volume.show', { name }, options) as Promise<VolumeView>
@@ -21,7 +21,7 @@ export function storeOf({ call, membership, members }: NodeContext): VolumeStore
       const full = membership.status().network?.authorities ?? []
       const shown = show(name, options)
       const { allow: before = [] } = (await (nodes.length ? shown : shown.catch(unlessGone))) ?? {}
-      // A machine that has left the network may stay in Kubernetes for long.
+      // A machine that has left the network may stay registered in Kubernetes for a long time.
       const known = members().map(({ node }) => node)
       const allow = nodes.filter((node) => known.includes(node) && !full.includes(node))
       if (allow.join() !== before.join()) await call('volume.change', { name, allow }, options)

@@ -1,4 +1,4 @@
-/** What provisioning needs to know of Kubernetes: the fields that it reads, as the API has them. */
+/** The Kubernetes objects that provisioning reads, reduced to the fields that it uses. */
 import type { NodeId } from '@mycelium/interface'
 
 type Texts = Readonly<Record<string, string>>
@@ -49,9 +49,9 @@ export interface PersistentVolume {
   readonly status?: { readonly phase?: string }
 }
 
-/** Of all namespaces and drivers. */
+/** A snapshot of the cluster's storage objects, across all namespaces and drivers. */
 export interface StorageObjects {
-  /** The members that run a kubelet: they may use the volumes. */
+  /** The network members that run a kubelet. They are allowed to use the volumes. */
   readonly machines: readonly NodeId[]
   readonly classes: readonly StorageClass[]
   readonly claims: readonly PersistentVolumeClaim[]

@@ -1,4 +1,4 @@
-/** What is to be done so that volumes are as claims ask. Each task may be repeated. */
+/** Plans the tasks that bring volumes in line with their claims. Every task is idempotent. */
 import type { NodeId } from '@mycelium/interface'
 import { DRIVER, FINALIZER } from '../constants.ts'
 import type {
@@ -12,12 +12,13 @@ import { parseQuantity } from './quantity.ts'
 import { sizeFor, type VolumeWish, volumeRequestOf } from './volume-request.ts'
 
 const VOLUMES = '/api/v1/persistentvolumes'
-/** Kubernetes sets it when no volume fits a claim, and the time to make one has come. */
+/** Kubernetes sets this annotation when no volume fits a claim and one should be provisioned. */
 const WANTED_FROM = 'volume.kubernetes.io/storage-provisioner'
 /** The older way to name a class. Kubernetes still prefers it to `storageClassName`. */
 const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class'
 const MADE_BY = 'pv.kubernetes.io/provisioned-by'
 
+/** One action of a task, on a volume or on a Kubernetes object. */
 export type Step =
   | { readonly type: 'refuse'; readonly why: string }
   | { readonly type: 'make'; readonly wish: VolumeWish }
@@ -33,16 +34,18 @@ export interface Reference extends Pick<Metadata, 'name' | 'namespace' | 'uid'> 
   readonly apiVersion: 'v1'
 }
 
+/** The work that one volume needs. */
 export interface Task {
-  /** Its name in the network. */
+  /** The volume's name in the network. */
   readonly volume: string
-  /** In this order. */
+  /** The steps, in execution order. */
   readonly steps: readonly Step[]
-  /** Who hears of a failure, and under which reason. */
+  /** The object that gets an Event if the task fails. `reason` is that Event's reason. */
   readonly about: Reference
   readonly reason: string
 }
 
+/** Returns the tasks that provision, expand, share and delete volumes. */
 export function planTasks({ machines, classes, claims, volumes }: StorageObjects): Task[] {
   const nodes = [...new Set(machines)].sort()
   const byName = new Map(volumes.map((volume) => [volume.metadata.name, volume]))
@@ -116,7 +119,7 @@ function expansion(claim: PersistentVolumeClaim, volume: PersistentVolume | unde
     conditions: [{ type: 'FileSystemResizePending', status: 'True', message }],
   }
   const claimPath = `/api/v1/namespaces/${namespace}/persistentvolumeclaims/${name}/status`
-  // The capacity last: a kubelet acts on it, and with it this task is over.
+  // The capacity is patched last, because the kubelet acts on it and it ends this task.
   const steps: Step[] = [
     { type: 'grow', sizeBytes: sizeFor(storage) },
     { type: 'patch', path: claimPath, body: { status } },
@@ -130,7 +133,10 @@ function expansion(claim: PersistentVolumeClaim, volume: PersistentVolume | unde
   return [{ volume: handle, steps, about, reason: 'VolumeResizeFailed' }]
 }
 
-/** The volume of a PersistentVolume that a person wrote is neither opened to others nor erased. */
+/**
+ * Plans access changes and deletion for a provisioned PersistentVolume. The volume behind a
+ * hand-written one is never shared or erased.
+ */
 function upkeep(volume: PersistentVolume, nodes: readonly NodeId[]): Task[] {
   const { name, annotations, finalizers = [], deletionTimestamp, resourceVersion } = volume.metadata
   const handle = handleOf(volume)
@@ -145,7 +151,7 @@ function upkeep(volume: PersistentVolume, nodes: readonly NodeId[]): Task[] {
   const ending = (steps: Step[]): Task[] => [{ ...task, steps, reason: 'VolumeFailedDelete' }]
   if (phase === 'Released' && volume.spec?.persistentVolumeReclaimPolicy === 'Delete')
     return ending([{ type: 'erase' }, ...letGo, { type: 'delete', path }])
-  // Nobody will take the volume from machines that leave later.
+  // Revoke all access now, because nobody will revoke it for machines that leave later.
   if (deletionTimestamp !== undefined && phase !== 'Bound')
     return ending([{ type: 'allow', nodes: [] }, ...letGo])
   return [{ ...task, steps: [{ type: 'allow', nodes }], reason: 'VolumeAccessFailed' }]

@@ -1,6 +1,6 @@
 const POWERS = 'kMGTPE'
 
-/** The bytes of a Quantity of Kubernetes, as `10Gi`, `1.5G` or `12e6`. */
+/** Parses a Kubernetes Quantity, such as `10Gi`, `1.5G` or `12e6`, into bytes. */
 export function parseQuantity(text = ''): number | undefined {
   const [, digits, unit = ''] = /^\+?(\d+\.?\d*|\.\d+)(.*)$/.exec(text) ?? []
   if (digits === undefined) return undefined

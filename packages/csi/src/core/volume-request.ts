@@ -1,9 +1,9 @@
-/** What a claim and its class ask of a volume. */
+/** Translates a claim and its StorageClass into a request for a volume. */
 import { VOLUME_BYTES_MIN } from '../constants.ts'
 import type { PersistentVolumeClaim, StorageClass } from './objects.ts'
 import { parseQuantity } from './quantity.ts'
 
-/** As `mycelium volume create` takes it. */
+/** A request for a volume, with the options of `mycelium volume create`. */
 export interface VolumeWish {
   readonly sizeBytes: number
   readonly copies?: number
@@ -15,14 +15,14 @@ export interface VolumeWish {
 const BLOCK_BYTES = 4_096
 const ONE_MACHINE = ['ReadWriteOnce', 'ReadWriteOncePod']
 
-/** Of the volume for a Quantity; 0 for none. */
+/** Returns the volume size for a Quantity, or 0 if that is missing or invalid. */
 export function sizeFor(quantity: string | undefined): number {
   const bytes = parseQuantity(quantity)
   if (bytes === undefined) return 0
   return Math.max(VOLUME_BYTES_MIN, Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES)
 }
 
-/** @returns a text: why there can be no such volume */
+/** Returns the request for a claim, or a string that says why the claim cannot be met. */
 export function volumeRequestOf(
   { spec = {} }: PersistentVolumeClaim,
   { metadata, parameters = {} }: StorageClass,

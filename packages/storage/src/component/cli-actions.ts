@@ -1,4 +1,4 @@
-/** What `mycelium volume` does, and says. */
+/** The actions and the output of `mycelium volume`. */
 import { resolve } from 'node:path'
 import { type Paths, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
 import {
@@ -15,7 +15,7 @@ import { countInSync } from './metrics.ts'
 import { parseSize, renderBehind, renderSize } from './sizes.ts'
 import type { VolumeChange } from './volumes.ts'
 
-/** Arguments and options of all its commands. */
+/** The arguments and options of all `volume` subcommands. */
 export interface Typed extends NodeOptions, VolumeChange {
   readonly name: string
   readonly folder: string | undefined

@@ -1,13 +1,14 @@
+/** The schemas of the daemon's volume commands. */
 import { type Client, clientOf, type CommandSpecs, nodeId, nothing } from '@mycelium/component'
 import * as z from 'zod'
 import { BLOCK_BYTES, COPIES_MAX, TTL_MS, VOLUME_BYTES_MAX } from '../constants.ts'
 
 export const DATA_CLASSES = ['critical', 'sensitive', 'standard', 'public'] as const
-/** Of a list of nodes. */
+/** The maximum length of a list of nodes. */
 const NODES_MAX = 64
-/** The lease of a dead holder may have to run out first. */
+/** The command timeout. It allows for the lease of a failed holder to expire first. */
 const LEASE_MS = 120_000
-/** For what reads whole copies, or waits for a user. */
+/** The timeout of commands that read whole replicas or wait for another user. */
 const WEEK_MS = 7 * 86_400_000
 
 export const volumeName = z.lazy(() =>
@@ -22,9 +23,9 @@ const named = z.lazy(() => z.object({ name: volumeName }))
 const changeable = () => ({
   name: volumeName,
   copies: z.int().min(1).max(COPIES_MAX).optional(),
-  /** Preferred for copies. */
+  /** The nodes that are preferred for replicas. */
   on: z.array(nodeId).max(NODES_MAX).optional(),
-  /** They may use it, beside full nodes. */
+  /** The nodes that may use the volume, besides full nodes. */
   allow: z.array(nodeId).max(NODES_MAX).optional(),
 })
 
@@ -37,7 +38,7 @@ const behind = z.lazy(() => z.object({ since: z.int(), bytes: z.int() }))
 const view = z.lazy(() =>
   z.object({
     name: z.string(),
-    /** Names its lease and its files. */
+    /** The id that names the volume's lease and files. */
     id: z.string(),
     sizeBytes: z.int(),
     state: z.enum(['healthy', 'degraded', 'waiting', 'damaged', 'unavailable', 'incomplete']),
@@ -52,9 +53,9 @@ const view = z.lazy(() =>
     /** The node `usedOn` has the lease, and has not opened the volume yet. */
     isOpening: z.boolean().optional(),
     waitsFor: waitReason.optional(),
-    /** Of the node that has it open, or else of this one. */
+    /** The data path of the node that has the volume open, or else of this node. */
     dataPath: z.string(),
-    /** `at`: milliseconds since 1970. */
+    /** The result of the last scrub. `at` is in milliseconds since 1970. */
     scrub: z.object({ at: z.int(), ...scrubResult.unwrap().shape }).optional(),
     copies: z.array(
       z.object({
@@ -62,18 +63,19 @@ const view = z.lazy(() =>
         state: z.enum(['in-sync', 'joining', 'stale', 'full', 'failed']),
         isReached: z.boolean(),
         isLeaving: z.boolean(),
-        /** Its node has looked for its files, and they are not there. */
+        /** The node has checked for the replica's files and not found them. */
         isMissing: z.boolean().optional(),
-        /** Its node has not confirmed yet that it has the files. */
+        /** The node has not confirmed yet that it has the replica's files. */
         isUnchecked: z.boolean().optional(),
         behind: behind.optional(),
       }),
     ),
-    /** Only `volume.create` gives these. */
+    /** Only `volume.create` returns warnings. */
     warnings: z.array(z.string()).optional(),
   }),
 )
 
+/** The status of a volume and its replicas, as commands return it. */
 export type VolumeView = z.output<typeof view>
 
 const READS = { authority: 'read', where: 'daemon' } as const
@@ -84,7 +86,7 @@ const CHANGES = {
   silenceMs: LEASE_MS,
 } as const
 
-/** What a node can be asked about volumes. */
+/** The volume commands that a node serves. */
 export const VOLUME_COMMANDS = {
   'volume.create': {
     summary: 'Create a volume with replicas on several nodes',
@@ -136,7 +138,7 @@ export const VOLUME_COMMANDS = {
     summary: 'Continue from a stale replica after the last in-sync one is lost',
     ...CHANGES,
     input: z.lazy(() => z.object({ name: volumeName, from: nodeId.optional() })),
-    /** Without `lost`, an older release recorded the replica, and the size is not known. */
+    /** `lost` is absent if an older release recorded the replica, so the amount is unknown. */
     output: z.lazy(() => z.object({ node: nodeId, lost: behind.optional() })),
   },
   'volume.delete': {
@@ -154,7 +156,7 @@ export const VOLUME_COMMANDS = {
         name: volumeName,
         ttlMs: z.int().min(100).max(60_000).default(TTL_MS),
         wait: z.boolean().default(false),
-        /** The `continuity` of the attachment that is to go on. */
+        /** The `continuity` of the attachment to resume. */
         resume: z.int().min(0).optional(),
         checkBlank: z.boolean().default(false),
       }),
@@ -166,7 +168,7 @@ export const VOLUME_COMMANDS = {
         exportName: z.string(),
         continuity: z.int(),
         sizeBytes: z.int(),
-        /** With `checkBlank`: it has nothing but zeroes. */
+        /** Whether the volume holds only zeroes. It is set only with `checkBlank`. */
         isBlank: z.boolean().optional(),
       }),
     ),
@@ -179,4 +181,5 @@ export const VOLUME_COMMANDS = {
   },
 } as const satisfies CommandSpecs
 
+/** Sends a volume command to the daemon. */
 export const carryOut: Client<typeof VOLUME_COMMANDS> = clientOf(VOLUME_COMMANDS)

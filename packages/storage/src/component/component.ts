@@ -20,7 +20,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
   ERR_STORAGE_PLACEMENT: 'ask for less room, fewer copies or a lower class, or add a machine',
 }
 
-/** Volumes of the network, in a node. It runs on every node of a network that has one. */
+/** The component for replicated volumes. It runs on every node once the network has a volume. */
 export const volumesComponent: Component = defineComponent({
   name: 'volumes',
   needs: ['links', 'state'],

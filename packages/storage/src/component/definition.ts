@@ -1,4 +1,7 @@
-/** What full nodes want of a volume. Where its copies are, and how large, is in its lease. */
+/**
+ * A volume's definition: the desired state that full nodes set. The actual size and the locations
+ * of the replicas are in its lease record.
+ */
 import { nodeId } from '@mycelium/component'
 import {
   jsonCodec,
@@ -11,11 +14,11 @@ import * as z from 'zod'
 import { COPIES_MAX } from '../constants.ts'
 import { DATA_CLASSES, scrubResult, volumeName } from './commands.ts'
 
-/** Loose: what a later version adds outlives a change by this one. */
+/** The schema is loose, so fields that a later version adds survive an update by this one. */
 const schema = z.looseObject({
   version: z.literal(1),
   name: volumeName,
-  /** For the engine. No later volume of this name has the same. */
+  /** The volume's id in the engine. A later volume of the same name gets another id. */
   id: z.string().regex(/^[a-z0-9-]{1,64}$/),
   createdAt: z.int(),
   copies: z.int().min(1).max(COPIES_MAX),
@@ -23,7 +26,7 @@ const schema = z.looseObject({
   on: z.array(nodeId),
   allow: z.array(nodeId),
   belongsTo: z.string().optional(),
-  /** Of an encrypted one: its key, sealed for each node that may use it, in base64. */
+  /** The key of an encrypted volume, sealed for each node that may use it, in base64. */
   keys: z.record(nodeId, z.string()).optional(),
   scrub: scrubResult.unwrap().extend({ at: z.int() }).optional(),
 })
@@ -41,13 +44,16 @@ function sharedKeyOf({ id, keys = {} }: VolumeDefinition): SharedKey {
   return { purpose: `key of volume ${id}`, copies: keys }
 }
 
-/** None if it is not encrypted. @throws {NotReadyError} it is not sealed for this node */
+/**
+ * Returns the volume's key, or undefined if it is not encrypted.
+ * @throws {NotReadyError} the key is not sealed for this node
+ */
 export function keyOf(definition: VolumeDefinition, holder: KeyHolder): Uint8Array | undefined {
   if (definition.keys === undefined) return undefined
   return openSharedKey(sharedKeyOf(definition), holder, `volume ${definition.name}`)
 }
 
-/** With the key for these nodes, and for no others. */
+/** Returns the definition with the key sealed for exactly these nodes. */
 export function sealedFor(
   definition: VolumeDefinition,
   key: Uint8Array,

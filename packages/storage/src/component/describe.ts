@@ -24,6 +24,7 @@ const TROUBLES: Readonly<Record<CopyState, readonly string[]>> = {
   failed: ['a disk has failed'],
 }
 
+/** Builds a volume's status from its definition, its lease and the replica checks. */
 export function describeVolume(
   { name, id, copies, dataClass, keys, allow, belongsTo, scrub }: VolumeDefinition,
   { record, holder, isUsed, isOpening, dataPath, waitsFor }: LeaseState & Answer<'use'>,

@@ -6,7 +6,7 @@ import type { Clock } from '@mycelium/interface'
 import { type DiskTrouble, HUNG_MS } from './faults.ts'
 
 const PROBE_INTERVAL_MS = 4_000
-/** With less room than this, writes to new blocks are about to wait. */
+/** With less free space than this, writes to new blocks are about to block. */
 const FREE_BYTES_MIN = 2 ** 20
 /** The file is overwritten in place, which works on a full disk. */
 const FLAGS = constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW | constants.O_DSYNC
@@ -41,7 +41,7 @@ export class DiskProbe {
     const { clock } = this.#deps
     if (clock.now() < this.#dueAt) return
     this.#runningSince = clock.now()
-    // A directory that is gone is no fault of the disk: the checks of its replicas report it.
+    // A missing directory is not a disk fault. The replica checks report it.
     this.#found = await this.#probe().catch((error: unknown) => diskRefusalOf(error)?.kind)
     this.#runningSince = undefined
     this.#dueAt = clock.now() + PROBE_INTERVAL_MS

@@ -1,10 +1,10 @@
 import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
 
-/** The channels of an engine, which itself asks nobody who they are. */
+/** Adds access control to the engine's channels, because the engine itself checks nobody. */
 export class GuardedChannels implements BulkChannelProvider {
   readonly #channels: BulkChannelProvider
   readonly #admitted = new Set<BulkChannel>()
-  /** Until it is set, nobody may. */
+  /** Decides whether a node may open a volume. The default denies everyone. */
   mayOpen: (node: NodeId, id: string) => boolean = () => false
 
   constructor(channels: BulkChannelProvider) {
@@ -19,7 +19,7 @@ export class GuardedChannels implements BulkChannelProvider {
     return this.#admit(this.#channels.accept(...given))
   }
 
-  /** Ends the channels of those who may no longer. */
+  /** Closes the channels of nodes that have lost access. */
   review(): void {
     for (const channel of this.#admitted) {
       if (channel.state === 'closed' || !this.#judge(channel)) this.#admitted.delete(channel)

@@ -22,9 +22,15 @@ import type { ReplicaChecks } from './replica-checks.ts'
 import { renderSize } from './sizes.ts'
 import type { AttachOptions, NewVolume, UsedVolume, VolumeChange, Volumes } from './volumes.ts'
 
-/** One node may come to hold all their leases, beside others: a client has 256. */
+/**
+ * The maximum number of volumes. One node may hold all their leases besides others, and a lease
+ * client can hold 256.
+ */
 const VOLUMES_MAX = 100
-/** Others start their engines when they hear of the first volume; older versions never do. */
+/**
+ * How long and how often to poll for other nodes' engines. A node starts its engine when it learns
+ * of the first volume; older versions never do.
+ */
 const WAKE = { withinMs: 10_000, askMs: 100 }
 const KEY_BYTES = 64
 
@@ -39,11 +45,11 @@ export interface HandlersDeps extends KeyHolder {
   readonly holdings: OpenVolumes
   readonly members: Members
   readonly replicas: ReplicaChecks
-  /** Aborts when the component ends. */
+  /** Aborts when the component stops. */
   readonly stopped: AbortSignal
 }
 
-/** What people and other components ask for. */
+/** Implements the volume commands, for users and for other components. */
 export class Handlers implements Volumes {
   readonly #deps: HandlersDeps
 
@@ -184,7 +190,7 @@ export class Handlers implements Volumes {
     })
   }
 
-  /** Rejects for a volume that is not for people to take. */
+  /** Rejects if the volume belongs to another resource, such as a VM. */
   async refuseOwned(name: string, options: AbortOptions): Promise<void> {
     const { belongsTo } = await this.#deps.definitions.find(name, options)
     if (belongsTo !== undefined)
@@ -193,7 +199,7 @@ export class Handlers implements Volumes {
       )
   }
 
-  /** What no other node that is reached has. */
+  /** Lists the data and keys that this node has and no other reachable node has. */
   async irreplaceable(options: AbortOptions): Promise<string[]> {
     const { self, definitions, holders, members } = this.#deps
     const signal = this.#signal(options)
@@ -203,7 +209,7 @@ export class Handlers implements Volumes {
       const { record } = await holders.standing(id, signal)
       const inSync = record?.copies.filter(isInSync).map(({ node }) => node) ?? []
       if (inSync.includes(self) && !inSync.some(isHeir)) found.push(`the data of volume ${name}`)
-      // Only authorities hand a key on.
+      // Only authorities can share a key with other nodes.
       if (self in keys && !members.authorities.some((node) => isHeir(node) && node in keys))
         found.push(`the key of volume ${name}`)
     }
@@ -214,7 +220,7 @@ export class Handlers implements Volumes {
     return lostWith(this.#deps, node, this.#signal(options))
   }
 
-  /** Warns of each node whose volumes together can grow beyond its disk. */
+  /** Returns a new volume's status, with a warning for each node whose disk is overcommitted. */
   async #viewOfNew(volume: VolumeDefinition, signal: AbortSignal): Promise<VolumeView> {
     const { calls, holders, holdings, replicas } = this.#deps
     const { id } = volume
@@ -234,7 +240,10 @@ export class Handlers implements Volumes {
     return warnings.length > 0 ? { ...view, warnings } : view
   }
 
-  /** It cannot be undone, and no node would be fit to replace a copy of a size that none has. */
+  /**
+   * Rejects growth that a replica's node has no space for. Growth cannot be undone, and a replica
+   * that is too large for every node could not be replaced.
+   */
   async #refuseGrowth(
     name: string,
     { copies }: VolumeRecord,
@@ -255,10 +264,13 @@ export class Handlers implements Volumes {
     )
   }
 
-  /** Shut out by all other copies, its user would write on to its own alone, or wait for ever. */
+  /**
+   * Rejects a change that takes access from the current user. Locked out of the other replicas, it
+   * would write only to its own, or wait forever.
+   */
   async #refuseLockOut(wanted: VolumeDefinition, signal: AbortSignal): Promise<void> {
     const { name, belongsTo } = wanted
-    if (belongsTo !== undefined) return // that ends its use itself
+    if (belongsTo !== undefined) return // The owning resource ends its use itself.
     const { usedOn } = await this.#view(wanted, signal)
     if (usedOn === undefined || this.#deps.members.usersOf(wanted).includes(usedOn)) return
     throw new ConflictError(
@@ -266,7 +278,7 @@ export class Handlers implements Volumes {
     )
   }
 
-  /** The definition goes last: what is cut short stays in sight, and can be deleted again. */
+  /** Deletes the definition last, so an interrupted deletion stays visible and can be repeated. */
   async #remove(volume: VolumeDefinition, signal: AbortSignal): Promise<void> {
     await this.#deps.holders.remove(volume, signal)
     await this.#deps.definitions.delete(volume, { signal: this.#deps.stopped })

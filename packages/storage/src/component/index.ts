@@ -1,4 +1,4 @@
-/** This package as a part of a node. It needs the optional peer dependencies. */
+/** The node component of this package. It needs the optional peer dependencies. */
 export { VOLUME_COMMANDS, type VolumeView } from './commands.ts'
 export { volumesComponent } from './component.ts'
 export type {

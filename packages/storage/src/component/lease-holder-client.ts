@@ -10,7 +10,7 @@ import { type LeaseState, leaseStateOf } from './lease-state.ts'
 import type { AttachOptions } from './volumes.ts'
 
 const AGAIN_MS = 500
-/** Longer than any lease: a holder that is still there by then lives. */
+/** How long to wait for a holder. It exceeds every lease TTL, so a holder that remains is alive. */
 const PATIENCE_MS = 70_000
 
 interface HoldersDeps {
@@ -22,7 +22,10 @@ interface HoldersDeps {
   readonly definitions: Pick<VolumeStore, 'change'>
 }
 
-/** Dealings with whichever node holds the lease of a volume: a user, a steward, or a dead one. */
+/**
+ * Sends requests to whichever node holds a volume's lease: a user, a node that does maintenance, or
+ * a failed node.
+ */
 export class LeaseHolderClient {
   readonly #deps: HoldersDeps
 
@@ -34,7 +37,10 @@ export class LeaseHolderClient {
     return leaseStateOf(await this.#deps.leases.read(leaseNameOf(id), { signal }))
   }
 
-  /** It waits in the queue of the lease meanwhile, so that no tending comes between. */
+  /**
+   * Acquires the lease and asks its holder to yield. It queues for the lease meanwhile, so no
+   * maintenance job gets in first.
+   */
   async acquire(
     volume: VolumeDefinition,
     { wait = false, ...options }: AttachOptions,
@@ -56,7 +62,7 @@ export class LeaseHolderClient {
     return await acquiring.finally(() => over.abort())
   }
 
-  /** Its record, and the copies within reach. */
+  /** Removes a volume's record and its reachable replicas. */
   async remove(volume: VolumeDefinition, signal: AbortSignal): Promise<void> {
     for (const since = this.#deps.clock.now(); ; await pause(AGAIN_MS, signal, this.#deps.clock)) {
       await this.#urge(volume, since, signal)
@@ -69,7 +75,7 @@ export class LeaseHolderClient {
     }
   }
 
-  /** By its holder, or here if it has none. What a scrub found is written down. */
+  /** Runs a job on the lease holder, or here if there is none. It stores the result of a scrub. */
   async perform(
     volume: VolumeDefinition,
     errand: Errand,
@@ -83,7 +89,7 @@ export class LeaseHolderClient {
     return answer
   }
 
-  /** As {@link perform}, through changes of its holder. */
+  /** Works like {@link perform}, but retries, so it survives a change of holder. */
   async insist(
     volume: VolumeDefinition,
     errand: Errand,
@@ -101,7 +107,9 @@ export class LeaseHolderClient {
     }
   }
 
-  /** Asks the holder to give way. Rejects if there is no hope that it will. */
+  /**
+   * Asks the holder to yield the lease. Rejects if the volume is in use or the wait is too long.
+   */
   async #urge({ id, name }: VolumeDefinition, since: number, signal: AbortSignal): Promise<void> {
     const { self, calls, clock } = this.#deps
     const { holder } = await this.standing(id, signal)

@@ -1,9 +1,9 @@
 import type { LeaseView, NodeId } from '@mycelium/interface'
 import { decodeRecord, type VolumeRecord } from '../core/record.ts'
 
-/** What the lease of a volume says. */
+/** The state of a volume's lease, with its record decoded. */
 export interface LeaseState {
-  /** None while it is being made or deleted. */
+  /** The record, which is absent while the volume is being created or deleted. */
   readonly record: VolumeRecord | undefined
   readonly holder: NodeId | undefined
   readonly version: bigint

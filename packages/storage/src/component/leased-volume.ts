@@ -3,20 +3,23 @@ import { pause } from '@mycelium/interface/system'
 import { giveUp } from '../volume-leases.ts'
 
 interface HoldInit<Opened> {
-  /** For closing in order. Then the lease goes: to the volume that is a crash, which it bears. */
+  /**
+   * The time allowed for a clean close. Then the lease is released anyway, which the volume
+   * tolerates like a crash.
+   */
   readonly closeMs: number
   readonly logger: Logger
   acquire(signal: AbortSignal): Promise<FencingLease>
   open(lease: FencingLease, signal: AbortSignal): Promise<Opened>
 }
 
-/** The lease of a volume and what is open under it, which can be ended at any stage. */
+/** A volume's lease together with what is opened under it. It can be ended at any stage. */
 export class LeasedVolume<Opened extends AsyncDisposable> {
   readonly #end = new AbortController()
-  /** Aborts when it begins to end. */
+  /** Aborts when closing begins. */
   readonly signal: AbortSignal = this.#end.signal
   readonly opened: Promise<Opened>
-  /** Resolves when the lease is given up. */
+  /** Resolves when the lease is released. */
   readonly ended: Promise<void>
   lease: FencingLease | undefined
   isOpen = false

@@ -14,7 +14,7 @@ const SCAN_INTERVAL_MS = 2_500
 /** The unit of `blocks` in stat(2). */
 const STAT_BLOCK_BYTES = 512
 
-/** What lies on this node's disk under that name, whatever a record says. */
+/** Describes the replica of that name on this node's disk, whatever the record says. */
 export async function describeCopy(folder: string, name: string): Promise<Answer<'copy'>> {
   const found = await inspectCopy(join(copiesFolderOf(folder), name))
   return {
@@ -30,8 +30,8 @@ interface LocalReplicasDeps {
 }
 
 /**
- * Looks at the replicas on this node's disk. Its reads run one at a time, so a disk that hangs
- * takes only one of the process's few I/O threads.
+ * Inspects the replicas on this node's disk. Its reads run one at a time, so a hung disk blocks
+ * only one of the process's few I/O threads.
  */
 export class LocalReplicas {
   readonly #deps: LocalReplicasDeps
@@ -39,7 +39,7 @@ export class LocalReplicas {
   #readingSince: number | undefined
   #scanAt = -Infinity
   #disks: Promise<string[]> | undefined
-  /** The error for each replica folder that the last scan could not read. */
+  /** The error for each replica directory that the last scan could not read. */
   unreadable: ReadonlyMap<string, string> = new Map()
 
   constructor(deps: LocalReplicasDeps) {
@@ -64,7 +64,7 @@ export class LocalReplicas {
     return this.#read(() => describeCopy(this.#deps.folder, name))
   }
 
-  /** Returns the room that the replicas will take beyond what they have now, if all is written. */
+  /** Returns the additional space that the replicas would need if they were fully written. */
   async unwrittenBytes(): Promise<number> {
     let bytes = 0
     for (const name of await this.#names()) {
@@ -102,7 +102,7 @@ export class LocalReplicas {
       this.#readingSince = clock.now()
       return await work().finally(() => (this.#readingSince = undefined))
     })
-    this.#queue = reading.catch(() => {}) // its caller gets the error
+    this.#queue = reading.catch(() => {}) // The caller gets the error.
     return await within(HUNG_MS, stopped, (until) => unlessAborted(reading, until))
   }
 }

@@ -1,4 +1,4 @@
-/** What volumes lose with a node, and how one goes on after its last replica in sync is lost. */
+/** What volumes lose with a node, and recovery after the last in-sync replica is lost. */
 import { codeOf, ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { acceptLoss } from '../core/accept-loss.ts'
@@ -42,7 +42,7 @@ export async function lostWith(
 }
 
 /**
- * Makes a stale replica the one in sync.
+ * Promotes a stale replica to be the one in sync.
  *
  * @param from - its node; by default the one with the most recent replica
  * @returns that replica, as it was recorded before

@@ -11,18 +11,18 @@ import type { VolumeDefinition } from './definition.ts'
 import { copiesFolderOf } from './paths.ts'
 import type { VolumesConfig } from './settings.ts'
 
-/** Offered by each node whose engine runs. */
+/** The service that every node with a running engine announces. */
 const SERVICE = 'mycelium-volumes'
 /**
- * A node that has yet to prove itself comes last, but may have all data: trust grows only by
- * verified tasks, which many networks never run.
+ * The placement score of each trust rank. An unproven node is chosen last but may store any class
+ * of data, because trust grows only through verified tasks, which many networks never run.
  */
 const SCORES = { trusted: 1, unproven: 0.9, barred: 0 } as const
 
 type MembersDeps = Pick<NodeContext, 'membership' | 'members' | 'fabric' | 'folder' | 'trust'> &
   Pick<SharedState, 'directory'> & { readonly calls: PeerRpc }
 
-/** The nodes of the network, as far as volumes care: who may do what, and who has room. */
+/** The network's nodes as volumes see them: their permissions, reachability and free space. */
 export class Members {
   readonly #deps: MembersDeps
   readonly #config: VolumesConfig
@@ -41,7 +41,7 @@ export class Members {
     }
   }
 
-  /** What the network has decided. */
+  /** The minimum number of replicas, from the network policy `volumes.copies`. */
   get copiesLeast(): number {
     return Math.min(COPIES_MAX, Number(this.#deps.trust.policy('volumes.copies')) || 1)
   }
@@ -58,7 +58,7 @@ export class Members {
     return this.#deps.membership.status().network?.authorities ?? []
   }
 
-  /** They are reached, and their engine runs. */
+  /** The reachable nodes whose engine is running. */
   get serving(): readonly NodeId[] {
     return this.#deps.directory
       .offersOf(SERVICE)
@@ -75,7 +75,7 @@ export class Members {
     return node === nodeId || peers.some(({ peer }) => peer === node)
   }
 
-  /** Who may open it. */
+  /** Returns the nodes that may open the volume. */
   usersOf(definition: VolumeDefinition | undefined): readonly string[] {
     const allowed = definition?.allow.filter((node) => !this.isRemoved(node)) ?? []
     return [...new Set([...this.authorities, ...allowed])]
@@ -87,7 +87,7 @@ export class Members {
     return this.#deps.membership.state?.isNodeRevoked(key) === true
   }
 
-  /** From what is known here, as if they had all the room. */
+  /** Describes nodes from local knowledge only, assuming unlimited free space. */
   describe(nodes: readonly NodeId[]): KnownNode[] {
     const offers = this.#deps.directory.offersOf(SERVICE)
     const members = this.#deps.members()
@@ -108,7 +108,7 @@ export class Members {
     })
   }
 
-  /** Those that answer, with their figures of now. */
+  /** Asks nodes for their current free space and load, and returns those that respond. */
   async measure(nodes: readonly KnownNode[], signal: AbortSignal): Promise<KnownNode[]> {
     const answers = await Promise.allSettled(
       nodes.map(async (one) => ({
@@ -121,10 +121,10 @@ export class Members {
 
   async ownFigures(): Promise<Answer<'figures'>> {
     const { folder } = this.#deps
-    // That of copies may be a disk of its own, and is not there before the first of them.
+    // The replica directory may be on its own disk, and does not exist before the first replica.
     const { bavail, bsize } = await statfs(copiesFolderOf(folder)).catch(() => statfs(folder))
     const [, runnable = 0] = loadavg()
-    // Never 1: among busy machines room still counts.
+    // The load stays below 1, so free space still matters among busy machines.
     const load = runnable / (runnable + availableParallelism())
     return {
       freeBytes: bavail * bsize,

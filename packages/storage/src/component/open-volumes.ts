@@ -11,9 +11,9 @@ import { LeasedVolume } from './leased-volume.ts'
 import type { UsedVolume } from './volumes.ts'
 import { unlessAborted } from './waiting.ts'
 
-/** So long a user waits if a node dies while it tends. */
+/** The lease TTL for maintenance, which is how long a user waits if the maintaining node fails. */
 const TENDING_TTL_MS = 4_000
-/** Tending has nothing to flush, and a user may be waiting. */
+/** The time allowed for closing. Maintenance has nothing to flush, and a user may be waiting. */
 const CLOSE_MS = { tending: 200, use: 5_000 }
 
 interface HoldingsDeps {
@@ -26,7 +26,7 @@ interface Tended {
   errands: number
 }
 
-/** The volumes that this node has open: for a user, or for as long as errands last. */
+/** The volumes that this node has open, either for a user or while maintenance jobs run. */
 export class OpenVolumes implements AsyncDisposable {
   readonly #deps: HoldingsDeps
   readonly #used = new Map<string, LeasedVolume<UsedVolume>>()
@@ -94,7 +94,7 @@ export class OpenVolumes implements AsyncDisposable {
     }
   }
 
-  /** Rejects if another node holds the volume, or this one ceases to. */
+  /** Runs a job on a volume. Rejects if another node holds the lease, or this node loses it. */
   async perform(id: string, errand: Errand, signal: AbortSignal): Promise<Answer<'errand'>> {
     signal.throwIfAborted()
     const used = this.#used.get(id)
@@ -126,7 +126,7 @@ export class OpenVolumes implements AsyncDisposable {
       closeMs: CLOSE_MS.tending,
       acquire: (signal) => engine.acquire(id, { ttlMs: TENDING_TTL_MS, wait: false, signal }),
       open: async (writer, signal) => {
-        // It changes no data: a user whose daemon is starting anew may go on afterwards.
+        // Maintenance changes no data, so a user whose daemon is restarting can resume afterwards.
         const { continuity: resume } = await engine.status(id, { signal })
         return await engine.open(id, { writer }, { resume, signal })
       },

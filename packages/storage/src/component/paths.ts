@@ -1,12 +1,18 @@
-/** Where volumes are in the shared state, and in a node's folder. */
+/** The key prefixes of volumes in the shared state, and their paths on a node's disk. */
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
 export const VOLUMES_PREFIX = 'placement/volumes/'
-/** By id. Copies are erased for what stands here, never for what is missing above. */
+/**
+ * The tombstones of deleted volumes, by id. Replicas are erased because of a tombstone, never
+ * because a definition is missing.
+ */
 export const DELETED_PREFIX = 'placement/deleted-volumes/'
 
-/** @param folder - of the component, which is that of its engine */
+/**
+ * Returns the directory of replicas.
+ * @param folder - the component's and engine's directory
+ */
 export const copiesFolderOf = (folder: string): string => join(folder, 'copies')
 
 export const listCopies = (folder: string): Promise<string[]> =>

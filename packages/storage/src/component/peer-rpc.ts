@@ -1,4 +1,4 @@
-/** What nodes ask each other about volumes: one question and its answer on a channel, in JSON. */
+/** The RPC between nodes about volumes: one JSON request and one response on each channel. */
 import { nodeId } from '@mycelium/component'
 import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
 import { within } from '@mycelium/interface/system'
@@ -9,12 +9,15 @@ import { isCopyName } from '../data-path.ts'
 import { scrubResult, waitReason } from './commands.ts'
 
 const PURPOSE = 'volumes/1'
-/** An inventory of 1,800 replicas fits. Older releases take 4,096 bytes, and never ask for one. */
+/**
+ * The message size limit, which fits an inventory of 1,800 replicas. Older releases accept 4,096
+ * bytes, but never request an inventory.
+ */
 const MESSAGE_BYTES_MAX = 65_536
 const REFUSAL_LENGTH_MAX = 512
-/** Some for each volume that a network may have. */
+/** The maximum number of concurrent requests, which allows several for each possible volume. */
 const SERVED_MAX = 1_024
-/** To reach a node, and for what it answers from memory. */
+/** The timeout for reaching a node, and for requests that it answers from memory. */
 const ANSWER_MS = 3_000
 
 const errand = z.discriminatedUnion('type', [
@@ -53,7 +56,7 @@ const ANSWERS = {
 }
 const refusal = z.object({ refusal: z.string() })
 
-/** Work for whoever has a volume open. */
+/** A maintenance job for the node that has a volume open. */
 export type Errand = z.output<typeof errand>
 export type Question = z.output<typeof question>
 export type Answer<Type extends Question['type'] = Question['type']> = z.output<
@@ -63,7 +66,7 @@ export type Answer<Type extends Question['type'] = Question['type']> = z.output<
 interface CallsDeps {
   readonly self: NodeId
   readonly channels: BulkChannelProvider
-  /** `signal` aborts when whoever asked has gone. */
+  /** Handles a request. `signal` aborts when the caller has gone. */
   answer(from: NodeId, question: Question, signal: AbortSignal): Promise<Answer>
 }
 
@@ -74,7 +77,7 @@ export class PeerRpc {
     this.#deps = deps
   }
 
-  /** Also of this node. Only an errand may take long. */
+  /** Sends a request to a node, which may be this one. Only a job may take long. */
   async ask<Asked extends Question>(
     node: NodeId,
     asked: Asked,
@@ -91,7 +94,7 @@ export class PeerRpc {
     return ANSWERS[asked.type].parse(answer) as Answer<Asked['type']>
   }
 
-  /** Until `signal` aborts. */
+  /** Serves requests until `signal` aborts. */
   async serve(signal: AbortSignal): Promise<void> {
     const served = new Map<BulkChannel, Promise<unknown>>()
     try {
@@ -124,7 +127,7 @@ export class PeerRpc {
     }
   }
 
-  /** Whoever asks ends the channel, with the answer or without. */
+  /** Serves one request. The caller closes the channel, with or without the response. */
   async #reply(channel: BulkChannel): Promise<void> {
     const gone = new AbortController()
     try {

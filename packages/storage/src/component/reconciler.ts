@@ -20,11 +20,17 @@ import type { RecordedVolume } from './replica-checks.ts'
 import type { VolumesConfig } from './settings.ts'
 import { unlessAborted } from './waiting.ts'
 
-/** The settings of all loops for volumes. The interval is how late a node acts on a change. */
+/** The settings of all volume loops. The interval bounds how late a node reacts to a change. */
 export const VOLUME_LOOP = { name: 'volumes', intervalMs: 1_000, failureLevel: 'debug' } as const
-/** After its holder went, a volume is left to the next user; longer where one comes by itself. */
+/**
+ * How long maintenance leaves a released volume free for its next user. It is longer for an owned
+ * volume, whose user returns automatically.
+ */
 const REST_MS = { plain: 1_000, owned: 10_000 }
-/** So long figures of nodes and a healthy record count, and nothing is begun after a failure. */
+/**
+ * How long node statistics and a healthy record are cached. Also the delay before a failed job is
+ * retried.
+ */
 const AGAIN_MS = 5_000
 /** A replica that was refilled is reported for this long, because its disk may be at fault. */
 export const REFILLED_MS = 600_000
@@ -37,8 +43,8 @@ interface Job {
 }
 
 /**
- * Follows one volume on every node, and carries out its plan on one. Two that both think it their
- * turn do no harm: all goes through the one holder of the lease.
+ * The control loop of one volume. Every node monitors the volume, and one of them runs its
+ * maintenance. It is safe if two do, because all work goes through the single lease holder.
  */
 export class Reconciler {
   readonly #deps: HandlersDeps
@@ -69,7 +75,7 @@ export class Reconciler {
     ])
   }
 
-  /** Without asking anybody. */
+  /** The volume's status, from cached data only. */
   get view(): VolumeView | undefined {
     const { holdings, replicas } = this.#deps
     return (
@@ -100,7 +106,7 @@ export class Reconciler {
     return isRecent && own.disk !== this.#missed.disk ? 'refilled' : undefined
   }
 
-  /** An owner can refill a small replica before any check has seen that it was missing. */
+  /** Records a missing replica. An owner can refill a small one before any check notices. */
   noteMissing(disk: string): void {
     this.#missed = { disk, at: this.#deps.clock.now() }
   }
@@ -134,7 +140,7 @@ export class Reconciler {
       await unlessAborted(engine.discardBrokenCopy(recorded.id, { signal }), signal)
   }
 
-  /** Not by a watch: leases have few of those, and VMs need them. */
+  /** Reads the lease. It polls, because lease watches are scarce and VMs need them. */
   async #read(signal: AbortSignal): Promise<void> {
     const { clock, holders } = this.#deps
     const standing = await holders.standing(this.volume.id, signal)
@@ -165,7 +171,7 @@ export class Reconciler {
       this.#job.end.abort()
       await this.#job.done
     }
-    // Nothing is begun on an old record.
+    // Never start a job on a cached record.
     if (tending && isAtRest) this.#readAt = -Infinity
     else if (tending && this.#job === undefined && this.#isRested()) this.#begin(tending)
     if (authorities.includes(self)) await this.#shareKey(signal)
@@ -180,7 +186,7 @@ export class Reconciler {
     )
   }
 
-  /** Nodes are asked for their figures only if one of them could get a copy. */
+  /** Plans the next job. Nodes are asked for their statistics only if one could get a replica. */
   async #plan(
     record: CheckedRecord,
     overdue: readonly NodeId[],
@@ -207,7 +213,7 @@ export class Reconciler {
       .filter(({ takesCopies }) => takesCopies)
     const hoped = planWith(others)
     if (hoped?.type !== 'move' || !hoped.nodes.some(isNew)) return hoped
-    // Not under a move that is not recorded yet: figures that waver would begin it again and again.
+    // Do not measure again during an unrecorded move: changing statistics would keep restarting it.
     const isBegun =
       this.#job !== undefined &&
       this.#measured?.nodes.some(
@@ -241,7 +247,10 @@ export class Reconciler {
     this.#job = { plan, end, done: work() }
   }
 
-  /** Takes it only from the removed: this node may not have heard of a new authority yet. */
+  /**
+   * Seals the key for new users. It takes the key only from removed nodes, because this node may
+   * not know of a new authority yet.
+   */
   async #shareKey(signal: AbortSignal): Promise<void> {
     const { self, definitions, members } = this.#deps
     const hasKey = ({ keys = {} }: VolumeDefinition): string[] => Object.keys(keys).sort()

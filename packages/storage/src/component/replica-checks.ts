@@ -11,7 +11,7 @@ import type { Members } from './members.ts'
 const POLL_INTERVAL_MS = 2_000
 /** An older answer no longer counts. A poll that times out takes 6 s. */
 const ANSWER_AGE_MS_MAX = 15_000
-/** A node that has not answered for this long is treated like one that is away. */
+/** A node that has not responded for this long is treated as unreachable. */
 export const SILENT_MS = 10_000
 /** `status` waits this long for fresh answers. The node allows 2 s. */
 const REFRESH_MS = 1_500
@@ -87,7 +87,7 @@ export class ReplicaChecks {
   }
 
   /**
-   * Has every node look at its replica now. It never rejects.
+   * Has every node check its replica now. It never rejects.
    *
    * @param silent - nodes that did not answer before, and are not waited for again
    */
@@ -113,7 +113,7 @@ export class ReplicaChecks {
     await Promise.race([found.promise, Promise.all(asking)])
   }
 
-  /** Notes that the nodes have just made these replicas. */
+  /** Notes that the nodes have just created these replicas. */
   noteCreated({ id, record }: RecordedVolume): void {
     for (const copy of record.copies) this.#note(id, copy, this.#deps.clock.now(), 'present')
   }
@@ -168,13 +168,13 @@ export class ReplicaChecks {
     const askedAt = clock.now()
     const disks = calls.ask(node, { type: 'inventory' }, signal).then(
       (answer) => new Set(answer.disks),
-      () => new Set<string>(), // the request for each replica finds out why
+      () => new Set<string>(), // The request for each replica finds out why.
     )
     this.#inventories.set(node, { askedAt, disks })
     return { askedAt, disks }
   }
 
-  /** Returns nothing if the node does not answer. */
+  /** Asks one node about its replica. Returns undefined if the node does not respond. */
   async #ask(
     { id, record }: RecordedVolume,
     copy: CopyRecord,

@@ -9,10 +9,13 @@ import type { VolumesConfig } from './settings.ts'
 import type { VolumeManager, VolumeManagerDeps } from './volume-manager.ts'
 import type { Volumes, VolumesOfNode } from './volumes.ts'
 
-/** After a start that failed, as on a full disk. */
+/** The delay before retrying a failed start, such as one on a full disk. */
 const RETRY_MS = 5_000
 
-/** Others may need the component where there is no volume: the engine comes with the first one. */
+/**
+ * Starts the volume manager when the first volume appears. Other components may depend on this one
+ * in a network that has no volumes.
+ */
 class LazyPart implements AsyncDisposable {
   readonly #context: VolumeManagerDeps
   readonly #config: VolumesConfig
@@ -20,7 +23,10 @@ class LazyPart implements AsyncDisposable {
   #mirror: Mirror | undefined
   #cancelRetry: (() => void) | undefined
   #isEnded = false
-  /** Starting takes only a few small writes, so a start that lasts means a hung disk. */
+  /**
+   * When the current start began. A start takes a few small writes, so a long one means a hung
+   * disk.
+   */
   #startingSince: number | undefined
   part: VolumeManager | undefined
   failure: string | undefined
@@ -57,7 +63,7 @@ class LazyPart implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isEnded = true
     await this.#mirror?.stop()
-    await this.#loading?.catch(() => {}) // told to whoever wanted it
+    await this.#loading?.catch(() => {}) // The caller that triggered the load got the error.
     this.#cancelRetry?.()
     await this.part?.[Symbol.asyncDispose]()
   }

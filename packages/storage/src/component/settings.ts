@@ -3,17 +3,19 @@ import * as z from 'zod'
 import { SLOW_MS } from '../constants.ts'
 
 export const VOLUMES_SHAPE = {
-  /** Keep copies of volumes here. */
+  /** Whether this node stores volume replicas. */
   volumeCopies: yesOrNo.default(true),
-  /** A copy that is out for so long is made anew elsewhere. The default outlasts a reboot. */
+  /**
+   * How long a replica may be out before it is rebuilt elsewhere. The default outlasts a reboot.
+   */
   volumeReplaceSeconds: wholeNumber(1, 30 * 86_400).default(600),
-  /** Between two scrubs of a volume; 0: never. */
+  /** The interval between two scrubs of a volume. 0 disables scheduled scrubs. */
   volumeScrubDays: wholeNumber(0, 365).default(7),
-  /** So long writes wait for a silent copy. */
+  /** How long writes wait for an unresponsive replica. */
   volumeSlowMs: wholeNumber(100, 600_000).default(SLOW_MS),
-  /** For the native data path, on the hosts of `listen`; 0: any, which peers are told. */
+  /** The native data path's port on the hosts of `listen`. 0 picks a free port and tells peers. */
   volumePort: wholeNumber(0, 65_535).default(0),
-  /** Machines that may fail together have the same. */
+  /** The failure domain. Machines that may fail together share a zone. */
   zone: z
     .string()
     .regex(/^[\w.-]{0,63}$/, 'must be at most 63 letters, digits, ., _ and -')

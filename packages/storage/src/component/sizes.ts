@@ -4,7 +4,10 @@ import type { Behind } from '../core/record.ts'
 
 const UNITS = 'KMGT'
 
-/** As `truncate` reads them: G, Gi and GiB count in 1,024, GB in 1,000. Up to whole blocks. */
+/**
+ * Parses a size as `truncate` does: G, Gi and GiB are powers of 1,024, and GB of 1,000. It rounds
+ * up to whole blocks.
+ */
 export function parseSize(text: string): number {
   const [, digits, unit = '', suffix] =
     /^(\d+(?:\.\d+)?) ?([KMGT])(I|IB|B)?$/.exec(text.toUpperCase()) ?? []

@@ -8,7 +8,7 @@ import type { UsedVolume } from './volumes.ts'
 
 type Attach = (typeof VOLUME_COMMANDS)['volume.attach']
 
-/** The volumes that commands have attached. */
+/** The volumes that `volume.attach` serves on NBD sockets. */
 export class Sockets {
   readonly #desk: Handlers
   readonly #attached = new Map<string, UsedVolume>()

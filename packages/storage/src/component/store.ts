@@ -10,10 +10,12 @@ import { StorageExistsError, StorageFormatError, StorageNotFoundError } from '..
 import { definitionCodec, type VolumeDefinition } from './definition.ts'
 import { DELETED_PREFIX, VOLUMES_PREFIX } from './paths.ts'
 
-/** A node that misses more deletions keeps those copies, and says so. */
+/**
+ * How many tombstones are kept. A node that misses more deletions keeps those replicas and warns.
+ */
 const DELETED_MAX = 512
 
-/** The volumes of the network, as authorities have signed them. */
+/** The volume definitions in the shared state, signed by authorities. */
 export class VolumeStore implements AsyncDisposable {
   readonly #state: KeyValueState
   readonly #records: SignedRecordStore<VolumeDefinition>
@@ -30,17 +32,17 @@ export class VolumeStore implements AsyncDisposable {
     this.#mirror = this.#records.follow({ prefix: VOLUMES_PREFIX })
   }
 
-  /** As far as this node has heard. */
+  /** The definitions in this node's mirror, which may lag. */
   get all(): readonly VolumeDefinition[] {
     return this.#records.values
   }
 
-  /** As they are now, but for those that this version cannot read. */
+  /** Reads the current definitions, skipping those that this version cannot decode. */
   async list(options: AbortOptions): Promise<VolumeDefinition[]> {
     return await this.#records.list(VOLUMES_PREFIX, options)
   }
 
-  /** As it is now. */
+  /** Reads the current definition of one volume. */
   async find(name: string, options: AbortOptions): Promise<VolumeDefinition> {
     const record = await this.#records.read(VOLUMES_PREFIX + name, options)
     if (record === undefined) throw new StorageNotFoundError(name)

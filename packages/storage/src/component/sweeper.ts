@@ -6,16 +6,16 @@ import type { HandlersDeps } from './handlers.ts'
 import { describeCopy } from './local-replicas.ts'
 import { copiesFolderOf, listCopies } from './paths.ts'
 
-/** Of a folder that is being erased: half a copy must never pass for one. */
+/** The suffix of a directory that is being erased, so a partial replica never passes for whole. */
 const ERASED = '.erased'
 
-/** Erases the copies of volumes that were deleted or moved while this node was away. */
+/** Erases the replicas of volumes that were deleted or moved while this node was unreachable. */
 export class Sweeper {
   readonly #deps: HandlersDeps
   readonly #folder: string
-  /** The shared state does not account for them, as after an older one was restored. */
+  /** Replicas that the shared state does not explain, for example after a restore. */
   readonly #strays = new Set<string>()
-  /** The volume whose copy here nobody may open now. */
+  /** The volume whose local replica nobody may open at the moment. */
   barred: string | undefined
   hasWork = true
 
@@ -24,7 +24,10 @@ export class Sweeper {
     this.#folder = folder
   }
 
-  /** @param isKept - says so from memory, so that a node at rest asks nobody */
+  /**
+   * Erases orphaned replicas.
+   * @param isKept - answers from memory, so an idle node sends no requests
+   */
   async sweep(isKept: (id: string) => boolean, signal: AbortSignal): Promise<void> {
     const names = (await listCopies(this.#folder)).filter((name) => !this.#strays.has(name))
     this.hasWork = names.length > 0
@@ -34,7 +37,7 @@ export class Sweeper {
       if (name.endsWith(ERASED)) await rm(path, { recursive: true, force: true })
       if (!isCopyName(name) || isKept(id) || !(await this.#isOrphan(id, uid, signal))) continue
       if (!(await this.#isSuperseded(id, name, signal))) continue
-      // Asked again behind the bar: an owner that wants a copy here has recorded that before.
+      // Check again with access barred. An owner that wants a replica here records that first.
       this.barred = id
       try {
         if (!(await this.#isOrphan(id, uid, signal))) continue
@@ -48,8 +51,8 @@ export class Sweeper {
   }
 
   /**
-   * A record from a backup may name copies that were erased since, or are older than this one. So
-   * each must be there, and have served an owner no earlier than the last one here.
+   * Checks that the recorded replicas replace this one. A restored record may name replicas that
+   * were since erased or are older. So each must exist and have promised an epoch at least as high.
    */
   async #isSuperseded(id: string, name: string, signal: AbortSignal): Promise<boolean> {
     const { calls, definitions, holders, logger } = this.#deps
@@ -78,11 +81,11 @@ export class Sweeper {
   async #isOrphan(id: string, uid: string, signal: AbortSignal): Promise<boolean> {
     const { self, definitions, holders, holdings, members } = this.#deps
     const { record } = await holders.standing(id, signal)
-    // In this order, a volume that is deleted meanwhile is not taken for a stray.
+    // Reading in this order keeps a volume that is being deleted from looking like a stray.
     const isDefined =
       record !== undefined || (await definitions.list({ signal })).some((one) => one.id === id)
     if (await definitions.wasDeleted(id, { signal })) return true
-    // An owner on this node needs no channel, so the bar does not stop it.
+    // An owner on this node uses no channel, so barring access does not stop it.
     if (record)
       return !holdings.has(id) && isLeftBehind({ node: self, uid }, record, members.isReached)
     if (!isDefined) this.#keep(`${id}.${uid}`, 'a copy of an unknown volume is kept')

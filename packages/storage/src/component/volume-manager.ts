@@ -29,7 +29,7 @@ const RESERVE_BYTES = 4 * 2 ** 20
 
 export type VolumeManagerDeps = NodeContext & NodeLinks & PrimaryState
 
-/** The engine of a node, and all that stands around it. */
+/** Wires a node's storage engine to its command handlers, RPC and background loops. */
 export class VolumeManager implements AsyncDisposable {
   readonly desk: Handlers
   readonly sockets: Sockets
@@ -38,7 +38,7 @@ export class VolumeManager implements AsyncDisposable {
   readonly #local: LocalReplicas
   readonly #probe: DiskProbe
   readonly #stewards = new Map<string, Reconciler>()
-  /** Replicas that an owner missed before this node had heard of their volumes. */
+  /** Replicas that an owner found missing before this node knew of their volumes. */
   readonly #missedEarly = new Map<string, string>()
   readonly #stop = new AbortController()
   readonly #running: Promise<unknown>
@@ -126,7 +126,7 @@ export class VolumeManager implements AsyncDisposable {
     return [...this.#stewards.values()].flatMap(({ view }) => view ?? [])
   }
 
-  /** What keeps this node from serving until a person helps. */
+  /** The problem that blocks this node's volumes until an operator acts, if there is one. */
   get trouble(): string | undefined {
     const full = this.views.find(({ waitsFor }) => waitsFor === 'full')
     return full && `${full.name}: ${full.message}`

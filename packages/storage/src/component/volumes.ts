@@ -1,4 +1,4 @@
-/** What other components can do with volumes. */
+/** The volume API for other components. */
 import type { OptionsOf } from '@mycelium/component'
 import type { AbortOptions, FencingLease } from '@mycelium/interface'
 import type { ReplicatedVolume } from '../replicated-volume.ts'
@@ -6,39 +6,49 @@ import type { OpenOptions, VolumeAttachment } from '../volume-engine.ts'
 import type { VOLUME_COMMANDS, VolumeView } from './commands.ts'
 
 export type NewVolume = OptionsOf<(typeof VOLUME_COMMANDS)['volume.create']> & {
-  /** As `VM web`. Commands neither delete nor mount such a volume. */
+  /** The owning resource, such as `VM web`. Commands neither delete nor mount an owned volume. */
   readonly belongsTo?: string
 }
 
-/** Lists replace those from before. `on` counts for new copies, and moves none. */
+/** A change to a volume. Lists replace the previous ones. `on` affects only new replicas. */
 export type VolumeChange = Pick<NewVolume, 'copies' | 'on' | 'allow'>
 
 export interface AttachOptions extends Omit<OpenOptions, 'key'> {
-  /** So long after this node died, another can have the volume. @default 10_000 */
+  /**
+   * The lease TTL: how long after this node fails another can take the volume.
+   * @default 10_000
+   */
   readonly ttlMs?: number
-  /** For a living user on another node, and for a copy in sync. @default false */
+  /**
+   * Whether to wait for a live user on another node and for an in-sync replica.
+   * @default false
+   */
   readonly wait?: boolean
 }
 
-/** Disposing closes it and releases the lease. It does so itself when the lease is lost. */
+/**
+ * An attached volume with its lease. Disposing of it closes the volume and releases the lease. It
+ * also closes itself when the lease is lost.
+ */
 export interface UsedVolume extends VolumeAttachment<ReplicatedVolume> {
   readonly lease: FencingLease
 }
 
 /**
- * Only full nodes create, change and remove. Rejects `ERR_STORAGE_NOT_FOUND`, `ERR_STORAGE_EXISTS`,
- * `ERR_NODE_CONFLICT` while a volume is in use, and as the engine does.
+ * Manages the network's volumes. Only full nodes can create, change and remove them. Methods reject
+ * with `ERR_STORAGE_NOT_FOUND`, `ERR_STORAGE_EXISTS`, `ERR_NODE_CONFLICT` while a volume is in use,
+ * and the engine's errors.
  */
 export interface Volumes {
   create(volume: NewVolume, options?: AbortOptions): Promise<VolumeView>
   show(name: string, options?: AbortOptions): Promise<VolumeView>
   change(name: string, change: VolumeChange, options?: AbortOptions): Promise<void>
   remove(name: string, options?: AbortOptions): Promise<void>
-  /** Waits for the lease of a dead holder. Whoever only tends the volume gives way. */
+  /** Attaches a volume. It waits out the lease of a failed holder, and preempts maintenance. */
   attach(name: string, options?: AttachOptions): Promise<UsedVolume>
 }
 
-/** Comes with `needs: ['volumes']`. */
+/** What a component gets with `needs: ['volumes']`. */
 export interface VolumesOfNode {
   readonly volumes: Volumes
 }

@@ -7,7 +7,7 @@ import type { Behind } from './record.ts'
  */
 const GROWTH = 1.25
 
-/** Estimates how much data a replica that is not in sync lacks. It is for people only. */
+/** Estimates how much data an out-of-sync replica lacks. It is used only for display. */
 export class Backlog {
   readonly #since: number
   readonly #regionBytes: number

@@ -1,8 +1,9 @@
 /**
- * One copy of a volume, without I/O: whom it obeys, in which order, and what is durable when.
+ * The state machine of one replica, without I/O. It fences old owners, orders requests, and decides
+ * what is durable when.
  *
- * A region is marked before it is written to, and unmarked only when the owner knows that all
- * copies hold the same there, durably. So two copies differ at most where one of them has a mark.
+ * A region is marked dirty before it is written, and unmarked only when the owner knows that all
+ * replicas durably hold the same data there. So two replicas can differ only where one has a mark.
  */
 import type { FencingEpoch, MonotonicMs } from '@mycelium/interface'
 import { RETRY_MS } from '../constants.ts'
@@ -20,25 +21,35 @@ import {
 } from './messages.ts'
 import { type Procedure, Procedures } from './procedures.ts'
 
+/** The durable header of a replica: the id of its files and the highest epoch it has promised. */
 export interface CopyHeader {
   readonly disk: string
   readonly promised: FencingEpoch
-  /** The boot under which a flush failed: until the next one, reads may show what no disk has. */
+  /**
+   * The boot id under which a flush failed. Until the next boot, reads may return data that is not
+   * on the disk.
+   */
   readonly failedBoot: string
 }
 
-/** All but changes are durable when they are done. */
+/** An operation on a replica's files. All except a `Change` are durable when they complete. */
 export type DiskOperation =
   | Change
   | Query
-  /** Makes the copy if there is none. It may be open already. */
+  /** Opens the replica, creating it if needed. It may be open already. */
   | { readonly type: 'open'; readonly sizeBytes: number }
   | { readonly type: 'save'; readonly header: CopyHeader }
   | { readonly type: 'mark'; readonly regions: readonly number[] }
   | { readonly type: 'unmark'; readonly keep: readonly number[] }
-  /** Nothing but `recall` follows. A disk that cannot be lent just refuses the deputy. */
+  /**
+   * Lends the disk to the fast path. Only `recall` may follow. A disk that cannot be lent simply
+   * refuses the fast path's requests.
+   */
   | { readonly type: 'lend'; readonly loan: number; readonly marks: ReadonlySet<number> }
-  /** Gives the new marks when the deputy is out. If a flush of it has failed, so does the next. */
+  /**
+   * Takes the disk back and returns the new marks. If a flush failed on the fast path, the next
+   * flush fails too.
+   */
   | { readonly type: 'recall' }
   | { readonly type: 'flush' | 'close' | 'erase' }
 
@@ -65,7 +76,7 @@ interface Job {
   readonly session: number
   readonly id: number
   readonly request: Request | { readonly type: 'leave' }
-  /** Nobody waits for it any more: it does not wait for room. */
+  /** Whether nobody waits for the job any more. It then stops retrying on a full disk. */
   isAbandoned: boolean
 }
 
@@ -96,11 +107,11 @@ export class Copy {
   readonly #jobs = new Set<Job>()
   readonly #results = new Map<number, DiskResult>()
   readonly #effects: CopyEffect[] = []
-  /** Known while the disk is open. */
+  /** The header, which is known while the disk is open. */
   #header: CopyHeader | undefined
   #marks = new Set<number>()
   #sizeBytes = 0
-  /** The one that it obeys. */
+  /** The session of the current owner. Only its requests are served. */
   #session: number | undefined
   #hasFailed = false
   #lastId = 0
@@ -116,7 +127,9 @@ export class Copy {
     return this.#procedures.count === 0
   }
 
-  /** Then it must not be forgotten: the disk may have refused the note of it too. */
+  /**
+   * Whether a flush has failed. If so, keep this object: saving the failure may have failed too.
+   */
   get hasFailed(): boolean {
     return this.#hasFailed
   }
@@ -166,7 +179,7 @@ export class Copy {
   *#run(job: Job, before: readonly Job[]): Procedure {
     yield () => !before.some((other) => this.#jobs.has(other))
     const reply = yield* this.#serve(job)
-    // What follows a write that was not done would rest on it.
+    // End the session, because later requests would depend on the failed write.
     if (isFault(reply, 'broken') && job.session === this.#session) this.#session = undefined
     if (job.request.type !== 'leave') this.#reply(job, reply)
     if (job.request.type === 'lend' && reply.type === 'done') yield* this.#recallForNext()
@@ -250,13 +263,15 @@ export class Copy {
   *#leave(job: Job): Procedure<Reply> {
     if ((this.#session ?? job.session) !== job.session) return DONE
     this.#session = undefined
-    // The system tells of a write that it lost only to who has the file open.
+    // Flush before closing: the kernel reports a lost write only to those who have the file open.
     if (this.#header !== undefined && !this.#hasFailed) yield* this.#flush(job)
     this.#header = undefined
     return yield* this.#do(job, { type: 'close' })
   }
 
-  /** Flushes even if it is large enough: a greeting rests on that. */
+  /**
+   * Grows the replica. It flushes even if the size is unchanged, because `hello` relies on that.
+   */
   *#grow(job: Job, sizeBytes: number): Procedure<Reply> {
     const reply = yield* this.#do(job, { type: 'grow', sizeBytes })
     this.#sizeBytes = Math.max(this.#sizeBytes, sizeBytes)
@@ -271,7 +286,9 @@ export class Copy {
     return reply
   }
 
-  /** Never repeated: the system may have dropped what it could not write, and says so once. */
+  /**
+   * Flushes, and never retries: the kernel may drop what it could not write, and reports it once.
+   */
   *#flush(job: Job): Procedure<Reply> {
     const result = yield* this.#ask({ type: 'flush' })
     if (this.#hasFailed) return faultOf('failed')

@@ -1,28 +1,33 @@
 /**
- * While all is well, an owner lends a deputy the right to read, write and flush, and stands still.
- * Each copy lends its disk under one number, until its next request: so nothing of the deputy
- * arrives after anything that the owner, or a successor, sends later. The deputy answers only what
- * all copies have, and can give account at any moment, without waiting for one.
+ * Delegation of I/O to the native fast path. While all replicas are healthy, the owner lets the
+ * fast path read, write and flush, and pauses itself. Each replica lends its disk under a loan
+ * number until its next request, so no fast-path request can take effect after a later one from the
+ * owner or a successor. The fast path acknowledges only what all replicas have, and can report its
+ * state at any time without waiting for a replica.
  */
 import type { NodeId } from '@mycelium/interface'
 import type { Change } from './messages.ts'
 import type { Mandate, OwnerState } from './owner-state.ts'
 
+/** The fast path's report of what it did during a delegation. */
 export interface Account {
-  /** Those that some copy may not have durably, answered or not, in their order. */
+  /** The changes that some replica may not have durably, acknowledged or not, in order. */
   readonly changes: readonly Change[]
-  /** All that were written to. */
+  /** All regions that were written. */
   readonly regions: readonly number[]
-  /** In the order of the mandate: how many of `changes` each has confirmed. */
+  /** How many of `changes` each replica has confirmed, in the order of the delegation's nodes. */
   readonly copies: readonly {
     readonly applied: number
     readonly durable: number
-    /** For its oldest request. */
+    /** How long the replica's oldest request has waited. */
     readonly waitedMs: number
   }[]
 }
 
-/** Those that answers wait for, the own one first, unless something about a copy is changing. */
+/**
+ * Returns the nodes that writes wait for, the local one first, or undefined while the state of any
+ * replica is changing.
+ */
 export function steadyNodes(state: OwnerState): NodeId[] | undefined {
   const isSteady =
     state.proposed === undefined &&
@@ -35,7 +40,7 @@ export function steadyNodes(state: OwnerState): NodeId[] | undefined {
   return isSteady ? state.sessions('current').map(({ node }) => node) : undefined
 }
 
-/** Goes on as if the owner had numbered and sent the changes itself. */
+/** Applies the fast path's report, as if the owner had sequenced and sent the changes itself. */
 export function settle(state: OwnerState, { nodes }: Mandate, account: Account): void {
   const before = state.log.last
   for (const change of account.changes) state.log.add(change)
@@ -51,6 +56,6 @@ export function settle(state: OwnerState, { nodes }: Mandate, account: Account):
     for (const [sequence, change] of state.log.after(peer.applied))
       peer.session?.apply(change, sequence)
   }
-  // Every copy takes its disk back, and says if a flush of the deputy has failed.
+  // A flush round makes every replica take its disk back and report failed fast-path flushes.
   state.round++
 }

@@ -1,30 +1,30 @@
 /**
- * When each part of a VM's disk was last written to, without I/O: so that a disk that was away
- * needs no more than what differs.
+ * Tracks when each region of a VM's disk was last written, without I/O, so a returning disk needs
+ * only the regions that differ.
  *
- * Epochs of one lease are numbered, and each host that follows the disk holds all of them up to its
- * own. So two disks of one lease differ at most where either of them was written to after the epoch
- * of the other.
+ * The checkpoints (epochs) under one lease are numbered, and each host that follows the disk holds
+ * all of them up to its own. So two disks under one lease can differ only where one was written
+ * after the other's epoch.
  */
 import type { FencingEpoch } from '@mycelium/interface'
 import { DiskMap } from './disk-map.ts'
 import type { DiskWrite } from './disk-write.ts'
 
 /**
- * Disks are compared in regions of this size. Larger: maps take less. Smaller: less is compared for
- * one block that was written.
+ * The size of the regions in which disks are compared. Larger regions make maps smaller; smaller
+ * ones leave less to compare after one block is written.
  */
 export const REGION_BYTES: number = 4 * 2 ** 20
-/** 16 TiB: a map of its regions takes half of a message. */
+/** The maximum disk size, 16 TiB. A map of its regions fills half of a message. */
 export const DISK_BYTES_MAX: number = 2 ** 44
 
-/** What a disk that comes back says of itself. */
+/** The state that a returning disk reports. */
 export interface DiskOrigin {
-  /** The lease under which it was written to last. */
+  /** The fencing epoch of the lease under which the disk was last written. */
   readonly fencing: FencingEpoch
-  /** It holds everything up to this epoch of that lease. */
+  /** The disk holds everything up to this epoch of that lease. */
   readonly epoch: number
-  /** Regions in which it holds something later, that others may not. */
+  /** The regions in which it holds later writes, which others may lack. */
   readonly later: DiskMap
 }
 
@@ -33,11 +33,11 @@ export class DiskHistory {
   readonly fencing: FencingEpoch
   readonly #sizeBytes: number
   readonly #from: number
-  /** Of each region the epoch in which it was written to last, if that came after `from`. */
+  /** The epoch of each region's last write, if that came after `from`. */
   readonly #epochs: Float64Array
   #epoch: number
 
-  /** @param from - all writes after this epoch will be told, and none before */
+  /** @param from - all writes after this epoch will be recorded, and no earlier ones */
   constructor(fencing: FencingEpoch, sizeBytes: number, from = 0) {
     this.fencing = fencing
     this.#sizeBytes = sizeBytes
@@ -46,23 +46,23 @@ export class DiskHistory {
     this.#epochs = new Float64Array(Math.ceil(sizeBytes / REGION_BYTES)).fill(-1)
   }
 
-  /** The last one that is complete. */
+  /** The last complete epoch. */
   get epoch(): number {
     return this.#epoch
   }
 
-  /** Everything of this epoch was told. */
+  /** Notes that all writes of this epoch have been recorded. */
   complete(epoch: number): void {
     this.#epoch = Math.max(this.#epoch, epoch)
   }
 
-  /** All that was written in an epoch, which is complete by it. */
+  /** Records all writes of an epoch, and completes it. */
   record(epoch: number, writes: readonly DiskWrite[]): void {
     for (const { offset, length } of writes) this.#written(offset, length, epoch)
     this.complete(epoch)
   }
 
-  /** In the epoch that is not complete yet. */
+  /** Records a write in the current, incomplete epoch. */
   written(offset: number, length: number): void {
     this.#written(offset, length, this.#epoch + 1)
   }
@@ -72,7 +72,7 @@ export class DiskHistory {
     for (let region = first; region < end; region++) this.#epochs[region] = epoch
   }
 
-  /** Regions that were written to after an epoch; nothing: that is not known. */
+  /** Returns the regions written after an epoch, or undefined if the history starts too late. */
   after(epoch: number): DiskMap | undefined {
     if (epoch < this.#from) return undefined
     const map = new DiskMap(this.#sizeBytes, REGION_BYTES)
@@ -83,17 +83,17 @@ export class DiskHistory {
   }
 }
 
-/** The end of a lease, as its successor knows it: the epoch from which the guest went on. */
+/** The end of a lease as its successor knows it: the epoch from which the guest resumed. */
 export interface DiskEnd {
   readonly fencing: FencingEpoch
   readonly epoch: number
 }
 
 /**
- * What a disk that comes back says of itself.
+ * Returns the state that a returning disk reports.
  *
- * @param ends - of the leases that the active knows, its own with `epoch` Infinity
- * @returns nothing if none of them is that of the disk
+ * @param ends - the ends of the leases that the active host knows; its own has `epoch` Infinity
+ * @returns undefined if the disk's lease is not among them
  */
 export function originOf(
   history: DiskHistory | undefined,
@@ -105,10 +105,11 @@ export function originOf(
 }
 
 /**
- * Where a disk that comes back may differ from that of the active. Takes its map.
+ * Returns the regions where a returning disk may differ from the active host's. It modifies and
+ * returns the origin's map.
  *
- * @param histories - those of the active, oldest first, without gap
- * @returns nothing if that may be everywhere
+ * @param histories - the active host's histories, oldest first, without gaps
+ * @returns undefined if the disks may differ anywhere
  */
 export function lackingAt(
   { fencing, epoch, later }: DiskOrigin,

@@ -1,7 +1,10 @@
-/** The class of error by which a caller refuses what it cannot read. */
+/** The error class that a caller wants thrown for unreadable input. */
 export type Refusal = new (why: string) => Error
 
-/** Parts of a disk, all of one length but for the last: those that were written to, say. */
+/**
+ * A bitmap over the parts of a disk, such as those that were written. All parts but the last have
+ * the same length.
+ */
 export class DiskMap {
   readonly #sizeBytes: number
   readonly #partBytes: number
@@ -14,7 +17,7 @@ export class DiskMap {
     this.#bits = new Uint8Array(Math.ceil(this.partsMax / 8))
   }
 
-  /** With every part of the disk. */
+  /** Returns a map that contains every part of the disk. */
   static full(sizeBytes: number, partBytes: number): DiskMap {
     const map = new DiskMap(sizeBytes, partBytes)
     map.add(0, sizeBytes)
@@ -22,9 +25,9 @@ export class DiskMap {
   }
 
   /**
-   * Takes what {@link bytes} gave.
+   * Decodes the value of {@link bytes}.
    *
-   * @throws a `Refused`: it is of another disk
+   * @throws a `Refused` if the map belongs to a disk of another size
    */
   static decode(
     bytes: Uint8Array,
@@ -44,17 +47,17 @@ export class DiskMap {
     return map
   }
 
-  /** Of the disk. */
+  /** The number of parts of the disk. */
   get partsMax(): number {
     return Math.ceil(this.#sizeBytes / this.#partBytes)
   }
 
-  /** Parts that are in it. */
+  /** The number of parts in the map. */
   get count(): number {
     return this.#count
   }
 
-  /** A bit for each part of the disk, from the lowest of the first byte on. Not to be changed. */
+  /** One bit for each part, starting at the lowest bit of the first byte. Do not modify it. */
   get bytes(): Uint8Array {
     return this.#bits
   }
@@ -63,13 +66,13 @@ export class DiskMap {
     return ((this.#bits[part >>> 3] ?? 0) & (1 << (part & 7))) !== 0
   }
 
-  /** Every part in which some of this range lies. */
+  /** Adds every part that overlaps this range. */
   add(offset: number, length: number): void {
     const end = (offset + length) / this.#partBytes
     for (let part = Math.floor(offset / this.#partBytes); part < end; part++) this.#put(part)
   }
 
-  /** @returns whether all of the range lies in parts that are in it */
+  /** Returns whether the map contains every part that overlaps this range. */
   covers(offset: number, length: number): boolean {
     const end = (offset + length) / this.#partBytes
     for (let part = Math.floor(offset / this.#partBytes); part < end; part++) {
@@ -78,7 +81,7 @@ export class DiskMap {
     return true
   }
 
-  /** Keeps those that are in the other map too. */
+  /** Keeps only the parts that are also in the other map. */
   keep(other: DiskMap): void {
     for (const part of this) if (!other.has(part)) this.#drop(part)
   }
@@ -87,7 +90,7 @@ export class DiskMap {
     for (const part of other) this.#put(part)
   }
 
-  /** Ascending. Those that are added meanwhile behind the last one come too. */
+  /** Yields the parts in ascending order, including higher ones that are added meanwhile. */
   *[Symbol.iterator](): Generator<number, void, undefined> {
     for (let byte = 0; byte < this.#bits.length; byte++) {
       if (this.#bits[byte] === 0) continue
@@ -95,7 +98,7 @@ export class DiskMap {
     }
   }
 
-  /** As when it is iterated; takes each out before it comes. */
+  /** Iterates over the parts, and removes each before yielding it. */
   *drain(): Generator<number, void, undefined> {
     for (const part of this) {
       this.#drop(part)

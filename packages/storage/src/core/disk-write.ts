@@ -1,7 +1,7 @@
-/** What was written to a disk, in whole blocks. */
+/** A write to a disk, in whole blocks. */
 export interface DiskWrite {
   readonly offset: number
   readonly length: number
-  /** Absent: zeroes. */
+  /** The data, or absent for zeroes. */
   readonly bytes?: Uint8Array
 }

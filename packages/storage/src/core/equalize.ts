@@ -1,23 +1,26 @@
-/** Makes copies equal by the hashes of their chunks: for failover, return, repair and scrub. */
+/** Synchronizes replicas by comparing chunk hashes, for failover, catch-up, repair and scrub. */
 import { DAMAGED, partsOf, type Range, type Reply } from './messages.ts'
 import type { OwnerState, ScrubResult } from './owner-state.ts'
 import type { Procedure } from './procedures.ts'
 import { anyEnded, askAll, type Session } from './session.ts'
 
+/** The replicas that take part in a synchronization. */
 export interface Parties {
-  /** What they hold may be taken, from the first that has it whole. They are mended too. */
+  /** The replicas to copy from, preferring the first with intact data. They are repaired too. */
   readonly sources: readonly Session[]
   readonly target?: Session
-  /** Most sources outvote the first: for those that should have been equal. */
+  /**
+   * Whether a majority of sources overrules the first. Use it for replicas that should be equal.
+   */
   readonly isByMajority?: boolean
-  /** Runs before anything of a source is spread. */
+  /** Runs before any data of a source is copied to others. */
   readonly beforeUse?: (source: Session) => Procedure
 }
 
-/** Regions between two flushes of what is mended: a longer flush would be taken for silence. */
+/** How many repaired regions may go unflushed. A longer flush would look like a timeout. */
 const FLUSH_REGIONS = 8
 
-/** Where any of them has a mark, ascending. */
+/** Returns the regions that any of the replicas has marked, in ascending order. */
 export function* markedOn(sessions: readonly Session[]): Procedure<number[]> {
   const replies = yield* askAll(sessions, { type: 'marks' })
   const regions = replies.flatMap((reply) => (reply.type === 'marked' ? reply.regions : []))
@@ -25,8 +28,8 @@ export function* markedOn(sessions: readonly Session[]): Procedure<number[]> {
 }
 
 /**
- * What was mended is durable at the end. If one of the sessions has ended by then, the work may be
- * half done.
+ * Makes the replicas equal in these regions, and flushes the repairs. If a session ends meanwhile,
+ * the work may be incomplete.
  */
 export function* equalize(
   state: OwnerState,
@@ -41,8 +44,8 @@ export function* equalize(
     const offset = region * regionBytes
     const range = { offset, length: Math.min(regionBytes, state.sizeBytes - offset) }
     if (range.length <= 0 || anyEnded(all)) break
-    // Earlier changes are before us in every session. Later ones must not come between a read
-    // and the write of what it found.
+    // Earlier changes precede this in every session. Hold back later ones, which must not come
+    // between a read and the write of its data.
     state.held.add(range)
     try {
       yield* equalizeRange(work, range)
@@ -96,7 +99,7 @@ function* equalizeRange(work: Work, range: Range): Procedure {
   for (const write of writes) yield* write
 }
 
-/** No source has the chunk whole, but each may have other blocks of it. */
+/** Repairs one block of a chunk that no source has intact. Each source may have other blocks. */
 function* salvage(work: Work, block: Range): Procedure {
   for (const source of work.sources) {
     const reply = yield* source.ask({ type: 'read', ...block })
@@ -119,7 +122,7 @@ function spread(
 ): Procedure<Reply>[] {
   work.state.touch(range)
   work.repairedBytes += range.length * to.length
-  // Zeroes that may be unmapped are not written where the sums say zeroes, damaged or not.
+  // Forbid unmapping, which skips blocks whose checksums say zeroes even if they are damaged.
   const isZero = bytes.every((byte) => byte === 0)
   return to.map((session) =>
     session.ask(

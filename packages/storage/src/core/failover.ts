@@ -1,10 +1,14 @@
+/** Failover: how a new owner takes over the replicas that the previous owner left. */
 import { equalize, markedOn } from './equalize.ts'
 import type { OwnerState } from './owner-state.ts'
 import type { Procedure } from './procedures.ts'
 import { copyOn } from './record.ts'
 import { anyEnded, type Session } from './session.ts'
 
-/** Begins anew if the copies that it has chosen die while others in sync, that came late, live. */
+/**
+ * Recovers the volume. It starts over if the chosen replicas fail while other in-sync replicas,
+ * which connected late, are alive.
+ */
 export function* takeOver(state: OwnerState, isReady: () => boolean): Procedure {
   const isStranded = (): boolean =>
     state.proposed === undefined &&
@@ -24,8 +28,8 @@ export function* takeOver(state: OwnerState, isReady: () => boolean): Procedure 
 }
 
 /**
- * Makes equal what the last owner left. Each copy in sync has all that was flushed, so they stay in
- * the record meanwhile: the death of the source loses nothing.
+ * Synchronizes the replicas that the last owner left. Each in-sync replica has all flushed data, so
+ * they all stay in the record meanwhile, and a failure of the source loses nothing.
  */
 function* recover(state: OwnerState): Procedure {
   const { record } = state
@@ -35,7 +39,10 @@ function* recover(state: OwnerState): Procedure {
     state.isRecorded(one) &&
     state.peers.get(one.node)?.trouble === undefined &&
     state.config.away?.includes(one.node) !== true
-  /** The loss is recorded before its traces are wiped out. */
+  /**
+   * A rebooted source may have lost unflushed writes. Record that before its traces are
+   * overwritten.
+   */
   function* beforeUse(source: Session): Procedure {
     if (isIntact(source)) return
     state.wanted.continuity = record.continuity + 1

@@ -2,7 +2,8 @@
 import { type CopyRecord, isInSync, type VolumeRecord } from './record.ts'
 
 /**
- * - `present`, `missing`: its node has looked for its files.
+ * The result of checking a replica.
+ * - `present`, `missing`: its node has checked for its files.
  * - `unchecked`: its node is connected, and has not answered yet.
  * - `silent`: its node is connected, and has not answered for a while, or cannot use its disk.
  * - `away`, `removed`: its node is not connected, or is no longer a member.
@@ -33,7 +34,7 @@ export function withFindings(
   return { ...record, copies }
 }
 
-/** Returns the stale replicas that a volume could go on with, the most recent one first. */
+/** Returns the stale replicas that a volume could continue from, the most recent one first. */
 export function fallbacksOf({ copies }: CheckedRecord): CheckedCopy[] {
   return copies
     .filter((copy) => !isInSync(copy) && copy.disk !== '')

@@ -2,11 +2,14 @@ import { Backlog } from './backlog.ts'
 import type { OwnerState, Peer } from './owner-state.ts'
 import { copyOn, type CopyRecord, isInSync, type VolumeRecord } from './record.ts'
 
-/** Answers have waited for it since before a flush that it has done: it lacks none of them. */
+/**
+ * Whether a replica has every acknowledged write: it completed a flush after writes began to wait
+ * for it.
+ */
 const isProven = (peer: Peer | undefined, round = 1): boolean =>
   peer?.session?.phase === 'current' && peer.session.round >= round
 
-/** What the lease should say now. */
+/** Returns what the lease record should say now. */
 export function nextRecord(state: OwnerState): VolumeRecord {
   const { record, wanted, peers } = state
   const { sizeBytes, continuity, nodes } = wanted
@@ -30,7 +33,7 @@ function nextCopy({ peers, record }: OwnerState, copy: CopyRecord): CopyRecord {
   const { phase, disk, boot } = peer.session
   if (isProven(peer)) return { ...copy, disk, boot, state: 'in-sync' }
   if (isInSync(copy)) {
-    // Of copies that vanish together none is given up: nobody knows which will be back.
+    // If replicas vanish together, keep them all in sync: nobody knows which one will return.
     const survivors = [...peers.values()].filter((other) => isProven(other, peer.lostRound))
     if (phase === 'current' || survivors.length < record.copiesMin) return copy
   }

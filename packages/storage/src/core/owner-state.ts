@@ -1,4 +1,4 @@
-/** What the procedures of an owner share. */
+/** The state that an owner's procedures share. */
 import type { FencingEpoch, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Backlog } from './backlog.ts'
 import { type Range, regionsOf, type Reply } from './messages.ts'
@@ -8,70 +8,80 @@ import type { Session, SessionEffect } from './session.ts'
 import { WriteLog } from './write-log.ts'
 
 export interface OwnerConfig {
-  /** Its copy is read first. */
+  /** This node. Reads prefer its replica. */
   readonly self: NodeId
   readonly epoch: FencingEpoch
   readonly record: VolumeRecord
-  /** A failover does not wait for their greeting. */
+  /** The nodes whose response to `hello` a failover does not wait for. */
   readonly away?: readonly NodeId[]
-  /** All other times of an owner are multiples of this one. */
+  /** The replica timeout. All other times of an owner are multiples of it. */
   readonly slowMs: number
   readonly blockBytes: number
   readonly chunkBytes: number
   readonly regionBytes: number
-  /** No write is longer. */
+  /** The maximum length of a write. */
   readonly pieceBytes: number
   readonly logBytesMax: number
   /** Added to `now`, it gives the time since 1970. Without it, no backlogs are recorded. */
   readonly unixOffsetMs?: number
 }
 
-/** `full`: a disk has no room. `copies`: too few answer. `record`: the grantor does not. */
+/**
+ * Why writes are blocked: a disk is `full`, too few replicas respond (`copies`), or the lease
+ * grantor does not respond (`record`).
+ */
 export type WaitReason = 'full' | 'copies' | 'record'
 
+/** The result of a scrub. */
 export interface ScrubResult {
-  /** Written to copies that were damaged or differed. */
+  /** The bytes written to replicas that were damaged or differed. */
   readonly repairedBytes: number
-  /** In blocks that no copy has whole. */
+  /** The bytes in blocks that are damaged on every replica. */
   readonly lostBytes: number
 }
 
 export type Outcome = Reply | ({ readonly type: 'scrubbed' } & ScrubResult)
 
-/** See `delegation.ts`. */
+/** The terms of a delegation to the fast path. See `delegation.ts`. */
 export interface Mandate {
   readonly loan: number
-  /** Each gets every write; the first is read from. */
+  /** The replicas' nodes. Each gets every write, and reads go to the first. */
   readonly nodes: readonly NodeId[]
   readonly sizeBytes: number
 }
 
 export type OwnerEffect =
   | SessionEffect
-  /** Each is the last of its step. `returned` follows when the deputy stops, or is recalled. */
+  /**
+   * `lend` and `recall` come last in their step. `returned` follows when the fast path stops or is
+   * recalled.
+   */
   | { readonly type: 'lend'; readonly mandate: Mandate }
   | { readonly type: 'recall' }
-  /** To be written into the lease until that succeeds; `recorded` follows. One at a time. */
+  /** Write this record to the lease, retrying until `recorded` can follow. Only one is pending. */
   | { readonly type: 'record'; readonly record: VolumeRecord }
   | { readonly type: 'answer'; readonly id: number; readonly outcome: Outcome }
   | { readonly type: 'waiting'; readonly reason: WaitReason | undefined }
   | { readonly type: 'damaged'; readonly offset: number }
-  /** Final: nothing is answered any more. */
+  /** The owner has ended, and answers no more operations. */
   | { readonly type: 'ended'; readonly fault: 'fenced' | 'failed' }
 
-/** What the owner knows of a copy, across its sessions. */
+/** What the owner knows about a replica, across its sessions. */
 export interface Peer {
   readonly node: NodeId
   session: Session | undefined
-  /** It has confirmed all changes up to this sequence; -1: not even what was there before. */
+  /**
+   * The sequence number up to which it has confirmed all changes. -1 means that it has not even
+   * confirmed the initial content.
+   */
   applied: number
   durable: number
-  /** Those of which `applied` is said. */
+  /** The disk and boot ids to which `applied` refers. */
   disk: string
   boot: string
-  /** All that it lacks is in the log. */
+  /** Whether the log holds everything that the replica lacks. */
   isInLog: boolean
-  /** Whoever answers this round of flushes has outlived it. */
+  /** A replica that completes this flush round has outlived this one. */
   lostRound: number
   /** How its last session ended. */
   trouble: 'stale' | 'full' | 'failed' | undefined
@@ -83,26 +93,26 @@ export class OwnerState {
   readonly log: WriteLog
   readonly peers: Map<NodeId, Peer> = new Map()
   readonly effects: OwnerEffect[] = []
-  /** Copies are being compared there: changes wait. */
+  /** The ranges in which replicas are being compared. Changes to them wait. */
   readonly held: Set<Range> = new Set()
-  /** Of regions that may be marked, the round of flushes after which they were last written to. */
+  /** For each region that may be marked, the flush round after which it was last written. */
   readonly touched: Map<number, number> = new Map()
-  /** Of the replicas that the record calls behind. */
+  /** The backlog of each replica that the record lists as behind. */
   readonly backlogs: Map<NodeId, Backlog> = new Map()
   now: MonotonicMs = 0
-  /** In the lease for certain. */
+  /** The record that is known to be in the lease. */
   record: VolumeRecord
-  /** Perhaps in the lease. */
+  /** The record that is being written, and may be in the lease already. */
   proposed: VolumeRecord | undefined
-  /** What the record is to say. */
+  /** The desired content of the record. */
   readonly wanted: { sizeBytes: number; continuity: number; nodes: readonly NodeId[] }
-  /** With all growth that copies were sent. */
+  /** The volume's size, including all growth that was sent to replicas. */
   sizeBytes: number
-  /** When it grows, every current copy flushes. */
+  /** The flush round. Incrementing it makes every current replica flush. */
   round = 1
-  /** The copies that the last owner left were made equal. */
+  /** Whether the replicas that the last owner left have been synchronized. */
   isRecovered = false
-  /** Changes that wait for their number. */
+  /** The number of changes that wait for a sequence number. */
   unadmitted = 0
   lastSession = 0
 
@@ -120,12 +130,14 @@ export class OwnerState {
     this.effects.push(effect)
   }
 
-  /** A successor may find it in sync. */
+  /** Returns whether a successor could find this replica recorded as in sync. */
   isRecorded({ node }: Pick<Peer, 'node'>): boolean {
     return isInSync(copyOn(this.record, node)) || isInSync(copyOn(this.proposed, node))
   }
 
-  /** The record calls its replica in sync, and the files that the record names have answered. */
+  /**
+   * Returns whether the node's replica is recorded as in sync and has responded with that disk id.
+   */
   isConfirmed(node: NodeId): boolean {
     const disk = this.peers.get(node)?.session?.disk
     return this.record.copies.some(
@@ -133,12 +145,12 @@ export class OwnerState {
     )
   }
 
-  /** Answers wait for it. */
+  /** Returns whether writes must wait for this replica. */
   isCounted(peer: Peer): boolean {
     return this.isRecorded(peer) || peer.session?.phase === 'current'
   }
 
-  /** The own one first. */
+  /** Returns the sessions in these phases, the local one first. */
   sessions(...phases: readonly Session['phase'][]): Session[] {
     const found: Session[] = []
     for (const { session, node } of this.peers.values()) {
@@ -161,7 +173,7 @@ export class OwnerState {
     for (const backlog of this.backlogs.values()) backlog.add(range)
   }
 
-  /** Waits until there is a current copy. */
+  /** Waits until there is a current replica, and returns the sessions of all current ones. */
   *sources(): Procedure<[Session, ...Session[]]> {
     for (;;) {
       const [first, ...others] = this.sessions('current')

@@ -1,6 +1,7 @@
 /**
- * The holder of a volume's lease, without I/O. It numbers changes, sends them to the copies, and
- * answers when every copy has them that a successor could find in sync.
+ * The state machine of a volume's owner (its lease holder), without I/O. It sequences changes,
+ * sends them to the replicas, and acknowledges a change once every replica that a successor could
+ * find in sync has it.
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import { COPIES_MAX } from '../constants.ts'
@@ -34,25 +35,28 @@ import { anyEnded, askAll, type Session } from './session.ts'
 import { endLaggards, tend } from './replica-lifecycle.ts'
 import { unmark, unmarkQuiet } from './unmark.ts'
 
-/** `open` is answered before any other is begun. The bytes of a write are the owner's for good. */
+/**
+ * An operation on the volume. `open` must complete before any other starts. The owner keeps the
+ * bytes of a write, so the caller must not reuse them.
+ */
 export type Operation =
   | Change
   | Query
   | { readonly type: 'open' | 'flush' | 'scrub' | 'close' }
-  /** The effect `lend` comes with its answer, or not at all. */
+  /** Delegates to the fast path. The `lend` effect comes with the answer or not at all. */
   | { readonly type: 'lend'; readonly loan: number }
   | { readonly type: 'move'; readonly nodes: readonly NodeId[] }
 
 export type OwnerInput =
   | { readonly type: 'begin'; readonly id: number; readonly operation: Operation }
-  /** A change that is not numbered yet never will be. */
+  /** Cancels an operation. A change that has no sequence number yet never gets one. */
   | { readonly type: 'cancel'; readonly id: number }
   | { readonly type: 'reply'; readonly session: number; readonly id: number; readonly reply: Reply }
   | { readonly type: 'lost'; readonly session: number }
   | { readonly type: 'returned'; readonly account: Account }
   | { readonly type: 'recorded' | 'tick' }
 
-/** Looks at the time in each `slowMs`. */
+/** The number of timer ticks in each `slowMs`. */
 const TICKS = 20
 
 export class Owner {
@@ -60,15 +64,15 @@ export class Owner {
   readonly #procedures = new Procedures()
   readonly #operations = new Map<number, { type: Operation['type']; procedure: Procedure }>()
   readonly #tending = new Map<NodeId, Procedure>()
-  /** Of copies that have left the record, until their files are gone. */
+  /** The sessions of replicas that have left the record, until their files are erased. */
   readonly #erasing = new Set<Session>()
-  /** By all copies that count. */
+  /** The sequence number that all counted replicas have applied. */
   #applied = -1
   #durable = -1
   #proposedAt = 0
   #tickAt = 0
   #waiting: WaitReason | undefined
-  /** The number under which the copies have just lent their disks. */
+  /** The loan number under which the replicas have just lent their disks. */
   #loan: number | undefined
   #lent: { readonly mandate: Mandate; readonly until: MonotonicMs } | undefined
 
@@ -76,7 +80,7 @@ export class Owner {
     this.#state = new OwnerState(config)
     this.#state.now = now
     this.#adopt(config.record)
-    // Supersedes what an earlier owner under the same lease may have had under way.
+    // This supersedes any update that an earlier owner under the same lease left in flight.
     this.#propose(config.record)
     this.#procedures.add(unmarkQuiet(this.#state))
     this.#procedures.add(this.#keepLogShort())
@@ -86,7 +90,7 @@ export class Owner {
     return this.#state.record
   }
 
-  /** Those of a mandate, if one could be had once reads and writes are answered. */
+  /** The nodes for a delegation, if one is possible once pending reads and writes complete. */
   get steadyNodes(): NodeId[] | undefined {
     const isTaken = [...this.#operations.values()].some(({ type }) => type === 'scrub')
     return isTaken || this.#waiting || this.#erasing.size > 0 ? undefined : steadyNodes(this.#state)
@@ -118,7 +122,9 @@ export class Owner {
     return state.effects.splice(0)
   }
 
-  /** For `slowMs` at most: marks must go, and copies that are away be tried again. */
+  /**
+   * Delegates for at most `slowMs`, because marks must be cleared and unreachable replicas retried.
+   */
   #lendIfIdle(loan: number): void {
     const state = this.#state
     const nodes = this.steadyNodes
@@ -201,7 +207,10 @@ export class Owner {
     }
   }
 
-  /** Only in a session that was greeted: should the node get a copy again, that ends it. */
+  /**
+   * Erases a removed replica, but only in a session past `hello`. If the node gets a replica again,
+   * the new session ends this one.
+   */
   *#erase(session: Session): Procedure {
     if (session.phase !== 'greeting') {
       this.#erasing.add(session)
@@ -222,7 +231,7 @@ export class Owner {
       if (peer.session?.phase === 'current') {
         peer.applied = (peer.session.firstUnapplied ?? state.log.last + 1) - 1
       }
-      // What a new disk confirms says nothing of the one that the record still names.
+      // A new disk's confirmations say nothing about the disk that the record still names.
       const copy = copyOn(state.record, peer.node)
       if (isInSync(copy) && copy?.disk !== peer.disk) this.#applied = this.#durable = -1
       this.#applied = Math.min(this.#applied, peer.applied)
@@ -280,7 +289,7 @@ export class Owner {
     }
   }
 
-  /** With too few copies for a write it opens all the same: to be read, and to get new ones. */
+  /** Opens the volume even with too few replicas for writes, so it can be read and get new ones. */
   *#open(): Procedure {
     const state = this.#state
     const isShort = (): boolean =>
@@ -313,7 +322,7 @@ export class Owner {
     yield () => this.#durable >= sequence
   }
 
-  /** The copies first: a size that their disks refuse must not get into the record. */
+  /** Grows the replicas first, because a size that their disks refuse must not be recorded. */
   *#grow(sizeBytes: number): Procedure {
     const state = this.#state
     yield* this.#change({ type: 'grow', sizeBytes })
@@ -330,11 +339,12 @@ export class Owner {
       if (isFault(reply, 'broken')) continue
       if (!isFault(reply, 'damaged')) return reply
       if (sources.every((one) => mended.includes(one)) && !anyEnded(mended)) {
-        // A disk may spoil again what was mended.
+        // A disk may corrupt repaired data again, so try every source.
         const replies = yield* askAll(sources, query)
         if (!anyEnded(sources)) return replies.find(({ type }) => type === 'data') ?? reply
       }
-      // Reads that meet the same damage share a repair. Once: endless repairs must not starve one.
+      // Reads that hit the same damage share a repair. Wait only once, so endless repairs cannot
+      // starve a read.
       const repairs = hasWaited ? [] : [...state.held].filter((range) => overlaps(range, query))
       if (repairs.length > 0) {
         hasWaited = true
@@ -361,7 +371,10 @@ export class Owner {
     return { type: 'scrubbed', repairedBytes, lostBytes }
   }
 
-  /** `broken`: a later move has taken its place, or earlier ones fill the record. */
+  /**
+   * Moves the replicas. Returns `broken` if a later move replaces it, or earlier ones fill the
+   * record.
+   */
   *#move(nodes: readonly NodeId[]): Procedure<Reply> {
     const state = this.#state
     const present = (state.proposed ?? state.record).copies.map(({ node }) => node)

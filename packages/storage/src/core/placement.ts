@@ -3,42 +3,51 @@ import { COPIES_MAX } from '../constants.ts'
 import { StoragePlacementError } from '../errors.ts'
 import { checkSize } from './record.ts'
 
+/** How sensitive a volume's data is, which limits the nodes that may store it. */
 export type DataClass = 'critical' | 'sensitive' | 'standard' | 'public'
 
+/** A node that could store a replica. */
 export interface StorageCandidate {
   readonly node: NodeId
   readonly nodeClass: 'sclerotium' | 'rhizomorph' | 'hypha'
-  /** Nodes of one zone may fail together. */
+  /** The failure domain. Nodes in one zone may fail together. */
   readonly zone: string
   readonly freeBytes: number
-  /** From 0, idle, to 1. */
+  /** The node's load, from 0 (idle) to 1. */
   readonly load: number
-  /** Chosen only where others are too few. */
+  /** An unproven node is chosen only if there are too few others. */
   readonly isUnproven?: boolean
 }
 
-/** Whom data may be given to. */
+/** Tells placement how far each node is trusted with data. */
 export interface StorageTrust {
-  /** From 0 to 1. */
+  /** Returns the node's trust score, from 0 to 1. */
   scoreOf(node: NodeId): number
-  /** Nodes of one domain are trusted for the same reason: one operator, say. */
+  /** Returns the node's trust domain: nodes trusted for the same reason, such as one operator. */
   domainOf(node: NodeId): string
 }
 
+/** A request to place a volume's replicas. */
 export interface PlacementWish {
   readonly sizeBytes: number
-  /** @default 3, or as many as are fit */
+  /**
+   * The number of replicas.
+   * @default 3, or as many as there are eligible nodes
+   */
   readonly copies?: number
   /** @default 'standard' */
   readonly dataClass?: DataClass
-  /** Candidates that have a copy: they keep it if they are still trusted, whatever their room. */
+  /** Candidates that have a replica. They keep it while trusted, whatever their free space. */
   readonly keep?: readonly NodeId[]
-  /** Chosen before others, if they are fit. */
+  /** Nodes to choose before others, if they are eligible. */
   readonly prefer?: readonly NodeId[]
 }
 
 export const COPIES_DEFAULT = 3
-/** Where classes of nodes are named, the copies are in different domains too. */
+/**
+ * The requirements of each data class. Those that name node classes also need their replicas in
+ * different trust domains.
+ */
 const DEMANDS: Readonly<Record<DataClass, { score: number; classes?: readonly string[] }>> = {
   critical: { score: 0.9, classes: ['sclerotium'] },
   sensitive: { score: 0.7, classes: ['sclerotium', 'rhizomorph'] },
@@ -47,11 +56,12 @@ const DEMANDS: Readonly<Record<DataClass, { score: number; classes?: readonly st
 }
 
 /**
- * Chooses the nodes of a volume among those with the trust, class and room for it: in as many zones
- * as can be, then by free room times idleness. The order of the candidates does not matter.
+ * Chooses a volume's nodes among those with the required trust, class and free space. It spreads
+ * them over as many zones as possible, then ranks by free space times idleness. The order of the
+ * candidates does not matter.
  *
  * @throws {StoragePlacementError} `ERR_STORAGE_PLACEMENT`
- * @throws {RangeError} the wish is out of range
+ * @throws {RangeError} a value of `wish` is out of range
  */
 export function placeCopies(
   wish: PlacementWish,
@@ -67,7 +77,7 @@ export function placeCopies(
   )
 }
 
-/** As {@link placeCopies}, but content with as many as are fit. */
+/** Works like {@link placeCopies}, but returns fewer nodes if too few are eligible. */
 export function chooseFit(
   wish: PlacementWish,
   candidates: readonly StorageCandidate[],

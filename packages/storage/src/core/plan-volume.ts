@@ -1,4 +1,4 @@
-/** What a volume needs next, so that nobody has to look after it. */
+/** Plans a volume's automatic maintenance: replacing replicas, catching up and scrubbing. */
 import type { NodeId } from '@mycelium/interface'
 import {
   chooseFit,
@@ -10,25 +10,25 @@ import { copyOn, type CopyRecord, isInSync, type VolumeRecord } from './record.t
 
 export interface KnownNode extends StorageCandidate {
   readonly presence: 'reached' | 'away' | 'removed'
-  /** By its settings. */
+  /** Whether the node's settings allow it to store replicas. */
   readonly takesCopies: boolean
 }
 
 export interface VolumeSituation {
   readonly wish: Required<Pick<PlacementWish, 'copies' | 'dataClass' | 'prefer'>>
   readonly record: VolumeRecord
-  /** All that have a copy, and all that might get one. */
+  /** All nodes that have a replica or could get one. */
   readonly nodes: readonly KnownNode[]
-  /** Their copies have been out for too long: see {@link Outages}. */
+  /** The nodes whose replicas have been out for too long. See {@link Outages}. */
   readonly overdue: readonly NodeId[]
   readonly isScrubDue: boolean
 }
 
-/** A move to the nodes that it has already brings them up to date. */
+/** A maintenance job. A move to the volume's current nodes brings their replicas up to date. */
 export type Tending =
   { readonly type: 'move'; readonly nodes: readonly NodeId[] } | { readonly type: 'scrub' }
 
-/** The same answer until the work is done, or has become pointless. */
+/** Returns the next job. The result stays the same until the job is done or no longer useful. */
 export function planVolume(situation: VolumeSituation, trust: StorageTrust): Tending | undefined {
   const { record, isScrubDue } = situation
   const isReached = ({ node }: CopyRecord): boolean =>
@@ -41,7 +41,7 @@ export function planVolume(situation: VolumeSituation, trust: StorageTrust): Ten
   const behind = staying.filter((copy) => !isInSync(copy) && isReached(copy))
   const mayLeave = staying.length < record.copies.length && staying.every(isReached)
   if (nodes.join() !== now.join()) return { type: 'move', nodes }
-  // Copies catch up during a scrub too, and one that never does must not keep it off.
+  // Replicas also catch up during a scrub, and one that never does must not block scrubs.
   if (isScrubDue) return { type: 'scrub' }
   return behind.length > 0 || mayLeave ? { type: 'move', nodes } : undefined
 }
@@ -54,7 +54,7 @@ function wantedNodes(
   const members = nodes.filter(({ presence }) => presence !== 'removed')
   const isWell = ({ node, presence }: KnownNode): boolean =>
     presence === 'reached' && isInSync(copyOn(record, node))
-  // Where there are too many, health decides: room and load change, and the plan must not.
+  // With too many replicas, choose by health. Space and load vary, and the plan must be stable.
   const keepers = members
     .filter(({ node }) => now.includes(node))
     .map((one) => ({ ...one, freeBytes: Number(isWell(one)), load: 0 }))
@@ -66,15 +66,18 @@ function wantedNodes(
     ({ node, takesCopies }) => takesCopies && !overdue.includes(node),
   )
   const chosen = chooseFit({ ...wish, sizeBytes: record.sizeBytes, keep: now }, candidates, trust)
-  // A poor copy is given up only for a better one.
+  // An unhealthy replica is dropped only when there is a better one.
   return [...new Set([...chosen, ...keepers.map(({ node }) => node)])].slice(0, wish.copies)
 }
 
-/** For how long the copies of one volume have been of no use, as one node has seen it. */
+/** Tracks how long each replica of a volume has been unusable, as seen from one node. */
 export class Outages {
   #since = new Map<string, number>()
 
-  /** Those that have been away for `limitMs`, or were there for as long and did not catch up. */
+  /**
+   * Returns the nodes that were unreachable for `limitMs`, or reachable that long without catching
+   * up.
+   */
   overdue(
     { copies }: VolumeRecord,
     isReached: (node: NodeId) => boolean,
@@ -91,13 +94,15 @@ export class Outages {
   }
 }
 
-/** The one among `able` that tends a volume: if it can be, one that reads from its own disk. */
+/**
+ * Returns the node among `able` that maintains a volume, preferring one with an in-sync replica.
+ */
 export function stewardOf(record: VolumeRecord, able: readonly NodeId[]): NodeId | undefined {
   const near = record.copies.find((copy) => isInSync(copy) && able.includes(copy.node))
   return near?.node ?? able.toSorted()[0]
 }
 
-/** Whether the files of `copy` may go: the volume has moved, and is whole without them. */
+/** Returns whether `copy` may be erased: the volume has moved and is healthy without it. */
 export function isLeftBehind(
   copy: { readonly node: NodeId; readonly uid: string },
   record: VolumeRecord,

@@ -1,7 +1,7 @@
-/** Steps that are read from top to bottom. It yields the condition for which it waits. */
+/** A synchronous coroutine. It yields the condition that it waits for. */
 export type Procedure<Result = void> = Generator<() => boolean, Result, undefined>
 
-/** Runs procedures synchronously, in the order in which they began, so that runs repeat. */
+/** Runs procedures synchronously in the order in which they started, so runs are deterministic. */
 export class Procedures {
   readonly #waiting = new Map<Procedure, () => boolean>()
 
@@ -13,16 +13,16 @@ export class Procedures {
     this.#waiting.set(procedure, () => true)
   }
 
-  /** Its `finally` blocks run. */
+  /** Cancels a procedure and runs its `finally` blocks. */
   cancel(procedure: Procedure): void {
     this.#waiting.delete(procedure)
     procedure.return()
   }
 
   /**
-   * Lets each go on whose condition holds; nothing happens between the check and the step.
+   * Resumes each procedure whose condition holds. Nothing runs between the check and the step.
    *
-   * @returns whether any did
+   * @returns whether any procedure was resumed
    */
   turn(): boolean {
     let hasMoved = false

@@ -1,47 +1,63 @@
-/** What the lease of a volume says about it. */
+/** The volume record, which is stored in the volume's lease. */
 import type { NodeId, Random } from '@mycelium/interface'
 import { BLOCK_BYTES, COPIES_MAX, NODE_BYTES_MAX, VOLUME_BYTES_MAX } from '../constants.ts'
 import { StorageFormatError } from '../errors.ts'
 
-/** Only `in-sync` is relied on; the others tell people why a copy is not. */
+/**
+ * The state of a replica. Only `in-sync` affects correctness; the others tell users why it is not.
+ */
 export type CopyState = 'in-sync' | 'joining' | 'stale' | 'full' | 'failed'
 
 /** How far a replica that was once in sync has fallen behind. */
 export interface Behind {
-  /** When it left the replicas in sync, in milliseconds since 1970. */
+  /** When it left the in-sync set, in milliseconds since 1970. */
   readonly since: number
   /** An estimate of the data that was written without it. */
   readonly bytes: number
 }
 
+/** A replica's entry in the volume record. */
 export interface CopyRecord {
   readonly node: NodeId
-  /** Names the files of the copy since they were made. Empty: it never was in sync. */
+  /** The id that the replica's files got at creation. It is empty if it was never in sync. */
   readonly disk: string
-  /** Of its machine. Under any other, the copy holds only what was flushed. */
+  /** The boot id of its machine. After a reboot, the replica holds only flushed data. */
   readonly boot: string
   readonly state: CopyState
-  /** It is removed when all that stay are in sync. */
+  /** Whether the replica will be removed once all remaining ones are in sync. */
   readonly isLeaving: boolean
-  /** Absent while it is in sync, and where an older release recorded its state. */
+  /**
+   * How far it is behind. Absent while it is in sync, or if an older release recorded its state.
+   */
   readonly behind?: Behind
 }
 
+/** The parameters of a new volume. */
 export interface VolumeSpec {
-  /** A multiple of 4,096. Only what is written takes room. */
+  /** The size, a multiple of 4,096. Only written data uses space. */
   readonly sizeBytes: number
-  /** While fewer copies are in sync, writes wait. @default 1 */
+  /**
+   * Writes wait while fewer replicas than this are in sync.
+   * @default 1
+   */
   readonly copiesMin?: number
-  /** 64 random bytes: copies get only ciphertext. It is stored nowhere, and cannot be changed. */
+  /**
+   * An encryption key of 64 random bytes, so replicas get only ciphertext. The engine does not
+   * store it, and it cannot be changed.
+   */
   readonly key?: Uint8Array
 }
 
+/** A volume's metadata and replicas, as stored in its lease. */
 export interface VolumeRecord extends Required<Omit<VolumeSpec, 'key'>> {
-  /** Of an encrypted volume: tells its key from others. */
+  /** A value derived from an encrypted volume's key, to detect a wrong key. */
   readonly keyCheck?: string
-  /** Tells the volume from earlier ones of its id. */
+  /** A random id that distinguishes the volume from earlier ones with the same id. */
   readonly uid: string
-  /** Grows with each writer that does not resume, and when unflushed writes may have been lost. */
+  /**
+   * A counter that grows with each writer that does not resume, and whenever unflushed writes may
+   * have been lost.
+   */
   readonly continuity: number
   readonly copies: readonly CopyRecord[]
 }

@@ -1,18 +1,26 @@
-/** The life of one copy as its owner sees it: greeted, brought up to date, followed, lost. */
+/**
+ * The lifecycle of a replica at its owner: connect, catch up, follow, and reconnect after a loss.
+ */
 import { equalize, markedOn } from './equalize.ts'
 import type { OwnerState, Peer } from './owner-state.ts'
 import type { Procedure } from './procedures.ts'
 import { copyOn } from './record.ts'
 import { anyEnded, Session } from './session.ts'
 
-/** In `slowMs`. Pauses between sessions double from the first to the longest. */
+/** The first delay between sessions, in units of `slowMs`. It doubles up to the maximum. */
 const PAUSE_FIRST = 1 / 20
-/** Writes may wait for a copy in sync; any other may hold them up with each of its tries. */
+/**
+ * The maximum delay. It is short for an in-sync replica, because writes may wait for it, and long
+ * for others, because each of their attempts may stall writes.
+ */
 const PAUSE_MAX = { recorded: 1 / 5, other: 6 }
-/** In `slowMs`. No flush takes longer on a disk that works; writes wait less for one that joins. */
+/**
+ * The maximum timeout, in units of `slowMs`. No flush takes longer on a working disk. Writes wait
+ * less for a joining replica.
+ */
 const PATIENCE_MAX = { recorded: 64, other: 4 }
 
-/** Runs while the copy is in the record. */
+/** Maintains a session to a replica for as long as it is in the record. */
 export function* tend(state: OwnerState, peer: Peer): Procedure {
   for (let pause = PAUSE_FIRST; ; pause *= 2) {
     const session = (peer.session = new Session(state, ++state.lastSession, peer.node))
@@ -29,7 +37,7 @@ export function* tend(state: OwnerState, peer: Peer): Procedure {
       peer.trouble = fault === 'full' || fault === 'failed' ? fault : 'stale'
     if (session.round > 0) pause = PAUSE_FIRST
     pause = Math.min(pause, state.isRecorded(peer) ? PAUSE_MAX.recorded : PAUSE_MAX.other)
-    // A try that reaches nobody holds nothing up, and a node that returns is soon found.
+    // An attempt that reaches nobody stalls nothing, so retry soon and find a returning node early.
     const isAway = session.disk === '' && fault === 'broken'
     yield* state.pause((isAway ? Math.min(pause, PAUSE_MAX.recorded) : pause) * state.config.slowMs)
   }
@@ -49,7 +57,7 @@ function* greet(state: OwnerState, peer: Peer, session: Session): Procedure {
   const isKnown = reply.disk === diskOf()
   if (isKnown && peer.trouble === 'failed' && reply.boot === peer.boot) return session.end('failed')
   if (!isKnown) {
-    // Another disk under the old name. While nobody could fill it, the old one is waited for.
+    // The node has another disk than recorded. Unless a source can fill it, wait for the old one.
     const hasSource = state
       .sessions('current')
       .some((one) => one.round > 0 && state.isRecorded(one))
@@ -82,14 +90,16 @@ function* join(state: OwnerState, peer: Peer, target: Session): Procedure {
     const regions = yield* markedOn([...sources, target])
     const { lostBytes } = yield* equalize(state, { sources, target, isByMajority: true }, regions)
     if (anyEnded([...sources, target])) continue
-    // What it has in the place of a lost block may be old, and would be read as if it were not.
+    // The target may hold old data for a lost block, and would serve it as current.
     if (lostBytes > 0) return target.end('damaged')
     target.phase = 'current'
     return
   }
 }
 
-/** One flush at a time: all who ask meanwhile share the next. */
+/**
+ * Flushes a replica for each round, one flush at a time. Requests made meanwhile share the next.
+ */
 function* follow(state: OwnerState, peer: Peer, session: Session): Procedure {
   for (;;) {
     const [round, sequence, since] = [state.round, state.log.last, state.now]
@@ -104,7 +114,7 @@ function* follow(state: OwnerState, peer: Peer, session: Session): Procedure {
   peer.lostRound = ++state.round
 }
 
-/** Ends the sessions of slow and full copies that hold anything up, if there is a better one. */
+/** Ends the sessions of slow or full replicas that stall anything, if a healthy one remains. */
 export function endLaggards(state: OwnerState): void {
   const { slowMs } = state.config
   const isWell = ({ isFull, waitedMs }: Session): boolean => !isFull && waitedMs < slowMs
@@ -116,7 +126,7 @@ export function endLaggards(state: OwnerState): void {
     if (!session.isFull && session.phase === 'joining' && state.unadmitted === 0) continue
     const others = state.sessions(state.isRecovered ? 'current' : 'greeted')
     if (!others.some((one) => state.isRecorded(one) && isWell(one))) continue
-    // One that is slow each time must get its work done some time.
+    // Double the timeout, so a replica that is always slow eventually finishes its work.
     const max = state.isRecorded(peer) ? PATIENCE_MAX.recorded : PATIENCE_MAX.other
     if (!session.isFull) peer.patienceMs = Math.min(2 * peer.patienceMs, max * slowMs)
     session.end(session.isFull ? 'full' : 'broken')

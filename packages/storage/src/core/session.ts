@@ -3,7 +3,7 @@ import { REQUESTS_MAX } from '../constants.ts'
 import { type Change, type Fault, faultOf, isFault, type Reply, type Request } from './messages.ts'
 import type { Procedure } from './procedures.ts'
 
-/** What is sent in a session arrives in order, or the session ends. */
+/** The network effects of a session. Its messages arrive in order, or the session ends. */
 export type SessionEffect =
   | { readonly type: 'connect'; readonly session: number; readonly node: NodeId }
   | {
@@ -21,7 +21,7 @@ interface Host {
 
 interface Call {
   readonly request: Request
-  /** Of a change in the log. */
+  /** The sequence number in the log, if the request is a change. */
   readonly sequence: number | undefined
   sentAt: MonotonicMs
   reply?: Reply
@@ -35,18 +35,20 @@ const ANSWERS: Partial<Record<Request['type'], Reply['type']>> = {
   marks: 'marked',
 }
 
-/** The owner's end of one connection to a copy. Any fault but damage and want of room ends it. */
+/**
+ * The owner's end of one connection to a replica. Any fault except `damaged` and `full` ends it.
+ */
 export class Session {
   readonly id: number
   readonly node: NodeId
   /**
-   * From `joining` on it is sent every change. `current`: it has, or was sent, all that there is,
-   * so what it answers from now on is the truth.
+   * From `joining` on, the replica is sent every change. Once `current`, it has or was sent all
+   * data, so its later replies are up to date.
    */
   phase: 'greeting' | 'greeted' | 'joining' | 'current' | 'ended' = 'greeting'
-  /** Why it ended. */
+  /** Why the session ended. */
   fault: Fault | undefined
-  /** The last round of flushes that it has answered while `current`; 0: none. */
+  /** The last flush round that it completed while `current`, or 0 for none. */
   round = 0
   disk = ''
   boot = ''
@@ -54,7 +56,7 @@ export class Session {
   readonly #sent = new Map<number, Call>()
   readonly #queued: Call[] = []
   readonly #withoutRoom = new Set<number>()
-  /** Ascending. */
+  /** The sequence numbers of unconfirmed changes, in ascending order. */
   readonly #unapplied = new Set<number>()
   #lastId = 0
   #silentSince: MonotonicMs | undefined
@@ -74,12 +76,15 @@ export class Session {
     return this.#withoutRoom.size > 0
   }
 
-  /** Changes take half of the window at most, so that reads pass those that wait for room. */
+  /**
+   * Whether changes fill half the window. The rest is kept free, so reads can pass writes that wait
+   * for disk space.
+   */
   get isCongested(): boolean {
     return this.#unapplied.size >= REQUESTS_MAX / 2
   }
 
-  /** For its oldest request. */
+  /** How long the oldest request has waited. */
   get waitedMs(): number {
     const since = this.#silentSince ?? this.#sent.values().next().value?.sentAt
     return this.#host.now - (since ?? this.#host.now)
@@ -89,12 +94,12 @@ export class Session {
     return this.#sent.size === 0
   }
 
-  /** A deputy has waited for the copy so long: that counts until its next reply. */
+  /** Counts the time that the fast path already waited for this replica, until its next reply. */
   backdate(ms: number): void {
     if (!this.isEnded) this.#silentSince = this.#host.now - ms
   }
 
-  /** The sequence of the oldest change that it was sent and has not confirmed. */
+  /** The sequence number of the oldest change that was sent and is not confirmed. */
   get firstUnapplied(): number | undefined {
     return this.#unapplied.values().next().value
   }
@@ -104,7 +109,10 @@ export class Session {
     this.ask(change, sequence)
   }
 
-  /** Sends at once. @returns what waits for the reply */
+  /**
+   * Sends a request at once.
+   * @returns a procedure that waits for the reply
+   */
   ask(request: Request, sequence?: number): Procedure<Reply> {
     const call: Call = { request, sequence, sentAt: 0 }
     if (!this.isEnded) this.#queued.push(call)
@@ -117,7 +125,7 @@ export class Session {
       yield () => call.reply !== undefined || this.isEnded
       return call.reply ?? faultOf('broken')
     } finally {
-      // Cancelled: a caller that gives up and asks again must not fill the queue.
+      // Drop a cancelled query, so a caller that gives up and retries cannot fill the queue.
       const isQuestion = call.request.type in ANSWERS
       const at = isQuestion && call.reply === undefined ? this.#queued.indexOf(call) : -1
       if (at >= 0) this.#queued.splice(at, 1)
@@ -163,7 +171,7 @@ function answers(reply: Reply, request: Request): boolean {
   return reply.type === 'data' ? reply.bytes.length === request.length : isFault(reply, 'damaged')
 }
 
-/** Asks all at once. */
+/** Sends a request to all sessions at once, and waits for every reply. */
 export function* askAll(sessions: readonly Session[], request: Request): Procedure<Reply[]> {
   const replies: Reply[] = []
   for (const call of sessions.map((session) => session.ask(request))) replies.push(yield* call)

@@ -1,10 +1,13 @@
-/** When the marks of copies may go. */
+/** Decides when the replicas' dirty marks can be cleared. */
 import type { OwnerState } from './owner-state.ts'
 import type { Procedure } from './procedures.ts'
 import { copyOn } from './record.ts'
 import { askAll, type Session } from './session.ts'
 
-/** Regions in use keep their marks: each new one costs a write to the disk. */
+/**
+ * Periodically clears the marks of idle regions. Busy regions keep theirs, because each new mark
+ * costs a disk write.
+ */
 export function* unmarkQuiet(state: OwnerState): Procedure {
   for (let clean = 0; ;) {
     yield () => state.touched.size > 0 || clean !== state.lastSession
@@ -14,7 +17,10 @@ export function* unmarkQuiet(state: OwnerState): Procedure {
   }
 }
 
-/** Unmarks what was last written to before a round, if every copy of the record has done that. */
+/**
+ * Unmarks the regions last written before a flush round, if every recorded replica has completed
+ * that round.
+ */
 export function* unmark(state: OwnerState, round: number): Procedure<boolean> {
   yield () => state.sessions('current').every((session) => session.round >= round)
   const sessions = state.sessions('current')

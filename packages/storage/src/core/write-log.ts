@@ -1,6 +1,6 @@
 import type { Change } from './messages.ts'
 
-/** The changes that some copy may not have durably, numbered from 1. */
+/** The changes that some replica may not have durably, numbered from 1. */
 export class WriteLog {
   readonly #changes = new Map<number, Change>()
   readonly #blockBytes: number
@@ -11,12 +11,12 @@ export class WriteLog {
     this.#blockBytes = blockBytes
   }
 
-  /** The sequence of the newest change there ever was. */
+  /** The sequence number of the newest change ever added. */
   get last(): number {
     return this.#last
   }
 
-  /** A change without data counts as a block. */
+  /** The size of the log. A change without data counts as one block. */
   get bytes(): number {
     return this.#bytes
   }

@@ -1,19 +1,21 @@
+/** The types of the native addon. */
 import type { Account } from '../core/delegation.ts'
 
+/** The terms of a delegation, as the native thread takes them. */
 export interface NativeTerms {
   readonly loan: number
-  /** Names of lanes, or of the loan for the own copy. The first is read from. */
+  /** The id of each replica's lane, or the loan number for the local one. Reads go to the first. */
   readonly keepers: readonly number[]
   readonly sizeBytes: number
   readonly pieceBytes: number
   readonly logBytesMax: number
-  /** By {@link NativeLoop.now}: nothing is answered from then on. */
+  /** The deadline on {@link NativeLoop.now}, after which no request is answered. */
   readonly untilMs: number
-  /** Of XTS; empty: none. */
+  /** The XTS key, or empty for an unencrypted volume. */
   readonly key: Uint8Array
 }
 
-/** The changes are writes, whose bytes follow each other. */
+/** An account whose changes are all writes, with their data concatenated in `bytes`. */
 export interface NativeAccount extends Omit<Account, 'changes'> {
   readonly offsets: readonly number[]
   readonly lengths: readonly number[]
@@ -28,30 +30,34 @@ interface ClientInit {
 }
 
 /**
- * A thread, and what runs on it under names that the caller chooses; the headers of
- * `native/src/storage` say more. Descriptors are duplicated and bytes copied. Only `stop` waits.
+ * A native thread and the objects on it, under ids that the caller chooses. The headers in
+ * `native/src/storage` have the details. Descriptors are duplicated and bytes are copied. Only
+ * `stop` blocks.
  */
 export interface NativeLoop {
   stop(): void
-  /** Names at which there is something to look. */
+  /** Returns and clears the ids that have a pending notification. */
   takeTold(): number[]
   answered(): number
   now(): number
-  /** Gives spare memory back. */
+  /** Releases unused memory. */
   trim(): void
   remove(name: number): void
   isClosed(laneOrClient: number): boolean
 
-  /** Each tells when its handshake is over, and when it is closed. */
+  /** Adds a lane. Both kinds notify when the handshake completes and when they close. */
   addOwnerLane(name: number, fd: number, key: Uint8Array): void
   addCopyLane(name: number, fd: number, key: Uint8Array, copy: string): void
-  /** Whether all that it was ever given is answered. */
+  /** Returns whether every request sent on the lane has been answered. */
   isIdle(ownerLane: number): boolean
 
   addLoan(name: number, fd: number, sizeBytes: number, copy: string): void
   takeWants(loan: number): number[]
   grant(loan: number, want: number, sums: Uint32Array): void
-  /** @returns whether the kernel is done with the image; if not, it tells when */
+  /**
+   * Ends a loan.
+   * @returns whether the kernel is done with the image; if not, it notifies later
+   */
   endLoan(loan: number): boolean
   hasFlushFailed(loan: number): boolean
   sumsOf(loan: number, page: number): Uint32Array
@@ -60,19 +66,22 @@ export interface NativeLoop {
   stateOf(front: number): 'quiet' | 'busy' | 'drained' | 'serving'
   hold(front: number): void
   serve(front: number, terms: NativeTerms): void
-  /** @returns for how many milliseconds the slowest copy has owed an answer */
+  /**
+   * Extends the deadline.
+   * @returns how many milliseconds the slowest replica's reply is outstanding
+   */
   extend(front: number, untilMs: number): number
-  /** Ends holding too. */
+  /** Ends the delegation, and any `hold`. */
   recall(front: number): NativeAccount | undefined
 
   addClient(name: number, fd: number, init: ClientInit): void
-  /** @returns `null` at the end */
+  /** Returns the bytes that the thread passed on to the NBD server, or `null` at end of stream. */
   takePassed(client: number): Uint8Array | null | undefined
   reply(client: number, bytes: Uint8Array): void
   hasSent(client: number, leftBytes: number): boolean
 }
 
-/** What `native/src/storage` gives to JavaScript. */
+/** The exports of `native/src/storage`. */
 export interface StorageAddon {
   /** Throws if io_uring cannot be used. */
   probe(): void

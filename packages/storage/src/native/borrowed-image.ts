@@ -1,7 +1,7 @@
 import type { ImageLoan } from '@mycelium/volume'
 import type { NativeThread } from './thread.ts'
 
-/** As `Loan::Want` of native/src/storage/loan.h. */
+/** The values of `Loan::Want` in native/src/storage/loan.h. */
 const WANTS = ['read', 'write', 'mark'] as const
 const NO_SUMS = new Uint32Array()
 
@@ -10,13 +10,16 @@ interface LoanInit {
   readonly copy: string
   readonly image: ImageLoan
   readonly sizeBytes: number
-  /** Durable already. */
+  /** The marks that are durable already. */
   readonly marks: ReadonlySet<number>
-  /** Durably. */
+  /** Marks a region durably. */
   readonly mark: (region: number) => Promise<void>
 }
 
-/** The image of a copy while the thread has it. Marks and pages of sums are still written here. */
+/**
+ * A replica's image while it is lent to the native thread. Marks and checksum pages are still
+ * written here.
+ */
 export class BorrowedImage {
   readonly #thread: NativeThread
   readonly #init: LoanInit
@@ -33,7 +36,10 @@ export class BorrowedImage {
     thread.add(make, () => this.#onTold(), init.loan)
   }
 
-  /** Waits for what the disk has begun. @returns the regions that were marked meanwhile */
+  /**
+   * Ends the loan after pending disk I/O.
+   * @returns the regions that were marked meanwhile
+   */
   async end(): Promise<readonly number[]> {
     const { loop } = this.#thread
     const { loan, image } = this.#init
@@ -53,7 +59,7 @@ export class BorrowedImage {
     const { loop } = this.#thread
     for (const want of loop.takeWants(this.#init.loan)) {
       const granting: Promise<unknown> = this.#grant(want)
-        // The owner sends it again to the core, which meets the same trouble and deals with it.
+        // The owner resends the request to the core, which hits the same error and handles it.
         .catch(() => loop.endLoan(this.#init.loan))
         .finally(() => this.#granting.delete(granting))
       this.#granting.add(granting)

@@ -2,10 +2,10 @@ import { Duplex } from 'node:stream'
 import type { NbdTransmission } from '@mycelium/nbd'
 import type { NativeThread } from './thread.ts'
 
-/** Of replies that the client has not read: then further ones wait in the NBD server. */
+/** The limit on replies that the client has not read. Beyond it, they wait in the NBD server. */
 const UNSENT_BYTES_MAX = 2 ** 22
 
-/** An NBD client as the server sees it behind the thread: the requests that this passes on. */
+/** The NBD server's view of a client behind the native thread: the requests that it passes on. */
 export class ClientStream extends Duplex {
   readonly #thread: NativeThread
   readonly #name: number

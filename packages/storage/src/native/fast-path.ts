@@ -24,21 +24,32 @@ interface NativeDeputyInit {
   readonly blockKey: Uint8Array | undefined
 }
 
-/** Between two looks at the lease and at the slowest copy. */
+/** The interval between checks of the lease and of the slowest replica. */
 const POLL_INTERVAL_MS = 100
-/** Of `slowMs`. Requests wait no longer for a mandate, or on a lane: channels have other ways. */
+/**
+ * The longest wait for a delegation or on a lane, as a share of `slowMs`. It is short because
+ * channels may have other routes.
+ */
 const PATIENCE = 1 / 4
-/** From one try to the next, in times that it took: mandates that keep ending cost little. */
+/**
+ * The delay between attempts, as a multiple of an attempt's duration. It keeps delegations that end
+ * repeatedly cheap.
+ */
 const SPACING = 10
 
-/** The thread before the NBD server of one attachment. It asks for a mandate when it is busy. */
+/**
+ * The native thread in front of one attachment's NBD server. It requests a delegation when busy.
+ */
 export class NativeFastPath implements Deputy {
   readonly #deps: NativeDeputyDeps
   readonly #init: NativeDeputyInit
   readonly #front: number
   readonly #lanes = new Map<NodeId, OwnerLane>()
   readonly #alarm: Alarm
-  /** Requests are held. `asking`: those before are answered, and the owner was asked. */
+  /**
+   * The current attempt to get a delegation, during which requests are held. `asking` is set once
+   * earlier requests have completed and the owner has been asked.
+   */
   #try: { readonly since: number; asking?: AbortController } | undefined
   #mandate: Mandate | undefined
   #notBefore = -Infinity
@@ -59,7 +70,7 @@ export class NativeFastPath implements Deputy {
     return new ClientStream(this.#deps.thread, this.#front, transmission)
   }
 
-  /** Takes no more mandates: all requests are passed on, until their connections end. */
+  /** Stops taking delegations. All requests are passed on until their connections end. */
   resign(): void {
     this.#giveUp()
     if (this.#mandate) this.#deps.driver.recall()
@@ -68,7 +79,7 @@ export class NativeFastPath implements Deputy {
     for (const lane of this.#lanes.values()) lane.close()
   }
 
-  /** After the last connection. */
+  /** Frees the fast path. Call it after the last connection has ended. */
   close(): void {
     this.resign()
     this.#deps.thread.remove(this.#front)
@@ -131,7 +142,7 @@ export class NativeFastPath implements Deputy {
     }
   }
 
-  /** None unless all lanes are open and idle. */
+  /** Returns the thread's id for each replica, or undefined unless all lanes are open and idle. */
   #keepersOf(nodes: readonly NodeId[], loan: number): number[] | undefined {
     for (const [node, lane] of this.#lanes) {
       if (!nodes.includes(node) && this.#lanes.delete(node)) lane.close()
@@ -151,7 +162,7 @@ export class NativeFastPath implements Deputy {
 
   async #ask(asking: AbortController): Promise<void> {
     const loan = LOAN_MIN + randomInt(LOAN_MIN - 1)
-    // If the owner has ended, the requests that are held learn it from the NBD server.
+    // If the owner has ended, the held requests get their error from the NBD server.
     await this.#deps.driver.lend(this, loan, asking.signal).catch(() => {})
     if (this.#try?.asking === asking) this.#giveUp()
   }
@@ -177,7 +188,10 @@ export class NativeFastPath implements Deputy {
     else this.#alarm.set(clock.now() + POLL_INTERVAL_MS)
   }
 
-  /** The thread's clock is read first: a pause between the two makes the time shorter. */
+  /**
+   * Returns the lease's expiry on the thread's clock. That clock is read first, so a pause between
+   * the two reads makes the deadline earlier.
+   */
   #untilMs(): number {
     const { thread, lease, clock } = this.#deps
     return thread.loop.now() + lease.validUntil - clock.now()

@@ -1,19 +1,22 @@
 /**
- * How a lane begins. The owner opens a channel, and gets one message: key, port and hosts. It
- * connects and sends the key's ticket; one byte comes back; then both threads speak TLS.
- * The lane ends with the channel, and so with the standing of either node.
+ * The setup of a lane, which is a direct TLS connection between two native threads. The owner opens
+ * a channel and receives one message with a key, a port and hosts. It connects and sends the key's
+ * ticket, gets one byte back, and then both threads speak TLS. The lane ends with the channel, and
+ * so when either node loses its access.
  */
 import { createHmac } from 'node:crypto'
 import { StorageFormatError } from '../errors.ts'
 
-/** With the version of all that is said, on the lane too. The name of one copy follows. */
+/**
+ * The channel purpose, followed by a replica's name. Its version also covers the lane's protocol.
+ */
 export const LANE_PURPOSE = 'storage/lane/1/'
 export const TICKET_BYTES = 16
 export const LANE_KEY_BYTES = 32
-/** From the question to the end of the handshake. */
+/** The timeout from the request for a lane to the end of its handshake. */
 export const LANE_OPEN_MS = 15_000
 const PORT_AT = LANE_KEY_BYTES
-/** All are dialled at once. */
+/** The maximum number of hosts in an invitation. All are dialed at once. */
 const HOSTS_MAX = 16
 const HOST_BYTES_MAX = 256
 
@@ -24,7 +27,10 @@ export interface Invitation {
   readonly hosts: readonly string[]
 }
 
-/** Derived, or a copy could have its owner say anything to any port that the owner reaches. */
+/**
+ * Derives the ticket from the key. If a replica could choose it, it could make its owner send
+ * arbitrary bytes to any port that the owner can reach.
+ */
 export const ticketOf = (key: Uint8Array): Buffer =>
   createHmac('sha256', key).update(LANE_PURPOSE).digest().subarray(0, TICKET_BYTES)
 

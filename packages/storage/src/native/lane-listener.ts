@@ -13,11 +13,11 @@ import {
 } from './invitation.ts'
 import type { NativeThread } from './thread.ts'
 
-/** Connections that have shown no ticket yet: one more pushes the oldest out. */
+/** The maximum number of connections that have shown no ticket yet. One more evicts the oldest. */
 const STRANGERS_MAX = 64
 const LOOPBACK = /^(?:127\..*|::1|localhost)$/
 
-/** Lets the lanes of owners in. */
+/** Accepts the lanes of remote owners. */
 export class LaneListener {
   readonly #thread: NativeThread
   readonly #init: LanesInit
@@ -33,7 +33,7 @@ export class LaneListener {
     this.#init = init
   }
 
-  /** One lane, for as long as the channel lasts. Never rejects. */
+  /** Serves one lane for as long as the channel lasts. It never rejects. */
   async serve(channel: BulkChannel, copy: string): Promise<void> {
     const thread = this.#thread
     const key = randomBytes(LANE_KEY_BYTES)
@@ -43,7 +43,7 @@ export class LaneListener {
       if (thread.loop.isClosed(lane)) channel.abort(new StorageClosedError())
     }
     this.#expected.set(ticket.toString('hex'), (socket) => {
-      socket.write('!') // leaves at once: nothing is before it
+      socket.write('!') // This is sent at once, because nothing is queued before it.
       try {
         lane = thread.adopt(
           socket,
@@ -71,20 +71,23 @@ export class LaneListener {
     }
   }
 
-  /** When no channel is served any more. */
+  /** Stops listening. Call it when no channel is served any more. */
   close(): void {
     for (const server of this.#servers) server.close()
     for (const socket of this.#strangers) socket.destroy()
   }
 
-  /** On another machine, a loopback address leads to somebody else. */
+  /**
+   * Returns the hosts to advertise. Loopback is a last resort: on another machine it leads
+   * elsewhere.
+   */
   #hosts(): readonly string[] {
     const all = this.#init.reachable?.() ?? this.#init.hosts
     const outside = all.filter((host) => !LOOPBACK.test(host))
     return outside.length > 0 ? outside : all
   }
 
-  /** One address is enough: a machine may lack IPv6. */
+  /** Listens on the hosts and returns the port. One is enough, because a machine may lack IPv6. */
   async #listen(): Promise<number> {
     let { port = 0 } = this.#init
     let failure: unknown = new RangeError('lanes.hosts must not be empty')
@@ -92,7 +95,7 @@ export class LaneListener {
       const server = createServer({ noDelay: true }, (socket) => this.#admit(socket))
       try {
         await once(server.listen({ host, port, ipv6Only: true }), 'listening')
-        server.on('error', () => {}) // of one `accept`: that owner tries again
+        server.on('error', () => {}) // One `accept` failed, and that owner retries.
         this.#servers.push(server)
         port = (server.address() as AddressInfo).port
       } catch (error) {
@@ -106,7 +109,7 @@ export class LaneListener {
   #admit(socket: Socket): void {
     const [oldest = socket] = this.#strangers
     if (this.#strangers.add(socket).size > STRANGERS_MAX) this.#strangers.delete(oldest.destroy())
-    socket.on('error', () => {}) // `close` follows
+    socket.on('error', () => {}) // A `close` event follows.
     socket.once('close', () => this.#strangers.delete(socket))
     socket.setTimeout(LANE_OPEN_MS, () => socket.destroy())
     let ticket = ''

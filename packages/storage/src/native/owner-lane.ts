@@ -14,16 +14,18 @@ export interface OwnerLaneDeps {
 interface OwnerLaneInit {
   readonly node: NodeId
   readonly copy: string
-  /** For an answer. */
+  /** How long to wait for a reply. */
   readonly patienceMs: number
 }
 
-/** After a try in vain, or a stall; it doubles. */
+/** The backoff after a failed attempt or a stall. It doubles each time. */
 const PAUSE_MS = { first: 500, max: 60_000 }
-/** So long after a pause, a stall counts as the first: any disk is slow now and then. */
+/**
+ * A stall this long after a backoff counts as the first again, because any disk is slow at times.
+ */
 const PROBATION_MS = 10_000
 
-/** The lane of one attachment to one node, made again whenever it is wanted and gone. */
+/** The lane from one attachment to one node. It reconnects on demand. */
 export class OwnerLane {
   readonly #deps: OwnerLaneDeps
   readonly #init: OwnerLaneInit
@@ -39,7 +41,10 @@ export class OwnerLane {
     this.#init = init
   }
 
-  /** @returns its name in the thread if it is open and idle; else it may be later */
+  /**
+   * Connects if needed.
+   * @returns the lane's id in the thread, or undefined until it is open and idle
+   */
   want(): number | undefined {
     const { clock, thread } = this.#deps
     if (this.#life === undefined && clock.now() >= this.#notBefore) {
@@ -50,13 +55,17 @@ export class OwnerLane {
       this.#owingSince = undefined
       return this.#name
     }
-    // It owes answers to a mandate that has ended. Each further one would add its log to them.
+    // Replies from an ended delegation are outstanding. Each new one would queue its log behind
+    // them.
     this.#owingSince ??= clock.now()
     this.dropIfStalled(clock.now() - this.#owingSince)
     return undefined
   }
 
-  /** With a pause: a way that carries handshakes but no blocks would stall every mandate. */
+  /**
+   * Closes a stalled lane and backs off, because a route that carries handshakes but no blocks
+   * would stall every delegation.
+   */
   dropIfStalled(waitedMs: number): void {
     const { clock, logger } = this.#deps
     const { node, patienceMs } = this.#init

@@ -21,7 +21,7 @@ export class NativeThread {
     this.#loop = new this.#addon.NativeLoop(() => {
       for (const name of this.#loop?.takeTold() ?? []) this.#listeners.get(name)?.()
     })
-    // `process.exit` takes OpenSSL down without a word to addons.
+    // `process.exit` shuts OpenSSL down without notifying addons.
     process.once('exit', this.stop)
     return this.#loop
   }
@@ -30,16 +30,19 @@ export class NativeThread {
     return this.#loop?.answered() ?? this.#answered
   }
 
-  /** @returns the name under which `make` has added something to the loop */
+  /**
+   * Registers an object that `make` adds to the loop.
+   * @returns its id
+   */
   add(make: (name: number) => void, onTold: () => void, name: number = ++this.#lastName): number {
     make(name)
     this.#listeners.set(name, onTold)
     return name
   }
 
-  /** The same for a connection, which is the thread's alone afterwards. */
+  /** Works like {@link add} for a connection, which then belongs to the thread alone. */
   adopt(socket: Duplex, make: (name: number, fd: number) => void, onTold: () => void): number {
-    // Node has no public way to it.
+    // Node has no public API for a socket's descriptor.
     const fd = (socket as { readonly _handle?: { readonly fd?: number } })._handle?.fd ?? -1
     try {
       return this.add((name) => make(name, fd), onTold)

@@ -1,4 +1,4 @@
-/** The small files of the component. Each ends with its hash. */
+/** Reads and writes the component's small state files. Each ends with its hash. */
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
 import {
@@ -14,7 +14,7 @@ const HASH_BYTES = 32
 
 const hashOf = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest()
 
-/** By network: a node may leave one and join another. */
+/** Returns the state directory. There is one per network, because a node may join another. */
 export const homeOf = ({
   folder,
   membership,
@@ -30,7 +30,10 @@ export async function writeKept<Value>(
   await writeStateFile(path, Buffer.concat([bytes, hashOf(bytes)]))
 }
 
-/** @throws {NotReadyError} it is damaged */
+/**
+ * Reads a state file, if it exists.
+ * @throws {NotReadyError} it is corrupt
+ */
 export async function readKept<Value>(
   path: string,
   codec: Codec<Value>,

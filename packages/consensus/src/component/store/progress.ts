@@ -1,4 +1,6 @@
-/** How far a node has followed the log. Kept beside it, so that it holds before the log is open. */
+/**
+ * How far a node has applied the log. It is stored separately, so it applies before the log opens.
+ */
 import { join } from 'node:path'
 import type { OfflineContext } from '@mycelium/component'
 import { mandatedOf } from '@mycelium/identity'
@@ -7,7 +9,7 @@ import { HASH, type Hash, integer, list, NODE, oneOf, struct, text } from '../..
 import { homeOf, readKept, writeKept } from './files.ts'
 import { RESOLVED, type DecidedState } from '../decided-state.ts'
 
-/** Decisions that `mycelium decisions` can show. */
+/** How many decisions are kept for `mycelium decisions`. */
 export const DECIDED_MAX = 1_000
 
 export interface Decided {
@@ -23,8 +25,8 @@ export interface Progress {
   readonly height: number
   readonly resolved: DecidedState
   /**
-   * A mandate has named this node. Those from before its admission do not bind it: they would shut
-   * out the members from which it reads the log.
+   * Whether a quorum policy has named this node. Policies from before its admission do not bind it,
+   * because they would lock out the members from which it reads the log.
    */
   readonly isBound: boolean
   readonly decided: readonly Decided[]
@@ -43,14 +45,14 @@ export const PROGRESS = struct<Progress>({
 
 const pathOf = (context: OfflineContext): string => join(homeOf(context), 'minutes')
 
-/** Reads them, and has the node obey. */
+/** Reads the progress, and makes the node enforce its quorum policy. */
 export async function openProgress(context: OfflineContext): Promise<Progress | undefined> {
   const minutes = await readKept(pathOf(context), PROGRESS)
   if (minutes?.isBound) await mandatedOf(context.membership).obey(minutes.resolved.mandate)
   return minutes
 }
 
-/** Writes them, and has the node obey. */
+/** Writes the progress, and makes the node enforce its quorum policy. */
 export async function saveProgress(context: OfflineContext, next: Progress): Promise<Progress> {
   const { membership } = context
   const { mandate } = next.resolved

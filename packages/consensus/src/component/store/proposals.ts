@@ -8,13 +8,13 @@ import { PROPOSAL, type Proposal, PROPOSALS_MAX } from '../proposal.ts'
 
 export interface Item {
   readonly proposal: Proposal
-  /** By this node. Absent: nobody has said. */
+  /** This node's vote, which is absent until it has voted. */
   readonly isApproved: boolean | undefined
 }
 
 export const ITEM = struct<Item>({ proposal: PROPOSAL, isApproved: optional(oneOf(true, false)) })
 
-/** The proposals that are not decided, and what this node says to them: a file for each. */
+/** Stores the undecided proposals and this node's votes on them, in one file each. */
 export class ProposalStore {
   readonly #folder: string
   readonly #items = new Map<Hash, Item>()
@@ -35,14 +35,14 @@ export class ProposalStore {
     })
     for (const id of names.filter((name) => /^[0-9a-f]{64}$/.test(name))) {
       const item = await readKept(join(this.#folder, id), ITEM).catch((error: unknown) => {
-        // A damaged one comes again from those that approve it.
+        // A corrupt proposal is fetched again from the nodes that approve it.
         if (!(error instanceof NotReadyError)) throw error
       })
       if (item) this.#items.set(id, item)
     }
   }
 
-  /** Resolves to false: its proposer has too many. */
+  /** Adds a proposal. Resolves to false if its proposer has too many. */
   add(id: Hash, item: Item): Promise<boolean> {
     return this.#serial.run(async () => {
       if (this.#items.has(id)) return true
@@ -54,7 +54,10 @@ export class ProposalStore {
     })
   }
 
-  /** @param opinion - from the one so far */
+  /**
+   * Stores this node's vote.
+   * @param opinion - computes it from the previous vote
+   */
   say(id: Hash, opinion: (before: boolean | undefined) => boolean): Promise<void> {
     return this.#serial.run(async () => {
       const item = this.#items.get(id)

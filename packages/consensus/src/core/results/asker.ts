@@ -1,4 +1,7 @@
-/** The asker of one spec: gathers commitments, seals them once, and counts what is opened. */
+/**
+ * The requester's side of commit-reveal for one spec. It collects commitments, seals them once, and
+ * counts the revealed results.
+ */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { WorkerOutcome } from '../../errors.ts'
 import type { Hash } from '../../wire.ts'
@@ -30,12 +33,16 @@ import {
   type WorkerMessage,
 } from './messages.ts'
 
+/** A result that enough workers agreed on, with its proof. */
 export interface VerifiedResult {
   readonly output: Uint8Array
   readonly certificate: ResultCertificate
-  /** Who opened this result: at least t+1. */
+  /** The workers that revealed this result. There are at least t+1. */
   readonly agreeing: readonly NodeId[]
-  /** Who opened another one, or cheated: liars, unless more than t workers are. */
+  /**
+   * The workers that revealed another result or cheated. They are Byzantine, unless more than t
+   * workers are.
+   */
   readonly liars: readonly NodeId[]
 }
 
@@ -50,31 +57,31 @@ export type AskerInput =
   | { readonly type: 'message'; readonly from: NodeId; readonly message: WorkerMessage }
   | { readonly type: 'ordered'; readonly sealProof: Uint8Array }
   | { readonly type: 'cancel' }
-  /** Also the first one. */
+  /** A timer tick, which is also the first input. */
   | { readonly type: 'tick' }
 
 export type AskerEffect =
   | PeerEffect
-  /** The group is to decide the seal: to be answered with `ordered`. */
+  /** The group must decide the seal. Answer with `ordered`. */
   | { readonly type: 'order'; readonly spec: Signed<Spec>; readonly seal: Signed<Seal> }
   | { readonly type: 'result'; readonly result: VerifiedResult }
   | { readonly type: 'no-result'; readonly results: readonly WorkerOutcome[] }
 
 interface Asked {
   readonly node: NodeId
-  /** Its first, if that came before the seal. */
+  /** The worker's first commitment, if it came before the seal. */
   commitment?: Signed<Commitment>
   opening?: Signed<Opening>
   download?: Download
-  /** Nothing more is expected of it. */
+  /** Why nothing more is expected from the worker. */
   failure?: Failure
   hasCheated?: true
 }
 
-/** Between two repetitions: a quarter of the time of this step so far, within these bounds. */
+/** The bounds of the resend interval, which is a quarter of the time spent in this stage. */
 const REPEAT_MS_MIN = 500
 const REPEAT_MS_MAX = 4_000
-/** Workers may be so many times slower than the first t+1, of whom one is honest. */
+/** How many times slower a worker may be than the first t+1, of which one is honest. */
 const SLOWER_MAX = 3
 
 export class AskerCore {
@@ -88,12 +95,12 @@ export class AskerCore {
   #stage: 'new' | 'committing' | 'ordering' | 'revealing' | 'over' = 'new'
   #stageAt: MonotonicMs
   #repeatAt: MonotonicMs
-  /** Once enough have answered: until when the others may. */
+  /** The deadline for the remaining workers, once enough have responded. */
   #waitUntil: MonotonicMs = Infinity
   #sealed: Sealed | undefined
-  /** When one more worker is asked for a long result. */
+  /** When to ask one more worker for a long result. */
   #fetchAt: MonotonicMs = -Infinity
-  /** By their hashes. */
+  /** The outputs, by hash. */
   readonly #outputs = new Map<Hash, Uint8Array>()
   #now: MonotonicMs
   #effects: AskerEffect[] = []
@@ -218,7 +225,10 @@ export class AskerCore {
     worker.failure = { code: 'ERR_CONSENSUS_UNPROVEN', why }
   }
 
-  /** Begins the wait for the slow ones. Half of the time that is left stays for what follows. */
+  /**
+   * Starts the wait for slow workers, and returns whether it is over. It leaves half of the
+   * remaining time for later stages.
+   */
   #hasWaited(): boolean {
     if (this.#waitUntil === Infinity) {
       const slowMs = (SLOWER_MAX - 1) * (this.#now - this.#stageAt)
@@ -251,7 +261,7 @@ export class AskerCore {
     for (const worker of this.#awaited()) this.#send(worker, { type: 'seal', seal, sealProof })
   }
 
-  /** Who owes the answer of this step. */
+  /** Returns the workers whose response for this stage is outstanding. */
   #awaited(): Asked[] {
     return this.#workers.filter(({ commitment, opening, failure }) => {
       if (failure || this.#stage === 'ordering') return false
@@ -267,7 +277,7 @@ export class AskerCore {
     if (equal.length + awaitedCount <= liarsMax) return this.#giveUp()
     const agreed = equal[liarsMax]?.body
     if (agreed === undefined || this.#sealed === undefined) return
-    // The result is sure. The wait is for the names of liars.
+    // The result is certain. The wait only serves to identify Byzantine workers.
     const hasHeardAll = awaitedCount === 0 || this.#hasWaited()
     const output = this.#outputs.get(agreed.result)
     if (output === undefined) return this.#fetch(agreed)
@@ -280,7 +290,10 @@ export class AskerCore {
     this.#effects.push({ type: 'result', result: { output, certificate, agreeing, liars } })
   }
 
-  /** From one worker, and from one more whenever it takes long: a liar may send byte by byte. */
+  /**
+   * Fetches a long result from one worker, and adds another whenever it is slow, because a
+   * Byzantine worker may send it byte by byte.
+   */
   #fetch(agreed: Opening): void {
     const holders = this.#workers.filter(({ opening, failure }) => {
       return !failure && opening && isSameResult(opening.body, agreed)
@@ -294,7 +307,7 @@ export class AskerCore {
     this.#send(next, { type: 'want-output', spec: this.id, offset: 0 })
   }
 
-  /** All from the beginning: the worker may have restarted. */
+  /** Resends everything from the start, because the worker may have restarted. */
   #repeat(): void {
     const quarterMs = Math.floor((this.#now - this.#stageAt) / 4)
     this.#repeatAt = this.#now + Math.min(Math.max(quarterMs, REPEAT_MS_MIN), REPEAT_MS_MAX)

@@ -1,4 +1,4 @@
-/** The proof that t+1 workers came to one result, each by itself. */
+/** The certificate that t+1 workers independently computed the same result. */
 import type { Crypto } from '@mycelium/identity/core'
 import type { NodeId } from '@mycelium/interface'
 import { MEMBERS_MAX } from '../../constants.ts'
@@ -24,28 +24,31 @@ import {
 export interface Sealed {
   readonly spec: Signed<Spec>
   readonly seal: Signed<Seal>
-  /** Of a final result: the encoded certificate of the decision that holds the seal. */
+  /** For a final result, the encoded certificate of the decision that holds the seal. */
   readonly sealProof: Uint8Array | undefined
 }
 
 export interface ResultCertificate extends Sealed {
-  /** At least t+1 equal ones, and those that differ, in the order of the workers. */
+  /** At least t+1 equal openings, plus any that differ, in the order of the workers. */
   readonly openings: readonly Signed<Opening>[]
 }
 
-/** Whether the workers are members, t is at least their f, and they decided this seal. */
+/** Checks that the workers are members, t is at least their f, and they decided this seal. */
 export type IsFinal = (sealed: Sealed) => boolean
 
 /** What a certificate proves. */
 export interface ProvenResult {
-  /** The same for all certificates of one program and input. */
+  /** The task's hash, which is the same for all certificates of one program and input. */
   readonly task: Hash
-  /** SHA-256 of the output. */
+  /** The SHA-256 of the output. */
   readonly result: Hash
   readonly resultBytes: number
   readonly agreeing: readonly NodeId[]
   readonly differing: readonly NodeId[]
-  /** Else the asker chose the workers, and it is as good as they are. */
+  /**
+   * Whether the result is final. If not, the requester chose the workers, and it is only as
+   * trustworthy as they are.
+   */
   readonly isFinal: boolean
 }
 
@@ -58,25 +61,28 @@ export const RESULT_CERTIFICATE: Codec<ResultCertificate> = struct<ResultCertifi
   openings: list(signed(OPENING), MEMBERS_MAX, 1),
 })
 
-/** The seal of a group counts once the group has decided it. */
+/** Returns whether a seal is in force. A group's seal is once the group has decided it. */
 export function isSealInForce(sealed: Sealed, isFinal: IsFinal | undefined): boolean {
   if (sealed.spec.body.group === undefined) return sealed.sealProof === undefined
   return sealed.sealProof !== undefined && isFinal?.(sealed) === true
 }
 
-/** The most openings that have one result. */
+/** Returns the largest set of openings with the same result. */
 export function mostEqual(openings: readonly Signed<Opening>[]): readonly Signed<Opening>[] {
   return openings
     .map((one) => openings.filter((other) => isSameResult(one.body, other.body)))
     .reduce((most, equal) => (equal.length > most.length ? equal : most), [])
 }
 
-/** The workers of a certificate who opened another result. */
+/** Returns the workers in a certificate that revealed another result. */
 export function differingFrom(agreed: ResultName, { openings }: ResultCertificate): NodeId[] {
   return openings.filter(({ body }) => !isSameResult(body, agreed)).map(({ signer }) => signer)
 }
 
-/** @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN` */
+/**
+ * Verifies a result certificate.
+ * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`
+ */
 export function proveResult(
   crypto: Crypto,
   certificate: ResultCertificate,

@@ -1,4 +1,7 @@
-/** What askers and workers sign. Each names its spec, so it is good for one task only. */
+/**
+ * The documents that requesters (askers) and workers sign. Each names its spec, so it is valid for
+ * one task only.
+ */
 import type { Crypto } from '@mycelium/identity/core'
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import { MEMBERS_MAX } from '../../constants.ts'
@@ -6,45 +9,47 @@ import { bytes, HASH, integer, list, NODE, optional, struct, text, type Hash } f
 import { hashOf, isSigned, kind, type Kind, type Signed } from '../signed.ts'
 import { LIARS_MAX, PAYLOAD_BYTES_MAX, PROGRAM_CHARS_MAX } from './bounds.ts'
 
+/** A deterministic computation: a program and its input. */
 export interface Task {
-  /** What `compute` knows the program by, as the hash of a module. At most 256 characters. */
+  /** The program's name for `compute`, such as the hash of a module. At most 256 characters. */
   readonly program: string
-  /** At most 64 MiB. */
+  /** The input, at most 64 MiB. */
   readonly input: Uint8Array
 }
 
-/** One question to some workers. */
+/** A request to a set of workers to compute one task. */
 export interface Spec {
   readonly asker: NodeId
   readonly program: string
   readonly input: Hash
   readonly inputBytes: number
-  /** t+1 to 2t+1, so that no two results can have t+1 each. */
+  /** The t+1 to 2t+1 workers. With no more than that, two results cannot both have t+1. */
   readonly workers: readonly NodeId[]
-  /** t. */
+  /** t, the number of Byzantine workers tolerated. */
   readonly liarsMax: number
   readonly expiresAt: UnixMs
   readonly nonce: Uint8Array
-  /** Of a final result: the log that decides the seal, and the height whose members work. */
+  /** For a final result, the log that decides the seal and the height whose members work. */
   readonly group: { readonly log: Hash; readonly height: number } | undefined
 }
 
-/** Names a spec, and repeats its expiry: evidence has a time without the spec. */
+/** A reference to a spec. It repeats the expiry, so evidence can be dated without the spec. */
 export interface OfSpec {
   readonly spec: Hash
   readonly expiresAt: UnixMs
 }
 
-/** Binds a worker to a result and tells nothing about it. */
+/** A commitment, which binds a worker to a result without revealing it. */
 export interface Commitment extends OfSpec {
   readonly digest: Hash
 }
 
-/** The commitments that count, in the order of the workers. */
+/** The requester's closed list of the commitments that count, in the order of the workers. */
 export interface Seal extends OfSpec {
   readonly digests: readonly (Hash | undefined)[]
 }
 
+/** A worker's reveal, which opens its commitment. */
 export interface Opening extends OfSpec {
   readonly seal: Hash
   readonly salt: Uint8Array
@@ -89,11 +94,11 @@ export const OPENING: Kind<Opening> = kind('opening', struct<Opening>({ ...hidde
 const DIGEST = kind('digest', struct<Hidden & { worker: NodeId }>({ ...hidden, worker: NODE }))
 const TASK = kind('task', struct<Pick<Spec, 'program' | 'input'>>({ program, input: HASH }))
 
-/** With the worker in it, a copied commitment cannot be opened. */
+/** Returns a commitment's digest. It covers the worker's id, so a copied one cannot be opened. */
 export const digestOf = (crypto: Crypto, worker: NodeId, what: Hidden): Hash =>
   hashOf(crypto, DIGEST, { ...what, worker })
 
-/** The same for all specs of one program and input. */
+/** Returns a task's hash, which is the same for all specs of one program and input. */
 export const taskOf = (crypto: Crypto, spec: Spec): Hash => hashOf(crypto, TASK, spec)
 
 export const isOfSpec = (one: OfSpec, other: OfSpec): boolean =>

@@ -1,6 +1,6 @@
 import type { Piece } from './messages.ts'
 
-/** Bytes of a known length that come from one peer, piece after piece. */
+/** Reassembles bytes of a known length that one peer sends in pieces. */
 export class Download {
   readonly bytes: Uint8Array
   #offset = 0
@@ -10,7 +10,7 @@ export class Download {
     this.bytes = new Uint8Array(length)
   }
 
-  /** Of the piece that is wanted next. */
+  /** The offset of the next expected piece. */
   get offset(): number {
     return this.#offset
   }
@@ -19,7 +19,7 @@ export class Download {
     return this.#offset === this.bytes.length
   }
 
-  /** False: it is not the next one. */
+  /** Adds a piece, or returns false if it is not the next one. */
   add({ offset, data }: Omit<Piece, 'spec'>): boolean {
     if (offset !== this.#offset || offset + data.length > this.bytes.length) return false
     this.bytes.set(data, offset)
@@ -28,7 +28,7 @@ export class Download {
     return true
   }
 
-  /** Whether nothing came since the last call: only then is a piece asked for again. */
+  /** Returns whether nothing arrived since the last call. Only then is a piece requested again. */
   checkStalled(): boolean {
     const isStalled = !this.#hasMoved
     this.#hasMoved = false

@@ -1,4 +1,4 @@
-/** What convicts an asker or a worker. Silence, lateness and dissent do not. */
+/** Evidence against a requester or a worker. Silence, lateness and dissent are not evidence. */
 import type { Crypto } from '@mycelium/identity/core'
 import type { NodeId } from '@mycelium/interface'
 import { pair, type Cases } from '../../wire.ts'
@@ -29,7 +29,7 @@ export type ResultEvidence =
     }
   | { readonly type: 'seals'; readonly pair: readonly [Signed<Seal>, Signed<Seal>] }
   | { readonly type: 'opening'; readonly pair: readonly [Signed<Commitment>, Signed<Opening>] }
-  /** One with openings that are contradicted, then a final one for the same task. */
+  /** A certificate with contradicted openings, followed by a final one for the same task. */
   | { readonly type: 'result'; readonly pair: readonly [ResultCertificate, ResultCertificate] }
 
 export const RESULT_EVIDENCE: Cases<ResultEvidence> = {
@@ -41,15 +41,15 @@ export const RESULT_EVIDENCE: Cases<ResultEvidence> = {
 
 type Two<Body> = readonly [Signed<Body>, Signed<Body>]
 
-/** The smaller hash first, so that two documents make one evidence. */
+/** Orders two documents by hash, so that they form only one piece of evidence. */
 export function inOrder<Body>(crypto: Crypto, of: Kind<Body>, [a, b]: Two<Body>): Two<Body> {
   return hashOf(crypto, of, a.body) < hashOf(crypto, of, b.body) ? [a, b] : [b, a]
 }
 
 /**
- * Who is proven faulty.
+ * Verifies evidence, and returns the nodes that it proves faulty.
  *
- * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`: nobody
+ * @throws {UnprovenError} `ERR_CONSENSUS_UNPROVEN`: it proves nothing
  */
 export function proveResultEvidence(
   crypto: Crypto,

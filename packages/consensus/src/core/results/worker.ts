@@ -1,6 +1,7 @@
 /**
- * The worker: commits to a result, and reveals it once it stands in a seal. Nothing is durable.
- * The salt is derived, so that it makes the same commitment after a restart.
+ * The worker's side of commit-reveal. It commits to a result, and reveals it once the commitment is
+ * in a seal. Nothing is durable: the salt is derived, so a restarted worker makes the same
+ * commitment.
  */
 import { signedBytes } from '@mycelium/identity/core'
 import type { MonotonicMs, NodeId, UnixMs } from '@mycelium/interface'
@@ -52,7 +53,7 @@ export type WorkerInput =
 
 export type WorkerEffect =
   | PeerEffect
-  /** To be answered with `computed` or `failed`, unless `abort` comes first. */
+  /** Answer with `computed` or `failed`, unless `abort` comes first. */
   | { readonly type: 'compute'; readonly spec: Hash; readonly task: Task }
   | { readonly type: 'abort'; readonly spec: Hash }
 
@@ -76,10 +77,10 @@ type Stage =
 interface Job {
   readonly id: Hash
   readonly spec: Signed<Spec>
-  /** By the clock that nobody sets. */
+  /** When the job expires, on the monotonic clock. */
   readonly dropAt: MonotonicMs
   stage: Stage
-  /** The first one that was shown. */
+  /** The first seal that the requester sent. */
   seal?: Signed<Seal>
   isAskerConvicted?: true
 }
@@ -98,14 +99,16 @@ export class WorkerCore {
   readonly #secret: Uint8Array
   readonly #open = new Map<Hash, Job>()
   readonly #ended = new Map<Hash, Job>()
-  /** The latest expiry that was reached. For each asker, so that none can shut out the others. */
+  /**
+   * The latest expiry that has passed. It is kept per requester, so none can lock out the others.
+   */
   readonly #dropped = new Map<NodeId, UnixMs>()
   #effects: WorkerEffect[] = []
 
   constructor(deps: PeerDeps, isFinal?: IsFinal) {
     this.#deps = deps
     this.#isFinal = isFinal
-    // Ed25519 signs the same in the same way (RFC 8032), and this signature is never shown.
+    // Ed25519 signatures are deterministic (RFC 8032), and this one is never disclosed.
     this.#secret = deps.author.signer.sign(signedBytes('consensus-salt', new Uint8Array()))
   }
 
@@ -164,8 +167,9 @@ export class WorkerCore {
   }
 
   /**
-   * What its asker was told in full gives way: the `close` may be lost. Then a task of an asker
-   * that has more, so that a few cannot shut out all others.
+   * Makes room for a job. It first evicts the requester's own fully delivered jobs, whose `close`
+   * may be lost. Then it evicts a job of a requester that has more, so a few cannot lock out the
+   * rest.
    */
   #makeRoom(job: Job, bytes: number): boolean {
     const all = [...this.#open.values()].filter((other) => other !== job)
@@ -194,7 +198,7 @@ export class WorkerCore {
     if (job.stage.type !== 'loading' || !job.stage.input.add(piece)) return
     const { bytes: input, isWhole, offset } = job.stage.input
     if (!isWhole) return this.#send(job, { type: 'want-input', spec: job.id, offset })
-    // Else an asker could have it sign the result of another input, and convict it.
+    // Otherwise a requester could make it sign the result of another input, and so frame it.
     if (hashOfBytes(this.#deps.crypto, input) !== job.spec.body.input) {
       return this.#decline(job, malformed('the input is not that of the spec'))
     }
@@ -228,7 +232,7 @@ export class WorkerCore {
       case 'computing':
         return
       case 'committed':
-        // After a seal it cannot count any more.
+        // After a seal, a commitment can no longer count.
         if (job.seal !== undefined) return
         return this.#send(job, { type: 'commit', commitment: stage.commitment })
       case 'ended':
@@ -298,7 +302,7 @@ function bytesOf(jobs: readonly Job[]): number {
   }, 0)
 }
 
-/** Of the asker that has most, if that is above `size`: its largest task, or its newest. */
+/** Returns the largest or newest job of the requester that has the most, if that exceeds `size`. */
 function largestAbove(
   size: number,
   jobs: readonly Job[],
@@ -310,7 +314,7 @@ function largestAbove(
   return most.sort((one, other) => sizeOf([one]) - sizeOf([other])).at(-1)
 }
 
-/** The oldest is forgotten. */
+/** Sets a key in a bounded map, evicting the oldest. */
 function remember<Key, Value>(map: Map<Key, Value>, key: Key, value: Value): void {
   map.delete(key)
   map.set(key, value)

@@ -1,21 +1,24 @@
 import { open } from 'node:fs/promises'
 import { run } from './programs.ts'
 
-/** Only a file system with this label is checked and grown: any other is its maker's. */
+/** Only a file system with this label is checked and grown. Any other is left to its creator. */
 const LABEL = 'mycelium'
-/** Below, `mkfs.ext4` leaves the journal out. */
+/** Below this size, `mkfs.ext4` omits the journal. */
 export const FILE_SYSTEM_BYTES_MIN = 8 * 2 ** 20
-/** ext4 leaves a last group of blocks unused that is too small for its tables. */
+/**
+ * The smallest growth worth a resize. ext4 does not use a last block group that is too small for
+ * its tables.
+ */
 const SLACK_BYTES = 8 * 2 ** 20
-/** Of the superblock, by the kernel's Documentation/filesystems/ext4. */
+/** The superblock's layout, from the kernel's Documentation/filesystems/ext4. */
 const SUPER = { at: 1_024, bytes: 1_024, blocks: 0x4, logBlock: 0x18, magic: 0x38, label: 0x78 }
 const MAGIC = 0xef53
-/** Of `e2fsck`: it has mended what it found. */
+/** The exit code with which `e2fsck` says that it corrected the errors it found. */
 const EXIT_MENDED = 1
 
 export type Preparation = 'made' | 'grown' | 'kept' | 'foreign'
 
-/** Makes a file system where there is nothing but zeroes, and grows one that it has made. */
+/** Formats a blank volume, or checks and grows a file system that this function created. */
 export async function prepareFileSystem(
   disk: string,
   { isBlank, sizeBytes }: { readonly isBlank?: boolean | undefined; readonly sizeBytes: number },
@@ -28,7 +31,7 @@ export async function prepareFileSystem(
   const ownBytes = await sizeOfOwn(disk)
   if (ownBytes === undefined) return 'foreign'
   if (sizeBytes - ownBytes < SLACK_BYTES) {
-    // fuse2fs writes no journal, so a crash leaves work for e2fsck. Else it ends at once.
+    // fuse2fs writes no journal, so a crash needs e2fsck. On a clean file system it exits at once.
     await run('e2fsck', ['-p', disk], EXIT_MENDED)
     return 'kept'
   }

@@ -1,8 +1,8 @@
-/** What is mounted, connected and running is asked of the kernel: notes of ours could be stale. */
+/** Reads mounts, devices and processes from the kernel, because our own records could be stale. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import type { MountFiles } from './mount-files.ts'
 
-/** Empty if it is not there, or has just gone. */
+/** Returns a file's text, or an empty string if it is missing or has just disappeared. */
 function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8').trim()
@@ -13,7 +13,7 @@ function textOf(path: string): string {
 
 const blockDevices = (): string[] => (existsSync('/sys/block') ? readdirSync('/sys/block') : [])
 
-/** The latest first. */
+/** Lists the mounts, newest first. */
 export function mounts(): { readonly source: string; readonly target: string }[] {
   const unescape = (field: string): string =>
     field.replaceAll(/\\(\d{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)))
@@ -30,7 +30,7 @@ export const freeNbdDevice = (): string | undefined =>
       /^nbd\d+$/.test(name) && existsSync(`/dev/${name}`) && !existsSync(`/sys/block/${name}/pid`),
   )
 
-/** Another for each connection of an nbd device. */
+/** Returns a string that differs for each connection of an nbd device. */
 export const connectionOf = (name: string): string => `${name} ${textOf(`/sys/block/${name}/pid`)}`
 
 export function deviceOf(files: MountFiles): string | undefined {
@@ -42,6 +42,7 @@ export function deviceOf(files: MountFiles): string | undefined {
   return name && `/dev/${name}`
 }
 
+/** Returns the command-line arguments that identify the relay of this mount. */
 export const relayWords = ({ folder }: MountFiles): string[] => [
   'internal',
   'volume-relay',

@@ -9,7 +9,10 @@ export const isRoot = (): boolean => process.geteuid?.() === 0
 
 const ROOT_FOLDER = '/run/mycelium-mounts-0'
 
-/** Outside the daemon's folders: root must not act on what another user can change. */
+/**
+ * Returns the directory for a mount's state. It is outside the daemon's directories, because root
+ * must not act on files that another user can change.
+ */
 export async function mountFolderOf({ dataFolder }: Paths, name: string): Promise<string> {
   const base = process.env['XDG_RUNTIME_DIR'] ?? tmpdir()
   const own = isRoot() ? ROOT_FOLDER : join(base, `mycelium-mounts-${process.geteuid?.()}`)
@@ -20,22 +23,23 @@ export async function mountFolderOf({ dataFolder }: Paths, name: string): Promis
   )
 }
 
-/** Those that the same mount has if root made it. */
+/** Returns the paths that the same mount has if root made it. */
 export const filesOfRoot = ({ folder }: MountFiles): MountFiles =>
   filesIn(join(ROOT_FOLDER, basename(folder)))
 
+/** Returns the paths of a mount's state files. */
 export const filesIn = (folder: string) => ({
   folder,
   relay: join(folder, 'relay'),
   socket: join(folder, 'relay', 'nbd'),
-  /** There once the relay has given up. */
+  /** This file exists once the relay has given up. */
   failed: join(folder, 'failed'),
-  /** Where `nbdfuse` is mounted, and the volume in it. */
+  /** The mount point of `nbdfuse`. `disk` is the volume inside it. */
   fuse: join(folder, 'fuse'),
   disk: join(folder, 'fuse', 'disk'),
-  /** Names the kernel's nbd device, and who connected it. */
+  /** This file names the kernel's nbd device and the process that connected it. */
   device: join(folder, 'device'),
-  /** What the programs that stay have said. */
+  /** The output of the background processes. */
   log: join(folder, 'log'),
 })
 

@@ -1,6 +1,7 @@
 /**
- * The command mounts, not the daemon: under its unit that has no privileges, and nobody would see
- * its mounts. From below: the daemon's socket, the relay, a device or a file, a file system.
+ * Mounts and unmounts volumes. The command does this, because under its systemd unit the daemon has
+ * no privileges and its mounts would be invisible to others. The layers, from the bottom: the
+ * daemon's socket, the relay, a device or file, and a file system.
  */
 import { constants, existsSync } from 'node:fs'
 import { access, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
@@ -40,7 +41,7 @@ type Way = 'socket' | 'nbd' | 'loop' | 'fuse2fs'
 type Attached = ResultOf<(typeof VOLUME_COMMANDS)['volume.attach']>
 
 export interface Mounted {
-  /** A folder, a device, or the URI of a socket. */
+  /** The directory, the device, or the URI of the socket. */
   readonly at: string
   readonly way: Way
   readonly fileSystem?: Preparation
@@ -77,7 +78,10 @@ export async function mount(init: MountInit): Promise<Mounted> {
   }
 }
 
-/** @returns `isWhole` false: the mount had failed, and writes may be missing */
+/**
+ * Unmounts a volume.
+ * @returns `isWhole` false if the mount had failed and writes may be missing
+ */
 export async function unmount(
   init: Named & { readonly force: boolean },
 ): Promise<{ wasMounted: boolean; isWhole: boolean }> {
@@ -94,7 +98,7 @@ export async function unmount(
   return { wasMounted: (await detach(init)) || files.wereThere, isWhole }
 }
 
-/** Else `umount` would wait where nothing can interrupt it. */
+/** Rejects if writes are blocked, because `umount` would then hang uninterruptibly. */
 async function checkWritable({ name, paths, signal }: Named): Promise<void> {
   const trouble = await carryOut('volume.show', { name }, { paths, signal }).then(
     ({ state, message }) => (state === 'waiting' || state === 'unavailable' ? message : undefined),
@@ -133,7 +137,8 @@ const mayUse = (path: string): Promise<boolean> =>
 async function chooseWay(as: MountInit['as']): Promise<Way> {
   if (as === 'socket') return as
   if (isRoot() && findProgram('nbd-client')) {
-    if (!freeNbdDevice()) await run('modprobe', ['nbd']).catch(() => {}) // then it has none
+    // This kernel has no nbd module.
+    if (!freeNbdDevice()) await run('modprobe', ['nbd']).catch(() => {})
     if (freeNbdDevice()) return 'nbd'
   }
   const fix = `${isRoot() ? 'give this machine or container the device' : 'use sudo'}, or --socket`
@@ -154,7 +159,10 @@ async function checkEmpty(folder: string): Promise<void> {
     throw new UsageError(`${folder} must be an empty folder, or not be there yet`)
 }
 
-/** Node's recursive `mkdir` never returns where a file system refuses with `ENOENT`, as /proc. */
+/**
+ * Creates a directory and its parents. Node's recursive `mkdir` never returns on a file system that
+ * refuses with `ENOENT`, such as /proc.
+ */
 async function makeFolder(folder: string): Promise<void> {
   if (!existsSync(dirname(folder))) await makeFolder(dirname(folder))
   await mkdir(folder).catch((error: unknown) => {
@@ -177,7 +185,10 @@ async function startRelay(
   await leaveRunning(words, { ...files, signal, isReady: () => existsSync(files.socket) })
 }
 
-/** @returns the path of a device, or for `fuse2fs` of a file */
+/**
+ * Exposes the relay's socket as a disk.
+ * @returns the path of a device, or of a file for `fuse2fs`
+ */
 async function makeDisk({ name, signal }: Named, files: MountFiles, way: Way): Promise<string> {
   const device = way === 'nbd' ? freeNbdDevice() : undefined
   if (device !== undefined) {

@@ -1,4 +1,4 @@
-/** As much of an NBD client as it takes to speak to our own server: simple replies, one export. */
+/** A minimal NBD client for our own server: simple replies and one export. */
 import { connect, type Socket } from 'node:net'
 
 const COMMANDS = { read: 0, write: 1, flush: 3, trim: 4, zero: 6 } as const
@@ -8,7 +8,7 @@ const REQUEST_MAGIC = 0x25609513
 const REPLY_MAGIC = 0x67446698
 const REQUEST_BYTES = 28
 const REPLY_BYTES = 16
-/** The greeting, then size and flags of the export. */
+/** The size of the server's greeting, plus the export's size and flags. */
 const HANDSHAKE_BYTES = 18 + 10
 const FIXED_NEWSTYLE_NO_ZEROES = 3
 const OPTION_EXPORT_NAME = 1
@@ -18,7 +18,7 @@ export interface NbdRequest {
   readonly offset: number
   readonly length: number
   readonly flags?: number
-  /** What is written, or where to read to. */
+  /** The data to write, or the buffer to read into. */
   readonly bytes?: Uint8Array
 }
 
@@ -26,7 +26,7 @@ interface Asked extends PromiseWithResolvers<number | undefined> {
   readonly request: NbdRequest
 }
 
-/** One connection. */
+/** One NBD connection. */
 export class NbdLine {
   readonly #socket: Socket
   readonly #asked = new Map<number, Asked>()
@@ -49,7 +49,10 @@ export class NbdLine {
     })
   }
 
-  /** Resolves with the number of the error, 0 for none; with nothing if the line has ended. */
+  /**
+   * Sends a request. Resolves with the error number, 0 on success, or undefined if the connection
+   * has closed.
+   */
   async ask(request: NbdRequest): Promise<number | undefined> {
     await this.#greeted.promise
     if (this.#socket.destroyed) return undefined
@@ -89,7 +92,7 @@ export class NbdLine {
     }
   }
 
-  /** Yields where the next bytes belong, and goes on when they are there. */
+  /** Yields the buffer for the next expected bytes, and resumes when it is filled. */
   *#expect(): Generator<Uint8Array, never> {
     yield Buffer.alloc(HANDSHAKE_BYTES)
     this.#greeted.resolve()

@@ -1,4 +1,4 @@
-/** The programs of the system that a mount is made with. */
+/** Finds and runs the system programs that a mount needs. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers'
 import { NotReadyError } from '@mycelium/component'
 import { pause } from '@mycelium/interface/system'
 
-/** Of Debian and Ubuntu. */
+/** The Debian and Ubuntu package of each program. */
 const PACKAGES = {
   e2fsck: 'e2fsprogs',
   'mkfs.ext4': 'e2fsprogs',
@@ -44,9 +44,10 @@ export function requireProgram(name: Program): string {
 }
 
 /**
- * In a session of its own, so that Ctrl-C leaves no file system half made or half grown.
+ * Runs a program in its own session, so Ctrl-C cannot leave a file system half created or half
+ * grown.
  *
- * @param exitCodeMax - the highest that means success
+ * @param exitCodeMax - the highest exit code that means success
  */
 export async function run(
   name: Program,

@@ -1,4 +1,4 @@
-/** The process that stays behind a mount, between the daemon and whoever uses the volume. */
+/** The background process of a mount, which relays NBD between the user and the daemon. */
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { EXIT_OK } from '@mycelium/component'
@@ -9,7 +9,7 @@ import { RetryingVolume } from './retrying-volume.ts'
 
 export interface RelayInit {
   readonly folder: string
-  /** Its admin socket. */
+  /** The daemon's admin socket. */
   readonly daemon: string
   readonly name: string
   readonly resume: number
@@ -33,7 +33,8 @@ export async function runRelay(
     await server.start()
     if (!ended.aborted) await once(ended, 'abort')
   } finally {
-    await volume[Symbol.asyncDispose]() // first: the server waits for requests
+    // This comes first, because the server waits for pending requests.
+    await volume[Symbol.asyncDispose]()
   }
   return EXIT_OK
 }

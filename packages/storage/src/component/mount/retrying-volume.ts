@@ -5,13 +5,13 @@ import { BLOCK_BYTES, RETRY_MS, ZEROES_BYTES } from '../../constants.ts'
 import { partsOf } from '../../core/messages.ts'
 import { FLAGS, NbdLine, type NbdRequest } from './nbd-line.ts'
 
-/** Half of what a server takes. */
+/** The largest request to send, which is half of the server's limit. */
 const PART_BYTES = 2 ** 24
-/** Each try that reaches a daemon is an entry of its audit log. */
+/** The retry delay. Every attempt that reaches the daemon adds an entry to its audit log. */
 const AGAIN_MS = 1_000
-/** `EPERM` and `ESHUTDOWN`: the daemon has lost the lease, or ends. */
+/** The transient errors `EPERM` and `ESHUTDOWN`: the daemon has lost the lease or is stopping. */
 const PASSING: readonly number[] = [1, 108]
-/** No waiting brings the volume back as its user knows it. */
+/** The permanent errors: no retry can restore the volume as its user left it. */
 const FINAL = ['ERR_STORAGE_WRITES_LOST', 'ERR_STORAGE_NOT_FOUND']
 
 interface PatientVolumeInit {
@@ -19,23 +19,23 @@ interface PatientVolumeInit {
   readonly sizeBytes: number
   /** Resumes the attachment. */
   attach(signal: AbortSignal): Promise<{ readonly socket: string; readonly exportName: string }>
-  /** From now on every request fails. */
+  /** Called on a permanent failure. Every later request fails. */
   onFailed(error: unknown): void
 }
 
 /**
- * A volume that the daemon serves. While the daemon is away or without the lease, requests wait,
- * and are then sent again: neither the kernel nor `nbdfuse` would do that.
+ * A client for a volume that the daemon serves. While the daemon is down or lacks the lease,
+ * requests wait and are then resent, which neither the kernel nor `nbdfuse` would do.
  */
 export class RetryingVolume implements BlockVolume {
   readonly id: string
   readonly sizeBytes: number
   readonly blockBytes: number = BLOCK_BYTES
-  /** Says only that it takes writes: the daemon has the lease. */
+  /** A placeholder that only marks the volume as writable. The daemon holds the lease. */
   readonly writer = 1n as FencingEpoch
   readonly #init: PatientVolumeInit
   readonly #end = new AbortController()
-  /** None: for good. */
+  /** The current connection. It resolves to undefined once the volume has ended for good. */
   #line: Promise<NbdLine | undefined>
 
   constructor(init: PatientVolumeInit) {
@@ -95,7 +95,7 @@ export class RetryingVolume implements BlockVolume {
     line?.close()
   }
 
-  /** Widened to whole blocks, a request can be longer than the protocol allows. */
+  /** Splits a request, because rounding to whole blocks can take it past the protocol's limit. */
   async #inParts({ bytes, ...request }: NbdRequest): Promise<void> {
     for (const part of partsOf(request, bytes ? PART_BYTES : ZEROES_BYTES)) {
       const from = part.offset - request.offset
@@ -119,7 +119,7 @@ export class RetryingVolume implements BlockVolume {
     throw new VolumeIoError(this.id, 'this mount is over')
   }
 
-  /** Also without a request: the volume must not lie free for longer than need be. */
+  /** Connects even when no request is pending, so the lease is free as briefly as possible. */
   async #connect(afterMs: number): Promise<NbdLine | undefined> {
     const { signal } = this.#end
     for (await pause(afterMs, signal); !signal.aborted; await pause(AGAIN_MS, signal)) {

@@ -6,10 +6,10 @@ import { deviceOf, mounts, relaysOf } from './kernel.ts'
 import { isRoot, type MountFiles } from './mount-files.ts'
 import { run } from './programs.ts'
 
-/** A loop device and `fuse2fs` let go of their file some time after they were told to. */
+/** How long to retry an unmount. A loop device and `fuse2fs` release their file with a delay. */
 const LETTING_GO = { tries: 300, pauseMs: 100 }
 
-/** Undoes as much of a mount as there is, from the top. Stops at what is in use. */
+/** Undoes whatever exists of a mount, from the top layer down. Rejects at a layer in use. */
 export async function takeDown(files: MountFiles): Promise<void> {
   const device = deviceOf(files)
   for (const { source, target } of mounts()) {
@@ -32,7 +32,7 @@ export async function takeDown(files: MountFiles): Promise<void> {
   endRelay(files)
 }
 
-/** It keeps nothing that it has answered. Requests that wait in it fail. */
+/** Kills the relay. It buffers no acknowledged writes, and its pending requests fail. */
 export function endRelay(files: MountFiles): void {
   for (const pid of relaysOf(files)) {
     try {
@@ -53,13 +53,16 @@ async function unmountFolder(target: string): Promise<void> {
   )
 }
 
-/** A mount in a container is not seen from here, but holds its device for itself. */
+/**
+ * Flushes a device, or rejects if it is in use. A mount in a container is not visible here, but
+ * holds its device exclusively.
+ */
 async function flushUnused(device: string): Promise<void> {
   try {
     await using file = await open(device, constants.O_RDONLY | constants.O_EXCL)
     await file.sync()
   } catch (error) {
-    if (codeOf(error) === 'EIO') return // a mount that has failed must go too
+    if (codeOf(error) === 'EIO') return // A failed mount must be removable too.
     if (codeOf(error) !== 'EBUSY') throw error
     throw new ConflictError(`${device} is still in use, perhaps in a container. To do: end that`)
   }

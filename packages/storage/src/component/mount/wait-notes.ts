@@ -12,7 +12,10 @@ interface WaitNotesInit {
   readonly note: (line: string) => void
 }
 
-/** Runs `work`. Within 2 s it notes what that waits for, and again whenever the cause changes. */
+/**
+ * Runs `work`. Within 2 s it reports what the work is waiting for, and again whenever the cause
+ * changes.
+ */
 export async function withWaitNotes<Result>(
   { name, show, note }: WaitNotesInit,
   work: () => Promise<Result>,
