@@ -17,7 +17,7 @@ import { equivocationsAmong } from '../src/core/evidence.ts'
 import type { LogGenesis } from '../src/core/lineage.ts'
 import {
   encodeMemberChange,
-  liarsMaxOf,
+  faultsMaxOf,
   sortSeats,
   type MemberChange,
   type Seat,
@@ -28,8 +28,8 @@ import { createSeat } from '../src/documents.ts'
 import { History } from '../src/history.ts'
 import { Machine, VIEW_MS, type Keys, type Site } from './decisions/machine.ts'
 import { FORBIDDEN, Oracle } from './decisions/oracle.ts'
-import { VOTING_TRICKS, VotingLiars } from './decisions/voting-liars.ts'
-import { WorkingLiars } from './decisions/working-liars.ts'
+import { VOTING_TRICKS, VotingLiars } from './decisions/byzantine-voters.ts'
+import { WorkingLiars } from './decisions/byzantine-workers.ts'
 import { authorOf, compute, crypto } from './results/record.ts'
 
 export const name = 'decisions'
@@ -80,7 +80,7 @@ class Scenario implements Site {
       ...authorOf(random.below(2 ** 32)),
       voteSigner: authorOf(random.below(2 ** 32)).signer,
     }))
-    const liars = keys.slice(0, liarsMaxOf(count) + Number(isOverrun))
+    const liars = keys.slice(0, faultsMaxOf(count) + Number(isOverrun))
     const founders = sortSeats(keys.slice(0, count).map(seatOf))
     this.genesis = {
       name,

@@ -28,7 +28,7 @@ import { WorkerCore, type WorkerInput } from '../src/core/results/worker.ts'
 import { hashOf, type Author } from '../src/core/signed.ts'
 import type { Hash } from '../src/wire.ts'
 import { forge } from './results/forger.ts'
-import { Liar } from './results/liar.ts'
+import { Liar } from './results/byzantine-peer.ts'
 import {
   authorOf,
   compute,
@@ -81,7 +81,7 @@ class HonestPeer {
         assert.ok(this.calls.delete(core.id), 'S1: a call settles twice')
         this.#record.world.coverage.hit(effect.type)
         if (effect.type === 'result') this.#check(asking, effect.result)
-      } else this.#carryOut(effect)
+      } else this.#execute(effect)
     }
     this.#arm(core, () => this.#stepAsker(core, { type: 'tick' }))
   }
@@ -110,12 +110,12 @@ class HonestPeer {
       if (effect.type === 'compute') {
         const output = compute(effect.task.input)
         this.#soon(() => this.#stepWorker({ type: 'computed', spec: effect.spec, output }))
-      } else if (effect.type !== 'abort') this.#carryOut(effect)
+      } else if (effect.type !== 'abort') this.#execute(effect)
     }
     this.#arm(this.#worker, () => this.#stepWorker({ type: 'tick' }))
   }
 
-  #carryOut(effect: PeerEffect): void {
+  #execute(effect: PeerEffect): void {
     const record = this.#record
     if (effect.type === 'send') return record.send(this.#host, effect.to, effect.message)
     const guilty = proveResultEvidence(crypto, effect.evidence)

@@ -305,13 +305,13 @@ export class Member extends TypedTarget<Api.ConsensusEvents> implements Api.Cons
   }
 
   #hear(news: readonly News[]): void {
-    for (const one of news) if (this.#state !== 'stopped') this.#carryOut(one)
+    for (const one of news) if (this.#state !== 'stopped') this.#execute(one)
     if (!news.some(({ type }) => type === 'decided')) return
     this.#readers.resolve('height', () => {})
     this.emit('height', this.status)
   }
 
-  #carryOut(news: News): void {
+  #execute(news: News): void {
     switch (news.type) {
       case 'consider':
         return void this.#opinions.ask(proposalOf(news.id, news.entry), (isApproved) =>

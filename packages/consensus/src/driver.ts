@@ -8,7 +8,7 @@ import { CONSENSUS_MESSAGE_BYTES, SNAPSHOT_BYTES, TURN_MESSAGES_MAX } from './co
 import type { Effect, Instant, ReplicaConfig } from './core/effects.ts'
 import { Ledger } from './core/ledger.ts'
 import type { LogGenesis } from './core/lineage.ts'
-import { liarsMaxOf } from './core/members.ts'
+import { faultsMaxOf } from './core/members.ts'
 import {
   decodeMessage,
   decodeNote,
@@ -254,7 +254,7 @@ export class Driver {
       members,
       seats,
       quorum,
-      liarsMax: liarsMaxOf(members.length),
+      liarsMax: faultsMaxOf(members.length),
     }
   }
 }

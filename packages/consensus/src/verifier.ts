@@ -13,7 +13,7 @@ import {
 import {
   ASKER_BYTES_MAX,
   ASKER_TASKS_MAX,
-  LIARS_MAX,
+  FAULTS_MAX,
   PAYLOAD_BYTES_MAX,
   PIECE_BYTES_MAX,
   PROGRAM_CHARS_MAX,
@@ -164,7 +164,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
       timeoutMs = TIMEOUT_MS_DEFAULT,
       patienceMs = PATIENCE_MS_DEFAULT,
     } = options
-    checkRange('liarsMax', liarsMax, [0, LIARS_MAX])
+    checkRange('liarsMax', liarsMax, [0, FAULTS_MAX])
     checkRange('timeoutMs', timeoutMs, [1, TIMEOUT_MS_MAX])
     checkRange('patienceMs', patienceMs, [0, TIMEOUT_MS_MAX])
     checkRange('program.length', program.length, [0, PROGRAM_CHARS_MAX])
@@ -234,7 +234,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
           ?.order(effect.spec, effect.seal, { signal: call.ordering.signal })
           .then((sealProof) => this.#stepAsker(call, { type: 'ordered', sealProof }))
           .catch(call.reject)
-      } else this.#carryOut(effect)
+      } else this.#execute(effect)
     }
   }
 
@@ -249,7 +249,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
       else if (effect.type === 'abort') {
         this.#computing.get(effect.spec)?.abort()
         this.#computing.delete(effect.spec)
-      } else this.#carryOut(effect)
+      } else this.#execute(effect)
     }
   }
 
@@ -277,7 +277,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
     this.#stepWorker(input)
   }
 
-  #carryOut(effect: PeerEffect): void {
+  #execute(effect: PeerEffect): void {
     if (effect.type === 'evidence') return this.emit('evidence', effect.evidence)
     const { transport } = this.#deps
     const bytes = encodeResultMessage(effect.message)

@@ -5,8 +5,8 @@ import { runSeeds } from '@mycelium/simulator'
 import { expect, test } from 'vitest'
 import * as decisions from '../sim/decisions.sim.ts'
 import { MISTAKES } from '../sim/decisions/mistakes.ts'
-import { VOTING_TRICKS } from '../sim/decisions/voting-liars.ts'
-import { WORKING_TRICKS } from '../sim/decisions/working-liars.ts'
+import { VOTING_TRICKS } from '../sim/decisions/byzantine-voters.ts'
+import { WORKING_TRICKS } from '../sim/decisions/byzantine-workers.ts'
 
 const timeout = 300_000
 

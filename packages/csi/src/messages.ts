@@ -8,7 +8,7 @@ const Capability = message({
   access_mode: [3, message({ mode: [1, int64] })],
 })
 /** The values of `access_mode` whose names begin with `MULTI_NODE`. */
-export const MODES_OF_MANY: readonly number[] = [3, 4, 5]
+export const MULTI_NODE_MODES: readonly number[] = [3, 4, 5]
 
 export const Stage = message({
   volume_id: [1, string],

@@ -47,7 +47,7 @@ export interface MountsInit {
 interface Ran {
   readonly printed: string
   /** The error output, or undefined if the program succeeded. */
-  readonly complaint: string | undefined
+  readonly errorText: string | undefined
   readonly exitCode: unknown
 }
 
@@ -56,23 +56,23 @@ function run([program = '', ...args]: readonly string[]): Promise<Ran> {
   const env = { ...process.env, PATH, LC_ALL: 'C' }
   return new Promise((resolve) => {
     execFile(program, args, { env }, (error, printed, said) => {
-      const complaint = error ? said.trim() || error.message : undefined
-      resolve({ printed: printed.trim(), complaint, exitCode: error?.code })
+      const errorText = error ? said.trim() || error.message : undefined
+      resolve({ printed: printed.trim(), errorText, exitCode: error?.code })
     })
   })
 }
 
 async function must(...words: string[]): Promise<string> {
-  const { printed, complaint } = await run(words)
-  if (complaint !== undefined) throw new GrpcError('UNAVAILABLE', complaint)
+  const { printed, errorText } = await run(words)
+  if (errorText !== undefined) throw new GrpcError('UNAVAILABLE', errorText)
   return printed
 }
 
 /** Returns one column of findmnt(8), or undefined if nothing is mounted at `path`. */
 async function findMount(path: string, column: string): Promise<string | undefined> {
-  const { printed, complaint, exitCode } = await run(['findmnt', '-nfvo', column, '-M', path])
-  if (complaint === undefined || exitCode === 1) return printed || undefined
-  throw new GrpcError('UNAVAILABLE', complaint)
+  const { printed, errorText, exitCode } = await run(['findmnt', '-nfvo', column, '-M', path])
+  if (errorText === undefined || exitCode === 1) return printed || undefined
+  throw new GrpcError('UNAVAILABLE', errorText)
 }
 
 /** Returns the device that is mounted at `path`. */
@@ -179,11 +179,11 @@ export class Mounts {
   async #volume(...words: string[]): Promise<void> {
     const { command = ['mycelium'], dataFolder } = this.#init
     const at = dataFolder === undefined ? [] : ['--data-dir', dataFolder]
-    const { printed, complaint } = await run([...command, 'volume', ...words, ...at, '-o', 'json'])
-    if (complaint === undefined) return
+    const { printed, errorText } = await run([...command, 'volume', ...words, ...at, '-o', 'json'])
+    if (errorText === undefined) return
     const [, code = ''] = /"code": ?"(\w+)"/.exec(printed) ?? []
     // Drop the advice to unmount: the other machine's kubelet does that once its pod is gone.
-    const message = complaint.replace(/^mycelium: /, '').replace(/ To do: there, .*/, '')
+    const message = errorText.replace(/^mycelium: /, '').replace(/ To do: there, .*/, '')
     throw new GrpcError(FINAL[code] ?? 'UNAVAILABLE', message)
   }
 }

@@ -25,7 +25,7 @@ export class KubeletPlugin implements NodePlugin {
   /** The registration socket. The kubelet calls every socket that appears in its directory. */
   readonly #registration: string
   readonly #serial = new Serial()
-  readonly #turns = new KeyedMutex()
+  readonly #mutex = new KeyedMutex()
   #servers: AsyncDisposableStack | undefined
   #trouble: string | undefined = 'it is stopped'
 
@@ -46,7 +46,7 @@ export class KubeletPlugin implements NodePlugin {
       await openPrivateFolder(this.#init.folder)
       this.#trouble = 'no kubelet has asked for it yet'
       servers.use(
-        await listen(this.#endpoint, nodeService(this.#mounts, this.#turns, this.#init.nodeName)),
+        await listen(this.#endpoint, nodeService(this.#mounts, this.#mutex, this.#init.nodeName)),
       )
       servers.use(await listen(this.#registration, this.#registrar()))
       this.#servers = servers.move()
@@ -67,11 +67,11 @@ export class KubeletPlugin implements NodePlugin {
 
   async releaseAll({ isOrderly = false } = {}): Promise<void> {
     const release = (name: string): Promise<void> => this.#mounts.release(name, { force: true })
-    const { busy } = this.#turns
+    const { busy } = this.#mutex
     const releases = [...new Set([...busy, ...(await this.#mounts.list())])].map(async (name) => {
       // A call in progress may block on the volume until it is forced off, or may still mount it.
       if (busy.includes(name)) await release(name).catch(() => {})
-      await this.#turns.take(name, () =>
+      await this.#mutex.take(name, () =>
         isOrderly
           ? this.#mounts.release(name, { force: false }).catch(() => release(name))
           : release(name),

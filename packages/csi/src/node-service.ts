@@ -21,7 +21,7 @@ function stagingOf(request: ReadOf<typeof csi.Stage>): Staging {
   if (!mount) throw invalid('volumeMode must be Filesystem')
   if (!['', 'ext4'].includes(mount.fs_type))
     throw invalid(`fsType must be ext4, got ${mount.fs_type}`)
-  if (csi.MODES_OF_MANY.includes(access?.mode ?? 0))
+  if (csi.MULTI_NODE_MODES.includes(access?.mode ?? 0))
     throw invalid('a volume is on one machine at a time: accessModes must be ReadWriteOnce')
   const path = absolute(request.staging_target_path)
   return { name: request.volume_id, path, flags: mount.mount_flags }
@@ -56,12 +56,12 @@ async function expand(request: ReadOf<typeof csi.Expand>): Promise<ReadOf<typeof
   throw new GrpcError('FAILED_PRECONDITION', 'the file system grows when its pod starts anew')
 }
 
-export function nodeService(mounts: Mounts, turns: KeyedMutex, nodeName: string): Methods {
+export function nodeService(mounts: Mounts, mutex: KeyedMutex, nodeName: string): Methods {
   /** Queues a call for its volume, and drops it if the caller has given up by its turn. */
-  const inTurn = async (name: string, signal: AbortSignal, work: () => Promise<void>) => {
+  const serialized = async (name: string, signal: AbortSignal, work: () => Promise<void>) => {
     if (!/^[a-z\d][a-z\d-]*$/.test(name))
       throw invalid(`no volume can be named ${JSON.stringify(name)}`)
-    await turns.take(name, () => (signal.aborted ? undefined : work()))
+    await mutex.take(name, () => (signal.aborted ? undefined : work()))
     return {}
   }
   const { Nothing, VolumeAt } = csi
@@ -77,13 +77,13 @@ export function nodeService(mounts: Mounts, turns: KeyedMutex, nodeName: string)
       capabilities: Object.values(csi.ABILITIES).map((type) => ({ rpc: { type } })),
     })),
     '/csi.v1.Node/NodeStageVolume': unary(csi.Stage, Nothing, (request, { signal }) =>
-      inTurn(request.volume_id, signal, () => mounts.stage(stagingOf(request))),
+      serialized(request.volume_id, signal, () => mounts.stage(stagingOf(request))),
     ),
     '/csi.v1.Node/NodeUnstageVolume': unary(VolumeAt, Nothing, ({ volume_id, path }, { signal }) =>
-      inTurn(volume_id, signal, () => mounts.unstage(volume_id, path)),
+      serialized(volume_id, signal, () => mounts.unstage(volume_id, path)),
     ),
     '/csi.v1.Node/NodePublishVolume': unary(csi.Publish, Nothing, (request, { signal }) =>
-      inTurn(request.volume_id, signal, () =>
+      serialized(request.volume_id, signal, () =>
         mounts.publish(stagingOf(request), absolute(request.target_path), request.readonly),
       ),
     ),
@@ -91,7 +91,7 @@ export function nodeService(mounts: Mounts, turns: KeyedMutex, nodeName: string)
       VolumeAt,
       Nothing,
       ({ volume_id, path }, { signal }) =>
-        inTurn(volume_id, signal, () => mounts.unpublish(absolute(path))),
+        serialized(volume_id, signal, () => mounts.unpublish(absolute(path))),
     ),
     '/csi.v1.Node/NodeGetVolumeStats': unary(VolumeAt, csi.Stats, ({ path }) => statsOf(path)),
     '/csi.v1.Node/NodeExpandVolume': unary(csi.Expand, csi.Expanded, expand),

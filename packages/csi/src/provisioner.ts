@@ -45,7 +45,7 @@ export class TaskProvisioner implements Provisioner {
     for (const [key, task] of tasks) {
       const wanted = new AbortController()
       this.#planned.set(key, wanted)
-      void this.#insist(task, AbortSignal.any([wanted.signal, this.#end.signal]))
+      void this.#runWithRetry(task, AbortSignal.any([wanted.signal, this.#end.signal]))
     }
   }
 
@@ -62,7 +62,7 @@ export class TaskProvisioner implements Provisioner {
    * Retries a task until it succeeds or is no longer wanted. An attempt that has started runs to
    * its end, so nothing is left half done.
    */
-  async #insist(task: Task, unwanted: AbortSignal): Promise<void> {
+  async #runWithRetry(task: Task, unwanted: AbortSignal): Promise<void> {
     const { clock } = this.#deps
     const lane = this.#lanes[Buffer.from(task.volume).reduce((sum, byte) => sum + byte, 0) % LANES]
     let told: string | undefined

@@ -1,11 +1,11 @@
 /** The real core of an owner, with its lines and its lease. Nobody tells it of a successor. */
 import type { NodeId } from '@mycelium/interface'
 import { Alarm } from '../src/alarm.ts'
-import type { Mandate, Outcome, OwnerEffect } from '../src/core/owner-state.ts'
+import type { Delegation, Outcome, OwnerEffect } from '../src/core/owner-state.ts'
 import { type Operation, Owner, type OwnerInput } from '../src/core/owner.ts'
 import type { VolumeRecord } from '../src/core/record.ts'
 import type { Line } from '../src/data-path.ts'
-import { SimDeputy, type SimLane } from './sim-deputy.ts'
+import { SimFastPath, type SimLane } from './sim-fast-path.ts'
 import { type DeputyOrder, type SimMachine, SIZES, type Stage } from './sim-machine.ts'
 import type { StorageOracle } from './storage-oracle.ts'
 
@@ -35,7 +35,7 @@ export class SimOwner {
   readonly #lines = new Map<number, Line>()
   readonly #answers = new Map<number, (outcome: Outcome) => void>()
   #lastId = 0
-  #deputy: SimDeputy | undefined
+  #fastPath: SimFastPath | undefined
 
   constructor(cluster: Cluster, self: NodeId) {
     const { clock, oracle } = cluster
@@ -67,7 +67,7 @@ export class SimOwner {
       this.hasWritten ||= operation.type === 'write'
       answer(outcome)
     })
-    if (this.#deputy && !this.isDead && isOrdinary(operation)) this.#deputy.begin(id, operation)
+    if (this.#fastPath && !this.isDead && isOrdinary(operation)) this.#fastPath.begin(id, operation)
     else this.#step({ type: 'begin', id, operation })
     return () => {
       if (this.#answers.delete(id)) this.#step({ type: 'cancel', id })
@@ -76,7 +76,7 @@ export class SimOwner {
 
   /** At any moment: the core must know when it may not. @returns whether it has asked */
   askForMandate(): boolean {
-    if (this.#deputy || !this.isOpen) return false
+    if (this.#fastPath || !this.isOpen) return false
     const cancel = this.begin({ type: 'lend', loan: ++this.#cluster.lastSession })
     this.#cluster.clock.schedule(this.#cluster.clock.now() + SLOW_MS / 4, cancel)
     return true
@@ -90,12 +90,12 @@ export class SimOwner {
   #step(input: OwnerInput): void {
     if (this.isDead) return
     for (const effect of this.#core.step(input, this.#cluster.clock.now())) {
-      if (!this.isDead) this.#carryOut(effect)
+      if (!this.isDead) this.#execute(effect)
     }
     this.#alarm.set(this.#core.nextDeadline())
   }
 
-  #carryOut(effect: OwnerEffect): void {
+  #execute(effect: OwnerEffect): void {
     const { coverage, trace, clock, epoch } = this.#cluster
     switch (effect.type) {
       case 'connect':
@@ -106,7 +106,7 @@ export class SimOwner {
         this.#lines.get(effect.session)?.close()
         return void this.#lines.delete(effect.session)
       case 'lend':
-        return this.#lend(effect.mandate)
+        return this.#lend(effect.delegation)
       case 'recall':
         return this.#recall()
       case 'record':
@@ -126,7 +126,7 @@ export class SimOwner {
     }
   }
 
-  #lend({ loan, nodes }: Mandate): void {
+  #lend({ loan, nodes }: Delegation): void {
     const { clock, coverage, machines, oracle } = this.#cluster
     const lanes = nodes.map((node): SimLane => {
       const machine = machines.get(node)!
@@ -141,17 +141,17 @@ export class SimOwner {
     })
     const answer = (id: number, outcome: Outcome): void => {
       coverage.hit('a deputy answered')
-      this.#carryOut({ type: 'answer', id, outcome })
+      this.#execute({ type: 'answer', id, outcome })
     }
-    this.#deputy = new SimDeputy(
+    this.#fastPath = new SimFastPath(
       { answer, now: () => clock.now(), stop: () => this.#recall() },
       lanes,
     )
   }
 
   #recall(): void {
-    const { account, open } = this.#deputy!.recall()
-    this.#deputy = undefined
+    const { account, open } = this.#fastPath!.recall()
+    this.#fastPath = undefined
     this.#step({ type: 'returned', account })
     if (open.length > 0) this.#cluster.coverage.hit('handed back unanswered')
     for (const [id, operation] of open) this.#step({ type: 'begin', id, operation })

@@ -10,12 +10,12 @@ import {
   type LineListener,
 } from './data-path.ts'
 import { StorageClosedError, StorageFormatError } from './errors.ts'
-import { KeptCopies, type KeptCopiesDeps, type KeptCopiesInit } from './kept-copies.ts'
+import { ReplicaHost, type ReplicaHostDeps, type ReplicaHostInit } from './replica-host.ts'
 import { LANE_PURPOSE } from './native/invitation.ts'
 import { LaneListener } from './native/lane-listener.ts'
 import { decodeReply, decodeRequest, encodeFrame, FRAME_BYTES_MAX } from './wire.ts'
 
-interface ChannelPathDeps extends KeptCopiesDeps {
+interface ChannelPathDeps extends ReplicaHostDeps {
   readonly channels: BulkChannelProvider
 }
 
@@ -29,20 +29,21 @@ const IN_PLACE = { onReleased: (): void => {} }
 export class ChannelPath implements DataPath {
   readonly #deps: ChannelPathDeps
   readonly #self: NodeId
-  readonly #copies: KeptCopies
-  readonly #door: LaneListener | undefined
+  readonly #copies: ReplicaHost
+  readonly #laneListener: LaneListener | undefined
   readonly #stop = new AbortController()
   readonly #served = new Map<BulkChannel, Promise<void>>()
   readonly #accepting: Promise<void>
 
   constructor(
     deps: ChannelPathDeps,
-    init: KeptCopiesInit & { readonly self: NodeId; readonly lanes?: LanesInit },
+    init: ReplicaHostInit & { readonly self: NodeId; readonly lanes?: LanesInit },
   ) {
     this.#deps = deps
     this.#self = init.self
-    this.#copies = new KeptCopies(deps, init)
-    this.#door = deps.thread && init.lanes && new LaneListener(deps.thread, init.lanes, deps.logger)
+    this.#copies = new ReplicaHost(deps, init)
+    this.#laneListener =
+      deps.thread && init.lanes && new LaneListener(deps.thread, init.lanes, deps.logger)
     const incoming = deps.channels.accept(PURPOSE, { signal: this.#stop.signal })
     this.#accepting = this.#accept(incoming).catch((error: unknown) => {
       if (!this.#stop.signal.aborted)
@@ -89,7 +90,7 @@ export class ChannelPath implements DataPath {
     await this.#accepting
     for (const channel of this.#served.keys()) channel.abort(new StorageClosedError())
     await Promise.all(this.#served.values())
-    this.#door?.close()
+    this.#laneListener?.close()
     await this.#copies.idle()
   }
 
@@ -121,7 +122,7 @@ export class ChannelPath implements DataPath {
     const name = channel.purpose.slice((isLane ? LANE_PURPOSE : PURPOSE).length)
     if (!isCopyName(name)) return channel.abort(new StorageFormatError('the name of a copy'))
     if (isLane) {
-      if (this.#door) return await this.#door.serve(channel, name)
+      if (this.#laneListener) return await this.#laneListener.serve(channel, name)
       return channel.abort(new StorageClosedError())
     }
     const abort = (error: unknown): void => channel.abort(error as Error)

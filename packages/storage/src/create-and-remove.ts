@@ -17,7 +17,7 @@ import { copyName } from './data-path.ts'
 import { StorageCopyError, StorageExistsError } from './errors.ts'
 import { acquireUnchanged, giveUp, recordIn } from './volume-leases.ts'
 
-export interface Errands {
+export interface OperationDeps {
   readonly leases: FencingLeases
   readonly random: Random
   readonly logger?: Logger
@@ -26,7 +26,7 @@ export interface Errands {
 }
 
 export async function createVolume(
-  errands: Errands,
+  deps: OperationDeps,
   { id, spec, on }: { id: string; spec: VolumeSpec; on: readonly NodeId[] },
   signal: AbortSignal,
 ): Promise<void> {
@@ -34,19 +34,19 @@ export async function createVolume(
   checkSize(sizeBytes)
   checkNodes(on, copiesMin)
   const nodes = [...on]
-  const uid = newUid(errands.random)
+  const uid = newUid(deps.random)
   const encryption = key === undefined ? {} : { keyCheck: keyCheckOf(key, uid) }
-  const { lease } = await acquireUnchanged(errands.leases, id, refuseExisting, { signal })
+  const { lease } = await acquireUnchanged(deps.leases, id, refuseExisting, { signal })
   try {
     // Start at a random value, so no user of an earlier volume with this id can resume on this one.
     const continuity = Number.parseInt(uid.slice(0, 12), 16)
     const base = { uid, sizeBytes, copiesMin, continuity, ...encryption }
     const name = copyName(id, base)
     const hello: Request = { type: 'hello', epoch: lease.epoch, sizeBytes, disk: '', isNew: true }
-    const making = nodes.map((node) => copyOf(node, errands.ask(node, name, hello, signal)))
+    const making = nodes.map((node) => copyOf(node, deps.ask(node, name, hello, signal)))
     const copies = await Promise.all(making).catch(async (error: unknown) => {
       await Promise.allSettled(making)
-      await destroy(errands, name, nodes)
+      await destroy(deps, name, nodes)
       signal.throwIfAborted()
       throw error
     })
@@ -57,17 +57,17 @@ export async function createVolume(
 }
 
 export async function removeVolume(
-  errands: Errands,
+  deps: OperationDeps,
   id: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const { lease, found } = await acquireUnchanged(errands.leases, id, recordIn, {
+  const { lease, found } = await acquireUnchanged(deps.leases, id, recordIn, {
     signal,
     wait: false,
   })
   await lease.update(new Uint8Array(), { signal }).finally(() => giveUp(lease))
   await destroy(
-    errands,
+    deps,
     copyName(id, found),
     found.copies.map(({ node }) => node),
   )
@@ -88,12 +88,12 @@ async function copyOf(node: NodeId, asked: Promise<Reply>): Promise<CopyRecord> 
 }
 
 /** Erases a volume's replicas. An unreachable replica is left in place. */
-async function destroy(errands: Errands, name: string, nodes: readonly NodeId[]): Promise<void> {
+async function destroy(deps: OperationDeps, name: string, nodes: readonly NodeId[]): Promise<void> {
   const destroying = nodes.map(async (node) => {
-    const error = await errands
+    const error = await deps
       .ask(node, name, { type: 'destroy' })
       .then((reply) => reply.type === 'fault' && reply.fault, String)
-    if (error !== false) errands.logger?.log('warn', 'storage:left', { node, name, error })
+    if (error !== false) deps.logger?.log('warn', 'storage:left', { node, name, error })
   })
   await Promise.all(destroying)
 }

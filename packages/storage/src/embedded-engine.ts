@@ -25,7 +25,7 @@ import { blockKeyOf } from './cipher.ts'
 import { SLOW_MS } from './constants.ts'
 import type { OpenBlocks } from './copy-folder.ts'
 import type { VolumeRecord, VolumeSpec } from './core/record.ts'
-import { createVolume, type Errands, removeVolume } from './create-and-remove.ts'
+import { createVolume, type OperationDeps, removeVolume } from './create-and-remove.ts'
 import {
   askOnce,
   copyName,
@@ -155,7 +155,7 @@ export function createEmbeddedEngine(
 }
 
 /** The timeout for creating, erasing and closing. `slowMs` applies instead if it is longer. */
-const ERRAND_MS = 15_000
+const OPERATION_TIMEOUT_MS = 15_000
 
 class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine {
   readonly dataPath: DataPathChoice
@@ -243,11 +243,13 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     on: readonly NodeId[],
     options?: AbortOptions,
   ): Promise<void> {
-    return this.#call(options, (signal) => createVolume(this.#errands, { id, spec, on }, signal))
+    return this.#call(options, (signal) =>
+      createVolume(this.#operationDeps, { id, spec, on }, signal),
+    )
   }
 
   remove(id: string, options?: AbortOptions): Promise<void> {
-    return this.#call(options, (signal) => removeVolume(this.#errands, id, signal))
+    return this.#call(options, (signal) => removeVolume(this.#operationDeps, id, signal))
   }
 
   status(id: string, options?: AbortOptions): Promise<VolumeRecord> {
@@ -287,7 +289,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
         throw error
       })
       const close = async (): Promise<void> => {
-        await this.#errand(this.#stopped.signal, (until) =>
+        await this.#withDeadline(this.#stopped.signal, (until) =>
           driver.run({ type: 'close' }, until),
         ).catch((error: unknown) =>
           this.#deps.logger?.log('warn', 'storage:unflushed', { id, error: String(error) }),
@@ -317,11 +319,11 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
       blockKeyOf(id, await this.status(id, { signal }), options?.key)
       const volume = await this.open(id, { writer }, options)
       const place = { folder: resolve(this.#init.folder, 'nbd'), uid: volume.uid }
-      const deputy = this.#deputyOf(volume, writer)
+      const fastPath = this.#fastPathOf(volume, writer)
       const attachment = await this.#reserve
-        .use(() => attachByNbd(volume, place, deputy))
+        .use(() => attachByNbd(volume, place, fastPath))
         .catch(async (error: unknown) => {
-          deputy?.close()
+          fastPath?.close()
           await volume[Symbol.asyncDispose]()
           throw error
         })
@@ -337,7 +339,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
   /**
    * Creates a volume's fast path, unless the thread cannot start for lack of memory or descriptors.
    */
-  #deputyOf(volume: OwnedVolume, lease: FencingLease): NativeFastPath | undefined {
+  #fastPathOf(volume: OwnedVolume, lease: FencingLease): NativeFastPath | undefined {
     if (this.#thread === undefined) return undefined
     try {
       const deps = { ...this.#deps, thread: this.#thread, driver: volume.driver, lease }
@@ -399,22 +401,22 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     }
   }
 
-  get #errands(): Errands {
+  get #operationDeps(): OperationDeps {
     return {
       ...this.#deps,
       ask: (node, name, request, signal = this.#stopped.signal) =>
-        this.#errand(signal, (until) =>
+        this.#withDeadline(signal, (until) =>
           askOnce((listener) => this.#path.connect(node, name, listener), request, until),
         ),
     }
   }
 
-  async #errand<Result>(
+  async #withDeadline<Result>(
     signal: AbortSignal,
     work: (until: AbortSignal) => Promise<Result>,
   ): Promise<Result> {
     const { clock } = this.#deps
-    const ms = Math.max(ERRAND_MS, this.#init.slowMs)
+    const ms = Math.max(OPERATION_TIMEOUT_MS, this.#init.slowMs)
     return await withTimeout({ clock, ms, signal }, work)
   }
 

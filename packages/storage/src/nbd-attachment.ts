@@ -15,7 +15,7 @@ import type { VolumeAttachment } from './volume-engine.ts'
 export async function attachByNbd(
   volume: ReplicatedVolume,
   { folder, uid }: { readonly folder: string; readonly uid: string },
-  deputy: NativeFastPath | undefined,
+  fastPath: NativeFastPath | undefined,
 ): Promise<VolumeAttachment<ReplicatedVolume>> {
   const { id, continuity } = volume
   // The name is short, because a socket path is limited to 107 bytes.
@@ -23,7 +23,7 @@ export async function attachByNbd(
   const server = createNbdServer({
     folder: join(folder, name),
     exports: [{ name: id, volume }],
-    ...(deputy && { interpose: (transmission) => deputy.interpose(transmission) }),
+    ...(fastPath && { interpose: (transmission) => fastPath.interpose(transmission) }),
   })
   await server.start()
   const path = server.socketPath
@@ -40,9 +40,9 @@ export async function attachByNbd(
       'reconnect-delay': RECONNECT_SECONDS,
     },
     [Symbol.asyncDispose]: async () => {
-      deputy?.resign()
+      fastPath?.resign()
       await server.stop()
-      deputy?.close()
+      fastPath?.close()
       await rmdir(join(folder, name)).catch(() => {}) // A successor may be using it.
       await volume[Symbol.asyncDispose]()
     },

@@ -11,7 +11,7 @@ import { CHUNK_BYTES } from './chunks.ts'
 import { BLOCK_BYTES, LOG_BYTES_MAX, PIECE_BYTES, RETRY_MS } from './constants.ts'
 import { REGION_BYTES } from './core/disk-history.ts'
 import type { Account } from './core/delegation.ts'
-import type { Mandate, Outcome, OwnerEffect, WaitReason } from './core/owner-state.ts'
+import type { Delegation, Outcome, OwnerEffect, WaitReason } from './core/owner-state.ts'
 import { type Operation, Owner, type OwnerInput } from './core/owner.ts'
 import { encodeRecord, type VolumeRecord } from './core/record.ts'
 import { copyName, type DataPath, type Line } from './data-path.ts'
@@ -31,12 +31,12 @@ export interface EmbeddedEngineEvents {
 }
 
 /** A fast path that serves reads and writes during a delegation. */
-export interface Deputy {
+export interface FastPath {
   /**
    * Starts serving.
    * @returns false if it cannot, and must be recalled
    */
-  serve(mandate: Mandate): boolean
+  serve(delegation: Delegation): boolean
   /** Stops serving before it returns, and reports what it did. */
   recall(): Account
 }
@@ -72,8 +72,8 @@ export class OwnerDriver {
   readonly #tick: Alarm
   #cancelRetry: (() => void) | undefined
   #lastId = 0
-  #candidate: Deputy | undefined
-  #deputy: Deputy | undefined
+  #candidate: FastPath | undefined
+  #fastPath: FastPath | undefined
 
   constructor(deps: OwnerDriverDeps, init: OwnerDriverInit) {
     const { clock, lease } = deps
@@ -100,15 +100,15 @@ export class OwnerDriver {
   }
 
   /** Requests a delegation. Resolves when the fast path has got it or was refused. */
-  async lend(deputy: Deputy, loan: number, signal: AbortSignal): Promise<void> {
-    this.#candidate = deputy
+  async lend(fastPath: FastPath, loan: number, signal: AbortSignal): Promise<void> {
+    this.#candidate = fastPath
     await this.run({ type: 'lend', loan }, signal)
   }
 
   /** Ends the delegation, if there is one. */
   recall(): void {
-    const account = this.#deputy?.recall()
-    this.#deputy = undefined
+    const account = this.#fastPath?.recall()
+    this.#fastPath = undefined
     if (account) this.#step({ type: 'returned', account })
   }
 
@@ -160,10 +160,10 @@ export class OwnerDriver {
     if (this.#ended.signal.aborted) return
     const effects = this.#core.step(input, this.#deps.clock.now())
     this.#tick.set(this.#core.nextDeadline())
-    for (const effect of effects) if (!this.#ended.signal.aborted) this.#carryOut(effect)
+    for (const effect of effects) if (!this.#ended.signal.aborted) this.#execute(effect)
   }
 
-  #carryOut(effect: OwnerEffect): void {
+  #execute(effect: OwnerEffect): void {
     const id = this.id
     switch (effect.type) {
       case 'connect':
@@ -174,8 +174,8 @@ export class OwnerDriver {
         this.#lines.get(effect.session)?.close()
         return void this.#lines.delete(effect.session)
       case 'lend':
-        this.#deputy = this.#candidate
-        return this.#deputy?.serve(effect.mandate) ? undefined : this.recall()
+        this.#fastPath = this.#candidate
+        return this.#fastPath?.serve(effect.delegation) ? undefined : this.recall()
       case 'recall':
         return this.recall()
       case 'record':

@@ -1,7 +1,7 @@
 /** Every decoder of the package, with what a real group has said and written as its samples. */
 import assert from 'node:assert/strict'
 import { createCrypto } from '@mycelium/identity'
-import { BEGINNING, CHARTER, PLEDGE } from '../../src/component/signed-genesis.ts'
+import { GENESIS_DATA, SIGNED_GENESIS, PLEDGE } from '../../src/component/signed-genesis.ts'
 import { ITEM } from '../../src/component/store/proposals.ts'
 import { ASKED, CARD } from '../../src/component/peer-rpc.ts'
 import { PROGRESS } from '../../src/component/store/progress.ts'
@@ -132,7 +132,7 @@ function ofComponent(group: Group): Record<string, Decoder> {
   const propose = (motion: Motion): Proposal =>
     sign(author, PROPOSAL_BODY, { log, nonce: new Uint8Array(16), expiresAt: 1, motion })
   const proposal = propose({ type: 'pardon', node })
-  const resolved = { policies: [['name', 'value']], mandate, duties: [proposal] } as const
+  const decidedState = { policies: [['name', 'value']], mandate, duties: [proposal] } as const
   const decided = [{ id: log, what: 'pardon', by: node, height: 1, at: 1 }]
   return {
     'a proposal': ofCodec(
@@ -157,10 +157,10 @@ function ofComponent(group: Group): Record<string, Decoder> {
       approved: [log],
       rejected: [],
     }),
-    'a charter': ofCodec(CHARTER, { genesis, pledges: [sign(author, PLEDGE, log)] }),
-    'a beginning': ofCodec(BEGINNING, { generation: 1, resolved }),
+    'a charter': ofCodec(SIGNED_GENESIS, { genesis, pledges: [sign(author, PLEDGE, log)] }),
+    'a beginning': ofCodec(GENESIS_DATA, { generation: 1, decidedState }),
     'an open proposal': ofCodec(ITEM, { proposal, isApproved: true }),
-    minutes: ofCodec(PROGRESS, { log, height: 1, resolved, isBound: true, decided }),
+    minutes: ofCodec(PROGRESS, { log, height: 1, decidedState, isBound: true, decided }),
   }
 }
 

@@ -11,9 +11,9 @@ import { hashOf, isSigned, sign, type Signed, unlessRefused } from '../core/sign
 import { checkLineage, foundLog } from '../documents.ts'
 import { encode, type Hash } from '../wire.ts'
 import {
-  BEGINNING,
-  beginningOf,
-  CHARTER,
+  GENESIS_DATA,
+  genesisDataOf,
+  SIGNED_GENESIS,
   type SignedGenesis,
   foundersOf,
   fullNodesIn,
@@ -22,10 +22,10 @@ import {
   PLEDGE,
   verifySignedGenesis,
 } from './signed-genesis.ts'
-import { homeOf, readKept, writeKept } from './store/files.ts'
+import { stateFolderOf, readHashedFile, writeHashedFile } from './store/files.ts'
 import type { PeerRpc } from './peer-rpc.ts'
-import { NOTHING_RESOLVED, type DecidedState } from './decided-state.ts'
-import { MEMBERS_FOR_A_LIAR } from './terms.ts'
+import { INITIAL_STATE, type DecidedState } from './decided-state.ts'
+import { BFT_MEMBERS_MIN } from './terms.ts'
 import type { VoteKeys } from './vote-keys.ts'
 
 /** How long consent to a new log lasts, so an operator can give it on each node in turn. */
@@ -36,14 +36,14 @@ const AHEAD_MS_MAX = 300_000
 /** The log that a node follows. */
 export interface Followed {
   readonly deciders: readonly NodeId[]
-  readonly resolved: DecidedState
+  readonly decidedState: DecidedState
   lastState(): LastState
 }
 
 export interface BootstrapDeps {
   readonly context: Pick<NodeContext, 'clock' | 'signer' | 'membership' | 'audit' | 'folder'>
   readonly state: MandatedState
-  readonly lobby: Pick<PeerRpc, 'ask' | 'cards' | 'doubt'>
+  readonly rpc: Pick<PeerRpc, 'ask' | 'cards' | 'invalidateCards'>
   readonly keys: Pick<VoteKeys, 'open'>
   readonly followed: () => Followed | undefined
 }
@@ -56,7 +56,7 @@ interface Plan {
 
 export class Bootstrap {
   /** The signed genesis that this node follows, and the id of its log. */
-  adopted: { readonly charter: SignedGenesis; readonly log: Hash } | undefined
+  adopted: { readonly signedGenesis: SignedGenesis; readonly log: Hash } | undefined
   readonly #deps: BootstrapDeps
   readonly #crypto = createCrypto()
   readonly #serial = new Serial()
@@ -74,9 +74,9 @@ export class Bootstrap {
   }
 
   async load(): Promise<void> {
-    const charter = await readKept(this.#pathOf('charter'), CHARTER)
-    this.adopted = charter && { charter, log: this.#idOf(charter.genesis) }
-    this.#pledged = await readKept(this.#pathOf('pledge'), GENESIS)
+    const signedGenesis = await readHashedFile(this.#pathOf('charter'), SIGNED_GENESIS)
+    this.adopted = signedGenesis && { signedGenesis, log: this.#idOf(signedGenesis.genesis) }
+    this.#pledged = await readHashedFile(this.#pathOf('pledge'), GENESIS)
   }
 
   /**
@@ -84,14 +84,14 @@ export class Bootstrap {
    * @returns the founders of that log
    */
   consent(without: readonly NodeId[]): readonly NodeId[] {
-    const { state, context, lobby } = this.#deps
+    const { state, context, rpc } = this.#deps
     const founders = fullNodesIn(state)
       .filter((node) => !without.includes(node))
       .slice(0, MEMBERS_MAX)
     // A first founding with split signatures is abandoned in the same way as a log.
     const generation = Math.max(this.#generation, 1) + 1
     this.#consent = { generation, founders, until: context.clock.now() + CONSENT_MS }
-    lobby.doubt()
+    rpc.invalidateCards()
     return founders
   }
 
@@ -122,8 +122,8 @@ export class Bootstrap {
       founders.map((node, index) => seats[index] ?? node),
       unixMs,
     )
-    const charter = await this.#gather(draft, there)
-    if (charter.pledges.length >= quorum) return void (await this.#adopt(charter))
+    const signedGenesis = await this.#gather(draft, there)
+    if (signedGenesis.pledges.length >= quorum) return void (await this.#adopt(signedGenesis))
     return new NotReadyError('the full nodes do not sign the same log of decisions', {
       fix: 'compare their clocks and try again; if it stays so, mycelium decisions refound on each',
     })
@@ -148,7 +148,7 @@ export class Bootstrap {
       // Only an operator can withdraw a signature.
       if (genesis === undefined || (plan.generation > 1 && !this.#fits(genesis))) {
         if (!this.#fits(draft)) return undefined
-        await writeKept(this.#pathOf('pledge'), GENESIS, draft)
+        await writeHashedFile(this.#pathOf('pledge'), GENESIS, draft)
         genesis = this.#pledged = draft
       }
       const { signer, membership } = this.#deps.context
@@ -161,19 +161,20 @@ export class Bootstrap {
 
   /** Adopts another node's log, if it is the network's. */
   async learn(from: NodeId): Promise<void> {
-    const { lobby, state } = this.#deps
-    const charter = await lobby.ask(from, { type: 'charter' }, CHARTER)
+    const { rpc, state } = this.#deps
+    const signedGenesis = await rpc.ask(from, { type: 'charter' }, SIGNED_GENESIS)
     const log =
-      charter && unlessRefused(() => verifySignedGenesis(this.#crypto, charter, state.network))
-    if (charter && log && this.#believes(charter, log)) await this.#adopt(charter)
+      signedGenesis &&
+      unlessRefused(() => verifySignedGenesis(this.#crypto, signedGenesis, state.network))
+    if (signedGenesis && log && this.#accepts(signedGenesis, log)) await this.#adopt(signedGenesis)
   }
 
-  #believes(charter: SignedGenesis, log: Hash): boolean {
-    const { lobby, state, followed } = this.#deps
+  #accepts(signedGenesis: SignedGenesis, log: Hash): boolean {
+    const { rpc, state, followed } = this.#deps
     if (this.#pledged && this.#idOf(this.#pledged) === log) return true
-    if (this.#plan?.founders.join() === foundersOf(charter.genesis).join()) return true
-    const heard = new Map([...lobby.cards].map(([node, card]) => [node, card.log]))
-    if (this.adopted === undefined) return isOfNetwork(charter, state, heard)
+    if (this.#plan?.founders.join() === foundersOf(signedGenesis.genesis).join()) return true
+    const heard = new Map([...rpc.cards].map(([node, card]) => [node, card.log]))
+    if (this.adopted === undefined) return isOfNetwork(signedGenesis, state, heard)
     const holders = [...heard.keys()].filter((node) => heard.get(node) === log)
     const full = fullNodesIn(state)
     const left = followed()?.deciders.filter((node) => full.includes(node))
@@ -190,7 +191,7 @@ export class Bootstrap {
     let genesis = draft
     const pledges: Signed<Hash>[] = []
     for (const node of nodes) {
-      const answer = await this.#deps.lobby.ask(node, { type: 'pledge', genesis }, CHARTER)
+      const answer = await this.#deps.rpc.ask(node, { type: 'pledge', genesis }, SIGNED_GENESIS)
       const pledge = answer?.pledges[0]
       if (!answer || pledge?.signer !== node || !isSigned(this.#crypto, PLEDGE, pledge)) continue
       if (pledges.length === 0 && this.#fits(answer.genesis)) genesis = answer.genesis
@@ -199,20 +200,20 @@ export class Bootstrap {
     return { genesis, pledges }
   }
 
-  #adopt(charter: SignedGenesis): Promise<void> {
+  #adopt(signedGenesis: SignedGenesis): Promise<void> {
     return this.#serial.run(async () => {
-      const { generation } = beginningOf(charter.genesis)
+      const { generation } = genesisDataOf(signedGenesis.genesis)
       if (generation <= this.#generation) return
-      await writeKept(this.#pathOf('charter'), CHARTER, charter)
-      const log = this.#idOf(charter.genesis)
-      this.adopted = { charter, log }
+      await writeHashedFile(this.#pathOf('charter'), SIGNED_GENESIS, signedGenesis)
+      const log = this.#idOf(signedGenesis.genesis)
+      this.adopted = { signedGenesis, log }
       this.#consent = undefined
       this.#deps.context.audit.append({ event: 'decisions:founded', detail: { log, generation } })
     })
   }
 
   async #seatOf(node: NodeId, { generation }: Plan): Promise<Seat | undefined> {
-    const seat = await this.#deps.lobby.ask(node, { type: 'seat', generation }, SEAT)
+    const seat = await this.#deps.rpc.ask(node, { type: 'seat', generation }, SEAT)
     return seat?.signer === node && isSigned(this.#crypto, SEAT_BODY, seat) ? seat : undefined
   }
 
@@ -222,13 +223,13 @@ export class Bootstrap {
     foundedAt: number,
   ): LogGenesis {
     const followed = this.#deps.followed()
-    const last = followed?.resolved ?? NOTHING_RESOLVED
-    const resolved = founders.length < MEMBERS_FOR_A_LIAR ? { ...last, mandate: undefined } : last
+    const last = followed?.decidedState ?? INITIAL_STATE
+    const decidedState = founders.length < BFT_MEMBERS_MIN ? { ...last, mandate: undefined } : last
     return foundLog({
       name: this.#deps.state.network,
       founders,
       foundedAt,
-      data: encode(BEGINNING, { generation, resolved }),
+      data: encode(GENESIS_DATA, { generation, decidedState }),
       ...(followed && { previous: followed.lastState() }),
     })
   }
@@ -254,7 +255,7 @@ export class Bootstrap {
   }
 
   get #generation(): number {
-    return this.adopted ? beginningOf(this.adopted.charter.genesis).generation : 0
+    return this.adopted ? genesisDataOf(this.adopted.signedGenesis.genesis).generation : 0
   }
 
   #idOf(genesis: LogGenesis): Hash {
@@ -262,6 +263,6 @@ export class Bootstrap {
   }
 
   #pathOf(name: string): string {
-    return join(homeOf(this.#deps.context), name)
+    return join(stateFolderOf(this.#deps.context), name)
   }
 }

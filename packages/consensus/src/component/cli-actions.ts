@@ -8,7 +8,7 @@ import {
   renderTable,
   writeNewFile,
 } from '@mycelium/component/cli'
-import { carryOut, type CommandInput, type CommandResult, type ProposalStatus } from './commands.ts'
+import { execute, type CommandInput, type CommandResult, type ProposalStatus } from './commands.ts'
 import { ROTATED, shortOf } from './terms.ts'
 
 type Action<Options = object> = (
@@ -30,7 +30,7 @@ function nodeIn(text = ''): string {
 
 export const propose: Action<{ readonly light?: true }> = async (options, context, command) => {
   const change = changeIn(command.name(), command.args, !options.light)
-  const result = await carryOut('propose', { change }, initOf(options, context))
+  const result = await execute('propose', { change }, initOf(options, context))
   context.result('mycelium.proposal/1', result, () => linesOf(result, context))
   return EXIT_OK
 }
@@ -50,7 +50,7 @@ function changeIn(
 
 export const vote: Action = async (options, context, command) => {
   const name = command.name() === 'approve' ? 'approve' : 'reject'
-  const result = await carryOut(name, { id: command.args[0] ?? '' }, initOf(options, context))
+  const result = await execute(name, { id: command.args[0] ?? '' }, initOf(options, context))
   context.result('mycelium.proposal/1', result, () => linesOf(result, context))
   return EXIT_OK
 }
@@ -80,7 +80,7 @@ function stateOf(proposal: ProposalStatus, quorum: number): string {
 }
 
 export const listDecisions: Action<{ readonly last: number }> = async (options, context) => {
-  const result = await carryOut('decisions.list', { last: options.last }, initOf(options, context))
+  const result = await execute('decisions.list', { last: options.last }, initOf(options, context))
   const { status, message, policies, proposals } = result
   const rows = proposals.map((one) => [
     shortOf(one.id),
@@ -114,7 +114,7 @@ export const refound: Action<{ readonly without?: string[]; readonly yes?: true 
         'If they are lost for good, add --yes',
     )
   }
-  const result = await carryOut('decisions.refound', { without }, initOf(options, context))
+  const result = await execute('decisions.refound', { without }, initOf(options, context))
   const { status, founders } = result
   context.result('mycelium.decisions.refound/1', result, () =>
     status
@@ -125,7 +125,7 @@ export const refound: Action<{ readonly without?: string[]; readonly yes?: true 
 }
 
 export const showTrust: Action = async (options, context, { args }) => {
-  const result = await carryOut('trust', { node: nodeIn(args[0]) }, initOf(options, context))
+  const result = await execute('trust', { node: nodeIn(args[0]) }, initOf(options, context))
   const rows = result.events.map(({ at, height, points, cause, certificate }) => [
     dateOf(at),
     String(height),
@@ -144,7 +144,7 @@ export const showTrust: Action = async (options, context, { args }) => {
 }
 
 export const listEvidence: Action = async (options, context) => {
-  const result = await carryOut('evidence.list', {}, initOf(options, context))
+  const result = await execute('evidence.list', {}, initOf(options, context))
   const rows = result.evidence.map(({ id, height, type, against }) => [
     shortOf(id),
     String(height),
@@ -165,7 +165,7 @@ export const listEvidence: Action = async (options, context) => {
 }
 
 export const exportEvidence: Action = async (options, context, { args: [id = '', file = '-'] }) => {
-  const { log, text } = await carryOut('evidence.export', { id }, initOf(options, context))
+  const { log, text } = await execute('evidence.export', { id }, initOf(options, context))
   const schema = 'mycelium.evidence.export/1'
   if (file === '-') {
     context.result(schema, { log, text }, () => text.split('\n'))

@@ -161,4 +161,4 @@ export type LogStatus = z.output<typeof logStatus>
 export type ProposalStatus = z.output<typeof proposal>
 
 /** Sends a consensus command to the daemon. */
-export const carryOut: Client<Commands> = clientOf(CONSENSUS_COMMANDS)
+export const execute: Client<Commands> = clientOf(CONSENSUS_COMMANDS)

@@ -15,13 +15,13 @@ export interface DecidedState {
   readonly duties: readonly Proposal[]
 }
 
-export const RESOLVED = struct<DecidedState>({
+export const DECIDED_STATE = struct<DecidedState>({
   policies: list(pair(text(64), text(64)), 256),
   mandate: optional(MANDATE),
   duties: list(nested(PROPOSAL, PROPOSAL_BYTES_MAX), DUTIES_MAX),
 })
 
-export const NOTHING_RESOLVED: DecidedState = { policies: [], mandate: undefined, duties: [] }
+export const INITIAL_STATE: DecidedState = { policies: [], mandate: undefined, duties: [] }
 
 export const policyIn = ({ policies }: DecidedState, name: string): string | undefined =>
   policies.find(([one]) => one === name)?.[1]

@@ -4,17 +4,17 @@ import { createCrypto } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import type { TrustPoint } from '../consensus-types.ts'
 import { HEADER } from '../core/certificate.ts'
-import { liarsMaxOf, quorumOf } from '../core/members.ts'
+import { faultsMaxOf, quorumOf } from '../core/members.ts'
 import { hashOf } from '../core/signed.ts'
 import { TRUST_PREFERRED, type TrustCause } from '../core/trust.ts'
 import { encodeDecisionCertificate } from '../documents.ts'
 import { encode } from '../wire.ts'
-import { CHARTER } from './signed-genesis.ts'
+import { SIGNED_GENESIS } from './signed-genesis.ts'
 import type { CommandResult, LogStatus, ProposalStatus } from './commands.ts'
 import type { Reconciler, ReconcilerDeps } from './reconciler.ts'
 import { objectionTo } from './proposal-checks.ts'
-import { PROPOSAL_MS, wordsOf } from './proposal.ts'
-import { MEMBERS_FOR_A_LIAR } from './terms.ts'
+import { PROPOSAL_MS, describeMotion } from './proposal.ts'
+import { BFT_MEMBERS_MIN } from './terms.ts'
 
 const CAUSES: Readonly<Record<TrustCause, string>> = {
   founder: 'founded the log',
@@ -29,32 +29,34 @@ const CAUSES: Readonly<Record<TrustCause, string>> = {
 const counted = (count: number, what: string): string => `${count} ${what}${count === 1 ? '' : 's'}`
 
 /** Describes the quorum and the fault tolerance of a log with this many members. */
-export function bearingOf(count: number): string {
-  const liars = liarsMaxOf(count)
+export function toleranceOf(count: number): string {
+  const liars = faultsMaxOf(count)
   const bears =
-    liars > 0 ? counted(liars, 'liar') : `crashes only: to bear a liar takes ${MEMBERS_FOR_A_LIAR}`
+    liars > 0 ? counted(liars, 'liar') : `crashes only: to bear a liar takes ${BFT_MEMBERS_MIN}`
   return `${quorumOf(count)} of ${counted(count, 'full node')} must agree; bears ${bears}`
 }
 
-export function statusOf(deps: ReconcilerDeps, council: Reconciler): LogStatus {
-  const { log, height, members, quorum, liarsMax, role } = council.consensus.status
-  const reached = council.voters.length
-  const open = role === 'follower' ? [] : openProposalsOf(deps, council)
+export function statusOf(deps: ReconcilerDeps, reconciler: Reconciler): LogStatus {
+  const { log, height, members, quorum, liarsMax, role } = reconciler.consensus.status
+  const reached = reconciler.voters.length
+  const open = role === 'follower' ? [] : openProposalsOf(deps, reconciler)
   const waiting = open.filter(
     ({ id, state, objection }) =>
-      state === 'pending' && !objection && deps.docket.items.get(id)?.isApproved === undefined,
+      state === 'pending' &&
+      !objection &&
+      deps.proposalStore.items.get(id)?.isApproved === undefined,
   ).length
-  const apart = [...deps.lobby.cards.values()].filter((card) => (card.log ?? log) !== log).length
+  const apart = [...deps.rpc.cards.values()].filter((card) => (card.log ?? log) !== log).length
   const message = [
-    bearingOf(members.length),
+    toleranceOf(members.length),
     role === 'follower' && 'this node follows',
     role === 'unseated' && 'this node waits for its new vote key to be decided',
     reached < quorum &&
       `${reached === 0 ? 'none' : `only ${reached}`} can vote now ` +
         `(if that is for good: mycelium decisions refound)`,
     reached >= quorum &&
-      council.absent.length > 0 &&
-      `${council.absent.length} unreachable, ${reached - quorum} more may fail`,
+      reconciler.absent.length > 0 &&
+      `${reconciler.absent.length} unreachable, ${reached - quorum} more may fail`,
     apart > 0 && `another log is followed by ${counted(apart, 'node')}`,
     waiting > 0 && `${counted(waiting, 'proposal')} to answer`,
   ]
@@ -73,10 +75,10 @@ export function statusOf(deps: ReconcilerDeps, council: Reconciler): LogStatus {
 }
 
 /** Warns while the members can still be changed: after one more failure only a new log helps. */
-export function warningsOf(council: Reconciler): NonNullable<ComponentStatus['warnings']> {
-  const { absent, voters, consensus } = council
+export function warningsOf(reconciler: Reconciler): NonNullable<ComponentStatus['warnings']> {
+  const { absent, voters, consensus } = reconciler
   if (absent.length === 0 || voters.length !== consensus.status.quorum) return []
-  const remove = council.resolved.mandate ? 'propose exclude' : 'revoke'
+  const remove = reconciler.decidedState.mandate ? 'propose exclude' : 'revoke'
   return [
     {
       name: 'decisions',
@@ -86,26 +88,29 @@ export function warningsOf(council: Reconciler): NonNullable<ComponentStatus['wa
   ]
 }
 
-export const decidedOf = ({ minutes }: Reconciler): ProposalStatus[] =>
-  minutes.decided.map((one) => ({ ...one, state: 'decided' }))
+export const decidedOf = ({ progress }: Reconciler): ProposalStatus[] =>
+  progress.decided.map((one) => ({ ...one, state: 'decided' }))
 
 /** Lists the undecided proposals, oldest first. */
-export function openProposalsOf({ docket }: ReconcilerDeps, council: Reconciler): ProposalStatus[] {
-  const items = [...docket.items].filter(([id]) => !council.isDecided(id))
+export function openProposalsOf(
+  { proposalStore }: ReconcilerDeps,
+  reconciler: Reconciler,
+): ProposalStatus[] {
+  const items = [...proposalStore.items].filter(([id]) => !reconciler.isDecided(id))
   if (items.length === 0) return []
-  const { outlook } = council
-  const { members, quorum } = council.consensus.status
+  const { view } = reconciler
+  const { members, quorum } = reconciler.consensus.status
   const open = items.map(([id, { proposal }]): ProposalStatus => {
     const { motion, expiresAt } = proposal.body
-    const rejectedBy = council.who('rejected', id)
-    const objection = objectionTo(motion, outlook)
+    const rejectedBy = reconciler.who('rejected', id)
+    const objection = objectionTo(motion, view)
     return {
       id,
-      what: wordsOf(motion),
+      what: describeMotion(motion),
       by: proposal.signer,
       state: members.length - rejectedBy.length < quorum ? 'rejected' : 'pending',
       at: expiresAt - PROPOSAL_MS,
-      approvedBy: council.who('approved', id),
+      approvedBy: reconciler.who('approved', id),
       rejectedBy,
       ...(objection && { objection }),
     }
@@ -113,27 +118,27 @@ export function openProposalsOf({ docket }: ReconcilerDeps, council: Reconciler)
   return open.sort((one, other) => one.at - other.at)
 }
 
-export function standingOf(council: Reconciler | undefined, node: NodeId): Standing {
-  const points = council?.consensus.trustOf(node)
+export function standingOf(reconciler: Reconciler | undefined, node: NodeId): Standing {
+  const points = reconciler?.consensus.trustOf(node)
   const known = points === undefined ? {} : { points }
-  if (council?.consensus.barredUntil(node) !== undefined) return { ...known, rank: 'barred' }
+  if (reconciler?.consensus.barredUntil(node) !== undefined) return { ...known, rank: 'barred' }
   return { ...known, rank: (points ?? Infinity) < TRUST_PREFERRED ? 'unproven' : 'trusted' }
 }
 
 export async function trustOf(
-  council: Reconciler | undefined,
+  reconciler: Reconciler | undefined,
   node: NodeId,
 ): Promise<CommandResult<'trust'>> {
-  const standing = { node, ...standingOf(council, node) }
-  if (council === undefined) {
+  const standing = { node, ...standingOf(reconciler, node) }
+  if (reconciler === undefined) {
     return { ...standing, message: 'trusted as all are: nothing has been decided yet', events: [] }
   }
-  const events = (await council.consensus.explainTrust(node)).map((point) =>
-    eventOf(council, point),
+  const events = (await reconciler.consensus.explainTrust(node)).map((point) =>
+    eventOf(reconciler, point),
   )
   return {
     ...standing,
-    message: standingInWords(standing, council.consensus.barredUntil(node)),
+    message: standingInWords(standing, reconciler.consensus.barredUntil(node)),
     events,
   }
 }
@@ -150,7 +155,7 @@ function standingInWords({ points, rank }: Standing, barredUntil: number | undef
 
 type TrustEvent = CommandResult<'trust'>['events'][number]
 
-function eventOf({ charter, minutes }: Reconciler, point: TrustPoint): TrustEvent {
+function eventOf({ signedGenesis, progress }: Reconciler, point: TrustPoint): TrustEvent {
   const { cause, trust: points, height, at, certificate } = point
   const event = { height: Number(height), at, cause: CAUSES[cause], points }
   const certified = (
@@ -165,7 +170,8 @@ function eventOf({ charter, minutes }: Reconciler, point: TrustPoint): TrustEven
       bytes: Buffer.from(bytes).toString('base64'),
     },
   })
-  if (cause === 'founder') return certified(minutes.log, charter.pledges, encode(CHARTER, charter))
+  if (cause === 'founder')
+    return certified(progress.log, signedGenesis.pledges, encode(SIGNED_GENESIS, signedGenesis))
   if (certificate === undefined) return event
   const id = hashOf(createCrypto(), HEADER, certificate.entry.header)
   return certified(id, certificate.votes, encodeDecisionCertificate(certificate))

@@ -14,7 +14,7 @@ export const EVIDENCE_FILE_BYTES_MAX = 2 ** 27
 const BEGIN = '-----BEGIN MYCELIUM EVIDENCE-----'
 const END = '-----END MYCELIUM EVIDENCE-----'
 
-const DEEDS: Readonly<Record<Evidence['type'], string>> = {
+const FAULT_TEXTS: Readonly<Record<Evidence['type'], string>> = {
   votes: 'signed two votes that exclude each other',
   commitments: 'committed itself to two results of one task',
   seals: 'signed two seals for one task',
@@ -63,7 +63,7 @@ export function checkEvidenceFile(file: Uint8Array, expected?: string): Verdict 
       )
     }
     const network = asOneWord(dossier.lineage.genesis.name)
-    return { against, type, what: DEEDS[type], network, log }
+    return { against, type, what: FAULT_TEXTS[type], network, log }
   } catch (cause) {
     if (!(cause instanceof MalformedError || cause instanceof UnprovenError)) throw cause
     const why =

@@ -12,7 +12,7 @@ import { fullNodesIn } from './signed-genesis.ts'
 import type { CommandInput, CommandResult, Commands, ProposalStatus } from './commands.ts'
 import { type Reconciler, idOf, secretOf } from './reconciler.ts'
 import { evidenceFileOf } from './evidence-file.ts'
-import { mandateOf, objectionTo, type Outlook, outlookOf } from './proposal-checks.ts'
+import { mandateOf, objectionTo, type NetworkView, networkViewOf } from './proposal-checks.ts'
 import {
   changeOf,
   type Motion,
@@ -21,9 +21,9 @@ import {
   PROPOSAL_MS,
   proposalIn,
   PROPOSALS_MAX,
-  wordsOf,
+  describeMotion,
 } from './proposal.ts'
-import { bearingOf, decidedOf, openProposalsOf, statusOf, trustOf } from './describe.ts'
+import { toleranceOf, decidedOf, openProposalsOf, statusOf, trustOf } from './describe.ts'
 import { policyIn } from './decided-state.ts'
 import { MEMBERSHIP, POLICIES, shortOf } from './terms.ts'
 
@@ -34,47 +34,50 @@ const DECISION_MS = 15_000
 
 type Outcome = CommandResult<'propose'>
 
-export function handlersOf(chamber: LogManager): Handlers<Commands> {
+export function handlersOf(manager: LogManager): Handlers<Commands> {
   return {
-    propose: (input, options) => propose(chamber, input, options),
-    approve: ({ id }, options) => answer(chamber, id, true, options),
-    reject: ({ id }, options) => answer(chamber, id, false, options),
-    'decisions.list': ({ last }) => list(chamber, last),
-    'decisions.refound': ({ without }, options) => refound(chamber, without as NodeId[], options),
+    propose: (input, options) => propose(manager, input, options),
+    approve: ({ id }, options) => answer(manager, id, true, options),
+    reject: ({ id }, options) => answer(manager, id, false, options),
+    'decisions.list': ({ last }) => list(manager, last),
+    'decisions.refound': ({ without }, options) => refound(manager, without as NodeId[], options),
     trust: async ({ node }) => {
-      const trust = await trustOf(councilOf(chamber), node as NodeId)
-      if (trust.events.length > 0 || outlookIn(chamber).known.includes(node as NodeId)) return trust
+      const trust = await trustOf(reconcilerOf(manager), node as NodeId)
+      if (trust.events.length > 0 || networkViewIn(manager).known.includes(node as NodeId))
+        return trust
       throw new UsageError(`${node} is no member: see mycelium nodes`)
     },
     'evidence.list': async () => ({
-      evidence: (await evidenceIn(councilOf(chamber))).map(({ evidence: { type }, ...rest }) => ({
-        ...rest,
-        type,
-      })),
+      evidence: (await evidenceIn(reconcilerOf(manager))).map(
+        ({ evidence: { type }, ...rest }) => ({
+          ...rest,
+          type,
+        }),
+      ),
     }),
     'evidence.export': async ({ id }) => {
-      const council = councilOf(chamber)
-      const found = pick(await evidenceIn(council), id)
-      if (!council || !found)
+      const reconciler = reconcilerOf(manager)
+      const found = pick(await evidenceIn(reconciler), id)
+      if (!reconciler || !found)
         throw new UsageError(`there is no evidence ${id}: see mycelium evidence list`)
-      const dossier = { lineage: council.consensus.lineage(), evidence: found.evidence }
-      return { log: council.minutes.log, text: evidenceFileOf(dossier) }
+      const dossier = { lineage: reconciler.consensus.lineage(), evidence: found.evidence }
+      return { log: reconciler.progress.log, text: evidenceFileOf(dossier) }
     },
   }
 }
 
 /** Returns the log's reconciler, or undefined if there is no log. Throws if it failed to open. */
-function councilOf({ council, failure }: LogManager): Reconciler | undefined {
-  if (council || failure === undefined) return council
+function reconcilerOf({ reconciler, failure }: LogManager): Reconciler | undefined {
+  if (reconciler || failure === undefined) return reconciler
   throw new NotReadyError(`the log of decisions is not open: ${failure}`)
 }
 
 /** Returns this node's view of the network. Without a log, it assumes the would-be founders. */
-function outlookIn({ council, state, context, resolved }: LogManager): Outlook {
+function networkViewIn({ reconciler, state, context, decidedState }: LogManager): NetworkView {
   const deciders = fullNodesIn(state).slice(0, MEMBERS_MAX)
   return (
-    council?.outlook ??
-    outlookOf(state, context.members(), { resolved, deciders, barred: [], liars: [] })
+    reconciler?.view ??
+    networkViewOf(state, context.members(), { decidedState, deciders, barred: [], liars: [] })
   )
 }
 
@@ -87,9 +90,9 @@ function pick<Item extends { readonly id: Hash }>(
   return found
 }
 
-const proposalsIn = (chamber: LogManager): ProposalStatus[] =>
-  chamber.council
-    ? [...decidedOf(chamber.council), ...openProposalsOf(chamber, chamber.council)]
+const proposalsIn = (manager: LogManager): ProposalStatus[] =>
+  manager.reconciler
+    ? [...decidedOf(manager.reconciler), ...openProposalsOf(manager, manager.reconciler)]
     : []
 
 function checkFull({ state, context }: LogManager): void {
@@ -100,53 +103,53 @@ function checkFull({ state, context }: LogManager): void {
 }
 
 async function propose(
-  chamber: LogManager,
+  manager: LogManager,
   { change }: CommandInput<'propose'>,
   options: AbortOptions,
 ): Promise<Outcome> {
-  const { membership, signer, clock, random, audit } = chamber.context
-  checkFull(chamber)
+  const { membership, signer, clock, random, audit } = manager.context
+  checkFull(manager)
   const nonce = random.bytes(16)
-  const motion = await motionOf(chamber, change, nonce)
-  const what = wordsOf(motion)
-  const objection = objectionTo(motion, outlookIn(chamber))
+  const motion = await motionOf(manager, change, nonce)
+  const what = describeMotion(motion)
+  const objection = objectionTo(motion, networkViewIn(manager))
   if (objection) throw new UsageError(`cannot propose ${what}: ${objection}`)
-  const council = await chamber.convene(options)
+  const reconciler = await manager.ensureLog(options)
   // Reuse an equal proposal, so two operators who want the same do not split the approvals.
-  const same = openProposalsOf(chamber, council).find(
+  const same = openProposalsOf(manager, reconciler).find(
     (one) =>
       one.what === what &&
       one.state === 'pending' &&
       !one.objection &&
       (motion.type !== 'rotate' || one.by === membership.node),
   )
-  if (same) return await answer(chamber, same.id, true, options)
+  if (same) return await answer(manager, same.id, true, options)
   const expiresAt = Math.floor(clock.unixMs()) + PROPOSAL_MS
-  const body = { log: council.minutes.log, nonce, expiresAt, motion }
+  const body = { log: reconciler.progress.log, nonce, expiresAt, motion }
   const proposal = sign({ node: membership.node, signer }, PROPOSAL_BODY, body)
   if (!proposalIn(changeOf(proposal))) {
     throw new UsageError(`the members and their history take more than ${PROPOSAL_BYTES_MAX} bytes`)
   }
   const id = idOf(proposal)
-  if (!(await chamber.docket.add(id, { proposal, isApproved: true }))) {
+  if (!(await manager.proposalStore.add(id, { proposal, isApproved: true }))) {
     throw new ConflictError(`this node has ${PROPOSALS_MAX} open proposals: each ends after a week`)
   }
   audit.append({ event: 'proposal:made', detail: { id, what } })
-  return await outcomeOf(chamber, council, id, options)
+  return await outcomeOf(manager, reconciler, id, options)
 }
 
 async function motionOf(
-  chamber: LogManager,
+  manager: LogManager,
   change: CommandInput<'propose'>['change'],
   nonce: Uint8Array,
 ): Promise<Motion> {
-  const { membership, seed } = chamber.context
+  const { membership, seed } = manager.context
   if (change.type === 'policy') {
     const { name, value } = change
     if (name !== MEMBERSHIP || (value !== 'quorum' && value !== 'authority')) return change
     return {
       type: 'membership',
-      mandate: value === 'quorum' ? mandateOf(outlookIn(chamber)) : undefined,
+      mandate: value === 'quorum' ? mandateOf(networkViewIn(manager)) : undefined,
     }
   }
   if (change.type === 'rotate') {
@@ -158,91 +161,92 @@ async function motionOf(
   }
   const node = change.node as NodeId
   if (change.type !== 'exclude') return { ...change, node }
-  return { ...change, node, lastNumber: chamber.state.lastNumberOf(publicKeyOf(node)) }
+  return { ...change, node, lastNumber: manager.state.lastNumberOf(publicKeyOf(node)) }
 }
 
 async function answer(
-  chamber: LogManager,
+  manager: LogManager,
   given: string,
   isApproved: boolean,
   options: AbortOptions,
 ): Promise<Outcome> {
-  checkFull(chamber)
-  const find = (): ProposalStatus | undefined => pick(proposalsIn(chamber), given)
-  await chamber.looks.until(() => find() !== undefined, { ...options, withinMs: NEWS_MS })
-  const [council, found] = [councilOf(chamber), find()]
-  if (!council || !found)
+  checkFull(manager)
+  const find = (): ProposalStatus | undefined => pick(proposalsIn(manager), given)
+  await manager.loop.until(() => find() !== undefined, { ...options, withinMs: NEWS_MS })
+  const [reconciler, found] = [reconcilerOf(manager), find()]
+  if (!reconciler || !found)
     throw new UsageError(`there is no proposal ${given}: see mycelium decisions list`)
   const { id, what, state, objection } = found
   if (state === 'decided' && !isApproved) {
     throw new ConflictError(`${shortOf(id)} is decided already: only another proposal changes that`)
   }
   if (objection && isApproved) throw new ConflictError(`cannot approve ${what}: ${objection}`)
-  await chamber.docket.say(id, () => isApproved)
+  await manager.proposalStore.setVote(id, () => isApproved)
   const event = isApproved ? 'proposal:approved' : 'proposal:rejected'
-  chamber.context.audit.append({ event, detail: { id, what } })
-  return await outcomeOf(chamber, council, id, options)
+  manager.context.audit.append({ event, detail: { id, what } })
+  return await outcomeOf(manager, reconciler, id, options)
 }
 
 async function outcomeOf(
-  chamber: LogManager,
-  council: Reconciler,
+  manager: LogManager,
+  reconciler: Reconciler,
   id: Hash,
   options: AbortOptions,
 ): Promise<Outcome> {
-  const { looks } = chamber
-  const { quorum } = council.consensus.status
-  looks.wake()
-  if (council.voters.length >= quorum && council.who('approved', id).length >= quorum) {
-    await looks.until(() => council.isDecided(id), { ...options, withinMs: DECISION_MS })
+  const { loop } = manager
+  const { quorum } = reconciler.consensus.status
+  loop.wake()
+  if (reconciler.voters.length >= quorum && reconciler.who('approved', id).length >= quorum) {
+    await loop.until(() => reconciler.isDecided(id), { ...options, withinMs: DECISION_MS })
   }
-  const proposal = pick(proposalsIn(chamber), id)
+  const proposal = pick(proposalsIn(manager), id)
   if (!proposal) throw new ConflictError(`the proposal ${shortOf(id)} has ended: propose it again`)
-  return { proposal, status: statusOf(chamber, council) }
+  return { proposal, status: statusOf(manager, reconciler) }
 }
 
-function list(chamber: LogManager, last: number): CommandResult<'decisions.list'> {
-  const { resolved } = chamber
-  const council = councilOf(chamber)
+function list(manager: LogManager, last: number): CommandResult<'decisions.list'> {
+  const { decidedState } = manager
+  const reconciler = reconcilerOf(manager)
   const policies: Record<string, string> = {
-    [MEMBERSHIP]: resolved.mandate ? 'quorum' : 'authority',
+    [MEMBERSHIP]: decidedState.mandate ? 'quorum' : 'authority',
   }
-  for (const [name, { min }] of POLICIES) policies[name] = policyIn(resolved, name) ?? String(min)
-  if (council === undefined) {
-    const message = `nothing so far; ${bearingOf(outlookIn(chamber).deciders.length)}`
+  for (const [name, { min }] of POLICIES)
+    policies[name] = policyIn(decidedState, name) ?? String(min)
+  if (reconciler === undefined) {
+    const message = `nothing so far; ${toleranceOf(networkViewIn(manager).deciders.length)}`
     return { message, policies, proposals: [] }
   }
-  const status = statusOf(chamber, council)
-  const proposals = [...decidedOf(council).slice(-last), ...openProposalsOf(chamber, council)]
+  const status = statusOf(manager, reconciler)
+  const proposals = [...decidedOf(reconciler).slice(-last), ...openProposalsOf(manager, reconciler)]
   return { status, message: status.message, policies, proposals }
 }
 
 async function refound(
-  chamber: LogManager,
+  manager: LogManager,
   without: readonly NodeId[],
   options: AbortOptions,
 ): Promise<CommandResult<'decisions.refound'>> {
-  const { founding, state, context, looks } = chamber
-  const council = councilOf(chamber)
-  if (!council && !founding.hasPledged)
+  const { bootstrap, state, context, loop } = manager
+  const reconciler = reconcilerOf(manager)
+  if (!reconciler && !bootstrap.hasPledged)
     throw new ConflictError('there is no log to give up: the first proposal founds one')
   if (without.includes(context.membership.node)) throw new UsageError('--without names this node')
-  const known = [...fullNodesIn(state), ...(council?.deciders ?? [])]
-  const stranger = without.find((node) => !known.includes(node))
-  if (stranger) throw new UsageError(`${stranger} is no full node: see mycelium nodes`)
-  const left = council?.voters.filter((node) => !without.includes(node)) ?? []
-  if (council && left.length >= council.consensus.status.quorum) {
+  const known = [...fullNodesIn(state), ...(reconciler?.deciders ?? [])]
+  const unknownNode = without.find((node) => !known.includes(node))
+  if (unknownNode) throw new UsageError(`${unknownNode} is no full node: see mycelium nodes`)
+  const left = reconciler?.voters.filter((node) => !without.includes(node)) ?? []
+  if (reconciler && left.length >= reconciler.consensus.status.quorum) {
     throw new ConflictError(
       `the log has its quorum, ${left.length} can vote: there is nothing to do`,
     )
   }
-  const before = founding.adopted
-  const founders = [...founding.consent(without)]
-  await founding.found([])
-  const isNew = (): boolean => founding.adopted !== before
-  if (!(await looks.until(isNew, { ...options, withinMs: NEWS_MS }))) return { founders }
-  const next = await chamber.convene(options)
-  return { founders, status: statusOf(chamber, next) }
+  const before = bootstrap.adopted
+  const founders = [...bootstrap.consent(without)]
+  await bootstrap.found([])
+  const isNew = (): boolean => bootstrap.adopted !== before
+  if (!(await loop.until(isNew, { ...options, withinMs: NEWS_MS }))) return { founders }
+  const next = await manager.ensureLog(options)
+  return { founders, status: statusOf(manager, next) }
 }
 
 interface Listed {
@@ -253,11 +257,11 @@ interface Listed {
 }
 
 /** Lists the evidence in the log, which accepts only evidence that changes a member's trust. */
-async function evidenceIn(council: Reconciler | undefined): Promise<Listed[]> {
-  if (council === undefined) return []
+async function evidenceIn(reconciler: Reconciler | undefined): Promise<Listed[]> {
+  if (reconciler === undefined) return []
   const found = new Map<Hash, Listed>()
-  for (const { node } of council.lastState().standings) {
-    for (const { evidence, height } of await council.consensus.explainTrust(node)) {
+  for (const { node } of reconciler.lastState().standings) {
+    for (const { evidence, height } of await reconciler.consensus.explainTrust(node)) {
       if (evidence === undefined) continue
       const id = evidenceIdOf(evidence)
       found.set(id, {

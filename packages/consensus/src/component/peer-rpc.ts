@@ -34,13 +34,13 @@ export const CARD = struct<Card>({
   rejected: IDS,
 })
 
-export type Question =
+export type PeerRequest =
   | { readonly type: 'charter' }
   | { readonly type: 'proposal'; readonly id: Hash }
   | { readonly type: 'seat'; readonly generation: number }
   | { readonly type: 'pledge'; readonly genesis: LogGenesis }
 
-type Asked = Question | { readonly type: 'card' }
+type Asked = PeerRequest | { readonly type: 'card' }
 export const ASKED = union<Asked>({
   card: {},
   charter: {},
@@ -56,7 +56,7 @@ export interface PeerRpcDeps {
   readonly signal: AbortSignal
   readonly card: () => Card
   /** Handles a request. `undefined` declines it. */
-  readonly answer: (from: NodeId, question: Question) => Promise<Uint8Array | undefined>
+  readonly answer: (from: NodeId, request: PeerRequest) => Promise<Uint8Array | undefined>
   /** Handles a node's card. The next card from that node is not fetched until it resolves. */
   readonly heard: (from: NodeId, card: Card) => Promise<void>
 }
@@ -100,7 +100,7 @@ export class PeerRpc {
   }
 
   /** Notifies all peers if this node's card has changed, and fetches the due cards of `nodes`. */
-  look(nodes: readonly NodeId[]): void {
+  poll(nodes: readonly NodeId[]): void {
     const { transport, card } = this.#deps
     const own = encode(CARD, card())
     const isNews = Buffer.compare(own, this.#told) !== 0
@@ -131,7 +131,7 @@ export class PeerRpc {
   }
 
   /** Marks all cards as stale, so the next poll fetches them again. */
-  doubt(): void {
+  invalidateCards(): void {
     this.#dueAt.clear()
   }
 

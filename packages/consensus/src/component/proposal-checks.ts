@@ -14,7 +14,7 @@ import { decodeMemberChange } from '../core/members.ts'
 import { fullNodesIn } from './signed-genesis.ts'
 import { MANDATE_ITEMS_MAX, type Motion } from './proposal.ts'
 import { permitsOf, type DecidedState } from './decided-state.ts'
-import { MEMBERS_FOR_A_LIAR, MEMBERSHIP, POLICIES, type Rule } from './terms.ts'
+import { BFT_MEMBERS_MIN, MEMBERSHIP, POLICIES, type Rule } from './terms.ts'
 
 /**
  * How many new vote keys a node may get per day. Without a limit, a Byzantine node could use up the
@@ -23,9 +23,9 @@ import { MEMBERS_FOR_A_LIAR, MEMBERSHIP, POLICIES, type Rule } from './terms.ts'
 export const DAILY_SEATS_MAX = 8
 
 /** The network as one node sees it. */
-export interface Outlook {
+export interface NetworkView {
   readonly state: Pick<MandatedState, 'acts' | 'isNodeRevoked' | 'lastNumberOf'>
-  readonly resolved: DecidedState
+  readonly decidedState: DecidedState
   /** The network members that this node has heard of. */
   readonly known: readonly NodeId[]
   /** Those of `known` that are certainly members: the full nodes and the connected ones. */
@@ -36,32 +36,35 @@ export interface Outlook {
   readonly liars: readonly NodeId[]
 }
 
-export function outlookOf(
+export function networkViewOf(
   state: MandatedState,
   members: readonly MemberStatus[],
-  log: Omit<Outlook, 'state' | 'known' | 'certain'>,
-): Outlook {
+  log: Omit<NetworkView, 'state' | 'known' | 'certain'>,
+): NetworkView {
   const among = (some: readonly MemberStatus[]): NodeId[] =>
     [...new Set([...fullNodesIn(state), ...some.map(({ node }) => node as NodeId)])].filter(
       (node) => !state.isNodeRevoked(publicKeyOf(node)),
     )
-  const known = log.resolved.mandate?.members ?? among(members)
+  const known = log.decidedState.mandate?.members ?? among(members)
   return { ...log, state, known, certain: among(members.filter((one) => one.state !== 'away')) }
 }
 
 /** Returns the quorum policy that covers the current and the decided members and keys. */
-export function mandateOf({ state, known, resolved }: Outlook): Mandate {
-  const permits = [...state.acts.map(({ permit }) => permit), ...resolved.duties.flatMap(permitsOf)]
+export function mandateOf({ state, known, decidedState }: NetworkView): Mandate {
+  const permits = [
+    ...state.acts.map(({ permit }) => permit),
+    ...decidedState.duties.flatMap(permitsOf),
+  ]
   return { members: known, permits: [...new Set(permits)] }
 }
 
 /** Returns whether all current acts stay valid without the node's facts above `lastNumber`. */
-function mayCut({ state, resolved }: Outlook, node: NodeId, lastNumber: number): boolean {
+function mayCut({ state, decidedState }: NetworkView, node: NodeId, lastNumber: number): boolean {
   const kept = state.acts.filter(
     ({ fact }) => fact.number <= lastNumber || nodeIdOf(fact.issuer) !== node,
   )
   // Exclusions are safe, because any full node issues them again.
-  const exclusions = resolved.duties.filter(({ body }) => body.motion.type === 'exclude')
+  const exclusions = decidedState.duties.filter(({ body }) => body.motion.type === 'exclude')
   const safe = new Set([...kept.map(({ permit }) => permit), ...exclusions.flatMap(permitsOf)])
   return (
     lastNumber <= state.lastNumberOf(publicKeyOf(node)) &&
@@ -70,29 +73,29 @@ function mayCut({ state, resolved }: Outlook, node: NodeId, lastNumber: number):
 }
 
 /** Returns why this node refuses to sign a motion, even if its operator approves. */
-export function objectionTo(motion: Motion, outlook: Outlook): string | undefined {
-  const { mandate } = outlook.resolved
+export function objectionTo(motion: Motion, view: NetworkView): string | undefined {
+  const { mandate } = view.decidedState
   if (motion.type === 'policy') return objectionToPolicy(motion.name, motion.value)
-  if (motion.type === 'membership') return objectionToMandate(motion.mandate, outlook)
+  if (motion.type === 'membership') return objectionToMandate(motion.mandate, view)
   if (mandate && Math.max(mandate.members.length, mandate.permits.length) + 2 > MANDATE_ITEMS_MAX) {
     return `members and keys have changed ${MANDATE_ITEMS_MAX} times by decision, which is the most`
   }
   if (motion.type === 'rotate') return undefined
   const { node } = motion
   if (publicKeyIn(node) === undefined) return `${node} is no id of a node`
-  if (outlook.state.isNodeRevoked(publicKeyOf(node))) return `${node} is revoked, for ever`
+  if (view.state.isNodeRevoked(publicKeyOf(node))) return `${node} is revoked, for ever`
   switch (motion.type) {
     case 'admit':
       return mandate ? undefined : 'a token is enough to join this network: mycelium token create'
     case 'pardon':
-      return outlook.barred.includes(node) ? undefined : `${node} is not barred`
+      return view.barred.includes(node) ? undefined : `${node} is not barred`
     case 'exclude':
-      if (!outlook.known.includes(node)) return `${node} is no member: see mycelium nodes`
-      if (outlook.deciders.includes(node) && outlook.deciders.length <= 2) {
+      if (!view.known.includes(node)) return `${node} is no member: see mycelium nodes`
+      if (view.deciders.includes(node) && view.deciders.length <= 2) {
         const first = mandate ? `propose policy ${MEMBERSHIP} authority, then ` : ''
         return `fewer than two would be left to decide: ${first}use mycelium revoke`
       }
-      return mayCut(outlook, node, motion.lastNumber)
+      return mayCut(view, node, motion.lastNumber)
         ? undefined
         : `${node} has changed members or keys since: propose it again`
   }
@@ -107,17 +110,17 @@ function objectionToPolicy(name: string, value: string): string | undefined {
   return fits ? undefined : `${name} is a whole number from ${min} to ${max}`
 }
 
-function objectionToMandate(mandate: Mandate | undefined, outlook: Outlook): string | undefined {
-  const { resolved, deciders, known, certain } = outlook
-  if (!mandate === !resolved.mandate) return 'that holds already'
+function objectionToMandate(mandate: Mandate | undefined, view: NetworkView): string | undefined {
+  const { decidedState, deciders, known, certain } = view
+  if (!mandate === !decidedState.mandate) return 'that holds already'
   if (mandate === undefined) return undefined
-  if (deciders.length < MEMBERS_FOR_A_LIAR) {
+  if (deciders.length < BFT_MEMBERS_MIN) {
     return (
-      `it takes ${MEMBERS_FOR_A_LIAR} full nodes, not ${deciders.length}: ` +
+      `it takes ${BFT_MEMBERS_MIN} full nodes, not ${deciders.length}: ` +
       'fewer bear no liar, and the survivor of two could admit nobody'
     )
   }
-  const { permits } = mandateOf(outlook)
+  const { permits } = mandateOf(view)
   const isTrue =
     mandate.members.every((node) => known.includes(node)) &&
     certain.every((node) => mandate.members.includes(node)) &&
@@ -129,7 +132,7 @@ function objectionToMandate(mandate: Mandate | undefined, outlook: Outlook): str
  * Returns the auto-approval rule that covers a motion. The membership policy and pardons always
  * need an operator.
  */
-export function ruleFor(motion: Motion, { liars }: Outlook): Rule | undefined {
+export function ruleFor(motion: Motion, { liars }: NetworkView): Rule | undefined {
   if (motion.type === 'exclude') return liars.includes(motion.node) ? 'exclude-proven' : undefined
   return motion.type === 'membership' || motion.type === 'pardon' ? undefined : motion.type
 }

@@ -76,7 +76,7 @@ export const proposalIn = ({ key, data }: Change): Proposal | undefined =>
   key === KEY ? unlessRefused(() => decode(PROPOSAL, data, PROPOSAL_BYTES_MAX)) : undefined
 
 /** Formats a motion as it is typed after `mycelium propose`. */
-export function wordsOf(motion: Motion): string {
+export function describeMotion(motion: Motion): string {
   switch (motion.type) {
     case 'policy':
       return `policy ${asOneWord(motion.name)} ${asOneWord(motion.value)}`

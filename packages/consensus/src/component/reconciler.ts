@@ -21,7 +21,13 @@ import { type SignedGenesis, fullNodesIn, isBehind } from './signed-genesis.ts'
 import type { ProposalStore } from './store/proposals.ts'
 import type { Card, PeerRpc } from './peer-rpc.ts'
 import { DECIDED_MAX, saveProgress, type Progress } from './store/progress.ts'
-import { maySeat, objectionTo, type Outlook, outlookOf, ruleFor } from './proposal-checks.ts'
+import {
+  maySeat,
+  objectionTo,
+  type NetworkView,
+  networkViewOf,
+  ruleFor,
+} from './proposal-checks.ts'
 import {
   changeOf,
   PROPOSAL,
@@ -29,7 +35,7 @@ import {
   PROPOSAL_BODY,
   PROPOSAL_MS,
   proposalIn,
-  wordsOf,
+  describeMotion,
 } from './proposal.ts'
 import {
   permitsOf,
@@ -46,23 +52,23 @@ import type { VoteKey } from './vote-keys.ts'
  */
 const ENTRY_MS = 600_000
 /** How long other nodes leave it to the proposer to issue an exclusion, since once is enough. */
-const DEPUTY_MS = 5_000
+const PROPOSER_GRACE_MS = 5_000
 /** The delay before retrying a change that failed for any reason but being superseded. */
 const RETRY_MS = 5_000
 
 export interface ReconcilerDeps {
   readonly context: NodeContext
   readonly state: MandatedState
-  readonly lobby: PeerRpc
-  readonly docket: ProposalStore
-  readonly looks: ReconcileLoop
+  readonly rpc: PeerRpc
+  readonly proposalStore: ProposalStore
+  readonly loop: ReconcileLoop
   readonly rules: readonly Rule[]
 }
 
 export interface ReconcilerInit {
-  readonly charter: SignedGenesis
+  readonly signedGenesis: SignedGenesis
   readonly key: VoteKey
-  readonly minutes: Progress
+  readonly progress: Progress
 }
 
 export const idOf = (proposal: Proposal): Hash => hashOf(createCrypto(), PROPOSAL, proposal)
@@ -73,9 +79,9 @@ export const secretOf = (seed: Uint8Array, nonce: Uint8Array): Uint8Array =>
 
 export class Reconciler implements AsyncDisposable {
   readonly consensus: Consensus
-  readonly charter: SignedGenesis
+  readonly signedGenesis: SignedGenesis
   readonly seat: Seat
-  minutes: Progress
+  progress: Progress
   /** The error with which consensus stopped by itself. */
   failure: Error | undefined
   readonly #deps: ReconcilerDeps
@@ -87,14 +93,14 @@ export class Reconciler implements AsyncDisposable {
   #appliedAt = 0
   #barred: readonly NodeId[] = []
 
-  constructor(deps: ReconcilerDeps, { charter, key, minutes }: ReconcilerInit) {
+  constructor(deps: ReconcilerDeps, { signedGenesis, key, progress }: ReconcilerInit) {
     const { clock, random, signer, transport, trust, membership } = deps.context
     this.#deps = deps
     this.#self = membership.node
-    this.charter = charter
+    this.signedGenesis = signedGenesis
     this.seat = key.seat
-    this.minutes = minutes
-    this.#appliedHeight = BigInt(minutes.height)
+    this.progress = progress
+    this.#appliedHeight = BigInt(progress.height)
     this.consensus = createConsensus(
       {
         clock,
@@ -107,11 +113,11 @@ export class Reconciler implements AsyncDisposable {
           return await trust.compute(task, options)
         },
         // Wait instead of rejecting, because the proposer may have newer information.
-        approve: (asked, options) => deps.looks.until(() => this.#signs(asked), options),
+        approve: (asked, options) => deps.loop.until(() => this.#signs(asked), options),
       },
-      { genesis: charter.genesis },
+      { genesis: signedGenesis.genesis },
     )
-    this.consensus.addEventListener('height', () => deps.looks.wake())
+    this.consensus.addEventListener('height', () => deps.loop.wake())
     this.consensus.addEventListener('error', ({ detail }) => (this.failure = detail))
   }
 
@@ -130,19 +136,19 @@ export class Reconciler implements AsyncDisposable {
     return this.#absences.absent(this.#deps.context.clock.now())
   }
 
-  get resolved(): DecidedState {
-    return this.minutes.resolved
+  get decidedState(): DecidedState {
+    return this.progress.decidedState
   }
 
   get barred(): readonly NodeId[] {
     return this.deciders.filter((node) => this.consensus.barredUntil(node) !== undefined)
   }
 
-  get outlook(): Outlook {
+  get view(): NetworkView {
     const { state, context } = this.#deps
-    const { resolved, deciders, barred } = this
+    const { decidedState, deciders, barred } = this
     const liars = deciders.filter((node) => this.consensus.trustOf(node) === 0)
-    return outlookOf(state, context.members(), { resolved, deciders, barred, liars })
+    return networkViewOf(state, context.members(), { decidedState, deciders, barred, liars })
   }
 
   lastState(): LastState {
@@ -151,12 +157,12 @@ export class Reconciler implements AsyncDisposable {
 
   /** Returns the connected members that have approved, or rejected, a proposal. */
   who(said: 'approved' | 'rejected', id: Hash): NodeId[] {
-    const { cards } = this.#deps.lobby
+    const { cards } = this.#deps.rpc
     return this.deciders.filter((node) => cards.get(node)?.[said].includes(id))
   }
 
   isDecided(id: Hash): boolean {
-    return this.minutes.decided.some((one) => one.id === id)
+    return this.progress.decided.some((one) => one.id === id)
   }
 
   async start(): Promise<void> {
@@ -166,26 +172,30 @@ export class Reconciler implements AsyncDisposable {
 
   /** Fetches the proposals that a member approves. */
   async hear(from: NodeId, { approved }: Card): Promise<void> {
-    const { docket, lobby, context, state } = this.#deps
+    const { proposalStore, rpc, context, state } = this.#deps
     const full = fullNodesIn(state)
     for (const id of full.includes(from) ? approved : []) {
-      if (docket.items.has(id) || this.isDecided(id)) continue
-      const proposal = await lobby.ask(from, { type: 'proposal', id }, PROPOSAL)
+      if (proposalStore.items.has(id) || this.isDecided(id)) continue
+      const proposal = await rpc.ask(from, { type: 'proposal', id }, PROPOSAL)
       if (!proposal || idOf(proposal) !== id) return
       const isFit = this.#isOpen(id, proposal) && proposalIn(changeOf(proposal))
-      if (!isFit || !isSigned(createCrypto(), PROPOSAL_BODY, proposal) || docket.items.has(id))
+      if (
+        !isFit ||
+        !isSigned(createCrypto(), PROPOSAL_BODY, proposal) ||
+        proposalStore.items.has(id)
+      )
         continue
-      if (!(await docket.add(id, { proposal, isApproved: undefined }))) continue
-      const what = wordsOf(proposal.body.motion)
+      if (!(await proposalStore.add(id, { proposal, isApproved: undefined }))) continue
+      const what = describeMotion(proposal.body.motion)
       context.logger.log('info', 'proposed', { id: shortOf(id), by: proposal.signer, what })
     }
   }
 
   /** Runs one pass. It acts on state rather than on events, so a restart loses nothing. */
-  async look(): Promise<void> {
+  async reconcile(): Promise<void> {
     await this.#follow()
-    await this.#tendProposals()
-    const { cards } = this.#deps.lobby
+    await this.#reconcileProposals()
+    const { cards } = this.#deps.rpc
     this.#absences.observe(this.deciders, (node) => cards.has(node), this.#deps.context.clock.now())
     const changes: MemberChange[] = [{ type: 'seat', seat: this.seat }]
     for (const node of this.deciders.includes(this.#self) ? this.deciders : []) {
@@ -202,17 +212,17 @@ export class Reconciler implements AsyncDisposable {
   }
 
   async #follow(): Promise<void> {
-    const { context, state, lobby } = this.#deps
+    const { context, state, rpc } = this.#deps
     const [after, until] = [this.#appliedHeight, this.consensus.status.height]
     // An old quorum policy would undo later members and keys, and cut this node off midway.
-    const { log, isBound } = this.minutes
-    if (!isBound && isBehind({ log, height: Number(until) }, state, lobby.cards)) return
-    let next = this.minutes
+    const { log, isBound } = this.progress
+    if (!isBound && isBehind({ log, height: Number(until) }, state, rpc.cards)) return
+    let next = this.progress
     for await (const decision of this.consensus.decisions({ after, until })) {
       next = this.#apply(next, decision)
     }
-    if (next !== this.minutes) {
-      this.minutes = await saveProgress(context, { ...next, height: Number(until) })
+    if (next !== this.progress) {
+      this.progress = await saveProgress(context, { ...next, height: Number(until) })
       this.#appliedAt = context.clock.now()
     }
     if (until > after) this.#appliedHeight = until
@@ -231,39 +241,40 @@ export class Reconciler implements AsyncDisposable {
     if (change) {
       const node = change.type === 'seat' ? change.seat.signer : change.node
       audit.append({ event: `decisions:${change.type}`, node, detail: { height } })
-      const { resolved } = before
+      const { decidedState } = before
       return {
         ...before,
-        resolved: change.type === 'seat' ? resolved : decidedStateAfterPardon(resolved, node),
+        decidedState:
+          change.type === 'seat' ? decidedState : decidedStateAfterPardon(decidedState, node),
       }
     }
     const proposal = proposalIn(decision)
     if (proposal === undefined) return before
-    const [id, what, by] = [idOf(proposal), wordsOf(proposal.body.motion), proposal.signer]
+    const [id, what, by] = [idOf(proposal), describeMotion(proposal.body.motion), proposal.signer]
     audit.append({ event: 'proposal:decided', node: by, detail: { id, what, height } })
     logger.log('info', 'decided', { what })
     const decided = [...before.decided, { id, what, by, height, at: decision.decidedAt }]
     return {
       ...before,
-      resolved: decidedStateAfter(before.resolved, proposal),
+      decidedState: decidedStateAfter(before.decidedState, proposal),
       decided: decided.slice(-DECIDED_MAX),
     }
   }
 
-  async #tendProposals(): Promise<void> {
-    const { docket, rules, context } = this.#deps
-    if (docket.items.size === 0) return
-    const { outlook } = this
-    for (const [id, { proposal, isApproved }] of [...docket.items]) {
+  async #reconcileProposals(): Promise<void> {
+    const { proposalStore, rules, context } = this.#deps
+    if (proposalStore.items.size === 0) return
+    const { view } = this
+    for (const [id, { proposal, isApproved }] of [...proposalStore.items]) {
       if (!this.#isOpen(id, proposal)) {
-        await docket.remove(id)
+        await proposalStore.remove(id)
         continue
       }
       const { motion } = proposal.body
-      if (!this.deciders.includes(this.#self) || objectionTo(motion, outlook)) continue
-      const rule = ruleFor(motion, outlook)
+      if (!this.deciders.includes(this.#self) || objectionTo(motion, view)) continue
+      const rule = ruleFor(motion, view)
       if (isApproved === undefined && rule && rules.includes(rule)) {
-        await docket.say(id, (before) => before ?? true)
+        await proposalStore.setVote(id, (before) => before ?? true)
         context.audit.append({ event: 'proposal:approved', detail: { id, rule } })
       }
       if (this.who('approved', id).length >= this.consensus.status.quorum)
@@ -277,14 +288,14 @@ export class Reconciler implements AsyncDisposable {
     const isInTime = leftMs > 0 && leftMs <= PROPOSAL_MS + HOUR_MS
     return (
       isInTime &&
-      log === this.minutes.log &&
+      log === this.progress.log &&
       !this.isDecided(id) &&
       fullNodesIn(state).includes(signer)
     )
   }
 
   #signs(asked: Asked): boolean {
-    const { context, docket, state } = this.#deps
+    const { context, proposalStore, state } = this.#deps
     // A Byzantine node must not stockpile signatures for a state or time in which nobody would
     // sign.
     if (asked.after > this.#appliedHeight) return false
@@ -294,8 +305,8 @@ export class Reconciler implements AsyncDisposable {
     const proposal = proposalIn(asked)
     if (proposal === undefined) return false
     const id = idOf(proposal)
-    if (!docket.items.get(id)?.isApproved || !this.#isOpen(id, proposal)) return false
-    return objectionTo(proposal.body.motion, this.outlook) === undefined
+    if (!proposalStore.items.get(id)?.isApproved || !this.#isOpen(id, proposal)) return false
+    return objectionTo(proposal.body.motion, this.view) === undefined
   }
 
   /**
@@ -311,7 +322,7 @@ export class Reconciler implements AsyncDisposable {
       )
     }
     if (change.type === 'pardon') {
-      const motions = this.resolved.duties.map(({ body }) => body.motion)
+      const motions = this.decidedState.duties.map(({ body }) => body.motion)
       return motions.some((motion) => motion.type === 'pardon' && motion.node === change.node)
     }
     const node = change.seat.signer
@@ -325,9 +336,9 @@ export class Reconciler implements AsyncDisposable {
 
   /** Returns whether the seat's node reports that it currently has this vote key. */
   #holds({ signer, body }: Seat): boolean {
-    const { log, seat } = this.#deps.lobby.cards.get(signer) ?? {}
+    const { log, seat } = this.#deps.rpc.cards.get(signer) ?? {}
     return (
-      log === this.minutes.log &&
+      log === this.progress.log &&
       seat !== undefined &&
       Buffer.compare(seat.body.voteKey, body.voteKey) === 0
     )
@@ -335,7 +346,7 @@ export class Reconciler implements AsyncDisposable {
 
   #put(change: Change): void {
     const {
-      looks,
+      loop,
       context: { clock, logger },
     } = this.#deps
     for (const [id, at] of this.#tries) if (at <= clock.now()) this.#tries.delete(id)
@@ -349,7 +360,7 @@ export class Reconciler implements AsyncDisposable {
         logger.log('debug', 'not decided', { key: change.key, error })
         const isOvertaken = codeOf(error) === 'ERR_CONSENSUS_SUPERSEDED'
         this.#tries.set(id, clock.now() + (isOvertaken ? 0 : RETRY_MS))
-        if (isOvertaken && this.consensus.status.height > times.after) looks.wake()
+        if (isOvertaken && this.consensus.status.height > times.after) loop.wake()
       },
     )
   }
@@ -359,11 +370,11 @@ export class Reconciler implements AsyncDisposable {
       state,
       context: { membership, clock, seed },
     } = this.#deps
-    for (const duty of this.resolved.duties) {
+    for (const duty of this.decidedState.duties) {
       const { motion, nonce } = duty.body
       const isOwn = duty.signer === this.#self
       if (motion.type === 'exclude' && motion.node !== this.#self) {
-        if (!isOwn && clock.now() < this.#appliedAt + DEPUTY_MS) continue
+        if (!isOwn && clock.now() < this.#appliedAt + PROPOSER_GRACE_MS) continue
         await mandatedOf(membership).exclude(motion.node, motion.lastNumber)
       } else if (motion.type === 'rotate' && isOwn) {
         const permits = permitsOf(duty)

@@ -17,7 +17,7 @@ import { handlersOf } from './handlers.ts'
 import { metricsOf } from './metrics.ts'
 import { standingOf, statusOf, warningsOf } from './describe.ts'
 import { policyIn } from './decided-state.ts'
-import { MEMBERS_FOR_A_LIAR, type Rule, SERVICE } from './terms.ts'
+import { BFT_MEMBERS_MIN, type Rule, SERVICE } from './terms.ts'
 
 /** How long to wait for connected members that may still be opening the log. */
 const VOTERS_MS = 20_000
@@ -26,26 +26,27 @@ export async function createConsensusComponent(
   context: NodeContext,
   { autoApprove }: { readonly autoApprove: readonly Rule[] },
 ): Promise<RunningComponent<Commands>> {
-  const chamber = new LogManager(context, autoApprove)
-  await chamber.load()
-  const status = (): LogStatus | undefined => chamber.council && statusOf(chamber, chamber.council)
+  const manager = new LogManager(context, autoApprove)
+  await manager.load()
+  const status = (): LogStatus | undefined =>
+    manager.reconciler && statusOf(manager, manager.reconciler)
   return {
-    handlers: handlersOf(chamber),
-    judge: judgeOf(chamber),
-    start: () => chamber.start(),
-    isBusy: () => chamber.isInUse,
-    offers: () => (chamber.isInUse ? [{ service: SERVICE }] : []),
+    handlers: handlersOf(manager),
+    judge: judgeOf(manager),
+    start: () => manager.start(),
+    isBusy: () => manager.isInUse,
+    offers: () => (manager.isInUse ? [{ service: SERVICE }] : []),
     // A node without a quorum still counts as healthy.
     checks: () => {
-      const message = chamber.failure ?? status()?.message ?? 'nothing so far'
-      return [{ name: 'decisions', ok: chamber.failure === undefined, message }]
+      const message = manager.failure ?? status()?.message ?? 'nothing so far'
+      return [{ name: 'decisions', ok: manager.failure === undefined, message }]
     },
-    metrics: () => metricsOf(status(), chamber.council?.barred.length ?? 0),
+    metrics: () => metricsOf(status(), manager.reconciler?.barred.length ?? 0),
     status: () =>
-      chamber.council
-        ? { fields: { decisions: status() }, warnings: warningsOf(chamber.council) }
+      manager.reconciler
+        ? { fields: { decisions: status() }, warnings: warningsOf(manager.reconciler) }
         : { fields: {} },
-    [Symbol.asyncDispose]: () => chamber[Symbol.asyncDispose](),
+    [Symbol.asyncDispose]: () => manager[Symbol.asyncDispose](),
   }
 }
 
@@ -54,8 +55,8 @@ export async function createConsensusComponent(
  * result.
  */
 export function checkJudges(members: readonly NodeId[], there: readonly NodeId[]): void {
-  if (members.length < MEMBERS_FOR_A_LIAR) {
-    throw new NotReadyError(`a final result takes ${MEMBERS_FOR_A_LIAR} full nodes`)
+  if (members.length < BFT_MEMBERS_MIN) {
+    throw new NotReadyError(`a final result takes ${BFT_MEMBERS_MIN} full nodes`)
   }
   const count = members.filter((node) => there.includes(node)).length
   const quorum = quorumOf(members.length)
@@ -63,27 +64,27 @@ export function checkJudges(members: readonly NodeId[], there: readonly NodeId[]
     throw new NotReadyError(`a final result takes ${quorum} votes, and ${count} can vote now`)
 }
 
-function judgeOf(chamber: LogManager): Judge {
+function judgeOf(manager: LogManager): Judge {
   return {
-    standingOf: (node) => standingOf(chamber.council, node),
-    policy: (name) => policyIn(chamber.resolved, name),
+    standingOf: (node) => standingOf(manager.reconciler, node),
+    policy: (name) => policyIn(manager.decidedState, name),
     verifyFinally: async (task, options) => {
-      const { fabric, membership } = chamber.context
+      const { fabric, membership } = manager.context
       const connected = [membership.node, ...fabric.peers.map(({ peer }) => peer)]
-      if (!chamber.founding.adopted)
-        checkJudges(fullNodesIn(chamber.state).slice(0, MEMBERS_MAX), connected)
-      const council = await chamber.convene(options)
-      const { consensus } = council
-      checkJudges(council.deciders, connected)
-      const canVote = (): boolean => council.voters.length >= consensus.status.quorum
-      await chamber.looks.until(canVote, { ...options, withinMs: VOTERS_MS })
-      checkJudges(council.deciders, council.voters)
+      if (!manager.bootstrap.adopted)
+        checkJudges(fullNodesIn(manager.state).slice(0, MEMBERS_MAX), connected)
+      const reconciler = await manager.ensureLog(options)
+      const { consensus } = reconciler
+      checkJudges(reconciler.deciders, connected)
+      const canVote = (): boolean => reconciler.voters.length >= consensus.status.quorum
+      await manager.loop.until(canVote, { ...options, withinMs: VOTERS_MS })
+      checkJudges(reconciler.deciders, reconciler.voters)
       const { output, certificate } = await consensus.verifyFinally(task, options)
       return { output, certificate: encodeResultCertificate(certificate) }
     },
     report: async (bytes, options = {}) => {
       const evidence = decodeEvidence(bytes)
-      await (await chamber.convene(options)).consensus.report(evidence, options)
+      await (await manager.ensureLog(options)).consensus.report(evidence, options)
     },
   }
 }

@@ -7,22 +7,25 @@ import { type Crypto, type MandatedState, nodeIdOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { GENESIS_DATA_BYTES_MAX, MEMBERS_MAX } from '../constants.ts'
 import { GENESIS, type LogGenesis, proveLineage } from '../core/lineage.ts'
-import { liarsMaxOf, quorumOf } from '../core/members.ts'
+import { faultsMaxOf, quorumOf } from '../core/members.ts'
 import { demand, isSigned, kind, signed, type Signed } from '../core/signed.ts'
 import { decode, HASH, type Hash, integer, list, struct } from '../wire.ts'
 import type { Card } from './peer-rpc.ts'
-import { RESOLVED, type DecidedState } from './decided-state.ts'
+import { DECIDED_STATE, type DecidedState } from './decided-state.ts'
 
 /** The `data` of a genesis. */
-export interface Beginning {
+export interface GenesisData {
   /** The generation starts at 1, and grows whenever operators abandon a log. */
   readonly generation: number
-  readonly resolved: DecidedState
+  readonly decidedState: DecidedState
 }
-export const BEGINNING = struct<Beginning>({ generation: integer(1), resolved: RESOLVED })
+export const GENESIS_DATA = struct<GenesisData>({
+  generation: integer(1),
+  decidedState: DECIDED_STATE,
+})
 
-export const beginningOf = ({ data }: LogGenesis): Beginning =>
-  decode(BEGINNING, data, GENESIS_DATA_BYTES_MAX)
+export const genesisDataOf = ({ data }: LogGenesis): GenesisData =>
+  decode(GENESIS_DATA, data, GENESIS_DATA_BYTES_MAX)
 
 /** A founder's signature on the id of the log. */
 export const PLEDGE = kind('pledge', HASH)
@@ -32,7 +35,7 @@ export interface SignedGenesis {
   readonly genesis: LogGenesis
   readonly pledges: readonly Signed<Hash>[]
 }
-export const CHARTER = struct<SignedGenesis>({
+export const SIGNED_GENESIS = struct<SignedGenesis>({
   genesis: GENESIS,
   pledges: list(signed(PLEDGE), MEMBERS_MAX),
 })
@@ -60,7 +63,7 @@ export function verifySignedGenesis(
 ): Hash {
   const { log } = proveLineage(crypto, { genesis, changes: [] })
   demand(genesis.name === network, 'the log is of another network')
-  beginningOf(genesis)
+  genesisDataOf(genesis)
   const founders = foundersOf(genesis)
   for (const pledge of pledges) {
     const isGood = pledge.body === log && founders.includes(pledge.signer)
@@ -74,7 +77,7 @@ export function verifySignedGenesis(
 /** Returns whether `nodes` includes more than f members, so that at least one is honest. */
 export function hasHonest(nodes: readonly NodeId[], members: readonly NodeId[]): boolean {
   const count = members.filter((node) => nodes.includes(node)).length
-  return count > Math.max(0, liarsMaxOf(members.length))
+  return count > Math.max(0, faultsMaxOf(members.length))
 }
 
 type Progress = Pick<Card, 'log' | 'height'>
@@ -116,9 +119,9 @@ export function isOfNetwork(
     since.set(nodeIdOf(statement.node), (at + 1) * 1_000)
   }
   const founders = foundersOf(genesis)
-  const elders = full.filter((node) => (since.get(node) ?? 0) <= genesis.foundedAt)
+  const earlyNodes = full.filter((node) => (since.get(node) ?? 0) <= genesis.foundedAt)
   return (
     founders.every((node) => since.has(node)) &&
-    elders.slice(0, MEMBERS_MAX).every((node) => founders.includes(node))
+    earlyNodes.slice(0, MEMBERS_MAX).every((node) => founders.includes(node))
   )
 }

@@ -7,7 +7,7 @@
 export const SERVICE = 'mycelium-consensus'
 
 /** The number of members needed to tolerate one Byzantine fault. */
-export const MEMBERS_FOR_A_LIAR = 4
+export const BFT_MEMBERS_MIN = 4
 
 /** A policy whose value is a whole number. */
 export interface Policy {

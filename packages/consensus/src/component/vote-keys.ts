@@ -5,7 +5,7 @@ import type { Seat } from '../core/members.ts'
 import { createSeat } from '../documents.ts'
 import { openVoteFolder } from '../vote-folder.ts'
 import type { VoteStore } from '../vote-store.ts'
-import { homeOf } from './store/files.ts'
+import { stateFolderOf } from './store/files.ts'
 
 export interface VoteKey {
   readonly votes: VoteStore & AsyncDisposable
@@ -26,7 +26,7 @@ export class VoteKeys implements AsyncDisposable {
   }
 
   #folderOf(generation: number): string {
-    return join(homeOf(this.#context), `votes-${generation}`)
+    return join(stateFolderOf(this.#context), `votes-${generation}`)
   }
 
   open(generation: number): Promise<VoteKey> {

@@ -6,7 +6,7 @@
  */
 import type { NodeId } from '@mycelium/interface'
 import { MEMBERS_MAX } from '../constants.ts'
-import { liarsMaxOf } from './members.ts'
+import { faultsMaxOf } from './members.ts'
 
 /** How long a member is unreachable before it counts as absent. A daemon restarts in less. */
 export const ABSENT_MS = 15_000
@@ -53,11 +53,11 @@ export class Absences {
     now: number,
   ): boolean {
     const { membersCount, fullNodesCount } = counts
-    const promised = liarsMaxOf(Math.min(Math.max(membersCount, fullNodesCount), MEMBERS_MAX))
+    const promised = faultsMaxOf(Math.min(Math.max(membersCount, fullNodesCount), MEMBERS_MAX))
     return (
       this.absent(now).includes(node) &&
       membersCount > (this.#contacts.get(node)?.membersCountMin ?? Infinity) &&
-      liarsMaxOf(membersCount - 1) >= promised
+      faultsMaxOf(membersCount - 1) >= promised
     )
   }
 }

@@ -11,7 +11,7 @@ import {
   type DecisionCertificate,
   type Roster,
 } from './certificate.ts'
-import { liarsMaxOf } from './members.ts'
+import { faultsMaxOf } from './members.ts'
 import { SEAL_PROOF_BYTES_MAX } from './results/bounds.ts'
 import type { IsFinal, Sealed } from './results/certificate.ts'
 import { SEAL, SPEC, type Spec } from './results/documents.ts'
@@ -27,7 +27,7 @@ export const SEAL_ENTRY: Codec<Omit<Sealed, 'sealProof'>> = struct({
  * @param members - those at the seal's height, so a requester cannot choose former members
  */
 export const isFinalAmong = (members: readonly NodeId[], { workers, liarsMax }: Spec): boolean =>
-  liarsMax >= liarsMaxOf(members.length) && workers.every((node) => members.includes(node))
+  liarsMax >= faultsMaxOf(members.length) && workers.every((node) => members.includes(node))
 
 /** Decodes the certificate of a seal's decision, without verifying it. */
 export function decisionOf({ sealProof }: Sealed): DecisionCertificate {

@@ -23,12 +23,12 @@ export const vacantSeatOf = (node: NodeId): Seat => ({
 export const isVacant = ({ body }: Seat): boolean => body.voteKey.every((byte) => byte === 0)
 
 /** Returns f, the number of Byzantine members that this many members tolerate. */
-export const liarsMaxOf = (count: number): number => Math.floor((count - 1) / 3)
+export const faultsMaxOf = (count: number): number => Math.floor((count - 1) / 3)
 /**
  * Returns the quorum size, such that two quorums share an honest member. 2f+1 ensures that only for
  * exactly 3f+1 members.
  */
-export const quorumOf = (count: number): number => Math.floor((count + liarsMaxOf(count)) / 2) + 1
+export const quorumOf = (count: number): number => Math.floor((count + faultsMaxOf(count)) / 2) + 1
 
 export const sortSeats = (seats: readonly Seat[]): Seat[] =>
   seats.toSorted((one, other) => (one.signer < other.signer ? -1 : 1))

@@ -13,7 +13,7 @@ import { openBlock, votesOf, type Batch, type Block, type Decided, type Quorum }
 import { VOTE, type Vote } from './certificate.ts'
 import { send, type Context } from './effects.ts'
 import type { Ledger } from './ledger.ts'
-import { isVacant, liarsMaxOf, type Seat } from './members.ts'
+import { isVacant, faultsMaxOf, type Seat } from './members.ts'
 import type { Ballot, Note, Proof, Propose, RoundMessage } from './messages.ts'
 import type { Pool } from './pool.ts'
 import { draftBatch, isAcceptable } from './proposal.ts'
@@ -139,7 +139,7 @@ export class Round {
   act(): void {
     if (!this.isSeated) return
     const { now, viewMs, connected } = this.#context
-    const isCalled = this.tally.voterCount > liarsMaxOf(this.#seats.length)
+    const isCalled = this.tally.voterCount > faultsMaxOf(this.#seats.length)
     if (this.view === 1 && this.#own.size === 0 && !isCalled && !this.#pool.hasWork()) {
       this.deadline = undefined
       return

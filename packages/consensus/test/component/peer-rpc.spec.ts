@@ -12,7 +12,7 @@ it('tells of a new card at the next look if the transport took no word of it', a
   const { transports } = createMemoryTransports({ clock }, nodes)
   let log: string | undefined = undefined
   const [founder, other] = transports.map((transport) => {
-    const lobby = new PeerRpc({
+    const rpc = new PeerRpc({
       clock,
       transport,
       logger: { log: () => {} },
@@ -21,16 +21,16 @@ it('tells of a new card at the next look if the transport took no word of it', a
       answer: () => Promise.resolve(undefined),
       heard: () => Promise.resolve(),
     })
-    lobby.start()
-    return lobby
+    rpc.start()
+    return rpc
   }) as [PeerRpc, PeerRpc]
-  other.look(nodes)
+  other.poll(nodes)
   await other.settled()
 
   log = 'ab'.repeat(32)
   // As a fabric does for a moment after the other, whose component was off, has refused a stream.
   const send = vi.spyOn(transports[0]!, 'send').mockReturnValueOnce(false)
-  for (let looks = 0; looks < 3; looks++) founder.look(nodes)
+  for (let polls = 0; polls < 3; polls++) founder.poll(nodes)
   await vi.waitFor(() => expect(other.cards.get(nodes[0]!)?.log).toBe(log))
   expect(send).toHaveBeenCalledTimes(2)
 })

@@ -5,20 +5,20 @@ import {
   mandateOf,
   maySeat,
   objectionTo,
-  type Outlook,
-  outlookOf,
+  type NetworkView,
+  networkViewOf,
   ruleFor,
 } from '../../src/component/proposal-checks.ts'
-import { type Motion, PROPOSAL_BODY, wordsOf } from '../../src/component/proposal.ts'
-import { NOTHING_RESOLVED, decidedStateAfter } from '../../src/component/decided-state.ts'
+import { type Motion, PROPOSAL_BODY, describeMotion } from '../../src/component/proposal.ts'
+import { INITIAL_STATE, decidedStateAfter } from '../../src/component/decided-state.ts'
 import { DAY_MS } from '../../src/constants.ts'
 import { encodeMemberChange } from '../../src/core/members.ts'
 import { type Author, sign } from '../../src/core/signed.ts'
 import { authorOf, networkOfFour, type PaperNetwork, seatOf, stateBy } from './network-kit.ts'
 
-const outlookOn = ({ state, all }: PaperNetwork): Outlook =>
-  outlookOf(state, [], {
-    resolved: NOTHING_RESOLVED,
+const viewOn = ({ state, all }: PaperNetwork): NetworkView =>
+  networkViewOf(state, [], {
+    decidedState: INITIAL_STATE,
     deciders: all.map(({ node }) => node),
     barred: [],
     liars: [],
@@ -31,10 +31,10 @@ const exclusionOf = ({ node }: Author, lastNumber = 0): Motion => ({
 })
 
 it('signs no mandate that adds or drops a member or a permit', async () => {
-  const outlook = outlookOn(await networkOfFour())
-  const { members, permits } = mandateOf(outlook)
+  const view = viewOn(await networkOfFour())
+  const { members, permits } = mandateOf(view)
   const objection = (changes: object): string | undefined =>
-    objectionTo({ type: 'membership', mandate: { members, permits, ...changes } }, outlook)
+    objectionTo({ type: 'membership', mandate: { members, permits, ...changes } }, view)
   expect(objection({})).toBeUndefined()
   for (const changes of [
     { members: [...members, authorOf().node] },
@@ -48,8 +48,7 @@ it('signs no mandate that adds or drops a member or a permit', async () => {
 
 it('signs no exclusion that undoes admissions, or leaves room for later facts', async () => {
   const net = await networkOfFour()
-  const signs = (last: number): boolean =>
-    !objectionTo(exclusionOf(net.all[0], last), outlookOn(net))
+  const signs = (last: number): boolean => !objectionTo(exclusionOf(net.all[0], last), viewOn(net))
   expect([2, 3, 4].map(signs)).toEqual([false, true, false])
 })
 
@@ -62,27 +61,29 @@ it('lets no node put its exclusion off by stating what is decided or known', asy
     expiresAt: 0,
     motion: exclusionOf(c),
   }
-  const resolved = decidedStateAfter(NOTHING_RESOLVED, sign(a, PROPOSAL_BODY, body))
+  const decidedState = decidedStateAfter(INITIAL_STATE, sign(a, PROPOSAL_BODY, body))
   stateBy(net.state, d, { kind: 'node-revoked', node: c.signer.publicKey, reason: 'removed' })
   stateBy(net.state, d, { kind: 'authority-added', node: b.signer.publicKey })
-  expect(objectionTo(exclusionOf(d), { ...outlookOn(net), resolved })).toBeUndefined()
+  expect(objectionTo(exclusionOf(d), { ...viewOn(net), decidedState })).toBeUndefined()
 })
 
 it('has no rule for an exclusion without evidence, nor for the end of the quorum', async () => {
   const net = await networkOfFour()
   const [honest, liar] = net.all
-  const outlook = { ...outlookOn(net), liars: [liar.node] }
-  expect(ruleFor(exclusionOf(liar), outlook)).toBe('exclude-proven')
-  expect(ruleFor(exclusionOf(honest), outlook)).toBeUndefined()
-  expect(ruleFor({ type: 'membership', mandate: undefined }, outlook)).toBeUndefined()
+  const view = { ...viewOn(net), liars: [liar.node] }
+  expect(ruleFor(exclusionOf(liar), view)).toBe('exclude-proven')
+  expect(ruleFor(exclusionOf(honest), view)).toBeUndefined()
+  expect(ruleFor({ type: 'membership', mandate: undefined }, view)).toBeUndefined()
   expect(
-    objectionTo({ type: 'policy', name: 'membership', value: 'authority' }, outlook),
+    objectionTo({ type: 'policy', name: 'membership', value: 'authority' }, view),
   ).toBeDefined()
 })
 
 it('shows neither control characters nor sentences of a proposer', () => {
-  expect(wordsOf({ type: 'policy', name: '\u001b[2J', value: '1\n' })).toBe('policy ??2J 1?')
-  expect(wordsOf({ type: 'policy', name: 'a.b', value: '1: run x' })).toBe('policy a.b 1??run?x')
+  expect(describeMotion({ type: 'policy', name: '\u001b[2J', value: '1\n' })).toBe('policy ??2J 1?')
+  expect(describeMotion({ type: 'policy', name: 'a.b', value: '1: run x' })).toBe(
+    'policy a.b 1??run?x',
+  )
 })
 
 it('bounds the vote keys that one node gets in a day', () => {

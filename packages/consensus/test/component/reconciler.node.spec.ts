@@ -12,7 +12,7 @@ import { Reconciler, type ReconcilerDeps } from '../../src/component/reconciler.
 import { ProposalStore } from '../../src/component/store/proposals.ts'
 import { type Card, PeerRpc, PEER_MESSAGE_BYTES } from '../../src/component/peer-rpc.ts'
 import { statusOf, warningsOf } from '../../src/component/describe.ts'
-import { NOTHING_RESOLVED } from '../../src/component/decided-state.ts'
+import { INITIAL_STATE } from '../../src/component/decided-state.ts'
 import { ABSENT_MS } from '../../src/core/absences.ts'
 import { checkLineage, createSeat } from '../../src/index.ts'
 import { Group } from '../group-kit.ts'
@@ -20,7 +20,7 @@ import { Group } from '../group-kit.ts'
 const STEP_MS = 250
 
 interface Running {
-  readonly council: Reconciler
+  readonly reconciler: Reconciler
   readonly deps: ReconcilerDeps
   readonly stop: () => Promise<void>
 }
@@ -32,7 +32,7 @@ class Network {
   readonly #folder = mkdtempSync(join(tmpdir(), 'council-'))
   readonly #full = new Set<number>()
   readonly #running = new Map<number, Running>()
-  readonly #looking = new Set<Promise<void>>()
+  readonly #running = new Set<Promise<void>>()
 
   constructor(founders: number, others: number) {
     this.#group = new Group(founders, others)
@@ -57,7 +57,7 @@ class Network {
   /** As the first machine sees them. */
   get members(): number[] {
     const { machines } = this.#group
-    return this.at(0).council.deciders.map((id) => machines.findIndex(({ node }) => node === id))
+    return this.at(0).reconciler.deciders.map((id) => machines.findIndex(({ node }) => node === id))
   }
 
   async start(...indexes: number[]): Promise<void> {
@@ -77,7 +77,7 @@ class Network {
   async pass(ms: number): Promise<void> {
     for (let left = ms; left > 0; left -= STEP_MS) {
       await this.#group.clock.advance(STEP_MS)
-      await Promise.all(this.#looking)
+      await Promise.all(this.#running)
       await setImmediate()
     }
   }
@@ -108,15 +108,15 @@ class Network {
       ...{ clock, logger, signer, folder, random: createSeededRandom(index) },
       ...{ transport: () => transport, membership: { node }, audit: { append: () => {} } },
     }
-    const lobby = new PeerRpc({
+    const rpc = new PeerRpc({
       ...{ clock, logger, signal, transport: this.#lobbies.transports[index]! },
       ...{ card, answer: async () => undefined, heard: async () => {} },
     })
     return {
       ...{
-        lobby,
-        looks: new ReconcileLoop(context, { name: 'consensus', intervalMs: 1_000, signal }),
-        docket: new ProposalStore(folder),
+        rpc,
+        loop: new ReconcileLoop(context, { name: 'consensus', intervalMs: 1_000, signal }),
+        proposalStore: new ProposalStore(folder),
         rules: [],
       },
       context: context as unknown as NodeContext,
@@ -130,28 +130,34 @@ class Network {
     const { log } = checkLineage({ genesis, changes: [] })
     const seat = createSeat(machine)
     const ended = new AbortController()
-    const card = () => ({ log, seat, height: council.minutes.height, approved: [], rejected: [] })
-    const deps = this.#deps(index, ended.signal, card)
-    const council: Reconciler = new Reconciler(deps, {
-      charter: { genesis, pledges: [] },
-      key: { seat, votes: Object.assign(machine.votes, { [Symbol.asyncDispose]: async () => {} }) },
-      minutes: { log, height: 0, resolved: NOTHING_RESOLVED, isBound: false, decided: [] },
+    const card = () => ({
+      log,
+      seat,
+      height: reconciler.progress.height,
+      approved: [],
+      rejected: [],
     })
-    await council.start()
-    deps.lobby.start()
-    const looking = deps.looks.run(async () => {
-      const look = council.look()
-      this.#looking.add(look)
-      await look
-      this.#looking.delete(look)
-      deps.lobby.look([...this.#full].map((one) => this.node(one)))
+    const deps = this.#deps(index, ended.signal, card)
+    const reconciler: Reconciler = new Reconciler(deps, {
+      signedGenesis: { genesis, pledges: [] },
+      key: { seat, votes: Object.assign(machine.votes, { [Symbol.asyncDispose]: async () => {} }) },
+      progress: { log, height: 0, decidedState: INITIAL_STATE, isBound: false, decided: [] },
+    })
+    await reconciler.start()
+    deps.rpc.start()
+    const running = deps.loop.run(async () => {
+      const pass = reconciler.reconcile()
+      this.#running.add(pass)
+      await pass
+      this.#running.delete(pass)
+      deps.rpc.poll([...this.#full].map((one) => this.node(one)))
     })
     const stop = async (): Promise<void> => {
       ended.abort()
-      await looking
-      await council[Symbol.asyncDispose]()
+      await running
+      await reconciler[Symbol.asyncDispose]()
     }
-    return { council, deps, stop }
+    return { reconciler, deps, stop }
   }
 }
 
@@ -172,13 +178,13 @@ it('keeps its quorum when two of four machines are installed anew, one after ano
   await network.start(5)
   await network.pass(2 * ABSENT_MS)
   expect(network.members).toEqual([0, 1, 4, 5])
-  expect(warningsOf(network.at(0).council)).toEqual([])
+  expect(warningsOf(network.at(0).reconciler)).toEqual([])
 
   // A member that was replaced is added again if it returns.
   await network.start(3)
   await network.pass(2 * ABSENT_MS)
   expect(network.members).toEqual([0, 1, 3, 4, 5])
-  expect(network.at(0).council.voters).toHaveLength(5)
+  expect(network.at(0).reconciler.voters).toHaveLength(5)
 })
 
 it.for([
@@ -190,9 +196,9 @@ it.for([
   await network.start(...added)
   await network.pass(4 * ABSENT_MS)
   expect(network.members).toEqual([...Array(founders).keys(), ...added])
-  const { council, deps } = network.at(0)
-  expect(statusOf(deps, council).message).toContain('1 unreachable, 0 more may fail')
-  expect(warningsOf(council)).toMatchObject([
+  const { reconciler, deps } = network.at(0)
+  expect(statusOf(deps, reconciler).message).toContain('1 unreachable, 0 more may fail')
+  expect(warningsOf(reconciler)).toMatchObject([
     { message: expect.stringContaining(network.node(1)), fix: expect.stringContaining('revoke') },
   ])
 })

@@ -2,7 +2,7 @@ import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
 import { MEMBERS_MAX } from '../../src/constants.ts'
 import { ABSENT_MS, Absences } from '../../src/core/absences.ts'
-import { liarsMaxOf } from '../../src/core/members.ts'
+import { faultsMaxOf } from '../../src/core/members.ts'
 
 const nodes = (count: number): NodeId[] =>
   Array.from({ length: count }, (_, at) => `${at}` as NodeId)
@@ -39,7 +39,7 @@ it('replaces an absent member only if another was added during its absence', () 
 it('never tolerates fewer faulty nodes than before, or than all full nodes would', () => {
   for (let members = 2; members <= MEMBERS_MAX; members++) {
     for (let full = 1; full <= MEMBERS_MAX; full++) {
-      const isSafe = liarsMaxOf(members - 1) >= Math.max(liarsMaxOf(members), liarsMaxOf(full))
+      const isSafe = faultsMaxOf(members - 1) >= Math.max(faultsMaxOf(members), faultsMaxOf(full))
       expect([members, full, isReplaced(after(members - 1, members), members, full)]).toEqual([
         members,
         full,

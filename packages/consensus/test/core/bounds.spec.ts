@@ -7,7 +7,7 @@ import * as limits from '../../src/constants.ts'
 import type { Header } from '../../src/core/certificate.ts'
 import type { Effect } from '../../src/core/effects.ts'
 import type { Entry } from '../../src/core/entry.ts'
-import { encodeMemberChange, liarsMaxOf, quorumOf, seatsAfter } from '../../src/core/members.ts'
+import { encodeMemberChange, faultsMaxOf, quorumOf, seatsAfter } from '../../src/core/members.ts'
 import { decodeMessage, encodeMessage, type Message } from '../../src/core/messages.ts'
 import type { Spec } from '../../src/core/results/documents.ts'
 import { Parcel } from '../../src/core/quotas.ts'
@@ -32,8 +32,8 @@ function notarizes(entries: readonly Entry[], header: Partial<Header> = {}, view
 describe('members', () => {
   test('two quorums share an honest member, and the honest are a quorum', () => {
     for (let count = 1; count <= 31; count++) {
-      expect(2 * quorumOf(count) - count).toBeGreaterThan(liarsMaxOf(count))
-      expect(count - liarsMaxOf(count)).toBeGreaterThanOrEqual(quorumOf(count))
+      expect(2 * quorumOf(count) - count).toBeGreaterThan(faultsMaxOf(count))
+      expect(count - faultsMaxOf(count)).toBeGreaterThanOrEqual(quorumOf(count))
     }
   })
 

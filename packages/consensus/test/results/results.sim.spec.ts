@@ -4,7 +4,7 @@ import { promisify } from 'node:util'
 import { runSeeds } from '@mycelium/simulator'
 import { expect, it } from 'vitest'
 import * as results from '../../sim/results.sim.ts'
-import { TRICKS } from '../../sim/results/liar.ts'
+import { TRICKS } from '../../sim/results/byzantine-peer.ts'
 import { MISTAKES } from '../../sim/results/mistakes.ts'
 
 const timeout = 180_000

@@ -59,7 +59,7 @@ export function planTasks({ machines, classes, claims, volumes }: StorageObjects
     const name = `pvc-${uid}`
     return isOurs && !byName.has(name) ? [provision(name, claim, kind, nodes)] : []
   })
-  return [...forClaims, ...volumes.flatMap((volume) => upkeep(volume, nodes))]
+  return [...forClaims, ...volumes.flatMap((volume) => maintenance(volume, nodes))]
 }
 
 const referenceTo = (kind: Reference['kind'], { name, namespace, uid }: Metadata): Reference => ({
@@ -137,7 +137,7 @@ function expansion(claim: PersistentVolumeClaim, volume: PersistentVolume | unde
  * Plans access changes and deletion for a provisioned PersistentVolume. The volume behind a
  * hand-written one is never shared or erased.
  */
-function upkeep(volume: PersistentVolume, nodes: readonly NodeId[]): Task[] {
+function maintenance(volume: PersistentVolume, nodes: readonly NodeId[]): Task[] {
   const { name, annotations, finalizers = [], deletionTimestamp, resourceVersion } = volume.metadata
   const handle = handleOf(volume)
   if (!handle || annotations?.[MADE_BY] !== DRIVER) return []
@@ -145,14 +145,14 @@ function upkeep(volume: PersistentVolume, nodes: readonly NodeId[]): Task[] {
   const path = `${VOLUMES}/${name}`
   const phase = volume.status?.phase
   const metadata = { resourceVersion, finalizers: finalizers.filter((one) => one !== FINALIZER) }
-  const letGo: Step[] = finalizers.includes(FINALIZER)
+  const removeFinalizer: Step[] = finalizers.includes(FINALIZER)
     ? [{ type: 'patch', path, body: { metadata } }]
     : []
   const ending = (steps: Step[]): Task[] => [{ ...task, steps, reason: 'VolumeFailedDelete' }]
   if (phase === 'Released' && volume.spec?.persistentVolumeReclaimPolicy === 'Delete')
-    return ending([{ type: 'erase' }, ...letGo, { type: 'delete', path }])
+    return ending([{ type: 'erase' }, ...removeFinalizer, { type: 'delete', path }])
   // Revoke all access now, because nobody will revoke it for machines that leave later.
   if (deletionTimestamp !== undefined && phase !== 'Bound')
-    return ending([{ type: 'allow', nodes: [] }, ...letGo])
+    return ending([{ type: 'allow', nodes: [] }, ...removeFinalizer])
   return [{ ...task, steps: [{ type: 'allow', nodes }], reason: 'VolumeAccessFailed' }]
 }

@@ -10,7 +10,7 @@ import {
   renderTable,
 } from '@mycelium/component/cli'
 import type { DataClass } from '../core/placement.ts'
-import { carryOut, type VolumeView } from './commands.ts'
+import { execute, type VolumeView } from './commands.ts'
 import { countInSync } from './metrics.ts'
 import { parseSize, renderBehind, renderSize } from './sizes.ts'
 import type { VolumeChange } from './volumes.ts'
@@ -65,7 +65,7 @@ export const ACTIONS = {
       on,
       allow,
     }
-    const view = await carryOut('volume.create', input, at(typed, context))
+    const view = await execute('volume.create', input, at(typed, context))
     for (const warning of view.warnings ?? []) context.note(`Warning: ${warning}`)
     const how = view.isEncrypted ? ', encrypted' : ''
     return say(context, 'create', view, [
@@ -74,7 +74,7 @@ export const ACTIONS = {
     ])
   },
   async list(typed, context) {
-    const { volumes } = await carryOut('volume.list', {}, at(typed, context))
+    const { volumes } = await execute('volume.list', {}, at(typed, context))
     const rows = volumes.map((view) => [
       view.name,
       renderSize(view.sizeBytes),
@@ -89,21 +89,21 @@ export const ACTIONS = {
     return say(context, 'list', { volumes }, lines)
   },
   async show(typed, context) {
-    const view = await carryOut('volume.show', { name: typed.name }, at(typed, context))
+    const view = await execute('volume.show', { name: typed.name }, at(typed, context))
     return say(context, 'show', view, linesOf(view))
   },
   async change(typed, context) {
     const { name, copies, on, allow } = typed
     if ((copies ?? on ?? allow) === undefined)
       throw new UsageError('say what is to change: --copies, --on or --allow')
-    const view = await carryOut('volume.change', { name, copies, on, allow }, at(typed, context))
+    const view = await execute('volume.change', { name, copies, on, allow }, at(typed, context))
     return say(context, 'change', view, [
       `volume ${name} is changed, and its copies follow: mycelium volume show ${name}`,
     ])
   },
   async resize(typed, context) {
     const { name, size = '' } = typed
-    const view = await carryOut(
+    const view = await execute(
       'volume.resize',
       { name, sizeBytes: parseSize(size) },
       at(typed, context),
@@ -115,13 +115,13 @@ export const ACTIONS = {
     ])
   },
   async scrub(typed, context) {
-    const result = await carryOut('volume.scrub', { name: typed.name }, at(typed, context))
+    const result = await execute('volume.scrub', { name: typed.name }, at(typed, context))
     say(context, 'scrub', result, [`volume ${typed.name} is scrubbed: ${findingsOf(result)}`])
     return result.lostBytes > 0 ? EXIT_FAILED : EXIT_OK
   },
   async 'accept-loss'(typed, context) {
     const { name, from } = typed
-    const result = await carryOut('volume.accept-loss', { name, from }, at(typed, context))
+    const result = await execute('volume.accept-loss', { name, from }, at(typed, context))
     return say(context, 'accept-loss', { name, ...result }, [
       `volume ${name} goes on with the replica on ${result.node}`,
       `It was ${renderBehind(result.lost)}, and those writes are lost.`,
@@ -130,7 +130,7 @@ export const ACTIONS = {
   },
   async delete(typed, context) {
     const { name } = typed
-    await carryOut('volume.delete', { name }, at(typed, context))
+    await execute('volume.delete', { name }, at(typed, context))
     return say(context, 'delete', { name }, [`volume ${name} is deleted, with its data`])
   },
   async mount(typed, context) {

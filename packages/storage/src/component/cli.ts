@@ -45,7 +45,7 @@ export const addVolume: AddCommand = (program, act) => {
       }),
     )
   }
-  addWishes(add('create').requiredOption('--size <size>', SIZE))
+  addPlacementOptions(add('create').requiredOption('--size <size>', SIZE))
     .option(
       '--copies-min <count>',
       'pause writes while fewer replicas are in sync (default: 1)',
@@ -64,7 +64,7 @@ export const addVolume: AddCommand = (program, act) => {
   add('list')
   add('show')
   add('resize').requiredOption('--size <size>', SIZE)
-  addWishes(add('change'))
+  addPlacementOptions(add('change'))
   add('scrub')
   add('accept-loss').option(
     '--from <node>',
@@ -98,7 +98,7 @@ const addRelay: AddCommand = (program, act) => {
     )
 }
 
-function addWishes(command: Command): Command {
+function addPlacementOptions(command: Command): Command {
   return command
     .option(
       '--copies <count>',

@@ -182,4 +182,4 @@ export const VOLUME_COMMANDS = {
 } as const satisfies CommandSpecs
 
 /** Sends a volume command to the daemon. */
-export const carryOut: Client<typeof VOLUME_COMMANDS> = clientOf(VOLUME_COMMANDS)
+export const execute: Client<typeof VOLUME_COMMANDS> = clientOf(VOLUME_COMMANDS)

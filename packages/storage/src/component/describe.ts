@@ -1,7 +1,7 @@
 import { type CheckedCopy, type CheckedRecord, fallbacksOf, isAnswering } from '../core/findings.ts'
 import type { WaitReason } from '../core/owner-state.ts'
 import { type CopyState, isInSync } from '../core/record.ts'
-import type { Answer } from './peer-rpc.ts'
+import type { PeerResponse } from './peer-rpc.ts'
 import type { VolumeView } from './commands.ts'
 import type { VolumeDefinition } from './definition.ts'
 import { countInSync } from './metrics.ts'
@@ -27,7 +27,7 @@ const TROUBLES: Readonly<Record<CopyState, readonly string[]>> = {
 /** Builds a volume's status from its definition, its lease and the replica checks. */
 export function describeVolume(
   { name, id, copies, dataClass, keys, allow, belongsTo, scrub }: VolumeDefinition,
-  { record, holder, isUsed, isOpening, dataPath, waitsFor }: LeaseState & Answer<'use'>,
+  { record, holder, isUsed, isOpening, dataPath, waitsFor }: LeaseState & PeerResponse<'use'>,
   replicas: Pick<ReplicaChecks, 'checked'>,
 ): VolumeView {
   const checked = record && replicas.checked({ id, record })

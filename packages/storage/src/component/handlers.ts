@@ -16,7 +16,7 @@ import type { VolumeStore } from './store.ts'
 import { describeVolume } from './describe.ts'
 import type { LeaseHolderClient } from './lease-holder-client.ts'
 import type { OpenVolumes } from './open-volumes.ts'
-import { goOnWithStale, lostWith } from './losses.ts'
+import { promoteStaleReplica, lostWith } from './losses.ts'
 import type { Members } from './members.ts'
 import type { ReplicaChecks } from './replica-checks.ts'
 import { renderSize } from './sizes.ts'
@@ -39,10 +39,10 @@ export interface HandlersDeps extends KeyHolder {
   readonly clock: Clock
   readonly logger: Logger
   readonly engine: EmbeddedEngine
-  readonly calls: PeerRpc
+  readonly rpc: PeerRpc
   readonly definitions: VolumeStore
   readonly holders: LeaseHolderClient
-  readonly holdings: OpenVolumes
+  readonly openVolumes: OpenVolumes
   readonly members: Members
   readonly replicas: ReplicaChecks
   /** Aborts when the component stops. */
@@ -139,14 +139,18 @@ export class Handlers implements Volumes {
       throw new UsageError(`volume ${name} has ${renderSize(record.sizeBytes)}, and can only grow`)
     }
     await this.#refuseGrowth(name, record, sizeBytes - record.sizeBytes, signal)
-    await this.#deps.holders.insist(volume, { type: 'resize', sizeBytes }, signal)
+    await this.#deps.holders.performWithRetry(volume, { type: 'resize', sizeBytes }, signal)
     return await this.#view(volume, signal)
   }
 
   async scrub(name: string, options: AbortOptions): Promise<ScrubResult> {
     const signal = this.#asAuthority(options)
     const { volume } = await this.#find(name, signal)
-    const { scrubbed } = await this.#deps.holders.insist(volume, { type: 'scrub' }, signal)
+    const { scrubbed } = await this.#deps.holders.performWithRetry(
+      volume,
+      { type: 'scrub' },
+      signal,
+    )
     return scrubResult.parse(scrubbed)
   }
 
@@ -156,7 +160,7 @@ export class Handlers implements Volumes {
   ): Promise<ResultOf<(typeof VOLUME_COMMANDS)['volume.accept-loss']>> {
     const signal = this.#asAuthority(options)
     const { volume } = await this.#find(name, signal, { needsCopy: false })
-    const { node, behind } = await goOnWithStale(this.#deps, { volume, from }, signal)
+    const { node, behind } = await promoteStaleReplica(this.#deps, { volume, from }, signal)
     this.#deps.logger.log('warn', 'a loss of writes was accepted', {
       volume: name,
       node,
@@ -171,7 +175,7 @@ export class Handlers implements Volumes {
   }
 
   async attach(name: string, options: AttachOptions = {}): Promise<UsedVolume> {
-    const { self, holders, holdings, members } = this.#deps
+    const { self, holders, openVolumes, members } = this.#deps
     const signal = this.#signal(options)
     const { volume, record } = await this.#find(name, signal, { needsCopy: options.wait !== true })
     if (!members.usersOf(volume).includes(self)) {
@@ -183,7 +187,7 @@ export class Handlers implements Volumes {
     if ((options.resume ?? record.continuity) !== record.continuity)
       throw new StorageWritesLostError(name)
     const key = keyOf(volume, this.#deps)
-    return await holdings.attach(volume, (until) => holders.acquire(volume, options, until), {
+    return await openVolumes.attach(volume, (until) => holders.acquire(volume, options, until), {
       ...options,
       ...(key && { key }),
       signal,
@@ -203,14 +207,18 @@ export class Handlers implements Volumes {
   async irreplaceable(options: AbortOptions): Promise<string[]> {
     const { self, definitions, holders, members } = this.#deps
     const signal = this.#signal(options)
-    const isHeir = (node: NodeId): boolean => node !== self && members.isReached(node)
+    const isOtherReachable = (node: NodeId): boolean => node !== self && members.isReached(node)
     const found: string[] = []
     for (const { id, name, keys = {} } of await definitions.list({ signal })) {
-      const { record } = await holders.standing(id, signal)
+      const { record } = await holders.leaseState(id, signal)
       const inSync = record?.copies.filter(isInSync).map(({ node }) => node) ?? []
-      if (inSync.includes(self) && !inSync.some(isHeir)) found.push(`the data of volume ${name}`)
+      if (inSync.includes(self) && !inSync.some(isOtherReachable))
+        found.push(`the data of volume ${name}`)
       // Only authorities can share a key with other nodes.
-      if (self in keys && !members.authorities.some((node) => isHeir(node) && node in keys))
+      if (
+        self in keys &&
+        !members.authorities.some((node) => isOtherReachable(node) && node in keys)
+      )
         found.push(`the key of volume ${name}`)
     }
     return found
@@ -222,14 +230,14 @@ export class Handlers implements Volumes {
 
   /** Returns a new volume's status, with a warning for each node whose disk is overcommitted. */
   async #viewOfNew(volume: VolumeDefinition, signal: AbortSignal): Promise<VolumeView> {
-    const { calls, holders, holdings, replicas } = this.#deps
+    const { rpc, holders, openVolumes, replicas } = this.#deps
     const { id } = volume
-    const standing = await holders.standing(id, signal)
-    if (standing.record) replicas.noteCreated({ id, record: standing.record })
-    const view = describeVolume(volume, { ...standing, ...holdings.useOf(id) }, replicas)
-    const asking = (standing.record?.copies ?? []).map(async ({ node }) => {
+    const leaseState = await holders.leaseState(id, signal)
+    if (leaseState.record) replicas.noteCreated({ id, record: leaseState.record })
+    const view = describeVolume(volume, { ...leaseState, ...openVolumes.useOf(id) }, replicas)
+    const asking = (leaseState.record?.copies ?? []).map(async ({ node }) => {
       // Nodes of older releases do not answer this.
-      const room = await calls.ask(node, { type: 'room' }, signal).catch(() => undefined)
+      const room = await rpc.ask(node, { type: 'room' }, signal).catch(() => undefined)
       if (room === undefined || room.unwrittenBytes <= room.freeBytes) return []
       return [
         `the volumes on ${node} can grow by ${renderSize(room.unwrittenBytes)}, and its disk has ` +
@@ -251,10 +259,10 @@ export class Handlers implements Volumes {
     signal: AbortSignal,
   ): Promise<void> {
     const { members } = this.#deps
-    const keepers = copies
+    const replicaNodes = copies
       .filter(({ node, isLeaving }) => !isLeaving && members.isReached(node))
       .map(({ node }) => node)
-    const measured = await members.measure(members.describe(keepers), signal)
+    const measured = await members.measure(members.describe(replicaNodes), signal)
     const tight = measured.find(({ freeBytes }) => freeBytes < addedBytes)
     if (tight === undefined) return
     throw new NotReadyError(
@@ -320,18 +328,18 @@ export class Handlers implements Volumes {
     signal: AbortSignal,
     { needsCopy } = { needsCopy: true },
   ): Promise<{ volume: VolumeDefinition; record: VolumeRecord }> {
-    const { definitions, holders, holdings, replicas } = this.#deps
+    const { definitions, holders, openVolumes, replicas } = this.#deps
     const volume = await definitions.find(name, { signal })
-    const standing = await holders.standing(volume.id, signal)
-    if (standing.record && needsCopy)
-      await replicas.findOne({ id: volume.id, record: standing.record }, signal)
+    const leaseState = await holders.leaseState(volume.id, signal)
+    if (leaseState.record && needsCopy)
+      await replicas.findOne({ id: volume.id, record: leaseState.record }, signal)
     const { state, message } = describeVolume(
       volume,
-      { ...standing, ...holdings.useOf(volume.id) },
+      { ...leaseState, ...openVolumes.useOf(volume.id) },
       replicas,
     )
-    if (standing.record && !(needsCopy && state === 'unavailable'))
-      return { volume, record: standing.record }
+    if (leaseState.record && !(needsCopy && state === 'unavailable'))
+      return { volume, record: leaseState.record }
     throw new NotReadyError(`volume ${name} is ${state}: ${message}`)
   }
 
@@ -341,18 +349,18 @@ export class Handlers implements Volumes {
     signal: AbortSignal,
     silent = new Set<NodeId>(),
   ): Promise<VolumeView> {
-    const { calls, holders, holdings, members, replicas } = this.#deps
+    const { rpc, holders, openVolumes, members, replicas } = this.#deps
     const { id } = volume
-    const standing = await holders.standing(id, signal)
-    const { holder, record } = standing
+    const leaseState = await holders.leaseState(id, signal)
+    const { holder, record } = leaseState
     const checking = record && replicas.check({ id, record }, signal, silent)
     const said =
       holder !== undefined && members.isReached(holder) && !silent.has(holder)
-        ? await calls.ask(holder, { type: 'use', id }, signal).catch(() => void silent.add(holder))
+        ? await rpc.ask(holder, { type: 'use', id }, signal).catch(() => void silent.add(holder))
         : undefined
-    const use = said ?? { ...holdings.useOf(id), isUsed: holder !== undefined }
+    const use = said ?? { ...openVolumes.useOf(id), isUsed: holder !== undefined }
     await checking
-    return describeVolume(volume, { ...standing, ...use }, replicas)
+    return describeVolume(volume, { ...leaseState, ...use }, replicas)
   }
 
   #check({ copies, on = [], allow = [] }: VolumeChange, copiesMin: number): void {
@@ -365,11 +373,11 @@ export class Handlers implements Volumes {
     if (copies !== undefined && copies < members.copiesLeast) {
       throw new UsageError(`the policy volumes.copies asks for ${members.copiesLeast} copies`)
     }
-    const stranger = [...on, ...allow].find(
+    const unknownNode = [...on, ...allow].find(
       (node) => !members.all.includes(node as NodeId) && !members.isRemoved(node),
     )
-    if (stranger !== undefined)
-      throw new UsageError(`${stranger} is no member that this node knows: see mycelium nodes`)
+    if (unknownNode !== undefined)
+      throw new UsageError(`${unknownNode} is no member that this node knows: see mycelium nodes`)
   }
 
   #asAuthority(options: AbortOptions | undefined): AbortSignal {

@@ -3,7 +3,7 @@ import type { Clock, FencingLease, FencingLeases, NodeId } from '@mycelium/inter
 import { pause } from '@mycelium/interface/system'
 import type { VolumeEngine } from '../volume-engine.ts'
 import { leaseNameOf } from '../volume-leases.ts'
-import type { Answer, PeerRpc, Errand } from './peer-rpc.ts'
+import type { PeerResponse, PeerRpc, VolumeJob } from './peer-rpc.ts'
 import type { VolumeDefinition } from './definition.ts'
 import type { VolumeStore } from './store.ts'
 import { type LeaseState, leaseStateOf } from './lease-state.ts'
@@ -13,12 +13,12 @@ const AGAIN_MS = 500
 /** How long to wait for a holder. It exceeds every lease TTL, so a holder that remains is alive. */
 const PATIENCE_MS = 70_000
 
-interface HoldersDeps {
+interface LeaseHolderClientDeps {
   readonly self: NodeId
   readonly clock: Clock
   readonly leases: FencingLeases
   readonly engine: VolumeEngine
-  readonly calls: PeerRpc
+  readonly rpc: PeerRpc
   readonly definitions: Pick<VolumeStore, 'change'>
 }
 
@@ -27,13 +27,13 @@ interface HoldersDeps {
  * a failed node.
  */
 export class LeaseHolderClient {
-  readonly #deps: HoldersDeps
+  readonly #deps: LeaseHolderClientDeps
 
-  constructor(deps: HoldersDeps) {
+  constructor(deps: LeaseHolderClientDeps) {
     this.#deps = deps
   }
 
-  async standing(id: string, signal: AbortSignal): Promise<LeaseState> {
+  async leaseState(id: string, signal: AbortSignal): Promise<LeaseState> {
     return leaseStateOf(await this.#deps.leases.read(leaseNameOf(id), { signal }))
   }
 
@@ -49,23 +49,25 @@ export class LeaseHolderClient {
     const over = new AbortController()
     const signal = AbortSignal.any([given, over.signal])
     const acquiring = this.#deps.engine.acquire(volume.id, { ...options, signal })
-    const urge = async (): Promise<void> => {
+    const askToYield = async (): Promise<void> => {
       for (
         const since = this.#deps.clock.now();
         !signal.aborted;
         await pause(AGAIN_MS, signal, this.#deps.clock)
       ) {
-        await this.#urge(volume, since, signal).catch((error: unknown) => wait || over.abort(error))
+        await this.#askToYield(volume, since, signal).catch(
+          (error: unknown) => wait || over.abort(error),
+        )
       }
     }
-    void urge()
+    void askToYield()
     return await acquiring.finally(() => over.abort())
   }
 
   /** Removes a volume's record and its reachable replicas. */
   async remove(volume: VolumeDefinition, signal: AbortSignal): Promise<void> {
     for (const since = this.#deps.clock.now(); ; await pause(AGAIN_MS, signal, this.#deps.clock)) {
-      await this.#urge(volume, since, signal)
+      await this.#askToYield(volume, since, signal)
       try {
         return await this.#deps.engine.remove(volume.id, { signal })
       } catch (error) {
@@ -78,27 +80,27 @@ export class LeaseHolderClient {
   /** Runs a job on the lease holder, or here if there is none. It stores the result of a scrub. */
   async perform(
     volume: VolumeDefinition,
-    errand: Errand,
+    job: VolumeJob,
     signal: AbortSignal,
-  ): Promise<Answer<'errand'>> {
-    const { self, calls, clock, definitions } = this.#deps
-    const { holder = self } = await this.standing(volume.id, signal)
-    const answer = await calls.ask(holder, { type: 'errand', id: volume.id, errand }, signal)
+  ): Promise<PeerResponse<'errand'>> {
+    const { self, rpc, clock, definitions } = this.#deps
+    const { holder = self } = await this.leaseState(volume.id, signal)
+    const answer = await rpc.ask(holder, { type: 'errand', id: volume.id, errand: job }, signal)
     const scrub = answer.scrubbed && { at: Math.floor(clock.unixMs()), ...answer.scrubbed }
     if (scrub) await definitions.change(volume, (now) => ({ ...now, scrub }), { signal })
     return answer
   }
 
   /** Works like {@link perform}, but retries, so it survives a change of holder. */
-  async insist(
+  async performWithRetry(
     volume: VolumeDefinition,
-    errand: Errand,
+    job: VolumeJob,
     signal: AbortSignal,
-  ): Promise<Answer<'errand'>> {
+  ): Promise<PeerResponse<'errand'>> {
     const { clock } = this.#deps
     for (let since: number | undefined; ; await pause(AGAIN_MS, signal, this.#deps.clock)) {
       try {
-        return await this.perform(volume, errand, signal)
+        return await this.perform(volume, job, signal)
       } catch (error) {
         since ??= clock.now()
         const isFinal = signal.aborted || codeOf(error) === 'ERR_STORAGE_NOT_FOUND'
@@ -110,11 +112,15 @@ export class LeaseHolderClient {
   /**
    * Asks the holder to yield the lease. Rejects if the volume is in use or the wait is too long.
    */
-  async #urge({ id, name }: VolumeDefinition, since: number, signal: AbortSignal): Promise<void> {
-    const { self, calls, clock } = this.#deps
-    const { holder } = await this.standing(id, signal)
+  async #askToYield(
+    { id, name }: VolumeDefinition,
+    since: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { self, rpc, clock } = this.#deps
+    const { holder } = await this.leaseState(id, signal)
     if (holder === undefined) return
-    const use = await calls.ask(holder, { type: 'give-way', id }, signal).catch(() => undefined)
+    const use = await rpc.ask(holder, { type: 'give-way', id }, signal).catch(() => undefined)
     if (use?.isUsed) {
       const where = holder === self ? 'this node. To do:' : `${holder}. To do: there,`
       throw new ConflictError(

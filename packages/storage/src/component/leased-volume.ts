@@ -2,7 +2,7 @@ import type { FencingLease, Logger } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { giveUp } from '../volume-leases.ts'
 
-interface HoldInit<Opened> {
+interface LeasedVolumeInit<Opened> {
   /**
    * The time allowed for a clean close. Then the lease is released anyway, which the volume
    * tolerates like a crash.
@@ -24,7 +24,7 @@ export class LeasedVolume<Opened extends AsyncDisposable> {
   lease: FencingLease | undefined
   isOpen = false
 
-  constructor(init: HoldInit<Opened>) {
+  constructor(init: LeasedVolumeInit<Opened>) {
     this.ended = new Promise((resolve) => {
       this.signal.addEventListener('abort', () => resolve(this.#close(init)))
     })
@@ -44,7 +44,7 @@ export class LeasedVolume<Opened extends AsyncDisposable> {
     await this.ended
   }
 
-  async #close({ closeMs, logger }: HoldInit<Opened>): Promise<void> {
+  async #close({ closeMs, logger }: LeasedVolumeInit<Opened>): Promise<void> {
     const opened = await this.opened.catch(() => undefined)
     const closed = new AbortController()
     void Promise.resolve(opened?.[Symbol.asyncDispose]())

@@ -4,7 +4,7 @@ import type { Clock } from '@mycelium/interface'
 import { within } from '@mycelium/interface/system'
 import { IMAGE_FILE, inspectCopy } from '../copy-folder.ts'
 import { isCopyName } from '../data-path.ts'
-import type { Answer } from './peer-rpc.ts'
+import type { PeerResponse } from './peer-rpc.ts'
 import { HUNG_MS } from './faults.ts'
 import { copiesFolderOf, listCopies } from './paths.ts'
 import { unlessAborted } from './waiting.ts'
@@ -15,7 +15,7 @@ const SCAN_INTERVAL_MS = 2_500
 const STAT_BLOCK_BYTES = 512
 
 /** Describes the replica of that name on this node's disk, whatever the record says. */
-export async function describeCopy(folder: string, name: string): Promise<Answer<'copy'>> {
+export async function describeCopy(folder: string, name: string): Promise<PeerResponse<'copy'>> {
   const found = await inspectCopy(join(copiesFolderOf(folder), name))
   return {
     disk: found?.isComplete ? found.disk : undefined,
@@ -51,7 +51,7 @@ export class LocalReplicas {
   }
 
   /** Lists the `disk` of every complete replica, from a scan that is a few seconds old at most. */
-  async inventory(): Promise<Answer<'inventory'>> {
+  async inventory(): Promise<PeerResponse<'inventory'>> {
     const { clock } = this.#deps
     if (this.#disks === undefined || clock.now() >= this.#scanAt) {
       this.#scanAt = Infinity
@@ -60,7 +60,7 @@ export class LocalReplicas {
     return { disks: await this.#disks }
   }
 
-  describe(name: string): Promise<Answer<'copy'>> {
+  describe(name: string): Promise<PeerResponse<'copy'>> {
     return this.#read(() => describeCopy(this.#deps.folder, name))
   }
 

@@ -27,7 +27,7 @@ export async function lostWith(
   signal: AbortSignal,
 ): Promise<string[]> {
   const losses = (await definitions.list({ signal })).map(async ({ id, name, keys = {} }) => {
-    const { record } = await holders.standing(id, signal)
+    const { record } = await holders.leaseState(id, signal)
     const inSync = record ? replicas.checked({ id, record }).copies.filter(isInSync) : []
     const others = inSync.filter((copy) => copy.node !== node && copy.finding !== 'removed')
     const hasKey = (one: string): boolean => one !== node && !members.isRemoved(one)
@@ -47,7 +47,7 @@ export async function lostWith(
  * @param from - its node; by default the one with the most recent replica
  * @returns that replica, as it was recorded before
  */
-export async function goOnWithStale(
+export async function promoteStaleReplica(
   { engine, holders, replicas }: LossDeps,
   { volume, from }: { readonly volume: VolumeDefinition; readonly from: string | undefined },
   signal: AbortSignal,

@@ -6,7 +6,7 @@ import type { NodeId } from '@mycelium/interface'
 import { COPIES_MAX } from '../constants.ts'
 import type { StorageTrust } from '../core/placement.ts'
 import type { KnownNode } from '../core/plan-volume.ts'
-import type { Answer, PeerRpc } from './peer-rpc.ts'
+import type { PeerResponse, PeerRpc } from './peer-rpc.ts'
 import type { VolumeDefinition } from './definition.ts'
 import { copiesFolderOf } from './paths.ts'
 import type { VolumesConfig } from './settings.ts'
@@ -20,7 +20,7 @@ const SERVICE = 'mycelium-volumes'
 const SCORES = { trusted: 1, unproven: 0.9, barred: 0 } as const
 
 type MembersDeps = Pick<NodeContext, 'membership' | 'members' | 'fabric' | 'folder' | 'trust'> &
-  Pick<SharedState, 'directory'> & { readonly calls: PeerRpc }
+  Pick<SharedState, 'directory'> & { readonly rpc: PeerRpc }
 
 /** The network's nodes as volumes see them: their permissions, reachability and free space. */
 export class Members {
@@ -113,13 +113,13 @@ export class Members {
     const answers = await Promise.allSettled(
       nodes.map(async (one) => ({
         ...one,
-        ...(await this.#deps.calls.ask(one.node, { type: 'figures' }, signal)),
+        ...(await this.#deps.rpc.ask(one.node, { type: 'figures' }, signal)),
       })),
     )
     return answers.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
   }
 
-  async ownFigures(): Promise<Answer<'figures'>> {
+  async ownFigures(): Promise<PeerResponse<'figures'>> {
     const { folder } = this.#deps
     // The replica directory may be on its own disk, and does not exist before the first replica.
     const { bavail, bsize } = await statfs(copiesFolderOf(folder)).catch(() => statfs(folder))

@@ -5,35 +5,35 @@ import type { EmbeddedEngine } from '../embedded-engine.ts'
 import { StorageBusyError } from '../errors.ts'
 import type { ReplicatedVolume } from '../replicated-volume.ts'
 import type { OpenOptions } from '../volume-engine.ts'
-import type { Answer, Errand } from './peer-rpc.ts'
+import type { PeerResponse, VolumeJob } from './peer-rpc.ts'
 import type { VolumeDefinition } from './definition.ts'
 import { LeasedVolume } from './leased-volume.ts'
 import type { UsedVolume } from './volumes.ts'
 import { unlessAborted } from './waiting.ts'
 
 /** The lease TTL for maintenance, which is how long a user waits if the maintaining node fails. */
-const TENDING_TTL_MS = 4_000
+const MAINTENANCE_TTL_MS = 4_000
 /** The time allowed for closing. Maintenance has nothing to flush, and a user may be waiting. */
-const CLOSE_MS = { tending: 200, use: 5_000 }
+const CLOSE_MS = { maintenance: 200, use: 5_000 }
 
-interface HoldingsDeps {
+interface OpenVolumesDeps {
   readonly logger: Logger
   readonly engine: EmbeddedEngine
 }
 
-interface Tended {
-  readonly hold: LeasedVolume<ReplicatedVolume>
-  errands: number
+interface Maintained {
+  readonly leased: LeasedVolume<ReplicatedVolume>
+  jobCount: number
 }
 
 /** The volumes that this node has open, either for a user or while maintenance jobs run. */
 export class OpenVolumes implements AsyncDisposable {
-  readonly #deps: HoldingsDeps
+  readonly #deps: OpenVolumesDeps
   readonly #used = new Map<string, LeasedVolume<UsedVolume>>()
-  readonly #tended = new Map<string, Tended>()
+  readonly #maintained = new Map<string, Maintained>()
   readonly #waiting = new Map<string, WaitReason | undefined>()
 
-  constructor(deps: HoldingsDeps) {
+  constructor(deps: OpenVolumesDeps) {
     this.#deps = deps
     deps.engine.addEventListener('waiting', ({ detail: { id, reason } }) => {
       if (this.has(id)) this.#waiting.set(id, reason)
@@ -41,21 +41,21 @@ export class OpenVolumes implements AsyncDisposable {
   }
 
   has(id: string): boolean {
-    return this.#used.has(id) || this.#tended.has(id)
+    return this.#used.has(id) || this.#maintained.has(id)
   }
 
-  useOf(id: string): Answer<'use'> {
-    const hold = this.#used.get(id)
+  useOf(id: string): PeerResponse<'use'> {
+    const leased = this.#used.get(id)
     const waitsFor = this.#waiting.get(id)
-    const isUsed = hold?.lease !== undefined && !hold.signal.aborted
+    const isUsed = leased?.lease !== undefined && !leased.signal.aborted
     const path = this.#deps.engine.dataPath
     const dataPath = path.kind === 'native' ? path.kind : `${path.kind}: ${path.reason}`
-    const isOpening = isUsed && !hold.isOpen
+    const isOpening = isUsed && !leased.isOpen
     return { isUsed, dataPath, ...(isOpening && { isOpening }), ...(waitsFor && { waitsFor }) }
   }
 
   async giveWay(id: string): Promise<void> {
-    await this.#tended.get(id)?.hold.end(new Error('a user wants the volume'))
+    await this.#maintained.get(id)?.leased.end(new Error('a user wants the volume'))
   }
 
   async attach(
@@ -72,7 +72,7 @@ export class OpenVolumes implements AsyncDisposable {
       )
     }
     options.signal.throwIfAborted()
-    const hold = new LeasedVolume<UsedVolume>({
+    const leased = new LeasedVolume<UsedVolume>({
       logger,
       closeMs: CLOSE_MS.use,
       acquire: (signal) => this.giveWay(id).then(() => acquire(signal)),
@@ -81,81 +81,84 @@ export class OpenVolumes implements AsyncDisposable {
         lease,
       }),
     })
-    this.#used.set(id, hold)
-    void hold.ended.then(() => this.#forget(this.#used, id))
-    const abort = (): void => void hold.end(options.signal.reason)
+    this.#used.set(id, leased)
+    void leased.ended.then(() => this.#forget(this.#used, id))
+    const abort = (): void => void leased.end(options.signal.reason)
     options.signal.addEventListener('abort', abort)
     try {
-      const used = await hold.opened
-      hold.signal.throwIfAborted()
-      return { ...used, [Symbol.asyncDispose]: () => hold.end() }
+      const used = await leased.opened
+      leased.signal.throwIfAborted()
+      return { ...used, [Symbol.asyncDispose]: () => leased.end() }
     } finally {
       options.signal.removeEventListener('abort', abort)
     }
   }
 
   /** Runs a job on a volume. Rejects if another node holds the lease, or this node loses it. */
-  async perform(id: string, errand: Errand, signal: AbortSignal): Promise<Answer<'errand'>> {
+  async perform(id: string, job: VolumeJob, signal: AbortSignal): Promise<PeerResponse<'errand'>> {
     signal.throwIfAborted()
     const used = this.#used.get(id)
     if (used) {
       if (used.lease === undefined) throw new StorageBusyError(`volume ${id}`)
       const { volume } = await unlessAborted(used.opened, signal)
-      return await carryOut(volume, errand, AbortSignal.any([signal, used.signal]))
+      return await execute(volume, job, AbortSignal.any([signal, used.signal]))
     }
-    const tended = this.#tended.get(id) ?? this.#tend(id)
-    const { hold } = tended
-    tended.errands++
+    const maintained = this.#maintained.get(id) ?? this.#openForMaintenance(id)
+    const { leased } = maintained
+    maintained.jobCount++
     try {
-      const volume = await unlessAborted(hold.opened, signal)
-      return await carryOut(volume, errand, AbortSignal.any([signal, hold.signal]))
+      const volume = await unlessAborted(leased.opened, signal)
+      return await execute(volume, job, AbortSignal.any([signal, leased.signal]))
     } finally {
-      if (--tended.errands === 0) await hold.end()
+      if (--maintained.jobCount === 0) await leased.end()
     }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const holds = [...this.#used.values(), ...[...this.#tended.values()].map(({ hold }) => hold)]
-    await Promise.all(holds.map((hold) => hold.end()))
+    const leasedVolumes = [
+      ...this.#used.values(),
+      ...[...this.#maintained.values()].map(({ leased }) => leased),
+    ]
+    await Promise.all(leasedVolumes.map((leased) => leased.end()))
   }
 
-  #tend(id: string): Tended {
+  #openForMaintenance(id: string): Maintained {
     const { engine, logger } = this.#deps
-    const hold = new LeasedVolume({
+    const leased = new LeasedVolume({
       logger,
-      closeMs: CLOSE_MS.tending,
-      acquire: (signal) => engine.acquire(id, { ttlMs: TENDING_TTL_MS, wait: false, signal }),
+      closeMs: CLOSE_MS.maintenance,
+      acquire: (signal) => engine.acquire(id, { ttlMs: MAINTENANCE_TTL_MS, wait: false, signal }),
       open: async (writer, signal) => {
         // Maintenance changes no data, so a user whose daemon is restarting can resume afterwards.
         const { continuity: resume } = await engine.status(id, { signal })
         return await engine.open(id, { writer }, { resume, signal })
       },
     })
-    const tended = { hold, errands: 0 }
-    this.#tended.set(id, tended)
-    void hold.ended.then(() => this.#forget(this.#tended, id))
-    return tended
+    const maintained = { leased, jobCount: 0 }
+    this.#maintained.set(id, maintained)
+    void leased.ended.then(() => this.#forget(this.#maintained, id))
+    return maintained
   }
 
-  #forget(holds: Map<string, unknown>, id: string): void {
-    holds.delete(id)
+  #forget(leasedVolumes: Map<string, unknown>, id: string): void {
+    leasedVolumes.delete(id)
     this.#waiting.delete(id)
   }
 }
 
-async function carryOut(
+async function execute(
   volume: ReplicatedVolume,
-  errand: Errand,
+  job: VolumeJob,
   signal: AbortSignal,
-): Promise<Answer<'errand'>> {
-  switch (errand.type) {
+): Promise<PeerResponse<'errand'>> {
+  switch (job.type) {
     case 'scrub':
       return { scrubbed: await volume.scrub({ signal }) }
     case 'move':
-      await volume.moveTo(errand.nodes as readonly NodeId[], { signal })
+      await volume.moveTo(job.nodes as readonly NodeId[], { signal })
       return {}
     case 'resize':
-      if (errand.sizeBytes > volume.sizeBytes) await volume.resize(errand.sizeBytes, { signal })
+      if (job.sizeBytes > volume.sizeBytes) await volume.resize(job.sizeBytes, { signal })
       return {}
   }
 }

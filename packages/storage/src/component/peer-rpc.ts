@@ -25,7 +25,7 @@ const errand = z.discriminatedUnion('type', [
   z.object({ type: z.literal('resize'), sizeBytes: z.int() }),
   z.object({ type: z.literal('scrub') }),
 ])
-const question = z.discriminatedUnion('type', [
+const request = z.discriminatedUnion('type', [
   z.object({ type: z.literal('figures') }),
   z.object({ type: z.literal('inventory') }),
   z.object({ type: z.literal('room') }),
@@ -40,7 +40,7 @@ const use = z.object({
   dataPath: z.string(),
   waitsFor: waitReason.optional(),
 })
-const ANSWERS = {
+const RESPONSES = {
   figures: z.object({
     freeBytes: z.number().min(0),
     load: z.number().min(0).max(1),
@@ -57,32 +57,32 @@ const ANSWERS = {
 const refusal = z.object({ refusal: z.string() })
 
 /** A maintenance job for the node that has a volume open. */
-export type Errand = z.output<typeof errand>
-export type Question = z.output<typeof question>
-export type Answer<Type extends Question['type'] = Question['type']> = z.output<
-  (typeof ANSWERS)[Type]
+export type VolumeJob = z.output<typeof errand>
+export type PeerRequest = z.output<typeof request>
+export type PeerResponse<Type extends PeerRequest['type'] = PeerRequest['type']> = z.output<
+  (typeof RESPONSES)[Type]
 >
 
-interface CallsDeps {
+interface PeerRpcDeps {
   readonly self: NodeId
   readonly channels: BulkChannelProvider
   /** Handles a request. `signal` aborts when the caller has gone. */
-  answer(from: NodeId, question: Question, signal: AbortSignal): Promise<Answer>
+  answer(from: NodeId, request: PeerRequest, signal: AbortSignal): Promise<PeerResponse>
 }
 
 export class PeerRpc {
-  readonly #deps: CallsDeps
+  readonly #deps: PeerRpcDeps
 
-  constructor(deps: CallsDeps) {
+  constructor(deps: PeerRpcDeps) {
     this.#deps = deps
   }
 
   /** Sends a request to a node, which may be this one. Only a job may take long. */
-  async ask<Asked extends Question>(
+  async ask<Asked extends PeerRequest>(
     node: NodeId,
     asked: Asked,
     signal: AbortSignal,
-  ): Promise<Answer<Asked['type']>> {
+  ): Promise<PeerResponse<Asked['type']>> {
     const ask = (until: AbortSignal): Promise<unknown> =>
       node === this.#deps.self
         ? this.#deps.answer(node, asked, until)
@@ -91,7 +91,7 @@ export class PeerRpc {
     const { data } = refusal.safeParse(answer)
     if (data) throw new Error(`${node} says: ${data.refusal}`)
     // SAFETY: it is the schema for this type.
-    return ANSWERS[asked.type].parse(answer) as Answer<Asked['type']>
+    return RESPONSES[asked.type].parse(answer) as PeerResponse<Asked['type']>
   }
 
   /** Serves requests until `signal` aborts. */
@@ -112,7 +112,7 @@ export class PeerRpc {
     }
   }
 
-  async #call(node: NodeId, asked: Question, signal: AbortSignal): Promise<unknown> {
+  async #call(node: NodeId, asked: PeerRequest, signal: AbortSignal): Promise<unknown> {
     const channel = await within(ANSWER_MS, signal, (until) =>
       this.#deps.channels.open(node, PURPOSE, { signal: until }),
     )
@@ -132,7 +132,7 @@ export class PeerRpc {
     const gone = new AbortController()
     try {
       const messages = channel.receive()
-      const asked = question.parse(await next(messages))
+      const asked = request.parse(await next(messages))
       const ended = Promise.allSettled([messages.next()]).then(() => gone.abort())
       const answer = await this.#deps
         .answer(channel.remote, asked, gone.signal)

@@ -6,8 +6,8 @@ import {
   type KnownNode,
   Outages,
   planVolume,
-  stewardOf,
-  type Tending,
+  maintainerOf,
+  type Maintenance,
 } from '../core/plan-volume.ts'
 import { copyOn, isInSync } from '../core/record.ts'
 import type { VolumeView } from './commands.ts'
@@ -52,13 +52,13 @@ export class Reconciler {
   readonly #end = new AbortController()
   readonly #outages = new Outages()
   readonly #running: Promise<unknown>
-  #standing: LeaseState | undefined
+  #leaseState: LeaseState | undefined
   #readAt = -Infinity
   #changedAt = 0
   #failedAt = -Infinity
   #measured: { readonly at: number; readonly nodes: readonly KnownNode[] } | undefined
   #job: Job | undefined
-  #told = ''
+  #loggedTrouble = ''
   /** The replica of this node that was last found missing, and when. */
   #missed: { readonly disk: string; readonly at: number } | undefined
   volume: VolumeDefinition
@@ -70,26 +70,26 @@ export class Reconciler {
     const { signal } = this.#end
     const init = { ...VOLUME_LOOP, signal }
     this.#running = Promise.all([
-      new ReconcileLoop(deps, init).run(() => this.#look(signal)),
+      new ReconcileLoop(deps, init).run(() => this.#reconcile(signal)),
       new ReconcileLoop(deps, init).run(() => this.#checkReplicas(signal)),
     ])
   }
 
   /** The volume's status, from cached data only. */
   get view(): VolumeView | undefined {
-    const { holdings, replicas } = this.#deps
+    const { openVolumes, replicas } = this.#deps
     return (
-      this.#standing &&
+      this.#leaseState &&
       describeVolume(
         this.volume,
-        { ...this.#standing, ...holdings.useOf(this.volume.id) },
+        { ...this.#leaseState, ...openVolumes.useOf(this.volume.id) },
         replicas,
       )
     )
   }
 
   get recorded(): RecordedVolume | undefined {
-    const record = this.#standing?.record
+    const record = this.#leaseState?.record
     return record && { id: this.volume.id, record }
   }
 
@@ -143,13 +143,13 @@ export class Reconciler {
   /** Reads the lease. It polls, because lease watches are scarce and VMs need them. */
   async #read(signal: AbortSignal): Promise<void> {
     const { clock, holders } = this.#deps
-    const standing = await holders.standing(this.volume.id, signal)
+    const leaseState = await holders.leaseState(this.volume.id, signal)
     this.#readAt = clock.now()
-    if (standing.version !== this.#standing?.version) this.#changedAt = this.#readAt
-    this.#standing = standing
+    if (leaseState.version !== this.#leaseState?.version) this.#changedAt = this.#readAt
+    this.#leaseState = leaseState
   }
 
-  async #look(signal: AbortSignal): Promise<void> {
+  async #reconcile(signal: AbortSignal): Promise<void> {
     const { self, clock, members } = this.#deps
     const isAtRest =
       this.#job === undefined &&
@@ -158,22 +158,22 @@ export class Reconciler {
     if (!isAtRest) await this.#read(signal)
     const record = this.#checked
     if (record === undefined) return
-    this.#tell()
+    this.#logStateChange()
     const limitMs = this.#config.volumeReplaceSeconds * 1_000
     const answers = (node: NodeId): boolean =>
       record.copies.every((copy) => copy.node !== node || isAnswering(copy))
     const overdue = this.#outages.overdue(record, answers, { now: clock.now(), limitMs })
     const { authorities, serving } = members
     const able = serving.filter((node) => authorities.includes(node) && answers(node))
-    const tending =
-      stewardOf(record, able) === self ? await this.#plan(record, overdue, signal) : undefined
-    if (this.#job && this.#job.plan !== JSON.stringify(tending)) {
+    const maintenance =
+      maintainerOf(record, able) === self ? await this.#plan(record, overdue, signal) : undefined
+    if (this.#job && this.#job.plan !== JSON.stringify(maintenance)) {
       this.#job.end.abort()
       await this.#job.done
     }
     // Never start a job on a cached record.
-    if (tending && isAtRest) this.#readAt = -Infinity
-    else if (tending && this.#job === undefined && this.#isRested()) this.#begin(tending)
+    if (maintenance && isAtRest) this.#readAt = -Infinity
+    else if (maintenance && this.#job === undefined && this.#isRested()) this.#begin(maintenance)
     if (authorities.includes(self)) await this.#shareKey(signal)
   }
 
@@ -182,7 +182,7 @@ export class Reconciler {
     const restMs = this.volume.belongsTo === undefined ? REST_MS.plain : REST_MS.owned
     return (
       now - this.#failedAt >= AGAIN_MS &&
-      (this.#standing?.holder !== undefined || now - this.#changedAt >= restMs)
+      (this.#leaseState?.holder !== undefined || now - this.#changedAt >= restMs)
     )
   }
 
@@ -191,7 +191,7 @@ export class Reconciler {
     record: CheckedRecord,
     overdue: readonly NodeId[],
     signal: AbortSignal,
-  ): Promise<Tending | undefined> {
+  ): Promise<Maintenance | undefined> {
     const { clock, members } = this.#deps
     const { copies, dataClass, on, scrub, createdAt } = this.volume
     const scrubMs = this.#config.volumeScrubDays * DAY_MS
@@ -200,12 +200,12 @@ export class Reconciler {
     const isNew = (node: NodeId): boolean => copyOn(record, node) === undefined
     const isSilent = (node: NodeId): boolean =>
       record.copies.some((copy) => copy.node === node && copy.finding === 'silent')
-    const keepers = members
+    const replicaNodes = members
       .describe(record.copies.map(({ node }) => node))
       .map((one): KnownNode => (isSilent(one.node) ? { ...one, presence: 'away' } : one))
-    const planWith = (others: readonly KnownNode[]): Tending | undefined =>
+    const planWith = (others: readonly KnownNode[]): Maintenance | undefined =>
       planVolume(
-        { wish, record, overdue, isScrubDue, nodes: [...keepers, ...others] },
+        { wish, record, overdue, isScrubDue, nodes: [...replicaNodes, ...others] },
         members.trust,
       )
     const others = members
@@ -227,14 +227,14 @@ export class Reconciler {
     )
   }
 
-  #begin(tending: Tending): void {
+  #begin(maintenance: Maintenance): void {
     const end = new AbortController()
     const signal = AbortSignal.any([this.#end.signal, end.signal])
-    const plan = JSON.stringify(tending)
+    const plan = JSON.stringify(maintenance)
     this.#log('debug', 'a volume is tended', { plan })
     const work = async (): Promise<void> => {
       try {
-        const { scrubbed } = await this.#deps.holders.perform(this.volume, tending, signal)
+        const { scrubbed } = await this.#deps.holders.perform(this.volume, maintenance, signal)
         if (scrubbed) this.#log('info', 'a volume was scrubbed', scrubbed)
       } catch (error) {
         if (signal.aborted) return
@@ -264,14 +264,14 @@ export class Reconciler {
     if (key) await definitions.change(volume, (now) => sealedFor(now, key, due(now)), { signal })
   }
 
-  #tell(): void {
+  #logStateChange(): void {
     const { state = 'healthy', message: why = '', copies = [] } = this.view ?? {}
     // This lasts a moment after every start, and is not worth a warning.
     if (copies.some(({ isUnchecked }) => isUnchecked)) return
     const trouble = state === 'healthy' ? '' : why
-    if (trouble !== this.#told)
+    if (trouble !== this.#loggedTrouble)
       this.#log(trouble === '' ? 'info' : 'warn', 'state of a volume', { state, why })
-    this.#told = trouble
+    this.#loggedTrouble = trouble
   }
 
   #log(level: 'debug' | 'info' | 'warn', event: string, fields: object): void {

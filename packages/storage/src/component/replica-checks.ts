@@ -20,8 +20,8 @@ const REREAD_MS = 2_000
 
 interface ReplicaChecksDeps {
   readonly clock: Clock
-  readonly calls: Pick<PeerRpc, 'ask'>
-  readonly holders: Pick<LeaseHolderClient, 'standing'>
+  readonly rpc: Pick<PeerRpc, 'ask'>
+  readonly holders: Pick<LeaseHolderClient, 'leaseState'>
   readonly members: Pick<Members, 'isReached' | 'isRemoved'>
 }
 
@@ -162,11 +162,11 @@ export class ReplicaChecks {
   }
 
   #inventoryOf(node: NodeId, since: number, signal: AbortSignal): Inventory {
-    const { calls, clock } = this.#deps
+    const { rpc, clock } = this.#deps
     const known = this.#inventories.get(node)
     if (known && known.askedAt >= since) return known
     const askedAt = clock.now()
-    const disks = calls.ask(node, { type: 'inventory' }, signal).then(
+    const disks = rpc.ask(node, { type: 'inventory' }, signal).then(
       (answer) => new Set(answer.disks),
       () => new Set<string>(), // The request for each replica finds out why.
     )
@@ -180,9 +180,9 @@ export class ReplicaChecks {
     copy: CopyRecord,
     signal: AbortSignal,
   ): Promise<Finding | undefined> {
-    const { calls, clock } = this.#deps
+    const { rpc, clock } = this.#deps
     const askedAt = clock.now()
-    const finding = await calls
+    const finding = await rpc
       .ask(copy.node, { type: 'copy', name: copyName(id, record) }, signal)
       .then(({ disk }): Finding => (disk === copy.disk ? 'present' : 'missing'))
       .catch(() => undefined)
@@ -194,7 +194,9 @@ export class ReplicaChecks {
 
   /** A replica that was moved, refilled or deleted since its record was read is not missing. */
   async #isStillRecorded(id: string, copy: CopyRecord, signal: AbortSignal): Promise<boolean> {
-    return await within(REREAD_MS, signal, (until) => this.#deps.holders.standing(id, until)).then(
+    return await within(REREAD_MS, signal, (until) =>
+      this.#deps.holders.leaseState(id, until),
+    ).then(
       ({ record }) => copyOn(record, copy.node)?.disk === copy.disk,
       () => true,
     )

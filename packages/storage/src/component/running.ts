@@ -16,7 +16,7 @@ const RETRY_MS = 5_000
  * Starts the volume manager when the first volume appears. Other components may depend on this one
  * in a network that has no volumes.
  */
-class LazyPart implements AsyncDisposable {
+class LazyManager implements AsyncDisposable {
   readonly #context: VolumeManagerDeps
   readonly #config: VolumesConfig
   #loading: Promise<VolumeManager> | undefined
@@ -28,7 +28,7 @@ class LazyPart implements AsyncDisposable {
    * disk.
    */
   #startingSince: number | undefined
-  part: VolumeManager | undefined
+  manager: VolumeManager | undefined
   failure: string | undefined
 
   constructor(context: VolumeManagerDeps, config: VolumesConfig) {
@@ -50,13 +50,13 @@ class LazyPart implements AsyncDisposable {
 
   get faults(): readonly Fault[] {
     const { clock, folder } = this.#context
-    if (this.part) return this.part.faults
+    if (this.manager) return this.manager.faults
     if (clock.now() - (this.#startingSince ?? Infinity) >= HUNG_MS)
       return [diskFault('hung', folder)]
     return this.failure === undefined ? [] : [startFault(this.failure)]
   }
 
-  use<Result>(work: (part: VolumeManager) => Promise<Result>): Promise<Result> {
+  use<Result>(work: (manager: VolumeManager) => Promise<Result>): Promise<Result> {
     return this.#context.askState(async () => await work(await this.#load()))
   }
 
@@ -65,7 +65,7 @@ class LazyPart implements AsyncDisposable {
     await this.#mirror?.stop()
     await this.#loading?.catch(() => {}) // The caller that triggered the load got the error.
     this.#cancelRetry?.()
-    await this.part?.[Symbol.asyncDispose]()
+    await this.manager?.[Symbol.asyncDispose]()
   }
 
   #wake(): void {
@@ -83,7 +83,7 @@ class LazyPart implements AsyncDisposable {
     this.#loading ??= import('./volume-manager.ts')
       .then(async ({ VolumeManager }) => {
         this.#startingSince = this.#context.clock.now()
-        return (this.part = await VolumeManager.start(this.#context, this.#config))
+        return (this.manager = await VolumeManager.start(this.#context, this.#config))
       })
       .catch((error: unknown) => {
         this.#loading = this.#startingSince = undefined
@@ -97,13 +97,13 @@ export function createVolumes(
   context: VolumeManagerDeps,
   config: VolumesConfig,
 ): RunningComponent<typeof VOLUME_COMMANDS> {
-  const lazy = new LazyPart(context, config)
+  const lazy = new LazyManager(context, config)
   const volumes: Volumes = {
-    create: (...given) => lazy.use(({ desk }) => desk.create(...given)),
-    show: (...given) => lazy.use(({ desk }) => desk.show(...given)),
-    change: (...given) => lazy.use(({ desk }) => desk.change(...given)),
-    remove: (...given) => lazy.use(({ desk }) => desk.remove(...given)),
-    attach: (...given) => lazy.use(({ desk }) => desk.attach(...given)),
+    create: (...given) => lazy.use(({ handlers }) => handlers.create(...given)),
+    show: (...given) => lazy.use(({ handlers }) => handlers.show(...given)),
+    change: (...given) => lazy.use(({ handlers }) => handlers.change(...given)),
+    remove: (...given) => lazy.use(({ handlers }) => handlers.remove(...given)),
+    attach: (...given) => lazy.use(({ handlers }) => handlers.attach(...given)),
   }
   return {
     start: () => lazy.start(),
@@ -111,19 +111,20 @@ export function createVolumes(
     handlers: {
       'volume.create': (input, options) => volumes.create(input, options),
       'volume.list': (_, options) =>
-        lazy.use(async ({ desk }) => ({ volumes: await desk.list(options) })),
+        lazy.use(async ({ handlers }) => ({ volumes: await handlers.list(options) })),
       'volume.show': ({ name }, options) => volumes.show(name, options),
       'volume.change': async ({ name, ...change }, options) => {
         await volumes.change(name, change, options)
         return await volumes.show(name, options)
       },
       'volume.resize': ({ name, sizeBytes }, options) =>
-        lazy.use(({ desk }) => desk.resize(name, sizeBytes, options)),
-      'volume.scrub': ({ name }, options) => lazy.use(({ desk }) => desk.scrub(name, options)),
+        lazy.use(({ handlers }) => handlers.resize(name, sizeBytes, options)),
+      'volume.scrub': ({ name }, options) =>
+        lazy.use(({ handlers }) => handlers.scrub(name, options)),
       'volume.accept-loss': (input, options) =>
-        lazy.use(({ desk }) => desk.acceptLoss(input, options)),
+        lazy.use(({ handlers }) => handlers.acceptLoss(input, options)),
       'volume.delete': async ({ name }, options) => {
-        await lazy.use(({ desk }) => desk.refuseOwned(name, options))
+        await lazy.use(({ handlers }) => handlers.refuseOwned(name, options))
         await volumes.remove(name, options)
         return {}
       },
@@ -132,17 +133,17 @@ export function createVolumes(
       'volume.detach': ({ name }) => lazy.use(({ sockets }) => sockets.detach(name)),
     },
     irreplaceable: async () =>
-      lazy.isWanted ? await lazy.use(({ desk }) => desk.irreplaceable({})) : [],
+      lazy.isWanted ? await lazy.use(({ handlers }) => handlers.irreplaceable({})) : [],
     lostWith: async (node, options) =>
-      lazy.isWanted ? await lazy.use(({ desk }) => desk.lostWith(node, options)) : [],
+      lazy.isWanted ? await lazy.use(({ handlers }) => handlers.lostWith(node, options)) : [],
     faults: () => lazy.faults,
-    refresh: async () => await lazy.part?.refresh(),
-    isBusy: () => lazy.part?.isBusy ?? false,
-    offers: () => lazy.part?.offers ?? [],
-    metrics: () => volumeMetrics(lazy.part?.views ?? [], lazy.part?.nativeRequests),
-    status: () => ({ fields: lazy.part?.statusFields ?? {} }),
+    refresh: async () => await lazy.manager?.refresh(),
+    isBusy: () => lazy.manager?.isBusy ?? false,
+    offers: () => lazy.manager?.offers ?? [],
+    metrics: () => volumeMetrics(lazy.manager?.views ?? [], lazy.manager?.nativeRequests),
+    status: () => ({ fields: lazy.manager?.statusFields ?? {} }),
     checks: () => {
-      const message = lazy.part ? lazy.part.trouble : lazy.failure
+      const message = lazy.manager ? lazy.manager.trouble : lazy.failure
       return message === undefined ? [] : [{ name: 'volumes', ok: false, message }]
     },
     [Symbol.asyncDispose]: () => lazy[Symbol.asyncDispose](),

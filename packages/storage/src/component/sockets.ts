@@ -10,19 +10,19 @@ type Attach = (typeof VOLUME_COMMANDS)['volume.attach']
 
 /** The volumes that `volume.attach` serves on NBD sockets. */
 export class Sockets {
-  readonly #desk: Handlers
+  readonly #handlers: Handlers
   readonly #attached = new Map<string, UsedVolume>()
 
-  constructor(desk: Handlers) {
-    this.#desk = desk
+  constructor(handlers: Handlers) {
+    this.#handlers = handlers
   }
 
   async attach(input: InputOf<Attach>, options: AbortOptions): Promise<ResultOf<Attach>> {
     const { name, resume, checkBlank, ...how } = input
     let used = this.#attached.get(name)
     if (used === undefined || used.continuity !== resume) {
-      await this.#desk.refuseOwned(name, options)
-      used = await this.#desk.attach(name, {
+      await this.#handlers.refuseOwned(name, options)
+      used = await this.#handlers.attach(name, {
         ...how,
         ...options,
         ...(resume !== undefined && { resume }),

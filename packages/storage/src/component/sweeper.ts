@@ -55,13 +55,13 @@ export class Sweeper {
    * were since erased or are older. So each must exist and have promised an epoch at least as high.
    */
   async #isSuperseded(id: string, name: string, signal: AbortSignal): Promise<boolean> {
-    const { calls, definitions, holders, logger } = this.#deps
-    const { record } = await holders.standing(id, signal)
+    const { rpc, definitions, holders, logger } = this.#deps
+    const { record } = await holders.leaseState(id, signal)
     if (record === undefined) return await definitions.wasDeleted(id, { signal })
     try {
       const own = await describeCopy(this.#folder, name)
       for (const { node, disk } of record.copies) {
-        const other = await calls.ask(node, { type: 'copy', name }, signal)
+        const other = await rpc.ask(node, { type: 'copy', name }, signal)
         if (other.disk === disk && BigInt(other.promised) >= BigInt(own.promised)) continue
         this.#keep(name, 'a copy is kept that may be newer than those of its volume')
         return false
@@ -79,15 +79,15 @@ export class Sweeper {
   }
 
   async #isOrphan(id: string, uid: string, signal: AbortSignal): Promise<boolean> {
-    const { self, definitions, holders, holdings, members } = this.#deps
-    const { record } = await holders.standing(id, signal)
+    const { self, definitions, holders, openVolumes, members } = this.#deps
+    const { record } = await holders.leaseState(id, signal)
     // Reading in this order keeps a volume that is being deleted from looking like a stray.
     const isDefined =
       record !== undefined || (await definitions.list({ signal })).some((one) => one.id === id)
     if (await definitions.wasDeleted(id, { signal })) return true
     // An owner on this node uses no channel, so barring access does not stop it.
     if (record)
-      return !holdings.has(id) && isLeftBehind({ node: self, uid }, record, members.isReached)
+      return !openVolumes.has(id) && isLeftBehind({ node: self, uid }, record, members.isReached)
     if (!isDefined) this.#keep(`${id}.${uid}`, 'a copy of an unknown volume is kept')
     return false
   }

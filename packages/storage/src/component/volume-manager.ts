@@ -5,7 +5,7 @@ import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { createEmbeddedEngine, type EmbeddedEngine } from '../embedded-engine.ts'
 import { StorageClosedError } from '../errors.ts'
-import { type Answer, PeerRpc, type Question } from './peer-rpc.ts'
+import { type PeerResponse, PeerRpc, type PeerRequest } from './peer-rpc.ts'
 import type { VolumeView } from './commands.ts'
 import { VolumeStore } from './store.ts'
 import { Handlers, type HandlersDeps } from './handlers.ts'
@@ -31,13 +31,13 @@ export type VolumeManagerDeps = NodeContext & NodeLinks & PrimaryState
 
 /** Wires a node's storage engine to its command handlers, RPC and background loops. */
 export class VolumeManager implements AsyncDisposable {
-  readonly desk: Handlers
+  readonly handlers: Handlers
   readonly sockets: Sockets
   readonly #deps: HandlersDeps & { readonly folder: string }
   readonly #sweeper: Sweeper
   readonly #local: LocalReplicas
   readonly #probe: DiskProbe
-  readonly #stewards = new Map<string, Reconciler>()
+  readonly #reconcilers = new Map<string, Reconciler>()
   /** Replicas that an owner found missing before this node knew of their volumes. */
   readonly #missedEarly = new Map<string, string>()
   readonly #stop = new AbortController()
@@ -73,31 +73,35 @@ export class VolumeManager implements AsyncDisposable {
     const { engine, logger } = context
     const { signal } = this.#stop
     const self = context.fabric.nodeId
-    const calls = new PeerRpc({ ...context, self, answer: (...given) => this.#answer(...given) })
-    const base = { ...context, self, calls, definitions: new VolumeStore(context), stopped: signal }
+    const rpc = new PeerRpc({ ...context, self, answer: (...given) => this.#answer(...given) })
+    const base = { ...context, self, rpc, definitions: new VolumeStore(context), stopped: signal }
     const parts = {
       ...base,
       holders: new LeaseHolderClient(base),
       members: new Members(base, config),
     }
-    this.#deps = { ...parts, holdings: new OpenVolumes(base), replicas: new ReplicaChecks(parts) }
+    this.#deps = {
+      ...parts,
+      openVolumes: new OpenVolumes(base),
+      replicas: new ReplicaChecks(parts),
+    }
     this.#local = new LocalReplicas(base)
     this.#probe = new DiskProbe(base)
-    this.desk = new Handlers(this.#deps)
-    this.sockets = new Sockets(this.desk)
+    this.handlers = new Handlers(this.#deps)
+    this.sockets = new Sockets(this.handlers)
     this.#sweeper = new Sweeper(this.#deps, context.folder)
     guarded.mayOpen = (node, id) => this.#mayUse(node, id) && this.#sweeper.barred !== id
     engine.addEventListener('damaged', ({ detail }) =>
       logger.log('error', 'a block of a volume is whole on no copy', detail),
     )
     engine.addEventListener('missing', ({ detail: { id, disk } }) => {
-      this.#stewards.get(id)?.noteMissing(disk)
-      if (!this.#stewards.has(id)) this.#missedEarly.set(id, disk)
+      this.#reconcilers.get(id)?.noteMissing(disk)
+      if (!this.#reconcilers.has(id)) this.#missedEarly.set(id, disk)
     })
     const isKept = (id: string): boolean =>
-      this.#stewards.get(id)?.view?.copies.some(({ node }) => node === self) ?? false
+      this.#reconcilers.get(id)?.view?.copies.some(({ node }) => node === self) ?? false
     const passes = [
-      () => calls.serve(signal),
+      () => rpc.serve(signal),
       () => guarded.review(),
       () => this.#follow(config),
       () => this.#sweeper.sweep(isKept, signal),
@@ -123,7 +127,7 @@ export class VolumeManager implements AsyncDisposable {
   }
 
   get views(): readonly VolumeView[] {
-    return [...this.#stewards.values()].flatMap(({ view }) => view ?? [])
+    return [...this.#reconcilers.values()].flatMap(({ view }) => view ?? [])
   }
 
   /** The problem that blocks this node's volumes until an operator acts, if there is one. */
@@ -134,8 +138,8 @@ export class VolumeManager implements AsyncDisposable {
 
   get faults(): readonly Fault[] {
     const { folder } = this.#deps
-    const stewards = [...this.#stewards.values()]
-    const troubles = stewards.map((one) => ({ name: one.volume.name, trouble: one.ownTrouble }))
+    const reconcilers = [...this.#reconcilers.values()]
+    const troubles = reconcilers.map((one) => ({ name: one.volume.name, trouble: one.ownTrouble }))
     const trouble = this.#diskTrouble
     const [unreadable] = this.#local.unreadable
     return [
@@ -148,25 +152,25 @@ export class VolumeManager implements AsyncDisposable {
   }
 
   async refresh(): Promise<void> {
-    const volumes = [...this.#stewards.values()].flatMap(({ recorded }) => recorded ?? [])
+    const volumes = [...this.#reconcilers.values()].flatMap(({ recorded }) => recorded ?? [])
     await this.#deps.replicas.refresh(volumes, this.#stop.signal)
   }
 
   get statusFields(): { readonly volumes?: string } {
     const { views } = this
     if (views.length === 0) return {}
-    const ill = views.filter(({ state }) => state !== 'healthy')
-    const first = ill.find(({ state }) => state !== 'degraded') ?? ill[0]
+    const unhealthy = views.filter(({ state }) => state !== 'healthy')
+    const first = unhealthy.find(({ state }) => state !== 'degraded') ?? unhealthy[0]
     const why = first ? `; ${first.name}: ${first.message}` : ''
-    return { volumes: `${views.length - ill.length} of ${views.length} healthy${why}` }
+    return { volumes: `${views.length - unhealthy.length} of ${views.length} healthy${why}` }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const { holdings, engine, definitions } = this.#deps
+    const { openVolumes, engine, definitions } = this.#deps
     this.#stop.abort(new StorageClosedError())
     await this.#running
-    await Promise.all([...this.#stewards.values()].map((steward) => steward.stop()))
-    await holdings[Symbol.asyncDispose]()
+    await Promise.all([...this.#reconcilers.values()].map((reconciler) => reconciler.stop()))
+    await openVolumes[Symbol.asyncDispose]()
     await engine.stop()
     await definitions[Symbol.asyncDispose]()
   }
@@ -174,17 +178,17 @@ export class VolumeManager implements AsyncDisposable {
   async #follow(config: VolumesConfig): Promise<void> {
     const { all } = this.#deps.definitions
     for (const volume of all) {
-      const steward = this.#stewards.get(volume.id)
-      if (steward) steward.volume = volume
-      else this.#stewards.set(volume.id, new Reconciler(this.#deps, config, volume))
+      const reconciler = this.#reconcilers.get(volume.id)
+      if (reconciler) reconciler.volume = volume
+      else this.#reconcilers.set(volume.id, new Reconciler(this.#deps, config, volume))
       const missed = this.#missedEarly.get(volume.id)
-      if (missed !== undefined) this.#stewards.get(volume.id)?.noteMissing(missed)
+      if (missed !== undefined) this.#reconcilers.get(volume.id)?.noteMissing(missed)
       this.#missedEarly.delete(volume.id)
     }
-    for (const [id, steward] of this.#stewards) {
+    for (const [id, reconciler] of this.#reconcilers) {
       if (all.some((volume) => volume.id === id)) continue
-      this.#stewards.delete(id)
-      await steward.stop()
+      this.#reconcilers.delete(id)
+      await reconciler.stop()
     }
   }
 
@@ -202,11 +206,11 @@ export class VolumeManager implements AsyncDisposable {
     return members.usersOf(definitions.all.find((volume) => volume.id === id)).includes(node)
   }
 
-  async #answer(from: NodeId, question: Question, signal: AbortSignal): Promise<Answer> {
-    const { holdings, members } = this.#deps
-    if (!this.#isDiskUsable && ['inventory', 'copy', 'room'].includes(question.type))
+  async #answer(from: NodeId, request: PeerRequest, signal: AbortSignal): Promise<PeerResponse> {
+    const { openVolumes, members } = this.#deps
+    if (!this.#isDiskUsable && ['inventory', 'copy', 'room'].includes(request.type))
       throw new Error(`the disk for volumes is ${this.#diskTrouble}`)
-    switch (question.type) {
+    switch (request.type) {
       case 'figures':
         return {
           ...(await members.ownFigures()),
@@ -220,15 +224,15 @@ export class VolumeManager implements AsyncDisposable {
           unwrittenBytes: await this.#local.unwrittenBytes(),
         }
       case 'copy':
-        return await this.#local.describe(question.name)
+        return await this.#local.describe(request.name)
       case 'use':
-        return holdings.useOf(question.id)
+        return openVolumes.useOf(request.id)
       case 'give-way':
-        if (this.#mayUse(from, question.id)) await holdings.giveWay(question.id)
-        return holdings.useOf(question.id)
+        if (this.#mayUse(from, request.id)) await openVolumes.giveWay(request.id)
+        return openVolumes.useOf(request.id)
       case 'errand':
         if (!members.authorities.includes(from)) throw new Error('only full nodes change volumes')
-        return await holdings.perform(question.id, question.errand, signal)
+        return await openVolumes.perform(request.id, request.errand, signal)
     }
   }
 }

@@ -7,7 +7,7 @@
  */
 import type { NodeId } from '@mycelium/interface'
 import type { Change } from './messages.ts'
-import type { Mandate, OwnerState } from './owner-state.ts'
+import type { Delegation, OwnerState } from './owner-state.ts'
 
 /** The fast path's report of what it did during a delegation. */
 export interface Account {
@@ -41,7 +41,7 @@ export function steadyNodes(state: OwnerState): NodeId[] | undefined {
 }
 
 /** Applies the fast path's report, as if the owner had sequenced and sent the changes itself. */
-export function settle(state: OwnerState, { nodes }: Mandate, account: Account): void {
+export function settle(state: OwnerState, { nodes }: Delegation, account: Account): void {
   const before = state.log.last
   for (const change of account.changes) state.log.add(change)
   const { regionBytes } = state.config

@@ -43,7 +43,7 @@ export interface ScrubResult {
 export type Outcome = Reply | ({ readonly type: 'scrubbed' } & ScrubResult)
 
 /** The terms of a delegation to the fast path. See `delegation.ts`. */
-export interface Mandate {
+export interface Delegation {
   readonly loan: number
   /** The replicas' nodes. Each gets every write, and reads go to the first. */
   readonly nodes: readonly NodeId[]
@@ -56,7 +56,7 @@ export type OwnerEffect =
    * `lend` and `recall` come last in their step. `returned` follows when the fast path stops or is
    * recalled.
    */
-  | { readonly type: 'lend'; readonly mandate: Mandate }
+  | { readonly type: 'lend'; readonly delegation: Delegation }
   | { readonly type: 'recall' }
   /** Write this record to the lease, retrying until `recorded` can follow. Only one is pending. */
   | { readonly type: 'record'; readonly record: VolumeRecord }

@@ -20,7 +20,7 @@ import {
 } from './messages.ts'
 import { followBacklogs, isSameRecord, nextRecord } from './next-record.ts'
 import {
-  type Mandate,
+  type Delegation,
   type Outcome,
   type OwnerConfig,
   type OwnerEffect,
@@ -32,7 +32,7 @@ import {
 import { type Procedure, Procedures } from './procedures.ts'
 import { copyOn, isInSync, type VolumeRecord } from './record.ts'
 import { anyEnded, askAll, type Session } from './session.ts'
-import { endLaggards, tend } from './replica-lifecycle.ts'
+import { endLaggards, maintainReplica } from './replica-lifecycle.ts'
 import { unmark, unmarkQuiet } from './unmark.ts'
 
 /**
@@ -63,7 +63,7 @@ export class Owner {
   readonly #state: OwnerState
   readonly #procedures = new Procedures()
   readonly #operations = new Map<number, { type: Operation['type']; procedure: Procedure }>()
-  readonly #tending = new Map<NodeId, Procedure>()
+  readonly #maintenance = new Map<NodeId, Procedure>()
   /** The sessions of replicas that have left the record, until their files are erased. */
   readonly #erasing = new Set<Session>()
   /** The sequence number that all counted replicas have applied. */
@@ -74,7 +74,7 @@ export class Owner {
   #waiting: WaitReason | undefined
   /** The loan number under which the replicas have just lent their disks. */
   #loan: number | undefined
-  #lent: { readonly mandate: Mandate; readonly until: MonotonicMs } | undefined
+  #lent: { readonly delegation: Delegation; readonly until: MonotonicMs } | undefined
 
   constructor(config: OwnerConfig, now: MonotonicMs) {
     this.#state = new OwnerState(config)
@@ -131,9 +131,9 @@ export class Owner {
     this.#loan = undefined
     if (!nodes || state.log.bytes > 0 || !state.sessions('current').every((one) => one.isIdle))
       return
-    const mandate = { loan, nodes, sizeBytes: state.record.sizeBytes }
-    this.#lent = { mandate, until: state.now + state.config.slowMs }
-    state.emit({ type: 'lend', mandate })
+    const delegation = { loan, nodes, sizeBytes: state.record.sizeBytes }
+    this.#lent = { delegation, until: state.now + state.config.slowMs }
+    state.emit({ type: 'lend', delegation })
   }
 
   #take(input: OwnerInput): void {
@@ -153,7 +153,7 @@ export class Owner {
       case 'lost':
         return this.#session(input.session)?.end('broken')
       case 'returned':
-        if (this.#lent) settle(this.#state, this.#lent.mandate, input.account)
+        if (this.#lent) settle(this.#state, this.#lent.delegation, input.account)
         return (this.#lent = undefined)
       case 'recorded':
         return this.#state.proposed && this.#adopt(this.#state.proposed)
@@ -178,12 +178,12 @@ export class Owner {
     state.record = record
     state.proposed = undefined
     followBacklogs(state)
-    for (const [node, tending] of this.#tending) {
+    for (const [node, maintenance] of this.#maintenance) {
       if (copyOn(record, node)) continue
       const session = state.peers.get(node)?.session
       if (session) this.#procedures.add(this.#erase(session))
-      this.#procedures.cancel(tending)
-      this.#tending.delete(node)
+      this.#procedures.cancel(maintenance)
+      this.#maintenance.delete(node)
       state.peers.delete(node)
     }
     for (const { node, disk, boot, state: was } of record.copies) {
@@ -200,10 +200,10 @@ export class Owner {
         trouble: was === 'failed' ? was : undefined,
         patienceMs: state.config.slowMs,
       }
-      const tending = tend(state, peer)
+      const maintenance = maintainReplica(state, peer)
       state.peers.set(node, peer)
-      this.#tending.set(node, tending)
-      this.#procedures.add(tending)
+      this.#maintenance.set(node, maintenance)
+      this.#procedures.add(maintenance)
     }
   }
 
@@ -332,13 +332,13 @@ export class Owner {
 
   *#query(query: Query): Procedure<Reply> {
     const state = this.#state
-    for (let mended: readonly Session[] = [], hasWaited = false; ;) {
+    for (let repaired: readonly Session[] = [], hasWaited = false; ;) {
       const sources = yield* state.sources()
       const source = sources.find(({ isFull }) => !isFull) ?? sources[0]
       const reply = yield* source.ask(query)
       if (isFault(reply, 'broken')) continue
       if (!isFault(reply, 'damaged')) return reply
-      if (sources.every((one) => mended.includes(one)) && !anyEnded(mended)) {
+      if (sources.every((one) => repaired.includes(one)) && !anyEnded(repaired)) {
         // A disk may corrupt repaired data again, so try every source.
         const replies = yield* askAll(sources, query)
         if (!anyEnded(sources)) return replies.find(({ type }) => type === 'data') ?? reply
@@ -351,9 +351,9 @@ export class Owner {
         yield () => !repairs.some((range) => state.held.has(range))
         continue
       }
-      mended = yield* state.sources()
+      repaired = yield* state.sources()
       const regions = regionsOf(query, state.config.regionBytes)
-      yield* equalize(state, { sources: mended, isByMajority: true }, regions)
+      yield* equalize(state, { sources: repaired, isByMajority: true }, regions)
     }
   }
 

@@ -25,11 +25,14 @@ export interface VolumeSituation {
 }
 
 /** A maintenance job. A move to the volume's current nodes brings their replicas up to date. */
-export type Tending =
+export type Maintenance =
   { readonly type: 'move'; readonly nodes: readonly NodeId[] } | { readonly type: 'scrub' }
 
 /** Returns the next job. The result stays the same until the job is done or no longer useful. */
-export function planVolume(situation: VolumeSituation, trust: StorageTrust): Tending | undefined {
+export function planVolume(
+  situation: VolumeSituation,
+  trust: StorageTrust,
+): Maintenance | undefined {
   const { record, isScrubDue } = situation
   const isReached = ({ node }: CopyRecord): boolean =>
     situation.nodes.some((one) => one.node === node && one.presence === 'reached')
@@ -55,19 +58,19 @@ function wantedNodes(
   const isWell = ({ node, presence }: KnownNode): boolean =>
     presence === 'reached' && isInSync(copyOn(record, node))
   // With too many replicas, choose by health. Space and load vary, and the plan must be stable.
-  const keepers = members
+  const replicaNodes = members
     .filter(({ node }) => now.includes(node))
     .map((one) => ({ ...one, freeBytes: Number(isWell(one)), load: 0 }))
     .sort((one, other) => other.freeBytes - one.freeBytes || (one.node < other.node ? -1 : 1))
   const others = members.filter(
     ({ node, presence }) => presence === 'reached' && !now.includes(node),
   )
-  const candidates = [...keepers, ...others].filter(
+  const candidates = [...replicaNodes, ...others].filter(
     ({ node, takesCopies }) => takesCopies && !overdue.includes(node),
   )
   const chosen = chooseFit({ ...wish, sizeBytes: record.sizeBytes, keep: now }, candidates, trust)
   // An unhealthy replica is dropped only when there is a better one.
-  return [...new Set([...chosen, ...keepers.map(({ node }) => node)])].slice(0, wish.copies)
+  return [...new Set([...chosen, ...replicaNodes.map(({ node }) => node)])].slice(0, wish.copies)
 }
 
 /** Tracks how long each replica of a volume has been unusable, as seen from one node. */
@@ -97,7 +100,7 @@ export class Outages {
 /**
  * Returns the node among `able` that maintains a volume, preferring one with an in-sync replica.
  */
-export function stewardOf(record: VolumeRecord, able: readonly NodeId[]): NodeId | undefined {
+export function maintainerOf(record: VolumeRecord, able: readonly NodeId[]): NodeId | undefined {
   const near = record.copies.find((copy) => isInSync(copy) && able.includes(copy.node))
   return near?.node ?? able.toSorted()[0]
 }

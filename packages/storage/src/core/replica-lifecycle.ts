@@ -21,7 +21,7 @@ const PAUSE_MAX = { recorded: 1 / 5, other: 6 }
 const PATIENCE_MAX = { recorded: 64, other: 4 }
 
 /** Maintains a session to a replica for as long as it is in the record. */
-export function* tend(state: OwnerState, peer: Peer): Procedure {
+export function* maintainReplica(state: OwnerState, peer: Peer): Procedure {
   for (let pause = PAUSE_FIRST; ; pause *= 2) {
     const session = (peer.session = new Session(state, ++state.lastSession, peer.node))
     yield* greet(state, peer, session)

@@ -18,7 +18,7 @@ export class ClientStream extends Duplex {
     this.#name = thread.adopt(
       stream,
       (name, fd) => thread.loop.addClient(name, fd, { front, ...rest }),
-      () => this.#look(),
+      () => this.#poll(),
     )
   }
 
@@ -42,7 +42,7 @@ export class ClientStream extends Duplex {
     done(error)
   }
 
-  #look(): void {
+  #poll(): void {
     if (this.#thread.loop.isClosed(this.#name)) return void this.destroy()
     if (this.#sending) this.#whenSent(this.#sending.leftBytes, this.#sending.done)
     if (this.#isWanted && !this.destroyed) this.#take()

@@ -6,19 +6,19 @@ import { Alarm } from '../alarm.ts'
 import { LOAN_MIN, LOG_BYTES_MAX, PIECE_BYTES } from '../constants.ts'
 import type { Account } from '../core/delegation.ts'
 import type { Change } from '../core/messages.ts'
-import type { Mandate } from '../core/owner-state.ts'
+import type { Delegation } from '../core/owner-state.ts'
 import { copyName } from '../data-path.ts'
-import type { Deputy, OwnerDriver } from '../owner-driver.ts'
+import type { FastPath, OwnerDriver } from '../owner-driver.ts'
 import type { NativeAccount } from './addon.ts'
 import { ClientStream } from './client-stream.ts'
 import { OwnerLane, type OwnerLaneDeps } from './owner-lane.ts'
 
-interface NativeDeputyDeps extends OwnerLaneDeps {
+interface NativeFastPathDeps extends OwnerLaneDeps {
   readonly driver: OwnerDriver
   readonly lease: FencingLease
 }
 
-interface NativeDeputyInit {
+interface NativeFastPathInit {
   readonly self: NodeId
   readonly slowMs: number
   readonly blockKey: Uint8Array | undefined
@@ -40,9 +40,9 @@ const SPACING = 10
 /**
  * The native thread in front of one attachment's NBD server. It requests a delegation when busy.
  */
-export class NativeFastPath implements Deputy {
-  readonly #deps: NativeDeputyDeps
-  readonly #init: NativeDeputyInit
+export class NativeFastPath implements FastPath {
+  readonly #deps: NativeFastPathDeps
+  readonly #init: NativeFastPathInit
   readonly #front: number
   readonly #lanes = new Map<NodeId, OwnerLane>()
   readonly #alarm: Alarm
@@ -51,17 +51,17 @@ export class NativeFastPath implements Deputy {
    * earlier requests have completed and the owner has been asked.
    */
   #try: { readonly since: number; asking?: AbortController } | undefined
-  #mandate: Mandate | undefined
+  #delegation: Delegation | undefined
   #notBefore = -Infinity
 
-  constructor(deps: NativeDeputyDeps, init: NativeDeputyInit) {
+  constructor(deps: NativeFastPathDeps, init: NativeFastPathInit) {
     const { thread, clock, lease } = deps
     this.#deps = deps
     this.#init = init
-    this.#alarm = new Alarm(clock, () => (this.#mandate ? this.#extend() : this.#giveUp()))
+    this.#alarm = new Alarm(clock, () => (this.#delegation ? this.#extend() : this.#giveUp()))
     this.#front = thread.add(
       (name) => thread.loop.addFront(name),
-      () => this.#look(),
+      () => this.#poll(),
     )
     lease.lost.addEventListener('abort', this.#fence)
   }
@@ -73,7 +73,7 @@ export class NativeFastPath implements Deputy {
   /** Stops taking delegations. All requests are passed on until their connections end. */
   resign(): void {
     this.#giveUp()
-    if (this.#mandate) this.#deps.driver.recall()
+    if (this.#delegation) this.#deps.driver.recall()
     this.#notBefore = Infinity
     this.#deps.lease.lost.removeEventListener('abort', this.#fence)
     for (const lane of this.#lanes.values()) lane.close()
@@ -85,12 +85,12 @@ export class NativeFastPath implements Deputy {
     this.#deps.thread.remove(this.#front)
   }
 
-  serve(mandate: Mandate): boolean {
+  serve(delegation: Delegation): boolean {
     const { thread } = this.#deps
-    const { loan, nodes, sizeBytes } = mandate
+    const { loan, nodes, sizeBytes } = delegation
     this.#endTry()
-    this.#mandate = mandate
-    const keepers = this.#keepersOf(nodes, loan)
+    this.#delegation = delegation
+    const keepers = this.#replicaIdsOf(nodes, loan)
     if (!keepers?.every((name) => thread.has(name))) return false
     thread.loop.serve(this.#front, {
       loan,
@@ -107,10 +107,10 @@ export class NativeFastPath implements Deputy {
 
   recall(): Account {
     const { loop } = this.#deps.thread
-    const nodes = this.#mandate?.nodes ?? []
+    const nodes = this.#delegation?.nodes ?? []
     const found = loop.recall(this.#front)
     loop.trim()
-    this.#mandate = undefined
+    this.#delegation = undefined
     this.#alarm.set(undefined)
     if (found === undefined) return { changes: [], regions: [], copies: [] }
     for (const [at, node] of nodes.entries()) {
@@ -125,17 +125,17 @@ export class NativeFastPath implements Deputy {
     return PATIENCE * this.#init.slowMs
   }
 
-  #look(): void {
+  #poll(): void {
     const { thread, driver, clock } = this.#deps
     const state = thread.loop.stateOf(this.#front)
-    if (this.#mandate) {
+    if (this.#delegation) {
       if (state !== 'serving') driver.recall()
     } else if (this.#try) {
       if (state === 'drained' && !this.#try.asking)
         void this.#ask((this.#try.asking = new AbortController()))
     } else if (state === 'busy' && clock.now() >= this.#notBefore) {
       const nodes = driver.steadyNodes
-      if (nodes === undefined || this.#keepersOf(nodes, 0) === undefined) return
+      if (nodes === undefined || this.#replicaIdsOf(nodes, 0) === undefined) return
       this.#try = { since: clock.now() }
       this.#alarm.set(clock.now() + this.#patienceMs)
       thread.loop.hold(this.#front)
@@ -143,7 +143,7 @@ export class NativeFastPath implements Deputy {
   }
 
   /** Returns the thread's id for each replica, or undefined unless all lanes are open and idle. */
-  #keepersOf(nodes: readonly NodeId[], loan: number): number[] | undefined {
+  #replicaIdsOf(nodes: readonly NodeId[], loan: number): number[] | undefined {
     for (const [node, lane] of this.#lanes) {
       if (!nodes.includes(node) && this.#lanes.delete(node)) lane.close()
     }

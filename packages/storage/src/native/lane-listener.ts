@@ -14,7 +14,7 @@ import {
 import type { NativeThread } from './thread.ts'
 
 /** The maximum number of connections that have shown no ticket yet. One more evicts the oldest. */
-const STRANGERS_MAX = 64
+const UNAUTHENTICATED_MAX = 64
 const LOOPBACK = /^(?:127\..*|::1|localhost)$/
 
 /** Accepts the lanes of remote owners. */
@@ -23,7 +23,7 @@ export class LaneListener {
   readonly #init: LanesInit
   readonly #logger: Logger | undefined
   readonly #servers: Server[] = []
-  readonly #strangers = new Set<Socket>()
+  readonly #unauthenticated = new Set<Socket>()
   readonly #expected = new Map<string, (socket: Socket) => void>()
   #port: Promise<number> | undefined
 
@@ -74,7 +74,7 @@ export class LaneListener {
   /** Stops listening. Call it when no channel is served any more. */
   close(): void {
     for (const server of this.#servers) server.close()
-    for (const socket of this.#strangers) socket.destroy()
+    for (const socket of this.#unauthenticated) socket.destroy()
   }
 
   /**
@@ -107,10 +107,11 @@ export class LaneListener {
   }
 
   #admit(socket: Socket): void {
-    const [oldest = socket] = this.#strangers
-    if (this.#strangers.add(socket).size > STRANGERS_MAX) this.#strangers.delete(oldest.destroy())
+    const [oldest = socket] = this.#unauthenticated
+    if (this.#unauthenticated.add(socket).size > UNAUTHENTICATED_MAX)
+      this.#unauthenticated.delete(oldest.destroy())
     socket.on('error', () => {}) // A `close` event follows.
-    socket.once('close', () => this.#strangers.delete(socket))
+    socket.once('close', () => this.#unauthenticated.delete(socket))
     socket.setTimeout(LANE_OPEN_MS, () => socket.destroy())
     let ticket = ''
     socket.on('data', (bytes: Buffer) => {

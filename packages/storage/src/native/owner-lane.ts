@@ -29,7 +29,7 @@ const PROBATION_MS = 10_000
 export class OwnerLane {
   readonly #deps: OwnerLaneDeps
   readonly #init: OwnerLaneInit
-  #life: AbortController | undefined
+  #attempt: AbortController | undefined
   #name: number | undefined
   #failures = 0
   #stalls = 0
@@ -47,9 +47,9 @@ export class OwnerLane {
    */
   want(): number | undefined {
     const { clock, thread } = this.#deps
-    if (this.#life === undefined && clock.now() >= this.#notBefore) {
-      const life = (this.#life = new AbortController())
-      this.#run(life).catch((error: unknown) => this.#lose(life, error))
+    if (this.#attempt === undefined && clock.now() >= this.#notBefore) {
+      const attempt = (this.#attempt = new AbortController())
+      this.#run(attempt).catch((error: unknown) => this.#lose(attempt, error))
     }
     if (this.#name === undefined || thread.loop.isIdle(this.#name)) {
       this.#owingSince = undefined
@@ -77,9 +77,9 @@ export class OwnerLane {
   }
 
   close(): void {
-    const life = this.#life
-    this.#life = this.#name = undefined
-    life?.abort(new StorageClosedError())
+    const attempt = this.#attempt
+    this.#attempt = this.#name = undefined
+    attempt?.abort(new StorageClosedError())
   }
 
   #pause(doublings: number): number {
@@ -88,8 +88,8 @@ export class OwnerLane {
     return pauseMs
   }
 
-  #lose(life: AbortController, error: unknown): void {
-    if (life !== this.#life) return
+  #lose(attempt: AbortController, error: unknown): void {
+    if (attempt !== this.#attempt) return
     const { logger } = this.#deps
     if (this.#name === undefined) {
       if (this.#failures === 0)
@@ -99,10 +99,10 @@ export class OwnerLane {
     this.close()
   }
 
-  async #run(life: AbortController): Promise<void> {
+  async #run(attempt: AbortController): Promise<void> {
     const { thread, channels, clock } = this.#deps
-    const { signal } = life
-    const lose = (why: unknown): void => this.#lose(life, why)
+    const { signal } = attempt
+    const lose = (why: unknown): void => this.#lose(attempt, why)
     const atEnd = (undo: () => void): void => {
       if (signal.aborted) undo()
       signal.throwIfAborted()

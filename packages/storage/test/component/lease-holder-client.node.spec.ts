@@ -11,17 +11,17 @@ function partsOn(
   network: Network,
   self: NodeId,
   signal: AbortSignal,
-): { holdings: OpenVolumes; holders: LeaseHolderClient } {
+): { openVolumes: OpenVolumes; holders: LeaseHolderClient } {
   const node = { ...network.nodes.get(self)!, self, clock: createSystemClock() }
-  const holdings = new OpenVolumes({ ...node, logger: { log: () => {} } })
-  onTestFinished(() => holdings[Symbol.asyncDispose]())
-  const calls = new PeerRpc({
+  const openVolumes = new OpenVolumes({ ...node, logger: { log: () => {} } })
+  onTestFinished(() => openVolumes[Symbol.asyncDispose]())
+  const rpc = new PeerRpc({
     ...node,
-    answer: () => holdings.giveWay(ID).then(() => holdings.useOf(ID)),
+    answer: () => openVolumes.giveWay(ID).then(() => openVolumes.useOf(ID)),
   })
-  void calls.serve(signal) // ends with the channels
+  void rpc.serve(signal) // ends with the channels
   const definitions = { change: () => Promise.resolve() }
-  return { holdings, holders: new LeaseHolderClient({ ...node, calls, definitions }) }
+  return { openVolumes, holders: new LeaseHolderClient({ ...node, rpc, definitions }) }
 }
 
 test.for([A, B])(
@@ -30,14 +30,14 @@ test.for([A, B])(
     const network = await Network.of([A, B])
     onTestFinished(() => network[Symbol.asyncDispose]())
     await network.engine(A).create(ID, { sizeBytes: MIB }, [A])
-    const steward = partsOn(network, A, signal)
-    const { holdings, holders } = on === A ? steward : partsOn(network, on, signal)
-    const tending = steward.holdings
+    const reconciler = partsOn(network, A, signal)
+    const { openVolumes, holders } = on === A ? reconciler : partsOn(network, on, signal)
+    const maintenance = reconciler.openVolumes
       .perform(ID, { type: 'move', nodes: [A, C] }, signal)
       .catch(String)
     await network.until('in-sync stale')
     const volume = { id: ID, name: ID } as VolumeDefinition
-    await holdings.attach(volume, (until) => holders.acquire(volume, {}, until), { signal })
-    expect(await tending).toContain('a user wants the volume')
+    await openVolumes.attach(volume, (until) => holders.acquire(volume, {}, until), { signal })
+    expect(await maintenance).toContain('a user wants the volume')
   },
 )

@@ -2,7 +2,7 @@ import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, test } from 'vitest'
 import * as z from 'zod'
-import type { Errand, Question } from '../../src/component/peer-rpc.ts'
+import type { VolumeJob, PeerRequest } from '../../src/component/peer-rpc.ts'
 import type { VolumeDefinition } from '../../src/component/definition.ts'
 import type { HandlersDeps } from '../../src/component/handlers.ts'
 import { ReplicaChecks, SILENT_MS } from '../../src/component/replica-checks.ts'
@@ -37,7 +37,7 @@ class Scene implements AsyncDisposable {
   readonly jobs: { readonly plan: string; readonly signal: AbortSignal }[] = []
   readonly warned: string[] = []
   readonly replicas: ReplicaChecks
-  readonly steward: Reconciler
+  readonly reconciler: Reconciler
   record: VolumeRecord
   discards = 0
   isFailing = false
@@ -52,18 +52,19 @@ class Scene implements AsyncDisposable {
         log: (level: string, _: string, { why }: { why: string }) =>
           level === 'warn' && this.warned.push(why),
       },
-      calls: { ask: async (node: string, question: Question) => this.#answer(node, question) },
+      rpc: { ask: async (node: string, request: PeerRequest) => this.#answer(node, request) },
       engine: { discardBrokenCopy: async () => void this.discards++ },
-      holdings: { useOf: () => ({ isUsed: false, dataPath: '' }) },
+      openVolumes: { useOf: () => ({ isUsed: false, dataPath: '' }) },
       holders: {
-        standing: async () => ({ record: this.record, version: 1n }),
-        perform: (_: unknown, errand: Errand, signal: AbortSignal) => this.#perform(errand, signal),
+        leaseState: async () => ({ record: this.record, version: 1n }),
+        perform: (_: unknown, errand: VolumeJob, signal: AbortSignal) =>
+          this.#perform(errand, signal),
       },
       members: this.#members(),
     } as unknown as HandlersDeps
     const volume = { name: 'web', id: 'web', copies: 2, dataClass: 'standard', on: [], allow: [] }
     this.replicas = new ReplicaChecks(deps)
-    this.steward = new Reconciler({ ...deps, replicas: this.replicas }, CONFIG, {
+    this.reconciler = new Reconciler({ ...deps, replicas: this.replicas }, CONFIG, {
       ...volume,
       createdAt: clock.unixMs(),
       ...wish,
@@ -71,7 +72,7 @@ class Scene implements AsyncDisposable {
   }
 
   get state(): string {
-    return `${this.steward.view?.state}: ${this.steward.view?.message}`
+    return `${this.reconciler.view?.state}: ${this.reconciler.view?.message}`
   }
 
   /** Lets time pass, and returns all plans that were begun so far. */
@@ -81,7 +82,7 @@ class Scene implements AsyncDisposable {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    return this.steward.stop()
+    return this.reconciler.stop()
   }
 
   #members(): object {
@@ -103,7 +104,7 @@ class Scene implements AsyncDisposable {
     }
   }
 
-  #answer(node: string, { type }: Question): object {
+  #answer(node: string, { type }: PeerRequest): object {
     this.asked.push(`${node} ${type}`)
     if (this.silent.has(node) || (type === 'inventory' && this.older.has(node)))
       throw new Error('no answer')
@@ -112,7 +113,7 @@ class Scene implements AsyncDisposable {
   }
 
   /** A job runs until it is aborted, unless it fails. */
-  #perform(errand: Errand, signal: AbortSignal): Promise<never> {
+  #perform(errand: VolumeJob, signal: AbortSignal): Promise<never> {
     this.jobs.push({ plan: errand.type === 'move' ? errand.nodes.join('') : errand.type, signal })
     return new Promise((_, reject) => {
       if (this.isFailing) reject(new Error('it failed'))
@@ -174,7 +175,7 @@ test('does not trust an earlier answer when status asks for a fresh one', async 
   await using scene = new Scene('a b')
   await scene.after(10_500)
   scene.silent.add('b')
-  await scene.replicas.refresh([scene.steward.recorded!], new AbortController().signal)
+  await scene.replicas.refresh([scene.reconciler.recorded!], new AbortController().signal)
   expect(scene.state).toContain('degraded')
 })
 
@@ -211,7 +212,7 @@ test('begins nothing and keeps open files when no replica is left', async () => 
   await scene.after(10_000)
   scene.disks.clear()
   await scene.after(2 * REPLACE_MS)
-  expect([scene.jobs, scene.discards, scene.steward.ownTrouble]).toEqual([[], 0, 'last'])
+  expect([scene.jobs, scene.discards, scene.reconciler.ownTrouble]).toEqual([[], 0, 'last'])
   expect(scene.state).toMatch(/^unavailable: .* on a and b is missing.*volume delete web$/)
 })
 
@@ -219,12 +220,15 @@ test('reports its own replica while it is missing, and for a while after the rep
   await using scene = new Scene('a b')
   scene.disks.delete('a')
   await scene.after(10_000)
-  expect([scene.steward.ownTrouble, scene.discards > 0]).toEqual(['missing', true])
+  expect([scene.reconciler.ownTrouble, scene.discards > 0]).toEqual(['missing', true])
   scene.disks.set('a', 'new')
   const [own, other] = scene.record.copies
   scene.record = { ...scene.record, copies: [{ ...own!, disk: 'new' }, other!] }
   await scene.after(REFILLED_MS - 10_000)
-  expect([scene.state, scene.steward.ownTrouble]).toEqual(['healthy: 2 copies in sync', 'refilled'])
+  expect([scene.state, scene.reconciler.ownTrouble]).toEqual([
+    'healthy: 2 copies in sync',
+    'refilled',
+  ])
   await scene.after(20_000)
-  expect(scene.steward.ownTrouble).toBeUndefined()
+  expect(scene.reconciler.ownTrouble).toBeUndefined()
 })

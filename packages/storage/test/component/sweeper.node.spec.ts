@@ -12,11 +12,11 @@ async function sweep(network: Network, self: NodeId, record: VolumeRecord): Prom
   const deps = {
     self,
     logger: { log: () => {} },
-    holders: { standing: async () => ({ record }) },
-    holdings: new Set(),
+    holders: { leaseState: async () => ({ record }) },
+    openVolumes: new Set(),
     definitions: { wasDeleted: async () => false },
     members: { isReached: () => true },
-    calls: {
+    rpc: {
       ask: (node: NodeId, { name }: { name: string }) =>
         describeCopy(join(network.root, node), name),
     },

@@ -5,7 +5,7 @@ import {
   type KnownNode,
   Outages,
   planVolume,
-  stewardOf,
+  maintainerOf,
 } from '../../src/core/plan-volume.ts'
 import type { CopyState, VolumeRecord } from '../../src/core/record.ts'
 
@@ -39,7 +39,7 @@ function plan(record: string, given: Case): string {
     takesCopies: !is('closed', node),
     isUnproven: is('unproven', node),
   })
-  const tending = planVolume(
+  const maintenance = planVolume(
     {
       wish: { copies, dataClass: 'standard', prefer: ids(given.prefer) },
       record: recordOf(record, given.copiesMin),
@@ -49,7 +49,9 @@ function plan(record: string, given: Case): string {
     },
     { scoreOf: (node) => Number(!is('barred', node)), domainOf: (node) => node },
   )
-  return tending?.type === 'move' ? tending.nodes.join('') : (tending?.type ?? 'nothing')
+  return maintenance?.type === 'move'
+    ? maintenance.nodes.join('')
+    : (maintenance?.type ?? 'nothing')
 }
 
 test.each<[string, Case, string]>([
@@ -94,7 +96,7 @@ test('a copy is overdue after one whole outage, and not while it catches up', ()
 })
 
 test('the steward has a copy in sync, if one can', () => {
-  expect(['abc', 'ca', ''].map((able) => stewardOf(recordOf('a:stale b'), ids(able)))).toEqual([
+  expect(['abc', 'ca', ''].map((able) => maintainerOf(recordOf('a:stale b'), ids(able)))).toEqual([
     'b',
     'a',
     undefined,

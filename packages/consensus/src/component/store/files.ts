@@ -15,13 +15,13 @@ const HASH_BYTES = 32
 const hashOf = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest()
 
 /** Returns the state directory. There is one per network, because a node may join another. */
-export const homeOf = ({
+export const stateFolderOf = ({
   folder,
   membership,
 }: Pick<OfflineContext, 'folder' | 'membership'>): string =>
   join(folder, membership.state?.network ?? 'none')
 
-export async function writeKept<Value>(
+export async function writeHashedFile<Value>(
   path: string,
   codec: Codec<Value>,
   value: Value,
@@ -34,7 +34,7 @@ export async function writeKept<Value>(
  * Reads a state file, if it exists.
  * @throws {NotReadyError} it is corrupt
  */
-export async function readKept<Value>(
+export async function readHashedFile<Value>(
   path: string,
   codec: Codec<Value>,
 ): Promise<Value | undefined> {

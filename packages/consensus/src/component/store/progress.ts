@@ -6,8 +6,8 @@ import type { OfflineContext } from '@mycelium/component'
 import { mandatedOf } from '@mycelium/identity'
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import { HASH, type Hash, integer, list, NODE, oneOf, struct, text } from '../../wire.ts'
-import { homeOf, readKept, writeKept } from './files.ts'
-import { RESOLVED, type DecidedState } from '../decided-state.ts'
+import { stateFolderOf, readHashedFile, writeHashedFile } from './files.ts'
+import { DECIDED_STATE, type DecidedState } from '../decided-state.ts'
 
 /** How many decisions are kept for `mycelium decisions`. */
 export const DECIDED_MAX = 1_000
@@ -23,7 +23,7 @@ export interface Decided {
 export interface Progress {
   readonly log: Hash
   readonly height: number
-  readonly resolved: DecidedState
+  readonly decidedState: DecidedState
   /**
    * Whether a quorum policy has named this node. Policies from before its admission do not bind it,
    * because they would lock out the members from which it reads the log.
@@ -35,7 +35,7 @@ export interface Progress {
 export const PROGRESS = struct<Progress>({
   log: HASH,
   height: integer(),
-  resolved: RESOLVED,
+  decidedState: DECIDED_STATE,
   isBound: oneOf(true, false),
   decided: list(
     struct<Decided>({ id: HASH, what: text(256), by: NODE, height: integer(), at: integer() }),
@@ -43,23 +43,23 @@ export const PROGRESS = struct<Progress>({
   ),
 })
 
-const pathOf = (context: OfflineContext): string => join(homeOf(context), 'minutes')
+const pathOf = (context: OfflineContext): string => join(stateFolderOf(context), 'minutes')
 
 /** Reads the progress, and makes the node enforce its quorum policy. */
 export async function openProgress(context: OfflineContext): Promise<Progress | undefined> {
-  const minutes = await readKept(pathOf(context), PROGRESS)
-  if (minutes?.isBound) await mandatedOf(context.membership).obey(minutes.resolved.mandate)
-  return minutes
+  const progress = await readHashedFile(pathOf(context), PROGRESS)
+  if (progress?.isBound) await mandatedOf(context.membership).obey(progress.decidedState.mandate)
+  return progress
 }
 
 /** Writes the progress, and makes the node enforce its quorum policy. */
 export async function saveProgress(context: OfflineContext, next: Progress): Promise<Progress> {
   const { membership } = context
-  const { mandate } = next.resolved
+  const { mandate } = next.decidedState
   const isBound = next.isBound || (mandate?.members.includes(membership.node) ?? false)
-  const minutes = { ...next, isBound }
-  await writeKept(pathOf(context), PROGRESS, minutes)
+  const progress = { ...next, isBound }
+  await writeHashedFile(pathOf(context), PROGRESS, progress)
   if (isBound && mandate !== mandatedOf(membership).state.mandate)
     await mandatedOf(membership).obey(mandate)
-  return minutes
+  return progress
 }

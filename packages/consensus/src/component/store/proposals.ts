@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { codeOf, NotReadyError } from '@mycelium/component'
 import { Serial } from '@mycelium/interface/serial'
 import { type Hash, oneOf, optional, struct } from '../../wire.ts'
-import { readKept, writeKept } from './files.ts'
+import { readHashedFile, writeHashedFile } from './files.ts'
 import { PROPOSAL, type Proposal, PROPOSALS_MAX } from '../proposal.ts'
 
 export interface Item {
@@ -34,7 +34,7 @@ export class ProposalStore {
       throw error
     })
     for (const id of names.filter((name) => /^[0-9a-f]{64}$/.test(name))) {
-      const item = await readKept(join(this.#folder, id), ITEM).catch((error: unknown) => {
+      const item = await readHashedFile(join(this.#folder, id), ITEM).catch((error: unknown) => {
         // A corrupt proposal is fetched again from the nodes that approve it.
         if (!(error instanceof NotReadyError)) throw error
       })
@@ -58,7 +58,7 @@ export class ProposalStore {
    * Stores this node's vote.
    * @param opinion - computes it from the previous vote
    */
-  say(id: Hash, opinion: (before: boolean | undefined) => boolean): Promise<void> {
+  setVote(id: Hash, opinion: (before: boolean | undefined) => boolean): Promise<void> {
     return this.#serial.run(async () => {
       const item = this.#items.get(id)
       if (item) await this.#put(id, { ...item, isApproved: opinion(item.isApproved) })
@@ -73,7 +73,7 @@ export class ProposalStore {
   }
 
   async #put(id: Hash, item: Item): Promise<void> {
-    await writeKept(join(this.#folder, id), ITEM, item)
+    await writeHashedFile(join(this.#folder, id), ITEM, item)
     this.#items.set(id, item)
   }
 }

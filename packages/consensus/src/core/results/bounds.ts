@@ -2,7 +2,7 @@
 import { MEMBERS_MAX } from '../../constants.ts'
 
 /** The maximum t, at which 2t+1 workers are as many as a group can have members. */
-export const LIARS_MAX: number = (MEMBERS_MAX - 1) / 2
+export const FAULTS_MAX: number = (MEMBERS_MAX - 1) / 2
 export const PROGRAM_CHARS_MAX = 256
 /** The maximum size of an input and of a result. Each is held in memory whole. */
 export const PAYLOAD_BYTES_MAX: number = 64 * 2 ** 20

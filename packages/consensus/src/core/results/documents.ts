@@ -7,7 +7,7 @@ import type { NodeId, UnixMs } from '@mycelium/interface'
 import { MEMBERS_MAX } from '../../constants.ts'
 import { bytes, HASH, integer, list, NODE, optional, struct, text, type Hash } from '../../wire.ts'
 import { hashOf, isSigned, kind, type Kind, type Signed } from '../signed.ts'
-import { LIARS_MAX, PAYLOAD_BYTES_MAX, PROGRAM_CHARS_MAX } from './bounds.ts'
+import { FAULTS_MAX, PAYLOAD_BYTES_MAX, PROGRAM_CHARS_MAX } from './bounds.ts'
 
 /** A deterministic computation: a program and its input. */
 export interface Task {
@@ -75,7 +75,7 @@ export const SPEC: Kind<Spec> = kind(
     input: HASH,
     inputBytes: payloadBytes,
     workers: list(NODE, MEMBERS_MAX, 1),
-    liarsMax: integer(0, LIARS_MAX),
+    liarsMax: integer(0, FAULTS_MAX),
     expiresAt: integer(),
     nonce: bytes(NONCE_BYTES),
     group: optional(struct({ log: HASH, height: integer() })),

@@ -18,12 +18,12 @@ function itemOfAnother(): Item {
 it('bounds each proposer, keeps answers, and drops a damaged file', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'docket-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
-  const [docket, item] = [new ProposalStore(folder), itemOfAnother()]
+  const [proposalStore, item] = [new ProposalStore(folder), itemOfAnother()]
   for (let index = 0; index <= PROPOSALS_MAX; index++) {
-    expect(await docket.add(idOf(index), item)).toBe(index < PROPOSALS_MAX)
+    expect(await proposalStore.add(idOf(index), item)).toBe(index < PROPOSALS_MAX)
   }
-  expect(await docket.add(idOf(PROPOSALS_MAX), itemOfAnother())).toBe(true)
-  await docket.say(idOf(1), () => false)
+  expect(await proposalStore.add(idOf(PROPOSALS_MAX), itemOfAnother())).toBe(true)
+  await proposalStore.setVote(idOf(1), () => false)
   writeFileSync(join(folder, idOf(0)), '')
   const next = new ProposalStore(folder)
   await next.load()

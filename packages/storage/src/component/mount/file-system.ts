@@ -14,7 +14,7 @@ const SLACK_BYTES = 8 * 2 ** 20
 const SUPER = { at: 1_024, bytes: 1_024, blocks: 0x4, logBlock: 0x18, magic: 0x38, label: 0x78 }
 const MAGIC = 0xef53
 /** The exit code with which `e2fsck` says that it corrected the errors it found. */
-const EXIT_MENDED = 1
+const EXIT_CORRECTED = 1
 
 export type Preparation = 'made' | 'grown' | 'kept' | 'foreign'
 
@@ -32,10 +32,10 @@ export async function prepareFileSystem(
   if (ownBytes === undefined) return 'foreign'
   if (sizeBytes - ownBytes < SLACK_BYTES) {
     // fuse2fs writes no journal, so a crash needs e2fsck. On a clean file system it exits at once.
-    await run('e2fsck', ['-p', disk], EXIT_MENDED)
+    await run('e2fsck', ['-p', disk], EXIT_CORRECTED)
     return 'kept'
   }
-  await run('e2fsck', ['-f', '-p', disk], EXIT_MENDED)
+  await run('e2fsck', ['-f', '-p', disk], EXIT_CORRECTED)
   await run('resize2fs', [disk])
   return 'grown'
 }

@@ -15,7 +15,7 @@ import {
   UsageError,
 } from '@mycelium/component'
 import { lockFolder, openPrivateFolder } from '@mycelium/disk'
-import { carryOut, type VOLUME_COMMANDS } from '../commands.ts'
+import { execute, type VOLUME_COMMANDS } from '../commands.ts'
 import { renderSize } from '../sizes.ts'
 import { FILE_SYSTEM_BYTES_MIN, type Preparation, prepareFileSystem } from './file-system.ts'
 import { connectionOf, freeNbdDevice, mounts, relaysOf, relayWords } from './kernel.ts'
@@ -61,9 +61,9 @@ export async function mount(init: MountInit): Promise<Mounted> {
   try {
     const checkBlank = typeof as === 'object'
     if (checkBlank) await checkEmpty(as.folder)
-    const show = (until: AbortSignal) => carryOut('volume.show', { name }, { paths, signal: until })
+    const show = (until: AbortSignal) => execute('volume.show', { name }, { paths, signal: until })
     attached = await withWaitNotes({ ...init, show }, () =>
-      carryOut('volume.attach', { name, wait, checkBlank }, { paths, signal }),
+      execute('volume.attach', { name, wait, checkBlank }, { paths, signal }),
     )
     await startRelay(init, files, attached)
     if (as === 'socket') return { way, at: `nbd+unix:///${name}?socket=${encodeURI(files.socket)}` }
@@ -100,7 +100,7 @@ export async function unmount(
 
 /** Rejects if writes are blocked, because `umount` would then hang uninterruptibly. */
 async function checkWritable({ name, paths, signal }: Named): Promise<void> {
-  const trouble = await carryOut('volume.show', { name }, { paths, signal }).then(
+  const trouble = await execute('volume.show', { name }, { paths, signal }).then(
     ({ state, message }) => (state === 'waiting' || state === 'unavailable' ? message : undefined),
     (error: Error) => error.message,
   )
@@ -110,7 +110,7 @@ async function checkWritable({ name, paths, signal }: Named): Promise<void> {
 
 async function detach({ name, paths }: Named): Promise<boolean> {
   try {
-    return (await carryOut('volume.detach', { name }, { paths })).wasAttached
+    return (await execute('volume.detach', { name }, { paths })).wasAttached
   } catch (error) {
     if (codeOf(error) === 'ERR_NODE_NOT_RUNNING') return false
     throw error

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { EXIT_OK } from '@mycelium/component'
 import { createNbdServer } from '@mycelium/nbd'
-import { carryOut } from '../commands.ts'
+import { execute } from '../commands.ts'
 import { filesIn } from './mount-files.ts'
 import { RetryingVolume } from './retrying-volume.ts'
 
@@ -25,7 +25,7 @@ export async function runRelay(
     id: name,
     sizeBytes: bytes,
     attach: (signal) =>
-      carryOut('volume.attach', { name, resume }, { paths: { socket: daemon }, signal }),
+      execute('volume.attach', { name, resume }, { paths: { socket: daemon }, signal }),
     onFailed: () => writeFileSync(files.failed, ''),
   })
   await using server = createNbdServer({ folder: files.relay, exports: [{ name, volume }] })

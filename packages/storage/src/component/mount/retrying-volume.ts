@@ -14,7 +14,7 @@ const PASSING: readonly number[] = [1, 108]
 /** The permanent errors: no retry can restore the volume as its user left it. */
 const FINAL = ['ERR_STORAGE_WRITES_LOST', 'ERR_STORAGE_NOT_FOUND']
 
-interface PatientVolumeInit {
+interface RetryingVolumeInit {
   readonly id: string
   readonly sizeBytes: number
   /** Resumes the attachment. */
@@ -33,12 +33,12 @@ export class RetryingVolume implements BlockVolume {
   readonly blockBytes: number = BLOCK_BYTES
   /** A placeholder that only marks the volume as writable. The daemon holds the lease. */
   readonly writer = 1n as FencingEpoch
-  readonly #init: PatientVolumeInit
+  readonly #init: RetryingVolumeInit
   readonly #end = new AbortController()
   /** The current connection. It resolves to undefined once the volume has ended for good. */
   #line: Promise<NbdLine | undefined>
 
-  constructor(init: PatientVolumeInit) {
+  constructor(init: RetryingVolumeInit) {
     this.id = init.id
     this.sizeBytes = init.sizeBytes
     this.#init = init

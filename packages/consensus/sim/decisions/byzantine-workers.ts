@@ -2,7 +2,7 @@
 import type { NodeId } from '@mycelium/interface'
 import { HOUR_MS } from '../../src/constants.ts'
 import { SEAL_ENTRY } from '../../src/core/finality.ts'
-import { liarsMaxOf } from '../../src/core/members.ts'
+import { faultsMaxOf } from '../../src/core/members.ts'
 import { encodeMessage } from '../../src/core/messages.ts'
 import {
   COMMITMENT,
@@ -54,7 +54,7 @@ export class WorkingLiars {
     const { ledger, time, world } = this.#oracle
     const [liar] = this.#liars
     if (liar === undefined) return
-    const liarsMax = liarsMaxOf(ledger.members.length)
+    const liarsMax = faultsMaxOf(ledger.members.length)
     const spec = sign(liar, SPEC, {
       asker: liar.node,
       program: 'p',

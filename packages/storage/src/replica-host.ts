@@ -6,13 +6,13 @@ import { Copy, type CopyInput } from './core/copy.ts'
 import { REGION_BYTES } from './core/disk-history.ts'
 import { askOnce, type Line, type LineListener } from './data-path.ts'
 
-export interface KeptCopiesDeps extends CopyFolderDeps {
+export interface ReplicaHostDeps extends CopyFolderDeps {
   readonly clock: Clock
   /** Called when an owner asks for the replica `disk` and the directory `name` does not hold it. */
   readonly onMissing: (name: string, disk: string) => void
 }
 
-export interface KeptCopiesInit {
+export interface ReplicaHostInit {
   readonly folder: string
   readonly boot: string
 }
@@ -26,14 +26,14 @@ interface Kept {
 }
 
 /** Serves this node's replicas. Each is open while an owner is connected to it. */
-export class KeptCopies {
-  readonly #deps: KeptCopiesDeps
-  readonly #init: KeptCopiesInit
+export class ReplicaHost {
+  readonly #deps: ReplicaHostDeps
+  readonly #init: ReplicaHostInit
   readonly #kept = new Map<string, Kept>()
   readonly #working = new Set<Promise<void>>()
   #lastSession = 0
 
-  constructor(deps: KeptCopiesDeps, init: KeptCopiesInit) {
+  constructor(deps: ReplicaHostDeps, init: ReplicaHostInit) {
     this.#deps = deps
     this.#init = init
   }

@@ -19,7 +19,7 @@ interface Copy {
   durable: number
 }
 
-export class SimDeputy {
+export class SimFastPath {
   readonly #host: Host
   readonly #copies: readonly Copy[]
   readonly #changes: (Change & { type: 'write' })[] = []
