@@ -125,7 +125,7 @@ export class Driver {
     else if (!areEqual(owner, data)) {
       throw new VoteFolderError(
         `the votes are those of ${new TextDecoder().decode(owner)}: ` +
-          'give each node and log a folder of its own',
+          'give each node and log a directory of its own',
       )
     }
     const snapshot = await votes.readSnapshot()

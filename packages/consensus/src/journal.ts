@@ -26,8 +26,8 @@ const SEARCH_BYTES = 65_536
 
 export function damaged(path: string, why: string): VoteFolderError {
   return new VoteFolderError(
-    `${path} is damaged: ${why}. Move the folder away and let the members decide a new seat; ` +
-      'never restore it, for a member that has forgotten a vote convicts itself',
+    `${path} is damaged: ${why}. Move the directory away and let the members decide a new seat; ` +
+      'never restore it, because a member that has forgotten a vote may contradict it',
   )
 }
 
@@ -59,7 +59,7 @@ export class Journal {
   static async open(path: string, file: FileHandle): Promise<Journal> {
     const head = await readAt(file, 0, HEAD_BYTES)
     if (head.length < HEAD_BYTES || head.toString('latin1', 0, 8) !== MAGIC) {
-      throw damaged(path, 'it is no journal of votes')
+      throw damaged(path, 'it is not a vote journal')
     }
     const version = head.readUInt32LE(8)
     if (version > VERSION) {
@@ -67,7 +67,7 @@ export class Journal {
         `${path} has version ${version}, not ${VERSION}: update this program`,
       )
     }
-    if (crc32(head.subarray(0, 48)) !== head.readUInt32LE(48)) throw damaged(path, 'in its head')
+    if (crc32(head.subarray(0, 48)) !== head.readUInt32LE(48)) throw damaged(path, 'in its header')
     return new Journal(path, file, head, (await file.stat()).size)
   }
 

@@ -268,7 +268,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
       const { code, message } = Object(error) as { code?: unknown; message?: unknown }
       const failure = {
         code: typeof code === 'string' ? code : NoResultError.kind.code,
-        why: typeof message === 'string' ? message : 'it failed without a word',
+        why: typeof message === 'string' ? message : 'it failed without a message',
       }
       input = { type: 'failed', spec, failure }
     }

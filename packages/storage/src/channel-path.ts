@@ -120,7 +120,7 @@ export class ChannelPath implements DataPath {
   async #serve(channel: BulkChannel): Promise<void> {
     const isLane = channel.purpose.startsWith(LANE_PURPOSE)
     const name = channel.purpose.slice((isLane ? LANE_PURPOSE : PURPOSE).length)
-    if (!isCopyName(name)) return channel.abort(new StorageFormatError('the name of a copy'))
+    if (!isCopyName(name)) return channel.abort(new StorageFormatError('the name of a replica'))
     if (isLane) {
       if (this.#laneListener) return await this.#laneListener.serve(channel, name)
       return channel.abort(new StorageClosedError())

@@ -23,6 +23,6 @@ export function choosePath(
     module.exports.probe()
     return module.exports
   } catch (error) {
-    return `this system gives no io_uring: ${(error as Error).message}`
+    return `io_uring is not available: ${(error as Error).message}`
   }
 }

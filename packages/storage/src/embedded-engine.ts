@@ -199,7 +199,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     if (this.#init.dataPath === 'native' && reason) throw new StorageNoNativeError(reason)
     const folder = await openPrivateFolder(this.#init.folder)
     const unlock = await this.#reserve.use(() => lockFolder(folder, 'mycelium-storage'))
-    if (unlock === undefined) throw new StorageBusyError(`the folder ${folder}`)
+    if (unlock === undefined) throw new StorageBusyError(`the directory ${folder}`)
     try {
       const { openBlocks = openFileVolume } = this.#deps
       const onMissing = (name: string, disk: string): void =>

@@ -39,7 +39,7 @@ export class StorageCopyError extends KnownError<typeof StorageCopyError> {
   readonly node: string
 
   constructor(node: string, why: string, options?: ErrorOptions) {
-    super(`${node} cannot keep a copy: ${why}`, options)
+    super(`${node} cannot store a replica: ${why}`, options)
     this.node = node
   }
 }
@@ -53,7 +53,7 @@ export class StorageWritesLostError extends KnownError<typeof StorageWritesLostE
   readonly volume: string
 
   constructor(volume: string, options?: ErrorOptions) {
-    super(`volume ${volume} may not be as its user left it: start that anew`, options)
+    super(`volume ${volume} may have lost writes or been changed: restart its user`, options)
     this.volume = volume
   }
 }
@@ -74,7 +74,7 @@ export class StorageNoNativeError extends KnownError<typeof StorageNoNativeError
   static readonly kind = { name: 'StorageNoNativeError', code: 'ERR_STORAGE_NO_NATIVE' } as const
 
   constructor(why: string, options?: ErrorOptions) {
-    super(`no native data path, for ${why}; dataPath 'auto' does without`, options)
+    super(`no native data path, because ${why}; dataPath 'auto' works without it`, options)
   }
 }
 
@@ -101,6 +101,6 @@ export class StorageClosedError extends KnownError<typeof StorageClosedError> {
   static readonly kind = { name: 'StorageClosedError', code: 'ERR_STORAGE_CLOSED' } as const
 
   constructor(options?: ErrorOptions) {
-    super('the storage engine does not run', options)
+    super('the storage engine is not running', options)
   }
 }

@@ -190,7 +190,7 @@ export class OwnerDriver {
         return this.end(
           effect.fault === 'fenced'
             ? new VolumeFencedError(id)
-            : new VolumeIoError(id, 'the disks of all copies in sync have failed'),
+            : new VolumeIoError(id, 'the disks of all replicas in sync have failed'),
         )
     }
   }

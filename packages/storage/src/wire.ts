@@ -132,7 +132,7 @@ function decodeHead(frame: Uint8Array, crc32: Crc32): Fields & { id: number; typ
   const view = viewOf(frame)
   if (frame[4] !== VERSION) throw new StorageFormatError(`a message of version ${frame[4]}`)
   if (view.getUint32(0, true) !== crc32(frame.subarray(4))) {
-    throw new StorageFormatError('a message that does not fit its sum')
+    throw new StorageFormatError('a message with a wrong checksum')
   }
   return {
     type: view.getUint8(5),
@@ -214,7 +214,7 @@ function oneOf<Value>(values: readonly Value[], index: number): Value {
 
 function inBlocks(value: number | bigint, max = VOLUME_BYTES_MAX): number {
   if (value <= max && Number(value) % BLOCK_BYTES === 0) return Number(value)
-  throw new StorageFormatError(`${value} is no multiple of a block up to ${max}`)
+  throw new StorageFormatError(`${value} is not a multiple of the block size up to ${max}`)
 }
 
 const encodeWords = (words: readonly string[]): Uint8Array => new TextEncoder().encode(words.join())

@@ -5,5 +5,5 @@ import { choosePath } from '../src/choose-path.ts'
 
 test('the addon of storage loads, and has a ring or says why not', () => {
   const chosen = choosePath('auto', false)
-  if (typeof chosen === 'string') assert.match(chosen, /^this system gives no io_uring/)
+  if (typeof chosen === 'string') assert.match(chosen, /^io_uring is not available/)
 })

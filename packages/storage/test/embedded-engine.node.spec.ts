@@ -299,6 +299,6 @@ test('a wrong name, a damaged message and too many requests end their channel al
   await expect(talk(name, [hello.with(9, 1)])).rejects.toThrow()
   await expect(talk(name, new Array<Uint8Array>(REQUESTS_MAX + 1).fill(hello))).rejects.toThrow()
   held.resolve()
-  expect(network.logged.join()).toMatch(/does not fit its sum.*too many requests/)
+  expect(network.logged.join()).toMatch(/wrong checksum.*too many requests/)
   await volume.write(0, block)
 })

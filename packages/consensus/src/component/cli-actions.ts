@@ -25,7 +25,7 @@ const dateOf = (unixMs: number): string => `${new Date(unixMs).toISOString().sli
 
 function nodeIn(text = ''): string {
   if (nodeId.safeParse(text).success) return text
-  throw new UsageError(`'${text}' is no node id: mycelium nodes lists those of the members`)
+  throw new UsageError(`'${text}' is not a node id: mycelium nodes lists the members' ids`)
 }
 
 export const propose: Action<{ readonly light?: true }> = async (options, context, command) => {
@@ -118,7 +118,7 @@ export const refound: Action<{ readonly without?: string[]; readonly yes?: true 
   const { status, founders } = result
   context.result('mycelium.decisions.refound/1', result, () =>
     status
-      ? [`the new log ${status.log} goes on from the last state`, status.message]
+      ? [`the new log ${status.log} continues from the last state`, status.message]
       : ['this node agrees. Within the hour, run the same command on the others of:', ...founders],
   )
   return status ? EXIT_OK : EXIT_NOT_READY
@@ -158,7 +158,7 @@ export const listEvidence: Action = async (options, context) => {
           ...renderTable(['ID', 'HEIGHT', 'TYPE', 'AGAINST'], rows),
           '',
           context.typed('show it to others: mycelium evidence export ID FILE'),
-          context.typed('throw a node out: mycelium propose exclude NODE'),
+          context.typed('exclude a node: mycelium propose exclude NODE'),
         ],
   )
   return EXIT_OK

@@ -21,8 +21,8 @@ const CAUSES: Readonly<Record<TrustCause, string>> = {
   admitted: 'became a member',
   agreed: 'gave a final result',
   contradicted: 'gave a wrong result',
-  lied: 'lied',
-  idle: 'gave no final result for long',
+  lied: 'committed a Byzantine fault',
+  idle: 'gave no final result for a long time',
   pardoned: 'was pardoned',
 }
 
@@ -31,9 +31,11 @@ const counted = (count: number, what: string): string => `${count} ${what}${coun
 /** Describes the quorum and the fault tolerance of a log with this many members. */
 export function toleranceOf(count: number): string {
   const liars = faultsMaxOf(count)
-  const bears =
-    liars > 0 ? counted(liars, 'liar') : `crashes only: to bear a liar takes ${BFT_MEMBERS_MIN}`
-  return `${quorumOf(count)} of ${counted(count, 'full node')} must agree; bears ${bears}`
+  const tolerated =
+    liars > 0
+      ? counted(liars, 'Byzantine node')
+      : `crashes only: BFT takes ${BFT_MEMBERS_MIN} full nodes`
+  return `${quorumOf(count)} of ${counted(count, 'full node')} must agree; tolerates ${tolerated}`
 }
 
 export function statusOf(deps: ReconcilerDeps, reconciler: Reconciler): LogStatus {
@@ -131,7 +133,11 @@ export async function trustOf(
 ): Promise<CommandResult<'trust'>> {
   const standing = { node, ...standingOf(reconciler, node) }
   if (reconciler === undefined) {
-    return { ...standing, message: 'trusted as all are: nothing has been decided yet', events: [] }
+    return {
+      ...standing,
+      message: 'trusted like every node: nothing has been decided yet',
+      events: [],
+    }
   }
   const events = (await reconciler.consensus.explainTrust(node)).map((point) =>
     eventOf(reconciler, point),
@@ -144,7 +150,7 @@ export async function trustOf(
 }
 
 function standingInWords({ points, rank }: Standing, barredUntil: number | undefined): string {
-  if (points === undefined) return 'it has no points: only members that decide do'
+  if (points === undefined) return 'it has no trust score: only voting members have one'
   const trust = `trust ${points} of 1000`
   if (barredUntil !== undefined) {
     const until = barredUntil === Infinity ? 'it is pardoned' : new Date(barredUntil).toISOString()

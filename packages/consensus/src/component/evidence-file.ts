@@ -15,7 +15,7 @@ const BEGIN = '-----BEGIN MYCELIUM EVIDENCE-----'
 const END = '-----END MYCELIUM EVIDENCE-----'
 
 const FAULT_TEXTS: Readonly<Record<Evidence['type'], string>> = {
-  votes: 'signed two votes that exclude each other',
+  votes: 'signed two conflicting votes',
   commitments: 'committed itself to two results of one task',
   seals: 'signed two seals for one task',
   opening: 'revealed another result than it had committed itself to',
@@ -54,11 +54,11 @@ export function checkEvidenceFile(file: Uint8Array, expected?: string): Verdict 
     const dossier = decodeDossier(bytes)
     const { log, culprits: against } = checkDossier(dossier)
     if ((expected?.toLowerCase() ?? log) !== log)
-      throw new UnprovenError(`it is of another log, ${log}`)
+      throw new UnprovenError(`it is from another log, ${log}`)
     const { type } = dossier.evidence
     if (type === 'result' && expected === undefined) {
       throw new UnprovenError(
-        'it rests on the word of its log, and anybody can found one. ' +
+        'it depends on its log, and anybody can found one. ' +
           'Add --log with the id that mycelium decisions shows on a node that you trust',
       )
     }

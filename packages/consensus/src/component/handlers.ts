@@ -45,7 +45,7 @@ export function handlersOf(manager: LogManager): Handlers<Commands> {
       const trust = await trustOf(reconcilerOf(manager), node as NodeId)
       if (trust.events.length > 0 || networkViewIn(manager).known.includes(node as NodeId))
         return trust
-      throw new UsageError(`${node} is no member: see mycelium nodes`)
+      throw new UsageError(`${node} is not a member: see mycelium nodes`)
     },
     'evidence.list': async () => ({
       evidence: (await evidenceIn(reconcilerOf(manager))).map(
@@ -229,11 +229,11 @@ async function refound(
   const { bootstrap, state, context, loop } = manager
   const reconciler = reconcilerOf(manager)
   if (!reconciler && !bootstrap.hasPledged)
-    throw new ConflictError('there is no log to give up: the first proposal founds one')
+    throw new ConflictError('there is no log to replace: the first proposal founds one')
   if (without.includes(context.membership.node)) throw new UsageError('--without names this node')
   const known = [...fullNodesIn(state), ...(reconciler?.deciders ?? [])]
   const unknownNode = without.find((node) => !known.includes(node))
-  if (unknownNode) throw new UsageError(`${unknownNode} is no full node: see mycelium nodes`)
+  if (unknownNode) throw new UsageError(`${unknownNode} is not a full node: see mycelium nodes`)
   const left = reconciler?.voters.filter((node) => !without.includes(node)) ?? []
   if (reconciler && left.length >= reconciler.consensus.status.quorum) {
     throw new ConflictError(

@@ -10,11 +10,11 @@ export function metricsOf(status: LogStatus | undefined, barred: number): readon
     values: [{ value }],
   })
   return [
-    gauge('height', 'Of the log of decisions.', status?.height),
-    gauge('members', 'Nodes that decide.', status?.members.length),
-    gauge('members_reached', 'Of them, those that are connected and can vote.', status?.reached),
-    gauge('members_barred', 'Of them, those that get no work.', barred),
-    gauge('quorum', 'Members that a decision takes.', status?.quorum),
-    gauge('waiting', 'Proposals to which this member has said nothing.', status?.waiting),
+    gauge('height', 'Height of the decision log.', status?.height),
+    gauge('members', 'Voting members of the decision log.', status?.members.length),
+    gauge('members_reached', 'Members that are connected and can vote.', status?.reached),
+    gauge('members_barred', 'Members that are barred from work.', barred),
+    gauge('quorum', 'Members needed for a decision.', status?.quorum),
+    gauge('waiting', 'Proposals that this member has not voted on.', status?.waiting),
   ]
 }

@@ -158,7 +158,9 @@ export class PeerRpc {
       if (this.#dueAt.has(node)) this.#dueAt.set(node, clock.now() + CARD_MS)
     }
     const reading = read()
-      .catch((error: unknown) => logger.log('warn', 'a card is not taken', { node, error }))
+      .catch((error: unknown) =>
+        logger.log('warn', 'a status card was not processed', { node, error }),
+      )
       .finally(() => {
         this.#reading.delete(node)
         // The card changed meanwhile.

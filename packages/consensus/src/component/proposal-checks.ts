@@ -82,15 +82,15 @@ export function objectionTo(motion: Motion, view: NetworkView): string | undefin
   }
   if (motion.type === 'rotate') return undefined
   const { node } = motion
-  if (publicKeyIn(node) === undefined) return `${node} is no id of a node`
-  if (view.state.isNodeRevoked(publicKeyOf(node))) return `${node} is revoked, for ever`
+  if (publicKeyIn(node) === undefined) return `${node} is not a node id`
+  if (view.state.isNodeRevoked(publicKeyOf(node))) return `${node} is permanently revoked`
   switch (motion.type) {
     case 'admit':
       return mandate ? undefined : 'a token is enough to join this network: mycelium token create'
     case 'pardon':
       return view.barred.includes(node) ? undefined : `${node} is not barred`
     case 'exclude':
-      if (!view.known.includes(node)) return `${node} is no member: see mycelium nodes`
+      if (!view.known.includes(node)) return `${node} is not a member: see mycelium nodes`
       if (view.deciders.includes(node) && view.deciders.length <= 2) {
         const first = mandate ? `propose policy ${MEMBERSHIP} authority, then ` : ''
         return `fewer than two would be left to decide: ${first}use mycelium revoke`
@@ -112,12 +112,12 @@ function objectionToPolicy(name: string, value: string): string | undefined {
 
 function objectionToMandate(mandate: Mandate | undefined, view: NetworkView): string | undefined {
   const { decidedState, deciders, known, certain } = view
-  if (!mandate === !decidedState.mandate) return 'that holds already'
+  if (!mandate === !decidedState.mandate) return 'that is already in effect'
   if (mandate === undefined) return undefined
   if (deciders.length < BFT_MEMBERS_MIN) {
     return (
       `it takes ${BFT_MEMBERS_MIN} full nodes, not ${deciders.length}: ` +
-      'fewer bear no liar, and the survivor of two could admit nobody'
+      'fewer tolerate no Byzantine node, and the survivor of two could admit nobody'
     )
   }
   const { permits } = mandateOf(view)
@@ -125,7 +125,7 @@ function objectionToMandate(mandate: Mandate | undefined, view: NetworkView): st
     mandate.members.every((node) => known.includes(node)) &&
     certain.every((node) => mandate.members.includes(node)) &&
     JSON.stringify(mandate.permits) === JSON.stringify(permits)
-  return isTrue ? undefined : 'members or keys are not as it says: propose it again'
+  return isTrue ? undefined : 'its members or keys are out of date: propose it again'
 }
 
 /**

@@ -109,7 +109,7 @@ export class Reconciler implements AsyncDisposable {
         votes: key.votes,
         transport: transport('consensus', { messageBytesMax: CONSENSUS_MESSAGE_BYTES }),
         compute: async (task, options) => {
-          if (!trust.compute) throw new NotReadyError('this node does not lend its processors')
+          if (!trust.compute) throw new NotReadyError('this node does not run tasks for others')
           return await trust.compute(task, options)
         },
         // Wait instead of rejecting, because the proposer may have newer information.

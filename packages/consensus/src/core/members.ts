@@ -80,7 +80,7 @@ export function seatsAfter(
     demand(isSigned(crypto, SEAT_BODY, change.seat), `${node} has not signed its seat`)
     return sortSeats([...others, change.seat])
   }
-  demand(others.length < seats.length, `${node} is no member`)
+  demand(others.length < seats.length, `${node} is not a member`)
   if (change.type === 'pardon') return seats
   demand(others.length > 0, 'the last member cannot be removed')
   return others

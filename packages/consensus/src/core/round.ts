@@ -290,7 +290,7 @@ export class Round {
     for (const [index, signature] of signatures) {
       if (index === this.#index && !this.#own.has(placeOf(vote.kind, vote.view))) {
         throw new VoteFolderError(
-          `the folder lacks a vote that its key gave at height ${this.height}, so it is restored ` +
+          `the directory lacks a vote that its key cast at height ${this.height}, so it was restored ` +
             'or copied: remove it, and let the members decide a new seat',
         )
       }

@@ -46,7 +46,7 @@ it.each([
   ['several pieces', text + text, log],
   ['proves nothing: it was changed', text.split('\n').toSpliced(2, 1).join('\n'), log],
   ['has not signed both', fileBy(authorOf()), log],
-  ['of another log', text, '0'.repeat(64)],
+  ['from another log', text, '0'.repeat(64)],
   ['64 hexadecimal digits', text, ''],
 ])('refuses with "%s"', (why, file, expected) => {
   expect(() => checkEvidenceFile(Buffer.from(file), expected)).toThrow(why)

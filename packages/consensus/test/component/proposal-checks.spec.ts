@@ -42,7 +42,7 @@ it('signs no mandate that adds or drops a member or a permit', async () => {
     { permits: [...permits, `node-revoked ${members[0]} removed`] },
     { permits: permits.slice(1) },
   ]) {
-    expect(objection(changes)).toContain('not as it says')
+    expect(objection(changes)).toContain('out of date')
   }
 })
 

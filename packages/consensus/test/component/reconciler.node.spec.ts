@@ -32,7 +32,7 @@ class Network {
   readonly #folder = mkdtempSync(join(tmpdir(), 'council-'))
   readonly #full = new Set<number>()
   readonly #running = new Map<number, Running>()
-  readonly #running = new Set<Promise<void>>()
+  readonly #passes = new Set<Promise<void>>()
 
   constructor(founders: number, others: number) {
     this.#group = new Group(founders, others)
@@ -77,7 +77,7 @@ class Network {
   async pass(ms: number): Promise<void> {
     for (let left = ms; left > 0; left -= STEP_MS) {
       await this.#group.clock.advance(STEP_MS)
-      await Promise.all(this.#running)
+      await Promise.all(this.#passes)
       await setImmediate()
     }
   }
@@ -147,9 +147,9 @@ class Network {
     deps.rpc.start()
     const running = deps.loop.run(async () => {
       const pass = reconciler.reconcile()
-      this.#running.add(pass)
+      this.#passes.add(pass)
       await pass
-      this.#running.delete(pass)
+      this.#passes.delete(pass)
       deps.rpc.poll([...this.#full].map((one) => this.node(one)))
     })
     const stop = async (): Promise<void> => {

@@ -54,6 +54,6 @@ function partOf(key: string, value: string): Partial<VolumeWish> | string {
     case 'csi.storage.k8s.io/fstype':
       return value === 'ext4' ? {} : must('ext4')
     default:
-      return 'is none of copies, copiesMin, class and encrypt'
+      return 'is not one of copies, copiesMin, class and encrypt'
   }
 }

@@ -70,7 +70,7 @@ export const ACTIONS = {
     const how = view.isEncrypted ? ', encrypted' : ''
     return say(context, 'create', view, [
       `volume ${name} has ${renderSize(view.sizeBytes)}${how}: ${view.message}`,
-      `Use it: mycelium volume mount ${name} FOLDER`,
+      `Use it: mycelium volume mount ${name} DIRECTORY`,
     ])
   },
   async list(typed, context) {
@@ -85,7 +85,7 @@ export const ACTIONS = {
     const lines =
       rows.length === 0
         ? ['There are no volumes. Make one: mycelium volume create NAME --size 10G']
-        : renderTable(['NAME', 'SIZE', 'STATE', 'COPIES', 'USED ON'], rows)
+        : renderTable(['NAME', 'SIZE', 'STATE', 'REPLICAS', 'USED ON'], rows)
     return say(context, 'list', { volumes }, lines)
   },
   async show(typed, context) {
@@ -95,10 +95,10 @@ export const ACTIONS = {
   async change(typed, context) {
     const { name, copies, on, allow } = typed
     if ((copies ?? on ?? allow) === undefined)
-      throw new UsageError('say what is to change: --copies, --on or --allow')
+      throw new UsageError('specify what to change: --copies, --on or --allow')
     const view = await execute('volume.change', { name, copies, on, allow }, at(typed, context))
     return say(context, 'change', view, [
-      `volume ${name} is changed, and its copies follow: mycelium volume show ${name}`,
+      `volume ${name} is changed, and its replicas will follow: mycelium volume show ${name}`,
     ])
   },
   async resize(typed, context) {
@@ -123,7 +123,7 @@ export const ACTIONS = {
     const { name, from } = typed
     const result = await execute('volume.accept-loss', { name, from }, at(typed, context))
     return say(context, 'accept-loss', { name, ...result }, [
-      `volume ${name} goes on with the replica on ${result.node}`,
+      `volume ${name} continues from the replica on ${result.node}`,
       `It was ${renderBehind(result.lost)}, and those writes are lost.`,
       'Check its file system before you rely on it.',
     ])
@@ -136,7 +136,7 @@ export const ACTIONS = {
   async mount(typed, context) {
     const { name, folder, device, socket, wait = false } = typed
     if ([folder, device, socket].filter(Boolean).length !== 1)
-      throw new UsageError('give one of a folder, --device and --socket')
+      throw new UsageError('give one of a directory, --device and --socket')
     const as = folder ? { folder: resolve(folder) } : device ? 'device' : 'socket'
     const note = (line: string): void => context.note(context.typed(line))
     const { mount } = await import('./mount/mount.ts')
@@ -168,7 +168,7 @@ function findingsOf({
 }): string {
   if (repairedBytes + lostBytes === 0) return 'nothing was damaged'
   const lost = lostBytes > 0 ? renderSize(lostBytes) : 'nothing'
-  return `${renderSize(repairedBytes)} mended, ${lost} lost`
+  return `${renderSize(repairedBytes)} repaired, ${lost} lost`
 }
 
 function linesOf(view: VolumeView): readonly string[] {
@@ -184,7 +184,7 @@ function linesOf(view: VolumeView): readonly string[] {
       ['allowed', ['full nodes', ...view.allow].join(', ')],
       ['data path', view.dataPath],
       ['scrubbed', scrub ? `${ago} ago: ${findingsOf(scrub)}` : 'not yet'],
-      ['copies', `${view.copiesWanted} wanted, ${view.copiesMin} needed for a write`],
+      ['replicas', `${view.copiesWanted} wanted, ${view.copiesMin} needed for a write`],
       ...view.copies.map((copy) => ['', `${copy.node}  ${wordsOf(copy)}`]),
     ],
   )
@@ -194,7 +194,7 @@ function wordsOf(copy: VolumeView['copies'][number]): string {
   const { state, isReached, isLeaving, isMissing, isUnchecked, behind } = copy
   const words = [
     isMissing && state === 'stale' ? 'missing' : state,
-    !isReached && 'away',
+    !isReached && 'unreachable',
     isUnchecked && 'not confirmed yet',
     isLeaving && 'leaving',
     behind && !isMissing && renderBehind(behind),

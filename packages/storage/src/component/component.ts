@@ -17,7 +17,8 @@ import { VOLUMES_SHAPE } from './settings.ts'
 const REMEDIES: Readonly<Record<string, string>> = {
   ERR_STORAGE_NOT_FOUND: 'see mycelium volume list',
   ERR_STORAGE_EXISTS: 'choose another name',
-  ERR_STORAGE_PLACEMENT: 'ask for less room, fewer copies or a lower class, or add a machine',
+  ERR_STORAGE_PLACEMENT:
+    'ask for a smaller size, fewer replicas or a lower class, or add a machine',
 }
 
 /** The component for replicated volumes. It runs on every node once the network has a volume. */
@@ -51,7 +52,9 @@ export const volumesComponent: Component = defineComponent({
   },
   loadOffline: async () => ({
     irreplaceable: async ({ folder }) =>
-      (await listCopies(folder)).length > 0 ? ['the data of volumes (its daemon can tell)'] : [],
+      (await listCopies(folder)).length > 0
+        ? ['the data of volumes (start the daemon to see which)']
+        : [],
   }),
   load: async () => (await import('./running.ts')).createVolumes,
 })

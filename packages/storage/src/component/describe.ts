@@ -12,14 +12,14 @@ import type { LeaseState } from './lease-state.ts'
 type Facts = Omit<VolumeView, 'state' | 'message'>
 
 const WAITS: Readonly<Record<WaitReason, string>> = {
-  full: 'writes wait, for a disk is full. To do: make room on the nodes with its copies',
-  copies: 'writes wait, for too few copies answer. To do: start the nodes with its copies',
+  full: 'writes wait because a disk is full. To do: free space on the nodes with its replicas',
+  copies: 'writes wait because too few replicas respond. To do: start their nodes',
   record: 'writes wait for the shared state',
 }
 const TROUBLES: Readonly<Record<CopyState, readonly string[]>> = {
   'in-sync': [],
-  joining: ['a copy catches up'],
-  stale: ['a copy is behind'],
+  joining: ['a replica is catching up'],
+  stale: ['a replica is behind'],
   full: ['a disk is full'],
   failed: ['a disk has failed'],
 }
@@ -65,7 +65,7 @@ function judge(facts: Facts, record: CheckedRecord | undefined): [VolumeView['st
   if (record === undefined)
     return [
       'incomplete',
-      `half made or half deleted; if it stays so: mycelium volume delete ${name}`,
+      `partly created or deleted; if this persists: mycelium volume delete ${name}`,
     ]
   const inSync = countInSync(facts)
   if (inSync === 0) return ['unavailable', whyUnavailable(facts, record)]
@@ -73,7 +73,7 @@ function judge(facts: Facts, record: CheckedRecord | undefined): [VolumeView['st
   if (scrub && scrub.lostBytes > 0) {
     return [
       'damaged',
-      `${renderSize(scrub.lostBytes)} are whole on no copy. To do: write them anew, then scrub`,
+      `${renderSize(scrub.lostBytes)} are damaged on every replica. To do: rewrite them, then scrub`,
     ]
   }
   const { copies } = record
@@ -81,10 +81,10 @@ function judge(facts: Facts, record: CheckedRecord | undefined): [VolumeView['st
   if (troubles.length > 0)
     return [
       'degraded',
-      `${inSync} of ${copies.length} copies in sync: ${[...new Set(troubles)].join(', ')}`,
+      `${inSync} of ${copies.length} replicas in sync: ${[...new Set(troubles)].join(', ')}`,
     ]
   const more = inSync < copiesWanted ? `; ${copiesWanted} when there are machines for them` : ''
-  return ['healthy', `${inSync === 1 ? 'only 1 copy' : `${inSync} copies in sync`}${more}`]
+  return ['healthy', `${inSync === 1 ? 'only 1 replica' : `${inSync} replicas in sync`}${more}`]
 }
 
 function troublesOf({ node, state, finding }: CheckedCopy): readonly string[] {
@@ -99,7 +99,7 @@ function troublesOf({ node, state, finding }: CheckedCopy): readonly string[] {
       return [`${node} does not answer for its replica`]
     case 'away':
     case 'removed':
-      return ['a node is away']
+      return ['a node is unreachable']
   }
 }
 
@@ -113,7 +113,7 @@ function whyUnavailable({ name, usedOn, isOpening }: Facts, record: CheckedRecor
   const [away, silent] = [nodesThat('away'), nodesThat('silent')]
   const [missing, removed] = [nodesThat('missing'), nodesThat('removed')]
   const causes = [
-    'no copy in sync is reached',
+    'no replica in sync is reachable',
     missing && `the replica on ${missing} is missing`,
     silent && `the replica on ${silent} does not answer`,
     removed && `the replica on ${removed} has left the network with its node`,
@@ -127,7 +127,7 @@ function whyUnavailable({ name, usedOn, isOpening }: Facts, record: CheckedRecor
   ].filter(Boolean)
   const [fallback] = fallbacksOf(record)
   const lastResort = fallback
-    ? `go on with the replica on ${fallback.node}, which is ${renderBehind(fallback.behind)}: ` +
+    ? `continue from the replica on ${fallback.node}, which is ${renderBehind(fallback.behind)}: ` +
       `mycelium volume accept-loss ${name}`
     : !away && !silent && `delete the volume: mycelium volume delete ${name}`
   if (lastResort)

@@ -43,7 +43,7 @@ export function replicaFaults(
   const check = `check that the disk for ${folder} is mounted and sound`
   const words: Record<ReplicaTrouble, readonly [is: string, fix: string]> = {
     last: [
-      'is missing, and no other replica in sync is reached',
+      'is missing, and no other replica in sync is reachable',
       `mount the disk that has it at ${folder}, or see mycelium volume show`,
     ],
     missing: ['is missing', `${check}; the replica is copied again by itself`],

@@ -91,7 +91,7 @@ export class Handlers implements Volumes {
       if (await definitions.wasDeleted(id, { signal })) throw new StorageNotFoundError(name)
     } catch (error) {
       await this.#remove(volume, this.#deps.stopped).catch((why: unknown) =>
-        this.#deps.logger.log('warn', 'a volume stays half made', {
+        this.#deps.logger.log('warn', 'a partly created volume was not removed', {
           volume: name,
           why: String(why),
         }),
@@ -267,8 +267,8 @@ export class Handlers implements Volumes {
     if (tight === undefined) return
     throw new NotReadyError(
       `volume ${name} would grow by ${renderSize(addedBytes)}, and ${tight.node}, ` +
-        `which has a copy, has ${renderSize(tight.freeBytes)} free`,
-      { fix: 'ask for less, or make room there' },
+        `which has a replica, has ${renderSize(tight.freeBytes)} free`,
+      { fix: 'ask for less, or free space there' },
     )
   }
 
@@ -317,9 +317,9 @@ export class Handlers implements Volumes {
     if (nodes.length >= needed) return nodes
     const roomy = candidates.filter(({ freeBytes }) => freeBytes >= sizeBytes)
     throw new StoragePlacementError(
-      `nodes needed: ${needed}, reached: ${candidates.length}, ` +
+      `nodes needed: ${needed}, reachable: ${candidates.length}, ` +
         `with ${renderSize(sizeBytes)} free: ${roomy.length}, ` +
-        `and fit for ${dataClass} data: ${nodes.length}`,
+        `and eligible for ${dataClass} data: ${nodes.length}`,
     )
   }
 
@@ -366,18 +366,18 @@ export class Handlers implements Volumes {
   #check({ copies, on = [], allow = [] }: VolumeChange, copiesMin: number): void {
     if (copies !== undefined && copies < copiesMin) {
       throw new UsageError(
-        `writes are to wait for ${copiesMin} copies, so it cannot have only ${copies}`,
+        `writes need ${copiesMin} replicas, so the volume cannot have only ${copies}`,
       )
     }
     const { members } = this.#deps
     if (copies !== undefined && copies < members.copiesLeast) {
-      throw new UsageError(`the policy volumes.copies asks for ${members.copiesLeast} copies`)
+      throw new UsageError(`the policy volumes.copies requires ${members.copiesLeast} replicas`)
     }
     const unknownNode = [...on, ...allow].find(
       (node) => !members.all.includes(node as NodeId) && !members.isRemoved(node),
     )
     if (unknownNode !== undefined)
-      throw new UsageError(`${unknownNode} is no member that this node knows: see mycelium nodes`)
+      throw new UsageError(`${unknownNode} is not a known member: see mycelium nodes`)
   }
 
   #asAuthority(options: AbortOptions | undefined): AbortSignal {

@@ -95,7 +95,7 @@ function chooseFallback(
   if (chosen === undefined) {
     const where = from === undefined ? '' : ` on ${from}`
     throw new UsageError(
-      `volume ${name} has no replica${where} to go on with: see mycelium volume show ${name}`,
+      `volume ${name} has no replica${where} to continue from: see mycelium volume show ${name}`,
     )
   }
   if (chosen.finding === 'present') return chosen

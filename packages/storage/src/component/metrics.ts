@@ -13,18 +13,20 @@ export function volumeMetrics(views: readonly VolumeView[], nativeRequests = 0):
   })
   return [
     gauge('size_bytes', 'Size of a volume.', (view) => view.sizeBytes),
-    gauge('copies_wanted', 'Copies that it is to have.', (view) => view.copiesWanted),
-    gauge('copies_in_sync', 'Copies that are in sync, and reached from here.', countInSync),
-    gauge('waiting', '1: writes of this node wait.', (view) => Number(view.waitsFor !== undefined)),
+    gauge('copies_wanted', 'Desired number of replicas.', (view) => view.copiesWanted),
+    gauge('copies_in_sync', 'Replicas that are in sync and reachable from this node.', countInSync),
+    gauge('waiting', '1 while writes on this node are blocked.', (view) =>
+      Number(view.waitsFor !== undefined),
+    ),
     gauge(
       'lost_bytes',
-      'What its last scrub could not mend.',
+      'Bytes that the last scrub could not repair.',
       (view) => view.scrub?.lostBytes ?? 0,
     ),
     {
       name: 'mycelium_volume_native_requests',
       type: 'counter',
-      help: 'Requests of users on this node that the native data path has answered.',
+      help: 'NBD requests that the native data path has served on this node.',
       values: [{ value: nativeRequests }],
     },
   ]

@@ -99,7 +99,7 @@ export class PeerRpc {
     const served = new Map<BulkChannel, Promise<unknown>>()
     try {
       for await (const channel of this.#deps.channels.accept(PURPOSE, { signal })) {
-        if (served.size >= SERVED_MAX) channel.abort(new Error('too many questions at once'))
+        if (served.size >= SERVED_MAX) channel.abort(new Error('too many requests at once'))
         else
           served.set(
             channel,
@@ -139,7 +139,7 @@ export class PeerRpc {
         .catch((error: Error) => ({ refusal: error.message.slice(0, REFUSAL_LENGTH_MAX) }))
       await channel.send(encodeJson(answer))
       await ended
-      channel.abort(new Error('it is answered'))
+      channel.abort(new Error('the request is complete'))
     } catch (error) {
       channel.abort(error as Error)
     }

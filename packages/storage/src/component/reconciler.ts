@@ -231,7 +231,7 @@ export class Reconciler {
     const end = new AbortController()
     const signal = AbortSignal.any([this.#end.signal, end.signal])
     const plan = JSON.stringify(maintenance)
-    this.#log('debug', 'a volume is tended', { plan })
+    this.#log('debug', 'volume maintenance started', { plan })
     const work = async (): Promise<void> => {
       try {
         const { scrubbed } = await this.#deps.holders.perform(this.volume, maintenance, signal)
@@ -239,7 +239,7 @@ export class Reconciler {
       } catch (error) {
         if (signal.aborted) return
         this.#failedAt = this.#deps.clock.now()
-        this.#log('info', 'a volume is tended later', { why: String(error) })
+        this.#log('info', 'volume maintenance failed and will be retried', { why: String(error) })
       } finally {
         this.#job = undefined
       }

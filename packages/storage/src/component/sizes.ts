@@ -14,7 +14,7 @@ export function parseSize(text: string): number {
   const bytes = Number(digits) * (suffix === 'B' ? 1_000 : 1_024) ** (UNITS.indexOf(unit) + 1)
   if (bytes > 0 && bytes <= VOLUME_BYTES_MAX) return Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES
   throw new UsageError(
-    `a size must be as 500M, 10G or 1.5T, and at most ${renderSize(VOLUME_BYTES_MAX)}, ` +
+    `a size must look like 500M, 10G or 1.5T, and be at most ${renderSize(VOLUME_BYTES_MAX)}, ` +
       `got ${JSON.stringify(text)}`,
   )
 }

@@ -46,7 +46,7 @@ export class Sweeper {
         this.barred = undefined
       }
       await rm(path + ERASED, { recursive: true, force: true })
-      this.#deps.logger.log('info', 'a copy that no volume needs was erased', { path })
+      this.#deps.logger.log('info', 'a replica that no volume needs was erased', { path })
     }
   }
 
@@ -63,12 +63,12 @@ export class Sweeper {
       for (const { node, disk } of record.copies) {
         const other = await rpc.ask(node, { type: 'copy', name }, signal)
         if (other.disk === disk && BigInt(other.promised) >= BigInt(own.promised)) continue
-        this.#keep(name, 'a copy is kept that may be newer than those of its volume')
+        this.#keep(name, 'a replica is kept that may be newer than those of its volume')
         return false
       }
       return true
     } catch (error) {
-      logger.log('debug', 'a copy is kept for now', { name, error: String(error) })
+      logger.log('debug', 'a replica is kept for now', { name, error: String(error) })
       return false
     }
   }
@@ -88,7 +88,7 @@ export class Sweeper {
     // An owner on this node uses no channel, so barring access does not stop it.
     if (record)
       return !openVolumes.has(id) && isLeftBehind({ node: self, uid }, record, members.isReached)
-    if (!isDefined) this.#keep(`${id}.${uid}`, 'a copy of an unknown volume is kept')
+    if (!isDefined) this.#keep(`${id}.${uid}`, 'a replica of an unknown volume is kept')
     return false
   }
 }

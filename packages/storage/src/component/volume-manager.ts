@@ -92,7 +92,7 @@ export class VolumeManager implements AsyncDisposable {
     this.#sweeper = new Sweeper(this.#deps, context.folder)
     guarded.mayOpen = (node, id) => this.#mayUse(node, id) && this.#sweeper.barred !== id
     engine.addEventListener('damaged', ({ detail }) =>
-      logger.log('error', 'a block of a volume is whole on no copy', detail),
+      logger.log('error', 'a block of a volume is damaged on every replica', detail),
     )
     engine.addEventListener('missing', ({ detail: { id, disk } }) => {
       this.#reconcilers.get(id)?.noteMissing(disk)

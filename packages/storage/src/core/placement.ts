@@ -72,7 +72,7 @@ export function placeCopies(
   const chosen = chooseFit(wish, candidates, trust)
   if (chosen.length >= needed) return chosen
   throw new StoragePlacementError(
-    `${chosen.length} of ${candidates.length} nodes are fit for ${sizeBytes} bytes of ` +
+    `${chosen.length} of ${candidates.length} nodes are eligible for ${sizeBytes} bytes of ` +
       `${dataClass} data, and it needs ${needed}`,
   )
 }

@@ -10,7 +10,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'vitest'
-import { leasedVolumes } from '../storage-kit.ts'
+import { holds } from '../storage-kit.ts'
 import { eventually, NAME, startPair, type TestNode } from './nodes-kit.ts'
 
 const data = randomBytes(2 ** 16)
@@ -68,7 +68,7 @@ describe.concurrent('a missing replica', () => {
       await pair.ann.until('healthy')
       const all = Buffer.concat([later, data.subarray(later.length)])
       expect(imageOf(pair[name], all).equals(all)).toBe(true)
-      expect(await leasedVolumes(used.volume, 0, all)).toBe(true)
+      expect(await holds(used.volume, 0, all)).toBe(true)
     },
   )
 
@@ -79,7 +79,7 @@ describe.concurrent('a missing replica', () => {
     for (const node of pair.all)
       await eventually(() => expect(node.faults).toContain('no other replica in sync'))
     await pair.bob.until('unavailable', `copy what can still be read on ${pair.ann.id}`)
-    expect(await leasedVolumes(used.volume, 0, data)).toBe(true)
+    expect(await holds(used.volume, 0, data)).toBe(true)
   })
 
   test('refuses a mount if it is the last, until its disk is back', async ({ expect }) => {

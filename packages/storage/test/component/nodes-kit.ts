@@ -18,7 +18,7 @@ import { createVolumes } from '../../src/component/running.ts'
 import { VOLUMES_SHAPE } from '../../src/component/settings.ts'
 import type { VolumeManagerDeps } from '../../src/component/volume-manager.ts'
 import type { UsedVolume, VolumesOfNode } from '../../src/component/volumes.ts'
-import { leasedVolumes } from '../storage-kit.ts'
+import { holds } from '../storage-kit.ts'
 
 type Commands = typeof VOLUME_COMMANDS
 type Running = ReturnType<typeof createVolumes>
@@ -112,7 +112,7 @@ export class TestNode {
 
   async reads(data: Buffer): Promise<boolean> {
     await using used = await this.attach()
-    return await leasedVolumes(used.volume, 0, data)
+    return await holds(used.volume, 0, data)
   }
 
   #context(): object {

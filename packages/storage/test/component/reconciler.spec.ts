@@ -125,7 +125,7 @@ class Scene implements AsyncDisposable {
 test('leaves a healthy volume alone, and asks only for inventories', async () => {
   await using scene = new Scene('a b')
   expect(await scene.after(2 * REPLACE_MS)).toEqual([])
-  expect([scene.state, scene.warned]).toEqual(['healthy: 2 copies in sync', []])
+  expect([scene.state, scene.warned]).toEqual(['healthy: 2 replicas in sync', []])
   expect(new Set(scene.asked)).toEqual(new Set(['a inventory', 'b inventory']))
 })
 
@@ -148,7 +148,7 @@ test.for([false, true])('finds a missing replica within 10 s; older node: %s', a
   expect(scene.state).toContain('healthy')
   scene.disks.delete('b')
   expect(await scene.after(10_000)).toEqual(['ab'])
-  expect(scene.state).toBe('degraded: 1 of 2 copies in sync: the replica on b is missing')
+  expect(scene.state).toBe('degraded: 1 of 2 replicas in sync: the replica on b is missing')
   expect(scene.warned).toHaveLength(1)
 })
 
@@ -166,7 +166,7 @@ test('does not trust a node that has come back before it has answered', async ()
   scene.away.add('b')
   await scene.after(1_000)
   scene.away.clear()
-  expect(scene.state).toContain('degraded: 2 of 2 copies in sync: b has not confirmed')
+  expect(scene.state).toContain('degraded: 2 of 2 replicas in sync: b has not confirmed')
   await scene.after(1_000)
   expect(scene.state).toContain('healthy')
 })
@@ -226,7 +226,7 @@ test('reports its own replica while it is missing, and for a while after the rep
   scene.record = { ...scene.record, copies: [{ ...own!, disk: 'new' }, other!] }
   await scene.after(REFILLED_MS - 10_000)
   expect([scene.state, scene.reconciler.ownTrouble]).toEqual([
-    'healthy: 2 copies in sync',
+    'healthy: 2 replicas in sync',
     'refilled',
   ])
   await scene.after(20_000)

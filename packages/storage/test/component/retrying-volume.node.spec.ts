@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { RetryingVolume } from '../../src/component/mount/retrying-volume.ts'
 import type { VolumeAttachment } from '../../src/index.ts'
-import { A, B, leasedVolumes, ID, MIB, Network } from '../storage-kit.ts'
+import { A, B, holds, ID, MIB, Network } from '../storage-kit.ts'
 
 test('a mount waits through a lost lease, and fails for good after another writer', async () => {
   await using network = await Network.of([A, B])
@@ -32,7 +32,7 @@ test('a mount waits through a lost lease, and fails for good after another write
     volume.writeZeroes(0, MIB),
     volume.write(MIB, Buffer.alloc(MIB, 7), { fua: true }),
   ])
-  expect(await leasedVolumes(volume, 0, bytes.fill(0, 0, MIB).fill(7, MIB, 2 * MIB))).toBe(true)
+  expect(await holds(volume, 0, bytes.fill(0, 0, MIB).fill(7, MIB, 2 * MIB))).toBe(true)
   beforeAttach = () => network.open(B)
   await network.release()
   await expect(volume.write(0, bytes)).rejects.toMatchObject({ code: 'ERR_VOLUME_IO' })

@@ -13,5 +13,5 @@ test.each([
 })
 
 test.each(['', '10', '0G', '-1G', '1,5G', '4.001T', '1e3M'])('%j is no size', (text) => {
-  expect(() => parseSize(text)).toThrow('as 500M')
+  expect(() => parseSize(text)).toThrow('like 500M')
 })

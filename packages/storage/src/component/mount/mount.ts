@@ -53,7 +53,7 @@ export async function mount(init: MountInit): Promise<Mounted> {
   await using files = await lockFiles(init)
   if (files.wereThere) {
     throw new ConflictError(
-      `volume ${name} is mounted here, or was and is not cleared away. ` +
+      `volume ${name} is mounted here, or an old mount was not cleaned up. ` +
         `To do: mycelium volume unmount ${name}`,
     )
   }
@@ -105,7 +105,7 @@ async function checkWritable({ name, paths, signal }: Named): Promise<void> {
     (error: Error) => error.message,
   )
   if (trouble !== undefined)
-    throw new NotReadyError(`${trouble}; or give up what is not written yet, with --force`)
+    throw new NotReadyError(`${trouble}; or drop the pending writes with --force`)
 }
 
 async function detach({ name, paths }: Named): Promise<boolean> {
@@ -124,7 +124,7 @@ async function lockFiles({
   const files = filesIn(await openPrivateFolder(await mountFolderOf(paths, name)))
   const unlock = await lockFolder(files.folder, 'mycelium-mount')
   if (unlock === undefined)
-    throw new ConflictError(`another command mounts or unmounts volume ${name} just now`)
+    throw new ConflictError(`another command is mounting or unmounting volume ${name}`)
   return { ...files, wereThere: existsSync(files.log), [Symbol.asyncDispose]: unlock }
 }
 
@@ -156,7 +156,7 @@ async function checkEmpty(folder: string): Promise<void> {
   if (!existsSync(folder)) return
   const names = await readdir(folder).catch(() => undefined)
   if (names?.length !== 0)
-    throw new UsageError(`${folder} must be an empty folder, or not be there yet`)
+    throw new UsageError(`${folder} must be an empty directory, or not exist yet`)
 }
 
 /**
@@ -213,7 +213,7 @@ async function mountFolder(
     )
   }
   await makeFolder(folder).catch((cause: unknown) => {
-    throw new UsageError(`the folder ${folder} cannot be made: ${codeOf(cause)}`, { cause })
+    throw new UsageError(`the directory ${folder} cannot be created: ${codeOf(cause)}`, { cause })
   })
   const fileSystem = await prepareFileSystem(disk, volume)
   signal.throwIfAborted()

@@ -112,11 +112,11 @@ export class RetryingVolume implements BlockVolume {
       const error = await line.ask(request)
       if (error === 0) return
       if (error !== undefined && !PASSING.includes(error))
-        throw new VolumeIoError(this.id, `the daemon says error ${error}`)
+        throw new VolumeIoError(this.id, `the daemon returned NBD error ${error}`)
       line.close()
       await line.closed
     }
-    throw new VolumeIoError(this.id, 'this mount is over')
+    throw new VolumeIoError(this.id, 'this mount has ended')
   }
 
   /** Connects even when no request is pending, so the lease is free as briefly as possible. */
