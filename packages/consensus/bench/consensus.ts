@@ -1,6 +1,7 @@
 /**
- * Decisions of 100 bytes among members that are processes of this machine, with TLS between them
- * and their votes in `TMPDIR`. Beside each figure is its floor, from the same processes, in turns.
+ * Benchmarks 100-byte decisions among member processes on this machine, with TLS between them and
+ * their votes in `TMPDIR`. Each figure is shown beside its lower bound, measured in turn on the
+ * same processes.
  */
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -14,7 +15,10 @@ import type { Card, Orders } from './consensus/member.ts'
 const CALLERS = 64
 const SAMPLES = 5
 const SAMPLE_MS = 1_500
-/** The rate climbs for so long where members share few processors with their compilers. */
+/**
+ * The warm-up time. The rate climbs for this long where members share few CPUs with their JIT
+ * compilers.
+ */
 const WARM_UP_MS = 15_000
 const DELAY_MS = 20
 
@@ -63,7 +67,7 @@ async function figureOf(
   }
 }
 
-/** Three workers, beside one that is asked and believed. */
+/** Compares three verified workers with a single trusted one. */
 async function resultFiguresOf(asker: Remote): Promise<object[]> {
   const figures: object[] = []
   await asker.order('compute', 'verified', 100, CALLERS, SAMPLE_MS)

@@ -1,7 +1,8 @@
 /**
- * Whole members, 2 to 7 of which f lie, with loss, cuts, crashes between any two writes and
- * clocks that jump. After the calm: three more heights, every call settled, one state everywhere.
- * In every tenth seed too many lie: a fork must then convict f+1 of them.
+ * Simulates 2 to 7 whole members, f of them Byzantine, with message loss, partitions, crashes
+ * between any two writes, and clock jumps. After the faults end, it expects three more heights,
+ * every call settled, and one state everywhere. In every tenth seed more than f are Byzantine, and
+ * a fork must then prove f+1 of them faulty.
  */
 import { areEqual } from '@mycelium/identity/core'
 import type { NodeId } from '@mycelium/interface'
@@ -208,7 +209,7 @@ class Scenario implements Site {
     this.#sometime((one) => one.loseFolder(authorOf(random.below(2 ** 32)).signer))
   }
 
-  /** So that never more than f lie. */
+  /** This keeps the number of Byzantine members at or below f. */
   #changeMembers(machine: Machine): void {
     const changes: MemberChange[] = [{ type: 'seat', seat: seatOf(this.#machines.at(-1)!.keys) }]
     for (const node of this.oracle.liars)

@@ -1,6 +1,7 @@
 /**
- * Gives the decoders 100 damaged inputs for each seed. Each is refused as malformed, or is the one
- * encoding of what was read; and a check of that refuses or accepts, and never fails otherwise.
+ * Fuzzes the decoders with 100 corrupt inputs per seed. Each must be refused as malformed, or be
+ * the canonical encoding of what was read. Verifying that must accept or refuse it, and never fail
+ * in another way.
  */
 import assert from 'node:assert/strict'
 import { decodeCanonical, encodeCanonical, type CborValue } from '@mycelium/identity'

@@ -1,7 +1,7 @@
 import type { Signer } from '@mycelium/identity'
 import type { StoredRecord, VoteStore } from '../src/vote-store.ts'
 
-/** A store that outlives the members that use it. */
+/** An in-memory vote store that outlives the members that use it. */
 export class MemoryVotes implements VoteStore {
   readonly signer: Signer
   heights: Uint8Array[][] = []

@@ -1,11 +1,14 @@
-/** A change to the text of a source: the product has no switches for its mistakes. */
+/** A known bug, injected by patching source text, because the product has no switches for bugs. */
 export interface Mistake {
   readonly name: string
   readonly file: string
   readonly right: string
   readonly wrong: string
-  /** How the simulation's complaint begins. */
+  /** The start of the failure message that the simulation must give. */
   readonly foundAs: string
-  /** Where the search begins; it only saves time. @default 1 */
+  /**
+   * The seed at which the search starts. It only saves time.
+   * @default 1
+   */
   readonly firstSeed?: number
 }

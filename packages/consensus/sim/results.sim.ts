@@ -1,7 +1,8 @@
 /**
- * Verified results among t+1 honest peers and t liars, with loss, cuts, restarts and clocks that
- * jump. No wrong or copied result counts, nobody honest is convicted, every call settles, and after
- * the calm there is a result whatever the liars do.
+ * Simulates verified results among t+1 honest and t Byzantine peers, with message loss, partitions,
+ * restarts and clock jumps. No wrong or copied result may count, no honest peer may be proven
+ * faulty, and every call must settle. After the faults end, there must be a result whatever the
+ * Byzantine peers do.
  */
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'

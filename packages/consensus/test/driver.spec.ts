@@ -1,4 +1,4 @@
-/** The bounds of a turn and of a restart, at each and one past it. */
+/** Tests the limits of a turn and of a restart, at and just past each. */
 import { expect, test } from 'vitest'
 import { CONSENSUS_MESSAGE_BYTES, SNAPSHOT_BYTES, TURN_MESSAGES_MAX } from '../src/constants.ts'
 import { encodeMessage } from '../src/core/messages.ts'

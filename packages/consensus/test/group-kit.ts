@@ -123,7 +123,7 @@ export class Group {
     return sign({ node, signer: votes.signer }, VOTE, vote)
   }
 
-  /** Two votes of a member that exclude each other. */
+  /** Returns two conflicting votes of a member. */
   lie(index: number, said: Partial<Vote> = {}): Evidence {
     const other = this.vote(index, { ...said, kind: 'nullify', value: undefined })
     return votesEvidenceOf(createCrypto(), this.vote(index, said), other)

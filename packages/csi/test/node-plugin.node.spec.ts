@@ -1,4 +1,6 @@
-/** The plugin on its socket, with real mounts. A script that mounts a tmpfs stands for the CLI. */
+/**
+ * Tests the plugin on its socket, with real mounts. A script that mounts a tmpfs replaces the CLI.
+ */
 import { spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,7 +14,7 @@ const [INVALID_ARGUMENT, NOT_FOUND, ALREADY_EXISTS, FAILED_PRECONDITION, UNAVAIL
   3, 5, 6, 9, 14,
 ]
 
-/** It logs its words, and fails with the code in the file `refusal`, unless it is forced. */
+/** The script logs its arguments. Unless forced, it fails with the code in the file `refusal`. */
 const CLI = `cd "$(dirname "$0")"
 echo "$2 $3$(case "$*" in *--force*) echo ' --force';; esac)" >>log
 if [ -e refusal ] && [ "$4" != --force ]; then

@@ -1,6 +1,6 @@
 /**
- * Volumes by NBD beside Ceph and qemu-nbd, in turns, all on the disk of the folder for temporary
- * files (`TMPDIR`). Processor time is that of the servers: Ceph's client in fio is not counted.
+ * Benchmarks volumes over NBD against Ceph and qemu-nbd, in turn, all on the disk of `TMPDIR`. CPU
+ * time is that of the servers; Ceph's client in fio is not counted.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -44,7 +44,7 @@ async function startRows(site: () => Site): Promise<Row[]> {
     ...beside(three, ceph, [small('write', 1), write, small('write', 64), read, durable]),
     ...beside(three, ceph, [write, durable]).map((row): Row => ({ ...row, unit: COST })),
     ...beside(one, direct, alone),
-    // Copies use the page cache; so does this one.
+    // Replicas use the page cache, so this server does too.
     ...beside(one, cached, alone),
     { ours: [three, durable], peer: [direct, write], unit: RATE },
     ...beside(three, direct, [durable]),
@@ -55,7 +55,7 @@ async function startRows(site: () => Site): Promise<Row[]> {
 }
 
 async function sampleOf([contender, load]: Side, folder: string): Promise<Sample> {
-  // Nobody pays for what the one before has left unwritten.
+  // No contender should pay for the previous one's unwritten data.
   execFileSync('sync', ['--file-system', folder])
   const seconds = (): number => contender.pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0)
   const before = seconds()

@@ -1,6 +1,8 @@
-/** Known mistakes, each as a change to the text of a core: the cores have no switches for them. */
+/**
+ * Known bugs, each injected by patching a core's source text, because the cores have no switches.
+ */
 export interface Mistake {
-  /** Begins with the number of the invariant that it breaks. */
+  /** The name starts with the number of the invariant that the bug breaks. */
   readonly name: string
   readonly file: string
   readonly right: string

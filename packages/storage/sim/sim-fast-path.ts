@@ -1,4 +1,6 @@
-/** A model of native/src/storage/mandate.cc. Its lanes keep no order with the owner's lines. */
+/**
+ * A model of native/src/storage/mandate.cc. Its lanes are not ordered with the owner's connections.
+ */
 import type { Account } from '../src/core/delegation.ts'
 import { type Change, type Query, regionsOf, type Reply } from '../src/core/messages.ts'
 import { type DeputyOrder, SIZES } from './sim-machine.ts'

@@ -1,4 +1,7 @@
-/** A machine with one copy: the real core over a disk that is slow, fills, rots and loses power. */
+/**
+ * A machine with one replica: the real core on a disk that is slow, fills up, corrupts data and
+ * loses power.
+ */
 import type { NodeId, Random } from '@mycelium/interface'
 import type { Coverage, Trace, VirtualClock } from '@mycelium/simulator'
 import { Alarm } from '../src/alarm.ts'
@@ -21,7 +24,7 @@ import {
   type Reply,
 } from '../src/core/messages.ts'
 
-/** A block holds the number of the write that it is of. */
+/** A block holds the number of the write that produced it. */
 export const BLOCK = 2
 export const SIZES = {
   blockBytes: 2,
@@ -71,7 +74,7 @@ export class SimMachine {
   #lastName = 0
   /** `loan` is 0 after the first refusal. */
   #lent: { loan: number; readonly marked: number[] } | undefined
-  /** A flush of a deputy has failed, and so do all others of this process. */
+  /** Whether a fast-path flush has failed. All later flushes of this process then fail too. */
   #isPoisoned = false
 
   constructor(stage: Stage, node: NodeId) {

@@ -1,4 +1,4 @@
-/** The real core of an owner, with its lines and its lease. Nobody tells it of a successor. */
+/** The real core of an owner, with its connections and lease. It is never told of a successor. */
 import type { NodeId } from '@mycelium/interface'
 import { Alarm } from '../src/alarm.ts'
 import type { Delegation, Outcome, OwnerEffect } from '../src/core/owner-state.ts'

@@ -1,4 +1,4 @@
-/** What must hold, judged by what users were told and what the disks have. See the README. */
+/** Checks the README's invariants against what users were told and what the disks hold. */
 import type { NodeId } from '@mycelium/interface'
 import { isInSync, type VolumeRecord } from '../src/core/record.ts'
 import { BLOCKS_MAX, type SimMachine } from './sim-machine.ts'

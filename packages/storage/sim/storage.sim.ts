@@ -1,4 +1,7 @@
-/** One volume on some of four machines: work under faults, then all heals and must become whole. */
+/**
+ * Simulates one volume on some of four machines. It runs I/O under faults, then heals them all and
+ * expects the volume to recover.
+ */
 import type { NodeId } from '@mycelium/interface'
 import {
   chooseSwarm,

@@ -1,4 +1,6 @@
-/** Under user-mode emulation, which has no io_uring. With node:test: vitest does not run there. */
+/**
+ * Runs under user-mode emulation, which has no io_uring. It uses node:test, as vitest fails there.
+ */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { choosePath } from '../src/choose-path.ts'

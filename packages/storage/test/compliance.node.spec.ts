@@ -19,7 +19,7 @@ async function engines(inTypeScript: readonly NodeId[]): Promise<VolumeEngineSet
   }
 }
 
-/** Every fault strikes all copies. The owner has none, so that all goes over channels. */
+/** Every fault hits all replicas. The owner has none, so all I/O goes over channels. */
 async function volume(): Promise<BlockVolumeSetup> {
   const sizeBytes = VOLUME_BLOCKS_MIN * 4096
   const network = await Network.of([B, C], sizeBytes)

@@ -1,4 +1,4 @@
-/** Lanes over ways that are bad, and to nodes that are. */
+/** Tests lanes over bad routes and to misbehaving nodes. */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'

@@ -1,4 +1,4 @@
-/** The native path beside the one in TypeScript, and the hand-overs between them. */
+/** Compares the native data path with the TypeScript one, and tests the hand-overs between them. */
 import { hash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -13,7 +13,7 @@ import { A, B, C, holds, ID, MIB, Network } from './storage-kit.ts'
 const BLOCK = 4096
 const sizeBytes = 12 * MIB
 
-/** By default no mandate ends, and no mark goes, by the time alone. */
+/** By default, no delegation ends and no mark is cleared just because time passes. */
 async function networkWith(
   nodes = [A, B],
   { key, slowMs = 600_000 }: { key?: Uint8Array; slowMs?: number } = {},

@@ -1,4 +1,4 @@
-/** Engines in processes of their own, killed and frozen while fio and QEMU use their volume. */
+/** Tests engine processes that are killed and frozen while fio and QEMU use their volume. */
 import { type ChildProcess, execFile, fork, spawnSync } from 'node:child_process'
 import { hash } from 'node:crypto'
 import { once } from 'node:events'

@@ -103,7 +103,7 @@ export class Network implements AsyncDisposable {
     return await this.engine(node).open(ID, { writer: this.writer }, options)
   }
 
-  /** Waits until the record is so: the states of its copies, with spaces between. */
+  /** Waits until the record has these replica states, given as a space-separated list. */
   async until(states: string | RegExp): Promise<void> {
     await this.#leases.ready()
     for await (const { record } of this.#leases.watch(`volume/${ID}`)) {

@@ -1,4 +1,6 @@
-/** One member of the benchmark, as a process: TLS, a vote folder, and orders from its parent. */
+/**
+ * One member process of the benchmark, with TLS, a vote directory, and commands from its parent.
+ */
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import { generateKeyPair } from '@libp2p/crypto/keys'
@@ -59,7 +61,7 @@ echo.addEventListener('message', ({ detail: { from, message } }) => {
   if (message[0] === 0) echo.send(from, Uint8Array.of(1))
 })
 
-/** Next to no work, so that the figures are those of the protocol. */
+/** The task does almost no work, so the figures measure the protocol. */
 const compute = async ({ input }: Pick<Task, 'input'>): Promise<Uint8Array> =>
   hash('sha256', input, 'buffer')
 const plain = fabric.transport('plain', { handlersMax: 64 })

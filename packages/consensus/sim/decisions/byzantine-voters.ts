@@ -1,4 +1,4 @@
-/** The liars as one: they hear all that is sent, sign anything, and tell whom they like. */
+/** The colluding Byzantine voters. They see every message, sign anything, and send it to anyone. */
 import type { NodeId } from '@mycelium/interface'
 import { DAY_MS } from '../../src/constants.ts'
 import { batchOf, leafOf, type Block, type Quorum } from '../../src/core/batch.ts'
@@ -77,7 +77,7 @@ export class VotingLiars {
     if (this.#plays('garbage', 30)) this.#babble(message)
   }
 
-  /** To agree with everybody is what splits the honest most. */
+  /** Agreeing with everybody splits the honest members most. */
   #answer(from: NodeId, vote: Vote): void {
     const oracle = this.#oracle
     for (const liar of oracle.oneIn(4) ? [] : this.#liars) {
@@ -110,7 +110,10 @@ export class VotingLiars {
     this.#send({ type: 'enter', height, proof: [...before, quorum] })
   }
 
-  /** A decision of the liars' own block, with signatures that were given for something else. */
+  /**
+   * Forges a decision for the Byzantine members' own block, with signatures given for something
+   * else.
+   */
   #replayed({ height, view, log }: Vote): Quorum | undefined {
     const oracle = this.#oracle
     const vote: Vote = { log, height, view, kind: 'finalize', value: this.#invent() }

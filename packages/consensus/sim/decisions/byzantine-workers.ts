@@ -1,4 +1,4 @@
-/** The liars as workers and askers of final results. */
+/** The Byzantine members as workers and requesters of final results. */
 import type { NodeId } from '@mycelium/interface'
 import { HOUR_MS } from '../../src/constants.ts'
 import { SEAL_ENTRY } from '../../src/core/finality.ts'

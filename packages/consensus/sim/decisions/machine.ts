@@ -1,4 +1,4 @@
-/** An honest node: the whole member, over a simulated network, clock and disk. */
+/** An honest node: a whole member on a simulated network, clock and disk. */
 import type { Signer } from '@mycelium/identity'
 import type { MessageTransport, NodeId } from '@mycelium/interface'
 import type { Host, SimulatedProcess } from '@mycelium/simulator'
@@ -33,7 +33,7 @@ export class Machine {
   readonly keys: Keys
   readonly process: SimulatedProcess
   votes: MemoryVotes
-  /** None while it is down or starts. */
+  /** This is absent while the node is down or starting. */
   member: Member | undefined
   /** Of this life. */
   openCalls: Set<unknown> = new Set()
@@ -97,7 +97,7 @@ export class Machine {
     return `${role} of ${members?.length} at ${height}/${view}: ${pending?.join()}`
   }
 
-  /** Where too many lie, a quorum can have another state. */
+  /** With more than f Byzantine members, a quorum can have another state. */
   #mayStopBy(error: unknown): boolean {
     return this.#site.oracle.isOverrun && error instanceof DivergedError
   }

@@ -1,6 +1,6 @@
 import type { Mistake } from '../mistake.ts'
 
-/** Their files are in `src/`. */
+/** The known bugs. Their files are relative to `src/`. */
 export const MISTAKES: readonly Mistake[] = [
   {
     name: 'q = 2f+1 at n = 5',

@@ -1,4 +1,4 @@
-/** Sees all that the honest send and write, and says what must not be. */
+/** Checks the invariants against everything that honest nodes send and write. */
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import type { World } from '@mycelium/simulator'
 import { CLOCK_TOLERANCE_MS, DAY_MS, HOUR_MS } from '../../src/constants.ts'
@@ -27,14 +27,14 @@ export class Oracle {
   readonly ledger: Ledger
   readonly world: World
   readonly liars: readonly NodeId[]
-  /** More than f lie: then only A1 and S5 hold. */
+  /** Whether more than f members are Byzantine. Then only A1 and S5 hold. */
   readonly isOverrun: boolean
   violation: string | undefined
   forkedHeight: number | undefined
   /** Days that pass for all at once. */
   leaptMs = 0
   readonly #casts = new Map<number, Cast[]>()
-  /** By height: the value that is decided, or would be if the liars signed it. */
+  /** For each height, the value that is decided, or would be if the Byzantine members signed it. */
   readonly #values = new Map<number, Vote>()
   readonly #keys = new Map<string, number>()
   readonly #seals = new Map<Hash, Hash>()
@@ -54,7 +54,7 @@ export class Oracle {
     return this.world.clock.unixMs() + this.leaptMs
   }
 
-  /** Noted, not thrown: the code under test would catch it. */
+  /** A violation is recorded instead of thrown, because the code under test would catch it. */
   demand(holds: boolean, otherwise: string): void {
     if (!holds) this.violation ??= otherwise
   }

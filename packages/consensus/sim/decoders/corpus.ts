@@ -1,4 +1,4 @@
-/** Every decoder of the package, with what a real group has said and written as its samples. */
+/** Every decoder of the package, with a real group's messages and records as samples. */
 import assert from 'node:assert/strict'
 import { createCrypto } from '@mycelium/identity'
 import { GENESIS_DATA, SIGNED_GENESIS, PLEDGE } from '../../src/component/signed-genesis.ts'
@@ -124,7 +124,7 @@ function evidenceOf(group: Group, certificate: api.ResultCertificate): api.Evide
   ]
 }
 
-/** What nodes say and keep beside the log. */
+/** The messages and files that nodes use outside the log. */
 function ofComponent(group: Group): Record<string, Decoder> {
   const author = group.machines[0] ?? assert.fail()
   const [{ node }, { genesis }, { log }] = [author, group, group.at(0).status]

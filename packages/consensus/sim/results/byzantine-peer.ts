@@ -1,4 +1,4 @@
-/** A worker and asker that hears all that is said, and signs whatever may help it. */
+/** A Byzantine worker and requester that sees every message and signs whatever helps it. */
 import type { NodeId } from '@mycelium/interface'
 import type { Host } from '@mycelium/simulator'
 import {
@@ -50,7 +50,7 @@ export class Liar {
     }
   }
 
-  /** Says again what anybody has said. */
+  /** Replays anyone's messages. */
   replay(): void {
     const record = this.#record
     const [to, message] = [record.pick(record.honest), record.pick(record.messages)]

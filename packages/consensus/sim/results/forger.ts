@@ -1,4 +1,4 @@
-/** Puts together and alters what was signed, to convict the honest or to certify a wrong result. */
+/** Combines and alters signed documents, to frame honest peers or to certify a wrong result. */
 import assert from 'node:assert/strict'
 import { proveResult, type ResultCertificate } from '../../src/core/results/certificate.ts'
 import { proveResultEvidence, type ResultEvidence } from '../../src/core/results/evidence.ts'

@@ -1,6 +1,6 @@
 import type { Mistake } from '../mistake.ts'
 
-/** Their files are in `src/core/results/`. */
+/** The known bugs. Their files are relative to `src/core/results/`. */
 export const MISTAKES: readonly Mistake[] = [
   {
     name: 'reveal before the seal',

@@ -1,4 +1,6 @@
-/** All that is said in one seed. Liars read it, and it holds the honest to their rules. */
+/**
+ * All messages of one seed. Byzantine peers read them, and honest ones are checked against them.
+ */
 import assert from 'node:assert/strict'
 import { createHmac, hash } from 'node:crypto'
 import { nodeIdOf, type Crypto } from '@mycelium/identity/core'

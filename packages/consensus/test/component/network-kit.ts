@@ -1,4 +1,4 @@
-/** A network of full nodes on paper: real keys and facts, no daemon. */
+/** A network of full nodes with real keys and facts, but no daemon. */
 import { randomBytes } from 'node:crypto'
 import {
   createMembership,

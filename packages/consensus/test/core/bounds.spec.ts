@@ -1,4 +1,4 @@
-/** Each bound at it and one past it, on the cores, with the cheap signatures of the simulation. */
+/** Tests each limit of the cores at and just past it, with the simulation's cheap signatures. */
 import { describe, expect, test } from 'vitest'
 import { authorOf, crypto } from '../../sim/results/record.ts'
 import type { Reconciler } from '../../src/component/reconciler.ts'

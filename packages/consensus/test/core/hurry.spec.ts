@@ -1,4 +1,7 @@
-/** A liar that has a notarization first can show it to take the honest to the next view. */
+/**
+ * A Byzantine member that gets a notarization first can use it to push honest ones to the next
+ * view.
+ */
 import { expect, test } from 'vitest'
 import type { Effect } from '../../src/core/effects.ts'
 import { Bench } from './replica-kit.ts'

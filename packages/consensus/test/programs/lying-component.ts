@@ -1,4 +1,4 @@
-/** Makes a daemon lie: beside each vote it signs one for another value, and sends both. */
+/** Makes a daemon equivocate: beside each vote it signs one for another value, and sends both. */
 import { cpSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Component, NodeContext } from '@mycelium/component'
@@ -9,7 +9,7 @@ import { decodeMessage, encodeMessage } from '../../src/core/messages.ts'
 import { unlessRefused } from '../../src/core/signed.ts'
 import { openVoteFolder } from '../../src/vote-folder.ts'
 
-/** From a copy: the folder itself is locked. */
+/** Reads the vote key from a copy, because the directory itself is locked. */
 async function voteKeyOf({ folder, membership }: NodeContext): Promise<Signer> {
   const votes = join(folder, '../consensus', membership.state!.network, 'votes-1')
   mkdirSync(folder, { mode: 0o700 })
@@ -36,7 +36,7 @@ function lie(context: NodeContext): { handlers: Record<never, never> } {
           vote,
           signature: signer.sign(VOTE.bytesOf(vote)),
         })
-        // Half of the members hear the lie first.
+        // Half of the members get the forged vote first.
         const isFirst = transport.peers().indexOf(to) % 2 === 0
         for (const one of isFirst ? [forged, bytes] : [bytes, forged]) send(to, one)
       })

@@ -1,4 +1,4 @@
-/** Loads the named simulation once for each mistake, with that in it, and prints what it finds. */
+/** Runs the named simulation once with each known bug injected, and prints what it finds. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { registerHooks, stripTypeScriptTypes } from 'node:module'

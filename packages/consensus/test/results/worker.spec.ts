@@ -1,4 +1,4 @@
-/** Each bound of a worker, at it and one past it. */
+/** Tests each limit of a worker, at and just past it. */
 import { expect, it } from 'vitest'
 import { authorOf, crypto } from '../../sim/results/record.ts'
 import { HOUR_MS } from '../../src/constants.ts'

@@ -1,4 +1,4 @@
-/** A Ceph on loopback: one monitor and three OSDs on files, with its own defaults for speed. */
+/** A Ceph cluster on loopback: one monitor and three file-backed OSDs, with default tuning. */
 import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'

@@ -50,7 +50,7 @@ await engine.start()
 async function serve(id: string): Promise<string> {
   const secret = plan.isEncrypted ? { key: randomBytes(64) } : {}
   const on = nodes.map(({ node }) => node)
-  // No copy is left behind for being slow: with fewer, the figures would be too good.
+  // No replica may be dropped for being slow, because fewer replicas would flatter the figures.
   await engine.create(id, { ...secret, sizeBytes: SIZE_BYTES, copiesMin: on.length }, on)
   return (await engine.attach(id, await engine.acquire(id), secret)).uri
 }

@@ -1,4 +1,6 @@
-/** The embedded engine: a process for each copy, TLS between them. The first is the owner. */
+/**
+ * The embedded engine, with one process per replica and TLS between them. The first is the owner.
+ */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'

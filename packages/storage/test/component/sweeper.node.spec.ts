@@ -7,7 +7,7 @@ import { Sweeper } from '../../src/component/sweeper.ts'
 import type { VolumeRecord } from '../../src/core/record.ts'
 import { A, B, ID, MIB, Network } from '../storage-kit.ts'
 
-/** @returns how many copies the node has after it was told this record */
+/** Returns how many replicas the node has after it has seen this record. */
 async function sweep(network: Network, self: NodeId, record: VolumeRecord): Promise<number> {
   const deps = {
     self,

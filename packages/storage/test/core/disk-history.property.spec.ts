@@ -1,4 +1,4 @@
-/** Disks that go away, run ahead and come back, beside what they hold. */
+/** Checks disk histories against a model, with disks that leave, run ahead and return. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'

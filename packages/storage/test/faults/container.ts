@@ -29,7 +29,7 @@ export interface RigInit extends Required<Pick<EmbeddedEngineInit, 'dataPath'>> 
   readonly workloads: readonly Workload[]
   /** So many power cuts at most under each workload, evenly spread over its log. */
   readonly cutsMax: number
-  /** The mistake that shows whether the checks bite. */
+  /** The injected bug that shows whether the checks work. */
   readonly ignoresFlush?: boolean
 }
 

@@ -1,4 +1,4 @@
-/** The table of faults. `a` is the owner unless another is named; `d` has no copy. */
+/** The table of faults. `a` is the owner unless another is named, and `d` has no replica. */
 import assert from 'node:assert/strict'
 import { open } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
@@ -23,7 +23,7 @@ interface Fault {
   strike(rig: Rig, machines: Rig['machines']): Promise<void>
 }
 
-/** What befalls a machine, and what ends it. */
+/** A fault that hits a machine, and how to end it. */
 type Harm = Record<'begin' | 'end', (machine: Machine) => Promise<void>>
 
 const KILLED: Harm = { begin: (one) => one.kill(), end: (one) => one.start() }
@@ -50,7 +50,7 @@ async function briefly(harm: Harm, machines: readonly Machine[]): Promise<void> 
   await each(machines, harm.end)
 }
 
-/** The users go on without these copies. */
+/** The users continue without these replicas. */
 async function without(rig: Rig, harm: Harm, machines: readonly Machine[]): Promise<void> {
   await each(machines, harm.begin)
   await rig.recorded(harm === FULL ? 'full' : 'behind', machines)
@@ -58,7 +58,7 @@ async function without(rig: Rig, harm: Harm, machines: readonly Machine[]): Prom
   await each(machines, harm.end)
 }
 
-/** The users wait for these copies, and the owner says why. */
+/** The users wait for these replicas, and the owner says why. */
 async function waitingFor(rig: Rig, harm: Harm, machines: readonly Machine[]): Promise<void> {
   await each(machines, harm.begin)
   await until(

@@ -14,7 +14,7 @@ const DISK_BYTES = 96 * 2 ** 20
 /** With less, a busy machine seldom gets onto the native path. */
 export const SLOW_MS = 2_000
 
-/** An engine with a disk and an address of its own. Faults reach it from outside alone. */
+/** An engine with its own disk and address. Faults are injected only from outside. */
 export class Machine {
   readonly name: NodeId
   /** The file below the file system that holds its copies. */

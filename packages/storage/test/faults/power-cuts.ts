@@ -1,6 +1,7 @@
 /**
- * QEMU's `blklogwrites` logs each write and flush below the file system of the only copy. The disk
- * is then made again as it was at each flush, and must hold what the users had been told by then.
+ * Simulates power cuts. QEMU's `blklogwrites` logs each write and flush below the only replica's
+ * file system. The disk is then rebuilt as of each flush, and must hold what had been acknowledged
+ * to the users by then.
  */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -47,7 +48,7 @@ interface Told extends Durable {
   readonly entries: number
 }
 
-/** Yields after each cut that was borne. */
+/** Yields after each power cut that was survived. */
 export async function* tryPowerCuts(rig: Rig, cutsMax: number): AsyncGenerator<void> {
   const machine = rig.machines[2]
   const told = await record(rig, machine)

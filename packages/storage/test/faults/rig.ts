@@ -17,9 +17,9 @@ const TTL_MS = 60_000
 /** In a network namespace that nobody else has. */
 const PORT = 7_000
 
-/** Four machines, a grantor of leases, and one volume at a time with its users. */
+/** The test rig: four machines, a lease grantor, and one volume at a time with its users. */
 export class Rig {
-  /** The first three hold copies. */
+  /** The first three hold replicas. */
   readonly machines: readonly [Machine, Machine, Machine, Machine]
   workloads: readonly Workload[]
   id = ''

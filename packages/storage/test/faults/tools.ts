@@ -1,4 +1,4 @@
-/** Programs of the system, as the rig runs them. */
+/** Runs system programs for the rig. */
 import { type ChildProcess, execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout } from 'node:timers/promises'

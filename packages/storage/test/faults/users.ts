@@ -1,4 +1,4 @@
-/** fio on one part of a volume; ext4 on another, with files and a database in it. */
+/** The volume's workloads: fio on one part, and ext4 with files and a database on another. */
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -40,7 +40,7 @@ const jobOf = (round: number): string[] => [
   `--verify_pattern=%o"round${round}"`,
 ]
 
-/** One life of the users: from a cold start, at which they check all, until they crash. */
+/** One run of the users, from a cold start, at which they verify everything, until they crash. */
 export class Users {
   readonly durable: Durable
   /** The last step that was there at the start. */

@@ -1,4 +1,4 @@
-/** Loads the simulation anew with each mistake in it, and prints what it finds. */
+/** Runs the simulation once with each known bug injected, and prints what it finds. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { registerHooks, stripTypeScriptTypes } from 'node:module'

@@ -1,4 +1,4 @@
-/** In a mount namespace of its own: one volume fills the disk, and another gives room back. */
+/** Runs in its own mount namespace. One volume fills the disk, and another frees space. */
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, statSync } from 'node:fs'

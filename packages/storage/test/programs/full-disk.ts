@@ -1,4 +1,4 @@
-/** In a mount namespace of its own: the only copy is on a file system that fills up. */
+/** Runs in its own mount namespace. The only replica is on a file system that fills up. */
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** An engine. Each message makes it attach the volume, and is answered with how to reach that. */
+/** An engine process. On each message it attaches the volume, and replies with how to reach it. */
 import type { NodeId } from '@mycelium/interface'
 import { startNode } from '../start-node.ts'
 

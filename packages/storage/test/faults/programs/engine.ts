@@ -1,4 +1,4 @@
-/** The engine of a machine, over TLS. It does what the rig orders, and answers each order. */
+/** A machine's engine, over TLS. It executes the rig's commands and answers each. */
 import { once } from 'node:events'
 import type { FencingLease, NodeId } from '@mycelium/interface'
 import { createLeaseClient } from '@mycelium/lease'
@@ -77,7 +77,7 @@ const orders: Orders = {
     }),
 }
 
-// An order that fails ends the process, and that the trial.
+// A failed command ends the process, and so the trial.
 process.on('message', ([name, ...args]: [keyof Orders, ...unknown[]]) => {
   const done = (orders[name] as (...args: unknown[]) => Promise<unknown>)(...args)
   void done.then((result) => process.send?.({ result }))

@@ -1,6 +1,6 @@
 /**
- * In a mounted file system: checks the steps that were durable before, then makes more until it is
- * killed. It prints the last step that it has found, then each that is durable.
+ * Runs in a mounted file system. It checks the steps that were durable before, then makes more
+ * until it is killed. It prints the last step that it found, then each that becomes durable.
  */
 import assert from 'node:assert/strict'
 import {

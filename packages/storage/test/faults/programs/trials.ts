@@ -1,4 +1,6 @@
-/** What `startRig` runs in its container. Whatever goes wrong anywhere ends it, with its story. */
+/**
+ * The program that `startRig` runs in its container. Any failure ends it and prints the history.
+ */
 import assert from 'node:assert/strict'
 import type { RigInit } from '../container.ts'
 import { FAULTS, tryFault } from '../faults.ts'
