@@ -57,7 +57,7 @@ export class DivergedError extends KnownError<typeof DivergedError> {
   constructor(height: number) {
     super(
       `a quorum has another state before height ${height} than this node: ` +
-        'compare the versions of the members, and keep their directories as evidence of Byzantine faults',
+        'compare the versions of the members, and keep their directories as evidence of faults',
     )
   }
 }

@@ -290,8 +290,8 @@ export class Round {
     for (const [index, signature] of signatures) {
       if (index === this.#index && !this.#own.has(placeOf(vote.kind, vote.view))) {
         throw new VoteFolderError(
-          `the directory lacks a vote that its key cast at height ${this.height}, so it was restored ` +
-            'or copied: remove it, and let the members decide a new seat',
+          `the directory lacks a vote that its key cast at height ${this.height}, so it was ` +
+            'restored or copied: remove it, and let the members decide a new seat',
         )
       }
       this.tally.add(index, { vote, signature }, this.view, true)

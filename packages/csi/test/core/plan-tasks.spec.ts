@@ -61,7 +61,7 @@ it.each([
   [{ volumeMode: 'Block' }, {}, 'must be Filesystem'],
   [{ dataSourceRef: {} }, {}, 'no dataSource'],
   [{ selector: {} }, {}, 'a selector'],
-  [{}, { replicas: '3' }, 'parameter replicas of class safe is none of'],
+  [{}, { replicas: '3' }, 'parameter replicas of class safe is not one of'],
   [{}, { copies: 'two' }, 'must be a number, got "two"'],
   [{}, { encrypt: 'yes' }, 'must be true or false'],
   [{}, { 'csi.storage.k8s.io/fstype': 'xfs' }, 'must be ext4'],

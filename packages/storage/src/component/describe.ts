@@ -73,7 +73,8 @@ function judge(facts: Facts, record: CheckedRecord | undefined): [VolumeView['st
   if (scrub && scrub.lostBytes > 0) {
     return [
       'damaged',
-      `${renderSize(scrub.lostBytes)} are damaged on every replica. To do: rewrite them, then scrub`,
+      `${renderSize(scrub.lostBytes)} are damaged on every replica. ` +
+        'To do: rewrite them, then scrub',
     ]
   }
   const { copies } = record
