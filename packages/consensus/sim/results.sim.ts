@@ -1,7 +1,8 @@
 /**
- * Verified results among t+1 honest peers and t liars, with loss, cuts, restarts and clocks that
- * jump. No wrong or copied result counts, nobody honest is convicted, every call settles, and after
- * the calm there is a result whatever the liars do.
+ * Simulates verified results among t+1 honest and t Byzantine peers, with message loss, partitions,
+ * restarts and clock jumps. No wrong or copied result may count, no honest peer may be proven
+ * faulty, and every call must settle. After the faults end, there must be a result whatever the
+ * Byzantine peers do.
  */
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
@@ -28,7 +29,7 @@ import { WorkerCore, type WorkerInput } from '../src/core/results/worker.ts'
 import { hashOf, type Author } from '../src/core/signed.ts'
 import type { Hash } from '../src/wire.ts'
 import { forge } from './results/forger.ts'
-import { Liar } from './results/liar.ts'
+import { Liar } from './results/byzantine-peer.ts'
 import {
   authorOf,
   compute,
@@ -81,7 +82,7 @@ class HonestPeer {
         assert.ok(this.calls.delete(core.id), 'S1: a call settles twice')
         this.#record.world.coverage.hit(effect.type)
         if (effect.type === 'result') this.#check(asking, effect.result)
-      } else this.#carryOut(effect)
+      } else this.#execute(effect)
     }
     this.#arm(core, () => this.#stepAsker(core, { type: 'tick' }))
   }
@@ -110,12 +111,12 @@ class HonestPeer {
       if (effect.type === 'compute') {
         const output = compute(effect.task.input)
         this.#soon(() => this.#stepWorker({ type: 'computed', spec: effect.spec, output }))
-      } else if (effect.type !== 'abort') this.#carryOut(effect)
+      } else if (effect.type !== 'abort') this.#execute(effect)
     }
     this.#arm(this.#worker, () => this.#stepWorker({ type: 'tick' }))
   }
 
-  #carryOut(effect: PeerEffect): void {
+  #execute(effect: PeerEffect): void {
     const record = this.#record
     if (effect.type === 'send') return record.send(this.#host, effect.to, effect.message)
     const guilty = proveResultEvidence(crypto, effect.evidence)

@@ -1,4 +1,4 @@
-/** Transport, timers and promises around the cores of asker and worker. */
+/** Connects the requester's and the worker's cores to a transport, timers and promises. */
 import { createCrypto, nodeIdOf, publicKeyIn, type Crypto } from '@mycelium/identity'
 import { type AbortOptions, checkRange, type Defaulted, type NodeId } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
@@ -13,7 +13,7 @@ import {
 import {
   ASKER_BYTES_MAX,
   ASKER_TASKS_MAX,
-  LIARS_MAX,
+  FAULTS_MAX,
   PAYLOAD_BYTES_MAX,
   PIECE_BYTES_MAX,
   PROGRAM_CHARS_MAX,
@@ -35,16 +35,16 @@ import { ConsensusBusyError, ConsensusClosedError, NoResultError } from './error
 import type { Verifier, VerifierDeps, VerifierEvents, VerifyOptions } from './verifier-types.ts'
 import type { Hash } from './wire.ts'
 
-/** What a member of a group adds, for final results. */
+/** The hooks that a member of a group supplies for final results. */
 export interface Finality {
   readonly isFinal: IsFinal
-  /** Has the group decide the seal. Resolves with the proof. */
+  /** Has the group decide the seal, and resolves with the proof. */
   order(spec: Signed<Spec>, seal: Signed<Seal>, options: AbortOptions): Promise<Uint8Array>
 }
 
-/** A seal with its proof must fit. */
+/** The smallest usable message limit, which fits a seal with its proof. */
 const MESSAGE_BYTES_MIN = 32_768
-/** By how much the clocks of asker and worker may differ. */
+/** The tolerated clock skew between requester and worker. */
 const SKEW_MS = 300_000
 const TIMEOUT_MS_MAX = HOUR_MS - 2 * SKEW_MS
 const TIMEOUT_MS_DEFAULT = 60_000
@@ -53,16 +53,16 @@ const WAITING_MAX = 1_024
 
 interface Call extends PromiseWithResolvers<VerifiedResult> {
   readonly question: Omit<Question, 'spec'> & { readonly spec: Omit<Spec, 'expiresAt'> }
-  /** None while it waits. */
+  /** The call's state machine, which is absent while it is queued. */
   core?: AskerCore
   cancelTimer?: (() => void) | undefined
   ordering?: AbortController
 }
 
 /**
- * A peer that asks others for verified results, and computes for them.
+ * Creates a peer that requests verified results from others, and computes for them.
  *
- * @throws {RangeError} the signer is not that of the transport, or its messages are too short
+ * @throws {RangeError} the signer is not the transport's, or its message limit is too small
  */
 export function createVerifier(deps: Defaulted<VerifierDeps>): Verifier {
   return new PeerVerifier(withClockAndRandom(deps))
@@ -128,7 +128,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
     return await this.ask(task, options, undefined)
   }
 
-  /** As `verify`; with a group, which decides the seal, the result is final. */
+  /** Works like `verify`. With a group, which decides the seal, the result is final. */
   async ask(task: Task, options: VerifyOptions, group: Spec['group']): Promise<VerifiedResult> {
     const { signal } = options
     if (!this.#isRunning) throw new ConsensusClosedError()
@@ -164,7 +164,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
       timeoutMs = TIMEOUT_MS_DEFAULT,
       patienceMs = PATIENCE_MS_DEFAULT,
     } = options
-    checkRange('liarsMax', liarsMax, [0, LIARS_MAX])
+    checkRange('liarsMax', liarsMax, [0, FAULTS_MAX])
     checkRange('timeoutMs', timeoutMs, [1, TIMEOUT_MS_MAX])
     checkRange('patienceMs', patienceMs, [0, TIMEOUT_MS_MAX])
     checkRange('program.length', program.length, [0, PROGRAM_CHARS_MAX])
@@ -188,7 +188,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
     return { spec, input, timeoutMs, patienceMs }
   }
 
-  /** No more than a worker takes of one asker. */
+  /** Starts queued calls, up to what a worker accepts from one requester. */
   #openWaiting(): void {
     const { clock } = this.#deps
     for (const call of this.#waiting) {
@@ -204,7 +204,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
         this.#open.set(call.core.id, call)
         this.#stepAsker(call, { type: 'tick' })
       } catch (error) {
-        call.reject(error) // not the call whose end made room for it
+        call.reject(error) // Fail this call, not the one whose end made room for it.
       }
     }
   }
@@ -234,7 +234,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
           ?.order(effect.spec, effect.seal, { signal: call.ordering.signal })
           .then((sealProof) => this.#stepAsker(call, { type: 'ordered', sealProof }))
           .catch(call.reject)
-      } else this.#carryOut(effect)
+      } else this.#execute(effect)
     }
   }
 
@@ -249,11 +249,11 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
       else if (effect.type === 'abort') {
         this.#computing.get(effect.spec)?.abort()
         this.#computing.delete(effect.spec)
-      } else this.#carryOut(effect)
+      } else this.#execute(effect)
     }
   }
 
-  /** Never rejects. */
+  /** Runs a task for a requester. It never rejects. */
   async #compute(spec: Hash, task: Task): Promise<void> {
     const computing = new AbortController()
     const { signal } = computing
@@ -262,13 +262,13 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
     try {
       const output: unknown = await this.#deps.compute?.(task, { signal })
       if (!(output instanceof Uint8Array)) throw new Error('it computes no bytes for others')
-      // A copy: the program may use its buffer again.
+      // Copy the output, because the program may reuse its buffer.
       input = { type: 'computed', spec, output: new Uint8Array(output) }
     } catch (error) {
       const { code, message } = Object(error) as { code?: unknown; message?: unknown }
       const failure = {
         code: typeof code === 'string' ? code : NoResultError.kind.code,
-        why: typeof message === 'string' ? message : 'it failed without a word',
+        why: typeof message === 'string' ? message : 'it failed without a message',
       }
       input = { type: 'failed', spec, failure }
     }
@@ -277,7 +277,7 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
     this.#stepWorker(input)
   }
 
-  #carryOut(effect: PeerEffect): void {
+  #execute(effect: PeerEffect): void {
     if (effect.type === 'evidence') return this.emit('evidence', effect.evidence)
     const { transport } = this.#deps
     const bytes = encodeResultMessage(effect.message)

@@ -6,8 +6,8 @@ import { searchSize } from '@mycelium/test-support/search-size'
 import { expect, test } from 'vitest'
 import * as decisions from '../sim/decisions.sim.ts'
 import { MISTAKES } from '../sim/decisions/mistakes.ts'
-import { VOTING_TRICKS } from '../sim/decisions/voting-liars.ts'
-import { WORKING_TRICKS } from '../sim/decisions/working-liars.ts'
+import { VOTING_TRICKS } from '../sim/decisions/byzantine-voters.ts'
+import { WORKING_TRICKS } from '../sim/decisions/byzantine-workers.ts'
 
 const SEEDS = searchSize(100, 200)
 const timeout = 300_000

@@ -1,5 +1,5 @@
 /**
- * Volumes with copies on several machines, that outlive any one of them.
+ * Block volumes that are replicated across machines and survive the loss of any one.
  *
  * @packageDocumentation
  */
@@ -9,9 +9,10 @@ export type { OpenBlocks } from './copy-folder.ts'
 export type { DiskMap, Refusal } from './core/disk-map.ts'
 export type { DiskWrite } from './core/disk-write.ts'
 export type { ScrubResult, WaitReason } from './core/owner-state.ts'
-export { placeCopies } from './core/placement.ts'
+export { placeCopies, placeCopies as placeReplicas } from './core/placement.ts'
 export type { DataClass, PlacementWish, StorageCandidate, StorageTrust } from './core/placement.ts'
 export type { Behind, CopyRecord, CopyState, VolumeRecord, VolumeSpec } from './core/record.ts'
+export type { CopyRecord as ReplicaRecord, CopyState as ReplicaState } from './core/record.ts'
 export type { DataPathChoice, LanesInit } from './data-path.ts'
 export { createEmbeddedEngine } from './embedded-engine.ts'
 export type { EmbeddedEngine, EmbeddedEngineDeps, EmbeddedEngineInit } from './embedded-engine.ts'

@@ -11,28 +11,33 @@ import { CHUNK_BYTES } from './chunks.ts'
 import { BLOCK_BYTES, LOG_BYTES_MAX, PIECE_BYTES, RETRY_MS } from './constants.ts'
 import { REGION_BYTES } from './core/disk-history.ts'
 import type { Account } from './core/delegation.ts'
-import type { Mandate, Outcome, OwnerEffect, WaitReason } from './core/owner-state.ts'
+import type { Delegation, Outcome, OwnerEffect, WaitReason } from './core/owner-state.ts'
 import { type Operation, Owner, type OwnerInput } from './core/owner.ts'
 import { encodeRecord, type VolumeRecord } from './core/record.ts'
 import { copyName, type DataPath, type Line } from './data-path.ts'
 
-/** All but `missing` are about the volumes that are open, or being opened, in this engine. */
+/**
+ * The engine's events. All but `missing` are about volumes that are open, or being opened, here.
+ */
 export interface EmbeddedEngineEvents {
-  /** The record was written. */
+  /** The volume's record was updated. */
   record: { readonly id: string; readonly record: VolumeRecord }
-  /** Writes wait, and why; without a reason: no longer. */
+  /** Writes are blocked for this reason. Without a reason, they have resumed. */
   waiting: { readonly id: string; readonly reason: WaitReason | undefined }
-  /** No copy that can be reached has the block at this offset whole. */
+  /** The block at this offset is damaged on every reachable replica. */
   damaged: { readonly id: string; readonly offset: number }
   /** An owner on any node asked this node for the replica `disk`, and its files were not here. */
   missing: { readonly id: string; readonly disk: string }
 }
 
-/** Who reads and writes under a mandate. */
-export interface Deputy {
-  /** @returns false: it cannot, and is to be recalled */
-  serve(mandate: Mandate): boolean
-  /** It has stopped on return. */
+/** A fast path that serves reads and writes during a delegation. */
+export interface FastPath {
+  /**
+   * Starts serving.
+   * @returns false if it cannot, and must be recalled
+   */
+  serve(delegation: Delegation): boolean
+  /** Stops serving before it returns, and reports what it did. */
   recall(): Account
 }
 
@@ -56,7 +61,7 @@ interface OwnerDriverInit {
   readonly away: readonly NodeId[]
 }
 
-/** Carries out what the core of an owner says. It begins with its first operation. */
+/** Executes the effects of an owner's state machine. It starts with its first operation. */
 export class OwnerDriver {
   readonly #deps: OwnerDriverDeps
   readonly id: string
@@ -67,8 +72,8 @@ export class OwnerDriver {
   readonly #tick: Alarm
   #cancelRetry: (() => void) | undefined
   #lastId = 0
-  #candidate: Deputy | undefined
-  #deputy: Deputy | undefined
+  #candidate: FastPath | undefined
+  #fastPath: FastPath | undefined
 
   constructor(deps: OwnerDriverDeps, init: OwnerDriverInit) {
     const { clock, lease } = deps
@@ -94,16 +99,16 @@ export class OwnerDriver {
     return this.#ended.signal.aborted ? undefined : this.#core.steadyNodes
   }
 
-  /** Resolves when the deputy has got its mandate, or gets none. */
-  async lend(deputy: Deputy, loan: number, signal: AbortSignal): Promise<void> {
-    this.#candidate = deputy
+  /** Requests a delegation. Resolves when the fast path has got it or was refused. */
+  async lend(fastPath: FastPath, loan: number, signal: AbortSignal): Promise<void> {
+    this.#candidate = fastPath
     await this.run({ type: 'lend', loan }, signal)
   }
 
-  /** Takes the mandate back, if there is one. */
+  /** Ends the delegation, if there is one. */
   recall(): void {
-    const account = this.#deputy?.recall()
-    this.#deputy = undefined
+    const account = this.#fastPath?.recall()
+    this.#fastPath = undefined
     if (account) this.#step({ type: 'returned', account })
   }
 
@@ -127,7 +132,7 @@ export class OwnerDriver {
     }
   }
 
-  /** At once. All that waits, and all that comes later, is rejected with the reason. */
+  /** Ends the owner at once. Pending and later operations reject with the reason. */
   end(reason: unknown): void {
     if (this.#ended.signal.aborted) return
     this.#ended.abort(reason)
@@ -139,7 +144,10 @@ export class OwnerDriver {
     this.#deps.onEnded()
   }
 
-  /** By the time too: a process that was frozen sees replies before its timers. */
+  /**
+   * Ends the owner if the lease is lost. It checks the clock too, because a process that was frozen
+   * sees replies before its timers.
+   */
   endIfFenced(): void {
     const { clock, lease } = this.#deps
     if (lease.lost.aborted || clock.now() >= lease.validUntil) {
@@ -152,10 +160,10 @@ export class OwnerDriver {
     if (this.#ended.signal.aborted) return
     const effects = this.#core.step(input, this.#deps.clock.now())
     this.#tick.set(this.#core.nextDeadline())
-    for (const effect of effects) if (!this.#ended.signal.aborted) this.#carryOut(effect)
+    for (const effect of effects) if (!this.#ended.signal.aborted) this.#execute(effect)
   }
 
-  #carryOut(effect: OwnerEffect): void {
+  #execute(effect: OwnerEffect): void {
     const id = this.id
     switch (effect.type) {
       case 'connect':
@@ -166,8 +174,8 @@ export class OwnerDriver {
         this.#lines.get(effect.session)?.close()
         return void this.#lines.delete(effect.session)
       case 'lend':
-        this.#deputy = this.#candidate
-        return this.#deputy?.serve(effect.mandate) ? undefined : this.recall()
+        this.#fastPath = this.#candidate
+        return this.#fastPath?.serve(effect.delegation) ? undefined : this.recall()
       case 'recall':
         return this.recall()
       case 'record':
@@ -182,7 +190,7 @@ export class OwnerDriver {
         return this.end(
           effect.fault === 'fenced'
             ? new VolumeFencedError(id)
-            : new VolumeIoError(id, 'the disks of all copies in sync have failed'),
+            : new VolumeIoError(id, 'the disks of all replicas in sync have failed'),
         )
     }
   }
@@ -198,7 +206,7 @@ export class OwnerDriver {
     this.#lines.set(session, line)
   }
 
-  /** The same again until it is certain, for as long as the lease lasts. */
+  /** Writes the record, and retries until it succeeds or the lease ends. */
   #write(record: VolumeRecord): void {
     const { clock, lease, logger } = this.#deps
     const { signal } = this.#ended

@@ -1,4 +1,4 @@
-/** What the commands do, and print. */
+/** The actions and the output of the consensus commands. */
 import { type ClientInit, EXIT_NOT_READY, EXIT_OK, nodeId, UsageError } from '@mycelium/component'
 import {
   type CommandContext,
@@ -8,7 +8,7 @@ import {
   renderTable,
   writeNewFile,
 } from '@mycelium/component/cli'
-import { carryOut, type CommandInput, type CommandResult, type ProposalStatus } from './commands.ts'
+import { execute, type CommandInput, type CommandResult, type ProposalStatus } from './commands.ts'
 import { ROTATED, shortOf } from './terms.ts'
 
 type Action<Options = object> = (
@@ -25,12 +25,12 @@ const dateOf = (unixMs: number): string => `${new Date(unixMs).toISOString().sli
 
 function nodeIn(text = ''): string {
   if (nodeId.safeParse(text).success) return text
-  throw new UsageError(`'${text}' is no node id: mycelium nodes lists those of the members`)
+  throw new UsageError(`'${text}' is not a node id: mycelium nodes lists the members' ids`)
 }
 
 export const propose: Action<{ readonly light?: true }> = async (options, context, command) => {
   const change = changeIn(command.name(), command.args, !options.light)
-  const result = await carryOut('propose', { change }, initOf(options, context))
+  const result = await execute('propose', { change }, initOf(options, context))
   context.result('mycelium.proposal/1', result, () => linesOf(result, context))
   return EXIT_OK
 }
@@ -50,7 +50,7 @@ function changeIn(
 
 export const vote: Action = async (options, context, command) => {
   const name = command.name() === 'approve' ? 'approve' : 'reject'
-  const result = await carryOut(name, { id: command.args[0] ?? '' }, initOf(options, context))
+  const result = await execute(name, { id: command.args[0] ?? '' }, initOf(options, context))
   context.result('mycelium.proposal/1', result, () => linesOf(result, context))
   return EXIT_OK
 }
@@ -80,7 +80,7 @@ function stateOf(proposal: ProposalStatus, quorum: number): string {
 }
 
 export const listDecisions: Action<{ readonly last: number }> = async (options, context) => {
-  const result = await carryOut('decisions.list', { last: options.last }, initOf(options, context))
+  const result = await execute('decisions.list', { last: options.last }, initOf(options, context))
   const { status, message, policies, proposals } = result
   const rows = proposals.map((one) => [
     shortOf(one.id),
@@ -114,18 +114,18 @@ export const refound: Action<{ readonly without?: string[]; readonly yes?: true 
         'If they are lost for good, add --yes',
     )
   }
-  const result = await carryOut('decisions.refound', { without }, initOf(options, context))
+  const result = await execute('decisions.refound', { without }, initOf(options, context))
   const { status, founders } = result
   context.result('mycelium.decisions.refound/1', result, () =>
     status
-      ? [`the new log ${status.log} goes on from the last state`, status.message]
+      ? [`the new log ${status.log} continues from the last state`, status.message]
       : ['this node agrees. Within the hour, run the same command on the others of:', ...founders],
   )
   return status ? EXIT_OK : EXIT_NOT_READY
 }
 
 export const showTrust: Action = async (options, context, { args }) => {
-  const result = await carryOut('trust', { node: nodeIn(args[0]) }, initOf(options, context))
+  const result = await execute('trust', { node: nodeIn(args[0]) }, initOf(options, context))
   const rows = result.events.map(({ at, height, points, cause, certificate }) => [
     dateOf(at),
     String(height),
@@ -144,7 +144,7 @@ export const showTrust: Action = async (options, context, { args }) => {
 }
 
 export const listEvidence: Action = async (options, context) => {
-  const result = await carryOut('evidence.list', {}, initOf(options, context))
+  const result = await execute('evidence.list', {}, initOf(options, context))
   const rows = result.evidence.map(({ id, height, type, against }) => [
     shortOf(id),
     String(height),
@@ -158,14 +158,14 @@ export const listEvidence: Action = async (options, context) => {
           ...renderTable(['ID', 'HEIGHT', 'TYPE', 'AGAINST'], rows),
           '',
           context.typed('show it to others: mycelium evidence export ID FILE'),
-          context.typed('throw a node out: mycelium propose exclude NODE'),
+          context.typed('exclude a node: mycelium propose exclude NODE'),
         ],
   )
   return EXIT_OK
 }
 
 export const exportEvidence: Action = async (options, context, { args: [id = '', file = '-'] }) => {
-  const { log, text } = await carryOut('evidence.export', { id }, initOf(options, context))
+  const { log, text } = await execute('evidence.export', { id }, initOf(options, context))
   const schema = 'mycelium.evidence.export/1'
   if (file === '-') {
     context.result(schema, { log, text }, () => text.split('\n'))

@@ -1,4 +1,4 @@
-/** What a node thinks of a motion before a person does. */
+/** The automatic checks that a node makes on a proposal before an operator sees it. */
 import type { MemberStatus } from '@mycelium/component'
 import {
   type Mandate,
@@ -14,51 +14,57 @@ import { decodeMemberChange } from '../core/members.ts'
 import { fullNodesIn } from './signed-genesis.ts'
 import { MANDATE_ITEMS_MAX, type Motion } from './proposal.ts'
 import { permitsOf, type DecidedState } from './decided-state.ts'
-import { MEMBERS_FOR_A_LIAR, MEMBERSHIP, POLICIES, type Rule } from './terms.ts'
+import { BFT_MEMBERS_MIN, MEMBERSHIP, POLICIES, type Rule } from './terms.ts'
 
-/** A liar that asked for one after the other would use up the changes of members of a log. */
+/**
+ * How many new vote keys a node may get per day. Without a limit, a Byzantine node could use up the
+ * log's membership changes.
+ */
 export const DAILY_SEATS_MAX = 8
 
 /** The network as one node sees it. */
-export interface Outlook {
+export interface NetworkView {
   readonly state: Pick<MandatedState, 'acts' | 'isNodeRevoked' | 'lastNumberOf'>
-  readonly resolved: DecidedState
-  /** Members of the network that it has heard of. */
+  readonly decidedState: DecidedState
+  /** The network members that this node has heard of. */
   readonly known: readonly NodeId[]
-  /** Of those, who is one for sure: full nodes, and the connected. */
+  /** Those of `known` that are certainly members: the full nodes and the connected ones. */
   readonly certain: readonly NodeId[]
   readonly deciders: readonly NodeId[]
   readonly barred: readonly NodeId[]
-  /** Of whom a lie is proven. */
+  /** The members with a proven Byzantine fault. */
   readonly liars: readonly NodeId[]
 }
 
-export function outlookOf(
+export function networkViewOf(
   state: MandatedState,
   members: readonly MemberStatus[],
-  log: Omit<Outlook, 'state' | 'known' | 'certain'>,
-): Outlook {
+  log: Omit<NetworkView, 'state' | 'known' | 'certain'>,
+): NetworkView {
   const among = (some: readonly MemberStatus[]): NodeId[] =>
     [...new Set([...fullNodesIn(state), ...some.map(({ node }) => node as NodeId)])].filter(
       (node) => !state.isNodeRevoked(publicKeyOf(node)),
     )
-  const known = log.resolved.mandate?.members ?? among(members)
+  const known = log.decidedState.mandate?.members ?? among(members)
   return { ...log, state, known, certain: among(members.filter((one) => one.state !== 'away')) }
 }
 
-/** Members and keys as they are, and as is decided. */
-export function mandateOf({ state, known, resolved }: Outlook): Mandate {
-  const permits = [...state.acts.map(({ permit }) => permit), ...resolved.duties.flatMap(permitsOf)]
+/** Returns the quorum policy that covers the current and the decided members and keys. */
+export function mandateOf({ state, known, decidedState }: NetworkView): Mandate {
+  const permits = [
+    ...state.acts.map(({ permit }) => permit),
+    ...decidedState.duties.flatMap(permitsOf),
+  ]
   return { members: known, permits: [...new Set(permits)] }
 }
 
-/** Whether all that counts now goes on counting without the facts of a node above a number. */
-function mayCut({ state, resolved }: Outlook, node: NodeId, lastNumber: number): boolean {
+/** Returns whether all current acts stay valid without the node's facts above `lastNumber`. */
+function mayCut({ state, decidedState }: NetworkView, node: NodeId, lastNumber: number): boolean {
   const kept = state.acts.filter(
     ({ fact }) => fact.number <= lastNumber || nodeIdOf(fact.issuer) !== node,
   )
-  // Any full node states these again.
-  const exclusions = resolved.duties.filter(({ body }) => body.motion.type === 'exclude')
+  // Exclusions are safe, because any full node issues them again.
+  const exclusions = decidedState.duties.filter(({ body }) => body.motion.type === 'exclude')
   const safe = new Set([...kept.map(({ permit }) => permit), ...exclusions.flatMap(permitsOf)])
   return (
     lastNumber <= state.lastNumberOf(publicKeyOf(node)) &&
@@ -66,30 +72,30 @@ function mayCut({ state, resolved }: Outlook, node: NodeId, lastNumber: number):
   )
 }
 
-/** Why this node does not sign it, whoever says yes. */
-export function objectionTo(motion: Motion, outlook: Outlook): string | undefined {
-  const { mandate } = outlook.resolved
+/** Returns why this node refuses to sign a motion, even if its operator approves. */
+export function objectionTo(motion: Motion, view: NetworkView): string | undefined {
+  const { mandate } = view.decidedState
   if (motion.type === 'policy') return objectionToPolicy(motion.name, motion.value)
-  if (motion.type === 'membership') return objectionToMandate(motion.mandate, outlook)
+  if (motion.type === 'membership') return objectionToMandate(motion.mandate, view)
   if (mandate && Math.max(mandate.members.length, mandate.permits.length) + 2 > MANDATE_ITEMS_MAX) {
     return `members and keys have changed ${MANDATE_ITEMS_MAX} times by decision, which is the most`
   }
   if (motion.type === 'rotate') return undefined
   const { node } = motion
-  if (publicKeyIn(node) === undefined) return `${node} is no id of a node`
-  if (outlook.state.isNodeRevoked(publicKeyOf(node))) return `${node} is revoked, for ever`
+  if (publicKeyIn(node) === undefined) return `${node} is not a node id`
+  if (view.state.isNodeRevoked(publicKeyOf(node))) return `${node} is permanently revoked`
   switch (motion.type) {
     case 'admit':
       return mandate ? undefined : 'a token is enough to join this network: mycelium token create'
     case 'pardon':
-      return outlook.barred.includes(node) ? undefined : `${node} is not barred`
+      return view.barred.includes(node) ? undefined : `${node} is not barred`
     case 'exclude':
-      if (!outlook.known.includes(node)) return `${node} is no member: see mycelium nodes`
-      if (outlook.deciders.includes(node) && outlook.deciders.length <= 2) {
+      if (!view.known.includes(node)) return `${node} is not a member: see mycelium nodes`
+      if (view.deciders.includes(node) && view.deciders.length <= 2) {
         const first = mandate ? `propose policy ${MEMBERSHIP} authority, then ` : ''
         return `fewer than two would be left to decide: ${first}use mycelium revoke`
       }
-      return mayCut(outlook, node, motion.lastNumber)
+      return mayCut(view, node, motion.lastNumber)
         ? undefined
         : `${node} has changed members or keys since: propose it again`
   }
@@ -104,31 +110,34 @@ function objectionToPolicy(name: string, value: string): string | undefined {
   return fits ? undefined : `${name} is a whole number from ${min} to ${max}`
 }
 
-function objectionToMandate(mandate: Mandate | undefined, outlook: Outlook): string | undefined {
-  const { resolved, deciders, known, certain } = outlook
-  if (!mandate === !resolved.mandate) return 'that holds already'
+function objectionToMandate(mandate: Mandate | undefined, view: NetworkView): string | undefined {
+  const { decidedState, deciders, known, certain } = view
+  if (!mandate === !decidedState.mandate) return 'that is already in effect'
   if (mandate === undefined) return undefined
-  if (deciders.length < MEMBERS_FOR_A_LIAR) {
+  if (deciders.length < BFT_MEMBERS_MIN) {
     return (
-      `it takes ${MEMBERS_FOR_A_LIAR} full nodes, not ${deciders.length}: ` +
-      'fewer bear no liar, and the survivor of two could admit nobody'
+      `it takes ${BFT_MEMBERS_MIN} full nodes, not ${deciders.length}: ` +
+      'fewer tolerate no Byzantine node, and the survivor of two could admit nobody'
     )
   }
-  const { permits } = mandateOf(outlook)
+  const { permits } = mandateOf(view)
   const isTrue =
     mandate.members.every((node) => known.includes(node)) &&
     certain.every((node) => mandate.members.includes(node)) &&
     JSON.stringify(mandate.permits) === JSON.stringify(permits)
-  return isTrue ? undefined : 'members or keys are not as it says: propose it again'
+  return isTrue ? undefined : 'its members or keys are out of date: propose it again'
 }
 
-/** The rule that would approve it. Who decides about members is always up to people. */
-export function ruleFor(motion: Motion, { liars }: Outlook): Rule | undefined {
+/**
+ * Returns the auto-approval rule that covers a motion. The membership policy and pardons always
+ * need an operator.
+ */
+export function ruleFor(motion: Motion, { liars }: NetworkView): Rule | undefined {
   if (motion.type === 'exclude') return liars.includes(motion.node) ? 'exclude-proven' : undefined
   return motion.type === 'membership' || motion.type === 'pardon' ? undefined : motion.type
 }
 
-/** Whether a node may get another vote key, after these changes of members. */
+/** Returns whether a node may get another vote key, given these membership changes. */
 export function maySeat(
   node: NodeId,
   entries: readonly { readonly body: Entry; readonly header: { readonly time: UnixMs } }[],

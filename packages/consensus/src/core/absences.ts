@@ -6,19 +6,19 @@
  */
 import type { NodeId } from '@mycelium/interface'
 import { MEMBERS_MAX } from '../constants.ts'
-import { liarsMaxOf } from './members.ts'
+import { faultsMaxOf } from './members.ts'
 
 /** How long a member is unreachable before it counts as absent. A daemon restarts in less. */
 export const ABSENT_MS = 15_000
 
 interface Contact {
-  /** Infinity while the member answers. */
+  /** When the member became unreachable, or Infinity while it responds. */
   readonly unreachableSince: number
   /** The fewest members that the log has had since the member last answered. */
   readonly membersCountMin: number
 }
 
-/** What one node has observed itself. It takes no other node's word for an absence. */
+/** The absences that one node has observed itself. It never relies on another node's report. */
 export class Absences {
   #contacts = new Map<NodeId, Contact>()
 
@@ -53,11 +53,11 @@ export class Absences {
     now: number,
   ): boolean {
     const { membersCount, fullNodesCount } = counts
-    const promised = liarsMaxOf(Math.min(Math.max(membersCount, fullNodesCount), MEMBERS_MAX))
+    const promised = faultsMaxOf(Math.min(Math.max(membersCount, fullNodesCount), MEMBERS_MAX))
     return (
       this.absent(now).includes(node) &&
       membersCount > (this.#contacts.get(node)?.membersCountMin ?? Infinity) &&
-      liarsMaxOf(membersCount - 1) >= promised
+      faultsMaxOf(membersCount - 1) >= promised
     )
   }
 }

@@ -1,4 +1,4 @@
-/** What `mycelium volume` does, and says. */
+/** The actions and the output of `mycelium volume`. */
 import { resolve } from 'node:path'
 import { type Paths, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
 import {
@@ -10,12 +10,12 @@ import {
   renderTable,
 } from '@mycelium/component/cli'
 import type { DataClass } from '../core/placement.ts'
-import { carryOut, type VolumeView } from './commands.ts'
+import { execute, type VolumeView } from './commands.ts'
 import { countInSync } from './metrics.ts'
 import { parseSize, renderBehind, renderSize } from './sizes.ts'
 import type { VolumeChange } from './volumes.ts'
 
-/** Arguments and options of all its commands. */
+/** The arguments and options of all `volume` subcommands. */
 export interface Typed extends NodeOptions, VolumeChange {
   readonly name: string
   readonly folder: string | undefined
@@ -65,16 +65,16 @@ export const ACTIONS = {
       on,
       allow,
     }
-    const view = await carryOut('volume.create', input, at(typed, context))
+    const view = await execute('volume.create', input, at(typed, context))
     for (const warning of view.warnings ?? []) context.note(`Warning: ${warning}`)
     const how = view.isEncrypted ? ', encrypted' : ''
     return say(context, 'create', view, [
       `volume ${name} has ${renderSize(view.sizeBytes)}${how}: ${view.message}`,
-      `Use it: mycelium volume mount ${name} FOLDER`,
+      `Use it: mycelium volume mount ${name} DIRECTORY`,
     ])
   },
   async list(typed, context) {
-    const { volumes } = await carryOut('volume.list', {}, at(typed, context))
+    const { volumes } = await execute('volume.list', {}, at(typed, context))
     const rows = volumes.map((view) => [
       view.name,
       renderSize(view.sizeBytes),
@@ -85,25 +85,25 @@ export const ACTIONS = {
     const lines =
       rows.length === 0
         ? ['There are no volumes. Make one: mycelium volume create NAME --size 10G']
-        : renderTable(['NAME', 'SIZE', 'STATE', 'COPIES', 'USED ON'], rows)
+        : renderTable(['NAME', 'SIZE', 'STATE', 'REPLICAS', 'USED ON'], rows)
     return say(context, 'list', { volumes }, lines)
   },
   async show(typed, context) {
-    const view = await carryOut('volume.show', { name: typed.name }, at(typed, context))
+    const view = await execute('volume.show', { name: typed.name }, at(typed, context))
     return say(context, 'show', view, linesOf(view))
   },
   async change(typed, context) {
     const { name, copies, on, allow } = typed
     if ((copies ?? on ?? allow) === undefined)
-      throw new UsageError('say what is to change: --copies, --on or --allow')
-    const view = await carryOut('volume.change', { name, copies, on, allow }, at(typed, context))
+      throw new UsageError('specify what to change: --copies, --on or --allow')
+    const view = await execute('volume.change', { name, copies, on, allow }, at(typed, context))
     return say(context, 'change', view, [
-      `volume ${name} is changed, and its copies follow: mycelium volume show ${name}`,
+      `volume ${name} is changed, and its replicas will follow: mycelium volume show ${name}`,
     ])
   },
   async resize(typed, context) {
     const { name, size = '' } = typed
-    const view = await carryOut(
+    const view = await execute(
       'volume.resize',
       { name, sizeBytes: parseSize(size) },
       at(typed, context),
@@ -115,28 +115,28 @@ export const ACTIONS = {
     ])
   },
   async scrub(typed, context) {
-    const result = await carryOut('volume.scrub', { name: typed.name }, at(typed, context))
+    const result = await execute('volume.scrub', { name: typed.name }, at(typed, context))
     say(context, 'scrub', result, [`volume ${typed.name} is scrubbed: ${findingsOf(result)}`])
     return result.lostBytes > 0 ? EXIT_FAILED : EXIT_OK
   },
   async 'accept-loss'(typed, context) {
     const { name, from } = typed
-    const result = await carryOut('volume.accept-loss', { name, from }, at(typed, context))
+    const result = await execute('volume.accept-loss', { name, from }, at(typed, context))
     return say(context, 'accept-loss', { name, ...result }, [
-      `volume ${name} goes on with the replica on ${result.node}`,
+      `volume ${name} continues from the replica on ${result.node}`,
       `It was ${renderBehind(result.lost)}, and those writes are lost.`,
       'Check its file system before you rely on it.',
     ])
   },
   async delete(typed, context) {
     const { name } = typed
-    await carryOut('volume.delete', { name }, at(typed, context))
+    await execute('volume.delete', { name }, at(typed, context))
     return say(context, 'delete', { name }, [`volume ${name} is deleted, with its data`])
   },
   async mount(typed, context) {
     const { name, folder, device, socket, wait = false } = typed
     if ([folder, device, socket].filter(Boolean).length !== 1)
-      throw new UsageError('give one of a folder, --device and --socket')
+      throw new UsageError('give one of a directory, --device and --socket')
     const as = folder ? { folder: resolve(folder) } : device ? 'device' : 'socket'
     const note = (line: string): void => context.note(context.typed(line))
     const { mount } = await import('./mount/mount.ts')
@@ -168,7 +168,7 @@ function findingsOf({
 }): string {
   if (repairedBytes + lostBytes === 0) return 'nothing was damaged'
   const lost = lostBytes > 0 ? renderSize(lostBytes) : 'nothing'
-  return `${renderSize(repairedBytes)} mended, ${lost} lost`
+  return `${renderSize(repairedBytes)} repaired, ${lost} lost`
 }
 
 function linesOf(view: VolumeView): readonly string[] {
@@ -184,7 +184,7 @@ function linesOf(view: VolumeView): readonly string[] {
       ['allowed', ['full nodes', ...view.allow].join(', ')],
       ['data path', view.dataPath],
       ['scrubbed', scrub ? `${ago} ago: ${findingsOf(scrub)}` : 'not yet'],
-      ['copies', `${view.copiesWanted} wanted, ${view.copiesMin} needed for a write`],
+      ['replicas', `${view.copiesWanted} wanted, ${view.copiesMin} needed for a write`],
       ...view.copies.map((copy) => ['', `${copy.node}  ${wordsOf(copy)}`]),
     ],
   )
@@ -194,7 +194,7 @@ function wordsOf(copy: VolumeView['copies'][number]): string {
   const { state, isReached, isLeaving, isMissing, isUnchecked, behind } = copy
   const words = [
     isMissing && state === 'stale' ? 'missing' : state,
-    !isReached && 'away',
+    !isReached && 'unreachable',
     isUnchecked && 'not confirmed yet',
     isLeaving && 'leaving',
     behind && !isMissing && renderBehind(behind),

@@ -3,38 +3,44 @@ import type { Clock, FencingLease, FencingLeases, NodeId } from '@mycelium/inter
 import { pause } from '@mycelium/interface/system'
 import type { VolumeEngine } from '../volume-engine.ts'
 import { leaseNameOf } from '../volume-leases.ts'
-import type { Answer, PeerRpc, Errand } from './peer-rpc.ts'
+import type { PeerResponse, PeerRpc, VolumeJob } from './peer-rpc.ts'
 import type { VolumeDefinition } from './definition.ts'
 import type { VolumeStore } from './store.ts'
 import { type LeaseState, leaseStateOf } from './lease-state.ts'
 import type { AttachOptions } from './volumes.ts'
 
 const AGAIN_MS = 500
-/** Longer than any lease: a holder that is still there by then lives. */
+/** How long to wait for a holder. It exceeds every lease TTL, so a holder that remains is alive. */
 const PATIENCE_MS = 70_000
 
-interface HoldersDeps {
+interface LeaseHolderClientDeps {
   readonly self: NodeId
   readonly clock: Clock
   readonly leases: FencingLeases
   readonly engine: VolumeEngine
-  readonly calls: PeerRpc
+  readonly rpc: PeerRpc
   readonly definitions: Pick<VolumeStore, 'change'>
 }
 
-/** Dealings with whichever node holds the lease of a volume: a user, a steward, or a dead one. */
+/**
+ * Sends requests to whichever node holds a volume's lease: a user, a node that does maintenance, or
+ * a failed node.
+ */
 export class LeaseHolderClient {
-  readonly #deps: HoldersDeps
+  readonly #deps: LeaseHolderClientDeps
 
-  constructor(deps: HoldersDeps) {
+  constructor(deps: LeaseHolderClientDeps) {
     this.#deps = deps
   }
 
-  async standing(id: string, signal: AbortSignal): Promise<LeaseState> {
+  async leaseState(id: string, signal: AbortSignal): Promise<LeaseState> {
     return leaseStateOf(await this.#deps.leases.read(leaseNameOf(id), { signal }))
   }
 
-  /** It waits in the queue of the lease meanwhile, so that no tending comes between. */
+  /**
+   * Acquires the lease and asks its holder to yield. It queues for the lease meanwhile, so no
+   * maintenance job gets in first.
+   */
   async acquire(
     volume: VolumeDefinition,
     { wait = false, ...options }: AttachOptions,
@@ -43,23 +49,25 @@ export class LeaseHolderClient {
     const over = new AbortController()
     const signal = AbortSignal.any([given, over.signal])
     const acquiring = this.#deps.engine.acquire(volume.id, { ...options, signal })
-    const urge = async (): Promise<void> => {
+    const askToYield = async (): Promise<void> => {
       for (
         const since = this.#deps.clock.now();
         !signal.aborted;
         await pause(AGAIN_MS, signal, this.#deps.clock)
       ) {
-        await this.#urge(volume, since, signal).catch((error: unknown) => wait || over.abort(error))
+        await this.#askToYield(volume, since, signal).catch(
+          (error: unknown) => wait || over.abort(error),
+        )
       }
     }
-    void urge()
+    void askToYield()
     return await acquiring.finally(() => over.abort())
   }
 
-  /** Its record, and the copies within reach. */
+  /** Removes a volume's record and its reachable replicas. */
   async remove(volume: VolumeDefinition, signal: AbortSignal): Promise<void> {
     for (const since = this.#deps.clock.now(); ; await pause(AGAIN_MS, signal, this.#deps.clock)) {
-      await this.#urge(volume, since, signal)
+      await this.#askToYield(volume, since, signal)
       try {
         return await this.#deps.engine.remove(volume.id, { signal })
       } catch (error) {
@@ -69,30 +77,30 @@ export class LeaseHolderClient {
     }
   }
 
-  /** By its holder, or here if it has none. What a scrub found is written down. */
+  /** Runs a job on the lease holder, or here if there is none. It stores the result of a scrub. */
   async perform(
     volume: VolumeDefinition,
-    errand: Errand,
+    job: VolumeJob,
     signal: AbortSignal,
-  ): Promise<Answer<'errand'>> {
-    const { self, calls, clock, definitions } = this.#deps
-    const { holder = self } = await this.standing(volume.id, signal)
-    const answer = await calls.ask(holder, { type: 'errand', id: volume.id, errand }, signal)
+  ): Promise<PeerResponse<'errand'>> {
+    const { self, rpc, clock, definitions } = this.#deps
+    const { holder = self } = await this.leaseState(volume.id, signal)
+    const answer = await rpc.ask(holder, { type: 'errand', id: volume.id, errand: job }, signal)
     const scrub = answer.scrubbed && { at: Math.floor(clock.unixMs()), ...answer.scrubbed }
     if (scrub) await definitions.change(volume, (now) => ({ ...now, scrub }), { signal })
     return answer
   }
 
-  /** As {@link perform}, through changes of its holder. */
-  async insist(
+  /** Works like {@link perform}, but retries, so it survives a change of holder. */
+  async performWithRetry(
     volume: VolumeDefinition,
-    errand: Errand,
+    job: VolumeJob,
     signal: AbortSignal,
-  ): Promise<Answer<'errand'>> {
+  ): Promise<PeerResponse<'errand'>> {
     const { clock } = this.#deps
     for (let since: number | undefined; ; await pause(AGAIN_MS, signal, this.#deps.clock)) {
       try {
-        return await this.perform(volume, errand, signal)
+        return await this.perform(volume, job, signal)
       } catch (error) {
         since ??= clock.now()
         const isFinal = signal.aborted || codeOf(error) === 'ERR_STORAGE_NOT_FOUND'
@@ -101,12 +109,18 @@ export class LeaseHolderClient {
     }
   }
 
-  /** Asks the holder to give way. Rejects if there is no hope that it will. */
-  async #urge({ id, name }: VolumeDefinition, since: number, signal: AbortSignal): Promise<void> {
-    const { self, calls, clock } = this.#deps
-    const { holder } = await this.standing(id, signal)
+  /**
+   * Asks the holder to yield the lease. Rejects if the volume is in use or the wait is too long.
+   */
+  async #askToYield(
+    { id, name }: VolumeDefinition,
+    since: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { self, rpc, clock } = this.#deps
+    const { holder } = await this.leaseState(id, signal)
     if (holder === undefined) return
-    const use = await calls.ask(holder, { type: 'give-way', id }, signal).catch(() => undefined)
+    const use = await rpc.ask(holder, { type: 'give-way', id }, signal).catch(() => undefined)
     if (use?.isUsed) {
       const where = holder === self ? 'this node. To do:' : `${holder}. To do: there,`
       throw new ConflictError(

@@ -1,4 +1,4 @@
-/** What volumes lose with a node, and how one goes on after its last replica in sync is lost. */
+/** What volumes lose with a node, and recovery after the last in-sync replica is lost. */
 import { codeOf, ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { acceptLoss } from '../core/accept-loss.ts'
@@ -27,7 +27,7 @@ export async function lostWith(
   signal: AbortSignal,
 ): Promise<string[]> {
   const losses = (await definitions.list({ signal })).map(async ({ id, name, keys = {} }) => {
-    const { record } = await holders.standing(id, signal)
+    const { record } = await holders.leaseState(id, signal)
     const inSync = record ? replicas.checked({ id, record }).copies.filter(isInSync) : []
     const others = inSync.filter((copy) => copy.node !== node && copy.finding !== 'removed')
     const hasKey = (one: string): boolean => one !== node && !members.isRemoved(one)
@@ -42,12 +42,12 @@ export async function lostWith(
 }
 
 /**
- * Makes a stale replica the one in sync.
+ * Promotes a stale replica to be the one in sync.
  *
  * @param from - its node; by default the one with the most recent replica
  * @returns that replica, as it was recorded before
  */
-export async function goOnWithStale(
+export async function promoteStaleReplica(
   { engine, holders, replicas }: LossDeps,
   { volume, from }: { readonly volume: VolumeDefinition; readonly from: string | undefined },
   signal: AbortSignal,
@@ -95,7 +95,7 @@ function chooseFallback(
   if (chosen === undefined) {
     const where = from === undefined ? '' : ` on ${from}`
     throw new UsageError(
-      `volume ${name} has no replica${where} to go on with: see mycelium volume show ${name}`,
+      `volume ${name} has no replica${where} to continue from: see mycelium volume show ${name}`,
     )
   }
   if (chosen.finding === 'present') return chosen

@@ -1,4 +1,4 @@
-/** What nodes ask each other about volumes: one question and its answer on a channel, in JSON. */
+/** The RPC between nodes about volumes: one JSON request and one response on each channel. */
 import { nodeId } from '@mycelium/component'
 import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
 import { within } from '@mycelium/interface/system'
@@ -9,12 +9,15 @@ import { isCopyName } from '../data-path.ts'
 import { scrubResult, waitReason } from './commands.ts'
 
 const PURPOSE = 'volumes/1'
-/** An inventory of 1,800 replicas fits. Older releases take 4,096 bytes, and never ask for one. */
+/**
+ * The message size limit, which fits an inventory of 1,800 replicas. Older releases accept 4,096
+ * bytes, but never request an inventory.
+ */
 const MESSAGE_BYTES_MAX = 65_536
 const REFUSAL_LENGTH_MAX = 512
-/** Some for each volume that a network may have. */
+/** The maximum number of concurrent requests, which allows several for each possible volume. */
 const SERVED_MAX = 1_024
-/** To reach a node, and for what it answers from memory. */
+/** The timeout for reaching a node, and for requests that it answers from memory. */
 const ANSWER_MS = 3_000
 
 const errand = z.discriminatedUnion('type', [
@@ -22,7 +25,7 @@ const errand = z.discriminatedUnion('type', [
   z.object({ type: z.literal('resize'), sizeBytes: z.int() }),
   z.object({ type: z.literal('scrub') }),
 ])
-const question = z.discriminatedUnion('type', [
+const request = z.discriminatedUnion('type', [
   z.object({ type: z.literal('figures') }),
   z.object({ type: z.literal('inventory') }),
   z.object({ type: z.literal('room') }),
@@ -37,7 +40,7 @@ const use = z.object({
   dataPath: z.string(),
   waitsFor: waitReason.optional(),
 })
-const ANSWERS = {
+const RESPONSES = {
   figures: z.object({
     freeBytes: z.number().min(0),
     load: z.number().min(0).max(1),
@@ -53,33 +56,33 @@ const ANSWERS = {
 }
 const refusal = z.object({ refusal: z.string() })
 
-/** Work for whoever has a volume open. */
-export type Errand = z.output<typeof errand>
-export type Question = z.output<typeof question>
-export type Answer<Type extends Question['type'] = Question['type']> = z.output<
-  (typeof ANSWERS)[Type]
+/** A maintenance job for the node that has a volume open. */
+export type VolumeJob = z.output<typeof errand>
+export type PeerRequest = z.output<typeof request>
+export type PeerResponse<Type extends PeerRequest['type'] = PeerRequest['type']> = z.output<
+  (typeof RESPONSES)[Type]
 >
 
-interface CallsDeps {
+interface PeerRpcDeps {
   readonly self: NodeId
   readonly channels: BulkChannelProvider
-  /** `signal` aborts when whoever asked has gone. */
-  answer(from: NodeId, question: Question, signal: AbortSignal): Promise<Answer>
+  /** Handles a request. `signal` aborts when the caller has gone. */
+  answer(from: NodeId, request: PeerRequest, signal: AbortSignal): Promise<PeerResponse>
 }
 
 export class PeerRpc {
-  readonly #deps: CallsDeps
+  readonly #deps: PeerRpcDeps
 
-  constructor(deps: CallsDeps) {
+  constructor(deps: PeerRpcDeps) {
     this.#deps = deps
   }
 
-  /** Also of this node. Only an errand may take long. */
-  async ask<Asked extends Question>(
+  /** Sends a request to a node, which may be this one. Only a job may take long. */
+  async ask<Asked extends PeerRequest>(
     node: NodeId,
     asked: Asked,
     signal: AbortSignal,
-  ): Promise<Answer<Asked['type']>> {
+  ): Promise<PeerResponse<Asked['type']>> {
     const ask = (until: AbortSignal): Promise<unknown> =>
       node === this.#deps.self
         ? this.#deps.answer(node, asked, until)
@@ -88,15 +91,15 @@ export class PeerRpc {
     const { data } = refusal.safeParse(answer)
     if (data) throw new Error(`${node} says: ${data.refusal}`)
     // SAFETY: it is the schema for this type.
-    return ANSWERS[asked.type].parse(answer) as Answer<Asked['type']>
+    return RESPONSES[asked.type].parse(answer) as PeerResponse<Asked['type']>
   }
 
-  /** Until `signal` aborts. */
+  /** Serves requests until `signal` aborts. */
   async serve(signal: AbortSignal): Promise<void> {
     const served = new Map<BulkChannel, Promise<unknown>>()
     try {
       for await (const channel of this.#deps.channels.accept(PURPOSE, { signal })) {
-        if (served.size >= SERVED_MAX) channel.abort(new Error('too many questions at once'))
+        if (served.size >= SERVED_MAX) channel.abort(new Error('too many requests at once'))
         else
           served.set(
             channel,
@@ -109,7 +112,7 @@ export class PeerRpc {
     }
   }
 
-  async #call(node: NodeId, asked: Question, signal: AbortSignal): Promise<unknown> {
+  async #call(node: NodeId, asked: PeerRequest, signal: AbortSignal): Promise<unknown> {
     const channel = await within(ANSWER_MS, signal, (until) =>
       this.#deps.channels.open(node, PURPOSE, { signal: until }),
     )
@@ -124,19 +127,19 @@ export class PeerRpc {
     }
   }
 
-  /** Whoever asks ends the channel, with the answer or without. */
+  /** Serves one request. The caller closes the channel, with or without the response. */
   async #reply(channel: BulkChannel): Promise<void> {
     const gone = new AbortController()
     try {
       const messages = channel.receive()
-      const asked = question.parse(await next(messages))
+      const asked = request.parse(await next(messages))
       const ended = Promise.allSettled([messages.next()]).then(() => gone.abort())
       const answer = await this.#deps
         .answer(channel.remote, asked, gone.signal)
         .catch((error: Error) => ({ refusal: error.message.slice(0, REFUSAL_LENGTH_MAX) }))
       await channel.send(encodeJson(answer))
       await ended
-      channel.abort(new Error('it is answered'))
+      channel.abort(new Error('the request is complete'))
     } catch (error) {
       channel.abort(error as Error)
     }

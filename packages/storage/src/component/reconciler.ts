@@ -6,8 +6,8 @@ import {
   type KnownNode,
   Outages,
   planVolume,
-  stewardOf,
-  type Tending,
+  maintainerOf,
+  type Maintenance,
 } from '../core/plan-volume.ts'
 import { copyOn, isInSync } from '../core/record.ts'
 import type { VolumeView } from './commands.ts'
@@ -20,11 +20,17 @@ import type { RecordedVolume } from './replica-checks.ts'
 import type { VolumesConfig } from './settings.ts'
 import { unlessAborted } from './waiting.ts'
 
-/** The settings of all loops for volumes. The interval is how late a node acts on a change. */
+/** The settings of all volume loops. The interval bounds how late a node reacts to a change. */
 export const VOLUME_LOOP = { name: 'volumes', intervalMs: 1_000, failureLevel: 'debug' } as const
-/** After its holder went, a volume is left to the next user; longer where one comes by itself. */
+/**
+ * How long maintenance leaves a released volume free for its next user. It is longer for an owned
+ * volume, whose user returns automatically.
+ */
 const REST_MS = { plain: 1_000, owned: 10_000 }
-/** So long figures of nodes and a healthy record count, and nothing is begun after a failure. */
+/**
+ * How long node statistics and a healthy record are cached. Also the delay before a failed job is
+ * retried.
+ */
 const AGAIN_MS = 5_000
 /** A replica that was refilled is reported for this long, because its disk may be at fault. */
 export const REFILLED_MS = 600_000
@@ -37,8 +43,8 @@ interface Job {
 }
 
 /**
- * Follows one volume on every node, and carries out its plan on one. Two that both think it their
- * turn do no harm: all goes through the one holder of the lease.
+ * The control loop of one volume. Every node monitors the volume, and one of them runs its
+ * maintenance. It is safe if two do, because all work goes through the single lease holder.
  */
 export class Reconciler {
   readonly #deps: HandlersDeps
@@ -46,13 +52,13 @@ export class Reconciler {
   readonly #end = new AbortController()
   readonly #outages = new Outages()
   readonly #running: Promise<unknown>
-  #standing: LeaseState | undefined
+  #leaseState: LeaseState | undefined
   #readAt = -Infinity
   #changedAt = 0
   #failedAt = -Infinity
   #measured: { readonly at: number; readonly nodes: readonly KnownNode[] } | undefined
   #job: Job | undefined
-  #told = ''
+  #loggedTrouble = ''
   /** The replica of this node that was last found missing, and when. */
   #missed: { readonly disk: string; readonly at: number } | undefined
   volume: VolumeDefinition
@@ -64,26 +70,26 @@ export class Reconciler {
     const { signal } = this.#end
     const init = { ...VOLUME_LOOP, signal }
     this.#running = Promise.all([
-      new ReconcileLoop(deps, init).run(() => this.#look(signal)),
+      new ReconcileLoop(deps, init).run(() => this.#reconcile(signal)),
       new ReconcileLoop(deps, init).run(() => this.#checkReplicas(signal)),
     ])
   }
 
-  /** Without asking anybody. */
+  /** The volume's status, from cached data only. */
   get view(): VolumeView | undefined {
-    const { holdings, replicas } = this.#deps
+    const { openVolumes, replicas } = this.#deps
     return (
-      this.#standing &&
+      this.#leaseState &&
       describeVolume(
         this.volume,
-        { ...this.#standing, ...holdings.useOf(this.volume.id) },
+        { ...this.#leaseState, ...openVolumes.useOf(this.volume.id) },
         replicas,
       )
     )
   }
 
   get recorded(): RecordedVolume | undefined {
-    const record = this.#standing?.record
+    const record = this.#leaseState?.record
     return record && { id: this.volume.id, record }
   }
 
@@ -100,7 +106,7 @@ export class Reconciler {
     return isRecent && own.disk !== this.#missed.disk ? 'refilled' : undefined
   }
 
-  /** An owner can refill a small replica before any check has seen that it was missing. */
+  /** Records a missing replica. An owner can refill a small one before any check notices. */
   noteMissing(disk: string): void {
     this.#missed = { disk, at: this.#deps.clock.now() }
   }
@@ -134,16 +140,16 @@ export class Reconciler {
       await unlessAborted(engine.discardBrokenCopy(recorded.id, { signal }), signal)
   }
 
-  /** Not by a watch: leases have few of those, and VMs need them. */
+  /** Reads the lease. It polls, because lease watches are scarce and VMs need them. */
   async #read(signal: AbortSignal): Promise<void> {
     const { clock, holders } = this.#deps
-    const standing = await holders.standing(this.volume.id, signal)
+    const leaseState = await holders.leaseState(this.volume.id, signal)
     this.#readAt = clock.now()
-    if (standing.version !== this.#standing?.version) this.#changedAt = this.#readAt
-    this.#standing = standing
+    if (leaseState.version !== this.#leaseState?.version) this.#changedAt = this.#readAt
+    this.#leaseState = leaseState
   }
 
-  async #look(signal: AbortSignal): Promise<void> {
+  async #reconcile(signal: AbortSignal): Promise<void> {
     const { self, clock, members } = this.#deps
     const isAtRest =
       this.#job === undefined &&
@@ -152,22 +158,22 @@ export class Reconciler {
     if (!isAtRest) await this.#read(signal)
     const record = this.#checked
     if (record === undefined) return
-    this.#tell()
+    this.#logStateChange()
     const limitMs = this.#config.volumeReplaceSeconds * 1_000
     const answers = (node: NodeId): boolean =>
       record.copies.every((copy) => copy.node !== node || isAnswering(copy))
     const overdue = this.#outages.overdue(record, answers, { now: clock.now(), limitMs })
     const { authorities, serving } = members
     const able = serving.filter((node) => authorities.includes(node) && answers(node))
-    const tending =
-      stewardOf(record, able) === self ? await this.#plan(record, overdue, signal) : undefined
-    if (this.#job && this.#job.plan !== JSON.stringify(tending)) {
+    const maintenance =
+      maintainerOf(record, able) === self ? await this.#plan(record, overdue, signal) : undefined
+    if (this.#job && this.#job.plan !== JSON.stringify(maintenance)) {
       this.#job.end.abort()
       await this.#job.done
     }
-    // Nothing is begun on an old record.
-    if (tending && isAtRest) this.#readAt = -Infinity
-    else if (tending && this.#job === undefined && this.#isRested()) this.#begin(tending)
+    // Never start a job on a cached record.
+    if (maintenance && isAtRest) this.#readAt = -Infinity
+    else if (maintenance && this.#job === undefined && this.#isRested()) this.#begin(maintenance)
     if (authorities.includes(self)) await this.#shareKey(signal)
   }
 
@@ -176,16 +182,16 @@ export class Reconciler {
     const restMs = this.volume.belongsTo === undefined ? REST_MS.plain : REST_MS.owned
     return (
       now - this.#failedAt >= AGAIN_MS &&
-      (this.#standing?.holder !== undefined || now - this.#changedAt >= restMs)
+      (this.#leaseState?.holder !== undefined || now - this.#changedAt >= restMs)
     )
   }
 
-  /** Nodes are asked for their figures only if one of them could get a copy. */
+  /** Plans the next job. Nodes are asked for their statistics only if one could get a replica. */
   async #plan(
     record: CheckedRecord,
     overdue: readonly NodeId[],
     signal: AbortSignal,
-  ): Promise<Tending | undefined> {
+  ): Promise<Maintenance | undefined> {
     const { clock, members } = this.#deps
     const { copies, dataClass, on, scrub, createdAt } = this.volume
     const scrubMs = this.#config.volumeScrubDays * DAY_MS
@@ -194,12 +200,12 @@ export class Reconciler {
     const isNew = (node: NodeId): boolean => copyOn(record, node) === undefined
     const isSilent = (node: NodeId): boolean =>
       record.copies.some((copy) => copy.node === node && copy.finding === 'silent')
-    const keepers = members
+    const replicaNodes = members
       .describe(record.copies.map(({ node }) => node))
       .map((one): KnownNode => (isSilent(one.node) ? { ...one, presence: 'away' } : one))
-    const planWith = (others: readonly KnownNode[]): Tending | undefined =>
+    const planWith = (others: readonly KnownNode[]): Maintenance | undefined =>
       planVolume(
-        { wish, record, overdue, isScrubDue, nodes: [...keepers, ...others] },
+        { wish, record, overdue, isScrubDue, nodes: [...replicaNodes, ...others] },
         members.trust,
       )
     const others = members
@@ -207,7 +213,7 @@ export class Reconciler {
       .filter(({ takesCopies }) => takesCopies)
     const hoped = planWith(others)
     if (hoped?.type !== 'move' || !hoped.nodes.some(isNew)) return hoped
-    // Not under a move that is not recorded yet: figures that waver would begin it again and again.
+    // Do not measure again during an unrecorded move: changing statistics would keep restarting it.
     const isBegun =
       this.#job !== undefined &&
       this.#measured?.nodes.some(
@@ -221,19 +227,19 @@ export class Reconciler {
     )
   }
 
-  #begin(tending: Tending): void {
+  #begin(maintenance: Maintenance): void {
     const end = new AbortController()
     const signal = AbortSignal.any([this.#end.signal, end.signal])
-    const plan = JSON.stringify(tending)
-    this.#log('debug', 'a volume is tended', { plan })
+    const plan = JSON.stringify(maintenance)
+    this.#log('debug', 'volume maintenance started', { plan })
     const work = async (): Promise<void> => {
       try {
-        const { scrubbed } = await this.#deps.holders.perform(this.volume, tending, signal)
+        const { scrubbed } = await this.#deps.holders.perform(this.volume, maintenance, signal)
         if (scrubbed) this.#log('info', 'a volume was scrubbed', scrubbed)
       } catch (error) {
         if (signal.aborted) return
         this.#failedAt = this.#deps.clock.now()
-        this.#log('info', 'a volume is tended later', { why: String(error) })
+        this.#log('info', 'volume maintenance failed and will be retried', { why: String(error) })
       } finally {
         this.#job = undefined
       }
@@ -241,7 +247,10 @@ export class Reconciler {
     this.#job = { plan, end, done: work() }
   }
 
-  /** Takes it only from the removed: this node may not have heard of a new authority yet. */
+  /**
+   * Seals the key for new users. It takes the key only from removed nodes, because this node may
+   * not know of a new authority yet.
+   */
   async #shareKey(signal: AbortSignal): Promise<void> {
     const { self, definitions, members } = this.#deps
     const hasKey = ({ keys = {} }: VolumeDefinition): string[] => Object.keys(keys).sort()
@@ -255,14 +264,14 @@ export class Reconciler {
     if (key) await definitions.change(volume, (now) => sealedFor(now, key, due(now)), { signal })
   }
 
-  #tell(): void {
+  #logStateChange(): void {
     const { state = 'healthy', message: why = '', copies = [] } = this.view ?? {}
     // This lasts a moment after every start, and is not worth a warning.
     if (copies.some(({ isUnchecked }) => isUnchecked)) return
     const trouble = state === 'healthy' ? '' : why
-    if (trouble !== this.#told)
+    if (trouble !== this.#loggedTrouble)
       this.#log(trouble === '' ? 'info' : 'warn', 'state of a volume', { state, why })
-    this.#told = trouble
+    this.#loggedTrouble = trouble
   }
 
   #log(level: 'debug' | 'info' | 'warn', event: string, fields: object): void {

@@ -4,14 +4,17 @@ import type { Behind } from '../core/record.ts'
 
 const UNITS = 'KMGT'
 
-/** As `truncate` reads them: G, Gi and GiB count in 1,024, GB in 1,000. Up to whole blocks. */
+/**
+ * Parses a size as `truncate` does: G, Gi and GiB are powers of 1,024, and GB of 1,000. It rounds
+ * up to whole blocks.
+ */
 export function parseSize(text: string): number {
   const [, digits, unit = '', suffix] =
     /^(\d+(?:\.\d+)?) ?([KMGT])(I|IB|B)?$/.exec(text.toUpperCase()) ?? []
   const bytes = Number(digits) * (suffix === 'B' ? 1_000 : 1_024) ** (UNITS.indexOf(unit) + 1)
   if (bytes > 0 && bytes <= VOLUME_BYTES_MAX) return Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES
   throw new UsageError(
-    `a size must be as 500M, 10G or 1.5T, and at most ${renderSize(VOLUME_BYTES_MAX)}, ` +
+    `a size must look like 500M, 10G or 1.5T, and be at most ${renderSize(VOLUME_BYTES_MAX)}, ` +
       `got ${JSON.stringify(text)}`,
   )
 }

@@ -6,16 +6,16 @@ import type { HandlersDeps } from './handlers.ts'
 import { describeCopy } from './local-replicas.ts'
 import { copiesFolderOf, listCopies } from './paths.ts'
 
-/** Of a folder that is being erased: half a copy must never pass for one. */
+/** The suffix of a directory that is being erased, so a partial replica never passes for whole. */
 const ERASED = '.erased'
 
-/** Erases the copies of volumes that were deleted or moved while this node was away. */
+/** Erases the replicas of volumes that were deleted or moved while this node was unreachable. */
 export class Sweeper {
   readonly #deps: HandlersDeps
   readonly #folder: string
-  /** The shared state does not account for them, as after an older one was restored. */
+  /** Replicas that the shared state does not explain, for example after a restore. */
   readonly #strays = new Set<string>()
-  /** The volume whose copy here nobody may open now. */
+  /** The volume whose local replica nobody may open at the moment. */
   barred: string | undefined
   hasWork = true
 
@@ -24,7 +24,10 @@ export class Sweeper {
     this.#folder = folder
   }
 
-  /** @param isKept - says so from memory, so that a node at rest asks nobody */
+  /**
+   * Erases orphaned replicas.
+   * @param isKept - answers from memory, so an idle node sends no requests
+   */
   async sweep(isKept: (id: string) => boolean, signal: AbortSignal): Promise<void> {
     const names = (await listCopies(this.#folder)).filter((name) => !this.#strays.has(name))
     this.hasWork = names.length > 0
@@ -34,7 +37,7 @@ export class Sweeper {
       if (name.endsWith(ERASED)) await rm(path, { recursive: true, force: true })
       if (!isCopyName(name) || isKept(id) || !(await this.#isOrphan(id, uid, signal))) continue
       if (!(await this.#isSuperseded(id, name, signal))) continue
-      // Asked again behind the bar: an owner that wants a copy here has recorded that before.
+      // Check again with access barred. An owner that wants a replica here records that first.
       this.barred = id
       try {
         if (!(await this.#isOrphan(id, uid, signal))) continue
@@ -43,29 +46,29 @@ export class Sweeper {
         this.barred = undefined
       }
       await rm(path + ERASED, { recursive: true, force: true })
-      this.#deps.logger.log('info', 'a copy that no volume needs was erased', { path })
+      this.#deps.logger.log('info', 'a replica that no volume needs was erased', { path })
     }
   }
 
   /**
-   * A record from a backup may name copies that were erased since, or are older than this one. So
-   * each must be there, and have served an owner no earlier than the last one here.
+   * Checks that the recorded replicas replace this one. A restored record may name replicas that
+   * were since erased or are older. So each must exist and have promised an epoch at least as high.
    */
   async #isSuperseded(id: string, name: string, signal: AbortSignal): Promise<boolean> {
-    const { calls, definitions, holders, logger } = this.#deps
-    const { record } = await holders.standing(id, signal)
+    const { rpc, definitions, holders, logger } = this.#deps
+    const { record } = await holders.leaseState(id, signal)
     if (record === undefined) return await definitions.wasDeleted(id, { signal })
     try {
       const own = await describeCopy(this.#folder, name)
       for (const { node, disk } of record.copies) {
-        const other = await calls.ask(node, { type: 'copy', name }, signal)
+        const other = await rpc.ask(node, { type: 'copy', name }, signal)
         if (other.disk === disk && BigInt(other.promised) >= BigInt(own.promised)) continue
-        this.#keep(name, 'a copy is kept that may be newer than those of its volume')
+        this.#keep(name, 'a replica is kept that may be newer than those of its volume')
         return false
       }
       return true
     } catch (error) {
-      logger.log('debug', 'a copy is kept for now', { name, error: String(error) })
+      logger.log('debug', 'a replica is kept for now', { name, error: String(error) })
       return false
     }
   }
@@ -76,16 +79,16 @@ export class Sweeper {
   }
 
   async #isOrphan(id: string, uid: string, signal: AbortSignal): Promise<boolean> {
-    const { self, definitions, holders, holdings, members } = this.#deps
-    const { record } = await holders.standing(id, signal)
-    // In this order, a volume that is deleted meanwhile is not taken for a stray.
+    const { self, definitions, holders, openVolumes, members } = this.#deps
+    const { record } = await holders.leaseState(id, signal)
+    // Reading in this order keeps a volume that is being deleted from looking like a stray.
     const isDefined =
       record !== undefined || (await definitions.list({ signal })).some((one) => one.id === id)
     if (await definitions.wasDeleted(id, { signal })) return true
-    // An owner on this node needs no channel, so the bar does not stop it.
+    // An owner on this node uses no channel, so barring access does not stop it.
     if (record)
-      return !holdings.has(id) && isLeftBehind({ node: self, uid }, record, members.isReached)
-    if (!isDefined) this.#keep(`${id}.${uid}`, 'a copy of an unknown volume is kept')
+      return !openVolumes.has(id) && isLeftBehind({ node: self, uid }, record, members.isReached)
+    if (!isDefined) this.#keep(`${id}.${uid}`, 'a replica of an unknown volume is kept')
     return false
   }
 }

@@ -14,20 +14,22 @@ export interface OwnerLaneDeps {
 interface OwnerLaneInit {
   readonly node: NodeId
   readonly copy: string
-  /** For an answer. */
+  /** How long to wait for a reply. */
   readonly patienceMs: number
 }
 
-/** After a try in vain, or a stall; it doubles. */
+/** The backoff after a failed attempt or a stall. It doubles each time. */
 const PAUSE_MS = { first: 500, max: 60_000 }
-/** So long after a pause, a stall counts as the first: any disk is slow now and then. */
+/**
+ * A stall this long after a backoff counts as the first again, because any disk is slow at times.
+ */
 const PROBATION_MS = 10_000
 
-/** The lane of one attachment to one node, made again whenever it is wanted and gone. */
+/** The lane from one attachment to one node. It reconnects on demand. */
 export class OwnerLane {
   readonly #deps: OwnerLaneDeps
   readonly #init: OwnerLaneInit
-  #life: AbortController | undefined
+  #attempt: AbortController | undefined
   #name: number | undefined
   #failures = 0
   #stalls = 0
@@ -39,24 +41,31 @@ export class OwnerLane {
     this.#init = init
   }
 
-  /** @returns its name in the thread if it is open and idle; else it may be later */
+  /**
+   * Connects if needed.
+   * @returns the lane's id in the thread, or undefined until it is open and idle
+   */
   want(): number | undefined {
     const { clock, thread } = this.#deps
-    if (this.#life === undefined && clock.now() >= this.#notBefore) {
-      const life = (this.#life = new AbortController())
-      this.#run(life).catch((error: unknown) => this.#lose(life, error))
+    if (this.#attempt === undefined && clock.now() >= this.#notBefore) {
+      const attempt = (this.#attempt = new AbortController())
+      this.#run(attempt).catch((error: unknown) => this.#lose(attempt, error))
     }
     if (this.#name === undefined || thread.loop.isIdle(this.#name)) {
       this.#owingSince = undefined
       return this.#name
     }
-    // It owes answers to a mandate that has ended. Each further one would add its log to them.
+    // Replies from an ended delegation are outstanding. Each new one would queue its log behind
+    // them.
     this.#owingSince ??= clock.now()
     this.dropIfStalled(clock.now() - this.#owingSince)
     return undefined
   }
 
-  /** With a pause: a way that carries handshakes but no blocks would stall every mandate. */
+  /**
+   * Closes a stalled lane and backs off, because a route that carries handshakes but no blocks
+   * would stall every delegation.
+   */
   dropIfStalled(waitedMs: number): void {
     const { clock, logger } = this.#deps
     const { node, patienceMs } = this.#init
@@ -68,9 +77,9 @@ export class OwnerLane {
   }
 
   close(): void {
-    const life = this.#life
-    this.#life = this.#name = undefined
-    life?.abort(new StorageClosedError())
+    const attempt = this.#attempt
+    this.#attempt = this.#name = undefined
+    attempt?.abort(new StorageClosedError())
   }
 
   #pause(doublings: number): number {
@@ -79,8 +88,8 @@ export class OwnerLane {
     return pauseMs
   }
 
-  #lose(life: AbortController, error: unknown): void {
-    if (life !== this.#life) return
+  #lose(attempt: AbortController, error: unknown): void {
+    if (attempt !== this.#attempt) return
     const { logger } = this.#deps
     if (this.#name === undefined) {
       if (this.#failures === 0)
@@ -90,10 +99,10 @@ export class OwnerLane {
     this.close()
   }
 
-  async #run(life: AbortController): Promise<void> {
+  async #run(attempt: AbortController): Promise<void> {
     const { thread, channels, clock } = this.#deps
-    const { signal } = life
-    const lose = (why: unknown): void => this.#lose(life, why)
+    const { signal } = attempt
+    const lose = (why: unknown): void => this.#lose(attempt, why)
     const atEnd = (undo: () => void): void => {
       if (signal.aborted) undo()
       signal.throwIfAborted()

@@ -7,16 +7,16 @@ import { Sweeper } from '../../src/component/sweeper.ts'
 import type { VolumeRecord } from '../../src/core/record.ts'
 import { A, B, ID, MIB, Network } from '../storage-kit.ts'
 
-/** @returns how many copies the node has after it was told this record */
+/** Returns how many replicas the node has after it has seen this record. */
 async function sweep(network: Network, self: NodeId, record: VolumeRecord): Promise<number> {
   const deps = {
     self,
     logger: { log: () => {} },
-    holders: { standing: async () => ({ record }) },
-    holdings: new Set(),
+    holders: { leaseState: async () => ({ record }) },
+    openVolumes: new Set(),
     definitions: { wasDeleted: async () => false },
     members: { isReached: () => true },
-    calls: {
+    rpc: {
       ask: (node: NodeId, { name }: { name: string }) =>
         describeCopy(join(network.root, node), name),
     },

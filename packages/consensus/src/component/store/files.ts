@@ -1,4 +1,4 @@
-/** The small files of the component. Each ends with its hash. */
+/** Reads and writes the component's small state files. Each ends with its hash. */
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
 import {
@@ -14,14 +14,14 @@ const HASH_BYTES = 32
 
 const hashOf = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest()
 
-/** By network: a node may leave one and join another. */
-export const homeOf = ({
+/** Returns the state directory. There is one per network, because a node may join another. */
+export const stateFolderOf = ({
   folder,
   membership,
 }: Pick<OfflineContext, 'folder' | 'membership'>): string =>
   join(folder, membership.state?.network ?? 'none')
 
-export async function writeKept<Value>(
+export async function writeHashedFile<Value>(
   path: string,
   codec: Codec<Value>,
   value: Value,
@@ -30,8 +30,11 @@ export async function writeKept<Value>(
   await writeStateFile(path, Buffer.concat([bytes, hashOf(bytes)]))
 }
 
-/** @throws {NotReadyError} it is damaged */
-export async function readKept<Value>(
+/**
+ * Reads a state file, if it exists.
+ * @throws {NotReadyError} it is corrupt
+ */
+export async function readHashedFile<Value>(
   path: string,
   codec: Codec<Value>,
 ): Promise<Value | undefined> {

@@ -3,18 +3,18 @@ import { join } from 'node:path'
 import { codeOf, NotReadyError } from '@mycelium/component'
 import { Serial } from '@mycelium/interface/serial'
 import { type Hash, oneOf, optional, struct } from '../../wire.ts'
-import { readKept, writeKept } from './files.ts'
+import { readHashedFile, writeHashedFile } from './files.ts'
 import { PROPOSAL, type Proposal, PROPOSALS_MAX } from '../proposal.ts'
 
 export interface Item {
   readonly proposal: Proposal
-  /** By this node. Absent: nobody has said. */
+  /** This node's vote, which is absent until it has voted. */
   readonly isApproved: boolean | undefined
 }
 
 export const ITEM = struct<Item>({ proposal: PROPOSAL, isApproved: optional(oneOf(true, false)) })
 
-/** The proposals that are not decided, and what this node says to them: a file for each. */
+/** Stores the undecided proposals and this node's votes on them, in one file each. */
 export class ProposalStore {
   readonly #folder: string
   readonly #items = new Map<Hash, Item>()
@@ -34,15 +34,15 @@ export class ProposalStore {
       throw error
     })
     for (const id of names.filter((name) => /^[0-9a-f]{64}$/.test(name))) {
-      const item = await readKept(join(this.#folder, id), ITEM).catch((error: unknown) => {
-        // A damaged one comes again from those that approve it.
+      const item = await readHashedFile(join(this.#folder, id), ITEM).catch((error: unknown) => {
+        // A corrupt proposal is fetched again from the nodes that approve it.
         if (!(error instanceof NotReadyError)) throw error
       })
       if (item) this.#items.set(id, item)
     }
   }
 
-  /** Resolves to false: its proposer has too many. */
+  /** Adds a proposal. Resolves to false if its proposer has too many. */
   add(id: Hash, item: Item): Promise<boolean> {
     return this.#serial.run(async () => {
       if (this.#items.has(id)) return true
@@ -54,8 +54,11 @@ export class ProposalStore {
     })
   }
 
-  /** @param opinion - from the one so far */
-  say(id: Hash, opinion: (before: boolean | undefined) => boolean): Promise<void> {
+  /**
+   * Stores this node's vote.
+   * @param opinion - computes it from the previous vote
+   */
+  setVote(id: Hash, opinion: (before: boolean | undefined) => boolean): Promise<void> {
     return this.#serial.run(async () => {
       const item = this.#items.get(id)
       if (item) await this.#put(id, { ...item, isApproved: opinion(item.isApproved) })
@@ -70,7 +73,7 @@ export class ProposalStore {
   }
 
   async #put(id: Hash, item: Item): Promise<void> {
-    await writeKept(join(this.#folder, id), ITEM, item)
+    await writeHashedFile(join(this.#folder, id), ITEM, item)
     this.#items.set(id, item)
   }
 }

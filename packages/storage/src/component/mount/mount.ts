@@ -1,6 +1,7 @@
 /**
- * The command mounts, not the daemon: under its unit that has no privileges, and nobody would see
- * its mounts. From below: the daemon's socket, the relay, a device or a file, a file system.
+ * Mounts and unmounts volumes. The command does this, because under its systemd unit the daemon has
+ * no privileges and its mounts would be invisible to others. The layers, from the bottom: the
+ * daemon's socket, the relay, a device or file, and a file system.
  */
 import { constants, existsSync } from 'node:fs'
 import { access, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
@@ -14,7 +15,7 @@ import {
   UsageError,
 } from '@mycelium/component'
 import { lockFolder, openPrivateFolder } from '@mycelium/disk'
-import { carryOut, type VOLUME_COMMANDS } from '../commands.ts'
+import { execute, type VOLUME_COMMANDS } from '../commands.ts'
 import { renderSize } from '../sizes.ts'
 import { FILE_SYSTEM_BYTES_MIN, type Preparation, prepareFileSystem } from './file-system.ts'
 import { connectionOf, freeNbdDevice, mounts, relaysOf, relayWords } from './kernel.ts'
@@ -40,7 +41,7 @@ type Way = 'socket' | 'nbd' | 'loop' | 'fuse2fs'
 type Attached = ResultOf<(typeof VOLUME_COMMANDS)['volume.attach']>
 
 export interface Mounted {
-  /** A folder, a device, or the URI of a socket. */
+  /** The directory, the device, or the URI of the socket. */
   readonly at: string
   readonly way: Way
   readonly fileSystem?: Preparation
@@ -52,7 +53,7 @@ export async function mount(init: MountInit): Promise<Mounted> {
   await using files = await lockFiles(init)
   if (files.wereThere) {
     throw new ConflictError(
-      `volume ${name} is mounted here, or was and is not cleared away. ` +
+      `volume ${name} is mounted here, or an old mount was not cleaned up. ` +
         `To do: mycelium volume unmount ${name}`,
     )
   }
@@ -60,9 +61,9 @@ export async function mount(init: MountInit): Promise<Mounted> {
   try {
     const checkBlank = typeof as === 'object'
     if (checkBlank) await checkEmpty(as.folder)
-    const show = (until: AbortSignal) => carryOut('volume.show', { name }, { paths, signal: until })
+    const show = (until: AbortSignal) => execute('volume.show', { name }, { paths, signal: until })
     attached = await withWaitNotes({ ...init, show }, () =>
-      carryOut('volume.attach', { name, wait, checkBlank }, { paths, signal }),
+      execute('volume.attach', { name, wait, checkBlank }, { paths, signal }),
     )
     await startRelay(init, files, attached)
     if (as === 'socket') return { way, at: `nbd+unix:///${name}?socket=${encodeURI(files.socket)}` }
@@ -77,7 +78,10 @@ export async function mount(init: MountInit): Promise<Mounted> {
   }
 }
 
-/** @returns `isWhole` false: the mount had failed, and writes may be missing */
+/**
+ * Unmounts a volume.
+ * @returns `isWhole` false if the mount had failed and writes may be missing
+ */
 export async function unmount(
   init: Named & { readonly force: boolean },
 ): Promise<{ wasMounted: boolean; isWhole: boolean }> {
@@ -94,19 +98,19 @@ export async function unmount(
   return { wasMounted: (await detach(init)) || files.wereThere, isWhole }
 }
 
-/** Else `umount` would wait where nothing can interrupt it. */
+/** Rejects if writes are blocked, because `umount` would then hang uninterruptibly. */
 async function checkWritable({ name, paths, signal }: Named): Promise<void> {
-  const trouble = await carryOut('volume.show', { name }, { paths, signal }).then(
+  const trouble = await execute('volume.show', { name }, { paths, signal }).then(
     ({ state, message }) => (state === 'waiting' || state === 'unavailable' ? message : undefined),
     (error: Error) => error.message,
   )
   if (trouble !== undefined)
-    throw new NotReadyError(`${trouble}; or give up what is not written yet, with --force`)
+    throw new NotReadyError(`${trouble}; or drop the pending writes with --force`)
 }
 
 async function detach({ name, paths }: Named): Promise<boolean> {
   try {
-    return (await carryOut('volume.detach', { name }, { paths })).wasAttached
+    return (await execute('volume.detach', { name }, { paths })).wasAttached
   } catch (error) {
     if (codeOf(error) === 'ERR_NODE_NOT_RUNNING') return false
     throw error
@@ -120,7 +124,7 @@ async function lockFiles({
   const files = filesIn(await openPrivateFolder(await mountFolderOf(paths, name)))
   const unlock = await lockFolder(files.folder, 'mycelium-mount')
   if (unlock === undefined)
-    throw new ConflictError(`another command mounts or unmounts volume ${name} just now`)
+    throw new ConflictError(`another command is mounting or unmounting volume ${name}`)
   return { ...files, wereThere: existsSync(files.log), [Symbol.asyncDispose]: unlock }
 }
 
@@ -133,7 +137,8 @@ const mayUse = (path: string): Promise<boolean> =>
 async function chooseWay(as: MountInit['as']): Promise<Way> {
   if (as === 'socket') return as
   if (isRoot() && findProgram('nbd-client')) {
-    if (!freeNbdDevice()) await run('modprobe', ['nbd']).catch(() => {}) // then it has none
+    // This kernel has no nbd module.
+    if (!freeNbdDevice()) await run('modprobe', ['nbd']).catch(() => {})
     if (freeNbdDevice()) return 'nbd'
   }
   const fix = `${isRoot() ? 'give this machine or container the device' : 'use sudo'}, or --socket`
@@ -151,10 +156,13 @@ async function checkEmpty(folder: string): Promise<void> {
   if (!existsSync(folder)) return
   const names = await readdir(folder).catch(() => undefined)
   if (names?.length !== 0)
-    throw new UsageError(`${folder} must be an empty folder, or not be there yet`)
+    throw new UsageError(`${folder} must be an empty directory, or not exist yet`)
 }
 
-/** Node's recursive `mkdir` never returns where a file system refuses with `ENOENT`, as /proc. */
+/**
+ * Creates a directory and its parents. Node's recursive `mkdir` never returns on a file system that
+ * refuses with `ENOENT`, such as /proc.
+ */
 async function makeFolder(folder: string): Promise<void> {
   if (!existsSync(dirname(folder))) await makeFolder(dirname(folder))
   await mkdir(folder).catch((error: unknown) => {
@@ -177,7 +185,10 @@ async function startRelay(
   await leaveRunning(words, { ...files, signal, isReady: () => existsSync(files.socket) })
 }
 
-/** @returns the path of a device, or for `fuse2fs` of a file */
+/**
+ * Exposes the relay's socket as a disk.
+ * @returns the path of a device, or of a file for `fuse2fs`
+ */
 async function makeDisk({ name, signal }: Named, files: MountFiles, way: Way): Promise<string> {
   const device = way === 'nbd' ? freeNbdDevice() : undefined
   if (device !== undefined) {
@@ -202,7 +213,7 @@ async function mountFolder(
     )
   }
   await makeFolder(folder).catch((cause: unknown) => {
-    throw new UsageError(`the folder ${folder} cannot be made: ${codeOf(cause)}`, { cause })
+    throw new UsageError(`the directory ${folder} cannot be created: ${codeOf(cause)}`, { cause })
   })
   const fileSystem = await prepareFileSystem(disk, volume)
   signal.throwIfAborted()

@@ -1,15 +1,15 @@
-/** The process that stays behind a mount, between the daemon and whoever uses the volume. */
+/** The background process of a mount, which relays NBD between the user and the daemon. */
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { EXIT_OK } from '@mycelium/component'
 import { createNbdServer } from '@mycelium/nbd'
-import { carryOut } from '../commands.ts'
+import { execute } from '../commands.ts'
 import { filesIn } from './mount-files.ts'
 import { RetryingVolume } from './retrying-volume.ts'
 
 export interface RelayInit {
   readonly folder: string
-  /** Its admin socket. */
+  /** The daemon's admin socket. */
   readonly daemon: string
   readonly name: string
   readonly resume: number
@@ -25,7 +25,7 @@ export async function runRelay(
     id: name,
     sizeBytes: bytes,
     attach: (signal) =>
-      carryOut('volume.attach', { name, resume }, { paths: { socket: daemon }, signal }),
+      execute('volume.attach', { name, resume }, { paths: { socket: daemon }, signal }),
     onFailed: () => writeFileSync(files.failed, ''),
   })
   await using server = createNbdServer({ folder: files.relay, exports: [{ name, volume }] })
@@ -33,7 +33,8 @@ export async function runRelay(
     await server.start()
     if (!ended.aborted) await once(ended, 'abort')
   } finally {
-    await volume[Symbol.asyncDispose]() // first: the server waits for requests
+    // This comes first, because the server waits for pending requests.
+    await volume[Symbol.asyncDispose]()
   }
   return EXIT_OK
 }

@@ -6,13 +6,13 @@ import { Copy, type CopyInput } from './core/copy.ts'
 import { REGION_BYTES } from './core/disk-history.ts'
 import { askOnce, type Line, type LineListener } from './data-path.ts'
 
-export interface KeptCopiesDeps extends CopyFolderDeps {
+export interface ReplicaHostDeps extends CopyFolderDeps {
   readonly clock: Clock
-  /** An owner asked for the replica `disk`, and the folder `name` did not hold it. */
+  /** Called when an owner asks for the replica `disk` and the directory `name` does not hold it. */
   readonly onMissing: (name: string, disk: string) => void
 }
 
-export interface KeptCopiesInit {
+export interface ReplicaHostInit {
   readonly folder: string
   readonly boot: string
 }
@@ -25,15 +25,15 @@ interface Kept {
   readonly sessions: Map<number, LineListener>
 }
 
-/** The copies of this node. Each is open while somebody has a line to it. */
-export class KeptCopies {
-  readonly #deps: KeptCopiesDeps
-  readonly #init: KeptCopiesInit
+/** Serves this node's replicas. Each is open while an owner is connected to it. */
+export class ReplicaHost {
+  readonly #deps: ReplicaHostDeps
+  readonly #init: ReplicaHostInit
   readonly #kept = new Map<string, Kept>()
   readonly #working = new Set<Promise<void>>()
   #lastSession = 0
 
-  constructor(deps: KeptCopiesDeps, init: KeptCopiesInit) {
+  constructor(deps: ReplicaHostDeps, init: ReplicaHostInit) {
     this.#deps = deps
     this.#init = init
   }
@@ -85,7 +85,7 @@ export class KeptCopies {
       await askOnce((listener) => this.connect(name, listener), { type: 'destroy' }, signal)
   }
 
-  /** After the last line was closed: resolves when the files are. */
+  /** Resolves when all disk operations have finished. Call it after the last connection closes. */
   async idle(): Promise<void> {
     while (this.#working.size > 0) await Promise.all(this.#working)
   }
