@@ -61,10 +61,10 @@ it('seven daemons decide while two lie, and a stranger checks the evidence', asy
     ;({ evidence } = await garden.ask<Listed>('b', 'evidence list'))
   }
   expect(evidence.flatMap(({ against }) => against).sort()).toEqual(liars)
-  await garden.shows('c', 'status', '5 of 7 full nodes must agree; bears 2 liars')
+  await garden.shows('c', 'status', '5 of 7 full nodes must agree; tolerates 2 Byzantine nodes')
   await garden.shows(HONEST, 'nodes', /( 0 barred [^]*){2}/)
   expect((await garden.do('c', 'nodes')).match(/ yes +100 /g)).toHaveLength(HONEST.length)
-  await garden.shows('d', `trust ${liars[0]}`, /lied +0 +[0-9a-f]{16}, signed by [5-7]/)
+  await garden.shows('d', `trust ${liars[0]}`, /Byzantine fault +0 +[0-9a-f]{16}, signed by [5-7]/)
 
   const { log } = (await garden.decisions('e')).status!
   const { network } = await garden.ask<{ network: string }>('e', 'identity show')
@@ -82,7 +82,7 @@ it('seven daemons decide while two lie, and a stranger checks the evidence', asy
     const args = [BUNDLE, 'evidence', 'check', garden.path(id), '--log', log]
     const { stdout } = await promisify(execFile)(process.execPath, args, { env })
     expect(stdout.split('\n')).toEqual([
-      `proven   ${against[0]} signed two votes that exclude each other`,
+      `proven   ${against[0]} signed two conflicting votes`,
       `network  ${network}`,
       `log      ${log}`,
       '',

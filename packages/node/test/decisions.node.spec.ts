@@ -41,15 +41,15 @@ beforeAll(async () => {
 afterAll(() => garden[Symbol.asyncDispose]())
 
 it('founds nothing for questions and mistakes', async () => {
-  expect(await garden.do('a', 'decisions')).toContain('bears crashes only')
+  expect(await garden.do('a', 'decisions')).toContain('tolerates crashes only')
   expect(await garden.do('a', 'evidence')).toContain('no evidence')
-  expect(await garden.do('a', `trust ${garden.ids['b']}`)).toContain('trusted as all are')
+  expect(await garden.do('a', `trust ${garden.ids['b']}`)).toContain('trusted like every node')
   await refuses('a', 'propose policy colour green', 'there are membership, tasks.liars')
   await refuses('a', 'propose policy tasks.liars 16', 'from 0 to 15')
   await refuses('a', 'propose policy membership quorum', 'it takes 4 full nodes, not 2')
   await refuses('a', `propose admit ${garden.ids['b']}`, 'a token is enough')
   await refuses('b', 'propose rotate network-key', 'the node that ran init')
-  await refuses('a', 'trust nobody', 'is no node id')
+  await refuses('a', 'trust nobody', 'is not a node id')
   expect(existsSync(garden.path('a/components/consensus'))).toBe(false)
 })
 
@@ -74,7 +74,7 @@ it('admits with one of two dead, and seats the new full nodes', async () => {
   await stop('b')
   for (const name of 'cd') await garden.enter(name, 'a')
   for (const name of 'bcd') await start(name)
-  await garden.shows('abcd', 'decisions', /3 of 4 full nodes must agree; bears 1 liar[^]*copies 2/)
+  await garden.shows('abcd', 'decisions', /3 of 4 full nodes must agree; tolerates 1 Byzantine node[^]*copies 2/)
   await garden.shows('a', `trust ${garden.ids['d']}`, /became a member +10 /)
   // They can earn no trust where no tasks run.
   await garden.meet(['a', 'b', 'c', 'd'])

@@ -65,7 +65,7 @@ it.skipIf(!mayMount)(`a folder that cannot be made is refused${why}`, async () =
   await ann.type('create spare --size 8M')
   // In /proc every new name "does not exist", however often its parent is found.
   for (const path of [`${place.put('file', '')}/below`, '/proc/not/here'])
-    await expect(mount('spare', path)).rejects.toThrow(`the folder ${path} cannot be made`)
+    await expect(mount('spare', path)).rejects.toThrow(`directory ${path} cannot be created`)
   expect((await ann.type('show spare')).stdout).toMatch(/used on +no node/)
 })
 
@@ -91,7 +91,7 @@ it.skipIf(!mayMount)(`writes wait for room, and the node says so${why}`, async (
   await run('mount', ['-o', 'remount,size=2M', ann.copiesFolder])
   const writing = ann.use('tight', 'write -P 9 0 4M', 'read -P 9 0 4M')
   await vi.waitFor(async () => {
-    expect((await ann.type('show tight')).stdout).toContain('writes wait, for a disk is full')
+    expect((await ann.type('show tight')).stdout).toContain('wait because a disk is full')
     const { exitCode, stdout } = await mycelium('status', ...ann.at)
     expect([exitCode, stdout]).toEqual([3, expect.stringContaining('tight: writes wait')])
   }, PATIENCE)

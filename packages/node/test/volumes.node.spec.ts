@@ -21,7 +21,7 @@ afterAll(() => place[Symbol.asyncDispose]())
 it('makes a volume on one machine', async () => {
   expect((await ann.type('list')).stdout).toContain('There are no volumes')
   expect((await ann.type('create secret --size 8M --encrypt')).stdout).toContain(
-    '8 MiB, encrypted: only 1 copy',
+    '8 MiB, encrypted: only 1 replica',
   )
   await ann.use('secret', 'write -P 65 0 1M')
 })
@@ -29,12 +29,12 @@ it('makes a volume on one machine', async () => {
 it.each([
   ['create secret --size 1M', 'exists already'],
   ['create Web --size 1M', 'a-z, 0-9 and -'],
-  ['create web --size 10', 'as 500M, 10G'],
-  ['create web --size 1M --copies 2', 'nodes needed: 2, reached: 1'],
+  ['create web --size 10', 'like 500M, 10G'],
+  ['create web --size 1M --copies 2', 'nodes needed: 2, reachable: 1'],
   ['create web --size 1M --copies 1 --copies-min 2', 'cannot have only 1'],
   ['show web', 'there is no volume web'],
   ['resize secret --size 1M', 'can only grow'],
-  ['change secret', 'say what is to change'],
+  ['change secret', 'specify what to change'],
 ])('refuses volume %s', async (words, why) => {
   const { exitCode, stderr } = await ann.type(words)
   expect(stderr).toContain(why)
@@ -60,7 +60,7 @@ it('is damaged while a block is whole on no copy, and healthy once that is writt
   writeFileSync(`${ann.copiesOf('rotten')[0]}/image`, 'rot', { flag: 'r+' })
   const { exitCode, stdout } = await ann.type('scrub rotten')
   expect([exitCode, stdout]).toEqual([1, expect.stringContaining('4 KiB lost')])
-  expect((await ann.type('show rotten')).stdout).toContain('damaged: 4 KiB are whole on no copy')
+  expect((await ann.type('show rotten')).stdout).toContain('damaged: 4 KiB are damaged on every')
   await ann.use('rotten', 'read -P 1 4k 4k', 'write -P 2 0 4k')
   expect((await ann.type('scrub rotten')).exitCode).toBe(0)
   await ann.untilHealthyOn('rotten', [ann])
@@ -154,14 +154,14 @@ it('replaces a node that stays away; back, it catches up and erases what is over
   await ann.type('create gone --size 1M')
   await ann.use('moved', 'write -P 67 0 1M')
   await rae.stop()
-  expect((await mycelium(...ROTATE, ...rae.at)).stderr).toContain('its daemon can tell')
+  expect((await mycelium(...ROTATE, ...rae.at)).stderr).toContain('start the daemon to see')
   mkdirSync(`${rae.copiesFolder}/aaa-unknown.${'0'.repeat(32)}`)
   const { uri, continuity } = await ann.ask('volume.attach', { name: 'secret' })
   await qemuIo(uri, 'write -P 68 0 1M')
   await ann.ask('volume.detach', { name: 'secret' })
   await Promise.all([ann.type('delete gone'), ann.untilHealthyOn('moved', [ann, bob])])
   await vi.waitFor(
-    async () => expect(await must('status', ...ann.at)).toContain('secret: 2 of 3 copies in sync'),
+    async () => expect(await must('status', ...ann.at)).toContain('secret: 2 of 3 replicas in sync'),
     PATIENCE,
   )
   const counts = (): number[] =>
@@ -176,7 +176,7 @@ it('replaces a node that stays away; back, it catches up and erases what is over
   await rae.use('secret', 'read -P 68 0 1M')
   await bob.use('moved', 'read -P 67 0 1M')
   await expect(ann.ask('volume.attach', { name: 'secret', resume: continuity })).rejects.toThrow(
-    'as its user left it',
+    'may have lost writes',
   )
 })
 
