@@ -1,4 +1,4 @@
-/** What the commands of a component are built with, for the command line. */
+/** The building blocks for a component's command-line interface. */
 export { readBounded } from './cli/bounded-file.ts'
 export { checkArgument } from './cli/checked-argument.ts'
 export type {

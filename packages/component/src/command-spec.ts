@@ -1,53 +1,64 @@
 import type { AbortOptions } from '@mycelium/interface'
 import type * as z from 'zod'
 
-/** Whom a command is for. Who may use the admin socket may do all of them: equal to root here. */
+/** The privilege that a command needs. Access to the admin socket grants all of them, like root. */
 export type Authority = 'read' | 'operate' | 'admin'
 
-/** Whether a running daemon is needed, must not run, or does not matter. */
+/** Where a command runs: in the daemon, only while no daemon is running, or either way. */
 export type Where = 'daemon' | 'offline' | 'either'
 
-/** One thing that a node can be asked to do, by the command line and over HTTP alike. */
+/** A command of a node. The same specification serves the command line and HTTP. */
 export interface CommandSpec {
   readonly summary: string
   readonly authority: Authority
   readonly where: Where
-  /** The audit log has each call, without its input. @default false */
+  /**
+   * Whether the audit log records each call, without its input.
+   * @default false
+   */
   readonly isAudited?: boolean
   /**
-   * Fields of its input that the audit log has too. All else may be secret, so of a failure the log
-   * has only the code.
+   * The input fields that the audit log also records. Everything else may be secret, so a failure
+   * is logged only by its code.
    */
   readonly auditedFields?: readonly string[]
-  /** Its handler gets a {@link Conversation}; callers use `converse`. @default false */
+  /**
+   * If true, the handler gets a {@link Conversation} and callers use `converse`.
+   * @default false
+   */
   readonly isStreamed?: boolean
-  /** How long the daemon may take for its answer. @default 15_000 */
+  /**
+   * How long the daemon may take to respond, in ms.
+   * @default 15_000
+   */
   readonly silenceMs?: number
   /** What the command line names after "waiting for" when the answer takes more than 2 s. */
   readonly waitsFor?: string
-  /** Every command line imports both: inside `z.lazy` a schema costs nothing until it is used. */
+  /**
+   * The input schema. Every CLI run imports both schemas; in `z.lazy` they cost nothing until used.
+   */
   readonly input: z.ZodObject | z.ZodLazy<z.ZodObject>
   readonly output: z.ZodType
 }
 
-/** By name, as `kv.get`. */
+/** Command specifications by name, such as `kv.get`. */
 export type CommandSpecs = Readonly<Record<string, CommandSpec>>
 
-/** What goes into a command, with its defaults filled in. */
+/** A command's input, with defaults filled in. */
 export type InputOf<Spec extends CommandSpec> = z.output<Spec['input']>
-/** What a caller may leave out, left out. */
+/** A command's input as a caller gives it, where fields with defaults are optional. */
 export type OptionsOf<Spec extends CommandSpec> = z.input<Spec['input']>
 export type ResultOf<Spec extends CommandSpec> = z.output<Spec['output']>
 
-/** Messages while a command runs: each a `Uint8Array`, or what JSON holds. */
+/** The message stream of a running command. A message is a `Uint8Array` or a JSON value. */
 export interface Conversation {
-  /** Resolves when there is room for the next. */
+  /** Sends a message, and resolves when there is room for the next. */
   send(message: object): Promise<void>
-  /** One call at a time. Rejects when the other side has gone. */
+  /** Receives the next message. Call it once at a time. Rejects when the peer has disconnected. */
   receive(): Promise<unknown>
 }
 
-/** `signal` aborts when whoever asked has gone. */
+/** A handler's options. `signal` aborts when the caller disconnects. */
 export interface HandlerOptions extends AbortOptions {
   readonly conversation?: Conversation
 }
@@ -57,7 +68,7 @@ export type Handler<Spec extends CommandSpec = CommandSpec> = (
   options: Spec extends { readonly isStreamed: true } ? Required<HandlerOptions> : AbortOptions,
 ) => Promise<ResultOf<Spec>> | ResultOf<Spec>
 
-/** One for each command that may be carried out `Here`. */
+/** One handler for each command that can run in the mode `Here`. */
 export type Handlers<Specs extends CommandSpecs, Here extends 'daemon' | 'offline' = 'daemon'> = {
   readonly [
     Name in keyof Specs as Specs[Name]['where'] extends Exclude<Where, Here | 'either'>

@@ -1,7 +1,7 @@
-/** Values that go into commands and come out of them: their shapes and bounds. */
+/** Schemas and limits for the inputs and outputs of commands. */
 import * as z from 'zod'
 
-/** Kinds of nodes. */
+/** The node types: two kinds of full node, the light node and the client node. */
 export const NODE_TYPES = [
   'sclerotium-dedicated',
   'sclerotium-dynamic',
@@ -10,7 +10,7 @@ export const NODE_TYPES = [
 ] as const
 export type NodeTypeName = (typeof NODE_TYPES)[number]
 
-/** The id of a node, as `nodes` shows it. */
+/** A node id, as `nodes` shows it. */
 export const nodeId = z.string().regex(/^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/, 'is no node id')
 export const name = z
   .string()
@@ -21,23 +21,23 @@ export const hex16 = z.string().regex(/^[0-9a-f]{32}$/, 'must be 32 hexadecimal 
 export const reason = z.enum(['left', 'removed', 'compromised'])
 export const unixSeconds = z.int().min(0)
 
-/** What one node knows of a member. */
+/** What one node knows about a network member. */
 export const member = z.lazy(() =>
   z.object({
     node: nodeId,
-    /** Unknown until it was connected once in the life of this daemon. */
+    /** Absent until the member has connected once since this daemon started. */
     nodeType: z.enum(NODE_TYPES).optional(),
     roles: names.optional(),
     isSelf: z.boolean(),
     isAuthority: z.boolean(),
-    /** `degraded`: its certificate has expired, the connection goes on. */
+    /** `degraded` means that the member's certificate has expired but it is still connected. */
     state: z.enum(['connected', 'degraded', 'away']),
     rttMs: z.number().optional(),
-    /** By how much its clock is ahead of that of this node, if that is known. */
+    /** How far the member's clock is ahead of this node's, if known. */
     clockAheadMs: z.number().optional(),
-    /** 0 to 1000, of a member that decides. */
+    /** The trust score of a member that takes part in BFT decisions, from 0 to 1000. */
     trust: z.int().optional(),
-    /** It gets no work and no new data. */
+    /** True if the member gets no work and no new data. */
     isBarred: z.boolean().optional(),
     addresses: z.array(z.string()),
     message: z.string(),
@@ -55,14 +55,17 @@ export const status = z.object({
   networkName: z.string(),
   phase: z.string(),
   isReady: z.boolean(),
-  /** In words, for people. */
+  /** A summary for people. */
   message: z.string(),
   uptimeMs: z.number(),
   rssBytes: z.number(),
   listening: z.array(z.string()),
   certificateUntil: unixSeconds.optional(),
   members: z.array(member),
-  /** What a person has to put right, ready or not. Absent: nothing. */
+  /**
+   * Problems that an operator has to fix, whether or not the node is ready. Absent if there are
+   * none.
+   */
   warnings: z
     .array(
       z.object({
@@ -94,7 +97,7 @@ export const auditEntry = z.lazy(() =>
     address: z.string().optional(),
     reason: z.string().optional(),
     detail: z.record(z.string(), z.union([z.string(), z.number()])).optional(),
-    /** How many events it stands for. */
+    /** The number of events that this entry represents. */
     count: z.int().optional(),
   }),
 )

@@ -1,10 +1,10 @@
-/** What is wrong with a value that somebody gave, in our words and not in those of a library. */
+/** Validates user input, and describes problems in plain words instead of zod's messages. */
 import type * as z from 'zod'
 
-/** Problems that are told of one value: the first ones usually cause the others. */
+/** The maximum number of problems reported for one value. The first usually cause the rest. */
 const PROBLEMS_MAX = 3
 
-/** What a value must be, by the name that the schemas have for it. */
+/** Plain descriptions of zod's type names. */
 const KINDS: Readonly<Record<string, string>> = {
   string: 'text',
   number: 'a number',
@@ -21,8 +21,8 @@ export type Examined<Value> =
   | { readonly data: undefined; readonly complaint: string }
 
 /**
- * The value as `schema` reads it, or what is wrong with it: one line without the value itself,
- * which may be a secret. What a schema says itself goes before the words of this file.
+ * Parses a value with `schema`, or describes its problems in one line. The line omits the value,
+ * which may be a secret. A schema's own messages take precedence over those of this file.
  */
 export function examine<Schema extends z.ZodType>(
   schema: Schema,
@@ -35,7 +35,7 @@ export function examine<Schema extends z.ZodType>(
 
 function lineOf(issues: readonly z.core.$ZodIssue[]): string {
   const problems = issues.map(({ path, message }) => {
-    // All entries of a list are alike: which one it is, people see.
+    // Omit the index of a list entry, since users can see which entry is meant.
     const isEntry = path.length === 1 && typeof path[0] === 'number'
     return path.length === 0 || isEntry ? message : `${path.join('.')}: ${message}`
   })
@@ -71,7 +71,9 @@ function amount(origin: string, bound: string, value: number | bigint): string {
   return unit === undefined ? `be ${bound} ${value}` : `have ${bound} ${value}${unit}`
 }
 
-/** What is wrong with the form that was most likely meant: the one with the fewest problems. */
+/**
+ * Returns the problems of the union variant that was most likely meant: the one with the fewest.
+ */
 function nearest(forms: readonly (readonly z.core.$ZodIssue[])[]): readonly z.core.$ZodIssue[] {
   const [first = []] = forms.toSorted((one, other) => one.length - other.length)
   return first

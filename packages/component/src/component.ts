@@ -11,52 +11,68 @@ import type { RunningComponent } from './running-component.ts'
 import type { ConfigOf, Configured, Settings, SettingsShape } from './settings.ts'
 
 /**
- * What a subsystem adds to a node. It is data, which every command line imports: the code that does
- * the work comes by {@link load}.
+ * The declaration of a subsystem of the node. Every CLI run imports it, so it is only data:
+ * {@link load} imports the code that does the work.
  *
  * @typeParam Shape - its settings
- * @typeParam Needs - what the components of {@link needs} provide
+ * @typeParam Needs - what the components in {@link needs} provide
  */
 export interface Component<
   Shape extends SettingsShape = SettingsShape,
   Specs extends CommandSpecs = CommandSpecs,
   Needs extends object = object,
 > {
-  /** 1 to 32 of a-z, 0-9 and -, the first a letter. */
+  /** The name: 1 to 32 characters of a-z, 0-9 and -, starting with a letter. */
   readonly name: string
   readonly settings?: Settings<Shape>
-  /** Routes, OpenAPI and entries of the audit log are made from them. */
+  /** Its commands. HTTP routes, OpenAPI and audit log entries are derived from them. */
   readonly commands?: Specs
-  /** Adds what people type. @default a command for each of {@link commands}, with its options */
+  /**
+   * Adds its CLI commands.
+   * @default one for each of {@link commands}, with its options
+   */
   readonly cli?: AddCommand
-  /** Components before it in the node's list, which run as long as it does. */
+  /**
+   * The components that it depends on. They precede it in the node's list and run while it does.
+   */
   readonly needs?: readonly string[]
   /**
-   * `always`: with the node. `wanted`: by one of its commands, by a record, or by a component that
-   * needs it; it ends a minute after the last of them, unless it is busy. @default 'wanted'
+   * When it starts. `always`: with the node. `wanted`: on demand, for one of its commands, a
+   * record, or a component that needs it. It then stops a minute after the last demand, unless it
+   * is busy.
+   * @default 'wanted'
    */
   readonly starts?: 'always' | 'wanted'
-  /** It is wanted while a key of the shared state begins so. */
+  /** A key prefix. The component runs while the shared state has a key with this prefix. */
   readonly records?: string
-  /** It answers for `trust` in the context of all components. @default false */
+  /**
+   * Whether it provides `trust` in the context of all components.
+   * @default false
+   */
   readonly isJudge?: boolean
-  /** Whether its settings, or what an earlier daemon has left, want it when the node starts. */
+  /**
+   * Returns whether its settings, or files of an earlier daemon, require it when the node starts.
+   */
   isWantedAtStart?(config: ConfigOf<Shape>, paths: Paths): boolean | Promise<boolean>
-  /** Imports its code, once in the life of a daemon. Absent: it has no part in a daemon. */
+  /**
+   * Imports its code, once for each daemon process. Absent if it has nothing to run in the daemon.
+   */
   load?(): Promise<CreateComponent<Shape, Specs, Needs>>
-  /** Imports what it does while no daemon runs. */
+  /** Imports the code that it runs without a daemon. */
   loadOffline?(): Promise<OfflinePart<Specs>>
-  /** Its metrics while it does not run: whoever collects them sees the same names at all times. */
+  /** Its metrics while it is stopped, so that a collector always sees the same names. */
   readonly idleMetrics?: readonly Metric[]
   readonly status?: StatusPart
   readonly words?: Words
   /** Prepares its part of `up --dev`. */
   dev?(init: DevInit<Shape>): Promise<DevPart>
-  /** Its files of a support bundle, by name: text, or what JSON holds. No secrets. */
+  /**
+   * Its files in a support bundle, by name. Each is text or a JSON value, and must hold no secrets.
+   */
   readonly support?: Readonly<Record<string, (init: SupportInit) => Promise<unknown>>>
 }
 
-/** Makes a component for one run. What listens or waits begins in its `start`. */
+/** Creates a component for one run. Listeners and background work begin in its `start`. */
 export type CreateComponent<
   Shape extends SettingsShape = SettingsShape,
   Specs extends CommandSpecs = CommandSpecs,
@@ -66,55 +82,63 @@ export type CreateComponent<
   config: ConfigOf<Shape>,
 ) => RunningComponent<Specs> | Promise<RunningComponent<Specs>>
 
-/** Checks that settings, commands and handlers agree, and gives what a node's list takes. */
+/** Declares a component. The types check that its settings, commands and handlers agree. */
 export function defineComponent<
   Shape extends SettingsShape = Record<never, never>,
   const Specs extends CommandSpecs = Record<never, never>,
   Needs extends object = SharedState & Links,
 >(component: Component<Shape, Specs, Needs>): Component {
-  // SAFETY: a node gives each component its own settings, inputs and needs.
+  // SAFETY: a node passes each component its own settings, inputs and dependencies.
   return component as unknown as Component
 }
 
-/** What a component does in the process of a command, which has the data folder for itself. */
+/**
+ * The part of a component that runs in the CLI process, with exclusive use of the data directory.
+ */
 export interface OfflinePart<Specs extends CommandSpecs = CommandSpecs> {
-  /** Of its commands whose `where` is not `daemon`. */
+  /** Returns the handlers of the commands whose `where` is not `daemon`. */
   handlers?(context: OfflineContext): Handlers<Specs, 'offline'>
-  /** Of the judge, before any command: what the network has decided holds without a daemon too. */
+  /**
+   * Runs before any command, for the `isJudge` component, so that the network's decisions also
+   * apply without a daemon.
+   */
   open?(context: OfflineContext): Promise<void>
-  /** As that of a {@link RunningComponent}, by its files alone. */
+  /** Like `irreplaceable` of a {@link RunningComponent}, but based only on its files. */
   irreplaceable?(context: OfflineContext): Promise<readonly string[]>
-  /** `init` has just made the network, with this node as its first member. */
+  /** Runs right after `init` has created the network with this node as its first member. */
   found?(context: OfflineContext): Promise<void>
 }
 
-/** What a component adds to the answer of `status`. */
+/** What a component adds to the output of `status`. */
 export interface StatusPart {
   readonly fields: z.ZodRawShape
-  /** For people, each with a word of at most 8 letters before it. */
+  /** Returns the rows shown to people. A label is one word of at most 8 letters. */
   lines(status: object): readonly (readonly [label: string, text: string])[]
 }
 
-/** How errors and events of a component are told to people. */
+/** How a component's errors and events are presented to people. */
 export interface Words extends EventWords {
-  /** By code of an error. @default 1 */
+  /**
+   * The exit code for each error code.
+   * @default 1
+   */
   readonly exitCodes?: Readonly<Record<string, number>>
   readonly remedyOf?: RemedyOf
 }
 
 export interface DevInit<Shape extends SettingsShape = SettingsShape> extends Configured<Shape> {
-  /** Where the data of the network stays; absent: it goes with the network. */
+  /** Where the network's data is kept. Undefined if the data is deleted with the network. */
   readonly keptIn: string | undefined
   readonly signal: AbortSignal
 }
 
-/** Disposed of when the dev network has ended. */
+/** A component's part of a dev network. It is disposed of when that network stops. */
 export interface DevPart extends Partial<AsyncDisposable> {
-  /** Settings; flags go before them. */
+  /** Settings for the dev network. Flags override them. */
   readonly values?: Readonly<Record<string, unknown>>
-  /** What does not work here, and what to do. */
+  /** What does not work on this machine, and how to fix it. */
   readonly lack?: string | undefined
-  /** What to try first. */
+  /** Commands to suggest to the user first. */
   readonly steps?: readonly (readonly [command: string, what: string])[]
 }
 

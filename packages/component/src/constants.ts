@@ -1,22 +1,22 @@
-/** Exit codes of `mycelium`, the same for every command. */
+/** The command succeeded. The exit codes are the same for every `mycelium` command. */
 export const EXIT_OK = 0
-/** It was tried and did not succeed. */
+/** The command was attempted and failed. */
 export const EXIT_FAILED = 1
-/** The command line makes no sense: nothing was tried. */
+/** The command line is invalid, so nothing was attempted. */
 export const EXIT_USAGE = 2
-/** The machine lacks something, or the other side cannot be reached: try again when it is there. */
+/** The machine lacks something or a peer is unreachable. A later retry may succeed. */
 export const EXIT_NOT_READY = 3
-/** Somebody else holds or changed what was asked for. */
+/** Someone else holds or has changed the requested resource. */
 export const EXIT_CONFLICT = 4
-/** What shells add to the number of the signal that ended a program. */
+/** What shells add to the number of the signal that killed a program. */
 export const EXIT_SIGNAL_BASE = 128
 
-/** What `-o json` calls an error that has no code of its own. */
+/** The code that `-o json` reports for an error that has none. */
 export const CODE_OF_UNCODED = 'ERR_NODE_FAILED'
 
 /**
- * How often a process looks whether its parent is still there. A lost parent sends no signal, so
- * this bounds how long an orphan lives: shorter costs wake-ups, longer keeps a guest running that
- * nobody watches.
+ * How often a process checks that its parent is alive. A dying parent sends no signal, so this
+ * bounds how long an orphan lives. A shorter interval costs wake-ups; a longer one leaves a guest
+ * running unsupervised.
  */
 export const PARENT_POLL_MS = 250

@@ -1,6 +1,6 @@
 /**
- * Commands that send and receive while they run. The request is a `CONNECT`; then both
- * sides send frames: a byte for the kind, four for the length (big-endian), the content.
+ * Streamed commands, which exchange messages while they run. After a `CONNECT` request, both sides
+ * send frames: one byte for the kind, four for the length (big-endian), then the content.
  */
 import { once } from 'node:events'
 import { request } from 'node:http'
@@ -10,32 +10,34 @@ import { type Failure, RemoteError } from './client/remote-error.ts'
 import type { Conversation } from './command-spec.ts'
 import { SilentError, UsageError } from './errors.ts'
 
-/** An input may list 100,000 files. */
+/** The maximum size of a frame. An input may list 100,000 files. */
 export const FRAME_BYTES_MAX: number = 32 * 1_048_576
 const HEAD_BYTES = 5
-/** By their number. All but `bytes` hold JSON. A `pulse` shows that the daemon lives. */
+/**
+ * The frame kinds, by wire number. All but `bytes` hold JSON. A `pulse` is the daemon's heartbeat.
+ */
 const KINDS = ['message', 'bytes', 'pulse', 'result', 'failure'] as const
 type Kind = (typeof KINDS)[number]
 
-/** One end of such a connection. */
+/** One end of a streamed command's connection. */
 export class FramedSocket implements Conversation {
   readonly #socket: Socket
   readonly #closed = new AbortController()
   readonly closed: AbortSignal = this.#closed.signal
   #wake = (): void => {}
 
-  /** @param head - what came behind the headers */
+  /** @param head - the bytes that arrived after the HTTP headers */
   constructor(socket: Socket, head: Uint8Array) {
     this.#socket = socket
     socket.unshift(head)
-    socket.on('error', () => {}) // it closes
+    socket.on('error', () => {}) // a 'close' event follows
     socket.on('end', () => socket.destroy())
     socket.on('close', () => {
       this.#closed.abort(new Error('the connection has ended'))
       this.#wake()
     })
     socket.on('readable', () => {
-      if (socket.readableLength === 0) socket.read() // shows an end for which nobody waits
+      if (socket.readableLength === 0) socket.read() // detects the end while nobody is reading
       this.#wake()
     })
   }
@@ -68,7 +70,7 @@ export class FramedSocket implements Conversation {
     try {
       return { kind, content: kind === 'bytes' ? bytes : JSON.parse(bytes.toString()) }
     } catch {
-      // The parser's own words quote the text, which may be secret.
+      // The parser's message quotes the text, which may be secret.
       throw new UsageError('a message must be JSON')
     }
   }
@@ -94,17 +96,17 @@ function checkLength(bytes: number): number {
 }
 
 export interface ConverseOptions extends AskOptions {
-  /** The next waits for it. What it throws ends the command. */
+  /** Handles one message; the next waits until it is done. An error from it ends the command. */
   readonly onMessage: (message: unknown, caller: Caller) => Promise<void> | void
 }
 
-/** The side of whoever asked. */
+/** The caller's side of a streamed command. */
 export interface Caller extends Pick<Conversation, 'send'> {
-  /** Lets work go on while further messages come. Its failure ends the command. */
+  /** Runs work in the background while more messages arrive. If it fails, the command ends. */
   beside(work: Promise<void>): void
 }
 
-/** Has the daemon carry out a command that `isStreamed`. Rejects as `askCommand`. */
+/** Runs an `isStreamed` command in the daemon. Rejects as `askCommand` does. */
 export async function converse(
   path: string,
   command: { readonly name: string; readonly input: object },

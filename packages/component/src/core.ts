@@ -1,4 +1,4 @@
-/** What pure code may import. */
+/** The exports that do no I/O, for use in pure code. */
 export type { EventWords } from './core/event-words.ts'
 export type { Metric } from './core/metric.ts'
 export { decodeText, folded, numberOf, switchOf, unquoted } from './core/typed-text.ts'

@@ -1,4 +1,4 @@
-/** Faults of the disk that holds a node's data folder, in the same words whoever finds them. */
+/** Faults of the disk that holds a node's data directory, worded the same by every component. */
 import type { DiskRefusal } from '@mycelium/disk'
 import { OF_DISKS } from './remedy.ts'
 import type { Fault } from './running-component.ts'

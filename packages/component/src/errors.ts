@@ -1,12 +1,13 @@
+/** The errors that any command of a node may report. */
 import { KnownError } from '@mycelium/interface/errors'
 import { CODE_OF_UNCODED } from './constants.ts'
 
-/** The command line names something that does not exist or makes no sense. */
+/** The command line is invalid or names something that does not exist. */
 export class UsageError extends KnownError<typeof UsageError> {
   static readonly kind = { name: 'UsageError', code: 'ERR_NODE_USAGE' } as const
 }
 
-/** Somebody has what was asked for, or it is in use: nothing was changed. */
+/** The requested resource is taken or in use. Nothing was changed. */
 export class ConflictError extends KnownError<typeof ConflictError> {
   static readonly kind = { name: 'ConflictError', code: 'ERR_NODE_CONFLICT' } as const
 }
@@ -14,7 +15,7 @@ export class ConflictError extends KnownError<typeof ConflictError> {
 /** The machine lacks something that the command needs; the message says what. */
 export class NotReadyError extends KnownError<typeof NotReadyError> {
   static readonly kind = { name: 'NotReadyError', code: 'ERR_NODE_NOT_READY' } as const
-  /** What to do, if that is known; the message ends with it. */
+  /** How to fix the problem, if known. The message ends with it. */
   readonly fix: string | undefined
 
   constructor(problem: string, options: ErrorOptions & { readonly fix?: string } = {}) {
@@ -24,11 +25,11 @@ export class NotReadyError extends KnownError<typeof NotReadyError> {
   }
 }
 
-/** Why a program ends that was not told to by its own work. */
+/** The external events that can stop a program. */
 export type EndCause =
   'SIGINT' | 'SIGTERM' | 'SIGHUP' | 'output closed' | 'output failed' | 'parent gone'
 
-/** Somebody ended the program. Reason of the signal of `untilEnd`. */
+/** The program was stopped from outside. This is the abort reason of `untilEnd`. */
 export class EndedError extends KnownError<typeof EndedError> {
   static readonly kind = { name: 'EndedError', code: 'ERR_NODE_ENDED' } as const
   readonly endedBy: EndCause
@@ -39,7 +40,7 @@ export class EndedError extends KnownError<typeof EndedError> {
   }
 }
 
-/** A daemon answers on this socket already. */
+/** A daemon is already listening on the socket. */
 export class AlreadyRunningError extends KnownError<typeof AlreadyRunningError> {
   static readonly kind = { name: 'AlreadyRunningError', code: 'ERR_NODE_ALREADY_RUNNING' } as const
 
@@ -48,7 +49,7 @@ export class AlreadyRunningError extends KnownError<typeof AlreadyRunningError> 
   }
 }
 
-/** Nobody answers on the socket. */
+/** No daemon is listening on the socket. */
 export class NotRunningError extends KnownError<typeof NotRunningError> {
   static readonly kind = { name: 'NotRunningError', code: 'ERR_NODE_NOT_RUNNING' } as const
 
@@ -57,7 +58,7 @@ export class NotRunningError extends KnownError<typeof NotRunningError> {
   }
 }
 
-/** Somebody listens on the socket of the daemon and says nothing: it stands still or is stopped. */
+/** The daemon's socket is open, but the daemon does not respond: it is hung or paused. */
 export class SilentError extends KnownError<typeof SilentError> {
   static readonly kind = { name: 'SilentError', code: 'ERR_NODE_SILENT' } as const
 
@@ -69,7 +70,7 @@ export class SilentError extends KnownError<typeof SilentError> {
   }
 }
 
-/** The daemon went before it answered. Whether it did what it was asked is unknown. */
+/** The daemon disconnected before it responded. The outcome of the request is unknown. */
 export class NoAnswerError extends KnownError<typeof NoAnswerError> {
   static readonly kind = { name: 'NoAnswerError', code: 'ERR_NODE_NO_ANSWER' } as const
 
@@ -82,7 +83,7 @@ export class NoAnswerError extends KnownError<typeof NoAnswerError> {
   }
 }
 
-/** A file that must not be there yet. */
+/** A file that was to be created already exists. */
 export class ExistsError extends KnownError<typeof ExistsError> {
   static readonly kind = { name: 'ExistsError', code: 'ERR_NODE_EXISTS' } as const
 
@@ -91,7 +92,7 @@ export class ExistsError extends KnownError<typeof ExistsError> {
   }
 }
 
-/** Of any error. */
+/** Returns the code of any thrown value, or `ERR_NODE_FAILED` if it has none. */
 export function codeOf(error: unknown): string {
   const { code } = error instanceof Error ? (error as { readonly code?: unknown }) : {}
   return typeof code === 'string' ? code : CODE_OF_UNCODED

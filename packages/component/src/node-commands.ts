@@ -16,12 +16,12 @@ import {
   unixSeconds,
 } from './command-values.ts'
 
-/** What the network may have lost with a member. `isLossUnknown`: it could not tell in time. */
+/** What the network may have lost with a member. `isLossUnknown` means that the check timed out. */
 const losses = z.lazy(() =>
   z.object({ lost: z.array(z.string()).optional(), isLossUnknown: z.boolean().optional() }),
 )
 
-/** What every node answers, whichever components it has. */
+/** The commands that every node has, whatever its components. */
 export const NODE_COMMANDS = {
   init: {
     summary: 'Create a network with this node as its first member',
@@ -105,7 +105,7 @@ export const NODE_COMMANDS = {
     where: 'either',
     isAudited: true,
     waitsFor: 'the other members to take over from this node',
-    // Certificates and goodbyes go from one authority to the next.
+    // The node contacts the authorities one after another.
     silenceMs: 120_000,
     input: z.lazy(() => z.object({ force: z.boolean().optional() })),
     output: losses,
@@ -132,7 +132,7 @@ export const NODE_COMMANDS = {
         force: z.boolean().optional(),
       }),
     ),
-    /** `nextNode`: who this node is from its next start on. */
+    /** `nextNode` is this node's id after its next start. */
     output: z.lazy(() => identity.unwrap().extend({ nextNode: nodeId.optional() })),
   },
   'identity.backup': {
@@ -143,7 +143,7 @@ export const NODE_COMMANDS = {
     input: z.lazy(() =>
       z.object({ passphrase: z.string().min(8, 'must have 8 characters or more').max(1_024) }),
     ),
-    /** Base64. */
+    /** The backup is in Base64. */
     output: z.lazy(() => z.object({ backup: z.string() })),
   },
   'identity.restore': {
@@ -165,7 +165,7 @@ export const NODE_COMMANDS = {
     authority: 'read',
     where: 'either',
     waitsFor: 'the audit log to be read',
-    // Reads all of a log of any length.
+    // The whole log is read, however long it is.
     silenceMs: 300_000,
     input: nothing,
     output: z.lazy(() =>
@@ -206,6 +206,6 @@ export const NODE_COMMANDS = {
 } as const satisfies CommandSpecs
 
 export type NodeCommands = typeof NODE_COMMANDS
-/** Without what components add to it. */
+/** The output of `status`, without the fields that components add. */
 export type NodeStatus = ResultOf<NodeCommands['status']>
 export type MemberStatus = NodeStatus['members'][number]

@@ -20,79 +20,86 @@ export interface OfflineContext {
   readonly membership: Membership
   readonly audit: AuditSink
   readonly paths: Paths
-  /** For its own files; it is not made until the component makes it. */
+  /** The directory for the component's own files. The component has to create it. */
   readonly folder: string
 }
 
 /** What every component may use in a daemon. */
 export interface NodeContext extends OfflineContext {
-  /** It goes on while the machine sleeps. */
+  /** A clock that keeps running while the machine is suspended. */
   readonly clock: Clock
   readonly logger: Logger
-  /** With the key of this node. */
+  /** Signs with this node's key. */
   readonly signer: Signer
-  /** That key, Ed25519, 32 bytes: for certificates of processes and links. */
+  /** The 32-byte Ed25519 seed of this node's key, for the certificates of processes and links. */
   readonly seed: Uint8Array
   readonly fabric: Pick<Fabric, 'nodeId' | 'addresses' | 'peers' | 'roundTripMs' | 'learn'>
-  /** Messages between members. A name gives the same one in each run of a component. */
+  /**
+   * Returns a named transport between members. A name yields the same one across component
+   * restarts.
+   */
   readonly transport: Fabric['transport']
-  /** As `mycelium nodes` lists them. */
+  /** Returns the members as `mycelium nodes` lists them. */
   readonly members: () => readonly MemberStatus[]
-  /** Whether a member, this one included, reports a fault of the disk of its data folder. */
+  /** Returns whether a member, including this one, reports a fault of its data disk. */
   readonly hasDiskFault?: (node: NodeId) => boolean
-  /** Carries out a command of this node as if it came over the socket: checked, and audited. */
+  /** Runs a command of this node as if it came over the socket, with validation and auditing. */
   readonly call: (name: string, input: object, options: AbortOptions) => Promise<unknown>
-  /** Whom to give work and data, and what the network has decided. */
+  /** Which nodes may get work and data, and what the network has decided. */
   readonly trust: Trust
-  /** Multiaddrs on which the node is to listen. */
+  /** The multiaddrs that the node is configured to listen on. */
   readonly listen: readonly string[]
-  /** It forwards between members that cannot reach each other. */
+  /** True if this node relays between members that cannot reach each other. */
   readonly isRelay: boolean
-  /** Nothing is to outlive this daemon, as in a dev network. */
+  /** True if nothing should outlive this daemon, as in a dev network. */
   readonly isTemporary: boolean
   readonly version: string
 }
 
-/** Comes with `needs: ['links']`. */
+/** The context that `needs: ['links']` adds. */
 export interface Links {
   readonly channels: BulkChannelProvider
 }
 
-/** Comes with `needs: ['state']`. */
+/** The context that `needs: ['state']` adds. */
 export interface SharedState {
   readonly state: KeyValueState
   readonly leases: FencingLeases
   readonly directory: Directory
 }
 
-/** What a node says of itself. */
+/** What a node announces about itself. */
 export interface NodeDescription {
   readonly addresses: readonly string[]
   readonly nodeType: string
   readonly roles: readonly string[]
   readonly version: string
-  /** 0: not told. */
+  /** The number of CPU cores, or 0 if not announced. */
   readonly cores: number
   readonly memoryBytes: number
 }
 
-/** A service of this node. */
+/** A service that this node offers. */
 export interface Offer {
   readonly service: string
-  /** Where: multiaddrs. @default none: by its node */
+  /**
+   * The service's multiaddrs.
+   * @default none: it is reached through its node
+   */
   readonly endpoints?: readonly string[]
-  /** What it can do, by names that those agree on who use it. */
+  /** The service's capabilities, under names that its users agree on. */
   readonly details?: Readonly<Record<string, readonly string[]>>
 }
 
+/** An offer as the directory lists it, with the node that made it. */
 export interface KnownOffer extends Offer {
   readonly node: NodeId
   readonly endpoints: readonly string[]
-  /** Its node is this one, or is connected. */
+  /** True if the offering node is this one or is connected. */
   readonly isReached: boolean
 }
 
-/** Who is what, and offers what, as far as this node has heard. */
+/** This node's view of the announced nodes and their services. */
 export interface Directory {
   node(node: NodeId): NodeDescription | undefined
   offersOf(service: string): readonly KnownOffer[]

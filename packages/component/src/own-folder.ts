@@ -1,20 +1,20 @@
-/** Folders in the temporary folder that belong to one process, and are removed if it was killed. */
+/** Temporary directories that belong to one process, and are cleaned up if it was killed. */
 import { constants, opendirSync, readFileSync, readlinkSync, type Stats } from 'node:fs'
 import { lstat, mkdtemp, open, rm, stat, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 
-/** In the folder: which process it belongs to. */
+/** The file in each directory that identifies the owning process. */
 const OWNER_FILE = 'owner'
 const OWNER_BYTES_MAX = 256
 
-/** Folders that one process removes; what more were killed have left is for the next. */
+/** The maximum number of directories that one sweep removes. The rest is left to the next. */
 export const SWEPT_MAX = 32
-/** Entries of the temporary folder that are looked at. */
+/** The maximum number of entries read from the parent directory. */
 const SEEN_MAX = 100_000
 
 /**
- * Makes a folder, 0700, which this process has to remove. Rejects as the system does; then nothing
- * is left of it.
+ * Creates a directory with mode 0700, which this process has to remove. Rejects with the system
+ * error, and then leaves nothing behind.
  *
  * @returns its path
  */
@@ -30,9 +30,8 @@ export async function makeOwnFolder(prefix: string, within: string): Promise<str
 }
 
 /**
- * Removes folders that processes of this user left which were killed: at most {@link SWEPT_MAX}.
- * Never one whose owner may live: it stays if that is not certain, as from within another
- * container. Never rejects.
+ * Removes up to {@link SWEPT_MAX} directories left by killed processes of this user. A directory
+ * stays if its owner may be alive, for example in another container. Never rejects.
  */
 export async function sweepOwnFolders(prefix: string, parent: string): Promise<void> {
   const within = resolve(parent)
@@ -42,23 +41,23 @@ export async function sweepOwnFolders(prefix: string, parent: string): Promise<v
     for (const name of namesIn(within, prefix)) {
       const path = join(within, name)
       if (!(await isAbandoned(path))) continue
-      // Its last children may just be ending in it; whatever fails stays for the next one.
+      // Its last child processes may still be exiting. What fails is left to the next sweep.
       await rm(path, { recursive: true, force: true }).catch(() => {})
       if (--left === 0) return
     }
   } catch {
-    // A folder that cannot be read is told of when one is made in it.
+    // An unreadable parent is reported when a directory is created in it.
   }
 }
 
-/** Nobody else may move our folders away and put something else in their place. */
+/** Returns whether no other user can move our directories away and substitute something else. */
 function isOurPlace({ uid, mode }: Stats): boolean {
   const isOfSomebodyElse = uid !== 0 && uid !== process.getuid?.()
   const isOpen = (mode & 0o022) !== 0 && (mode & 0o1000) === 0
   return !isOfSomebodyElse && !isOpen
 }
 
-/** Of the folders that begin so. */
+/** Returns the names of the entries that start with `prefix`. */
 export function namesIn(folder: string, prefix: string): readonly string[] {
   const names: string[] = []
   const entries = opendirSync(folder)
@@ -74,7 +73,7 @@ export function namesIn(folder: string, prefix: string): readonly string[] {
   return names
 }
 
-/** Its owner is gone. */
+/** Returns whether the directory's owner process has exited. */
 async function isAbandoned(path: string): Promise<boolean> {
   try {
     return (await isOurs(path)) && isGone(await readOwner(join(path, OWNER_FILE)))
@@ -83,7 +82,10 @@ async function isAbandoned(path: string): Promise<boolean> {
   }
 }
 
-/** Ours alone, and no link. Rejects as `lstat`. */
+/**
+ * Returns whether the path is a private directory of this user, not a symlink. Rejects as `lstat`
+ * does.
+ */
 export async function isOurs(path: string): Promise<boolean> {
   const status = await lstat(path)
   if (!status.isDirectory() || status.uid !== process.getuid?.()) return false
@@ -98,13 +100,13 @@ async function readOwner(path: string): Promise<string> {
 }
 
 /**
- * One process: its number, its time of start in clock ticks, and where numbers mean the same: boot
- * and PID namespace. Nothing: there is none, or it is dead and only waits to be noticed.
+ * Returns a string that identifies a process: its pid, its start time in clock ticks, the boot id
+ * and the PID namespace. Returns undefined if the process does not exist or is a zombie.
  */
 function markOf(pid: string): string | undefined {
   const line = readStat(pid)
   if (line === undefined) return undefined
-  // The name, in brackets, may hold anything; the state is field 3, the time of start field 22.
+  // The name in parentheses may contain anything. The state is field 3, the start time field 22.
   const fields = line.slice(line.lastIndexOf(')') + 2).split(' ')
   if (fields[0] === 'Z') return undefined
   const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim()
@@ -116,18 +118,21 @@ function readStat(pid: string): string | undefined {
   try {
     return readFileSync(`/proc/${pid}/stat`, 'latin1')
   } catch (error) {
-    // Read while it dies, it is ESRCH.
+    // ESRCH occurs if the process exits during the read.
     if (['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined
     throw error
   }
 }
 
-/** False where a mark cannot be judged: of another boot (a shared disk) or PID namespace. */
+/**
+ * Returns whether the marked process has exited. Returns false if that cannot be known, because the
+ * mark is from another boot (a shared disk) or PID namespace.
+ */
 function isGone(mark: string): boolean {
   const [own, other] = [markOf('self')?.split(' ') ?? [], mark.split(' ')]
   const [pid = ''] = other
   const isComparable = own.length === other.length && own.slice(2).join() === other.slice(2).join()
-  // A /proc of another namespace does not know us by our number.
+  // A /proc of another namespace lists this process under another pid.
   if (!isComparable || own[0] !== String(process.pid) || !/^\d+$/.test(pid)) return false
   return markOf(pid) !== mark
 }

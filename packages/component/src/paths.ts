@@ -4,13 +4,13 @@ import { join, resolve } from 'node:path'
 import { unquoted } from './core/typed-text.ts'
 import { UsageError } from './errors.ts'
 
-/** Where things lie. */
+/** The file system locations of a node. */
 export interface Paths {
-  /** Configuration: `config.yaml`, `config.d/*.yaml`. */
+  /** The directory with `config.yaml` and `config.d/*.yaml`. */
   readonly configFolder: string
-  /** State, 0700. */
+  /** The directory with the node's state, mode 0700. */
   readonly dataFolder: string
-  /** Of the admin interface. */
+  /** The admin socket. */
   readonly socket: string
 }
 
@@ -21,14 +21,15 @@ export interface PathsInit {
   readonly configDir?: string
 }
 
-/** `sun_path` of unix(7), without the zero at its end. */
+/** The maximum length of a socket path: `sun_path` of unix(7) without its terminating zero. */
 export const SOCKET_BYTES_MAX = 107
 
 /**
- * Root: the places of a system service. Others: those of the XDG base directory specification.
- * `dataDir` (or `MYCELIUM_DATA_DIR`) holds the socket too, so that several nodes run side by side.
+ * Resolves a node's paths. Root gets those of a system service, other users those of the XDG base
+ * directory specification. A given `dataDir` (or `MYCELIUM_DATA_DIR`) also holds the socket, so
+ * that several nodes can run side by side.
  *
- * @throws {UsageError} the path of the socket is too long, or the data folder lies in /proc
+ * @throws {UsageError} if the socket path is too long, or the data directory is in /proc
  */
 export function resolvePaths({ isRoot, environment, ...init }: PathsInit): Paths {
   const dataDir = init.dataDir ?? pathIn(environment['MYCELIUM_DATA_DIR'])
@@ -39,7 +40,7 @@ export function resolvePaths({ isRoot, environment, ...init }: PathsInit): Paths
     dataFolder: dataDir === undefined ? standard.dataFolder : resolve(dataDir),
     socket: dataDir === undefined ? standard.socket : socketIn(resolve(dataDir)),
   }
-  // Nothing can be made there, and Node tries for ever (recursive mkdir, Node 24).
+  // Nothing can be created in /proc, and a recursive mkdir retries forever (Node 24).
   if (/^\/proc(\/|$)/.test(paths.dataFolder)) {
     throw new UsageError(`the data folder ${paths.dataFolder} is of the kernel: choose another`)
   }
@@ -53,17 +54,17 @@ export function resolvePaths({ isRoot, environment, ...init }: PathsInit): Paths
   return paths
 }
 
-/** The path in a variable: without quotes around it, unless something has that very name. */
+/** Returns the path in an environment variable, unquoted unless a file has exactly that name. */
 export function pathIn(text: string | undefined): string | undefined {
   return text === undefined || existsSync(text) ? text : unquoted(text)
 }
 
-/** Of a node whose data folder was named. */
+/** Returns the admin socket of a node whose data directory was given explicitly. */
 export function socketIn(dataFolder: string): string {
   return join(dataFolder, 'mycelium.sock')
 }
 
-/** Of root, where nothing else is named. */
+/** Returns the default paths for root. */
 export function systemPaths(): Paths {
   return {
     configFolder: '/etc/mycelium',
@@ -81,7 +82,7 @@ function homeOfUser(): string {
 }
 
 function userPaths(environment: PathsInit['environment']): Paths {
-  // A variable that is empty counts as none: its path would begin wherever a command is typed.
+  // An empty variable counts as unset, or the path would depend on the working directory.
   const home = environment['HOME'] || homeOfUser()
   const at = (variable: string, standard: string): string =>
     join(environment[variable] || join(home, standard), 'mycelium')
@@ -90,7 +91,7 @@ function userPaths(environment: PathsInit['environment']): Paths {
   return {
     configFolder: at('XDG_CONFIG_HOME', '.config'),
     dataFolder,
-    // Without a runtime folder: beside the state, which nobody else can enter either.
+    // Without a runtime directory, the socket goes into the data directory, which is also private.
     socket: join(runtime ? join(runtime, 'mycelium') : dataFolder, 'mycelium.sock'),
   }
 }

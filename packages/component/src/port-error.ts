@@ -1,6 +1,6 @@
 import { CodedError } from '@mycelium/interface'
 
-/** A port of the configuration cannot be listened on; the code is the system's. */
+/** A configured port cannot be listened on. The code is that of the system error. */
 export class PortError extends CodedError {
   override get name(): string {
     return 'PortError'

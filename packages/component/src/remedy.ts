@@ -1,9 +1,13 @@
-/** What to do about a disk that takes nothing, and about damaged files of the data folder. */
+/** Adds advice to error messages, for failing disks and damaged files in the data directory. */
 import { type DiskRefusal, diskRefusalOf } from '@mycelium/disk'
 
-/** What to do, by the code of an error: who only asks a daemon does not load its class. */
+/**
+ * Returns advice for an error. It goes by the error's code, because a client of the daemon does not
+ * load the error's class.
+ */
 export type RemedyOf = (error: Error & { readonly path?: string }) => string | undefined
 
+/** The advice for each kind of disk failure. */
 export const OF_DISKS: Readonly<Record<DiskRefusal['kind'], string>> = {
   full: 'make room on the disk',
   'read-only': 'mount the disk for writing (dmesg tells whether errors have made it read-only)',
@@ -11,9 +15,9 @@ export const OF_DISKS: Readonly<Record<DiskRefusal['kind'], string>> = {
 }
 
 /**
- * The message of an error, with what its disk said and what to do, where that is known.
+ * Returns an error's message, followed by the disk error and the advice where they are known.
  *
- * @param remedyOf - for errors that are not of a disk
+ * @param remedyOf - gives the advice for errors that are not disk errors
  */
 export function withRemedy(thrown: unknown, remedyOf?: RemedyOf): string {
   const error = firstOf(thrown)
@@ -26,7 +30,10 @@ export function withRemedy(thrown: unknown, remedyOf?: RemedyOf): string {
   return remedy === undefined ? message : `${message}${cause}. To do: ${remedy}`
 }
 
-/** Where work fails and then its clearing up, as on a full disk, what is thrown names neither. */
+/**
+ * Unwraps a `SuppressedError` to the original error. It is thrown when work fails and then its
+ * cleanup fails too, as on a full disk, and its own message names neither.
+ */
 export function firstOf(thrown: unknown): unknown {
   return thrown instanceof Error && 'suppressed' in thrown ? firstOf(thrown.suppressed) : thrown
 }

@@ -4,7 +4,7 @@ import type { Metric } from './core/metric.ts'
 import type { NodeDescription, Offer } from './node-context.ts'
 import type { Judge } from './trust.ts'
 
-/** One thing that must be well for the node to serve. */
+/** A readiness check, which must pass for the node to serve. */
 export interface Check {
   readonly name: string
   readonly ok: boolean
@@ -17,74 +17,90 @@ export interface Fault {
   readonly name: string
   /** The cause. It is shown after the id of the node, so it does not say "this machine". */
   readonly message: string
-  /** What to do. */
+  /** How to fix it. */
   readonly fix: string
 }
 
 /**
- * A component in a daemon. It is asked for checks, metrics and status while it starts too, and is
- * disposed of also if it never started, or its start failed.
+ * A component that runs in a daemon. Its checks, metrics and status may be read while it is
+ * starting. It is disposed of even if it never started or its start failed.
  */
 export interface RunningComponent<
   Specs extends CommandSpecs = CommandSpecs,
 > extends Partial<AsyncDisposable> {
   readonly handlers: Handlers<Specs>
-  /** Comes into the context of the components that need this one. */
+  /** What it adds to the context of the components that need it. */
   readonly provides?: object
-  /** The node listens by now, and its needs have started. `signal` aborts when it is to end. */
+  /**
+   * Starts it, once the node is listening and its dependencies have started. `signal` aborts when
+   * it should stop.
+   */
   start?(run: { readonly signal: AbortSignal }): Promise<void> | void
-  /** It has work that outlasts its commands, and is not ended. */
+  /**
+   * Returns true while it has work that outlasts its commands, which keeps it from being stopped.
+   */
   isBusy?(): boolean
-  /** What the network may lose if this node leaves or gets another id, as `the key of X`. */
+  /**
+   * Lists what the network may lose if this node leaves or changes its id, such as `the key of X`.
+   */
   irreplaceable?(): Promise<readonly string[]>
   /**
-   * What the network loses for good when that member is gone, in the words of `irreplaceable`.
-   * `revoke` and `leave` name it, and never refuse because of it.
+   * Lists what the network loses permanently without that member, worded like `irreplaceable`.
+   * `revoke` and `leave` report it, but never refuse because of it.
    */
   lostWith?(node: NodeId, options: AbortOptions): Promise<readonly string[]>
   checks?(): readonly Check[]
-  /** `status` shows them on every member. It is called once a second and must not wait. */
+  /**
+   * Returns the faults that `status` shows on every member. It is called once a second and must not
+   * block.
+   */
   faults?(): readonly Fault[]
   metrics?(): readonly Metric[]
-  /** What other nodes find in their {@link Directory}. Asked for twice a second. */
+  /**
+   * Returns the services that other nodes find in their {@link Directory}. Called twice a second.
+   */
   offers?(): readonly Offer[]
-  /** Before the command `status`: looks at what it seldom looks at, for 2 s at most. */
+  /** Refreshes rarely polled information before the `status` command. It gets at most 2 s. */
   refresh?(): Promise<void>
   status?(): ComponentStatus
-  /** Of the one component by which the network manages its nodes. */
+  /** Set only by the component that manages the network's nodes. */
   readonly management?: Management
-  /** Of the one component that declares `isJudge`. */
+  /** Set only by the component that declares `isJudge`. */
   readonly judge?: Judge
 }
 
 export interface ComponentStatus {
-  /** As its {@link StatusPart} declares them. */
+  /** The fields that its {@link StatusPart} declares. */
   readonly fields: object
-  /** A few words for the message of a node that is ready. */
+  /** A few words for the status message of a ready node. */
   readonly summary?: string
-  /** What a person should put right. `status` and `doctor` show them, and the node stays ready. */
+  /**
+   * Problems that an operator should fix. `status` and `doctor` show them; the node stays ready.
+   */
   readonly warnings?: readonly {
     readonly name: string
     readonly message: string
-    /** What to do. */
+    /** How to fix it. */
     readonly fix: string
   }[]
 }
 
-/** What a node itself asks of the network. */
+/** What the node itself needs from the component that manages the shared state. */
 export interface Management {
-  /** This node can go on while it reaches no other. */
+  /** Returns whether this node can operate without reaching any other. */
   isSelfSufficient(): boolean
-  /** Why this node has ceased to take part, and what to do. */
+  /** Returns why this node has stopped taking part, and how to fix that. */
   failure(): string | undefined
-  /** Resolves when the network answers this node. */
+  /** Resolves when the network responds to this node. */
   handOff(options: AbortOptions): Promise<void>
-  /** Tells the others what this node is, if that is news. */
+  /** Announces this node's description, if it has changed. */
   announce(description: NodeDescription): void
-  /** Tells them all that it offers, if that is news. */
+  /** Announces all services of this node, if they have changed. */
   offer(offers: readonly Offer[]): void
-  /** What nodes have announced. */
+  /** Returns the descriptions that nodes have announced. */
   nodes(): readonly (NodeDescription & { readonly node: NodeId })[]
-  /** Says whether there are keys with a prefix, after each change of one, until the node stops. */
+  /**
+   * Reports whether any key has the prefix, after each change to such a key, until the node stops.
+   */
   watch(prefix: string, changed: (areThere: boolean) => void): void
 }

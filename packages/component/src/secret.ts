@@ -1,6 +1,6 @@
 import { inspect } from 'node:util'
 
-/** Text that is never shown: not in a log, an error, JSON or a debugger's print. */
+/** Text that is never shown in logs, errors, JSON or debugger output. */
 export class Secret {
   readonly #text: string
 

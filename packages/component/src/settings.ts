@@ -1,6 +1,6 @@
 import * as z from 'zod'
 
-/** By key. Each schema has a default, whose type says how a text is read as a value. */
+/** A schema for each setting. Each has a default, whose type decides how text is parsed. */
 export type SettingsShape = Readonly<Record<string, z.ZodType>>
 
 export type ConfigOf<Shape extends SettingsShape> = {
@@ -9,20 +9,27 @@ export type ConfigOf<Shape extends SettingsShape> = {
 
 export interface Configured<Shape extends SettingsShape = SettingsShape> {
   readonly config: ConfigOf<Shape>
-  /** Of each key who set it last: a file's path, a variable, a flag, or `default`. */
+  /** The source that last set each key: a file path, a variable, a flag or `default`. */
   readonly sources: { readonly [Key in keyof Shape]: string }
 }
 
-/** The keys of a component in `config.yaml`, and its variables: `MYCELIUM_A_KEY` for `aKey`. */
+/** A component's keys in `config.yaml`. Each also has a variable: `MYCELIUM_A_KEY` for `aKey`. */
 export interface Settings<Shape extends SettingsShape = SettingsShape> {
   readonly shape: Shape
-  /** Options of `up` that set a key, as `['--gateway <address>', 'what it is']`. */
+  /** The options of `up` that set a key, such as `['--gateway <address>', 'help text']`. */
   readonly flags?: { readonly [Key in keyof Shape]?: readonly [flag: string, help: string] }
-  /** What parts a list that is given as one text. @default commas, semicolons, white space */
+  /**
+   * What separates the entries of a list given as one string.
+   * @default commas, semicolons, white space
+   */
   readonly separators?: { readonly [Key in keyof Shape]?: RegExp }
-  /** @throws {UsageError} values do not go together */
+  /**
+   * Validates the settings as a whole.
+   *
+   * @throws {UsageError} if values conflict
+   */
   check?(configured: Configured<Shape>): void
-  /** Files that these values name: the sandbox of a unit must not hide them. */
+  /** Returns the files that these settings name, which a systemd unit's sandbox must not hide. */
   pathsIn?(config: ConfigOf<Shape>): readonly string[]
 }
 

@@ -2,7 +2,10 @@ import { open, readFile, rename } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { makeFolders } from '@mycelium/disk'
 
-/** Replaces a small file at once and durably; 0600. Its folder is made, 0700, if need be. */
+/**
+ * Replaces a small file atomically and durably, with mode 0600. Creates its directory (0700) if
+ * needed.
+ */
 export async function writeStateFile(path: string, bytes: Uint8Array | string): Promise<void> {
   const folder = dirname(path)
   await makeFolders(folder)
@@ -14,7 +17,7 @@ export async function writeStateFile(path: string, bytes: Uint8Array | string): 
   await entry.sync()
 }
 
-/** Undefined: there is none. */
+/** Reads a state file. Returns undefined if it does not exist. */
 export async function readStateFile(path: string): Promise<Uint8Array | undefined> {
   try {
     return await readFile(path)

@@ -1,19 +1,20 @@
+/** The contract for trust scores, BFT decisions and verified computation. */
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 
-/** What the network has found out about a node. */
+/** How far the network trusts a node. */
 export interface Standing {
-  /** 0 to 1000. Absent: nothing is known. */
+  /** The trust score, from 0 to 1000. Absent if nothing is known. */
   readonly points?: number
   /**
-   * `trusted`: gets work. `unproven`: gets it where too few are trusted. `barred`: gets none.
-   * A node of which nothing is known is `trusted`.
+   * A `trusted` node gets work, an `unproven` one only if too few are trusted, and a `barred` one
+   * none. A node about which nothing is known is `trusted`.
    */
   readonly rank: 'trusted' | 'unproven' | 'barred'
 }
 
-/** A computation that gives the same on every node. */
+/** A deterministic computation, which gives the same output on every node. */
 export interface Computation {
-  /** By which those know it who compute it: the hash of a module. */
+  /** The program's identifier, which is the hash of a module. */
   readonly program: string
   readonly input: Uint8Array
 }
@@ -21,35 +22,35 @@ export interface Computation {
 export type Compute = (task: Computation, options: AbortOptions) => Promise<Uint8Array>
 
 export interface FinalOptions extends AbortOptions {
-  /** Who can compute it. Those of them are asked that decide. */
+  /** The nodes that can run the computation. Those that take part in BFT decisions are asked. */
   readonly peers: readonly NodeId[]
-  /** Both as `VerifyOptions` of `@mycelium/consensus`. */
+  /** This and `patienceMs` are as in `VerifyOptions` of `@mycelium/consensus`. */
   readonly timeoutMs?: number
   readonly patienceMs?: number
 }
 
 export interface FinalResult {
   readonly output: Uint8Array
-  /** As `@mycelium/consensus` encodes it. */
+  /** The certificate of the result, as `@mycelium/consensus` encodes it. */
   readonly certificate: Uint8Array
 }
 
-/** Of the one component by which the network decides together, and judges its nodes. */
+/** The interface of the component that makes BFT decisions and scores the trust of nodes. */
 export interface Judge {
   standingOf(node: NodeId): Standing
-  /** The value of a policy, as `tasks.liars`. `undefined`: none was decided. */
+  /** Returns the value of a policy such as `tasks.liars`, or `undefined` if none was decided. */
   policy(name: string): string | undefined
-  /** By so many deciding members that one is honest. It counts for their trust. */
+  /** Has enough deciding members compute the result that one is honest. It affects their trust. */
   verifyFinally(task: Computation, options: FinalOptions): Promise<FinalResult>
-  /** Hands in evidence as `@mycelium/consensus` encodes it. Resolves when it is decided. */
+  /** Submits evidence, as `@mycelium/consensus` encodes it. Resolves when it has been decided. */
   report(evidence: Uint8Array, options?: AbortOptions): Promise<void>
 }
 
 /**
- * The {@link Judge} as every component has it. Reading starts and loads nothing; `verifyFinally`
- * and `report` start the judge.
+ * The {@link Judge} in every component's context. Reading starts and loads nothing; `verifyFinally`
+ * and `report` start the judge's component.
  */
 export interface Trust extends Judge {
-  /** By which this node computes final results. Set by the component that lends its processors. */
+  /** How this node computes results for `verifyFinally`. Set by the component that runs tasks. */
   compute: Compute | undefined
 }

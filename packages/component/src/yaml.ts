@@ -3,13 +3,14 @@ import { parseAllDocuments, stringify } from 'yaml'
 import { decodeText } from './core/typed-text.ts'
 import { UsageError } from './errors.ts'
 
-/** Of one file: a configuration has some hundred bytes. */
+/** The maximum size of a YAML file. A typical configuration has a few hundred bytes. */
 export const FILE_BYTES_MAX = 262_144
 
 /**
- * The one document of a file. Without aliases: a few bytes of them can stand for gigabytes.
+ * Parses a file with a single YAML document. Aliases are rejected, because a few bytes of them can
+ * expand to gigabytes.
  *
- * @throws {UsageError} it is too long or no YAML; begins with the path
+ * @throws {UsageError} if it is too long or not YAML; the message starts with the path
  */
 export function parseYaml(path: string, text: string): unknown {
   if (Buffer.byteLength(text) > FILE_BYTES_MAX) {
@@ -23,7 +24,7 @@ export function parseYaml(path: string, text: string): unknown {
         return document.toJS({ maxAliasCount: 0 })
       },
     )
-    // A `---` at the end begins an empty one.
+    // A trailing `---` starts an empty document.
     const [value = null, ...others] = values.filter((one) => one !== null)
     if (others.length > 0) throw new Error('has several documents, and only one is read')
     return value
@@ -33,12 +34,12 @@ export function parseYaml(path: string, text: string): unknown {
   }
 }
 
-/** The text of a file as people save it, for another parser. Its lines keep their numbers. */
+/** Decodes and cleans a YAML file for another parser. Line numbers are preserved. */
 export function decodeYaml(bytes: Uint8Array): string {
   return unpasted(decodeText(bytes))
 }
 
-/** What is copied from a web page may have spaces that do not break, and a fence around it. */
+/** Removes the non-breaking spaces and code fences that text copied from a web page may have. */
 function unpasted(text: string): string {
   return text
     .replaceAll(/^[- \u00a0]+|:\u00a0+/gm, (gap) => gap.replaceAll('\u00a0', ' '))

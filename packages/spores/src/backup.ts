@@ -1,6 +1,6 @@
 /**
- * The whole state in a file: one line of JSON for people, the bytes of the state, and the SHA-256
- * of both. A file that is cut off or changed by a single bit is refused.
+ * The backup format of the shared state: a readable JSON header line, the state's bytes, and the
+ * SHA-256 of both. A truncated or altered file is rejected.
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { UnixMs } from '@mycelium/interface'
@@ -8,11 +8,12 @@ import { BACKUP_BYTES_MAX } from './constants.ts'
 import { BackupDamagedError } from './errors.ts'
 import type { GroupName } from './group.ts'
 
+/** The header line of a backup. */
 export interface BackupHead {
-  /** Of the network whose state it is. */
+  /** The id of the network that the state belongs to. */
   readonly network: string
   readonly group: GroupName
-  /** Newest that it holds, as decimal digits. */
+  /** The newest revision in the backup, in decimal. */
   readonly revision: string
   readonly at: UnixMs
 }
@@ -22,7 +23,7 @@ const HASH_BYTES = 32
 const HEAD_BYTES_MAX = 1_024
 const LINE_END = 0x0a
 
-/** The parts of a backup, made as they are asked for. */
+/** Yields the chunks of a backup lazily. */
 export function* packBackup(
   { network, group, revision, at }: BackupHead,
   state: Iterable<Uint8Array>,
@@ -38,7 +39,11 @@ export function* packBackup(
   yield hash.digest()
 }
 
-/** @throws {BackupDamagedError} `ERR_SPORES_BACKUP_DAMAGED` */
+/**
+ * Verifies a backup and splits it into header and state.
+ *
+ * @throws {BackupDamagedError} `ERR_SPORES_BACKUP_DAMAGED`
+ */
 export function unpackBackup(bytes: Uint8Array): {
   readonly head: BackupHead
   readonly state: Uint8Array

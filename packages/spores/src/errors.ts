@@ -1,14 +1,14 @@
 import { KnownError } from '@mycelium/interface/errors'
 
-/** Bytes that no encoder of ours has written: too long, cut off, not canonical, out of range. */
+/** The bytes are not a valid encoding: too long, truncated, not canonical or out of range. */
 export class SporesWireError extends KnownError<typeof SporesWireError> {
   static readonly kind = { name: 'SporesWireError', code: 'ERR_SPORES_WIRE' } as const
 }
 
-/** What stands at a place of the state is no record, or one of another place or network. */
+/** The value at a key is not a valid record, or was signed for another key or network. */
 export class SporesRecordError extends KnownError<typeof SporesRecordError> {
   static readonly kind = { name: 'SporesRecordError', code: 'ERR_SPORES_RECORD' } as const
-  /** Where it stands. */
+  /** The key of the record. */
   readonly key: string
 
   constructor(key: string, why: string, options?: ErrorOptions) {
@@ -17,12 +17,12 @@ export class SporesRecordError extends KnownError<typeof SporesRecordError> {
   }
 }
 
-/** The folder holds a group already: a second one would be a second truth. */
+/** The directory already holds a group. A second one would split the state. */
 export class PrimaryExistsError extends KnownError<typeof PrimaryExistsError> {
   static readonly kind = { name: 'PrimaryExistsError', code: 'ERR_SPORES_EXISTS' } as const
   readonly folder: string
 
-  /** @param group - absent: it is being made just now */
+  /** @param group - omitted if the group is being created right now */
   constructor(folder: string, group?: string) {
     const what = group === undefined ? 'a group is being made in' : `the group ${group} is in`
     super(`${what} ${folder} already`)
@@ -30,7 +30,7 @@ export class PrimaryExistsError extends KnownError<typeof PrimaryExistsError> {
   }
 }
 
-/** A backup that is cut off, changed, or none. */
+/** The backup is truncated, altered, or not a backup. */
 export class BackupDamagedError extends KnownError<typeof BackupDamagedError> {
   static readonly kind = { name: 'BackupDamagedError', code: 'ERR_SPORES_BACKUP_DAMAGED' } as const
 
@@ -39,7 +39,7 @@ export class BackupDamagedError extends KnownError<typeof BackupDamagedError> {
   }
 }
 
-/** The leader does not do what was asked of it; the message says why. */
+/** The leader refused the request. The message says why. */
 export class PrimaryRefusedError extends KnownError<typeof PrimaryRefusedError> {
   static readonly kind = { name: 'PrimaryRefusedError', code: 'ERR_SPORES_REFUSED' } as const
 
@@ -48,7 +48,7 @@ export class PrimaryRefusedError extends KnownError<typeof PrimaryRefusedError> 
   }
 }
 
-/** This node keeps no part of the state, so it cannot give it. */
+/** This node is not a replica ("keeper"), so it cannot provide the state. */
 export class NotKeeperError extends KnownError<typeof NotKeeperError> {
   static readonly kind = { name: 'NotKeeperError', code: 'ERR_SPORES_NOT_KEEPER' } as const
 

@@ -1,6 +1,6 @@
 /**
- * Facts of a network in the shared state: what any authority has stated is kept there too, and
- * comes to every member that reads the state, also to one that has never met who stated it.
+ * Mirrors a network's identity facts in the shared state. So every member that reads the state
+ * learns each fact, even if it has never met the authority that issued it.
  */
 import { decodeEnvelope, decodeFact, nodeIdOf } from '@mycelium/identity'
 import { KeyValueDeniedError, type KeyValueState } from '@mycelium/interface'
@@ -9,11 +9,11 @@ import { FACTS_PREFIX } from './constants.ts'
 import { Mirror, type MirrorDeps } from './mirror.ts'
 import { factKey } from './write-policy.ts'
 
-/** Facts of this node and its peers, as the identity package has them. */
+/** This node's store of facts, as the identity package provides it. */
 export interface FactSource {
-  /** Envelopes that count now. */
+  /** Returns the envelopes of the currently valid facts. */
   facts(): readonly Uint8Array[]
-  /** Takes envelopes that others have. */
+  /** Takes in envelopes from other nodes. */
   learn(envelopes: readonly Uint8Array[]): Promise<void>
 }
 
@@ -22,7 +22,7 @@ export interface FactsMirrorDeps extends MirrorDeps {
   readonly source: FactSource
 }
 
-/** Brings facts from the state here, and from here to the state. */
+/** Copies facts in both directions between this node and the shared state. */
 export class FactsMirror implements AsyncDisposable {
   readonly #deps: Defaulted<FactsMirrorDeps>
   readonly #mirror: Mirror
@@ -37,7 +37,7 @@ export class FactsMirror implements AsyncDisposable {
       changed: (key, current) => {
         if (current === undefined) return void this.#stored.delete(key)
         this.#stored.add(key)
-        // One that does not count is ignored there, whoever has written it.
+        // The source ignores an invalid fact, whoever wrote it.
         deps.source.learn([current.value]).catch((error: unknown) => {
           deps.logger.log('warn', 'fact not learned', { key, error: String(error) })
         })
@@ -46,12 +46,12 @@ export class FactsMirror implements AsyncDisposable {
     void this.#mirror.whole.then(() => this.publish())
   }
 
-  /** Something counts here that may not stand there yet. */
+  /** Writes the local facts that the state may lack. */
   publish(): void {
     this.#writing = this.#writing.then(() => this.#publishAll())
   }
 
-  /** Never rejects: what was not written is written with the next fact, or after the next start. */
+  /** Never rejects. A failed write is retried with the next fact, or after the next start. */
   async #publishAll(): Promise<void> {
     const { source, state, logger } = this.#deps
     const { signal } = this.#stopped
@@ -65,7 +65,7 @@ export class FactsMirror implements AsyncDisposable {
         this.#stored.add(key)
       } catch (error) {
         if (!signal.aborted) logger.log('debug', 'fact not shared', { key, error: String(error) })
-        // One that is refused says nothing of the next; whatever else fails would fail for all.
+        // A denial concerns only this fact. Any other error would also hit the rest.
         if (!(error instanceof KeyValueDeniedError)) return
       }
     }

@@ -1,4 +1,4 @@
-/** How a group begins: the first of a network, or one with the state of a backup. */
+/** Bootstraps a Raft group: a network's first, or one that starts from a backup. */
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { lockFolder, makeFolders, syncFolder } from '@mycelium/disk'
@@ -12,23 +12,23 @@ import { findGroup, generationOf, type GroupName, newGroupName } from './group.t
 import { encodeCommand } from './wire.ts'
 
 export interface FoundInit {
-  /** Where the node keeps its part: see {@link PrimaryInit}. */
+  /** The directory of the node's replica. See {@link PrimaryInit}. */
   readonly folder: string
   /** The first member, and only voter. */
   readonly self: NodeId
 }
 
-/** A folder with this name was never finished. */
+/** The name of a group's directory until it is complete. */
 const UNFINISHED = 'unfinished'
 
-/** Where a new log begins. */
+/** The position at which a new log starts. */
 const START = { term: 1, index: 1 } as const
 
 /**
- * Makes the first group of a network: once, by its founder, when it is created. Afterwards a node
- * whose folder is gone never makes one by itself, for that would be a second truth.
+ * Creates a network's first group. The founding node calls it once. A node that later loses its
+ * directory never creates a group by itself, because that would split the state.
  *
- * @throws {PrimaryExistsError} `ERR_SPORES_EXISTS` the folder holds one already
+ * @throws {PrimaryExistsError} `ERR_SPORES_EXISTS` if the directory already holds one
  */
 export async function foundGroup(
   deps: { readonly random?: Random },
@@ -43,21 +43,21 @@ export async function foundGroup(
 }
 
 /**
- * Makes a group of this node alone with a state from elsewhere, after a majority was lost for good.
- * It takes the place of every older group; what those had acknowledged and this state lacks is
- * gone. Epochs of leases and ids go on above all that were ever given.
+ * Creates a group of this node alone from a given state, after a permanent loss of quorum. It
+ * supersedes every older group, and whatever those acknowledged beyond this state is lost. Fencing
+ * epochs and ids continue above all that were ever issued.
  *
- * @param init - `state`: as {@link Primary.capture} gives it; `generation`: above that of it;
- *   {@link newGeneration} keeps two restores apart
- * @throws {SporesWireError} `ERR_SPORES_WIRE` the state is cut off or changed
- * @throws {RangeError} there is no higher generation
+ * @param init - `state` is from {@link Primary.capture}. `generation` should exceed the state's;
+ * {@link newGeneration} keeps two restores apart.
+ * @throws {SporesWireError} `ERR_SPORES_WIRE` if the state is truncated or altered
+ * @throws {RangeError} if there is no higher generation
  */
 export async function restoreGroup(
   deps: { readonly random?: Random },
   init: FoundInit & { readonly state: Uint8Array; readonly generation: number },
 ): Promise<{ readonly group: GroupName; readonly revision: Revision }> {
   const { folder, self, state: data, generation } = init
-  // Refused here rather than at the first start. To Raft no bytes are the state before all entries.
+  // Reject it now, not at the first start, where Raft would take no bytes for the empty state.
   if (data.length === 0) throw new SporesWireError('a captured state has bytes, this one has none')
   const state = new PrimaryState()
   state.restore(data)
@@ -79,12 +79,12 @@ function checkGeneration(generation: number): number {
 }
 
 /**
- * All that this node's own log holds, also what it does not know to be committed: for {@link
- * restoreGroup}, when no backup is at hand. What only others had is not in it. No daemon may be at
- * work.
+ * Returns the state in this node's own log, including entries not known to be committed. It is for
+ * {@link restoreGroup} when there is no backup, and lacks what only other nodes had. The daemon
+ * must be stopped.
  *
- * @returns as {@link Primary.capture} gives it
- * @throws {NotKeeperError} `ERR_SPORES_NOT_KEEPER` there is none
+ * @returns the state in the format of {@link Primary.capture}
+ * @throws {NotKeeperError} `ERR_SPORES_NOT_KEEPER` if the node has no replica
  */
 export async function readOwnState(folder: string): Promise<Uint8Array> {
   const group = await findGroup(folder)
@@ -92,7 +92,7 @@ export async function readOwnState(folder: string): Promise<Uint8Array> {
   await using log = await openDiskLog({ folder: join(folder, group) })
   const { storage } = log
   const snapshot = storage.snapshot()
-  // A newcomer that nobody has sent anything: no state is not an empty state.
+  // A new replica that has received nothing has no state, which differs from an empty state.
   if (snapshot === undefined) throw new NotKeeperError()
   const state = new PrimaryState()
   state.restore(snapshot.data)
@@ -103,7 +103,9 @@ export async function readOwnState(folder: string): Promise<Uint8Array> {
   return Buffer.concat([...state.capture()])
 }
 
-/** Two that make a group in one folder would find each other's unfinished one. */
+/**
+ * Runs `work` under a directory lock, so that two bootstraps do not share the unfinished directory.
+ */
 async function alone<T>(folder: string, work: () => Promise<T>): Promise<T> {
   await makeFolders(folder)
   const release = await lockFolder(folder, 'mycelium-spores-founding')
@@ -115,7 +117,7 @@ async function alone<T>(folder: string, work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Whole or not at all: made beside, then given its name. */
+/** Creates a group atomically: it is written under a temporary name and then renamed. */
 async function begin(
   { random = createSystemRandom() }: { readonly random?: Random },
   init: FoundInit & {

@@ -1,7 +1,7 @@
 /**
- * Groups of members that keep one state. A restore after the loss of a majority begins another
- * group, of a higher generation, and whoever still belongs to a lower one leaves it. A member keeps
- * each group in a folder that bears its name, so that nothing of one ever meets another.
+ * The names and directories of Raft groups. A restore after a loss of quorum starts a group of a
+ * higher generation, and members of lower ones leave theirs. Each group has its own directory,
+ * named after it, so that their data never mixes.
  */
 import { readdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -11,10 +11,10 @@ import { GENERATION_MAX } from './constants.ts'
 
 const NAME = /^(0|[1-9][0-9]{0,9})\.([0-9a-f]{16})$/
 const ID_BYTES = 8
-/** Behind the name of a group: a log of it that is used no more. */
+/** The suffix of a log directory that has been moved aside. */
 const ASIDE = /\.aside-[0-9a-f]+$/
 
-/** `<generation>.<16 hexadecimal digits>` */
+/** A group's name: `<generation>.<16 hexadecimal digits>`. */
 export type GroupName = string
 
 export function newGroupName(random: Random, generation: number): GroupName {
@@ -22,11 +22,11 @@ export function newGroupName(random: Random, generation: number): GroupName {
 }
 
 /**
- * For a restore: seconds since 1970, the lowest eight bits at random. So two restores that know
- * nothing of each other hardly ever share a floor of epochs, even if made at one moment; and those
- * more than 256 s apart are in order.
+ * Returns the generation for a restore: the Unix time in seconds, with the lowest eight bits
+ * random. So two independent restores rarely share an epoch floor, even if simultaneous, and those
+ * more than 256 s apart are ordered.
  *
- * @param nowMs - since 1970
+ * @param nowMs - the Unix time in milliseconds
  */
 export function newGeneration(random: Random, nowMs: number): number {
   const seconds = Math.floor(nowMs / 1_000)
@@ -34,13 +34,15 @@ export function newGeneration(random: Random, nowMs: number): number {
   return Math.min(seconds - (seconds % 256) + low, GENERATION_MAX)
 }
 
-/** `undefined`: it is no name of a group. */
+/** Returns a group's generation, or `undefined` if the name is invalid. */
 export function generationOf(name: GroupName): number | undefined {
   const generation = Number(NAME.exec(name)?.[1])
   return generation <= GENERATION_MAX ? generation : undefined
 }
 
-/** Does `one` take the place of `other`? Of two of one generation the greater name, everywhere. */
+/**
+ * Returns whether `one` replaces `other`. Within a generation, the greater name wins on every node.
+ */
 export function supersedes(one: GroupName, other: GroupName): boolean {
   const [ours, theirs] = [generationOf(one), generationOf(other)]
   if (ours === undefined) return false
@@ -49,8 +51,8 @@ export function supersedes(one: GroupName, other: GroupName): boolean {
 }
 
 /**
- * Whether the log of a group is gone. An open log does not notice: it goes on writing to files that
- * no restart would find.
+ * Returns whether a group's log files are gone. An open log does not notice, and keeps writing to
+ * files that no restart would find.
  */
 export async function isLogMissing(folder: string, group: GroupName): Promise<boolean> {
   return await readdir(join(folder, group)).then(
@@ -59,7 +61,10 @@ export async function isLogMissing(folder: string, group: GroupName): Promise<bo
   )
 }
 
-/** Makes room for a new log of a group, durably. @returns where the old one lies */
+/**
+ * Durably moves a group's log aside, to make room for a new one.
+ * @returns the old log's new path
+ */
 export async function putAside(
   { random }: { readonly random: Random },
   { folder, group }: { readonly folder: string; readonly group: GroupName },
@@ -67,7 +72,7 @@ export async function putAside(
   const path = join(folder, group)
   const aside = `${path}.aside-${Buffer.from(random.bytes(ID_BYTES)).toString('hex')}`
   await rename(path, aside).catch((error: NodeJS.ErrnoException) => {
-    // An attempt before has moved it, and failed to make that durable.
+    // An earlier attempt moved it, but failed to make that durable.
     if (error.code !== 'ENOENT') throw error
   })
   await syncFolder(folder)
@@ -75,8 +80,8 @@ export async function putAside(
 }
 
 /**
- * The newest group that is kept in a folder, also if its log was put aside; those before it stay
- * until somebody removes them.
+ * Returns the newest group in a directory, even if its log was moved aside. Older groups stay until
+ * an operator deletes them.
  */
 export async function findGroup(folder: string): Promise<GroupName | undefined> {
   const names = await readdir(folder).catch((error: NodeJS.ErrnoException) => {

@@ -1,6 +1,6 @@
 /**
- * What a network knows: a replicated key-value state with watches and leases, and who may change
- * it.
+ * The shared state of a network: a replicated key-value store with watches, leases and a write
+ * policy. In names, "Primary" means this shared state and "place" means a witness.
  *
  * @packageDocumentation
  */

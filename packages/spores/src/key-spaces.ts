@@ -1,4 +1,4 @@
-/** Key spaces as a keeper offers them: changed through the leader, read from its own copy. */
+/** The key space API of a replica. Changes go through the leader, and reads use the local state. */
 import { type Clock, KeyValueUnavailableError, type NodeId, type Random } from '@mycelium/interface'
 import type { GroupClient } from './client/primary-client.ts'
 import { CALL_TIMEOUT_MS, SEARCH_EVERY_MS } from './constants.ts'
@@ -16,40 +16,51 @@ import type { Replica } from './replica.ts'
 import { SpaceChanges } from './space-changes.ts'
 
 export interface SpaceReadOptions {
-  /** As this node has it, also without a majority, once it has caught up. @default false */
+  /**
+   * Reads the local state without a quorum, once this node has caught up once.
+   * @default false
+   */
   readonly isStale?: boolean
 }
 
-/** Is called while the state is applied: must not throw, and only read `view`. */
+/** Callbacks that run while the state is applied. They must not throw, and may only read `view`. */
 export interface SpaceListener {
-  /** Perhaps there are new revisions. */
+  /** Called when there may be new revisions. */
   changed(): void
-  /** What stood before this revision is about to be forgotten. */
+  /** Called just before the history before this revision is discarded. */
   forgets(revision: number): void
 }
 
 /**
- * One key space, on a node that holds a copy of the state. Calls reject `ERR_KV_UNAVAILABLE` after
- * 10 s, and changes also `ERR_KV_OUTCOME_UNKNOWN` and `ERR_KV_TOO_LARGE`.
+ * One key space, on a node that is a replica. Calls reject with `ERR_KV_UNAVAILABLE` after 10 s.
+ * Changes may also reject with `ERR_KV_OUTCOME_UNKNOWN` and `ERR_KV_TOO_LARGE`.
  */
 export interface KeySpace {
-  /** As it is here now. */
+  /** The current local state of the space. */
   readonly view: SpaceView
-  /** Who leads the state, as far as this node knows. */
+  /** The leader and term, as far as this node knows. */
   readonly leadership: { readonly leader: NodeId | undefined; readonly term: number }
-  /** Resolves when {@link view} holds all that was acknowledged anywhere before the call. */
+  /**
+   * Resolves when {@link view} includes everything that was acknowledged anywhere before the call.
+   */
   catchUp(options?: SpaceReadOptions): Promise<void>
-  /** Executes it at most once; {@link view} holds it then. What only reads is not logged. */
+  /** Executes a change at most once, after which {@link view} includes it. Reads bypass the log. */
   execute(
     change: Exclude<SpaceChange, { readonly type: 'expire' }>,
     options?: SpaceReadOptions,
   ): Promise<SpaceOutcome>
-  /** As the leader counts it. `undefined`: there is no such lease, or it is ending. */
+  /**
+   * Returns a lease's TTL and remaining time at the leader, or `undefined` if it is absent or
+   * expiring.
+   */
   timeOf(
     lease: bigint,
     options: { readonly isRenewal: boolean },
   ): Promise<{ readonly ttlSeconds: number; readonly leftMs: number } | undefined>
-  /** @returns its end */
+  /**
+   * Adds a listener.
+   * @returns a function that removes it
+   */
   listen(listener: SpaceListener): () => void
 }
 
@@ -58,7 +69,7 @@ export interface KeySpacesDeps {
   readonly random: Random
   readonly client: Pick<GroupClient, 'ask' | 'execute'>
   keeper(): Replica | undefined
-  /** In a message of its own: an older version refuses all that travels with it. */
+  /** Sends a request in its own message, because an older version would reject the whole batch. */
   askAlone(node: NodeId, request: PrimaryRequest): Promise<PrimaryAnswer | undefined>
 }
 
@@ -110,7 +121,7 @@ export class KeySpaces implements SpacesObserver {
     }
   }
 
-  // ---- what the state tells
+  // ---- events from the state
 
   isAwaited(ticket: number): boolean {
     return this.#changes.has(ticket)
@@ -125,12 +136,12 @@ export class KeySpaces implements SpacesObserver {
     for (const listener of this.#listeners.get(space) ?? []) listener.forgets(revision)
   }
 
-  /** A snapshot has replaced the state. */
+  /** Handles the replacement of the state by a snapshot. */
   restored(): void {
     for (const listeners of this.#listeners.values()) for (const one of listeners) one.changed()
   }
 
-  // ---- asking
+  // ---- requests
 
   get #isOpen(): boolean {
     return this.#deps.keeper()?.state.spaces !== undefined

@@ -1,9 +1,12 @@
-/** What a node that keeps the state says to itself, where others need a transport. */
+/** A loopback between a replica's own lease client and lease server, in place of a transport. */
 export class LeaseLoop {
   #client: ((message: Uint8Array) => void) | undefined
   #server: ((message: Uint8Array) => void) | undefined
 
-  /** Hears what the server of this node says. @returns its end */
+  /**
+   * Receives the messages of this node's server.
+   * @returns a function that stops listening
+   */
   listenAsClient(listener: (message: Uint8Array) => void): () => void {
     this.#client = listener
     return () => {
@@ -11,7 +14,10 @@ export class LeaseLoop {
     }
   }
 
-  /** Hears what the client of this node says. @returns its end */
+  /**
+   * Receives the messages of this node's client.
+   * @returns a function that stops listening
+   */
   listenAsServer(listener: (message: Uint8Array) => void): () => void {
     this.#server = listener
     return () => {
@@ -19,14 +25,20 @@ export class LeaseLoop {
     }
   }
 
-  /** Arrives in a later microtask. @returns false: nobody hears it */
+  /**
+   * Delivers a message in a later microtask.
+   * @returns false if nobody is listening
+   */
   toClient(message: Uint8Array): boolean {
     if (this.#client === undefined) return false
     queueMicrotask(() => this.#client?.(message))
     return true
   }
 
-  /** Arrives in a later microtask. @returns false: nobody hears it */
+  /**
+   * Delivers a message in a later microtask.
+   * @returns false if nobody is listening
+   */
   toServer(message: Uint8Array): boolean {
     if (this.#server === undefined) return false
     queueMicrotask(() => this.#server?.(message))

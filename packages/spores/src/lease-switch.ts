@@ -14,34 +14,34 @@ export interface LeaseSwitchDeps {
   readonly clock: Clock
   readonly logger?: Logger
   readonly transport: LeaseTransport
-  /** For the client of this node. */
+  /** The loopback to this node's own client. */
   readonly loop?: LeaseLoop
   readonly server: {
     leaseFrame(from: NodeId, frame: LeaseClientFrame, now: MonotonicMs): void
-    /** Nothing that this node asked is waited for any more. */
+    /** Drops all pending requests of this node. */
     gone(node: NodeId, now: MonotonicMs): void
-    /** Who leads, as far as this member knows. */
+    /** The leader, as far as this replica knows. */
     readonly leader?: NodeId | undefined
   }
 }
 
-/** A node that said hello lately. */
+/** A node that recently sent a hello. */
 interface Client {
   link: number
   beat: number
-  /** Frames of the link. */
+  /** The counts of frames on the link. */
   received: number
   sent: number
   heardAt: MonotonicMs
 }
 
 /**
- * One member's end of the links of lease clients: lets frames through while it is in charge, and
- * tells clients when that begins and ends.
+ * A replica's end of the lease clients' links. It passes frames on while the replica grants leases,
+ * and tells clients when that starts and stops.
  */
 export class LeaseSwitch {
   readonly #deps: LeaseSwitchDeps
-  /** Who was heard last stands last. */
+  /** The clients, with the most recently heard last. */
   readonly #clients = new Map<NodeId, Client>()
   readonly #ended = new AbortController()
   readonly #endLoop: (() => void) | undefined
@@ -59,7 +59,7 @@ export class LeaseSwitch {
     this.#endLoop = loop?.listenAsServer((message) => this.#receive(transport.self, message))
   }
 
-  /** This member begins to grant leases, or grants no more. */
+  /** Tells the clients that this replica has started or stopped granting leases. */
   inCharge(isInCharge: boolean): void {
     if (isInCharge === this.#isInCharge) return
     this.#isInCharge = isInCharge
@@ -71,16 +71,16 @@ export class LeaseSwitch {
     }
   }
 
-  /** An answer to a client; lost if there is no link to it. */
+  /** Sends a reply to a client. It is dropped if there is no link. */
   reply(to: NodeId, frame: LeaseServerFrame): void {
     const client = this.#clients.get(to)
     if (client === undefined || !this.#isInCharge) return
-    // Counted whether it leaves or not: so the client notices.
+    // Count it even if sending fails, so that the client notices the loss.
     client.sent++
     this.#send(to, { type: 'server', link: client.link, frame })
   }
 
-  /** Idempotent. */
+  /** Stops serving clients. Idempotent. */
   stop(): void {
     this.inCharge(false)
     this.#ended.abort()
@@ -131,13 +131,13 @@ export class LeaseSwitch {
       return
     }
     const client = this.#clients.get(from)
-    // Of a life that is over, or unknown here: its next hello will tell.
+    // The frame is from an old or unknown link. The client's next hello sorts that out.
     if (client?.link !== link) return
     client.received++
     this.#deps.server.leaseFrame(from, frame, this.#deps.clock.now())
   }
 
-  /** One that is silent makes room. False: all are there. */
+  /** Evicts a silent client if the table is full. Returns false if none is silent. */
   #makeRoom(now: MonotonicMs): boolean {
     if (this.#clients.size < LEASE_CLIENTS_MAX) return true
     const [oldest] = this.#clients
@@ -151,7 +151,7 @@ export class LeaseSwitch {
     if (this.#isInCharge) this.#deps.server.gone(node, this.#deps.clock.now())
   }
 
-  /** Looks for silent ones as long as there is anybody. */
+  /** Schedules the eviction of silent clients, as long as there are any clients. */
   #arm(): void {
     const [oldest] = this.#clients.values()
     if (this.#cancelTimer !== undefined || oldest === undefined) return
@@ -177,7 +177,7 @@ export class LeaseSwitch {
     this.#send(to, isOther ? { type: 'elsewhere', leader } : { type: 'elsewhere' })
   }
 
-  /** Best effort: what is lost is noticed by the counts. */
+  /** Sends on a best-effort basis. The frame counts reveal losses. */
   #send(to: NodeId, message: LeaseServerMessage): void {
     const { transport, loop } = this.#deps
     const bytes = encodeLeaseMessage(message)

@@ -1,7 +1,6 @@
 /**
- * Messages of the protocol `primary-leases`, between a node that holds or watches fencing leases
- * and the members of the Primary Spore. One-way, small, best effort: each side tells now and then
- * how much came, so that what got lost is noticed.
+ * The messages of the `primary-leases` protocol, between replicas and a node that holds or watches
+ * fencing leases. They are small, one-way and best effort. Periodic frame counts reveal losses.
  */
 import type { NodeId } from '@mycelium/interface'
 import {
@@ -17,20 +16,20 @@ import { ByteReader, ByteWriter, WireError } from '@mycelium/raft/core'
 import { MEMBER_NAME_BYTES_MAX } from './constants.ts'
 import { SporesWireError } from './errors.ts'
 
-/** A frame, and what stands before it. */
+/** The maximum size of a message: a frame plus its header. */
 export const LEASE_MESSAGE_BYTES_MAX: number = LEASE_FRAME_BYTES_MAX + 32
 
-/** What a client says. `link`: one life of its connection with the leader; each begins anew. */
+/** A client's message. `link` identifies one session with the leader; each starts from scratch. */
 export type LeaseClientMessage =
-  /** Wants a link, or shows that it still has it. `beat` grows, and stands in the answer. */
+  /** Requests a link or keeps it alive. `beat` increases, and the response echoes it. */
   | { readonly type: 'hello'; readonly link: number; readonly beat: number }
   | { readonly type: 'client'; readonly link: number; readonly frame: LeaseClientFrame }
 
-/** What a member says. */
+/** A replica's message. */
 export type LeaseServerMessage =
   /**
-   * It grants leases: the link is up, and so many frames of it came and were sent. Also unasked,
-   * when it begins to.
+   * The replica grants leases, so the link is up, with these frame counts. It is also sent unasked
+   * when the replica starts granting.
    */
   | {
       readonly type: 'welcome'
@@ -39,23 +38,25 @@ export type LeaseServerMessage =
       readonly received: number
       readonly sent: number
     }
-  /** It grants none, or no more. */
+  /** The replica does not grant leases, or has stopped. */
   | { readonly type: 'elsewhere'; readonly leader?: NodeId }
   | { readonly type: 'server'; readonly link: number; readonly frame: LeaseServerFrame }
 
 export type LeaseMessage = LeaseClientMessage | LeaseServerMessage
 
-/** Never used for something else: append only. */
+/** The indexes are on the wire: append only. */
 const TYPES = ['hello', 'welcome', 'elsewhere', 'client', 'server'] as const
 const NAME_BOUNDS = { min: 1, max: MEMBER_NAME_BYTES_MAX } as const
 
-/** What a node that is client and member need not read twice. */
+/**
+ * Returns whether a message is for the client, so that a node with both roles decodes it only once.
+ */
 export function isForLeaseClient(bytes: Uint8Array): boolean {
   const type = TYPES[bytes[0] ?? TYPES.length]
   return type === 'welcome' || type === 'elsewhere' || type === 'server'
 }
 
-/** @throws {RangeError} something is out of its bounds */
+/** @throws {RangeError} if a field is out of bounds */
 export function encodeLeaseMessage(message: LeaseMessage): Uint8Array {
   const writer = new ByteWriter()
   writer.number(TYPES.indexOf(message.type))
@@ -86,10 +87,10 @@ export function encodeLeaseMessage(message: LeaseMessage): Uint8Array {
 }
 
 /**
- * Values are its own, none of them a view of `bytes`.
+ * Decodes a message. The result shares no memory with `bytes`.
  *
  * @throws {SporesWireError} `ERR_SPORES_WIRE`
- * @throws {LeaseFrameError} `ERR_LEASE_FRAME`: it carries a frame that is none
+ * @throws {LeaseFrameError} `ERR_LEASE_FRAME` if it carries an invalid frame
  */
 export function decodeLeaseMessage(bytes: Uint8Array): LeaseMessage {
   try {

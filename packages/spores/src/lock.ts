@@ -1,16 +1,20 @@
 import type { AbortOptions, FencingEpoch, FencingLease, FencingLeases } from '@mycelium/interface'
 
-/** Renewed at a third of it, a lease outlives several elections of 1 to 2 s. */
+/** The default TTL. Renewed after a third of it, a lease survives several elections of 1 to 2 s. */
 const LOCK_TTL_MS = 10_000
 
-/** `signal` ends the waiting, and is handed on to the work. */
+/** The options of a lock. `signal` cancels the wait, and is passed on to the work. */
 export interface LockOptions extends AbortOptions {
   /**
-   * 100..60_000 ms. Longer bears longer outages; shorter frees the lock of a dead holder sooner.
+   * The TTL, 100 to 60_000 ms. A longer one tolerates longer outages; a shorter one frees a failed
+   * holder's lock sooner.
    * @default 10_000
    */
   readonly ttlMs?: number
-  /** False: rejects `ERR_LEASE_HELD` while another holds it. @default true */
+  /**
+   * If false, the call rejects with `ERR_LEASE_HELD` while another holds the lock.
+   * @default true
+   */
   readonly wait?: boolean
 }
 
@@ -18,8 +22,8 @@ export interface HeldLock {
   /** Aborts when the lease ends, the caller aborts, or the work has settled. */
   readonly signal: AbortSignal
   /**
-   * The fencing token: above that of every holder before. A process that was paused hears of
-   * `signal` too late, so what the lock protects should refuse a lower one than it has seen.
+   * The fencing token, which is higher than that of every earlier holder. A paused process sees
+   * `signal` too late, so the protected resource should reject a token lower than one it has seen.
    */
   readonly epoch: FencingEpoch
 }
@@ -46,12 +50,12 @@ export async function withLock<T>(
   }
 }
 
-/** Rejects if it was lost before, also where no timer has had the chance to say so. */
+/** Releases a lease. Rejects if it was lost earlier, even if no timer has reported that yet. */
 async function release(lease: FencingLease): Promise<void> {
   try {
     await lease.release()
   } catch (error) {
-    // Otherwise it was held to the end of the work, and runs out by itself.
+    // After any other error, the lease was held throughout the work and expires by itself.
     if ((error as { readonly code?: unknown }).code === 'ERR_LEASE_LOST') throw error
   } finally {
     await lease[Symbol.asyncDispose]()

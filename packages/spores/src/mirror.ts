@@ -1,4 +1,4 @@
-/** What stands under a prefix of a shared state, kept up to date here. */
+/** Follows the keys under a prefix of a shared state. */
 import {
   type Clock,
   type Defaulted,
@@ -20,18 +20,18 @@ export interface MirrorDeps {
 
 export interface MirrorInit {
   readonly prefix: string
-  /** A key has another value, or none any more. Told for every key that there is at the start. */
+  /** Called when a key changes or is deleted, and at the start for every existing key. */
   changed(key: string, current: KeyValue | undefined): void
 }
 
 /**
- * Reads the prefix, then follows it; after a failure, or when it has fallen too far behind, it
- * reads again and tells only what differs. Begins at once, ends with `stop`.
+ * Reads a prefix and then watches it. After a failure, or when it falls too far behind, it reads
+ * again and reports only the differences. It starts at once and runs until `stop`.
  */
 export class Mirror implements AsyncDisposable {
   readonly #deps: MirrorDeps
   readonly #init: MirrorInit
-  /** Modified at which revision. */
+  /** The last known modification revision of each key. */
   readonly #known = new Map<string, Revision>()
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
@@ -43,7 +43,7 @@ export class Mirror implements AsyncDisposable {
     this.#running = this.#run()
   }
 
-  /** Resolves when everything that there was has been told once. */
+  /** Resolves when the initial keys have all been reported. */
   get whole(): Promise<void> {
     return this.#read.promise
   }
@@ -78,7 +78,7 @@ export class Mirror implements AsyncDisposable {
     const seen = new Set<string>()
     let revision: Revision | undefined
     for (let range: KeyRange = { prefix: this.#init.prefix }; ;) {
-      // All pages of one moment.
+      // Read all pages at one revision.
       const page = await this.#deps.state.range(range, {
         signal,
         ...(revision !== undefined && { revision }),

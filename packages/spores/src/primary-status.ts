@@ -6,32 +6,36 @@ import { addressOf, isThird } from './core/witness-names.ts'
 import type { GroupName } from './group.ts'
 import type { Replica } from './replica.ts'
 
-/** Where this node stands. */
+/** This node's view of the shared state and of its own role. */
 export interface PrimaryStatus {
   /**
-   * `client`: it keeps nothing. `searching`: it knows no group yet. `waiting`: it has offered
-   * itself, and is no member yet. `member`. `removed`: an operator wants it so; it asks others.
-   * `failed`: its disk takes nothing, or its log is damaged and no other node leads.
+   * The node's role:
+   * - `client`: it is no replica.
+   * - `searching`: it knows no group yet.
+   * - `waiting`: it has offered itself and is no member yet.
+   * - `member`: it is a voter or learner.
+   * - `removed`: an operator removed it, and it acts as a client.
+   * - `failed`: its disk accepts no writes, or its log is damaged and no other node leads.
    */
   readonly phase: 'client' | 'searching' | 'waiting' | 'member' | 'removed' | 'failed'
   readonly group?: GroupName
   readonly leader?: NodeId
   readonly isLeader: boolean
-  /** Of what this member has applied; absent where it keeps nothing. */
+  /** The group as this replica has applied it. Absent if the node is no replica. */
   readonly view?: MembersView
-  /** Of two keepers with a place: what may die now, and why not more. */
+  /** For two replicas with a witness, which may fail now and what limits that. */
   readonly pair?: PairStanding
-  /** Ids of the places that have a third voter, if any: two while one replaces the other. */
+  /** The ids of the witnesses that vote, if any. There are two while one replaces the other. */
   readonly votingPlaces?: readonly string[]
-  /** Its log has stored nothing for 5 s (`hung`), or was deleted while it ran (`missing`). */
+  /** Set if the log has stored nothing for 5 s (`hung`), or was deleted while open (`missing`). */
   readonly logFault?: 'hung' | 'missing'
-  /** Why it has failed. */
+  /** The cause of the phase `failed`. */
   readonly error?: Error
-  /** In words, for people. */
+  /** A summary for people. */
   readonly message: string
 }
 
-/** Of a node whose keeper runs. */
+/** Returns the status of a node whose replica is running. */
 export function statusOf(keeper: Replica): PrimaryStatus {
   const view = keeper.view()
   const isMember = view.members.some(({ raftId }) => raftId === keeper.raft.id)

@@ -1,4 +1,4 @@
-/** The Primary Spore as one node has it: a client always, and a part in keeping it if it may. */
+/** One node's access to the shared state: always a client, and a replica if it has a directory. */
 import { join } from 'node:path'
 import { makeFolders } from '@mycelium/disk'
 import {
@@ -46,41 +46,46 @@ import { createSimpleCalls, type SimpleCalls } from './simple-calls.ts'
 import { type Marks, openMarks } from './witness/marks.ts'
 import { decodeAnswers, decodeRequests, encodeAnswers, encodeRequests } from './wire.ts'
 
+/** One node's handle on the shared state (the "Primary Spore"). */
 export interface Primary extends Startable {
   readonly state: KeyValueState
   readonly leases: PrimaryLeases
   /**
-   * Resolves when `state` and `leases` answer, however long it takes until this node is connected
-   * and a majority has a leader: until then their calls wait only for so long. Rejects with
-   * `signal.reason`, or `ERR_KV_CLOSED` or `ERR_LEASE_CLOSED` when the node is stopped.
+   * Resolves when `state` and `leases` respond. Unlike their own calls, it waits without a timeout
+   * until this node is connected and a majority has a leader. Rejects with `signal.reason`, or with
+   * `ERR_KV_CLOSED` or `ERR_LEASE_CLOSED` when the node is stopped.
    */
   ready(options?: AbortOptions): Promise<void>
   status(): PrimaryStatus
   /**
-   * Both machines try the place of the third voter now, for `status`, which otherwise learns within
-   * 20 s that it is away and within an hour that it is full or a copy. Resolves within 2.5 s.
+   * Has both machines test the witness now, to update `status`. Otherwise an unreachable witness is
+   * noticed within 20 s, and a full or copied one within an hour. Resolves within 2.5 s.
    */
   checkPlace?(): Promise<void>
-  /** As the leader sees it. Rejects `ERR_KV_UNAVAILABLE`. */
+  /** Returns the members as the leader sees them. Rejects with `ERR_KV_UNAVAILABLE`. */
   members(options?: AbortOptions): Promise<MembersView>
   /**
-   * Writes down what an operator wants of a node; the leader carries it out as soon as it can.
+   * Records an operator's membership change, which the leader applies as soon as it can.
    *
-   * @throws {PrimaryRefusedError} `ERR_SPORES_REFUSED` it makes no sense, or is not allowed
+   * @throws {PrimaryRefusedError} `ERR_SPORES_REFUSED` if it is invalid or not allowed
    */
   changeMembers(change: MembersChange, options?: AbortOptions): Promise<void>
   /**
-   * Everything that was acknowledged before this call, for {@link packBackup}. Of keepers only.
-   * Rejects `ERR_KV_UNAVAILABLE` without a majority.
+   * Captures everything that was acknowledged before this call, for {@link packBackup}. It works
+   * only on a replica, and rejects with `ERR_KV_UNAVAILABLE` without a quorum.
    */
   capture(): Promise<Iterable<Uint8Array>>
 }
 
 export interface WithKeySpaces {
-  /** Comes into being with its first change. @param name - 1 to 64 bytes */
+  /**
+   * Returns a key space, which its first change creates.
+   * @param name - 1 to 64 bytes
+   */
   keySpace(name: string): KeySpace
 }
 
+/** Creates this node's handle on the shared state. Call `start` before using it. */
 export function createPrimary(
   deps: Defaulted<Omit<PrimaryDeps, 'logger'>> & { readonly logger?: Logger },
   init: PrimaryInit = {},
@@ -96,22 +101,22 @@ class NodePrimary implements Primary {
   readonly #client: GroupClient
   readonly #spaces: KeySpaces
   readonly #leases: PrimaryLeases
-  /** Between the client and the server of leases of this node. */
+  /** Connects this node's lease client to its own lease server. */
   readonly #loop: LeaseLoop = new LeaseLoop()
   readonly #startedAt: number
   readonly #stopped = new AbortController()
   #keeper: Replica | undefined
   #log: DiskLog | undefined
   #marks: (Marks & AsyncDisposable) | undefined
-  /** What has ended its keeper. */
+  /** The error that stopped the replica. */
   #failure: Error | undefined
-  /** Why no log could be opened, which is tried again. */
+  /** Why the log could not be opened. Opening is retried. */
   #obstacle: Error | undefined
-  /** Whose log here cannot be read. */
+  /** The group whose local log is unreadable. */
   #damaged: GroupName | undefined
-  /** The files of the open log were deleted, or their disk was unmounted. */
+  /** True if the open log's files were deleted, or their disk was unmounted. */
   #isLogMissing = false
-  /** One at a time: finding a group, leaving one. */
+  /** Serializes joining and leaving groups. */
   #working: Promise<void> = Promise.resolve()
   #cancelTimer = (): void => {}
   #unhandle = (): void => {}
@@ -184,7 +189,7 @@ class NodePrimary implements Primary {
     await this.#leases.ready(options)
   }
 
-  /** A watch tells from where on it sees changes, once somebody knows. */
+  /** Waits for the first batch of a watch, which arrives once there is a leader. */
   async #stateAnswers(options: AbortOptions): Promise<void> {
     for await (const _ of this.#client.watch(NOTHING, options)) return
     throw new KeyValueClosedError()
@@ -204,7 +209,7 @@ class NodePrimary implements Primary {
     await this.stop()
   }
 
-  // ---- keeping
+  // ---- the replica
 
   async #openNewest(folder: string): Promise<void> {
     const group = await findGroup(folder)
@@ -264,7 +269,7 @@ class NodePrimary implements Primary {
     logger.log('info', 'keeps the Primary Spore', { group, raftId: keeper.raft.id })
   }
 
-  /** It asks others from now on, as a node without a disk does. */
+  /** Marks the replica as failed. From now on the node is only a client. */
   #fail(error: Error): void {
     const { logger } = this.#deps
     this.#failure = error
@@ -272,7 +277,7 @@ class NodePrimary implements Primary {
     this.#cancelTimer()
   }
 
-  /** A new log has a new name in Raft: of that, no vote and no entry can be forgotten. */
+  /** Replaces the log. The new one has a new Raft id, which has no votes or entries to forget. */
   async #beginAnew(folder: string, group: GroupName): Promise<void> {
     await this.#putAside(folder, group, 'it is older than what this node has acknowledged')
     this.#failure = undefined
@@ -294,12 +299,12 @@ class NodePrimary implements Primary {
     await log?.[Symbol.asyncDispose]()
   }
 
-  /** It keeps nothing, and looks for no group. */
+  /** True if the node has stopped or failed, and so no longer searches for a group. */
   get #isOver(): boolean {
     return this.#stopped.signal.aborted || this.#failure !== undefined
   }
 
-  /** Looks for a group, or offers itself to the one it belongs to; again and again. */
+  /** Repeatedly searches for a group, or offers this replica to its own group. */
   #look(folder: string): void {
     if (this.#isOver) return
     const step = this.#working.then(() => this.#step(folder))
@@ -310,7 +315,8 @@ class NodePrimary implements Primary {
     void this.#working.then(() => {
       if (this.#isOver) return
       const { clock } = this.#deps
-      // A disk without room for a log is not filled four times a second.
+      // Retry slowly if the log cannot be opened, so that a full disk is not refilled four times a
+      // second.
       const isSearching = this.#damaged !== undefined || !(this.#keeper ?? this.#obstacle)
       const everyMs = isSearching ? SEARCH_EVERY_MS : ATTACH_EVERY_MS
       this.#cancelTimer = clock.schedule(clock.now() + everyMs, () => this.#look(folder))
@@ -320,7 +326,7 @@ class NodePrimary implements Primary {
   async #step(folder: string): Promise<void> {
     const { group, leader } = (await this.#viewOfPeer()) ?? {}
     if (this.#damaged !== undefined) {
-      // Until others go on without it, it may be all that is left of the state.
+      // Until others continue without it, the damaged log may be all that is left of the state.
       if (leader === undefined || leader === this.#deps.transports.primary.self) return
       if (group === undefined || supersedes(this.#damaged, group)) return
       await this.#putAside(folder, this.#damaged, 'it is damaged')
@@ -338,7 +344,7 @@ class NodePrimary implements Primary {
     if (this.#keeper !== undefined) await this.#attach(this.#keeper)
   }
 
-  /** What a member of another node says, one each time. */
+  /** Asks one random peer for its view of the group. */
   async #viewOfPeer(): Promise<MembersView | undefined> {
     const peers = this.#deps.transports.primary.peers()
     const peer = peers[this.#deps.random.below(Math.max(1, peers.length))]
@@ -359,7 +365,7 @@ class NodePrimary implements Primary {
           : decodeAnswers(await primary.request(peer, encodeRequests(requests), { signal })),
       )
     } catch {
-      return [] // another one, next time
+      return [] // the next attempt picks a peer again
     }
   }
 
@@ -381,9 +387,9 @@ class NodePrimary implements Primary {
     )
   }
 
-  // ---- asking
+  // ---- requests
 
-  /** Whoever is connected, the leader that this member knows of first. */
+  /** Returns the connected nodes, with the known leader first. */
   #nodes(): readonly NodeId[] {
     const { primary } = this.#deps.transports
     const leader = this.#keeper?.leader

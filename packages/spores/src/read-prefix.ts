@@ -6,7 +6,7 @@ import {
   type KeyValueState,
 } from '@mycelium/interface'
 
-/** All that stands under a prefix, page by page. Rejects as {@link KeyValueState.range}. */
+/** Reads all items under a prefix, page by page. Rejects as {@link KeyValueState.range} does. */
 export async function readPrefix(
   state: Pick<KeyValueState, 'range'>,
   prefix: string,

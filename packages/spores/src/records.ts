@@ -1,7 +1,7 @@
 /**
- * Records: what a member states in the shared state, signed by it together with the place where it
- * stands, so that nobody can invent one, move one, or show one of another network. Who acts on a
- * record verifies it; the leader does so before it is proposed.
+ * Signed records in the shared state. The writer signs the content together with its key and
+ * network, so that nobody can forge a record, move it, or replay one from another network. The
+ * leader verifies a record before proposing it, and so does everyone who acts on it.
  */
 import {
   type Crypto,
@@ -20,23 +20,26 @@ import { createSystemClock } from '@mycelium/interface/system'
 import { RECORD_BYTES_MAX } from './constants.ts'
 import { SporesRecordError } from './errors.ts'
 
-/** What a record says, by whom, and when: a newer one of a place replaces an older one. */
+/** A record's content, writer and time. At one key, a newer record replaces an older one. */
 export interface SignedRecord {
   readonly writer: NodeId
   readonly at: UnixMs
   readonly content: Uint8Array
 }
 
+/** The location that a record is signed for. */
 export interface RecordPlace {
   readonly network: NetworkId
-  /** Of the state. */
+  /** The key in the shared state. */
   readonly key: string
 }
 
 /**
- * @param at - by the writer's clock, in ms: never go back within one place
- * @returns what is to stand at the place
- * @throws {RangeError} the content is too long
+ * Signs a record.
+ *
+ * @param at - the writer's time in ms, which must never decrease for one key
+ * @returns the value to store at the key
+ * @throws {RangeError} if the content is too long
  */
 export function signRecord(
   signer: Signer,
@@ -54,10 +57,11 @@ export function signRecord(
 }
 
 /**
- * What writes a record of now. Times of one place never go back, whatever its writers' clocks say.
+ * Returns a mutation that writes a record with the current time. A key's times never decrease,
+ * whatever its writers' clocks say.
  *
  * @param after - the time of the record that it replaces
- * @throws {RangeError} the content is too long
+ * @throws {RangeError} if the content is too long
  */
 export function putRecord(
   { clock = createSystemClock(), signer }: { readonly clock?: Clock; readonly signer: Signer },
@@ -69,7 +73,11 @@ export function putRecord(
   return { type: 'put', key: place.key, value: signRecord(signer, place, { at, content }) }
 }
 
-/** @throws {SporesRecordError} `ERR_SPORES_RECORD`: it is none, or of another place */
+/**
+ * Verifies and decodes a record.
+ *
+ * @throws {SporesRecordError} `ERR_SPORES_RECORD` if it is invalid or signed for another key
+ */
 export function readRecord(
   crypto: Pick<Crypto, 'verify'>,
   place: RecordPlace,

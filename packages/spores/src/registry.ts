@@ -1,6 +1,6 @@
 /**
- * The registry of nodes and services: records that each node signs about itself, in the shared
- * state. Whoever reads one here has had it verified.
+ * The registry of nodes and services: records in the shared state that each node signs about
+ * itself. Everything that it returns has been verified.
  */
 import {
   type CborValue,
@@ -32,25 +32,25 @@ import { SporesRecordError } from './errors.ts'
 import { Mirror } from './mirror.ts'
 import { readRecord, signRecord } from './records.ts'
 
-/** What a node says of itself. */
+/** What a node announces about itself. */
 export interface NodeRecord {
-  /** Multiaddrs under which it is reached. */
+  /** The node's multiaddrs. */
   readonly addresses: readonly string[]
   readonly nodeType: string
   readonly roles: readonly string[]
-  /** Of the software. */
+  /** The software version. */
   readonly version: string
-  /** 0: not told. */
+  /** The number of CPU cores, or 0 if not announced. */
   readonly cores: number
   readonly memoryBytes: number
 }
 
-/** One instance of a service, as its node says. */
+/** One instance of a service, as its node announces it. */
 export interface ServiceRecord {
-  /** Where it is reached: multiaddrs or URLs. */
+  /** The instance's multiaddrs or URLs. */
   readonly endpoints: readonly string[]
   readonly version: string
-  /** What the instance can do, by names that those agree on who use the service. */
+  /** The instance's capabilities, under names that the service's users agree on. */
   readonly details?: ServiceDetails
 }
 
@@ -58,7 +58,7 @@ export type ServiceDetails = Readonly<Record<string, readonly string[]>>
 
 export interface KnownNode extends NodeRecord {
   readonly node: NodeId
-  /** By the clock of the node. */
+  /** When the record was written, by the node's clock. */
   readonly at: UnixMs
 }
 
@@ -80,13 +80,13 @@ export interface RegistryDeps {
 export interface RegistryInit {
   readonly self: NodeId
   readonly network: NetworkId
-  /** A record of a node came, changed or went. */
+  /** Called when a node's record is added, changed or deleted. */
   readonly onNode?: (node: NodeId, record: KnownNode | undefined) => void
 }
 
 const SERVICE_NAME = /^[a-z0-9][a-z0-9.-]{0,62}$/
 
-/** Records of all nodes and services, kept up to date from {@link KeyValueState}. */
+/** The records of all nodes and services, kept up to date from {@link KeyValueState}. */
 export class Registry implements AsyncDisposable {
   readonly #deps: RegistryDeps
   readonly #init: RegistryInit
@@ -110,7 +110,7 @@ export class Registry implements AsyncDisposable {
     ]
   }
 
-  /** Resolves when everything that there was is known here. */
+  /** Resolves when the initial records have all been read. */
   async whole(): Promise<void> {
     await Promise.all(this.#mirrors.map((mirror) => mirror.whole))
   }
@@ -123,13 +123,13 @@ export class Registry implements AsyncDisposable {
     return this.#nodes.get(node)
   }
 
-  /** All instances of a service, or of all. */
+  /** Returns the instances of one service, or of all services. */
   services(service?: string): readonly KnownService[] {
     const all = [...this.#services.values()]
     return service === undefined ? all : all.filter((one) => one.service === service)
   }
 
-  /** Says what this node is. Rejects as {@link KeyValueState.transact} does. */
+  /** Publishes this node's record. Rejects as {@link KeyValueState.transact} does. */
   async announce(record: NodeRecord, options?: AbortOptions): Promise<void> {
     const { addresses, nodeType, roles, version, cores, memoryBytes } = record
     const content = { addresses, nodeType, roles, version, cores, memoryBytes }
@@ -137,10 +137,10 @@ export class Registry implements AsyncDisposable {
   }
 
   /**
-   * Says that this node runs an instance of a service.
+   * Publishes that this node runs an instance of a service.
    *
-   * @param leaseId - ends with it
-   * @throws {RangeError} a name is none
+   * @param leaseId - a lease with which the record expires
+   * @throws {RangeError} if a name is invalid
    */
   async register(
     service: string,
@@ -189,14 +189,14 @@ export class Registry implements AsyncDisposable {
 
   #serviceChanged(key: string, current: KeyValue | undefined): void {
     const [, service = '', node = '', name = '', ...more] = key.split('/')
-    // Below the place of an instance there is no other, whoever has signed it.
+    // Ignore keys below an instance's key, whoever signed them.
     if (more.length > 0) return
     const known = current && this.#read(current, node as NodeId, readService)
     if (known === undefined) this.#services.delete(key)
     else this.#services.set(key, { service, node: node as NodeId, name, ...known })
   }
 
-  /** `undefined`: it is to be ignored, as if it were not there. */
+  /** Verifies and parses a record. Returns `undefined` if it must be treated as absent. */
   #read<T extends object>(
     { key, value }: KeyValue,
     owner: NodeId,
@@ -217,7 +217,7 @@ export class Registry implements AsyncDisposable {
   }
 }
 
-/** @throws {RangeError} a name is none */
+/** @throws {RangeError} if a name is invalid */
 function serviceKey(service: string, node: NodeId, name: string): string {
   for (const [what, text] of Object.entries({ service, name })) {
     if (!SERVICE_NAME.test(text))
@@ -239,7 +239,7 @@ function readService(content: CborValue): ServiceRecord | undefined {
   return { endpoints, version, ...(isDetails(details) && { details }) }
 }
 
-/** Others are not there: whoever needs them does without this instance. */
+/** Malformed details are dropped, so whoever needs them skips this instance. */
 function isDetails(value: unknown): value is ServiceDetails {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false
   const entries = Object.entries(value)

@@ -1,6 +1,6 @@
 /**
- * A member of one group: log, state machine and server of a node that keeps the state, plugged
- * together. One life: `start`, then `stop`.
+ * A replica of one group, which wires together the Raft log, the state machine and the server. It
+ * runs once: `start`, then `stop`.
  */
 import type {
   AbortOptions,
@@ -44,21 +44,24 @@ export interface ReplicaDeps {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  /** Of the protocol `raft`; the keeper is its only user. */
+  /** The transport of the `raft` protocol, which only the replica uses. */
   readonly raft: MessageTransport
-  /** Of the protocol `primary-leases`. */
+  /** The transport of the `primary-leases` protocol. */
   readonly leases: LeaseTransport
-  /** To the client of leases of this node. */
+  /** The loopback to this node's lease client. */
   readonly loop: LeaseLoop
   readonly policy: WritePolicy
   readonly log: MemberLog
-  /** Absent: it speaks for no third voter. */
+  /** If absent, the replica never acts for a witness. */
   readonly third?: ThirdDeps & Pick<ThirdVotersDeps, 'marks' | 'transport'>
-  /** Absent: no other node is taken to know key spaces. */
+  /** If absent, no other node is assumed to support key spaces. */
   readonly probe?: LeaderSpacesPorts['probe']
-  /** Whether a check of this node's disk, or its own report, says that it is faulty. */
+  /** Returns whether a node's disk is faulty, according to a check or the node's own report. */
   readonly hasDiskFault?: (node: NodeId) => boolean
-  /** As Raft's member has it. @default `setImmediate` */
+  /**
+   * The same as for the Raft member.
+   * @default `setImmediate`
+   */
   readonly nextTurn?: (callback: () => void) => void
 }
 
@@ -68,12 +71,12 @@ export interface ReplicaInit {
   readonly replaceAfterMs: number
   readonly tickMs: number
   readonly electionTicks: number
-  /** Limits of the state: alike at all members. */
+  /** The state's limits, which must be equal on all replicas. */
   readonly state?: PrimaryStateInit
   readonly snapshots?: SnapshotInit
 }
 
-/** One node's part in keeping the state. */
+/** One node's replica of the shared state: a Raft voter or learner. */
 export class Replica implements LocalServer, AsyncDisposable {
   readonly group: GroupName
   readonly raft: RaftMember<CommandResult>
@@ -142,14 +145,14 @@ export class Replica implements LocalServer, AsyncDisposable {
         },
         leaseFrame: (from, frame, now) => {
           server.leaseFrame(from, frame, now)
-          this.#flushSoon() // it may wait for a deadline that is sooner than all others
+          this.#flushSoon() // the request may have set a new earliest deadline
         },
         gone: (node, now) => server.gone(node, now),
       },
     })
   }
 
-  /** Who changes a key space waits until it has applied that itself. */
+  /** Tells a node of the commit at once, because it waits to apply its key space change itself. */
   #tellWhoWaits(command: Command): void {
     if (command.type === 'client' && command.operation.type === 'space')
       this.raft.tellCommit?.(command.node)
@@ -171,7 +174,7 @@ export class Replica implements LocalServer, AsyncDisposable {
         change: (change, why) => {
           logger.log('info', 'members change', { why, changes: change.changes })
           this.raft.proposeChange(change).catch((error: unknown) => {
-            // The next look at it may find another way.
+            // The next plan may find another way.
             logger.log('debug', 'members not changed', { error: String(error) })
           })
         },
@@ -242,12 +245,12 @@ export class Replica implements LocalServer, AsyncDisposable {
     await this.raft.start()
     this.thirds?.start()
     const { voters } = this.raft.status().membership
-    // Nobody else could lead: no time is to be lost.
+    // A sole voter need not wait for an election timeout.
     if (voters.length === 1 && voters[0] === this.raft.id) this.raft.campaign()
     this.#arm()
   }
 
-  /** Nothing acts any more on what can not be made durable. */
+  /** Stops all activity, because nothing can be made durable any more. */
   #fail(): void {
     this.thirds?.end()
     this.#isStopped = true
@@ -279,18 +282,18 @@ export class Replica implements LocalServer, AsyncDisposable {
     return this.#members.view()
   }
 
-  /** The log has had entries to store for {@link DISK_HUNG_MS}, and has stored none. */
+  /** True if the log has had entries to store for {@link DISK_HUNG_MS} and has stored none. */
   get isDiskHung(): boolean {
     return this.#stall.ms >= DISK_HUNG_MS
   }
 
-  /** Whether the disk of this or another node cannot be counted on. */
+  /** Returns whether the disk of this or another node is unreliable. */
   isFaulty(node: NodeId): boolean {
     const { raft, hasDiskFault } = this.#deps
     return (node === raft.self && this.isDiskHung) || hasDiskFault?.(node) === true
   }
 
-  /** An operator has removed this node, as far as is known here. */
+  /** True if an operator has removed this node, as far as this replica knows. */
   get isRemoved(): boolean {
     return this.#members.isRemoved(this.#deps.raft.self)
   }
@@ -299,7 +302,7 @@ export class Replica implements LocalServer, AsyncDisposable {
     return this.#server.leader
   }
 
-  /** What the machine holds when all that was acknowledged before this call is applied here. */
+  /** Captures the state once everything acknowledged before this call is applied here. */
   async capture(options?: AbortOptions): Promise<Iterable<Uint8Array>> {
     await this.raft.readIndex(options)
     return this.state.capture()
@@ -315,7 +318,7 @@ export class Replica implements LocalServer, AsyncDisposable {
     return this.serve(this.#deps.raft.self, asked, signal)
   }
 
-  /** Answers requests of a node whose connection has been proved. */
+  /** Serves the requests of an authenticated node. */
   async serve(
     from: NodeId,
     requests: readonly AskedRequest[],
@@ -339,9 +342,9 @@ export class Replica implements LocalServer, AsyncDisposable {
     }
   }
 
-  // ---- time
+  // ---- timers
 
-  /** Watches hear of everything that one turn brought at once. */
+  /** Schedules one flush, so that watches get all changes of a turn at once. */
   #flushSoon(): void {
     if (this.#isFlushDue) return
     this.#isFlushDue = true
@@ -354,7 +357,7 @@ export class Replica implements LocalServer, AsyncDisposable {
     })
   }
 
-  /** For the next deadline, if none is armed that comes as soon. */
+  /** Sets the timer to the next deadline, unless it already fires by then. */
   #arm(): void {
     const { clock } = this.#deps
     const deadline = this.#server.nextDeadline(clock.now())
@@ -368,7 +371,8 @@ export class Replica implements LocalServer, AsyncDisposable {
       this.thirds?.tick()
       this.#watchDisk(now)
       if (now >= this.#planAt) {
-        // Not in step with Raft's check of the quorum, right after which nobody counts as active.
+        // Jitter avoids running in step with Raft's quorum check, right after which no member is
+        // active.
         this.#planAt = now + PLAN_EVERY_MS - this.#deps.random.below(PLAN_EVERY_MS / 4)
         this.#members.tick(now)
       }

@@ -1,4 +1,4 @@
-/** The usual things in one call each, over the contracts of state and leases. */
+/** One-call shortcuts for common uses of `KeyValueState` and `FencingLeases`. */
 import type {
   AbortOptions,
   FencingLeases,
@@ -9,22 +9,28 @@ import type {
 import { type LockOptions, type LockWork, withLock } from './lock.ts'
 
 export interface PutOptions extends AbortOptions {
-  /** Of `state.grant`: the key is deleted when that lease ends. */
+  /** A lease from `state.grant`. The key is deleted when that lease ends. */
   readonly leaseId?: bigint
 }
 
 /** Guarantees, limits and errors are those of `KeyValueState` and `FencingLeases`. */
 export interface SimpleCalls {
-  /** Text is kept as UTF-8. @throws {RangeError} it has half of a surrogate pair */
+  /**
+   * Writes a value, with text as UTF-8.
+   * @throws {RangeError} if the text has a lone surrogate
+   */
   put(key: string, value: string | Uint8Array, options?: PutOptions): Promise<Revision>
-  /** `state.get` gives bytes and revisions. @throws {TypeError} the value is not UTF-8 */
+  /**
+   * Reads a value as text; `state.get` returns bytes and revisions.
+   * @throws {TypeError} if the value is not UTF-8
+   */
   get(key: string, options?: ReadOptions): Promise<string | undefined>
-  /** Resolves to whether the key was there. */
+  /** Deletes a key, and resolves to whether it existed. */
   delete(key: string, options?: AbortOptions): Promise<boolean>
   /**
-   * Runs `work` under the fencing lease `name`, and releases that when `work` has settled. Settles
-   * after `work`, and as it does, but with `ERR_LEASE_LOST` if the lease ended first. Not
-   * reentrant.
+   * Runs `work` under the fencing lease `name`, and releases the lease when `work` has settled. It
+   * then settles as `work` did, or rejects with `ERR_LEASE_LOST` if the lease ended first. It is
+   * not reentrant.
    */
   lock<T>(name: string, work: LockWork<T>, options?: LockOptions): Promise<T>
 }
@@ -34,7 +40,9 @@ export interface SimpleCallsDeps {
   readonly leases: FencingLeases
 }
 
-/** For any state and leases; what `createPrimary` gives has them already. */
+/**
+ * Creates the shortcuts for any state and leases. The result of `createPrimary` already has them.
+ */
 export function createSimpleCalls({ state, leases }: SimpleCallsDeps): SimpleCalls {
   return {
     put: async (key, value, { leaseId, ...options } = {}) => {

@@ -1,4 +1,4 @@
-/** Changes of key spaces, from when they are asked for until this node has applied them. */
+/** Tracks changes to key spaces from their request until this node has applied them. */
 import {
   type Clock,
   KeyValueOutcomeUnknownError,
@@ -18,9 +18,9 @@ export interface SpaceChangesDeps {
   readonly client: Pick<GroupClient, 'execute'>
 }
 
-/** Changes that are one entry of the log. */
+/** The changes that form one log entry. */
 interface Entry {
-  /** Those that have no end yet. */
+  /** The tickets of the changes that are still pending. */
   readonly tickets: Set<number>
   cancelTimer?: () => void
 }
@@ -31,8 +31,8 @@ interface Waiting {
 }
 
 /**
- * All that come while one entry is under way become the next: a round through the keepers costs as
- * much as ten changes in it.
+ * Batches all changes that arrive while one entry is in flight into the next, because a round of
+ * replication costs as much as ten changes in it.
  */
 export class SpaceChanges {
   readonly #deps: SpaceChangesDeps
@@ -57,7 +57,7 @@ export class SpaceChanges {
     if (this.#waiting.size >= CALLS_WAITING_MAX) {
       throw new KeyValueUnavailableError('too many calls wait already')
     }
-    // Those of other nodes and of earlier lives begin elsewhere among 2^52.
+    // A random start among 2^52 keeps tickets apart from those of other nodes and earlier runs.
     this.#lastTicket ??= random.below(2 ** 26) * 2 ** 26 + random.below(2 ** 26)
     const ticket = ++this.#lastTicket
     const bytes = encodeSpaceChange({ space, ticket, change }, this.#one)
@@ -106,7 +106,7 @@ export class SpaceChanges {
       .execute({ type: 'space', bytes }, bytes.length, {})
       .then(() => {
         if (entry.tickets.size === 0) return
-        // A snapshot may pass over the entry.
+        // A snapshot may skip the entry, so that this node never applies it.
         entry.cancelTimer = clock.schedule(clock.now() + CALL_TIMEOUT_MS, () => {
           fail(new KeyValueOutcomeUnknownError('this node has not seen what came of it'))
         })

@@ -1,11 +1,11 @@
 import type { MessageTransport } from '@mycelium/interface'
 
-/** A whole transaction, a page of a range or an append of Raft, and what is around it. */
+/** The message limit, which fits a transaction, a range page or a Raft append with its framing. */
 const MESSAGE_BYTES = 2 * 2 ** 20
-/** Long polls of many watches wait at one member. */
+/** The limit of concurrent requests. It is high because many long polls wait at one replica. */
 const PRIMARY_HANDLERS = 1_024
 
-/** What makes transports by name: a fabric of `@mycelium/fabric`. */
+/** A factory of named transports, such as a fabric of `@mycelium/fabric`. */
 export interface TransportSource {
   transport(
     name: string,
@@ -13,7 +13,10 @@ export interface TransportSource {
   ): MessageTransport
 }
 
-/** The transports `raft`, `primary` and `primary-leases`, with the bounds that the state needs. */
+/**
+ * Creates the transports `raft`, `primary` and `primary-leases`, with the limits that the state
+ * needs.
+ */
 export function createPrimaryTransports(
   fabric: TransportSource,
 ): Readonly<Record<'raft' | 'primary' | 'leases', MessageTransport>> {

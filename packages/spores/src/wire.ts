@@ -1,7 +1,7 @@
 /**
- * Commands, requests and answers of the Primary Spore as bytes, written as `@mycelium/raft` writes
- * its own: each value has one encoding, and no other is accepted. Every length is checked before
- * memory is taken for it. Numbers of kinds are never used for something else: append only.
+ * The encoding of the shared state's commands, requests and responses, in the style of
+ * `@mycelium/raft`. Each value has exactly one accepted encoding, and every length is checked
+ * before memory is allocated. Kind numbers are never reused: append only.
  */
 import { type NodeId, RANGE_LIMIT_MAX } from '@mycelium/interface'
 import { ByteReader, ByteWriter, WireError } from '@mycelium/raft/core'
@@ -19,11 +19,11 @@ import { readOperation, readRange, writeOperation, writeRange } from './core/ope
 import { readSigned, SPACE_NAME_BOUNDS, writeSigned } from './core/spaces/change-codec.ts'
 import { SporesWireError } from './errors.ts'
 
-/** The longest operation, and what stands beside it in an entry. */
+/** The maximum size of a log entry: the longest operation plus its header. */
 const ENTRY_BYTES_MAX = SPACE_CHANGE_BYTES_MAX + MEMBER_NAME_BYTES_MAX + 64
 
 /**
- * Reads all of the bytes.
+ * Decodes with `read`, which must consume all bytes.
  *
  * @throws {SporesWireError} `ERR_SPORES_WIRE`
  */
@@ -47,8 +47,8 @@ function checkMessage({ length }: ByteWriter): void {
 // ---- commands
 
 /**
- * The first two are also requests: what a client sends is proposed as it came, with the name of
- * its node after the number of the kind. So they have the same numbers in both lists.
+ * The first two are also requests, with the same numbers in both lists. A client's bytes are
+ * proposed unchanged, except that its node id is inserted after the kind.
  */
 const COMMANDS = ['open-session', 'client', 'server', 'compact', 'restored', 'open-spaces'] as const
 const REQUESTS = [
@@ -64,7 +64,10 @@ const REQUESTS = [
   'space-lease',
 ] as const
 
-/** One entry of the log. @throws {RangeError} something is out of its bounds */
+/**
+ * Encodes a log entry.
+ * @throws {RangeError} if a field is out of bounds
+ */
 export function encodeCommand(command: Command): Uint8Array {
   const writer = new ByteWriter()
   writer.number(COMMANDS.indexOf(command.type))
@@ -95,9 +98,9 @@ export function encodeCommand(command: Command): Uint8Array {
 }
 
 /**
- * What {@link encodeCommand} makes of the command that a request becomes.
+ * Turns an encoded request into the bytes that {@link encodeCommand} gives for its command.
  *
- * @param request - bytes of `open-session` or `execute`, as they came
+ * @param request - the received bytes of an `open-session` or `execute` request
  */
 export function commandBytesOf(request: Uint8Array, node: NodeId): Uint8Array {
   const head = new ByteWriter()
@@ -110,7 +113,7 @@ export function commandBytesOf(request: Uint8Array, node: NodeId): Uint8Array {
 }
 
 /**
- * Values are views of the bytes.
+ * Decodes a log entry, whose values are views of the input.
  *
  * @throws {SporesWireError} `ERR_SPORES_WIRE`
  */
@@ -146,7 +149,7 @@ function writeExecution(writer: ByteWriter, execution: Execution): void {
   }
   writer.number(session)
   writer.number(sequence)
-  // What is open is never far behind: a small number.
+  // Encode the difference, which is always small.
   writer.number(sequence - answeredBelow)
   writeOperation(writer, operation)
 }
@@ -161,20 +164,17 @@ function readExecution(reader: ByteReader): Execution {
 
 // ---- requests
 
-/** A request with the bytes that it came as. */
+/** A request with its encoded bytes. */
 export interface ReceivedRequest {
   readonly request: PrimaryRequest
-  /**
-   * Of `open-session` and `execute`: for `commandBytesOf`.
-   * A view of the message.
-   */
+  /** A view of the message. `commandBytesOf` uses it for `open-session` and `execute`. */
   readonly bytes: Uint8Array
 }
 
 /**
- * What a client sends in one message.
+ * Encodes a client's requests as one message.
  *
- * @throws {RangeError} they are too many or too long, or something is out of its bounds
+ * @throws {RangeError} if they are too many or too long, or a field is out of bounds
  */
 export function encodeRequests(requests: readonly PrimaryRequest[]): Uint8Array {
   const writer = new ByteWriter()
@@ -225,7 +225,7 @@ function writeRequest(writer: ByteWriter, request: PrimaryRequest): void {
 }
 
 /**
- * Values are views of the message.
+ * Decodes a message of requests, whose values are views of it.
  *
  * @throws {SporesWireError} `ERR_SPORES_WIRE`
  */
@@ -289,12 +289,12 @@ function readCandidate(reader: ByteReader): Candidate {
   return { raftId, maySteer: reader.flag(), uptimeMs: reader.number() }
 }
 
-// ---- answers
+// ---- responses
 
 /**
- * What a member answers to one message, in order of the requests.
+ * Encodes the responses to one message, in the order of its requests.
  *
- * @throws {RangeError} they are too many or too long, or something is out of its bounds
+ * @throws {RangeError} if they are too many or too long, or a field is out of bounds
  */
 export function encodeAnswers(answers: readonly PrimaryAnswer[]): Uint8Array {
   const writer = new ByteWriter()
@@ -304,7 +304,7 @@ export function encodeAnswers(answers: readonly PrimaryAnswer[]): Uint8Array {
 }
 
 /**
- * Values are the caller's own.
+ * Decodes a message of responses. The caller owns their values.
  *
  * @throws {SporesWireError} `ERR_SPORES_WIRE`
  */

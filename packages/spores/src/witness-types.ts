@@ -1,27 +1,32 @@
-/** What a node gives its Primary Spore, so that either of two machines may die. */
+/** What a node provides so that two machines with a witness tolerate the failure of either. */
 import type { Crypto, NetworkId, Signer } from '@mycelium/identity'
 import type { NodeId, Place } from '@mycelium/interface'
 
+/** A witness ("place"): a directory or bucket that can be the third voter of two machines. */
 export interface NamedPlace {
-  /** The same at all nodes: 1 to 32 small letters, digits and `-`. With another it is left out. */
+  /**
+   * The id, equal on all nodes: 1 to 32 lowercase letters, digits and `-`. With any other, the
+   * witness is ignored.
+   */
   readonly id: string
-  /** Not closed with the Primary. */
+  /** The witness's storage. Stopping the `Primary` does not close it. */
   readonly place: Place
-  /** The node with whose machine it dies. */
+  /** The node whose machine serves the witness, so that they fail together. */
   readonly servedBy?: NodeId
-  /** It is to lose its third voter, for which a machine that is alone still needs it. */
+  /** True if the witness is being removed. A machine that is alone still needs it until then. */
   readonly isRemoved?: boolean
 }
 
+/** The dependencies for using a witness as the third voter. */
 export interface ThirdDeps {
-  /** Of this node: its id is made of this key. */
+  /** Signs with this node's key, from which its id is derived. */
   readonly signer: Signer
   readonly crypto: Pick<Crypto, 'verify'>
   readonly network: NetworkId
   /**
-   * In order of preference; the first 16 count. Asked many times a second. It must be right from
-   * `start` on, without a majority: a machine that starts alone needs the place to have one. A
-   * place that neither voter names loses its third voter.
+   * Returns the witnesses in order of preference, of which the first 16 count. It is called many
+   * times a second. It must be correct from `start` on and without a quorum, because a machine that
+   * starts alone needs the witness to get one. A witness that neither voter lists loses its vote.
    */
   readonly places: () => readonly NamedPlace[]
 }

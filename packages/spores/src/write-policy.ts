@@ -1,7 +1,7 @@
 /**
- * Who may write where in the shared state, held to by the leader before it proposes:
+ * Who may write where in the shared state. The leader enforces it before it proposes a write.
  *
- * | place                               | who writes                    | signed                  |
+ * | key                                 | who writes                    | signed                  |
  * | ----------------------------------- | ----------------------------- | ----------------------- |
  * | `kv/...`                            | every member                  | no: the connection is   |
  * | `nodes/<node>`                      | the node; authorities delete  | by the node             |
@@ -34,19 +34,21 @@ import { readRecord } from './records.ts'
 export interface WritePolicyDeps {
   readonly crypto: Pick<Crypto, 'verify'>
   readonly network: NetworkId
-  /** May this node admit and revoke? */
+  /** Returns whether a node may admit and revoke members. */
   isAuthority(node: NodeId): boolean
-  /** May this node keep the state, by its certificate? */
+  /** Returns whether a node's certificate allows it to be a replica. */
   mayKeep(node: NodeId): boolean
 }
 
-/** Whoever is connected may write everywhere, keep the state and change its members. */
+/** A policy that lets every connected peer write anywhere, be a replica and change the members. */
 export const OPEN_POLICY: WritePolicy = Object.freeze({
   refusal: () => undefined,
   membersRefusal: () => undefined,
 })
 
-/** The table above. Whose a time-to-live lease is, the state knows: it refuses others itself. */
+/**
+ * Creates the policy of the table above. The state machine itself enforces who owns a TTL lease.
+ */
 export function createWritePolicy(deps: WritePolicyDeps): WritePolicy {
   return {
     refusal: (from, operation) => {
@@ -83,7 +85,7 @@ function refusalOf(deps: WritePolicyDeps, from: NodeId, mutation: Mutation): str
   return `nobody writes ${key}`
 }
 
-/** Whose a record of a node or of one of its services is. */
+/** Returns the node that owns a node record or service record. */
 function ownerOf(key: string): string | undefined {
   const parts = key.split('/')
   if (key.startsWith(NODES_PREFIX)) return parts.length === 2 ? parts[1] : undefined
@@ -105,7 +107,9 @@ function recordRefusal(
   }
 }
 
-/** Whether it counts, its readers find out by the facts before it; here that its issuer made it. */
+/**
+ * Checks only that the fact's issuer signed it. Readers judge its validity by the earlier facts.
+ */
 function factRefusal(
   { crypto, network }: WritePolicyDeps,
   key: string,
@@ -119,7 +123,7 @@ function factRefusal(
     if (key !== factKey(issuer, fact.number)) return `${key}: of another place`
     const signers = verifyEnvelope(crypto, 'fact', envelope)
     if (signers === undefined) return `${key}: not signed`
-    // Nobody takes the place of what another may state one day.
+    // This keeps anyone from occupying the key of a fact that another node may issue later.
     const isByIssuer = signers.some((publicKey) => nodeIdOf(publicKey) === issuer)
     return isByIssuer ? undefined : `${key}: not signed by its issuer`
   } catch (error) {
@@ -127,7 +131,7 @@ function factRefusal(
   }
 }
 
-/** Where a fact stands. */
+/** Returns the key of a fact. */
 export function factKey(issuer: NodeId, number: number): string {
   return `${FACTS_PREFIX}${issuer}/${number}`
 }

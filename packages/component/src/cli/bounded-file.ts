@@ -2,24 +2,24 @@ import { open } from 'node:fs/promises'
 import { UsageError } from '../errors.ts'
 
 export interface BoundedFile {
-  /** `-`: standard input. */
+  /** The path, or `-` for standard input. */
   readonly file: string
-  /** For people: what is read, as `the value`. */
+  /** What the file holds, for error messages, such as `the value`. */
   readonly what: string
   readonly bytesMax: number
 }
 
 /**
- * Reads all of a file, and no more of it than may be: a device has no end.
+ * Reads a whole file, up to `bytesMax`. The limit matters because a device may never end.
  *
- * @throws {UsageError} it cannot be read, or is longer
+ * @throws {UsageError} if the file cannot be read or is too long
  */
 export async function readBounded({ file, what, bytesMax }: BoundedFile): Promise<Buffer> {
   const chunks: Buffer[] = []
   let length = 0
   try {
     await using handle = file === '-' ? undefined : await open(file)
-    // What has a length is not read to find out that it is too long.
+    // A file that reports its size is rejected without being read.
     length = (await handle?.stat())?.size ?? 0
     if (length <= bytesMax) {
       length = 0

@@ -2,7 +2,11 @@ import type * as z from 'zod'
 import { examine } from '../complaint.ts'
 import { UsageError } from '../errors.ts'
 
-/** @throws {UsageError} `text` is not what `schema` describes; names the text */
+/**
+ * Validates a command-line argument and returns it.
+ *
+ * @throws {UsageError} if `text` does not match `schema`; the message quotes the text
+ */
 export function checkArgument(text: string, schema: z.ZodType<string>): string {
   const { complaint } = examine(schema, text)
   if (complaint === undefined) return text

@@ -1,50 +1,53 @@
 import type { Command } from 'commander'
 import type { Offline } from '../client/client.ts'
 
-/** What `--output` can be. */
+/** The values of `--output`. */
 export type OutputFormat = 'table' | 'json' | 'yaml'
 
-/** What the command line needs of its process; `process` fits. */
+/** The output streams of the command line. `process` satisfies this type. */
 export interface Streams {
   readonly stdout: { write(text: string): unknown }
   readonly stderr: { write(text: string): unknown }
 }
 
-/** What each command gets beside its own options. */
+/** What each command receives besides its own options. */
 export interface CommandContext {
-  /** Aborts when the program is to end: see `untilEnd`. */
+  /** Aborts when the program should exit. See `untilEnd`. */
   readonly signal: AbortSignal
-  /** For a {@link Client}, where a command works without a daemon. */
+  /** Lets a {@link Client} run a command in this process when no daemon is running. */
   readonly offline: Offline
-  /** Is the result for people, and not for programs? */
+  /** True if the output is for people rather than for programs. */
   readonly isForPeople: boolean
-  /** Is somebody looking, so that lines may be redrawn? False without a terminal. */
+  /** True if the output goes to a terminal, so lines may be redrawn. */
   readonly isLive: boolean
-  /** A line of the result, on standard output. */
+  /** Prints a line of the result to standard output. */
   print(line: string): void
   /**
-   * What the command found, at its end: as `--output` says, the object for programs (`schema` names
-   * its shape and version) or the lines of `table` for people.
+   * Prints the final result in the `--output` format: `value` for programs (`schema` names its
+   * shape and version), or the lines of `table` for people.
    */
   result(schema: string, value: object, table: () => readonly string[]): void
-  /** A line about the way there: on standard output, on standard error if a program reads that. */
+  /**
+   * Prints a progress line to standard output, or to standard error if the output is for a program.
+   */
   progress(line: string): void
-  /** A line for people beside the result, on standard error whoever reads. */
+  /** Prints a remark for people, always to standard error. */
   note(line: string): void
   /**
-   * The text with each `mycelium COMMAND` in it as whoever reads it can type it.
+   * Rewrites each `mycelium COMMAND` in the text into the form that this user has to type.
    *
-   * @param dataDir - of the node that is meant. @default the one that the command was given
+   * @param dataDir - the data directory of the node in question.
+   * @default the one that the command was given
    */
   typed(text: string, dataDir?: string): string
-  /** As {@link note}, once, for whoever looks on at a terminal; nobody else gets it. */
+  /** Like {@link note}, but prints only once, and only to a terminal. */
   hint(line: string): void
 }
 
-/** Carries a command out. Resolves to its exit code; rejects with what one line can say. */
+/** Runs a command. Resolves to its exit code, or rejects with an error that fits on one line. */
 export type Action<Options> = (options: Options, context: CommandContext) => Promise<number>
 
-/** Makes what commander calls out of what a command does with its options. */
+/** Wraps an {@link Action} as a Commander action callback. */
 export type Act = <Options>(
   action: Action<Options>,
 ) => (...given: readonly unknown[]) => Promise<void>

@@ -2,8 +2,8 @@ import type { Command } from 'commander'
 import { UsageError } from '../errors.ts'
 
 /**
- * The command of a group that is meant when none is named; it takes no arguments. What is given to
- * it then is the name of a command that there is not.
+ * Adds the subcommand that runs when none is named. It takes no arguments, so an argument is
+ * reported as an unknown subcommand.
  */
 export function addDefaultCommand(group: Command, name: string): Command {
   return group

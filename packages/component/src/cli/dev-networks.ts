@@ -1,4 +1,4 @@
-/** Networks of `mycelium up --dev`: commands find them by their folders in the temporary folder. */
+/** The prefix of the temporary directories by which commands find `mycelium up --dev` networks. */
 import { readFile, readlink, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -7,19 +7,20 @@ import { isOurs, makeOwnFolder, namesIn, sweepOwnFolders } from '../own-folder.t
 import { socketIn } from '../paths.ts'
 
 const PREFIX = 'mycelium-dev-'
-/** In the folder of a network that has its data elsewhere: a link to there. */
+/** The name of the symlink to the data directory, if the network keeps its data elsewhere. */
 const ELSEWHERE = 'data-folder'
 
 export interface DevFolder extends AsyncDisposable {
-  /** Absolute. */
+  /** The absolute path of the data directory. */
   readonly dataFolder: string
 }
 
 /**
- * Makes the folder of a new dev network, and removes those of killed ones. Disposing removes it,
- * with all that is in it.
+ * Creates the temporary directory of a new dev network, and removes those of killed ones. Disposing
+ * removes the directory and its contents.
  *
- * @param dataDir - where its data is to be, and to stay. @default in that folder
+ * @param dataDir - where to keep the data permanently.
+ * @default the temporary directory
  */
 export async function createDevFolder(dataDir?: string): Promise<DevFolder> {
   await sweepOwnFolders(PREFIX, tmpdir())
@@ -31,10 +32,11 @@ export async function createDevFolder(dataDir?: string): Promise<DevFolder> {
   }
 }
 
-/** Whether a dev network of another user runs, which this one may not ask. */
+/** Returns whether another user is running a dev network, which this user cannot access. */
 export async function hasForeignNetwork(): Promise<boolean> {
   const within = resolve(tmpdir())
-  const sockets = await readFile('/proc/net/unix', 'utf8').catch(() => '') // of all users
+  // lists the sockets of all users
+  const sockets = await readFile('/proc/net/unix', 'utf8').catch(() => '')
   const running = namesIn(within, PREFIX)
     .map((name) => join(within, name))
     .filter((folder) => sockets.includes(` ${socketIn(folder)}\n`))
@@ -42,7 +44,7 @@ export async function hasForeignNetwork(): Promise<boolean> {
   return ours.includes(false)
 }
 
-/** Data folders of the dev networks of this user that run, in the order of their names. */
+/** Returns the data directories of this user's running dev networks, sorted by name. */
 export async function findDevNetworks(): Promise<readonly string[]> {
   const within = resolve(tmpdir())
   const found = namesIn(within, PREFIX).map(async (name) => {

@@ -8,10 +8,10 @@ import { findDevNetworks, hasForeignNetwork } from './dev-networks.ts'
 import { type NodeOptions, pathsOf } from './node-options.ts'
 
 /**
- * Names the node that is meant where the options do not: the one in the standard places, or else
- * the one dev network that runs.
+ * Chooses the node for a command whose options name none: the node in the default directories, or
+ * else the only running dev network.
  *
- * Rejects `ERR_NODE_USAGE` if there are several.
+ * Rejects with `ERR_NODE_USAGE` if several dev networks are candidates.
  */
 export async function findNode<Options extends NodeOptions>(
   options: Options,
@@ -29,12 +29,14 @@ export async function findNode<Options extends NodeOptions>(
   return chosen.dataDir === undefined ? options : { ...options, dataDir: chosen.dataDir }
 }
 
-/** Whether commands find a dev network here that name no node, if it is the only one. */
+/**
+ * Returns whether commands without `--data-dir` would find a dev network, if it is the only one.
+ */
 export async function isFound(): Promise<boolean> {
   return !isNamed({}) && (await stateOfOwn(pathsOf({}))) === 'none'
 }
 
-/** Whether `init` or `join` has made a member there. */
+/** Returns whether `init` or `join` has created a network member in this directory. */
 export async function hasMember(dataFolder: string): Promise<boolean> {
   return await isThere(access(join(dataFolder, 'identity/certificate')))
 }
@@ -52,7 +54,7 @@ async function stateOfOwn(paths: Paths): Promise<'running' | 'configured' | 'non
   return isConfigured.includes(true) ? 'configured' : 'none'
 }
 
-/** What may not be looked at is there. */
+/** Returns whether a path exists, given an access to it. A permission error counts as existing. */
 async function isThere(looking: Promise<unknown>): Promise<boolean> {
   return await looking.then(
     () => true,

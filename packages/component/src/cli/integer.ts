@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from 'commander'
 
-/** A parser of whole numbers for options. */
+/** Returns an option parser for integers in a range. */
 export function integer(min: number, max: number = 2 ** 32 - 1): (text: string) => number {
   return (text) => {
     const value = Number(text)
@@ -11,7 +11,9 @@ export function integer(min: number, max: number = 2 ** 32 - 1): (text: string) 
 
 const UNITS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600, d: 86_400 }
 
-/** A parser of times as `30s`, `5m`, `2h`, `7d`, in seconds. */
+/**
+ * Returns an option parser that converts durations such as `30s`, `5m`, `2h` or `7d` to seconds.
+ */
 export function duration(max: number): (text: string) => number {
   return (text) => {
     const [, digits = '', unit = ''] = /^(\d{1,9})([smhd])$/.exec(text) ?? []

@@ -1,8 +1,8 @@
 import type { Command } from 'commander'
 
 /**
- * `mycelium internal`, under which components put the roles of their child processes. Hidden,
- * because nobody types them and their options may change at any time.
+ * Returns the `mycelium internal` command, under which components add the entry points of their
+ * child processes. It is hidden because users never type these, and their options may change.
  */
 export function internalOf(program: Command): Command {
   const there = program.commands.find((one) => one.name() === 'internal')

@@ -1,33 +1,33 @@
 import { PARENT_POLL_MS } from '../constants.ts'
 import { EndedError, type EndCause } from '../errors.ts'
 
-/** One process has one end, whoever asks. */
+/** The process-wide shutdown controller, shared by all callers. */
 let end: AbortController | undefined
 
-/** How this process serves, if it is a service. */
+/** Set if this process runs as a service. */
 let service: ServiceInit | undefined
 
 export interface ServiceInit {
   /**
-   * Nothing but an order ends it: not the loss of its parent, of its terminal (unless it logs
-   * there), or of whoever reads what it writes. An init system, nohup(1) and setsid(1) want that.
+   * If true, only an explicit signal stops the service. It survives the loss of its parent, of its
+   * terminal (unless it logs there) and of its output's reader, as an init system, nohup(1) and
+   * setsid(1) expect.
    */
   readonly isDetached: boolean
 }
 
 /**
- * The end of this process as somebody outside wants it: aborts once, with an {@link EndedError} as
- * reason, at the first of
- * - SIGINT, SIGTERM or SIGHUP,
- * - nobody reads standard output or standard error any more, or it cannot be written (seen at the
- *   next write),
- * - the parent process has gone (npm was killed: that sends no signal to its children).
+ * Returns the shutdown signal of this process. It aborts once, with an {@link EndedError} as its
+ * reason, when the first of these happens:
+ * - SIGINT, SIGTERM or SIGHUP arrives.
+ * - Standard output or standard error is closed or cannot be written (noticed at the next write).
+ * - The parent process exits (a killed npm sends no signal to its children).
  *
- * Whoever calls it must end in good time afterwards: the default action of the signals is off from
- * then on, for good. Later signals change nothing, because Ctrl-C under npm arrives twice (from the
- * terminal, and passed on by npm), and the second must not kill the stopping.
+ * The caller must then exit promptly, because the default action of these signals is disabled
+ * permanently. Later signals are ignored: under npm, Ctrl-C arrives twice (from the terminal and
+ * forwarded by npm), and the second must not interrupt the shutdown.
  *
- * Does not keep the process alive. Every call returns the same signal.
+ * It does not keep the process alive. Every call returns the same signal.
  */
 export function untilEnd(): AbortSignal {
   end ??= watch()
@@ -35,8 +35,8 @@ export function untilEnd(): AbortSignal {
 }
 
 /**
- * Says that this process is a service, which ends well when it is told to end. What it writes to
- * closed pipes from then on is lost, which is no reason to end.
+ * Marks this process as a service, for which a requested shutdown is a success. From then on,
+ * writes to closed pipes are lost but are no reason to exit.
  *
  * @returns the signal of {@link untilEnd}
  */
@@ -45,7 +45,7 @@ export function serveUntilEnd(init: ServiceInit): AbortSignal {
   return untilEnd()
 }
 
-/** Is this process a service that was told to end? That is no failure. */
+/** Returns whether this process is a service that was asked to stop, which is not a failure. */
 export function isServedToItsEnd(): boolean {
   return service !== undefined && end?.signal.aborted === true && isOrder(end.signal.reason)
 }
@@ -56,7 +56,10 @@ function isOrder(reason: unknown): boolean {
   )
 }
 
-/** Node forgets that nohup(1) had SIGHUP ignored, so where the log goes has to tell. */
+/**
+ * Returns whether a detached service keeps running after this event. Node forgets that nohup(1)
+ * ignored SIGHUP, so the log's destination decides.
+ */
 function isOutlived(cause: EndCause): boolean {
   if (service?.isDetached !== true) return false
   if (cause === 'SIGHUP') return !process.stderr.isTTY

@@ -3,13 +3,13 @@ import { basename, dirname } from 'node:path'
 import { ExistsError, UsageError } from '../errors.ts'
 
 /**
- * Writes a file that must not take the place of another, 0600, into a folder that is there: one
- * that is made for a name with a mistake in it is found by nobody.
+ * Writes a new file with mode 0600, and never overwrites one. The directory must exist: if a
+ * mistyped one were created, nobody would find the file.
  *
- * @param make - called when the file can be written: to make its bytes may take long
- * @throws {ExistsError} nothing was changed
- * @throws {UsageError} there can be no file of this name; nothing was changed
- * @throws the error of the system, with its code, and the name: it could not be written there
+ * @param make - produces the content. It may be slow, so it is called only once the file is open.
+ * @throws {ExistsError} if the file exists; nothing was changed
+ * @throws {UsageError} if the path cannot name a file; nothing was changed
+ * @throws the system error, with its code and the path, if writing failed
  */
 export async function writeNewFile(path: string, make: () => Promise<Uint8Array>): Promise<void> {
   if (path === '') throw new UsageError('the name of the file is empty')

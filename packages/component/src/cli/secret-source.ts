@@ -1,3 +1,4 @@
+/** Reads tokens, passwords and passphrases from a file, standard input or a terminal prompt. */
 import { open } from 'node:fs/promises'
 import type { AbortOptions } from '@mycelium/interface'
 import { decodeText, tokensIn, unquoted } from '../core/typed-text.ts'
@@ -5,20 +6,20 @@ import { codeOf, UsageError } from '../errors.ts'
 import { pathIn } from '../paths.ts'
 import { Secret } from '../secret.ts'
 
-/** Longest token or passphrase; both are far shorter. */
+/** The maximum size of a token or passphrase. Real ones are far shorter. */
 const SECRET_BYTES_MAX = 8_192
 
 export interface SecretInit {
-  /** For messages: `token`, `passphrase`. */
+  /** The kind of secret, for messages: `token` or `passphrase`. */
   readonly what: string
-  /** Of the option that names a file; `-`: standard input. */
+  /** The option that names the secret's file, where `-` means standard input. */
   readonly flag: string
   readonly file: string | undefined
-  /** Of the environment, which may name the file too. */
+  /** An environment variable that may name the file instead. */
   readonly variable?: string
 }
 
-/** Rejects `ERR_NODE_USAGE` if there is nothing, or more than one. */
+/** Reads one join token. Rejects with `ERR_NODE_USAGE` if there is none or more than one. */
 export async function readToken(init: SecretInit, options: AbortOptions): Promise<Secret> {
   const text = decodeText(await readSecret(init, options))
   const [token = text, ...more] = tokensIn(text)
@@ -26,16 +27,17 @@ export async function readToken(init: SecretInit, options: AbortOptions): Promis
   return new Secret(token)
 }
 
-/** Quotes are a part of it. Rejects `ERR_NODE_USAGE` if there is none. */
+/** Reads a password, keeping any quotes. Rejects with `ERR_NODE_USAGE` if there is none. */
 export async function readPassword(init: SecretInit, options: AbortOptions): Promise<Secret> {
   return new Secret(decodeText(await readSecret(init, options)).trim())
 }
 
 /**
- * Calls `use` with the passphrase, of which quotes are a part. Where that is the wrong one, again
- * without quotes, and with its bytes taken as UTF-8, as earlier versions have sealed with them.
+ * Calls `use` with the passphrase, including any quotes. If that is wrong, it retries without the
+ * quotes, and then with the raw bytes read as UTF-8, because earlier versions encrypted with those
+ * forms.
  *
- * Rejects as `use` does, or `ERR_NODE_USAGE` if there is none.
+ * Rejects as `use` does, or with `ERR_NODE_USAGE` if there is no passphrase.
  */
 export async function withPassphrase<Result>(
   init: SecretInit,
@@ -58,10 +60,10 @@ export async function withPassphrase<Result>(
 }
 
 /**
- * Reads a secret from a file, standard input, or the terminal without showing it. Never from an
- * argument, which everybody on the machine can read.
+ * Reads a secret from a file, standard input or the terminal, without echo. It never comes from an
+ * argument, which every user of the machine can read.
  *
- * Rejects `ERR_NODE_USAGE` if there is none.
+ * Rejects with `ERR_NODE_USAGE` if there is none.
  */
 async function readSecret(init: SecretInit, { signal }: AbortOptions): Promise<Buffer> {
   const { what, flag, variable } = init
@@ -84,7 +86,7 @@ async function readSecret(init: SecretInit, { signal }: AbortOptions): Promise<B
 
 async function readSecretFile(what: string, path: string): Promise<Buffer> {
   try {
-    // A little more than the bound, whatever lies there: a device has no end.
+    // Read at most one byte beyond the limit, because a device may never end.
     await using file = await open(path, 'r')
     const buffer = Buffer.alloc(SECRET_BYTES_MAX + 1)
     let length = 0
@@ -121,10 +123,10 @@ async function readInput(signal: AbortSignal | undefined): Promise<Buffer> {
 const CONTROL_C = '\u0003'
 const BACKSPACES: readonly string[] = ['\u007f', '\b']
 
-/** One line from the terminal, which shows nothing of it. */
+/** Reads one line from the terminal without echoing it. */
 async function promptFor(what: string, signal: AbortSignal | undefined): Promise<string> {
   const { stdin, stderr } = process
-  // First: what is typed at the prompt is not to be shown, however soon it comes.
+  // Turn echo off before the prompt appears, so that fast typing is never shown.
   stdin.setRawMode(true)
   stderr.write(`${what}: `)
   stdin.setEncoding('utf8')

@@ -1,4 +1,4 @@
-/** Lines of a table: columns as wide as their longest cell, the last one as long as it is. */
+/** Renders a table as lines. Each column but the last is padded to its longest cell. */
 export function renderTable(
   head: readonly string[],
   rows: readonly (readonly string[])[],
@@ -15,12 +15,12 @@ export function renderTable(
   )
 }
 
-/** By characters, not by UTF-16 units. */
+/** Pads by code points, not by UTF-16 units. */
 function pad(cell: string, width: number): string {
   return cell + ' '.repeat(Math.max(0, width - [...cell].length))
 }
 
-/** As people say it: `3 d`, `2 h`, `5 min`, `12 s`. */
+/** Formats a duration for people: `3 d`, `2 h`, `5 min` or `12 s`. */
 export function renderDuration(ms: number): string {
   const seconds = Math.round(ms / 1_000)
   const units = [
@@ -35,8 +35,8 @@ export function renderDuration(ms: number): string {
 }
 
 /**
- * In one line that does nothing to a terminal: whoever may write a key must not be able to move the
- * cursor of whoever lists it.
+ * Escapes control characters and line breaks, so that whoever writes a key cannot control the
+ * terminal of whoever lists it.
  */
 export function inOneLine(text: string): string {
   return text.replaceAll(

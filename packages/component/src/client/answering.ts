@@ -1,6 +1,6 @@
 import { connect } from 'node:net'
 
-/** Whether somebody listens at a unix socket. */
+/** Returns whether a process is listening on a Unix socket. */
 export async function isAnswering(path: string): Promise<boolean> {
   return await new Promise((resolve) => {
     const socket = connect({ path })

@@ -1,3 +1,4 @@
+/** Sends HTTP requests to the daemon over its admin socket. */
 import { request, STATUS_CODES } from 'node:http'
 import { connect, type Socket } from 'node:net'
 import type { AbortOptions } from '@mycelium/interface'
@@ -5,17 +6,23 @@ import { CODE_OF_UNCODED } from '../constants.ts'
 import { NoAnswerError, NotReadyError, NotRunningError, SilentError } from '../errors.ts'
 import { type Failure, RemoteError } from './remote-error.ts'
 
-/** Of an answer: a backup of the whole state and its past in Base64, at most. */
+/** The maximum size of a response. The largest is a Base64 backup of the state with its history. */
 const ANSWER_BYTES_MAX = 384 * 1_048_576
 
-/** Longer than the 10 s that the state takes for a request, so that its own words come first. */
+/**
+ * The default response timeout. It exceeds the shared state's 10 s, so that the state's own error
+ * arrives first.
+ */
 export const SILENCE_MS_MAX = 15_000
 
-/** Of the system, when nobody listens on a socket. */
+/** The system error codes that mean that nothing listens on a socket. */
 const NOBODY_CODES: readonly string[] = ['ENOENT', 'ENOTDIR', 'ECONNREFUSED']
 
 export interface AskOptions extends AbortOptions {
-  /** How long the daemon may say nothing, in ms. @default 15_000, or as a command needs */
+  /**
+   * How long the daemon may stay silent, in ms.
+   * @default 15_000, or the command's own value
+   */
   readonly silenceMs?: number
 }
 
@@ -33,9 +40,9 @@ class AnswerTooLongError extends Error {
 }
 
 /**
- * Asks the daemon behind a socket. Rejects `ERR_NODE_NOT_RUNNING` if nobody listens there,
- * `ERR_NODE_SILENT` if who does says nothing for too long, `ERR_NODE_NOT_READY` if it may not be
- * asked, `ERR_NODE_NO_ANSWER` if it goes before it answers.
+ * Sends a request to the daemon's socket. Rejects with `ERR_NODE_NOT_RUNNING` if nothing listens,
+ * `ERR_NODE_SILENT` on a timeout, `ERR_NODE_NOT_READY` if access is denied, and
+ * `ERR_NODE_NO_ANSWER` if the connection ends before the response.
  */
 export async function ask(
   socket: string,
@@ -46,7 +53,7 @@ export async function ask(
   try {
     return await new Promise((resolve, reject) => {
       const headers = { 'content-type': 'application/json', connection: 'close' }
-      // An agent would compile Node's pattern of IPv6 addresses: 5 ms of each command.
+      // An agent would compile Node's IPv6 address pattern, which adds 5 ms to each command.
       const createConnection = (): Socket => connect({ path: socket })
       const asked = request(
         { createConnection, method, path, headers, ...(signal && { signal }) },
@@ -78,6 +85,7 @@ export async function ask(
   }
 }
 
+/** Converts a socket error into the node error that explains it. */
 export function unansweredBy(socket: string, cause: NodeJS.ErrnoException): Error {
   const { code = '', message } = cause
   if (NOBODY_CODES.includes(code)) return new NotRunningError(socket, { cause })
@@ -88,7 +96,7 @@ export function unansweredBy(socket: string, cause: NodeJS.ErrnoException): Erro
   return new NoAnswerError(socket, message, { cause })
 }
 
-/** Has the daemon carry out a command. Rejects as that does, or as {@link ask}. */
+/** Runs a command in the daemon. Rejects as the command does, or as {@link ask} does. */
 export async function askCommand(
   socket: string,
   name: string,
@@ -105,13 +113,16 @@ export async function askCommand(
   return JSON.parse(text)
 }
 
-/** Node's own server says nothing but a status where a request does not even reach the daemon. */
+/**
+ * Extracts the failure from an error response. If a request never reaches the daemon's handler,
+ * Node's HTTP server sends only a status.
+ */
 function failureIn(text: string, status: number): Failure {
   try {
     const { error } = JSON.parse(text) as { readonly error?: Failure }
     if (error !== undefined) return error
   } catch {
-    // It is said below.
+    // The body is not JSON, so the status is reported below.
   }
   const [line = ''] = text.trim().split('\n')
   const why = line || (STATUS_CODES[status] ?? 'without a word')

@@ -5,14 +5,17 @@ import type { Paths } from '../paths.ts'
 import { askCommand, type AskOptions } from './ask.ts'
 import { publishRequest } from './requests.ts'
 
-/** Carries a command out in this process. */
+/** Runs a command in this process, without a daemon. */
 export type Offline = (
   name: string,
   input: unknown,
   init: { readonly paths: Paths } & AbortOptions,
 ) => Promise<unknown>
 
-/** Without `offline`, which the context of a command has, only a daemon is asked. */
+/**
+ * A client's options. Without `offline`, which a command's context provides, only a daemon is
+ * tried.
+ */
 export type ClientInit = AskOptions &
   (
     | { readonly paths: Pick<Paths, 'socket'>; readonly offline?: undefined }
@@ -20,9 +23,10 @@ export type ClientInit = AskOptions &
   )
 
 /**
- * Has a command carried out: by the daemon if one runs, or by this process if that may be. Rejects
- * as the command does, `ERR_NODE_NOT_RUNNING` if it needs a daemon, `ERR_NODE_SILENT` if that
- * says nothing, `ERR_NODE_ALREADY_RUNNING` if there must be none.
+ * Runs a command in the daemon if one is running, or else in this process if the command allows it.
+ * Rejects as the command does, with `ERR_NODE_NOT_RUNNING` if it needs a daemon, `ERR_NODE_SILENT`
+ * if the daemon does not respond, and `ERR_NODE_ALREADY_RUNNING` if the daemon must be stopped
+ * first.
  */
 export type Client<Specs extends CommandSpecs> = <Name extends keyof Specs & string>(
   name: Name,
@@ -30,6 +34,7 @@ export type Client<Specs extends CommandSpecs> = <Name extends keyof Specs & str
   init: ClientInit,
 ) => Promise<ResultOf<Specs[Name]>>
 
+/** Returns a typed client for a set of commands. */
 export function clientOf<Specs extends CommandSpecs>(specs: Specs): Client<Specs> {
   const carryOut: Client<CommandSpecs> = async (name, input, init) => {
     const { where = 'daemon', silenceMs } = specs[name] ?? {}
@@ -54,7 +59,7 @@ export function clientOf<Specs extends CommandSpecs>(specs: Specs): Client<Specs
     publishRequest({ socket: init.paths.socket, name, waitsFor: specs[name]?.waitsFor, answer })
     return await answer
   }
-  // SAFETY: the node gives what the specification of the command says.
+  // SAFETY: the node returns what the command's specification declares.
   return client as Client<Specs>
 }
 

@@ -1,24 +1,28 @@
-/** Which node a command is for that names none. Pure. */
+/** Chooses the node for a command that names none. Pure. */
 import { UsageError } from '../errors.ts'
 
 export interface NodesHere {
-  /** The node in the standard places: it runs, is a member or has a configuration, or neither. */
+  /**
+   * The state of the node in the default directories. `configured` means that it is not running but
+   * is a member or has a configuration.
+   */
   readonly own: 'running' | 'configured' | 'none'
-  /** Data folders of networks of `up --dev` that run. */
+  /** The data directories of the running `up --dev` networks. */
   readonly devNetworks: readonly string[]
 }
 
 export interface ChosenNode {
-  /** Absent: the node in the standard places. */
+  /** The chosen data directory. Absent for the node in the default directories. */
   readonly dataDir?: string
-  /** For whoever may have meant another. */
+  /** A hint for a user who may have meant another node. */
   readonly hint?: string
 }
 
 /**
- * A dev network is for trying: nothing that may be meant for a node of this machine goes there.
+ * Prefers this machine's own node. A dev network is for experiments, so it never gets a command
+ * that may be meant for a real node.
  *
- * @throws {UsageError} there are several dev networks, and nothing else
+ * @throws {UsageError} if there are several dev networks and no other node
  */
 export function chooseNode({ own, devNetworks }: NodesHere): ChosenNode {
   const [dataDir, ...others] = devNetworks

@@ -1,10 +1,10 @@
-/** Of an event in the log, each as text. */
+/** The fields of a log event, each as text. */
 export type EventFields = Readonly<Record<string, string | undefined>>
 
-/** How events are told to whoever sits at the terminal of a daemon. */
+/** How log events are shown on the terminal of a daemon. */
 export interface EventWords {
-  /** Events of the log that a terminal does not show. */
+  /** The log events that a terminal does not show. */
   readonly untold?: readonly string[]
-  /** By event: what a terminal shows in its place, if anything. */
+  /** For each event, a function that returns the text that a terminal shows instead, if any. */
   readonly sentences?: Readonly<Record<string, (fields: EventFields) => string | undefined>>
 }

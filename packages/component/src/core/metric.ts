@@ -1,6 +1,6 @@
-/** A family of values at `/metrics`. */
+/** A metric family at `/metrics`. */
 export interface Metric {
-  /** Without unit and suffix, as `mycelium_members`. */
+  /** The name without unit and suffix, such as `mycelium_members`. */
   readonly name: string
   readonly type: 'gauge' | 'counter'
   readonly help: string

@@ -1,14 +1,15 @@
-/** Text as people type it, and as their editors and shells save it. Pure. */
+/** Parses text as people type it, and as their editors and shells save it. Pure. */
 
 const QUOTED = /^(?:"([^"]*)"|'([^']*)'|[“„]([^“”]*)[”“]|‘([^’]*)’)$/
 const YES = /^(?:true|yes|on|1)$/i
 const NO = /^(?:false|no|off|0)$/i
 
 /**
- * UTF-8, or UTF-16 as Notepad and `>` of PowerShell write it: told by its byte order mark, or by
- * the zero in a first character of ASCII. Without that mark, and with all ends of lines as `\n`.
+ * Decodes UTF-8, or UTF-16 as Notepad and PowerShell's `>` write it. UTF-16 is detected by its byte
+ * order mark, or by the zero byte of a leading ASCII character. The mark is removed, and all line
+ * endings become LF.
  *
- * @throws {TypeError} with `fatal`: some bytes are no text. Otherwise they become U+FFFD
+ * @throws {TypeError} with `fatal`, if some bytes are invalid. Otherwise they become U+FFFD.
  */
 export function decodeText(
   bytes: Uint8Array,
@@ -21,28 +22,30 @@ export function decodeText(
   return new TextDecoder(encoding, { fatal }).decode(bytes).replaceAll(/\r\n?/g, '\n')
 }
 
-/** Without white space and one pair of quotes around it, which `docker --env-file` leaves on. */
+/** Strips surrounding white space and one pair of quotes, which `docker --env-file` leaves on. */
 export function unquoted(text: string): string {
   return QUOTED.exec(text.trim())?.slice(1).join('') ?? text.trim()
 }
 
-/** Alike for `logLevel`, `log-level` and `LOG_LEVEL`. */
+/** Normalizes a name, so that `logLevel`, `log-level` and `LOG_LEVEL` are equal. */
 export function folded(name: string): string {
   return name.toLowerCase().replaceAll(/[-_\s]/g, '')
 }
 
+/** Parses a boolean such as `yes`, `off` or `1`. Returns undefined for any other text. */
 export function switchOf(text: string): boolean | undefined {
   return YES.test(text) ? true : NO.test(text) ? false : undefined
 }
 
+/** Parses a non-negative decimal number. Returns undefined for any other text. */
 export function numberOf(text: string): number | undefined {
   return /^\d+(?:\.\d+)?$/.test(text) ? Number(text) : undefined
 }
 
 /**
- * The tokens in a text: in quotes, behind a name (`TOKEN=`, what `-o json` prints), or below other
- * lines. One goes on over the line breaks that a mail has put into it, up to an empty line
- * where the text has more than the token.
+ * Finds the join tokens in a text. A token may be quoted, follow a name (`TOKEN=`, or the output of
+ * `-o json`), or come after other lines. It may span line breaks that a mail client inserted. If
+ * the text holds more than the token, an empty line ends it.
  */
 export function tokensIn(text: string): readonly string[] {
   const found = (/^[\s\w-]*$/.test(text) ? text : text.replaceAll(/\n\s*\n/g, '\n#\n'))

@@ -16,26 +16,28 @@ import { GrowingPause } from '../core/growing-pause.ts'
 import type { PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
 import type { Call, CallPlace } from './call.ts'
 
-/** Framing of a message. */
+/** The bytes reserved for a message's framing. */
 const MESSAGE_HEAD_BYTES = 16
 
 export interface LanePorts {
-  /** Who is to be asked. Undefined: nobody yet; `pump` is called when there is. */
+  /**
+   * Returns the node to send to, or undefined if there is none yet. `pump` is called once there is.
+   */
   target(): NodeId | undefined
   ask(
     target: NodeId,
     requests: readonly PrimaryRequest[],
     signal: AbortSignal,
   ): Promise<readonly PrimaryAnswer[]>
-  /** The target did what was asked. */
+  /** Reports that the target served the requests. */
   served(target: NodeId): void
-  /** The target is not the one to ask; perhaps it knows who is. */
+  /** Reports that the target is the wrong node, with the leader that it named, if any. */
   refused(target: NodeId, leader: NodeId | undefined): void
-  /** The target cannot be reached, or owes its answer for good. */
+  /** Reports that the target is unreachable or has timed out. */
   failed(target: NodeId): void
-  /** The target owes an answer for long. True: it is waited for no longer. */
+  /** Called when the target's response is overdue. Returns true to stop waiting for it. */
   isGivenUp(target: NodeId): boolean
-  /** Wants {@link BatchLane.tick} at this time. */
+  /** Requests a call of {@link BatchLane.tick} at this time. */
   arm(at: MonotonicMs): void
 }
 
@@ -44,7 +46,7 @@ export interface LaneInit {
   readonly messageBytesMax: number
 }
 
-/** Calls that travel in one message. */
+/** The calls that are sent in one message. */
 class Batch implements CallPlace {
   readonly target: NodeId
   readonly calls: readonly Call[]
@@ -66,7 +68,7 @@ class Batch implements CallPlace {
     return this.#controller.signal
   }
 
-  /** Nobody waits for it any more. */
+  /** True if no call waits for this batch any more. */
   get isIdle(): boolean {
     return this.#waiting === 0
   }
@@ -80,16 +82,19 @@ class Batch implements CallPlace {
   }
 }
 
-/** Calls of one kind: those of one turn travel together, few messages at a time. */
+/**
+ * A queue of calls of one kind. It batches the calls of one event loop turn into a message, and
+ * limits the number of messages in flight.
+ */
 export class BatchLane implements CallPlace {
   readonly #clock: Pick<Clock, 'now'>
   readonly #ports: LanePorts
   readonly #init: LaneInit
   readonly #pause: GrowingPause
   readonly #batches = new Set<Batch>()
-  /** Some may be settled already. */
+  /** The queued calls, some of which may be settled already. */
   #waiting: Call[] = []
-  /** Those that are not. */
+  /** The number of queued calls that are not settled. */
   #waitingCount = 0
   #pausedUntil: MonotonicMs = -Infinity
 
@@ -104,12 +109,15 @@ export class BatchLane implements CallPlace {
     this.#init = init
   }
 
-  /** Something waits or is under way. */
+  /** True if calls are queued or in flight. */
   get isBusy(): boolean {
     return this.#waitingCount > 0 || this.#batches.size > 0
   }
 
-  /** `pump` is to follow at the end of the turn. @returns false: as many wait as may */
+  /**
+   * Queues a call. The caller runs `pump` at the end of the turn.
+   * @returns false if the queue is full
+   */
   add(call: Call): boolean {
     if (this.#waitingCount >= CALLS_WAITING_MAX) return false
     if (this.#waiting.length >= 2 * CALLS_WAITING_MAX) {
@@ -121,7 +129,7 @@ export class BatchLane implements CallPlace {
     return true
   }
 
-  /** Before all others, and above the bound: for what others wait for. */
+  /** Queues a call that others depend on, at the front and regardless of the limit. */
   addFirst(call: Call): void {
     this.#waiting.unshift(call)
     call.place = this
@@ -132,7 +140,7 @@ export class BatchLane implements CallPlace {
     this.#waitingCount--
   }
 
-  /** Sends what can be sent. */
+  /** Sends as many queued calls as the limits allow. */
   pump(): void {
     const now = this.#clock.now()
     while (this.#waitingCount > 0 && this.#batches.size < this.#init.batchesMax) {
@@ -145,7 +153,7 @@ export class BatchLane implements CallPlace {
     }
   }
 
-  /** Looks after what is under way, and sends what can be sent. */
+  /** Times out batches in flight, then sends queued calls. */
   tick(now: MonotonicMs): void {
     for (const batch of [...this.#batches]) {
       const isLate = now >= batch.sentAt + BATCH_TIMEOUT_MS
@@ -161,18 +169,21 @@ export class BatchLane implements CallPlace {
     this.pump()
   }
 
-  /** Only this node is to be asked from now on: what is under way to others is lost. */
+  /** Switches to this target. Batches in flight to other nodes count as lost. */
   turnTo(target: NodeId): void {
     for (const batch of [...this.#batches]) if (batch.target !== target) this.#lost(batch)
     this.pump()
   }
 
-  /** Nobody waits for anything any more. */
+  /** Abandons all batches in flight. */
   close(): void {
     for (const batch of [...this.#batches]) this.#lost(batch)
   }
 
-  /** @returns false: nothing can leave now */
+  /**
+   * Sends one batch.
+   * @returns false if nothing can be sent now
+   */
   #sendOne(target: NodeId, now: MonotonicMs): boolean {
     const { calls, requests } = this.#gather()
     if (calls.length === 0) return false
@@ -227,7 +238,7 @@ export class BatchLane implements CallPlace {
     this.pump()
   }
 
-  /** What the answers say about who gave them. */
+  /** Reports what the responses reveal about their sender, and backs off if it is busy. */
   #tell(target: NodeId, answers: readonly PrimaryAnswer[]): void {
     let isServed = false
     let isBusy = false
@@ -269,7 +280,7 @@ export class BatchLane implements CallPlace {
     batch.abandon()
   }
 
-  /** Tells each call that waits what became of it; those that are to be repeated go first. */
+  /** Gives each unsettled call its outcome, and requeues those to be retried at the front. */
   #end(batch: Batch, tell: (call: Call, at: number) => void): void {
     batch.isOver = true
     this.#batches.delete(batch)

@@ -14,19 +14,19 @@ import {
 import type { Operation, OperationResult, PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
 import { failureError } from './failures.ts'
 
-/** Where a call is: it is told when the call is settled there. */
+/** The queue or batch that holds a call. It is notified when the call settles. */
 export interface CallPlace {
   left(call: Call): void
 }
 
 export interface CallInit {
-  /** Of its request on the way, about, and never less. */
+  /** An upper estimate of the encoded request's size. */
   readonly bytes: number
   readonly deadline: MonotonicMs
   readonly settled: (call: Call) => void
 }
 
-/** One call of a caller, from when it is made until it is settled. */
+/** One client call, from its start until it is settled. */
 export abstract class Call {
   readonly bytes: number
   readonly deadline: MonotonicMs
@@ -45,21 +45,26 @@ export abstract class Call {
   }
 
   /**
-   * The request as it leaves now. `wait`: neither it nor what stands behind it can leave.
-   * `settled`: it is over.
+   * Returns the request to send now. `wait` blocks this call and those behind it, and `settled`
+   * means that the call is over.
    */
   abstract depart(): PrimaryRequest | 'wait' | 'settled'
 
-  /** A copy came back. It is settled, or to be repeated. */
+  /** Handles the outcome of one attempt. The call then is settled or has to be retried. */
   abstract returned(outcome: CopyOutcome, from: NodeId): void
 
-  /** It ends without an answer: with `reason`, if it surely changed nothing. */
+  /**
+   * Fails the call without a response. The error is `reason` if the call certainly changed nothing.
+   */
   abstract giveUp(reason: Error): void
 
-  /** The caller waits no longer, whatever becomes of it. */
+  /** Rejects the call because the caller stopped waiting, whatever its outcome. */
   abstract abort(reason: unknown): void
 
-  /** @returns false: it was settled before */
+  /**
+   * Marks the call as settled.
+   * @returns false if it already was
+   */
   protected settle(): boolean {
     if (this.#isSettled) return false
     this.#isSettled = true
@@ -69,7 +74,7 @@ export abstract class Call {
   }
 }
 
-/** An operation of the session: executed at most once. */
+/** A call that runs in the client's session, so it is executed at most once. */
 export class Execution extends Call {
   readonly #outcome = Promise.withResolvers<OperationResult>()
   readonly #session: ClientSession
@@ -77,7 +82,7 @@ export class Execution extends Call {
   readonly #ticket: Ticket = newTicket()
   readonly #needSession: () => void
 
-  /** @param needSession - is called when it cannot leave without one */
+  /** @param needSession - called when the call cannot be sent until a session is open */
   constructor(
     init: CallInit & {
       readonly session: ClientSession
@@ -150,17 +155,17 @@ export class Execution extends Call {
 
 export interface QuestionInit extends CallInit {
   readonly request: PrimaryRequest
-  /** It changes something, which asking again does not undo: lost copies leave it in doubt. */
+  /** True if the request changes state, so a lost attempt leaves its outcome unknown. */
   readonly isChange: boolean
   /**
-   * Takes the answer. False: it is not good enough, another is wanted. Failures come here only if
-   * `takesFailures`; otherwise they reject.
+   * Inspects a response, and returns false to retry. It sees failures only if `takesFailures` is
+   * set; otherwise they reject the call.
    */
   readonly accept: (answer: PrimaryAnswer, from: NodeId) => boolean
   readonly takesFailures?: boolean
 }
 
-/** What is asked without a session: once more does no harm. */
+/** A call that needs no session, because repeating it is harmless. */
 export class Question extends Call {
   readonly #outcome = Promise.withResolvers<PrimaryAnswer>()
   readonly #init: QuestionInit
@@ -222,7 +227,7 @@ export class Question extends Call {
   }
 }
 
-/** That the request is about; 0n: of none, or the newest. */
+/** Returns the revision that a request refers to, or 0n for none or the newest. */
 function revisionOf(request: PrimaryRequest): Revision {
   if (request.type === 'poll') return request.from
   return request.type === 'range' ? (request.revision ?? 0n) : 0n

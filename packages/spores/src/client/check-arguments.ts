@@ -1,4 +1,4 @@
-/** Arguments of the key-value state, held to the bounds of the contract. */
+/** Validates the arguments of key-value calls against the limits of the contract. */
 import {
   type Compare,
   KEY_BYTES_MAX,
@@ -18,22 +18,28 @@ import {
   type WatchOptions,
 } from '@mycelium/interface'
 
-/** Largest id and revision that travel: 64 bits. */
+/** The largest id or revision that can be encoded. */
 const UINT64_MAX = 2n ** 64n - 1n
 
-/** A transaction with values of its own, and its bytes as the contract counts them. */
+/** A copy of a transaction, with its size as the contract counts it. */
 export interface CheckedTransaction {
   readonly transaction: Transaction
   readonly bytes: number
 }
 
-/** Bytes of the key. @throws {RangeError} empty or ill-formed; `ERR_KV_TOO_LARGE` */
+/**
+ * Validates a key and returns its size in bytes.
+ * @throws {RangeError} if it is empty or ill-formed; `ERR_KV_TOO_LARGE` if it is too long
+ */
 export function checkKey(key: string): number {
   if (key === '') throw new RangeError(`key must not be empty, got ''`)
   return checkText('key', key, KEY_BYTES_MAX)
 }
 
-/** Bytes of the key, the prefix or the bounds. Throws as {@link checkKey} does. */
+/**
+ * Validates a range and returns the size of its key, prefix or bounds. Throws like
+ * {@link checkKey}.
+ */
 export function checkKeyRange(range: KeyRange): number {
   if ('key' in range) return checkKey(range.key)
   if ('prefix' in range) return checkText('prefix', range.prefix, KEY_BYTES_MAX)
@@ -41,7 +47,7 @@ export function checkKeyRange(range: KeyRange): number {
   return startBytes + checkText('end', range.end, RANGE_BOUND_BYTES_MAX)
 }
 
-/** @throws {RangeError} a limit or a revision that there is not */
+/** @throws {RangeError} if the limit or revision is out of range */
 export function checkReadOptions({ limit, revision }: ReadOptions): void {
   if (limit !== undefined && !(Number.isInteger(limit) && limit >= 1 && limit <= RANGE_LIMIT_MAX)) {
     throw new RangeError(`limit must be an integer in 1..${RANGE_LIMIT_MAX}, got ${limit}`)
@@ -49,12 +55,12 @@ export function checkReadOptions({ limit, revision }: ReadOptions): void {
   if (revision !== undefined) checkNumber('revision', revision, 0n)
 }
 
-/** @throws {RangeError} a revision that there is not */
+/** @throws {RangeError} if the revision is out of range */
 export function checkWatchOptions({ from }: WatchOptions): void {
   if (from !== undefined) checkNumber('from', from, 1n)
 }
 
-/** @throws {RangeError} out of bounds */
+/** @throws {RangeError} if the TTL is out of range */
 export function checkTtl(ttlMs: number): void {
   if (!(Number.isInteger(ttlMs) && ttlMs >= KV_TTL_MS_MIN && ttlMs <= KV_TTL_MS_MAX)) {
     const bounds = `${KV_TTL_MS_MIN}..${KV_TTL_MS_MAX}`
@@ -62,13 +68,14 @@ export function checkTtl(ttlMs: number): void {
   }
 }
 
-/** Of a lease there may be. */
+/** Returns whether the number is in the range of lease ids. */
 export function isLeaseId(leaseId: bigint): boolean {
   return leaseId > 0n && leaseId <= UINT64_MAX
 }
 
 /**
- * @returns with copies of the values: they are the caller's again
+ * Validates a transaction.
+ * @returns a deep copy, so the caller may reuse its values
  * @throws {RangeError} as {@link checkKey} does; `ERR_KV_TOO_LARGE`
  */
 export function checkTransaction({
@@ -135,7 +142,7 @@ function checkNumber(name: string, value: bigint, min: bigint): void {
   }
 }
 
-/** What the caller does to its objects later changes nothing. */
+/** Copies a comparison, so that later changes by the caller have no effect. */
 function ownCompare(compare: Compare): Compare {
   const { key } = compare
   if ('value' in compare) return { key, value: compare.value.slice() }

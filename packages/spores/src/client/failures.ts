@@ -1,4 +1,4 @@
-/** What members answer when they do not do it, as the errors of the contract. */
+/** Converts the failures that replicas report into the errors of the key-value contract. */
 import {
   KeyValueCompactedError,
   KeyValueDeniedError,
@@ -13,7 +13,7 @@ import {
 import { REVISION_BYTES_MAX } from '../constants.ts'
 import type { OperationRefusal, PrimaryAnswer, PrimaryFailure } from '../core/model.ts'
 
-/** @param revision - that the request named; 0n: none */
+/** @param revision - the revision that the request named, or 0n for none */
 export function failureError(why: PrimaryFailure, revision: Revision): Error {
   switch (why.code) {
     case 'compacted':
@@ -33,7 +33,7 @@ export function failureError(why: PrimaryFailure, revision: Revision): Error {
   }
 }
 
-/** Why the state itself did not do it. */
+/** Converts a refusal by the state machine into an error. */
 export function refusalError(why: OperationRefusal): Error {
   switch (why.code) {
     case 'lease-not-found':
@@ -43,7 +43,7 @@ export function refusalError(why: OperationRefusal): Error {
     case 'full':
       return new KeyValueFullError('its quota is reached')
     case 'too-large':
-      // How much it would have been, nobody has counted to the end.
+      // The exact size is unknown, because counting stopped at the limit.
       return new KeyValueTooLargeError('transaction', REVISION_BYTES_MAX + 1, REVISION_BYTES_MAX)
     case 'leases-full':
       return new KeyValueFullError('there are as many leases as may be')
@@ -52,7 +52,7 @@ export function refusalError(why: OperationRefusal): Error {
   }
 }
 
-/** Why it is not the answer that was hoped for. */
+/** Describes why a response is not the expected one. */
 export function reasonOf(answer: PrimaryAnswer): string {
   if (answer.type !== 'failed') return `an answer to something else: ${answer.type}`
   return 'reason' in answer.why ? answer.why.reason : answer.why.code

@@ -22,7 +22,7 @@ import { type GroupNews, LeaderFinder } from './leader-finder.ts'
 import type { LeaderSource, PrimaryClientDeps, PrimaryClientInit } from './ports.ts'
 import { WakeTimer } from './wake-timer.ts'
 
-/** A session's number, an operation's two, its kind and its counts. */
+/** The bytes reserved for an operation's session id, two sequence numbers, kind and counts. */
 const EXECUTION_HEAD_BYTES = 64
 
 export interface QuestionOptions extends Pick<
@@ -32,7 +32,9 @@ export interface QuestionOptions extends Pick<
   readonly signal: AbortSignal | undefined
 }
 
-/** Asks the members of the group until they answer: the leader, or any of them. */
+/**
+ * Sends calls to the Raft group, to its leader or to any replica, and retries until they complete.
+ */
 export class GroupCaller implements LeaderSource {
   readonly #deps: PrimaryClientDeps
   readonly #timeoutMs: number
@@ -41,12 +43,12 @@ export class GroupCaller implements LeaderSource {
   readonly #session = new ClientSession()
   readonly #writes: BatchLane
   readonly #reads: BatchLane
-  /** Of whatever any member knows. */
+  /** The lane for reads that any replica can serve. */
   readonly #looks: BatchLane
   readonly #choice: MemberChoice
   readonly #choicePause: GrowingPause
   #choiceAt: MonotonicMs = -Infinity
-  /** In order of their deadlines. */
+  /** The unsettled calls, in order of their deadlines. */
   readonly #open = new Set<Call>()
   readonly #followers = new Set<(leader: NodeId) => void>()
   readonly #ended = new AbortController()
@@ -54,7 +56,7 @@ export class GroupCaller implements LeaderSource {
   #isPumpDue = false
   #isClosed = false
 
-  /** @throws {RangeError} a bound that there is not */
+  /** @throws {RangeError} if an option is out of range */
   constructor(deps: PrimaryClientDeps, init: PrimaryClientInit) {
     const { clock, random, transport } = deps
     this.#deps = deps
@@ -94,7 +96,10 @@ export class GroupCaller implements LeaderSource {
     if (this.#isClosed) throw new KeyValueClosedError()
   }
 
-  /** @param bytes - of the operation on its way, about, and never less */
+  /**
+   * Executes an operation at most once.
+   * @param bytes - an upper estimate of its encoded size
+   */
   async execute(
     operation: Operation,
     bytes: number,
@@ -112,12 +117,12 @@ export class GroupCaller implements LeaderSource {
     return await this.#untilAborted(call, signal)
   }
 
-  /** Asks the leader. */
+  /** Sends a request to the leader. */
   async ask(options: QuestionOptions): Promise<PrimaryAnswer> {
     return await this.#question(this.#reads, options)
   }
 
-  /** Asks any member: this one if it keeps the state. */
+  /** Sends a request to any replica, preferring this node if it is one. */
   async askAny(options: QuestionOptions): Promise<PrimaryAnswer> {
     if (!this.#finder.knowsMembers) this.#finder.tick()
     const { accept, ...rest } = options
@@ -134,19 +139,19 @@ export class GroupCaller implements LeaderSource {
     })
   }
 
-  /** One question to one member, which is not repeated. Rejects when there is no answer. */
+  /** Sends one request to one replica, without retries. Rejects if there is no response. */
   async askOne(node: NodeId, request: PrimaryRequest, signal: AbortSignal): Promise<PrimaryAnswer> {
     const [answer] = await this.#send(node, [request], signal)
     if (answer === undefined) throw new KeyValueUnavailableError(`${node} gave no answer`)
     return answer
   }
 
-  /** Who can be asked for what any member knows. */
+  /** Returns the nodes that can serve reads that do not need the leader. */
   members(): readonly NodeId[] {
     return this.#finder.candidates()
   }
 
-  /** This node, if it may keep the state. */
+  /** This node's id, if it can be a replica. */
   get self(): NodeId | undefined {
     return this.#deps.local === undefined ? undefined : this.#deps.transport.self
   }
@@ -156,7 +161,7 @@ export class GroupCaller implements LeaderSource {
   }
 
   follow(listener: (leader: NodeId) => void): () => void {
-    // Of its own: the same function may follow twice.
+    // The wrapper lets the same function subscribe twice.
     const own = (leader: NodeId): void => listener(leader)
     this.#followers.add(own)
     if (this.leader === undefined) this.#finder.tick()
@@ -208,7 +213,7 @@ export class GroupCaller implements LeaderSource {
     this.#open.add(call)
     this.#timer.arm(call.deadline)
     if (this.#isPumpDue) return
-    // What is called in the same turn travels together.
+    // Calls made in the same turn are sent together.
     this.#isPumpDue = true
     queueMicrotask(() => {
       this.#isPumpDue = false
@@ -251,7 +256,7 @@ export class GroupCaller implements LeaderSource {
         this.#writes.pump()
       },
       () => {
-        // Once more, if somebody needs it still; never at once, whatever the reason was.
+        // Retry if a call still needs the session, but always after a pause.
         this.#isOpening = false
         this.#timer.arm(this.clock.now() + PAUSE_MS_MAX)
       },
@@ -260,7 +265,7 @@ export class GroupCaller implements LeaderSource {
     this.#reads.pump()
   }
 
-  // ---- time
+  // ---- timers
 
   #pump(): void {
     if (this.#isClosed) return
@@ -288,7 +293,7 @@ export class GroupCaller implements LeaderSource {
     return isBusy || this.#followers.size > 0 || (this.#looks.isBusy && !this.#finder.knowsMembers)
   }
 
-  // ---- whom to ask
+  // ---- choosing a target
 
   #nodes(): readonly NodeId[] {
     const { transport, nodes } = this.#deps
@@ -318,7 +323,7 @@ export class GroupCaller implements LeaderSource {
     return {
       ...this.#commonPorts(),
       target: () => this.#anyMember(),
-      served: () => {}, // whether the answers are good enough, each call knows
+      served: () => {}, // each call judges its own response
       refused: (target) => this.#choice.failed(target),
       failed: (target) => this.#choice.failed(target),
       isGivenUp: (target) => {

@@ -2,9 +2,9 @@ import type { Clock, MonotonicMs, NodeId, Random } from '@mycelium/interface'
 import { ASK_TIMEOUT_MS } from '../constants.ts'
 import { LeaderSearch } from '../core/leader-search.ts'
 
-/** What a member says about its group. */
+/** What a replica reports about its group. */
 export interface GroupNews {
-  /** Absent: it knows of nobody. */
+  /** Absent if the replica knows of no leader. */
   readonly leader?: NodeId
   readonly members: readonly NodeId[]
 }
@@ -12,22 +12,25 @@ export interface GroupNews {
 export interface FinderDeps {
   readonly clock: Clock
   readonly random: Random
-  /** Who can be asked now, likely leaders first. */
+  /** Returns the reachable nodes, likely leaders first. */
   readonly nodes: () => readonly NodeId[]
-  /** Rejects when there is no answer; undefined: it knows nothing of a group. */
+  /**
+   * Asks a node about its group. Resolves to undefined if it knows of none; rejects without a
+   * response.
+   */
   readonly ask: (node: NodeId, signal: AbortSignal) => Promise<GroupNews | undefined>
-  /** Another is believed to lead. */
+  /** Called when the presumed leader changes. */
   readonly found: (leader: NodeId) => void
-  /** Wants {@link LeaderFinder.tick} at this time. */
+  /** Requests a call of {@link LeaderFinder.tick} at this time. */
   readonly arm: (at: MonotonicMs) => void
 }
 
-/** Carries out the search for the leader, while somebody wants to know. */
+/** Does the I/O for a `LeaderSearch`, while a caller needs the leader. */
 export class LeaderFinder {
   readonly #deps: FinderDeps
   readonly #search: LeaderSearch
   readonly #asks = new Set<AbortController>()
-  /** Members that were asked since the last news, and have told none. */
+  /** The members that were asked since the last response and have not responded. */
   readonly #silent = new Set<NodeId>()
   #told: NodeId | undefined
   #members: readonly NodeId[] = []
@@ -42,7 +45,7 @@ export class LeaderFinder {
     return this.#search.leader
   }
 
-  /** Who can be asked and is known to keep the state; where nobody is, whoever can be asked. */
+  /** Returns the reachable nodes known to be replicas, or all reachable nodes if there are none. */
   candidates(): readonly NodeId[] {
     const nodes = this.#deps.nodes()
     const members = nodes.filter((node) => this.#members.includes(node))
@@ -53,13 +56,13 @@ export class LeaderFinder {
     return this.#members.length > 0
   }
 
-  /** Asks whoever is to be asked now. */
+  /** Sends the requests that are due. */
   tick(): void {
     const { clock, arm } = this.#deps
     if (this.#isClosed) return
     for (;;) {
       const members = this.candidates()
-      // Others may have become members since, of whom those that are silent would have told.
+      // If all known members are silent, try every node: the membership may have changed.
       const areSilent = members.every((member) => this.#silent.has(member))
       const node = this.#search.next(areSilent ? this.#deps.nodes() : members, clock.now())
       if (node === undefined) break
@@ -118,7 +121,7 @@ export class LeaderFinder {
       } else this.#members = this.#members.filter((member) => member !== node)
       this.#search.named(node, news?.leader, clock.now())
     } catch {
-      // Whatever it was: this node does not say.
+      // Any error counts as no response from this node.
       this.#search.failed(node, clock.now())
     } finally {
       cancel()

@@ -20,35 +20,36 @@ export interface LeaderLinkDeps {
   readonly loop: LeaseLoop | undefined
 }
 
-/** One life of the link, from the first hello. */
+/** One session of the link, starting with its first hello. */
 interface Life {
   readonly node: NodeId
   readonly link: number
   beat: number
-  /** Frames that had left when the newest hello did. */
+  /** The number of frames that had been sent before the latest hello. */
   sentBefore: number
   sent: number
   received: number
   beatAt: MonotonicMs
-  /** Then it is over, unless the node says something before. */
+  /** When the session expires, unless the node is heard from first. */
   until: MonotonicMs
 }
 
-/** Links may have any number that fits; one that nobody had before is likely. */
+/** The range of link ids. A random one is unlikely to have been used before. */
 const LINKS = 2 ** 32
 
 /**
- * A link to whoever grants leases. It is up when a member has welcomed it; it goes down when that
- * member says so, is silent, or something got lost, and then comes up again, perhaps elsewhere.
+ * A lease client's link to the leader, which grants leases. It is up once a member has sent a
+ * welcome. It goes down when that member redirects it or is silent, or a frame is lost, and then
+ * reconnects, possibly to another member.
  */
 export class LeaderLink implements LeaseLink {
   readonly #deps: LeaderLinkDeps
   readonly #handlers: LeaseLinkHandlers
   readonly #ended = new AbortController()
   readonly #endLoop: (() => void) | undefined
-  /** With the member that welcomed it. */
+  /** The established session. */
   #life: Life | undefined
-  /** With one that has not answered yet: until it does, the other goes on. */
+  /** A session that awaits its welcome. Until then the established one continues. */
   #next: Life | undefined
   #unfollow: (() => void) | undefined
   #cancelTimer: (() => void) | undefined
@@ -98,14 +99,14 @@ export class LeaderLink implements LeaseLink {
     await Promise.resolve()
   }
 
-  /** Handlers are called from within no call of the client. */
+  /** Defers a callback, so that handlers never run inside a call from the client. */
   #later(what: () => void): void {
     queueMicrotask(() => {
       if (!this.#ended.signal.aborted) what()
     })
   }
 
-  // ---- whom to ask
+  // ---- choosing a target
 
   #turnToLeader(): void {
     const { leader } = this.#deps.leaders
@@ -143,7 +144,7 @@ export class LeaderLink implements LeaseLink {
     this.#arm()
   }
 
-  // ---- what members say
+  // ---- incoming messages
 
   #receive(from: NodeId, bytes: Uint8Array): void {
     if (!isForLeaseClient(bytes)) return
@@ -151,7 +152,7 @@ export class LeaderLink implements LeaseLink {
     try {
       message = decodeLeaseMessage(bytes)
     } catch {
-      // Whatever it was, it is missing now: the counts will not agree.
+      // Drop the message. The frame counts will reveal the loss.
       return
     }
     switch (message.type) {
@@ -163,7 +164,7 @@ export class LeaderLink implements LeaseLink {
         return this.#frame(from, message.link, message.frame)
       case 'hello':
       case 'client':
-        break // for the server of this node
+        break // these are for this node's server
     }
   }
 
@@ -180,7 +181,7 @@ export class LeaderLink implements LeaseLink {
       this.#arm()
       this.#handlers.onUp()
     } else if (life?.node !== from || life.link !== welcome.link) {
-      // It has begun to grant leases, and knows this node by an earlier hello.
+      // The sender has started to grant leases, and knows this node from an earlier hello.
       this.#turnTo(from)
     } else {
       life.until = now + LEASE_LINK_TIMEOUT_MS
@@ -205,7 +206,7 @@ export class LeaderLink implements LeaseLink {
     if (this.#next === undefined) this.#turnToLeader()
   }
 
-  /** Something got lost: what is unanswered is to be asked once more. */
+  /** Restarts the session after a lost frame, so that unanswered requests are sent again. */
   #beginAnew(life: Life): void {
     this.#goDown()
     if (this.#next === undefined) this.#begin(life.node)
@@ -217,7 +218,7 @@ export class LeaderLink implements LeaseLink {
     if (this.#next === undefined) this.#turnToLeader()
   }
 
-  /** The node does not answer. */
+  /** Ends a session whose node does not respond. */
   #failed(life: Life): void {
     if (life === this.#next) this.#next = undefined
     else if (life === this.#life) this.#goDown()
@@ -232,7 +233,7 @@ export class LeaderLink implements LeaseLink {
     this.#handlers.onDown()
   }
 
-  // ---- time
+  // ---- timers
 
   #arm(): void {
     this.#cancelTimer?.()

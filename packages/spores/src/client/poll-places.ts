@@ -1,7 +1,7 @@
 import type { Clock } from '@mycelium/interface'
 import { POLL_EVERY_MS } from '../constants.ts'
 
-/** How many watches of one client may wait at members; the others look for changes together. */
+/** Limits how many watches of one client long-poll at once. The others poll together on a timer. */
 export class PollPlaces {
   readonly #clock: Clock
   #left: number
@@ -13,7 +13,10 @@ export class PollPlaces {
     this.#left = max
   }
 
-  /** @returns false: all are taken */
+  /**
+   * Takes a slot.
+   * @returns false if none is free
+   */
   take(): boolean {
     if (this.#left === 0) return false
     this.#left--
@@ -25,8 +28,8 @@ export class PollPlaces {
   }
 
   /**
-   * Resolves at the next time to look for all that wait, in one turn, so that their questions
-   * travel together. Rejects with `signal.reason`.
+   * Resolves at the next poll time. All waiters wake in one turn, so that their requests are
+   * batched. Rejects with `signal.reason`.
    */
   async untilNextLook(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted()
@@ -44,7 +47,7 @@ export class PollPlaces {
     }
   }
 
-  /** One timer for all: with one for each, each would be a turn of its own. */
+  /** Sets one timer for all waiters. Separate timers would fire in separate turns. */
   #arm(): void {
     const at = this.#clock.now() + POLL_EVERY_MS
     this.#cancelTimer ??= this.#clock.schedule(at, () => {

@@ -1,4 +1,4 @@
-/** What a client of the Primary Spore needs, and what it offers. Types only. */
+/** The dependencies and the interface of a client of the shared state. Types only. */
 import type {
   AbortOptions,
   Clock,
@@ -10,23 +10,23 @@ import type {
 } from '@mycelium/interface'
 import type { PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
 
-/** Transport of the protocol `primary`: what clients ask of it. */
+/** The transport of the `primary` protocol, as clients use it. */
 export type PrimaryTransport = Pick<
   MessageTransport,
   'self' | 'messageBytesMax' | 'peers' | 'request' | 'addEventListener'
 >
 
-/** Transport of the protocol `primary-leases`: one-way messages in both directions. */
+/** The transport of the `primary-leases` protocol: one-way messages in both directions. */
 export type LeaseTransport = Pick<
   MessageTransport,
   'self' | 'messageBytesMax' | 'peers' | 'send' | 'addEventListener'
 >
 
-/** The server of this node, if it keeps the state: it is asked without a message. */
+/** The server on this node, if it is a replica. It is called directly, without a message. */
 export interface LocalServer {
   /**
-   * Answers all requests together, as a remote member would. Rejects with `signal.reason` when
-   * nobody waits any more; whatever else it rejects with leaves open what was executed.
+   * Serves a batch of requests as a remote replica would. Rejects with `signal.reason` on abort.
+   * After any other rejection it is unknown what was executed.
    */
   ask(
     requests: readonly PrimaryRequest[],
@@ -39,71 +39,71 @@ export interface PrimaryClientDeps {
   readonly random: Random
   readonly logger?: Logger
   readonly transport: PrimaryTransport
-  /** Who may be asked: members that are known, likely leaders first. Asked for at each search. */
+  /** Returns the known nodes to try, likely leaders first. It is called for each leader search. */
   readonly nodes: () => readonly NodeId[]
   readonly local?: LocalServer
 }
 
 export interface PrimaryClientInit {
   /**
-   * Milliseconds after which a call that nobody has answered fails. Longer: calls outlive longer
-   * failures of the network. Shorter: callers hear of them sooner.
+   * The timeout of a call, in ms. A longer one rides out longer network failures; a shorter one
+   * reports them sooner.
    *
    * @default 10_000
    */
   readonly timeoutMs?: number
   /**
-   * Messages under way with the same kind of calls; further calls gather for the next. More:
-   * less waiting on slow links. Fewer: more calls travel together, which costs everybody less.
+   * The maximum number of messages in flight for each kind of call. Further calls wait for the next
+   * batch. More reduces waiting on slow links; fewer makes batches larger and cheaper.
    *
    * @default 2
    */
   readonly batchesMax?: number
   /**
-   * Watches that wait at members at once; when there are more they take turns. More: changes come
-   * sooner to a client with many watches. Fewer: they leave more of the requests that a member
-   * handles for one peer at once, 32 unless told otherwise, to other calls.
+   * The maximum number of watches that long-poll at once; further ones take turns. More delivers
+   * changes sooner to a client with many watches. Fewer leaves other calls more of the concurrent
+   * requests that a replica accepts from one peer (32 by default).
    *
    * @default 24
    */
   readonly pollsMax?: number
 }
 
-/** Who leads, as a client finds out; for other conversations with the leader. */
+/** A client's knowledge of the leader, shared with other protocols that talk to the leader. */
 export interface LeaderSource {
-  /** Who is believed to lead. */
+  /** The presumed leader. */
   readonly leader: NodeId | undefined
   /**
-   * From now on a leader is searched for whenever none is believed in; `listener` is told of each
-   * that is found, also of the same one again. Returns its end; idempotent.
+   * Keeps searching whenever the leader is unknown, and calls `listener` for each one found, even
+   * if it is the same again. Returns an idempotent function that unsubscribes.
    */
   follow(listener: (leader: NodeId) => void): () => void
-  /** This node says that it does not lead, and perhaps who does. */
+  /** Reports that a node denies being the leader, with the leader that it named, if any. */
   refused(node: NodeId, leader: NodeId | undefined): void
-  /** This node cannot be reached, or owes its answer for good. */
+  /** Reports that a node is unreachable or has timed out. */
   failed(node: NodeId): void
 }
 
-/** What only the leader answers, besides the key-value state. */
+/** The requests, other than key-value operations, that only the leader serves. */
 export type LeaderRequest = Extract<
   PrimaryRequest,
   { readonly type: 'members' | 'attach' | 'change-members' }
 >
 
 /**
- * The network's key-value state, seen from one node. Finds whoever leads, repeats what got lost,
- * and has each operation executed at most once.
+ * A client of the shared state. It finds the leader, retries lost requests, and has each operation
+ * executed at most once.
  */
 export interface PrimaryClient extends KeyValueState, AsyncDisposable {
   readonly leaders: LeaderSource
   /**
-   * Asks the leader and gives its answer, or its failure where that is `denied` or `refused`.
-   * Rejects `ERR_KV_UNAVAILABLE`, and, for a change, `ERR_KV_OUTCOME_UNKNOWN`.
+   * Sends a request to the leader and returns its response, including a `denied` or `refused`
+   * failure. Rejects with `ERR_KV_UNAVAILABLE` or, for a change, `ERR_KV_OUTCOME_UNKNOWN`.
    */
   ask(request: LeaderRequest, options?: AbortOptions): Promise<PrimaryAnswer>
   /**
-   * Rejects what waits: `ERR_KV_CLOSED`, or `ERR_KV_OUTCOME_UNKNOWN` where that is so. Ends the
-   * watches. Idempotent.
+   * Ends the watches and rejects pending calls with `ERR_KV_CLOSED`, or with
+   * `ERR_KV_OUTCOME_UNKNOWN` if they may have been executed. Idempotent.
    */
   close(): Promise<void>
 }

@@ -41,13 +41,13 @@ import { WatchFeed } from './watch-feed.ts'
 
 export type { PrimaryClient, PrimaryClientDeps, PrimaryClientInit } from './ports.ts'
 
-/** Of a transaction's part on its way, beside its keys and values: kind, lengths, revision. */
+/** The encoding overhead of one comparison or mutation: its kind, lengths and revision. */
 const PART_HEAD_BYTES = 24
 
 /**
- * A client of the Primary Spore.
+ * Creates a client of the shared state.
  *
- * @throws {RangeError} an option is out of range
+ * @throws {RangeError} if an option is out of range
  */
 export function createPrimaryClient(
   deps: Defaulted<PrimaryClientDeps>,
@@ -64,7 +64,7 @@ export class GroupClient implements PrimaryClient {
   readonly #caller: GroupCaller
   readonly #places: PollPlaces
   readonly #watches = new Set<WatchFeed>()
-  /** Highest revision that was told: stale reads do not go behind it. */
+  /** The highest revision returned so far. Stale reads never go back before it. */
   #seen: Revision = 0n
 
   constructor(deps: PrimaryClientDeps, init: PrimaryClientInit) {
@@ -247,13 +247,13 @@ export class GroupClient implements PrimaryClient {
       bytes,
       isChange: false,
       takesFailures: true,
-      // What a member has not heard of yet, it cannot answer without going back.
+      // Reject a response from a replica that is behind what this client has already seen.
       accept: (given) =>
         given.type !== 'range' || request.revision !== undefined || given.revision >= this.#seen,
       signal,
     })
     if (answer.type !== 'failed') return answer
-    // This member says no; whether that holds, the leader knows.
+    // The replica refused, and only the leader knows whether that is final.
     return await this.#askLeader({ ...request, isLinearizable: true }, bytes, signal)
   }
 }

@@ -6,32 +6,42 @@ import { LeaderLink } from './leader-link.ts'
 import type { LeaderSource, LeaseTransport } from './ports.ts'
 
 export interface PrimaryLeasesDeps {
-  /** Must go on while the machine sleeps. @default `createUptimeClock()` */
+  /**
+   * A clock that keeps running while the machine is suspended.
+   * @default `createUptimeClock()`
+   */
   readonly clock: Clock
   readonly random: Random
-  /** One client of leases for each: a member takes those of one node for one. */
+  /** Use one lease client for each transport, because a replica treats a node as one client. */
   readonly transport: LeaseTransport
-  /** `leaders` of the client of the state. */
+  /** The `leaders` of the shared state's client. */
   readonly leaders: LeaderSource
-  /** To the server of this node, if it may keep the state. */
+  /** The loopback to this node's own server, if it can be a replica. */
   readonly loop?: LeaseLoop
 }
 
 export interface PrimaryLeasesInit {
-  /** Milliseconds to stop what a lease protects: as `LeaseClientOverInit` says. @default 20 */
+  /**
+   * The time to stop what a lease protects, in ms. See `LeaseClientOverInit`.
+   * @default 20
+   */
   readonly stopBudgetMs?: number
   /**
-   * Milliseconds without a leader after which reads and acquisitions fail.
+   * How long reads and acquisitions wait for a leader before they fail, in ms.
    *
    * @default 5_000
    */
   readonly unavailableAfterMs?: number
 }
 
-/** Fencing leases that the network's leader grants. What it acquires is held by this node. */
+/** A client for the fencing leases that the leader grants. This node holds what it acquires. */
 export type PrimaryLeases = LeaseClient
 
-/** @throws {RangeError} an option is out of range */
+/**
+ * Creates a client for fencing leases.
+ *
+ * @throws {RangeError} if an option is out of range
+ */
 export function createPrimaryLeases(
   deps: Defaulted<PrimaryLeasesDeps>,
   init: PrimaryLeasesInit = {},

@@ -1,8 +1,8 @@
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 
 /**
- * One timer for many deadlines. It is set for the earliest, and not moved when that is met: it goes
- * off, and whoever looks then finds the next. So a call costs no timer.
+ * One timer for many deadlines. It is set to the earliest and is not moved when that call
+ * completes. When it fires, its owner finds the next deadline, so a call needs no timer of its own.
  */
 export class WakeTimer {
   readonly #clock: Clock
@@ -15,7 +15,7 @@ export class WakeTimer {
     this.#wake = wake
   }
 
-  /** Goes off at this time or earlier. */
+  /** Makes the timer fire at this time or earlier. */
   arm(at: MonotonicMs): void {
     if (at >= this.#at) return
     this.#cancel?.()

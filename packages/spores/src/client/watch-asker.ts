@@ -15,12 +15,12 @@ import type { GroupCaller } from './group-caller.ts'
 import type { PollPlaces } from './poll-places.ts'
 import type { Changes, WatchPorts } from './watch-feed.ts'
 
-/** Nothing lies in it: reading it tells the revision and nothing else. */
+/** An empty range. Reading it returns only the current revision. */
 export const NOTHING: KeyRange = { start: '', end: '' }
-/** Of a request about a range, without its bounds. */
+/** The size of a range request without its bounds. */
 export const QUESTION_HEAD_BYTES = 64
 
-/** Asks members for one watch: stays with one while it works. */
+/** Sends the requests of one watch. It stays with one replica as long as that works. */
 export class WatchAsker implements WatchPorts {
   readonly #caller: GroupCaller
   readonly #range: KeyRange
@@ -102,7 +102,7 @@ export class WatchAsker implements WatchPorts {
       const answer = await this.#caller.askOne(node, request, ended.signal)
       const changes = this.#changesOf(answer, from)
       this.#choice.worked()
-      // A member that does not wait shall not be asked without end.
+      // Avoid a busy loop if the replica responds without waiting.
       if (changes.next === from && clock.now() < soon) await sleepUntil(clock, soon, signal)
       return changes
     } catch (error) {
@@ -123,13 +123,13 @@ export class WatchAsker implements WatchPorts {
   }
 }
 
-/** Another member would say the same. */
+/** Returns whether another replica would give the same error. */
 function isFinal(error: unknown): boolean {
   const code = error instanceof Error && 'code' in error ? error.code : undefined
   return code === 'ERR_KV_COMPACTED' || code === 'ERR_KV_DENIED' || code === 'ERR_KV_CLOSED'
 }
 
-/** Rejects with `signal.reason`. */
+/** Sleeps until a time. Rejects with `signal.reason`. */
 async function sleepUntil(clock: Clock, at: MonotonicMs, signal: AbortSignal): Promise<void> {
   signal.throwIfAborted()
   const { promise, resolve, reject } = Promise.withResolvers<void>()

@@ -8,48 +8,48 @@ import {
 import { WATCH_BURST_BATCHES, WATCH_UNREAD_BYTES_MAX } from '../constants.ts'
 import type { ChangeBatch } from '../core/model.ts'
 
-/** What came of a range. */
+/** The changes to a range. */
 export interface Changes {
   readonly batches: readonly ChangeBatch[]
-  /** First revision that was not looked at. */
+  /** The first revision that this result does not cover. */
   readonly next: Revision
 }
 
 export interface WatchPorts {
-  /** Of the state now. */
+  /** Returns the state's current revision. */
   newest(signal: AbortSignal): Promise<Revision>
-  /** What there is from a revision on. */
+  /** Returns the changes from a revision on, without waiting. */
   look(from: Revision, signal: AbortSignal): Promise<Changes>
-  /** The same, as soon as there is something, or empty after a while. */
+  /** Returns the changes from a revision on as soon as there are any, or none after a timeout. */
   wait(from: Revision, signal: AbortSignal): Promise<Changes>
-  /** Before another try. */
+  /** Backs off before a retry. */
   pause(signal: AbortSignal): Promise<void>
 }
 
-/** One watch: asks for what comes, and keeps it for its reader. */
+/** One watch, which fetches changes and buffers them for its reader. */
 export class WatchFeed {
   readonly #ports: WatchPorts
   readonly #ended = new AbortController()
   #unread: WatchBatch[] = []
   #unreadBytes = 0
   #next: Revision | undefined
-  /** Everything up to here has come; told when nothing else is to tell. */
+  /** The revision up to which all changes have arrived. It is reported when the buffer is empty. */
   #progress: Revision = 0n
   #told: Revision = 0n
-  /** It has caught up: from here on the reader must keep pace. */
+  /** True once the watch has caught up. From then on the reader must keep pace. */
   #isLive = false
   #end: { readonly error?: unknown } | undefined
   #wakeReader: (() => void) | undefined
   #wakeFeed: (() => void) | undefined
 
-  /** @param from - absent: the newest revision */
+  /** @param from - the first revision, or undefined to start at the newest */
   constructor(ports: WatchPorts, from: Revision | undefined) {
     this.#ports = ports
     this.#next = from
     void this.#run()
   }
 
-  /** The next batch; none after the end. One reader at a time. */
+  /** Returns the next batch, or undefined after the end. Only one read may be pending. */
   async read(): Promise<WatchBatch | undefined> {
     for (;;) {
       const batch = this.#take()
@@ -65,17 +65,17 @@ export class WatchFeed {
     }
   }
 
-  /** The reader gets what waits, then nothing. Nothing more is asked. */
+  /** Stops fetching. The reader still gets the buffered batches. */
   end(): void {
     this.#finish({})
   }
 
-  /** The reader gets what waits, then the error. Nothing more is asked. */
+  /** Stops fetching. The reader gets the buffered batches and then the error. */
   fail(error: unknown): void {
     this.#finish({ error })
   }
 
-  /** The reader gets nothing but the error. */
+  /** Stops fetching and drops the buffer. The reader gets only the error. */
   abort(reason: unknown): void {
     this.#unread = []
     this.#progress = this.#told
@@ -108,7 +108,7 @@ export class WatchFeed {
       } catch (error) {
         if (signal.aborted) return
         if (!(error instanceof KeyValueUnavailableError)) return this.fail(error)
-        // What happens until members answer again is history.
+        // The watch has to catch up again once a replica responds.
         this.#isLive = false
         await this.#ports.pause(signal).catch(() => {})
       }

@@ -11,7 +11,7 @@ import {
 } from '@mycelium/component'
 import * as z from 'zod'
 
-/** Where two machines and a place stand: a `PairStanding`. */
+/** The schema of a `PairStanding`: the fault tolerance of two machines with a witness. */
 const pairStanding = z.lazy(() =>
   z.object({
     place: z.string().optional(),
@@ -28,7 +28,7 @@ const pairStanding = z.lazy(() =>
   }),
 )
 
-/** Where a node stands with the state that all share. */
+/** The schema of a node's view of the shared state. */
 export const primaryStatus = z.lazy(() =>
   z.object({
     phase: z.enum(['client', 'searching', 'waiting', 'member', 'removed', 'failed']),
@@ -37,15 +37,15 @@ export const primaryStatus = z.lazy(() =>
     isLeader: z.boolean(),
     voters: z.int(),
     learners: z.int(),
-    /** Decimal digits. */
+    /** The revision, in decimal. */
     revision: z.string().optional(),
     pair: pairStanding.optional(),
-    /** In words, for people. */
+    /** A summary for people. */
     message: z.string(),
   }),
 )
 
-/** What the state adds to the status of a node. */
+/** What the shared state adds to a node's status. */
 export interface StateStatus {
   readonly primary: z.output<typeof primaryStatus>
 }
@@ -56,10 +56,10 @@ const keyText = z.string().refine((text) => {
 }, 'must be text of 1 to 1,000 bytes')
 const digits = z.string().regex(/^(0|[1-9][0-9]{0,18})$/, 'must be a number')
 
-/** A key of users, without the place under which it stands in the state. */
+/** A user's key and value. The key is shown without its `kv/` prefix. */
 const keyValue = z.object({
   key: z.string(),
-  /** Base64. */
+  /** The value, in Base64. */
   value: z.string(),
   createRevision: digits,
   modRevision: digits,
@@ -77,7 +77,7 @@ const mutation = z.lazy(() =>
   ]),
 )
 
-/** What a node can be asked about the shared state. */
+/** The commands for the shared state. */
 export const STATE_COMMANDS = {
   'kv.get': {
     summary: 'Read a key of the shared state, or all keys with a prefix',
@@ -91,11 +91,11 @@ export const STATE_COMMANDS = {
         revision: digits.optional(),
         isStale: z.boolean().default(false),
         limit: z.int().min(1).max(10_000).default(1_000),
-        /** With a prefix: from the first key after this one. */
+        /** With a prefix, start at the first key after this one. */
         after: keyText.optional(),
       }),
     ),
-    /** `more`: after the last of `items`, which are fewer than `limit` if they are large. */
+    /** `more` means that keys follow `items`. Large items make a page shorter than `limit`. */
     output: z.lazy(() =>
       z.object({ items: z.array(keyValue), more: z.boolean(), revision: digits }),
     ),
@@ -119,17 +119,17 @@ export const STATE_COMMANDS = {
     authority: 'read',
     where: 'daemon',
     waitsFor: 'changes',
-    // Up to 30 s of waiting, after a read.
+    // A read is followed by up to 30 s of waiting.
     silenceMs: 60_000,
     input: z.lazy(() =>
       z.object({
         prefix: z.string().max(1_000),
-        /** Absent: from now on. */
+        /** The first revision to report. If absent, the watch starts now. */
         from: digits.optional(),
         waitSeconds: z.int().min(0).max(30).default(20),
       }),
     ),
-    /** `next`: from where to ask again. */
+    /** `next` is the `from` of the next request. */
     output: z.lazy(() =>
       z.object({
         changes: z.array(
@@ -143,10 +143,10 @@ export const STATE_COMMANDS = {
     summary: 'Export the whole shared state',
     authority: 'admin',
     where: 'daemon',
-    // It is packed as a whole before its first byte goes out.
+    // The whole backup is packed before its first byte is sent.
     silenceMs: 300_000,
     input: nothing,
-    /** Base64. */
+    /** The backup is in Base64. */
     output: z.lazy(() => z.object({ backup: z.string(), revision: digits })),
   },
   'kv.restore': {
@@ -154,13 +154,13 @@ export const STATE_COMMANDS = {
     authority: 'admin',
     where: 'offline',
     isAudited: true,
-    /** Base64. Absent: with what this node has. */
+    /** The backup is in Base64. Without one, this node's own replica is restored. */
     input: z.lazy(() => z.object({ backup: z.string().optional() })),
     output: z.lazy(() =>
       z.object({
         group: z.string(),
         revision: digits,
-        /** The backup is of another network, so only its keys and values were taken. */
+        /** Set if the backup is from another network, so only keys and values were imported. */
         imported: z
           .object({
             network: z.string(),
@@ -234,5 +234,6 @@ type Commands = typeof STATE_COMMANDS
 export type CommandInput<Name extends keyof Commands> = InputOf<Commands[Name]>
 export type CommandResult<Name extends keyof Commands> = ResultOf<Commands[Name]>
 
+/** The client for {@link STATE_COMMANDS}. */
 export const carryOut: Client<Commands> = clientOf(STATE_COMMANDS)
 export type CommandOptions<Name extends keyof Commands> = OptionsOf<Commands[Name]>

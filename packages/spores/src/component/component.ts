@@ -5,7 +5,7 @@ import { primaryStatus, STATE_COMMANDS, type StateStatus } from './commands.ts'
 import { STATE_SETTINGS } from './settings.ts'
 import { STATE_WORDS } from './words.ts'
 
-/** The shared state, its leases and the directory of services, in a node. */
+/** The component that provides the shared state, fencing leases and the service directory. */
 export const stateComponent: Component = defineComponent({
   name: 'state',
   starts: 'always',

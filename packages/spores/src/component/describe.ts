@@ -9,7 +9,7 @@ export function checkOf(status: PrimaryStatus): Check {
   const { phase, leader, message, error } = status
   const fault = logFaultOf(status)
   if (fault !== undefined) return { name: 'primary', ok: false, message: fault.message }
-  // Whom an operator has removed asks others, as a client does.
+  // A node that an operator has removed uses other replicas, like a client.
   const isClient = phase === 'client' || phase === 'removed'
   const ok = isClient || (phase === 'member' && leader !== undefined)
   return { name: 'primary', ok, message: error ? failureInWords(error) : message }

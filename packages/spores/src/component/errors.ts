@@ -1,6 +1,6 @@
 import { KnownError } from '@mycelium/interface/errors'
 
-/** A key that was asked for is not there. */
+/** The requested key does not exist. */
 export class NoSuchKeyError extends KnownError<typeof NoSuchKeyError> {
   static readonly kind = { name: 'NoSuchKeyError', code: 'ERR_NODE_NO_SUCH_KEY' } as const
   readonly key: string

@@ -1,4 +1,4 @@
-/** Commands about the shared state, carried out by the Primary Spore of a daemon. */
+/** The daemon's handlers for the commands of the shared state. */
 import { type Handlers, NotReadyError, UsageError } from '@mycelium/component'
 import {
   type KeyRange,
@@ -32,7 +32,7 @@ export function stateHandlers(part: StateManager): Handlers<typeof STATE_COMMAND
   }
 }
 
-/** Before anybody sees a key: users have a place of their own in the state. */
+/** Removes the prefix under which the state stores users' keys. */
 const shown = (key: string): string => key.slice(KV_PREFIX.length)
 
 function itemOf({ key, value, createRevision, modRevision }: KeyValue) {
@@ -91,7 +91,7 @@ async function kvTxn(
   return { succeeded, revision: String(revision) }
 }
 
-/** One answer of a long poll. */
+/** Serves one long poll. */
 async function kvWatch(
   { primary }: StateManager,
   { prefix, from, waitSeconds }: CommandInput<'kv.watch'>,

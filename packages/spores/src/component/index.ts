@@ -1,4 +1,4 @@
-/** This package as a part of a node. It needs the optional peer dependencies. */
+/** The components that add this package to a node. They need the optional peer dependencies. */
 export { KEY_BYTES_MAX } from './cli/key-text.ts'
 export { BACKUP_BYTES_MAX, VALUE_BYTES_MAX } from './cli/kv.ts'
 export { primaryStatus, STATE_COMMANDS, type StateStatus } from './commands.ts'

@@ -1,12 +1,12 @@
 import type { Membership, NodeType } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 
-/** Whether a node of this type keeps a part of the shared state. */
+/** Returns whether nodes of this type replicate the shared state. */
 export function keepsState(nodeType: NodeType): boolean {
   return nodeType === 'sclerotium-dedicated' || nodeType === 'sclerotium-dynamic'
 }
 
-/** The members that may keep the state: what their certificates said when they last connected. */
+/** The members that may be replicas, according to their certificates when they last connected. */
 export class KnownReplicas {
   readonly #nodes = new Set<NodeId>()
 

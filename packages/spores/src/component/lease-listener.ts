@@ -3,12 +3,13 @@ import { TypedTarget } from '@mycelium/interface/events'
 import type { LeaseTransport } from '../client/ports.ts'
 import { LEASE_MESSAGE_BYTES_MAX } from './constants.ts'
 
-/** Hosts of VMs that hold or watch leases at one member. */
+/** The maximum number of VM host processes that hold or watch leases through one member. */
 const DELEGATES_MAX = 1_024
 
 /**
- * Lease messages of nodes, and of the host processes of VMs: those come over channels of their own,
- * so that they need no daemon but that of the leader, and are peers with the name `<node>/<vm>`.
+ * A lease transport that merges the messages of nodes with those of VM host processes. A host
+ * process connects over its own channel, so it depends on no daemon but the leader's. It appears as
+ * a peer named `<node>/<vm>`.
  */
 export class LeaseDoor extends TypedTarget<MessageTransportEvents> implements LeaseTransport {
   readonly #nodes: LeaseTransport
@@ -42,7 +43,7 @@ export class LeaseDoor extends TypedTarget<MessageTransportEvents> implements Le
     return true
   }
 
-  /** Until the channel ends; one that a newer one of the same delegate replaces does. */
+  /** Serves a host process until its channel ends. A newer channel of the same process ends it. */
   async serve(delegate: NodeId, channel: BulkChannel): Promise<void> {
     const before = this.#delegates.get(delegate)
     if (before === undefined && this.#delegates.size >= DELEGATES_MAX) {
@@ -57,7 +58,7 @@ export class LeaseDoor extends TypedTarget<MessageTransportEvents> implements Le
         this.emit('message', { from: delegate, message: bytes })
       }
     } catch {
-      // Its process has ended, or cannot be reached: it comes again.
+      // The process has exited or is unreachable. It will reconnect.
     }
     if (this.#delegates.get(delegate) !== channel) return
     this.#delegates.delete(delegate)

@@ -10,22 +10,23 @@ import { keepsState } from './known-replicas.ts'
 import { primaryFolder } from './primary-folder.ts'
 import type { STATE_COMMANDS } from './commands.ts'
 
+/** The part of the state component that runs without a daemon. */
 export const OFFLINE_STATE: OfflinePart<typeof STATE_COMMANDS> = {
   handlers: (context) => ({ 'kv.restore': (input) => kvRestore(context, input) }),
-  // The only node that ever makes a group by itself, and only now.
+  // Bootstraps the Raft group. This is the only time that a node creates one unasked.
   found: async ({ random, membership, paths }) => {
     await foundGroup({ random }, { folder: primaryFolder(paths.dataFolder), self: membership.node })
   },
 }
 
-/** Begins the state anew on this node: from a backup, or from what it has itself. */
+/** Starts a new group on this node, from a backup or from its own replica. */
 async function kvRestore(
   { random, membership, paths }: OfflineContext,
   { backup }: CommandInput<'kv.restore'>,
 ): Promise<CommandResult<'kv.restore'>> {
   const { node, network } = membership.status()
   if (network === undefined) throw new NotMemberError()
-  // Its daemon would never open what was restored.
+  // A daemon of this node type would never open the restored state.
   if (!keepsState(network.certificate.nodeType)) throw new NotKeeperError()
   const folder = primaryFolder(paths.dataFolder)
   const generation = newGeneration(random, Date.now())
@@ -46,7 +47,10 @@ async function kvRestore(
   }
 }
 
-/** Of a backup of another network only the keys count, and only where they replace nothing. */
+/**
+ * Returns the state to restore. From another network's backup it takes only the keys, and only into
+ * an unused network.
+ */
 async function stateOf(
   backup: string,
   { network, folder }: { readonly network: string; readonly folder: string },

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 
-/** Folder of a node's part of the Primary Spore. */
+/** Returns the directory of a node's replica of the shared state. */
 export function primaryFolder(dataFolder: string): string {
   return join(dataFolder, 'raft')
 }

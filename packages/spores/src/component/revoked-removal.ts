@@ -2,8 +2,8 @@ import { ReconcileLoop } from '@mycelium/component'
 import type { Clock, Logger, NodeId } from '@mycelium/interface'
 
 /**
- * Between two looks. Longer: what a look could not do is done later. Shorter: more questions to the
- * leader, one a look.
+ * The interval between passes. A longer one delays retries; a shorter one costs more requests to
+ * the leader, one for each pass.
  */
 export const LOOK_EVERY_MS = 5_000
 
@@ -12,24 +12,24 @@ export interface RevokedRemovalDeps {
   readonly logger: Logger
 }
 
-/** What is looked at, and what is done about it. Calls reject when they cannot be carried out. */
+/** What the removal reads and changes. Calls reject when they fail. */
 export interface RevokedRemovalPorts {
-  /** May this node remove others? Asked at every look. */
+  /** Returns whether this node may remove others. It is called on every pass. */
   mayRemove(): boolean
   isRevoked(node: NodeId): boolean
-  /** Records in the shared state, and whose they are. */
+  /** Returns the records in the shared state, each with its node. */
   records(): readonly { readonly node: NodeId; readonly key: string }[]
-  /** Nodes that keep the state, as the leader sees them. */
+  /** Returns the voters and learners, as the leader sees them. */
   members(signal: AbortSignal): Promise<readonly NodeId[]>
   deleteRecord(key: string, signal: AbortSignal): Promise<void>
   removeMember(node: NodeId, signal: AbortSignal): Promise<void>
 }
 
 /**
- * Takes revoked nodes out of the group that keeps the state, and their records out of it. It goes
- * by what is there and not by the moment of the revocation: then there may have been no leader, or
- * it was the leader that was revoked. Every authority does so, as a client, whoever leads; doing it
- * twice does no harm.
+ * Removes revoked nodes from the Raft group and deletes their records. It reconciles the current
+ * state instead of reacting to a revocation, because at that moment there may be no leader, or the
+ * leader may be the revoked node. Every authority runs it as a client, and repeating it is
+ * harmless.
  */
 export class RevokedRemoval implements AsyncDisposable {
   readonly #deps: RevokedRemovalDeps
@@ -37,7 +37,7 @@ export class RevokedRemoval implements AsyncDisposable {
   readonly #stopped = new AbortController()
   readonly #loop: ReconcileLoop
   #running: Promise<void> | undefined
-  /** Of the last look: logged when they are others. */
+  /** The failures of the last pass. They are logged only when they change. */
   #failures = ''
 
   constructor(deps: RevokedRemovalDeps, ports: RevokedRemovalPorts) {
@@ -51,7 +51,7 @@ export class RevokedRemoval implements AsyncDisposable {
     })
   }
 
-  /** Looks now, and again and again. To be called at the start, and when something has changed. */
+  /** Starts a pass now, and the loop on the first call. Call it at startup and after a change. */
   look(): void {
     this.#loop.wake()
     this.#running ??= this.#loop.run(async () => {
@@ -84,7 +84,7 @@ export class RevokedRemoval implements AsyncDisposable {
     try {
       return new Set(await this.#ports.members(signal))
     } catch (error) {
-      // Nobody leads: the next look may find a leader.
+      // There may be no leader now. The next pass tries again.
       this.#deps.logger.log('debug', 'members not known', { error: String(error) })
       return new Set()
     }

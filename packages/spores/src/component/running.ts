@@ -13,14 +13,16 @@ import { faultsOf, warningsOf } from './state-faults.ts'
 import { askState, failureInWords } from './state-trouble.ts'
 import type { STATE_COMMANDS } from './commands.ts'
 
-/** Comes with `needs: ['state']`: the contract, and what is particular to the Primary Spore. */
+/**
+ * The context that `needs: ['state']` adds: `SharedState` plus what is specific to this package.
+ */
 export interface PrimaryState extends SharedState {
   readonly primary: Primary
   readonly network: NetworkId
   readonly leaseDoor: Pick<LeaseDoor, 'serve'>
   readonly keptPlaces: KeptPlaces
   readonly listLeases: () => Promise<CommandResult<'lease.list'>>
-  /** What `ask` rejects with for want of a majority says so, and what to do about it. */
+  /** Runs `ask`. If it fails for lack of a quorum, the error says so and how to fix it. */
   readonly askState: <Result>(ask: () => Promise<Result>) => Promise<Result>
 }
 

@@ -8,19 +8,21 @@ import type {
 import type { NodeId } from '@mycelium/interface'
 import type { Registry } from '../registry.ts'
 
-/** The one instance of a service on a node. */
+/** The instance name of every service, since a node runs one instance of each. */
 const INSTANCE_NAME = 'default'
 
 export interface DirectoryDeps extends Pick<NodeContext, 'logger' | 'fabric' | 'version'> {
-  /** Absent while the shared state is not there. */
+  /** Returns the registry, or undefined until the shared state has started. */
   readonly registry: () => Registry | undefined
 }
 
-/** What nodes offer, in the registry: tells what this one does, and knows what all do. */
+/**
+ * The service directory on top of the registry. It publishes this node's services and lists all.
+ */
 export class ServiceDirectory implements Directory, AsyncDisposable {
   readonly #deps: DirectoryDeps
   readonly #stopped = new AbortController()
-  /** By service and instance: what was said of it last. */
+  /** What was last published, by service and instance. */
   readonly #said = new Map<string, string>()
   #registering: Promise<void> = Promise.resolve()
 
@@ -39,7 +41,7 @@ export class ServiceDirectory implements Directory, AsyncDisposable {
     return known.map((offer) => ({ ...offer, isReached: reached.has(offer.node) }))
   }
 
-  /** Says in the registry which services run here; again what could not be said. */
+  /** Publishes this node's services in the registry. The next call retries what failed. */
   offer(offers: readonly Offer[]): void {
     const registry = this.#deps.registry()
     if (registry === undefined) return

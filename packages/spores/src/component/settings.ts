@@ -2,11 +2,11 @@ import { type ConfigOf, wholeNumber } from '@mycelium/component'
 import * as z from 'zod'
 
 export const STATE_SETTINGS = {
-  /** Most nodes that vote on the state of the network: odd, so that none is for nothing. */
+  /** The maximum number of voters. It is odd, because an even count tolerates no more failures. */
   voters: z
     .union([z.literal(1), z.literal(3), z.literal(5), z.literal(7)], 'must be 1, 3, 5 or 7')
     .default(5),
-  /** A voter that is silent for so long is replaced, if another can take its place. */
+  /** How long a voter may be unreachable before it is replaced, if a replacement exists. */
   replaceVoterSeconds: wholeNumber(5, 86_400).default(60),
 }
 

@@ -1,4 +1,4 @@
-/** What this node has found wrong with its own part of the shared state. */
+/** The faults and warnings of this node's replica of the shared state. */
 import { type ComponentStatus, diskFault, type Fault } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import type { PairLimit } from '../core/pair-standing.ts'
@@ -7,7 +7,7 @@ import type { PrimaryStatus } from '../primary-status.ts'
 import { failureInWords } from './state-trouble.ts'
 import { FREE_STATE } from './words.ts'
 
-/** From this share of its quota on, the shared state is nearly full. */
+/** The fraction of its quota at which the shared state counts as nearly full. */
 const NEARLY_FULL = 0.9
 
 const LOG_MISSING: Fault = {
@@ -38,7 +38,9 @@ export function logFaultOf({ logFault }: PrimaryStatus): Fault | undefined {
   return logFault === 'hung' ? diskFault('hung') : LOG_MISSING
 }
 
-/** The quota is no fault of one machine: every keeper sees it, and warns of it itself. */
+/**
+ * Warns when the state is nearly full. That is no machine's fault, so each replica warns itself.
+ */
 export function warningsOf({ view }: PrimaryStatus): NonNullable<ComponentStatus['warnings']> {
   if (view === undefined || view.stateBytes < NEARLY_FULL * view.quotaBytes) return []
   const percent = Math.round((100 * view.stateBytes) / view.quotaBytes)

@@ -16,7 +16,7 @@ import { primaryFolder } from './primary-folder.ts'
 import { RevokedRemoval } from './revoked-removal.ts'
 import type { StateConfig } from './settings.ts'
 
-/** The Primary Spore in a daemon: the state itself, the registry of nodes, the facts. */
+/** Runs the shared state in a daemon, with the node registry and the mirror of identity facts. */
 export class StateManager implements AsyncDisposable {
   readonly primary: Primary & WithKeySpaces
   readonly network: NetworkId
@@ -70,7 +70,7 @@ export class StateManager implements AsyncDisposable {
     )
   }
 
-  /** Resolves when its part of the state is open; whether there is a leader, its status tells. */
+  /** Resolves when the local replica is open. The status tells whether there is a leader. */
   async start(): Promise<void> {
     const { clock, logger, membership, fabric, signer } = this.#deps
     await this.keptPlaces.open()
@@ -86,7 +86,8 @@ export class StateManager implements AsyncDisposable {
           network: this.network,
           onNode: (node, record) => {
             if (node === membership.node || record === undefined) return
-            // It said so before it knew, or a restore has brought it back.
+            // The record predates the node's knowledge of its revocation, or a restore brought it
+            // back.
             if (this.#isRevoked(node)) return this.#removal?.look()
             fabric.learn(node, record.addresses)
           },
@@ -115,7 +116,7 @@ export class StateManager implements AsyncDisposable {
     return this.#registry
   }
 
-  /** Says whether there are keys with a prefix, after each change of one. */
+  /** Reports whether any key has the prefix, after each change to such a key. */
   watch(prefix: string, tell: (areThere: boolean) => void): void {
     const keys = new Set<string>()
     const changed = (key: string, current: unknown): void => {
@@ -126,7 +127,10 @@ export class StateManager implements AsyncDisposable {
     this.#ends.use(new Mirror({ ...this.#deps, state: this.primary.state }, { prefix, changed }))
   }
 
-  /** Says in the registry what this node is, if that is news; again when it could not be said. */
+  /**
+   * Publishes this node's record in the registry if it has changed. The next call retries a
+   * failure.
+   */
   announce(record: NodeRecord): void {
     const text = JSON.stringify(record)
     const registry = this.#registry

@@ -1,4 +1,4 @@
-/** Why the shared state does not answer, as far as the node knows that was asked for it. */
+/** Explains why the shared state is unavailable, as far as this node knows. */
 import { withRemedy } from '@mycelium/component'
 import { diskRefusalOf } from '@mycelium/disk'
 import { KeyValueOutcomeUnknownError, KeyValueUnavailableError } from '@mycelium/interface'
@@ -6,7 +6,10 @@ import type { PrimaryStatus } from '../primary-status.ts'
 import type { Primary } from '../primary.ts'
 import { remedyOfState } from './words.ts'
 
-/** Asks the state. What rejects for want of a majority says so, and what to do about it. */
+/**
+ * Runs a request to the state. If it fails for lack of a quorum, the error says so and how to fix
+ * it.
+ */
 export async function askState<Result>(
   primary: Primary,
   ask: () => Promise<Result>,
@@ -18,7 +21,7 @@ export async function askState<Result>(
   }
 }
 
-/** Why this node has ceased to keep the state, and what to do. */
+/** Describes why this node's replica has failed, and how to fix it. */
 export function failureInWords(error: Error): string {
   return (
     withRemedy(error, remedyOfState) + (diskRefusalOf(error) ? ', and start the node again' : '')
@@ -29,7 +32,7 @@ type Standing = Pick<PrimaryStatus, 'phase' | 'leader' | 'message' | 'error'>
 
 function troubleOf({ phase, leader, message, error }: Standing): string | undefined {
   if (error !== undefined) return failureInWords(error)
-  // Whoever keeps nothing knows only that nobody answers.
+  // A node that is no replica knows only that nothing responds.
   if (phase !== 'member' || leader !== undefined) return undefined
   return (
     `${message}. To do: start the other nodes that keep it (mycelium members), or, if most are ` +
@@ -37,6 +40,7 @@ function troubleOf({ phase, leader, message, error }: Standing): string | undefi
   )
 }
 
+/** Returns the error with the cause of an outage and advice added, if the status shows one. */
 export function explained(error: unknown, standing: Standing): unknown {
   const why = troubleOf(standing)
   if (why === undefined) return error

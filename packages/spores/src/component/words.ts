@@ -1,3 +1,4 @@
+/** The exit codes, advice and terminal text for the errors and events of the shared state. */
 import {
   codeOf,
   EXIT_CONFLICT,

@@ -3,13 +3,19 @@ import type { LogIndex } from '@mycelium/raft/core'
 import { GOOD_BYE_MS, TICK_GAP_MS_MAX } from '../constants.ts'
 import { Stall } from './stall.ts'
 
-/** In election timeouts. The leader is first, so that it goes on when only the link is cut. */
+/**
+ * The silence that is tolerated, in election timeouts. The leader reacts first, so that it keeps
+ * leading when only the link is cut.
+ */
 const LEADER_PATIENCE = 0.5
 const OTHERS_PATIENCE = 1.5
-/** For one that answers heartbeats while its disk takes nothing. */
+/** The same for a peer that responds to heartbeats while its disk stores nothing. */
 const STUCK_PATIENCE = 2
 
-/** Whether the other machine of a pair is missed. Only time in which this process ran counts. */
+/**
+ * The failure detector for the other machine of a pair. It counts only time in which this process
+ * ran.
+ */
 export class Absence {
   readonly #electionMs: number
   readonly #disk = new Stall()
@@ -36,13 +42,13 @@ export class Absence {
     this.#silentMs = 0
   }
 
-  /** It has said that it stops. */
+  /** Records that the other machine has announced its shutdown. */
   left(now: MonotonicMs): void {
     this.#leftAt = now
     this.#silentMs = Infinity
   }
 
-  /** @param led - at the leader: what the other has, and what the own disk has */
+  /** @param led - at the leader, the other's match index and this node's durable index */
   tick(
     led: { readonly match: LogIndex; readonly durable: LogIndex } | undefined,
     now: MonotonicMs,

@@ -1,4 +1,4 @@
-/** Answers of a member as bytes: see `wire.ts`. */
+/** The encoding of a replica's responses. See `wire.ts`. */
 import { type KeyValue, type NodeId, RANGE_LIMIT_MAX } from '@mycelium/interface'
 import { type ByteReader, type ByteWriter, type TextBounds, WireError } from '@mycelium/raft/core'
 import {
@@ -28,7 +28,7 @@ import {
 } from './operation-codec.ts'
 import { ownedBytes } from './owned-bytes.ts'
 
-/** Of the name of a node, or of a member. */
+/** The bounds of a node id or Raft id. */
 export const NAME_BOUNDS: TextBounds = { min: 1, max: MEMBER_NAME_BYTES_MAX }
 const GROUP_BOUNDS = { max: GROUP_BYTES_MAX } as const
 const REASON_BOUNDS = { max: REASON_BYTES_MAX } as const
@@ -46,7 +46,10 @@ const ANSWERS = [
   'space-lease',
 ] as const
 
-/** @throws {RangeError} something is out of its bounds */
+/**
+ * Encodes a response.
+ * @throws {RangeError} if a field is out of bounds
+ */
 export function writeAnswer(writer: ByteWriter, answer: PrimaryAnswer): void {
   writer.number(ANSWERS.indexOf(answer.type))
   switch (answer.type) {
@@ -78,7 +81,10 @@ export function writeAnswer(writer: ByteWriter, answer: PrimaryAnswer): void {
   }
 }
 
-/** Values are the caller's own. @throws {WireError} */
+/**
+ * Decodes a response. The caller owns its values.
+ * @throws {WireError}
+ */
 export function readAnswer(reader: ByteReader): PrimaryAnswer {
   const type = reader.oneOf(ANSWERS)
   switch (type) {
@@ -114,7 +120,9 @@ export function readAnswer(reader: ByteReader): PrimaryAnswer {
 
 // ---- changes
 
-/** What stands now was put by the revision itself. */
+/**
+ * Encodes a batch. Each current item was put by the batch's own revision, which is not repeated.
+ */
 function writeBatch(writer: ByteWriter, { revision, changes }: ChangeBatch): void {
   writer.bigint(revision)
   writer.list(CHANGES_MAX, changes, ({ key, current }) => {
@@ -138,7 +146,7 @@ function readBatch(reader: ByteReader): ChangeBatch {
   return { revision, changes }
 }
 
-/** What a revision has put at a key; the value is the caller's own. */
+/** Decodes the item that a revision put at a key. The caller owns its value. */
 export function readCurrent(reader: ByteReader, key: string, modRevision: bigint): KeyValue {
   const value = ownedBytes(readValue(reader))
   const createRevision = reader.bigint()

@@ -1,21 +1,21 @@
 /**
- * Executed at most once (dissertation, section 6.3), at the client: it numbers its operations, and
- * decides what each outcome of a copy means: repeat it, or tell the caller, and what. Without I/O.
+ * The client's side of at-most-once execution (Ongaro's dissertation, section 6.3). It numbers
+ * operations, and decides after each attempt whether to retry or what to tell the caller. No I/O.
  */
 import { SESSION_WINDOW } from '../constants.ts'
 import type { OperationResult, PrimaryAnswer, PrimaryFailure, SessionId } from './model.ts'
 
-/** What the session knows of one operation, from its first copy to its end. Begins empty. */
+/** The session's state for one operation, from its first attempt to its end. */
 export interface Ticket {
-  /** Absent: it has no number yet, or had one in a session that is lost. */
+  /** Absent until the operation is numbered, or after its session is lost. */
   number?: { readonly session: SessionId; readonly sequence: number } | undefined
-  /** A copy is on its way. */
+  /** True while an attempt is in flight. */
   isUnderWay: boolean
-  /** A copy of it may have been executed, or be executed yet. */
+  /** True if an attempt may have been executed, or may still be. */
   isInDoubt: boolean
 }
 
-/** With what number an operation leaves, or why it does not. */
+/** The number under which an operation is sent, or the reason why it cannot be. */
 export type Departure =
   | {
       readonly type: 'numbered'
@@ -25,33 +25,33 @@ export type Departure =
     }
   /** A session must be opened first. */
   | { readonly type: 'no-session' }
-  /** As many are under way as may be. */
+  /** The window of operations in flight is full. */
   | { readonly type: 'full' }
-  /** It may have been executed in a session that is lost: nobody will ever know. */
+  /** It may have been executed in a lost session, so its outcome stays unknown. */
   | { readonly type: 'unknown' }
 
-/** What became of one copy. */
+/** The outcome of one attempt. */
 export type CopyOutcome =
   | { readonly type: 'answered'; readonly answer: PrimaryAnswer }
-  /** Surely not executed: it did not reach anybody who would have. */
+  /** The attempt was certainly not executed, because it reached no server. */
   | { readonly type: 'refused' }
-  /** Lost, or late. */
+  /** The attempt was lost or timed out. */
   | { readonly type: 'lost' }
 
-/** What is to be done about an operation. */
+/** What to do next with an operation. */
 export type Verdict =
   | { readonly type: 'repeat' }
   | { readonly type: 'result'; readonly result: OperationResult }
   | { readonly type: 'failed'; readonly why: PrimaryFailure }
-  /** Perhaps executed. */
+  /** The operation may have been executed. */
   | { readonly type: 'unknown' }
 
-/** Begins what {@link ClientSession} is told of. */
+/** Returns the ticket for a new operation of a {@link ClientSession}. */
 export function newTicket(): Ticket {
   return { isUnderWay: false, isInDoubt: false }
 }
 
-/** Is the answer one that says that this copy was surely not executed, and will not be? */
+/** Returns whether the response guarantees that this attempt was not and will not be executed. */
 export function isSurelyRefused(answer: PrimaryAnswer): boolean {
   if (answer.type !== 'failed') return false
   return answer.why.code === 'not-leader' || answer.why.code === 'busy'
@@ -60,28 +60,28 @@ export function isSurelyRefused(answer: PrimaryAnswer): boolean {
 export class ClientSession {
   #id: SessionId | undefined
   #next = 1
-  /** Numbers of the session that have no end yet, growing. */
+  /** The sequence numbers of unfinished operations, in ascending order. */
   readonly #open = new Set<number>()
 
-  /** Absent: one must be opened. */
+  /** The session id, or undefined if a session must be opened. */
   get id(): SessionId | undefined {
     return this.#id
   }
 
-  /** The server has the answers of all below behind it. */
+  /** All operations below this number are finished, so the server may drop their results. */
   get answeredBelow(): number {
     const [lowest] = this.#open
     return lowest ?? this.#next
   }
 
-  /** A new session: numbers begin anew. */
+  /** Starts a new session, in which numbering restarts. */
   opened(id: SessionId): void {
     this.#id = id
     this.#next = 1
     this.#open.clear()
   }
 
-  /** A copy of an operation is about to leave, under the number of the copies before. */
+  /** Prepares an attempt. A retry keeps the number of the earlier attempts. */
   depart(ticket: Ticket): Departure {
     if (ticket.number !== undefined && ticket.number.session !== this.#id) {
       if (ticket.isInDoubt) return { type: 'unknown' }
@@ -89,7 +89,7 @@ export class ClientSession {
     }
     if (this.#id === undefined) return { type: 'no-session' }
     if (ticket.number === undefined) {
-      // By span, not by count: the server keeps the results of all from the lowest open one on.
+      // Limit the span, not the count: the server keeps all results from the lowest open number on.
       if (this.#next - this.answeredBelow >= SESSION_WINDOW) return { type: 'full' }
       ticket.number = { session: this.#id, sequence: this.#next++ }
       this.#open.add(ticket.number.sequence)
@@ -98,7 +98,7 @@ export class ClientSession {
     return { type: 'numbered', ...ticket.number, answeredBelow: this.answeredBelow }
   }
 
-  /** What one copy's outcome means for its operation. All but `repeat` end it. */
+  /** Interprets an attempt's outcome. Every verdict but `repeat` ends the operation. */
   returned(ticket: Ticket, outcome: CopyOutcome): Verdict {
     ticket.isUnderWay = false
     const verdict = this.#judge(ticket, outcome)
@@ -106,7 +106,10 @@ export class ClientSession {
     return verdict
   }
 
-  /** The caller waits no longer. May the operation have been executed, or be executed yet? */
+  /**
+   * Ends an operation that its caller gave up. Returns whether it may have been, or still be,
+   * executed.
+   */
   givenUp(ticket: Ticket): boolean {
     const isInDoubt = ticket.isInDoubt || ticket.isUnderWay
     this.#end(ticket)
@@ -119,9 +122,9 @@ export class ClientSession {
     const { answer } = outcome
     if (isSurelyRefused(answer)) return { type: 'repeat' }
     if (answer.type === 'result') return this.#result(ticket, answer.result)
-    // Lost with its leader, or an answer to something else: nobody knows.
+    // The leader was lost or the response is of the wrong type, so the outcome is unknown.
     if (answer.type !== 'failed' || answer.why.code === 'unknown') return doubt(ticket)
-    // This copy is refused, which says nothing of the ones before.
+    // This attempt was refused, which says nothing about earlier ones.
     return ticket.isInDoubt ? { type: 'unknown' } : { type: 'failed', why: answer.why }
   }
 
@@ -130,7 +133,7 @@ export class ClientSession {
       return { type: 'result', result }
     }
     if (ticket.number?.session === this.#id) this.#id = undefined
-    // Not this copy; of the ones before nobody knows any more.
+    // This attempt was not executed, but the fate of earlier ones was lost with the session.
     return { type: ticket.isInDoubt ? 'unknown' : 'repeat' }
   }
 

@@ -1,7 +1,7 @@
-/** Dropped places that are kept at least, before the rest moves up. */
+/** The minimum number of dropped slots before the array is compacted. */
 const DROPPED_MIN = 1_024
 
-/** A list that grows at its end and shrinks at its begin, both in constant time on average. */
+/** A queue with indexed access. Push and shift take amortized constant time. */
 export class Fifo<T> {
   #list: (T | undefined)[] = []
   #dropped = 0
@@ -10,7 +10,7 @@ export class Fifo<T> {
     return this.#list.length - this.#dropped
   }
 
-  /** The `index`th that is left, from 0. */
+  /** Returns the element at `index`, counted from the front. */
   at(index: number): T | undefined {
     return index < 0 ? undefined : this.#list[this.#dropped + index]
   }
@@ -19,11 +19,11 @@ export class Fifo<T> {
     this.#list.push(value)
   }
 
-  /** Takes the first out. */
+  /** Removes and returns the first element. */
   shift(): T | undefined {
     if (this.length === 0) return undefined
     const value = this.#list[this.#dropped]
-    this.#list[this.#dropped] = undefined // its memory is free at once
+    this.#list[this.#dropped] = undefined // lets it be collected now
     this.#dropped++
     if (this.#dropped >= DROPPED_MIN && this.#dropped * 2 >= this.#list.length) {
       this.#list = this.#list.slice(this.#dropped)
@@ -32,7 +32,7 @@ export class Fifo<T> {
     return value
   }
 
-  /** A copy of all that is left. */
+  /** Returns a copy of the elements. */
   toArray(): T[] {
     return this.#list.slice(this.#dropped) as T[]
   }

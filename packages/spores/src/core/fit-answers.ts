@@ -1,20 +1,19 @@
-/** Answers to requests that came in one message must fit into one. */
+/** Makes the responses to one batch of requests fit into one message. */
 import type { KeyValue } from '@mycelium/interface'
 import { GROUP_BYTES_MAX, MEMBER_NAME_BYTES_MAX } from '../constants.ts'
 import { keyBytesOf } from './key-order.ts'
 import type { PrimaryAnswer } from './model.ts'
 
-/** Kind, numbers and lengths of an answer, or of one of its members. */
+/** The encoding overhead of a response, or of one member in a view. */
 const ANSWER_HEAD_BYTES = 64
-/** Lengths and revisions of an item or a batch. */
+/** The encoding overhead of an item or a batch. */
 const ITEM_HEAD_BYTES = 32
-/** A unit of UTF-16 in UTF-8, at most. */
+/** The maximum UTF-8 size of one UTF-16 unit. */
 const UNIT_BYTES = 3
 
 /**
- * The same answers; but what would make them longer than `bytesMax` is said to be `busy` instead,
- * so that it is asked for again, with less beside it. Only what was read can be long: what was
- * executed keeps its answer.
+ * Replaces the responses that would exceed `bytesMax` with `busy`, so that the client retries them
+ * in a smaller batch. Only reads can be large, so an executed operation keeps its response.
  */
 export function fitAnswers(
   answers: readonly PrimaryAnswer[],
@@ -24,7 +23,7 @@ export function fitAnswers(
   let isFirst = true
   return answers.map((answer) => {
     const bytes = dataBytesOf(answer)
-    // One fits by its own bounds, or never.
+    // The first large response is always kept: it fits by its own limits, or never will.
     if (bytes > left && !isFirst) return { type: 'failed', why: { code: 'busy' } }
     left -= bytes
     if (bytes > 0) isFirst = false
@@ -37,7 +36,7 @@ function fixedBytesOf(answer: PrimaryAnswer): number {
   return ANSWER_HEAD_BYTES + (isExplained ? UNIT_BYTES * answer.why.reason.length : 0)
 }
 
-/** Of what can be long. Never less than it takes on its way. */
+/** Returns an upper estimate of the size of a response's variable part. */
 function dataBytesOf(answer: PrimaryAnswer): number {
   switch (answer.type) {
     case 'range':

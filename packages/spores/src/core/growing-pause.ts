@@ -1,11 +1,11 @@
-/** How long to wait before another try, when tries have failed for a while. */
+/** The backoff between retries. */
 import type { MonotonicMs, Random } from '@mycelium/interface'
 import { PAUSE_MS_MAX, PAUSE_MS_MIN, PAUSE_SHARE } from '../constants.ts'
 
 /**
- * A share of the time that the failure has lasted. So what comes back is found only this share
- * later, while the number of tries grows with the logarithm of the time. Half of each pause is left
- * to chance: many that lost the same shall not come back in step.
+ * A backoff that is a fraction of the time that the failure has lasted. Recovery is noticed only
+ * that fraction late, and the number of retries grows logarithmically. Half of each pause is
+ * random, so that clients do not retry in step.
  */
 export class GrowingPause {
   readonly #random: Pick<Random, 'below'>
@@ -15,12 +15,15 @@ export class GrowingPause {
     this.#random = random
   }
 
-  /** Failures count from here, unless they count already. */
+  /** Marks the start of a failure, unless one has already started. */
   begin(now: MonotonicMs): void {
     this.#since ??= now
   }
 
-  /** A try failed. @returns when the next may be made */
+  /**
+   * Records a failed attempt.
+   * @returns the time of the next
+   */
   after(now: MonotonicMs): MonotonicMs {
     this.begin(now)
     const share = (now - (this.#since ?? now)) * PAUSE_SHARE
@@ -28,7 +31,7 @@ export class GrowingPause {
     return now + pause / 2 + this.#random.below(Math.ceil(pause)) / 2
   }
 
-  /** A try succeeded. */
+  /** Records a success. */
   end(): void {
     this.#since = undefined
   }

@@ -1,6 +1,6 @@
 /**
- * Carries the keys of users from the state of one network into that of a new one. Nothing else
- * comes along: the rest is signed by nodes of the old network, names them, or admits clients.
+ * Imports users' keys from one network's state into that of a new network. Everything else is left
+ * out, because it is signed by the old network's nodes, names them, or admits clients.
  */
 import type { KeyValue } from '@mycelium/interface'
 import { CONFIG_PREFIX, KV_PREFIX, NODES_PREFIX, PLACEMENT_PREFIX } from '../constants.ts'
@@ -12,10 +12,10 @@ import type { SpacesImage } from './spaces/spaces.ts'
 
 /** The key space that clients of the etcd API see. */
 const ETCD_SPACE = 'etcd'
-/** Of one kind of record. */
+/** The maximum number of names reported for one kind of record. */
 export const LEFT_OUT_NAMES_MAX = 20
 
-/** Records that people have made, by the prefix of their keys. The first that fits counts. */
+/** The kinds of user-created records, by key prefix. The first match counts. */
 const RECORD_KINDS = [
   [`${PLACEMENT_PREFIX}vms/`, 'VMs'],
   [`${PLACEMENT_PREFIX}projects/`, 'projects'],
@@ -26,23 +26,23 @@ const RECORD_KINDS = [
   [NODES_PREFIX, 'nodes'],
 ] as const
 
-/** One kind of thing that stays behind. */
+/** One kind of data that is not imported. */
 export interface LeftOut {
   readonly what: string
   readonly count: number
-  /** The first {@link LEFT_OUT_NAMES_MAX}. */
+  /** The first {@link LEFT_OUT_NAMES_MAX} names. */
   readonly names: string[]
 }
 
 export interface ImportedKeys {
-  /** As `PrimaryState.capture` gives it. */
+  /** The merged state, in the format of `PrimaryState.capture`. */
   readonly state: Iterable<Uint8Array>
   readonly keyCount: number
   readonly etcdKeyCount: number
   readonly leftOut: LeftOut[]
 }
 
-/** Whether a state has no keys of users and no VMs, projects or volumes. */
+/** Returns whether a state has no user keys and no VMs, projects or volumes. */
 export function isUnused(captured: Uint8Array): boolean {
   const state = stateOf(captured)
   const used = [KV_PREFIX, PLACEMENT_PREFIX].flatMap((prefix) => itemsOf(state, prefix))
@@ -50,8 +50,11 @@ export function isUnused(captured: Uint8Array): boolean {
 }
 
 /**
- * @param states - `own`: of the new network, for which {@link isUnused} holds. It keeps its records
- * @throws {SporesWireError} `ERR_SPORES_WIRE`: one of them is no state
+ * Merges a backup's keys into a new network's state.
+ *
+ * @param states - `own` is the new network's state, for which {@link isUnused} holds. It keeps its
+ * records.
+ * @throws {SporesWireError} `ERR_SPORES_WIRE` if either is not a valid state
  */
 export function importKeys(states: {
   readonly own: Uint8Array
@@ -59,7 +62,7 @@ export function importKeys(states: {
 }): ImportedKeys {
   const [own, old] = [stateOf(states.own), stateOf(states.backup)]
   const [ownImage, oldImage] = [decodeSnapshot(states.own), decodeSnapshot(states.backup)]
-  // Their holders are gone, and nobody would end their leases.
+  // Skip leased keys: their holders are gone, and nothing would end their leases.
   const leased = new Set(oldImage.leases.flatMap(({ keys }) => keys))
   const allKeys = itemsOf(old, KV_PREFIX)
   const keys = allKeys.filter(({ key }) => !leased.has(key))
@@ -68,7 +71,7 @@ export function importKeys(states: {
   const revision = Math.max(Number(own.revision), Number(old.revision)) + 1
   const state = encodeSnapshot({
     ...ownImage,
-    // Revisions of the new network go on above those that clients have seen in the old one.
+    // The new network's revisions continue above those that clients saw in the old one.
     generation: Math.max(own.generation, old.generation),
     history: {
       revision,

@@ -1,4 +1,4 @@
-/** The order of keys: that of their UTF-8 bytes, which is that of their code points. */
+/** The order of keys: by UTF-8 bytes, which is the same as by code points. */
 import type { KeyRange } from '@mycelium/interface'
 import { utf8Length } from '@mycelium/raft/core'
 
@@ -6,9 +6,9 @@ const SURROGATES_FIRST = 0xd800
 const SURROGATES_LAST = 0xdfff
 
 /**
- * Below 0: `a` comes first. Strings compare by UTF-16 units, where surrogates (code points from
- * U+10000 on) come before U+E000 to U+FFFF; so two units that differ are compared with surrogates
- * moved above all others. Both must be well-formed.
+ * Compares two well-formed keys; a negative result means that `a` comes first. Strings compare by
+ * UTF-16 units, which puts surrogates (code points from U+10000) before U+E000 to U+FFFF. So the
+ * first differing units are compared with surrogates moved above all others.
  */
 export function compareKeys(a: string, b: string): number {
   const length = Math.min(a.length, b.length)
@@ -30,14 +30,13 @@ export function isInRange(range: KeyRange, key: string): boolean {
   return compareKeys(range.start, key) <= 0 && compareKeys(key, range.end) < 0
 }
 
-/** Nothing of the range comes before it, and all that comes after it and is in the range follows
- * each other from here. */
+/** Returns the lower bound of a range. The range's keys follow it contiguously. */
 export function startOf(range: KeyRange): string {
   if ('key' in range) return range.key
   return 'prefix' in range ? range.prefix : range.start
 }
 
-/** In UTF-8, of a key that was checked to be well-formed. */
+/** Returns the UTF-8 size of a key that is known to be well-formed. */
 export function keyBytesOf(key: string): number {
   return utf8Length(key) ?? 0
 }

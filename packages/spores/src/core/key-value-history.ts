@@ -1,6 +1,6 @@
 /**
- * Keys and values with their past: what each revision changed, and what stood at each, until it is
- * compacted. What is handed out never changes.
+ * A multi-version key-value store. It keeps each revision's changes and contents until they are
+ * compacted. Returned objects are immutable.
  */
 import { type KeyRange, type KeyValue, RANGE_BYTES_MAX } from '@mycelium/interface'
 import {
@@ -19,27 +19,27 @@ import { ownedBytes } from './owned-bytes.ts'
 /** What a revision does to one key. */
 export interface KeyEdit {
   readonly key: string
-  /** In UTF-8. */
+  /** The key's size in UTF-8. */
   readonly keyBytes: number
-  /** Absent: it is deleted. It exists then. */
+  /** The new value, or undefined to delete the key, which must then exist. */
   readonly value: Uint8Array | undefined
-  /** It comes into being, also where it was deleted before in the same transaction. */
+  /** True if the key is created, which includes after a delete in the same transaction. */
   readonly isNew: boolean
 }
 
-/** What one revision changed, in order of keys. */
+/** The changes of one revision, in key order. */
 export interface HistoryBatch extends ChangeBatch {
-  /** As {@link HISTORY_BYTES_MAX} counts them. */
+  /** The size as {@link HISTORY_BYTES_MAX} counts it. */
   readonly bytes: number
 }
 
-/** The whole of it at one moment, as references. */
+/** A point-in-time image of the store, made of references. */
 export interface HistoryImage {
   readonly revision: number
   readonly compactRevision: number
-  /** What stood at `compactRevision`, in order of keys. */
+  /** The items at `compactRevision`, in key order. */
   readonly base: readonly KeyValue[]
-  /** Of `compactRevision` (of 0 there is none) and of every later revision. */
+  /** The batches of `compactRevision` (revision 0 has none) and of every later revision. */
   readonly batches: readonly HistoryBatch[]
 }
 
@@ -48,31 +48,31 @@ export interface HistoryLimits {
   readonly bytesMax: number
 }
 
-/** What stood at a key from a revision on. */
+/** A key's item from one revision on. */
 interface Version {
   readonly since: number
-  /** Absent: deleted. */
+  /** Undefined if the key was deleted. */
   readonly item: KeyValue | undefined
 }
 
-/** A key with all that is known of it: it exists, or did after the revision of compaction. */
+/** All versions of a key that exists, or existed after the compaction revision. */
 interface Slot {
   readonly key: string
   readonly keyBytes: number
   newest: Version
-  /** What stood before, the oldest first. Empty for most keys: they share one list. */
+  /** Earlier versions, oldest first. Most keys have none and share one empty list. */
   past: Version[]
 }
 
 const NO_PAST: Version[] = []
 const LIMITS: HistoryLimits = { revisionsMax: HISTORY_REVISIONS_MAX, bytesMax: HISTORY_BYTES_MAX }
 
-/** What the quota counts for an item. */
+/** Returns what the quota charges for an item. */
 export function itemBytes(keyBytes: number, value: Uint8Array): number {
   return keyBytes + value.length + ITEM_OVERHEAD_BYTES
 }
 
-/** What history counts for a change. */
+/** Returns what the history charges for a change. */
 export function changeBytes(keyBytes: number, value: Uint8Array | undefined): number {
   return keyBytes + (value?.length ?? 0) + CHANGE_OVERHEAD_BYTES
 }
@@ -88,22 +88,22 @@ export class KeyValueHistory {
   #stateBytes = 0
   #historyBytes = 0
 
-  /** @param limits - of the history; alike at all members */
+  /** @param limits - the history's limits, which must be equal on all replicas */
   constructor(limits: HistoryLimits = LIMITS) {
     this.#limits = limits
   }
 
-  /** The newest; 0: nothing has changed yet. */
+  /** The newest revision, or 0 if nothing has changed yet. */
   get revision(): number {
     return this.#revision
   }
 
-  /** The oldest that can be read, and whose changes are known. */
+  /** The oldest revision that can be read and whose changes are known. */
   get compactRevision(): number {
     return this.#compactRevision
   }
 
-  /** Of all current items, as {@link itemBytes} counts. */
+  /** The size of all current items, as {@link itemBytes} counts it. */
   get stateBytes(): number {
     return this.#stateBytes
   }
@@ -112,12 +112,12 @@ export class KeyValueHistory {
     return this.#historyBytes
   }
 
-  /** Current items. */
+  /** The number of current items. */
   get itemCount(): number {
     return this.#itemCount
   }
 
-  /** Versions of all keys that are kept, also those that say that a key was deleted. */
+  /** The number of stored versions of all keys, including tombstones. */
   get versionCount(): number {
     return this.#versionCount
   }
@@ -129,9 +129,9 @@ export class KeyValueHistory {
   }
 
   /**
-   * Items of a range in order, as of a revision. Not to be read on after a change.
+   * Yields a range's items in order, as of a revision. A change invalidates the iterator.
    *
-   * @throws {RangeError} the revision is compacted, or not yet
+   * @throws {RangeError} if the revision is compacted or in the future
    */
   *items(range: KeyRange, revision: number = this.#revision): Generator<KeyValue, void, void> {
     this.#checkRevision(revision)
@@ -154,10 +154,10 @@ export class KeyValueHistory {
   }
 
   /**
-   * A page: at most `limit` items of at most `RANGE_BYTES_MAX`, but one in any case. With a limit
-   * of `Infinity`: all of them.
+   * Returns at most `limit` items and `RANGE_BYTES_MAX` bytes, but at least one item. A limit of
+   * `Infinity` returns all.
    *
-   * @throws {RangeError} the revision is compacted, or not yet
+   * @throws {RangeError} if the revision is compacted or in the future
    */
   page(
     range: KeyRange,
@@ -180,18 +180,21 @@ export class KeyValueHistory {
     return { items, more: false }
   }
 
-  /** What `revision` changed, in order of keys. @throws {RangeError} it is compacted, or not yet */
+  /**
+   * Returns a revision's changes in key order.
+   * @throws {RangeError} if it is compacted or in the future
+   */
   changesOf(revision: number): HistoryBatch['changes'] {
     this.#checkRevision(revision)
     return this.#batches.at(revision - this.#batchesFrom)?.changes ?? []
   }
 
   /**
-   * Changes inside a range of revisions from `from` on, as many as fit one answer: at most
-   * {@link CHANGE_BATCHES_MAX} batches, and no more bytes than `RANGE_BYTES_MAX`, but one batch in
-   * any case. `next`: from where to go on.
+   * Returns as many changes to a key range, starting at revision `from`, as fit into one response:
+   * at most {@link CHANGE_BATCHES_MAX} batches and `RANGE_BYTES_MAX` bytes, but at least one batch.
+   * `next` is the revision to continue from.
    *
-   * @throws {RangeError} `from` is compacted
+   * @throws {RangeError} if `from` is compacted
    */
   changesFrom(
     range: KeyRange,
@@ -215,7 +218,7 @@ export class KeyValueHistory {
     return { batches, next: this.#revision + 1 }
   }
 
-  /** Of the first batch that is kept. */
+  /** The revision of the first stored batch. */
   get #batchesFrom(): number {
     return Math.max(1, this.#compactRevision)
   }
@@ -227,9 +230,12 @@ export class KeyValueHistory {
     }
   }
 
-  // ---- changing
+  // ---- writing
 
-  /** Makes a revision. @param edits - at least one, in order of keys, each key once */
+  /**
+   * Creates a revision.
+   * @param edits - at least one, in key order, with each key once
+   */
   commit(edits: readonly KeyEdit[]): HistoryBatch {
     const since = ++this.#revision
     const revision = BigInt(since)
@@ -254,7 +260,7 @@ export class KeyValueHistory {
     return batch
   }
 
-  /** Members apply the same and have the same limits, so they forget the same. */
+  /** Compacts to the limits. Replicas have equal logs and limits, so they all compact alike. */
   #forgetOldest(): void {
     while (
       this.#compactRevision < this.#revision &&
@@ -289,18 +295,18 @@ export class KeyValueHistory {
     this.#historyBytes += batch.bytes
   }
 
-  /** Forgets what came before `revision`, as far as there is something. */
+  /** Discards the history before `revision`, or before the newest revision if that is lower. */
   compact(revision: number): void {
     const until = Math.min(revision, this.#revision)
     while (this.#compactRevision < until) {
-      // Of revision 0 there is no batch.
+      // Revision 0 has no batch.
       if (this.#compactRevision > 0) this.#historyBytes -= this.#batches.shift()?.bytes ?? 0
       this.#compactRevision++
       for (const { key } of this.#batches.at(0)?.changes ?? []) this.#forgetPast(key)
     }
   }
 
-  /** Goes on at a later revision, which changes nothing, and forgets all that came before. */
+  /** Jumps to a later revision without changes, and discards all history before it. */
   skipTo(revision: number): void {
     this.compact(this.#revision)
     while (this.#batches.length > 0) this.#batches.shift()
@@ -310,7 +316,7 @@ export class KeyValueHistory {
     this.#pushBatch({ revision: BigInt(revision), changes: [], bytes: 0 })
   }
 
-  /** What was replaced up to the revision of compaction. */
+  /** Drops a key's versions that were replaced at or before the compaction revision. */
   #forgetPast(key: string): void {
     const slot = this.#slots.get(key)
     if (slot === undefined) return
@@ -319,7 +325,7 @@ export class KeyValueHistory {
       past.shift()
       this.#versionCount--
     }
-    // That a key was not there is said by nothing as well, as after a restore.
+    // A leading tombstone is redundant, and a restored snapshot does not have it either.
     const [oldest] = past
     if (
       oldest !== undefined &&
@@ -336,9 +342,9 @@ export class KeyValueHistory {
     this.#versionCount--
   }
 
-  // ---- as a whole
+  // ---- snapshots
 
-  /** References to all of it: later changes do not touch what they lead to. */
+  /** Captures references to the whole store. Later changes do not affect the image. */
   capture(): HistoryImage {
     const base: KeyValue[] = []
     for (const slot of this.#slots.values()) {
@@ -353,7 +359,10 @@ export class KeyValueHistory {
     }
   }
 
-  /** What was captured. @param limits - as in the constructor */
+  /**
+   * Rebuilds a store from an image.
+   * @param limits - as in the constructor
+   */
   static restore(image: HistoryImage, limits?: HistoryLimits): KeyValueHistory {
     const history = new KeyValueHistory(limits)
     history.#revision = image.revision
@@ -378,7 +387,7 @@ export class KeyValueHistory {
   }
 }
 
-/** What stood at a key at a revision. */
+/** Returns a key's item at a revision. */
 function versionAt({ newest, past }: Slot, revision: number): KeyValue | undefined {
   if (newest.since <= revision) return newest.item
   let low = 0

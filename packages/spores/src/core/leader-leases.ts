@@ -1,8 +1,8 @@
 /**
- * Fencing leases at the leader: the table of `@mycelium/lease` over the replicated state. What the
- * table makes durable becomes an entry of the log; its answers leave when that entry is applied,
- * or, when nothing is under way for a name, after a quorum round: so nobody is told anything by a
- * leader that has been replaced.
+ * Fencing leases at the leader: the lease table of `@mycelium/lease` on top of the replicated
+ * state. What the table persists becomes a log entry. A reply is sent once the pending entries for
+ * its name are applied and, where required, a quorum round confirms the leadership, so a deposed
+ * leader never replies.
  */
 import type { KeyValue, MonotonicMs, Mutation, NodeId } from '@mycelium/interface'
 import {
@@ -20,38 +20,44 @@ import { LEASE_CLIENTS_MAX, LEASES_PREFIX } from '../constants.ts'
 import type { Operation } from './model.ts'
 
 export interface LeaderLeasesPorts {
-  /** Into the log. `settle(true)`: it is applied; false: surely of no effect; never: leadership was
-   * lost, and with it this desk. */
+  /**
+   * Proposes an operation. `settle` gets true if it was applied, and false if it certainly had no
+   * effect. It is never called if leadership is lost, which also discards this object.
+   */
   propose(operation: Operation, settle: (isApplied: boolean) => void): void
-  /** Calls `then` after a quorum round begun from now on, if this desk is in charge then. */
+  /**
+   * Calls `then` after a quorum round that starts from now on, if this object is still in charge.
+   */
   confirm(then: () => void): void
   reply(to: NodeId, frame: { readonly id: number; readonly reply: LeaseReply }): void
 }
 
-/** Looking for names to forget reads all entries: it waits until so many are too many. */
+/** How far the names may exceed their limit before a cleanup, which has to read all entries. */
 const FORGET_BATCH = 32
 
-/** What is on its way into the log about one name: one entry at a time, the newest next. */
+/**
+ * The pending writes for one name. One entry is in flight at a time, and only the newest follows.
+ */
 interface Writing {
-  /** Runs when what is under way is applied. */
+  /** The callbacks to run when the entry in flight is applied. */
   after: (() => void)[]
-  /** Without a value, the name is erased. */
+  /** The next write. Without a value, it deletes the name. */
   next: { readonly value: Uint8Array | undefined; readonly after: (() => void)[] } | undefined
 }
 
-/** What a node has asked and was not answered yet, by its own numbers. */
+/** A client's unanswered requests, by its own request ids. */
 interface Client {
   readonly ids: Map<number, number>
-  /** Its newest acquire of each lease and token. */
+  /** The client's newest acquire request for each lease and token. */
   readonly acquires: Map<string, number>
 }
 
 interface Asked {
   readonly client: NodeId
   readonly id: number
-  /** Of an acquire: lease and token. */
+  /** For an acquire request, its token and lease name. */
   readonly acquire?: string
-  /** By the table; the answer may wait for the log. */
+  /** True once the table has replied. The reply may still wait for the log. */
   isAnswered: boolean
 }
 
@@ -59,17 +65,18 @@ export class LeaderLeases {
   readonly #ports: LeaderLeasesPorts
   readonly #table: LeaseTable
   readonly #epochFloor: bigint
-  /** What is applied about each name. */
+  /** The applied entry of each name. */
   readonly #written = new Map<string, Uint8Array>()
   readonly #writing = new Map<string, Writing>()
   readonly #clients = new Map<NodeId, Client>()
   readonly #keys = new Map<number, Asked>()
   #lastKey = 0
-  /** Names about which the log took nothing. */
+  /** The names whose last write had no effect and must be retried. */
   readonly #retries = new Set<string>()
 
   /**
-   * @param entries - all of {@link LEASES_PREFIX}, when an entry of the own term is applied
+   * @param entries - everything under {@link LEASES_PREFIX}, read once an entry of this leader's
+   * term is applied
    * @param epochFloor - every epoch granted from now on is above it
    */
   constructor(
@@ -88,9 +95,9 @@ export class LeaderLeases {
   }
 
   /**
-   * Who asks for others gets nothing: a claim is bound to the node whose connection it came by. A
-   * node speaks for what it has delegated to, too: `<node>/<name>`. A release proves by its token
-   * that the holder wants it, whoever brings it.
+   * Handles a client's frame. A claim is bound to the connection's node, which may act only for
+   * itself and its delegates (`<node>/<name>`). Anyone may deliver a release, because its token
+   * proves that the holder wants it.
    */
   frame(from: NodeId, frame: LeaseClientFrame, now: MonotonicMs): void {
     const client = this.#clients.get(from) ?? { ids: new Map(), acquires: new Map() }
@@ -124,11 +131,11 @@ export class LeaderLeases {
     const before = client.acquires.get(acquire)
     client.acquires.set(acquire, key)
     this.#carryOut(this.#table.step({ type: 'request', key, request }, now))
-    // One that waits is asked again under another number, and only the newest will be answered.
+    // A waiting acquire is resent under a new id, and only the newest gets a reply.
     if (before !== undefined && this.#keys.get(before)?.isAnswered === false) this.#forget(before)
   }
 
-  /** The node is gone: nobody waits for its answers. What it holds runs out, or is renewed. */
+  /** Drops the requests of a disconnected client. Its leases expire unless they are renewed. */
   gone(client: NodeId, now: MonotonicMs): void {
     const known = this.#clients.get(client)
     if (known === undefined) return
@@ -156,7 +163,7 @@ export class LeaderLeases {
     return [...this.#clients.keys()]
   }
 
-  /** Requests and watches that are not answered for good. */
+  /** The number of requests and watches that have not had their final reply. */
   get openCount(): number {
     return this.#keys.size
   }
@@ -172,7 +179,7 @@ export class LeaderLeases {
           this.#later(effect, () => this.#reply(effect.key, effect.reply, true))
           break
         case 'view': {
-          // To a watch: what it tells may be old when it arrives, but it is never undone.
+          // A watch's view may be stale when it arrives, but it is never rolled back.
           const { key, view } = effect
           const { name } = view
           const tell = (): void => this.#reply(key, { kind: 'view', view }, false)
@@ -183,7 +190,7 @@ export class LeaderLeases {
     }
   }
 
-  /** An entry is all there is to say about a name, so that a newer one stands for older ones. */
+  /** Writes an entry. It holds a name's complete state, so a newer one supersedes older ones. */
   #persist(entry: LeaseEntry): void {
     const { name } = entry
     const value = encodeLeaseEntry(entry)
@@ -205,7 +212,7 @@ export class LeaderLeases {
     this.#ports.propose({ type: 'transact', transaction }, (isApplied) => {
       const { next } = writing
       if (!isApplied) {
-        // Once more at the next tick, with what has come since.
+        // Retry at the next tick, with the newest value.
         const all = [...writing.after, ...(next?.after ?? [])]
         writing.next = { value: next?.value ?? value, after: all }
         writing.after = []
@@ -228,7 +235,7 @@ export class LeaderLeases {
     for (const name of names) this.#write(name, undefined, [])
   }
 
-  /** After a restore versions go on above all that there were, as epochs do. */
+  /** Decodes an entry. After a restore, versions continue above all earlier ones, as epochs do. */
   #entryOf(value: Uint8Array): LeaseEntry {
     const entry = decodeLeaseEntry(value)
     const { version } = entry
@@ -236,9 +243,9 @@ export class LeaderLeases {
   }
 
   /**
-   * When all that is under way about the name is applied, and, with `mustConfirm`, a quorum was
-   * heard in a round begun from now on. One does not stand for the other: followers may have taken
-   * an entry before they elected somebody else, who counts the lease from then.
+   * Calls `then` when the name's pending writes are applied and, with `mustConfirm`, a quorum round
+   * that starts from now on has succeeded. Neither replaces the other: followers may have accepted
+   * an entry before they elected another leader, who times the lease from then.
    */
   #later(
     { name, mustConfirm }: { readonly name: string; readonly mustConfirm: boolean },

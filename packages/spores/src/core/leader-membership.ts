@@ -1,6 +1,6 @@
 /**
- * Who keeps the state, at the leader: nodes offer themselves, operators pin them, and the plan says
- * what is to change. What operators have said lies in the state, under {@link MEMBERS_PREFIX}.
+ * Group membership at the leader. Nodes offer themselves as replicas, operators pin them, and
+ * `planMembers` decides what changes. Pins are stored in the state under {@link MEMBERS_PREFIX}.
  */
 import type { KeyValue, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Membership, MembershipChange } from '@mycelium/raft/core'
@@ -9,7 +9,7 @@ import type { Candidate, MembersChange, MembersView, MemberView, Operation } fro
 import { type Replica, partnerOf, type Pin, planMembers, votersWanted } from './plan-members.ts'
 import { isThird, machinesOf } from './witness-names.ts'
 
-/** What Raft says about its members; progress only at the leader. */
+/** Raft's view of its members. Only the leader has `progress`. */
 export interface GroupStatus {
   readonly self: string
   readonly isLeader: boolean
@@ -20,25 +20,33 @@ export interface GroupStatus {
   readonly progress: ReadonlyMap<string, { readonly match: number; readonly isActive: boolean }>
 }
 
-/** What the leader knows of places. */
+/** What the leader needs to know about witnesses. */
 export interface ThirdsPort {
-  /** Does one of its pair still name the place of this third voter? */
+  /** Returns whether either machine of the pair still lists this witness voter's witness. */
   isListed(third: string): boolean
-  /** Looks for a new third voter while this pair needs one. Returns it when both have seen it. */
+  /**
+   * Sets up a new witness voter while this pair needs one, and returns it once both have seen it.
+   */
   offer(partner: string | undefined): string | undefined
 }
 
 export interface MembersDeps {
   readonly thirds?: ThirdsPort | undefined
-  /** May this node begin to keep the state? @default yes */
+  /**
+   * Returns whether this node may become a replica.
+   * @default yes
+   */
   admits?(node: NodeId, now: MonotonicMs): boolean
-  /** Whether the disk of this node is known to be faulty. It then counts as silent. @default no */
+  /**
+   * Returns whether a node's disk is known to be faulty. It then counts as unreachable.
+   * @default no
+   */
   isFaulty?(node: NodeId): boolean
   readonly group: string
   status(): GroupStatus
-  /** Records under a prefix, of what is applied here. */
+  /** Returns the locally applied records under a prefix. */
   items(prefix: string): readonly KeyValue[]
-  /** The rest of the view. */
+  /** The remaining fields of the view. */
   readonly state: Pick<MembersView, 'revision' | 'compactRevision' | 'stateBytes' | 'quotaBytes'>
 }
 
@@ -48,9 +56,9 @@ export interface MembersPorts {
 }
 
 export interface MembersInit {
-  /** Most voters: 1, 3, 5 or 7. */
+  /** The maximum number of voters: 1, 3, 5 or 7. */
   readonly votersMax: number
-  /** A voter that is silent for so long is replaced. */
+  /** How long a voter may be unreachable before it is replaced. */
   readonly replaceAfterMs: number
 }
 
@@ -81,13 +89,15 @@ export class LeaderMembership {
   }
 
   attach(from: NodeId, candidate: Candidate, now: MonotonicMs): void {
-    // Nobody offers the disk of another.
+    // A node may offer only its own disk.
     if (nodeOf(candidate.raftId) !== from) return
     if (!this.#candidates.has(from) && this.#candidates.size >= CANDIDATES_MAX) return
     this.#candidates.set(from, { candidate, at: now })
   }
 
-  /** Leadership changed: who is silent is counted anew. */
+  /**
+   * Handles a change of leadership by forgetting the candidates and restarting the silence timers.
+   */
   changed(): void {
     this.#activeAt.clear()
     this.#candidates.clear()
@@ -113,7 +123,7 @@ export class LeaderMembership {
     else if (plan?.type === 'hand-over') this.#ports.handOver(plan.to)
   }
 
-  /** Other nodes that keep the state, or soon may. */
+  /** Returns the other nodes that are replicas or may soon be. */
   others(now: MonotonicMs): NodeId[] {
     const { membership, self } = this.#deps.status()
     const { voters, votersOutgoing, learners } = membership
@@ -150,7 +160,8 @@ export class LeaderMembership {
         isSuperseded: fresh !== undefined && fresh.raftId !== raftId,
         isActive,
         ...(!isActive && { silentSince: activeAt }),
-        // Until it has said what it holds it may not be there at all, however short the log is.
+        // Until a member has acknowledged an entry it may not exist at all, however short the log
+        // is.
         ...(member && member.match > 0 && { lag: Math.max(0, lastIndex - member.match) }),
         uptimeMs: fresh?.uptimeMs ?? 0,
         ...(pin && { pin }),
@@ -169,7 +180,7 @@ export class LeaderMembership {
     return pins
   }
 
-  /** What is to be written down, or why not. */
+  /** Returns the operation that records an operator's change, or the reason for refusing it. */
   change({
     type,
     node,
@@ -240,7 +251,7 @@ function write(
   return { operation: { type: 'transact', transaction: { compare: [], success: [mutation] } } }
 }
 
-/** A member's node: what comes before the name of its disk. */
+/** Returns the node of a Raft id, which is the part before the disk id. */
 export function nodeOf(raftId: string): NodeId {
   return raftId.split('/', 1)[0] as NodeId
 }

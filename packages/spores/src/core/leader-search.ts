@@ -1,6 +1,7 @@
 /**
- * Who leads, as a client finds out: it believes who answered last or was named, and when nobody is
- * believed it asks one node after the other. Without I/O: the caller asks, and tells the answers.
+ * A client's search for the leader. It assumes the node that last served it or was named, and
+ * otherwise asks one node after another. No I/O: the caller sends the queries and reports the
+ * responses.
  */
 import type { MonotonicMs, NodeId, Random } from '@mycelium/interface'
 import { ASK_PATIENCE_MS } from '../constants.ts'
@@ -9,15 +10,17 @@ import { GrowingPause } from './growing-pause.ts'
 export class LeaderSearch {
   readonly #pause: GrowingPause
   #leader: NodeId | undefined
-  /** The believed leader is silent: it is believed until another is named. */
+  /** True if the presumed leader is silent. It stays presumed until another is named. */
   #isSuspected = false
-  /** In this round of asking. */
+  /** The nodes that were asked in this round. */
   readonly #asked = new Set<NodeId>()
-  /** Was believed and did not lead: in this round it is believed only when it says so itself. */
+  /**
+   * The nodes that turned out not to lead. In this round, only their own claim to lead is believed.
+   */
   readonly #refuted = new Set<NodeId>()
-  /** Who was asked and has not answered. */
+  /** The nodes that were asked and have not responded. */
   readonly #waiting = new Set<NodeId>()
-  /** The first round of a search goes without pauses: somebody knows, as a rule. */
+  /** The first round of a search has no pauses, because usually some node knows the leader. */
   #isFirstRound = true
   #askAt: MonotonicMs = -Infinity
 
@@ -25,7 +28,7 @@ export class LeaderSearch {
     this.#pause = new GrowingPause(random)
   }
 
-  /** Who is believed to lead. */
+  /** The presumed leader. */
   get leader(): NodeId | undefined {
     return this.#leader
   }
@@ -34,15 +37,15 @@ export class LeaderSearch {
     return this.#leader === undefined || this.#isSuspected
   }
 
-  /** When {@link next} may have somebody to ask. */
+  /** Returns when {@link next} may have a node to ask. */
   nextDeadline(): MonotonicMs | undefined {
     return this.isSearching ? this.#askAt : undefined
   }
 
   /**
-   * Who is to be asked now who leads; {@link named} or {@link failed} follows.
+   * Returns the node to ask now, if any. The caller then calls {@link named} or {@link failed}.
    *
-   * @param nodes - who can be asked, likely leaders first
+   * @param nodes - the reachable nodes, likely leaders first
    */
   next(nodes: readonly NodeId[], now: MonotonicMs): NodeId | undefined {
     if (!this.isSearching || now < this.#askAt) return undefined
@@ -51,7 +54,7 @@ export class LeaderSearch {
     if (node === undefined) {
       const wasFirstRound = this.#isFirstRound
       this.#beginRound()
-      // In later rounds there was a pause after each answer.
+      // Later rounds have already paused after each response.
       if (!wasFirstRound) node = nodes.find((one) => this.#mayAsk(one))
     }
     if (node === undefined) {
@@ -65,8 +68,8 @@ export class LeaderSearch {
   }
 
   /**
-   * `by` answered who leads: itself, another, or nobody that it knows of. Another that was refuted
-   * in this round is not believed.
+   * Records that `by` named itself, another node or nobody as the leader. Another node that was
+   * refuted in this round is not believed.
    */
   named(by: NodeId, leader: NodeId | undefined, now: MonotonicMs): void {
     this.#answered(by, now)
@@ -75,7 +78,7 @@ export class LeaderSearch {
   }
 
   /**
-   * `by` was asked for what only a leader does, and does not lead. It may name who does: that is
+   * Records that `by` refused a request because it does not lead. The leader that it names is
    * believed unless it was refuted in this round.
    */
   refused(by: NodeId, leader: NodeId | undefined, now: MonotonicMs): void {
@@ -84,13 +87,13 @@ export class LeaderSearch {
     if (leader !== undefined && !this.#refuted.has(leader)) this.#believe(leader)
   }
 
-  /** `by` could not be asked, or owes its answer for good. */
+  /** Records that `by` is unreachable or has timed out. */
   failed(by: NodeId, now: MonotonicMs): void {
     this.#answered(by, now)
     if (by === this.#leader) this.#lose(by, now)
   }
 
-  /** `by` did what only a leader does. */
+  /** Records that `by` served a request that only a leader can serve. */
   served(by: NodeId): void {
     if (by !== this.#leader) return
     this.#pause.end()
@@ -98,7 +101,7 @@ export class LeaderSearch {
     this.#restart()
   }
 
-  /** The believed leader owes an answer for long: somebody else may know better. */
+  /** Records that the presumed leader's response is overdue, so that other nodes are asked. */
   suspect(): void {
     if (this.#leader === undefined || this.#isSuspected) return
     this.#isSuspected = true
@@ -107,7 +110,7 @@ export class LeaderSearch {
     this.#refuted.add(this.#leader)
   }
 
-  /** The connection to a node ended. */
+  /** Records that a node has disconnected. */
   down(node: NodeId, now: MonotonicMs): void {
     this.#waiting.delete(node)
     if (node !== this.#leader) return
@@ -116,7 +119,7 @@ export class LeaderSearch {
     this.#lose(node, now)
   }
 
-  /** A node is connected that was not. */
+  /** Records that a node has connected. */
   up(node: NodeId): void {
     this.#asked.delete(node)
     this.#refuted.delete(node)

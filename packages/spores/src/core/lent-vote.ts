@@ -1,51 +1,53 @@
 /**
- * The third vote of two machines, as one of them has it in one life. The voter is a list of
- * numbered records at a place, each created once, each `free` or held by a member. Who has created
- * the newest, held one answers for the voter, and is a majority alone. While the newest is free
- * nobody does, so all that is agreed on is on both disks, and either may go on.
+ * The witness's vote, as one run of one of the two machines sees it. The witness voter is a list of
+ * numbered records in the witness's storage. Each is created once, and is either `free` or held by
+ * a member. The creator of the newest record, if that is held, responds on the voter's behalf, and
+ * so is a majority alone. While the newest is free nobody does, so everything committed is on both
+ * disks and either machine may continue.
  *
  * ```text
  * idle -> taking -> held <-> paused -> freeing -> idle
  * ```
  *
- * Time decides only when something is tried, never who has the vote. ADR 0026 has the rules.
+ * Time decides only when a step is attempted, never who has the vote. ADR 0026 has the rules.
  */
 import type { MonotonicMs, UnixMs } from '@mycelium/interface'
 import type { EntryId, LogIndex, Message, RaftId, Term } from '@mycelium/raft/core'
 import { GIVE_BACK_MS } from '../constants.ts'
 
 export interface VoteRecord {
-  /** 1, 2, 3 ... */
+  /** The record's position in the list, starting at 1. */
   readonly number: number
-  /** `undefined`: the vote is free. */
+  /** The member that holds the vote, or `undefined` if it is free. */
   readonly holder: RaftId | undefined
-  /** Of its writer: random. */
+  /** A random id of the writer's run, which changes at each restart. */
   readonly life: string
-  /** This much at least was agreed on, or acknowledged by the voter. */
+  /** The log is committed, or acknowledged by the witness voter, at least up to here. */
   readonly end: EntryId
-  /** By the writer's clock; for people. */
+  /** When it was written, by the writer's clock. It is only for display. */
   readonly at: UnixMs
 }
 
+/** This machine's state in taking and releasing the vote. */
 export type Hold = 'idle' | 'taking' | 'held' | 'paused' | 'freeing'
 
-/** What the member sees now. */
+/** The member's current observations, which are the input of each tick. */
 export interface Sight {
   readonly leader: RaftId | undefined
   readonly term: Term
-  /** The last entry that is synchronised on the own disk. */
+  /** The last entry that is synced to the local disk. */
   readonly durable: EntryId
-  /** The last of those that is known to be committed. */
+  /** The last durable entry that is known to be committed. */
   readonly agreed: EntryId
-  /** At the leader: what the other has acknowledged. */
+  /** At the leader, the last index that the other machine has acknowledged. */
   readonly match: LogIndex
-  /** Of the entry there; `undefined`: not known. */
+  /** The term of the entry at `match`, or `undefined` if it is unknown. */
   readonly matchTerm: Term | undefined
-  /** The other has been of no help for too long. */
+  /** True if the other machine has been silent or stuck for too long. */
   readonly isAlone: boolean
-  /** Nothing of this machine speaks against taking a free vote. */
+  /** True if nothing on this machine forbids taking a free vote. */
   readonly isFit: boolean
-  /** Nothing is known against the place. */
+  /** True if the witness has no known problem. */
   readonly isPlaceWell: boolean
   readonly unixMs: UnixMs
 }
@@ -63,9 +65,12 @@ export class LentVote {
   #hold: Hold = 'idle'
   #newest: VoteRecord | undefined
   #wanted: VoteRecord | undefined
-  /** Where the voter's log ends, as far as is known here. */
+  /** The end of the witness voter's log, as far as this machine knows. */
   #end: EntryId = NO_ENTRY
-  /** While it holds: what the other must reach to count as near. While paused: since when. */
+  /**
+   * While held, the index at which the other counts as nearly caught up. While paused, `at` is the
+   * start of the pause.
+   */
   #goal: { readonly index: LogIndex; readonly at: MonotonicMs } = { index: 0, at: -Infinity }
 
   constructor(init: LentVoteInit) {
@@ -80,17 +85,19 @@ export class LentVote {
     return this.#hold === 'held' || this.#hold === 'paused'
   }
 
-  /** To be created, again and again, until {@link learn} tells what stands at its number. */
+  /**
+   * The record to create. The caller retries until {@link learn} reports the record at its number.
+   */
   get wanted(): VoteRecord | undefined {
     return this.#wanted
   }
 
-  /** A log that ends there lacks what the voter has acknowledged. */
+  /** Returns whether a log that ends at `durable` lacks entries that the voter has acknowledged. */
   isBehind(durable: EntryId): boolean {
     return isBefore(durable, this.#end)
   }
 
-  /** This record has stood at the place. False: that is no news. */
+  /** Takes in a record that was seen at the witness. Returns false if it is not newer. */
   learn(record: VoteRecord): boolean {
     if (record.number <= (this.#newest?.number ?? 0)) return false
     const { self, life } = this.#init
@@ -102,7 +109,7 @@ export class LentVote {
     return true
   }
 
-  /** The other holds the vote by this record, and this member cannot have freed it before. */
+  /** Returns whether this record gives the other machine a vote that this one cannot have freed. */
   isRival({ number, holder }: VoteRecord): boolean {
     const { self, other } = this.#init
     const own = this.#newest
@@ -110,12 +117,15 @@ export class LentVote {
     return this.isHolding || number <= own.number + 1
   }
 
-  /** Another record stands where the newest stood: the place has let somebody else in. */
+  /** Gives up the vote because the witness let another record replace the newest one. */
   replaced(): void {
     if (this.isHolding) this.#hold = 'idle'
   }
 
-  /** As the voter, whose log is what its holder has on the disk. */
+  /**
+   * Responds to a Raft message on behalf of the witness voter, whose log is its holder's durable
+   * log.
+   */
   answer(message: Message, durable: EntryId): Message | undefined {
     if (!this.isHolding) return undefined
     const { type, term } = message
@@ -123,10 +133,10 @@ export class LentVote {
     if (type === 'vote' || type === 'pre-vote') {
       return { ...reply, type: `${type}-response`, isGranted: true, commit: NO_ENTRY }
     }
-    // Also while paused: nobody else can lead, and leases need not wait.
+    // Respond even while paused: no other node can lead, and leases need not wait.
     if (type === 'heartbeat') return { ...reply, type: 'heartbeat-response', round: message.round }
     if (type !== 'append' && type !== 'snapshot') return undefined
-    // Only an entry of this term shows that the disk has the log of this leader.
+    // Only an entry of this term proves that the disk has this leader's log.
     if (this.#hold === 'paused' || durable.term !== term) return undefined
     this.#reach(durable)
     return { ...reply, type: 'append-response', index: durable.index }
@@ -142,7 +152,7 @@ export class LentVote {
         return this.#freeIfDue(sight, now)
       case 'taking':
       case 'freeing':
-        return // it may land at any time: there is no way back
+        return // the record may land at any time, so there is no way back
     }
   }
 
@@ -150,19 +160,19 @@ export class LentVote {
     if (this.#newest === undefined || this.isBehind(sight.durable)) return
     const { holder } = this.#newest
     const isToBeHad = holder === undefined && sight.isAlone && sight.isFit
-    // An earlier life may have sent `free`: only the next number tells. Nobody else can free it.
+    // An earlier run may have sent `free`; only the next record shows. No other node can free it.
     if (isToBeHad || holder === this.#init.self) this.#want('taking', sight)
   }
 
   #giveBackIfDue(sight: Sight, now: MonotonicMs): void {
     const { self, other } = this.#init
-    // At a place that fails the vote would be of use to neither.
+    // At a failing witness, a free vote would help neither machine.
     if (sight.isAlone || !sight.isPlaceWell) return
-    // Who leads has all that was agreed on.
+    // A leader has everything that was committed.
     if (sight.leader === other) return this.#want('freeing', sight)
     if (sight.leader !== self) return
     if (now - this.#goal.at > GIVE_BACK_MS) this.#goal = { index: this.#end.index, at: now }
-    // Writes wait during a pause: none is made for one who is far behind.
+    // Writes wait during a pause, so do not pause for a machine that is far behind.
     if (sight.match < this.#goal.index) return
     this.#hold = 'paused'
     this.#goal = { index: this.#end.index, at: now }
@@ -172,12 +182,12 @@ export class LentVote {
   #freeIfDue(sight: Sight, now: MonotonicMs): void {
     const mayGoOn = sight.leader === this.#init.self && !sight.isAlone
     const hasAll = sight.match >= this.#end.index
-    // With it come all that earlier lives acknowledged, and a term in which the voter has voted.
+    // That implies all that earlier runs acknowledged, and a term in which the voter has voted.
     const hasThisTerm = sight.matchTerm === sight.term
     if (mayGoOn && hasAll && hasThisTerm) this.#want('freeing', sight)
     else if (!mayGoOn || now - this.#goal.at >= GIVE_BACK_MS) {
       this.#hold = 'held'
-      this.#goal = { index: Infinity, at: now } // writes have their turn first
+      this.#goal = { index: Infinity, at: now } // let writes proceed before the next attempt
     }
   }
 
@@ -195,7 +205,7 @@ export class LentVote {
   }
 }
 
-/** As Raft compares logs in an election. */
+/** Compares log positions as Raft does in an election. */
 function isBefore(one: EntryId, other: EntryId): boolean {
   return one.term < other.term || (one.term === other.term && one.index < other.index)
 }

@@ -1,7 +1,7 @@
-/** Which member is asked for what any member knows. */
+/** Chooses the replica for requests that any replica can serve. */
 import type { NodeId, Random } from '@mycelium/interface'
 
-/** By chance, so that clients spread; and then the same one for as long as it works. */
+/** Picks a replica at random to spread the load, and stays with it as long as it works. */
 export class MemberChoice {
   readonly #random: Pick<Random, 'below'>
   readonly #failed = new Set<NodeId>()
@@ -12,10 +12,10 @@ export class MemberChoice {
   }
 
   /**
-   * @param nodes - who can be asked
-   * @param preferred - is asked if it can be: this node itself
-   * @returns undefined: all have failed since one worked, or there is none. After a pause they are
-   * asked anew.
+   * @param nodes - the reachable replicas
+   * @param preferred - this node, which is chosen if possible
+   * @returns undefined if there is none, or all have failed since the last success. The next call
+   * tries them all again.
    */
   pick(nodes: readonly NodeId[], preferred?: NodeId): NodeId | undefined {
     if (this.#member !== undefined && nodes.includes(this.#member)) return this.#member
@@ -29,7 +29,7 @@ export class MemberChoice {
     return this.#member
   }
 
-  /** It did not answer, or knew too little: another is asked. */
+  /** Records that a replica did not respond or was behind, so that another is picked. */
   failed(node: NodeId): void {
     this.#failed.add(node)
     if (node === this.#member) this.#member = undefined

@@ -1,53 +1,55 @@
 /**
- * The words of the Primary Spore: what stands in its log, what clients ask, what they are answered.
- * Types only. Keys, values and limits are those of `KeyValueState` in `@mycelium/interface`.
+ * The vocabulary of the shared state: log entries, client requests and responses. Types only. Keys,
+ * values and limits are those of `KeyValueState` in `@mycelium/interface`.
  */
 import type { KeyRange, KeyValue, NodeId, Revision, Transaction } from '@mycelium/interface'
 
-/** Of a time-to-live lease; never given twice, not even after a restore. */
+/** The id of a TTL lease. It is never reused, not even after a restore. */
 export type LeaseId = bigint
 
 /**
- * Of a client's session: index of the log entry that opened it, above what generations before have
- * used. Never given twice, not even after a restore.
+ * The id of a client session: the index of the log entry that opened it, offset above those of
+ * earlier generations. It is never reused, not even after a restore.
  */
 export type SessionId = number
 
 // ---- the log
 
-/** What changes the state. Deterministic: says nothing of clocks, keys or networks. */
+/**
+ * A change to the state. It is deterministic and independent of clocks, signing keys and networks.
+ */
 export type Operation =
   | { readonly type: 'transact'; readonly transaction: Transaction }
   | { readonly type: 'grant'; readonly ttlMs: number }
   | { readonly type: 'revoke'; readonly leaseId: LeaseId }
-  /** Changes of key spaces. What came of them, their node sees when it applies them. */
+  /** Changes to key spaces. The proposing node learns their results when it applies them. */
   | { readonly type: 'space'; readonly bytes: Uint8Array }
 
 /** One entry of the log. */
 export type Command =
-  /** Begins the numbering of a client's operations. */
+  /** Opens a session, in which a client numbers its operations. */
   | { readonly type: 'open-session'; readonly node: NodeId }
   /**
-   * An operation of a client, executed once however often it stands in the log (dissertation,
-   * section 6.3). The client has the answers of all operations below `answeredBelow`.
+   * A client's operation. It is executed once, however often it is in the log (Ongaro's
+   * dissertation, section 6.3). The client has the results of all operations below `answeredBelow`.
    */
   | {
       readonly type: 'client'
-      /** Who asked, as its connection says: the leader fills it in. */
+      /** The requesting node. The leader fills it in from the connection. */
       readonly node: NodeId
       readonly session: SessionId
-      /** 1, 2, 3 ... in this session. */
+      /** The operation's number in its session, starting at 1. */
       readonly sequence: number
       readonly answeredBelow: number
       readonly operation: Operation
     }
-  /** Of the leader itself; whatever it may not do twice, it compares first. */
+  /** The leader's own operation. Whatever must not happen twice is guarded by a comparison. */
   | { readonly type: 'server'; readonly operation: Operation }
-  /** Forgets what was before this revision. */
+  /** Discards the history before this revision. */
   | { readonly type: 'compact'; readonly revision: Revision }
-  /** First entry after a restore: epochs of leases and ids are above everything given before. */
+  /** The first entry after a restore. It moves epochs and ids above all that were issued before. */
   | { readonly type: 'restored'; readonly generation: number }
-  /** From here on there are key spaces, and no older version keeps the state. */
+  /** Enables key spaces. From here on, older versions cannot replicate the state. */
   | { readonly type: 'open-spaces' }
 
 export type OperationResult =
@@ -57,29 +59,29 @@ export type OperationResult =
   | { readonly type: 'applied' }
   | { readonly type: 'refused'; readonly why: OperationRefusal }
 
-/** Why an operation changed nothing; the same at every member. */
+/** Why an operation changed nothing. Every replica reaches the same result. */
 export type OperationRefusal =
-  /** A put or a revoke names a time-to-live lease that is not there. */
+  /** A put or a revoke names a TTL lease that does not exist. */
   | { readonly code: 'lease-not-found'; readonly leaseId: LeaseId }
-  /** The lease belongs to another node than the one that asks. */
+  /** The lease belongs to a node other than the requester. */
   | { readonly code: 'lease-of-another'; readonly leaseId: LeaseId }
-  /** The quota is used up: only what frees room goes on. */
+  /** The quota is used up. Only operations that free space succeed. */
   | { readonly code: 'full' }
-  /** More would change at once, or at the end of a lease, than `REVISION_BYTES_MAX` allows. */
+  /** The change, or the expiry of its lease, would exceed `REVISION_BYTES_MAX`. */
   | { readonly code: 'too-large' }
-  /** The leases are as many as may be. */
+  /** The number of leases is at its limit. */
   | { readonly code: 'leases-full' }
-  /** The session was forgotten: nobody knows whether an earlier copy was executed. */
+  /** The session was evicted, so it is unknown whether an earlier attempt was executed. */
   | { readonly code: 'session-lost' }
 
 export type CommandResult =
   | { readonly type: 'session'; readonly session: SessionId }
   | { readonly type: 'result'; readonly result: OperationResult }
   | { readonly type: 'done' }
-  /** The entry holds no command that this version knows: nothing was done, at no member. */
+  /** The entry holds no command that this version knows, so no replica did anything. */
   | { readonly type: 'malformed' }
 
-// ---- what clients ask
+// ---- client requests
 
 export type PrimaryRequest =
   | { readonly type: 'open-session' }
@@ -93,16 +95,16 @@ export type PrimaryRequest =
   | {
       readonly type: 'range'
       readonly range: KeyRange
-      /** Absent: the newest. */
+      /** The revision to read. If absent, the newest. */
       readonly revision?: Revision
       readonly limit: number
-      /** False: of whatever this member has applied. */
+      /** If false, the replica reads whatever it has applied. */
       readonly isLinearizable: boolean
     }
   | { readonly type: 'keep-alive'; readonly leaseId: LeaseId }
   /**
-   * Changes of a range from a revision on, as soon as there are any, or an answer without changes
-   * after `waitMs`. Any member answers it.
+   * A long poll for changes to a range from a revision on. It returns as soon as there are any, or
+   * empty after `waitMs`. Any replica serves it.
    */
   | {
       readonly type: 'poll'
@@ -110,12 +112,17 @@ export type PrimaryRequest =
       readonly from: Revision
       readonly waitMs: number
     }
-  /** Who leads, who is a member: any member answers, a linearizable view only the leader. */
+  /**
+   * Asks for the leader and members. Any replica responds, but only the leader's view is current.
+   */
   | { readonly type: 'members' }
-  /** A node that keeps a log offers itself, or says again that it is there. Leader only. */
+  /** A node with a log offers itself as a replica, or repeats its offer. Leader only. */
   | { readonly type: 'attach'; readonly candidate: Candidate }
   | { readonly type: 'change-members'; readonly change: MembersChange }
-  /** Who answers at all knows key spaces. `isWanted`: the leader is to open them. */
+  /**
+   * Probes for key space support, which any response proves. `isWanted` asks the leader to enable
+   * them.
+   */
   | { readonly type: 'spaces'; readonly isWanted: boolean }
   | {
       readonly type: 'space-lease'
@@ -124,11 +131,11 @@ export type PrimaryRequest =
       readonly isRenewal: boolean
     }
 
-/** A node that may keep the state, and as what. */
+/** A node that offers itself as a replica. */
 export interface Candidate {
-  /** `<NodeId>/<disk id>`: with another disk it is another member. */
+  /** `<NodeId>/<disk id>`. With another disk, the node is another Raft member. */
   readonly raftId: string
-  /** It stays and has a disk: fit for voting. */
+  /** True if the node is long-lived and has a disk, so it may vote. */
   readonly maySteer: boolean
   readonly uptimeMs: number
 }
@@ -142,19 +149,22 @@ export interface MemberView {
   readonly raftId: string
   readonly node: NodeId
   readonly role: 'leader' | 'voter' | 'learner'
-  /** As the leader sees it; absent elsewhere. */
+  /** Whether the leader hears from it. Absent on other replicas. */
   readonly isActive?: boolean
-  /** Entries that it lacks; absent elsewhere. */
+  /** The number of entries that it lacks. Absent on other replicas. */
   readonly lag?: number
 }
 
+/** One replica's view of the Raft group and of the state's size. */
 export interface MembersView {
-  /** Name of the Raft group: a restored one is another, with a higher generation before the dot. */
+  /**
+   * The Raft group's name. A restore creates a new one, with a higher generation before the dot.
+   */
   readonly group: string
   readonly term: number
   readonly leader?: NodeId
   readonly members: readonly MemberView[]
-  /** Voters that there would be with as many fit nodes as are known; 0: not the leader. */
+  /** The number of voters that the known eligible nodes allow. 0 if this replica does not lead. */
   readonly votersWanted: number
   readonly revision: Revision
   readonly compactRevision: Revision
@@ -162,6 +172,7 @@ export interface MembersView {
   readonly quotaBytes: number
 }
 
+/** The response to a {@link PrimaryRequest}. */
 export type PrimaryAnswer =
   | { readonly type: 'session'; readonly session: SessionId }
   | { readonly type: 'result'; readonly result: OperationResult }
@@ -172,40 +183,40 @@ export type PrimaryAnswer =
       readonly revision: Revision
     }
   | { readonly type: 'alive' }
-  /** `next`: from where to ask again. */
+  /** `next` is the revision to continue from. */
   | { readonly type: 'changes'; readonly batches: readonly ChangeBatch[]; readonly next: Revision }
   | { readonly type: 'members'; readonly view: MembersView }
-  /** Taken note of; messages of the group carry its name. */
+  /** The offer is recorded. Raft messages carry the name `group`. */
   | { readonly type: 'attached'; readonly group: string }
   | { readonly type: 'done' }
-  /** Without `time`: there is no such lease. */
+  /** `time` is absent if the lease does not exist. */
   | {
       readonly type: 'space-lease'
       readonly time?: { readonly ttlSeconds: number; readonly leftMs: number }
     }
   | { readonly type: 'failed'; readonly why: PrimaryFailure }
 
-/** All changes of one revision inside the range of a watch. */
+/** All changes of one revision within a watch's range. */
 export interface ChangeBatch {
   readonly revision: Revision
   readonly changes: readonly {
     readonly key: string
-    /** Absent: deleted. */
+    /** Absent if the key was deleted. */
     readonly current?: KeyValue
   }[]
 }
 
 export type PrimaryFailure =
-  /** Ask `leader`, or somebody else. Surely not executed. */
+  /** Certainly not executed. Retry at `leader` or another node. */
   | { readonly code: 'not-leader'; readonly leader?: NodeId }
-  /** It was proposed, and then leadership was lost. Repeat it under its number. */
+  /** Leadership was lost after the proposal. Retry under the same sequence number. */
   | { readonly code: 'unknown' }
-  /** Too much is under way, or a change is not possible now. Surely not executed. */
+  /** Certainly not executed, because too much is in flight or the change is not possible now. */
   | { readonly code: 'busy' }
   | { readonly code: 'compacted'; readonly compactRevision: Revision }
   | { readonly code: 'future-revision'; readonly revision: Revision }
   | { readonly code: 'lease-not-found'; readonly leaseId: LeaseId }
-  /** The writer may not write this, or did not sign it. */
+  /** The writer may not write this key, or did not sign the record. */
   | { readonly code: 'denied'; readonly reason: string }
-  /** The change of members makes no sense; `reason` in words. */
+  /** The membership change is invalid. `reason` says why. */
   | { readonly code: 'refused'; readonly reason: string }

@@ -1,4 +1,4 @@
-/** Operations, their results and what they are about, as bytes: see `@mycelium/raft/core`. */
+/** The encoding of operations, results, keys and ranges. See `@mycelium/raft/core`. */
 import {
   type Compare,
   KEY_BYTES_MAX,
@@ -31,7 +31,7 @@ export function readKey(reader: ByteReader): string {
   return reader.text(KEY_BOUNDS)
 }
 
-/** @throws {RangeError} it is too long */
+/** @throws {RangeError} if the value is too long */
 export function writeValue(writer: ByteWriter, value: Uint8Array): void {
   if (value.length > VALUE_BYTES_MAX) {
     throw new RangeError(`value must have at most ${VALUE_BYTES_MAX} bytes, got ${value.length}`)
@@ -39,7 +39,7 @@ export function writeValue(writer: ByteWriter, value: Uint8Array): void {
   writer.bytes(value)
 }
 
-/** A view. */
+/** Reads a value as a view of the input, without copying. */
 export function readValue(reader: ByteReader): Uint8Array {
   return reader.view(VALUE_BYTES_MAX)
 }
@@ -51,7 +51,7 @@ export function writeItem(writer: ByteWriter, item: KeyValue): void {
   writer.bigint(item.modRevision)
 }
 
-/** The value is a view. */
+/** Reads an item, whose value is a view of the input. */
 export function readItem(reader: ByteReader): KeyValue {
   const item = {
     key: readKey(reader),
@@ -97,7 +97,7 @@ export function readRange(reader: ByteReader): KeyRange {
 const OPERATIONS = ['transact', 'grant', 'revoke', 'space'] as const
 const MUTATIONS = ['put', 'leased-put', 'delete'] as const
 
-/** @throws {RangeError} something is out of its bounds */
+/** @throws {RangeError} if a field is out of bounds */
 export function writeOperation(writer: ByteWriter, operation: Operation): void {
   const before = writer.length
   writer.number(OPERATIONS.indexOf(operation.type))
@@ -124,7 +124,7 @@ export function writeOperation(writer: ByteWriter, operation: Operation): void {
   }
 }
 
-/** Values are views. */
+/** Reads an operation, whose values are views of the input. */
 export function readOperation(reader: ByteReader): Operation {
   const before = reader.at
   const operation = readAnyOperation(reader)

@@ -1,11 +1,11 @@
 import { compareKeys } from './key-order.ts'
 
 /**
- * Keys of one chunk. More: longer moves when a key is put in between. Fewer: more chunks, whose
- * list has to be moved when one is divided. 512 keys move in less than a microsecond.
+ * The maximum number of keys in a chunk. More makes an insertion move more keys; fewer makes a
+ * split move more chunks. Moving 512 keys takes less than a microsecond.
  */
 const CHUNK_KEYS_MAX = 512
-/** A chunk with fewer joins the one beside it, if both together are not soon divided again. */
+/** A smaller chunk merges with the next one, unless the result would soon be split again. */
 const CHUNK_KEYS_MIN = 64
 
 interface Chunk<Value> {
@@ -14,13 +14,13 @@ interface Chunk<Value> {
 }
 
 /**
- * A map that knows the order of its keys ({@link compareKeys}), for some 100,000 of them. A key is
- * found as in any map; only one that comes or goes is sought in the order: sorted arrays of up to
- * {@link CHUNK_KEYS_MAX} keys, in a sorted array. Not to be changed while {@link from} is read.
+ * A map that iterates in key order ({@link compareKeys}), sized for some 100,000 keys. Lookups use
+ * a hash map. Only inserts and deletes search the order, which is a sorted array of sorted chunks
+ * of up to {@link CHUNK_KEYS_MAX} keys. Do not change it while iterating {@link from}.
  */
 export class OrderedMap<Value> {
   readonly #values = new Map<string, Value>()
-  /** None is empty. */
+  /** No chunk is empty. */
   readonly #chunks: Chunk<Value>[] = []
 
   get size(): number {
@@ -35,7 +35,10 @@ export class OrderedMap<Value> {
     return this.#values.has(key)
   }
 
-  /** @throws {RangeError} the key is there already: a value is changed in its own place */
+  /**
+   * Adds a new key.
+   * @throws {RangeError} if the key exists; mutate its value in place instead
+   */
   add(key: string, value: Value): void {
     if (this.#values.has(key)) throw new RangeError(`key must be new, got ${key}`)
     this.#values.set(key, value)
@@ -43,7 +46,7 @@ export class OrderedMap<Value> {
       this.#chunks.push({ keys: [key], values: [value] })
       return
     }
-    // Before all keys: into the first chunk.
+    // A key before all others goes into the first chunk.
     const number = Math.max(0, this.#chunkOf(key))
     const chunk = this.#chunk(number)
     const at = firstNotBefore(chunk.keys, key)
@@ -52,7 +55,7 @@ export class OrderedMap<Value> {
     if (chunk.keys.length > CHUNK_KEYS_MAX) this.#divide(number)
   }
 
-  /** @returns whether it was there */
+  /** @returns whether the key existed */
   delete(key: string): boolean {
     if (!this.#values.delete(key)) return false
     const number = this.#chunkOf(key)
@@ -64,7 +67,7 @@ export class OrderedMap<Value> {
     return true
   }
 
-  /** What is at `start` or after it, in order. */
+  /** Yields the values at or after `start`, in key order. */
   *from(start: string): Generator<Value, void, void> {
     let number = Math.max(0, this.#chunkOf(start))
     let at = firstNotBefore(this.#chunks[number]?.keys ?? [], start)
@@ -75,7 +78,7 @@ export class OrderedMap<Value> {
     }
   }
 
-  /** All, in order. */
+  /** Yields all values in key order. */
   values(): Generator<Value, void, void> {
     return this.from('')
   }
@@ -84,7 +87,7 @@ export class OrderedMap<Value> {
     return this.#chunks[number] as Chunk<Value>
   }
 
-  /** The last chunk that does not begin after `key`; -1: all do. */
+  /** Returns the last chunk that does not start after `key`, or -1 if all do. */
   #chunkOf(key: string): number {
     let low = 0
     let high = this.#chunks.length
@@ -96,7 +99,10 @@ export class OrderedMap<Value> {
     return low - 1
   }
 
-  /** Keys that come in order leave full chunks behind them: so a snapshot is read. */
+  /**
+   * Splits a chunk. The last one stays full, so that ordered inserts, as from a snapshot, pack
+   * densely.
+   */
   #divide(number: number): void {
     const { keys, values } = this.#chunk(number)
     const isLast = number === this.#chunks.length - 1
@@ -128,7 +134,7 @@ function firstNotBefore(keys: readonly string[], key: string): number {
   return low
 }
 
-/** Most often at the end, where `push` does it. */
+/** Inserts into a list. Most inserts are at the end, where `push` is enough. */
 function insert<T>(list: T[], at: number, value: T): void {
   if (at === list.length) list.push(value)
   else list.splice(at, 0, value)

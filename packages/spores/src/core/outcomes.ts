@@ -1,7 +1,9 @@
-/** What became of what the server has proposed, and how a client is told. */
+/** The outcomes of the server's proposals, and the responses that they map to. */
 import type { CommandResult, PrimaryAnswer, PrimaryFailure } from './model.ts'
 
-/** What became of a command. `dropped`: surely of no effect. `unknown`: leadership was lost. */
+/**
+ * A command's outcome. `dropped` means certainly no effect; `unknown` means leadership was lost.
+ */
 export type CommandOutcome =
   | { readonly kind: 'applied'; readonly result: CommandResult }
   | { readonly kind: 'dropped' }
@@ -11,6 +13,7 @@ export function failed(why: PrimaryFailure): PrimaryAnswer {
   return { type: 'failed', why }
 }
 
+/** The response to a node whose type may not be a replica. */
 export const NO_KEEPER: PrimaryAnswer = failed({
   code: 'denied',
   reason: 'nodes of this type keep no state',

@@ -1,10 +1,13 @@
-/** What may die of two machines with a third voter, from what each of them reports. */
+/** Computes which of two machines with a witness may fail, from what each of them reports. */
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import type { RaftId } from '@mycelium/raft/core'
 import { PAIR_LEASE_BASE_MS, PAIR_LEASE_MS_MIN } from '../constants.ts'
 import type { ProbeReport } from './probes.ts'
 
-/** What keeps one machine from taking the vote. Their numbers travel: append only. */
+/**
+ * The problems that keep a machine from taking the vote. Their indexes are on the wire: append
+ * only.
+ */
 export const TROUBLES = [
   'forming',
   'unable',
@@ -20,61 +23,64 @@ export const TROUBLES = [
 
 export interface Trouble {
   readonly why: (typeof TROUBLES)[number]
-  /** What the place said. */
+  /** The error message from the witness. */
   readonly error?: string
 }
 
 /**
- * Why not either of two machines may die; of `node`, where one is named.
+ * Why the pair does not tolerate the failure of either machine. "It" is the limit's `node`.
  *
- * - `forming`: the third voter is being set up or changed.
- * - `unable`: it does not know the place, or runs a version without third voters.
- * - `silent`: it is not heard, and nobody holds the vote yet.
- * - `alone`: it holds the vote, and the other is away.
- * - `waiting`: it holds the vote and is away itself. The other must not go on.
- * - `catching-up`: it lacks what the other wrote alone, or the vote is on its way back.
- * - `place-away`, `place-full`: the place does not answer it, or takes nothing from it.
- * - `place-empty`, `place-lost`: it finds no records there, or fewer than there were.
- * - `place-apart`: it does not find there what the other writes: each has a copy.
+ * - `forming`: the witness voter is being set up or changed.
+ * - `unable`: it does not know the witness, or runs a version without witness support.
+ * - `silent`: it is unreachable, and no machine holds the vote yet.
+ * - `alone`: it holds the vote, and the other is unreachable.
+ * - `waiting`: it holds the vote and is itself unreachable. The other must not continue.
+ * - `catching-up`: it lacks what the other wrote alone, or the vote is being released.
+ * - `place-away`, `place-full`: it cannot reach the witness, or cannot write to it.
+ * - `place-empty`, `place-lost`: it finds no records at the witness, or fewer than before.
+ * - `place-apart`: it does not see what the other writes there, so each has its own copy.
  * - `split`: both have held the vote at once, and their states may differ.
  * - `disk-stuck`: its disk stores nothing.
- * - `behind`: its log is older than the records say.
- * - `served`: it serves the place itself.
+ * - `behind`: its log is older than the witness's records say.
+ * - `served`: it serves the witness itself.
  */
 export type PairLimit = Trouble['why'] | 'silent' | 'alone' | 'waiting' | 'catching-up' | 'served'
 
-/** Where two machines and a place stand. */
+/** The current fault tolerance of two machines with a witness. */
 export interface PairStanding {
-  /** Id of the place that has the third voter; absent while there is none. */
+  /** The id of the witness that is the third voter. Absent while there is none. */
   readonly place?: string
-  /** The death of any one of them is borne now. */
+  /** The machines of which any one may fail now without an outage. */
   readonly mayDie: readonly NodeId[]
-  /** Why they are fewer than two. */
+  /** Why `mayDie` has fewer than two machines. */
   readonly limit?: {
     readonly why: PairLimit
     readonly node?: NodeId
     /** When the vote was taken, by the clock of `node`. */
     readonly since?: UnixMs
-    /** What the place said. */
+    /** The error message from the witness. */
     readonly error?: string
   }
-  /** The time to live with which a lease outlasts the other machine, if 3.5 s are too short. */
+  /** The TTL that a lease needs to survive the other machine's failure, if 3.5 s is too short. */
   readonly leaseTtlMs?: number
 }
 
-/** Who has the vote, as one machine sees it. `moving`: it is creating a record. Append only. */
+/**
+ * Who holds the vote, as one machine sees it. `moving` means that it is creating a record. Append
+ * only.
+ */
 export const VOTE_STATES = ['free', 'mine', 'theirs', 'moving'] as const
 
-/** What one machine says of one third voter. */
+/** One machine's report about one witness voter. */
 export interface SeatReport {
   readonly third: RaftId
-  /** The other of the pair. */
+  /** The other machine of the pair. */
   readonly other: RaftId
-  /** It votes, and no change of voters is under way. */
+  /** True if the witness voter is a voter and no membership change is in progress. */
   readonly isSettled: boolean
   readonly isAlone: boolean
   readonly vote: (typeof VOTE_STATES)[number]
-  /** The newest record that it knows. */
+  /** The newest record that the machine knows. */
   readonly newest?: { readonly number: number; readonly at: UnixMs; readonly bytes: Uint8Array }
   readonly trouble?: Trouble
   readonly troubleMs: number
@@ -84,21 +90,24 @@ export interface SeatReport {
 
 export interface PairSide {
   readonly node: NodeId
-  /** `undefined`: nothing is heard of it. */
+  /** `undefined` if no report from it has arrived. */
   readonly report: SeatReport | undefined
 }
 
 type Verdict = Pick<PairStanding, 'mayDie' | 'limit'>
 type HeardSide = PairSide & { readonly report: SeatReport }
 
-/** @param sides - the own one first */
+/**
+ * Combines both machines' reports.
+ * @param sides - this machine first
+ */
 export function standingOf(
   sides: readonly [PairSide, PairSide],
   place: { readonly id: string; readonly servedBy?: NodeId },
 ): PairStanding {
   const [one, other] = isHeard(sides[0]) ? sides : [sides[1], sides[0]]
   const slowestMs = Math.max(...sides.map(({ report }) => report?.slowestMs ?? 0))
-  // Just before a renewal two thirds are left: for silence, the taking, and an election.
+  // Just before a renewal, two thirds of the TTL remain to detect silence, take the vote and elect.
   const leaseTtlMs = PAIR_LEASE_BASE_MS + 2 * slowestMs
   const areBoth = isHeard(one) && isHeard(other) && !one.report.isAlone
   return {
@@ -117,7 +126,7 @@ function isHolding(report: SeatReport | undefined): boolean {
   return report?.vote === 'mine' && report.trouble?.why !== 'disk-stuck'
 }
 
-/** Whoever has the vote, it is worth nothing. */
+/** Detects the problems that make the vote worthless, whoever holds it. */
 function alarmOf(sides: readonly PairSide[]): Verdict | undefined {
   for (const why of ['split', 'place-apart'] as const) {
     const side = sides.find(({ report }) => report?.trouble?.why === why)

@@ -8,14 +8,14 @@ import {
 } from '../constants.ts'
 import type { Trouble } from './pair-standing.ts'
 
-/** `look` reads; `probe` also writes; `create` makes the record of this number. */
+/** One access to the witness. `look` reads, `probe` also writes, and `create` creates a record. */
 export type Visit = { readonly at: MonotonicMs } & (
   { readonly type: 'look' | 'probe' } | { readonly type: 'create'; readonly number: number }
 )
 
-/** When the records of a third voter are visited, and what is known against their place. */
+/** Schedules the accesses to a witness voter's records, and tracks the witness's health. */
 export class PlaceVisits {
-  /** Only its end counts: a creation does not wait for a look. */
+  /** The latest access. Only its result counts, because a creation does not wait for a read. */
   #current: Visit | undefined
   #trouble: Trouble | undefined = { why: 'forming' }
   #troubleAt: MonotonicMs
@@ -29,12 +29,12 @@ export class PlaceVisits {
     this.#troubleAt = now
   }
 
-  /** Nothing is under way or asked for. */
+  /** True if no access is running or requested. */
   get isAtRest(): boolean {
     return this.#current === undefined && this.#asked === undefined
   }
 
-  /** The last visit did not go well, or none has ended yet. */
+  /** True if the last access failed, or none has finished yet. */
   get hasFailed(): boolean {
     return this.#trouble !== undefined
   }
@@ -44,7 +44,7 @@ export class PlaceVisits {
     return this.#trouble ?? (isSilent ? { why: 'place-away' } : undefined)
   }
 
-  /** For how long no visit has gone well. */
+  /** Returns how long the witness has been failing. */
   troubleMs(now: MonotonicMs): number {
     return this.#trouble === undefined ? 0 : Math.floor(now - this.#troubleAt)
   }
@@ -54,9 +54,10 @@ export class PlaceVisits {
   }
 
   /**
-   * What is to begin now.
+   * Returns the access to start now, if any.
    *
-   * @param needs - `wanted`: number of a record to be made; `isWaiting`: for the vote to be freed
+   * @param needs - `wanted` is the number of a record to create; `isWaiting` means waiting for the
+   * vote to be freed
    */
   next(
     { wanted, isWaiting }: { readonly wanted: number | undefined; readonly isWaiting: boolean },
@@ -86,7 +87,7 @@ export class PlaceVisits {
     if (this.#trouble === undefined) this.#troubleAt = now
     if (visit.type !== 'look') this.#writtenAt = now
     this.#current = undefined
-    // Once more at once: only a visit of a place that works tells how fast it is.
+    // After a recovery, repeat at once: only an access to a working witness measures its latency.
     this.#endedAt = this.hasFailed && trouble === undefined ? -Infinity : now
     this.#trouble = trouble
     this.#pauseMs = Math.min(Math.max(2 * this.#pauseMs, PLACE_PAUSE_MS_MIN), PLACE_PAUSE_MS_MAX)

@@ -1,36 +1,43 @@
 /**
- * Who keeps the state, and who of them votes: the next change that is due, or none. A function of
- * what the leader sees, so that each rule can be held to on its own.
+ * Plans the next change of the Raft group's voters and learners. It is a pure function of what the
+ * leader sees, so that each rule can be tested separately.
  *
- * Voters are 1, 3, 5 or 7: an even number bears no more failures than the odd one below. With two
- * nodes one votes: with both, the death of either would end it. A voter that is silent for long is
- * replaced by a learner that has caught up, in one joint change, so that no majority is ever asked
- * of fewer nodes than before; silence alone never makes the voters fewer, and no change is made
- * that the voters of the new configuration could not agree on at once.
+ * There are 1, 3, 5 or 7 voters, because an even number tolerates no more failures than the odd one
+ * below it. Of two nodes only one votes, since with both voting the failure of either would stop
+ * the group. A voter that stays silent is replaced by a caught-up learner in one joint change, so
+ * that a majority never needs fewer nodes than before. Silence alone never reduces the number of
+ * voters, and no change is made that the new voters could not commit at once.
  *
- * Two nodes both vote where a place has a third voter for them. That is no keeper: it is never
- * silent, behind or pinned. It belongs to its pair, and goes in the change that ends the pair.
+ * Two nodes both vote if they have a witness as the third voter. A witness is no replica: it is
+ * never silent, behind or pinned. It belongs to its pair, and is removed by the change that ends
+ * the pair.
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Membership, MembershipChange } from '@mycelium/raft/core'
 import { LEARNER_LAG_MAX, LEARNERS_MAX } from '../constants.ts'
 import { isThird } from './witness-names.ts'
 
-/** What an operator has said about a node. */
+/** The role that an operator has fixed for a node. */
 export type Pin = 'voter' | 'learner' | 'removed'
 
 /** A node with a log, as the leader sees it. */
 export interface Replica {
   readonly raftId: string
   readonly node: NodeId
-  /** It offered itself lately and stays: fit for voting. */
+  /** True if it has recently offered itself and is long-lived, so it may vote. */
   readonly maySteer: boolean
-  /** The node has come back with another disk: this one will not be heard of again. */
+  /**
+   * True if the node has returned with another disk, so this Raft id will never be heard from
+   * again.
+   */
   readonly isSuperseded: boolean
-  /** Heard of within the last election timeout. */
+  /** True if it was heard from within the last election timeout. */
   readonly isActive: boolean
   readonly silentSince?: MonotonicMs
-  /** Entries that it lacks; absent: not a member yet, or not heard of since it is one. */
+  /**
+   * The number of entries that it lacks. Absent if it is no member yet, or has not responded as
+   * one.
+   */
   readonly lag?: number
   readonly uptimeMs: number
   readonly pin?: Pin
@@ -43,24 +50,24 @@ export interface PlanInput {
   readonly now: MonotonicMs
   readonly votersMax: number
   readonly replaceAfterMs: number
-  /** A new third voter, which the leader and its {@link partnerOf} have both seen. */
+  /** A new witness voter, which the leader and its {@link partnerOf} have both seen. */
   readonly offeredThird?: string | undefined
-  /** The place of the third voter that there is, is still to be used. */
+  /** True if the current witness voter's witness is still configured. */
   readonly isThirdListed?: boolean
 }
 
 export type Plan =
   | { readonly type: 'change'; readonly change: MembershipChange; readonly why: string }
-  /** The leader is to leave: somebody else must lead first. */
+  /** The leader has to leave the voters, so another must lead first. */
   | { readonly type: 'hand-over'; readonly to: string }
 
-/** The next step, if any is due. In a joint configuration: none. */
+/** Returns the next change, if one is due. There is none during a joint configuration. */
 export function planMembers(input: PlanInput): Plan | undefined {
   if (input.membership.votersOutgoing.length > 0) return undefined
   return dropLearner(input) ?? addLearner(input) ?? formPair(input) ?? changeMachines(input)
 }
 
-/** With whom the leader would share a third voter: the only other that is fit. */
+/** Returns the replica with which the leader would share a witness: the only other eligible one. */
 export function partnerOf(input: PlanInput): Replica | undefined {
   const fit = fitOf(input)
   if (input.votersMax < 3 || fit.length !== 2) return undefined
@@ -68,7 +75,7 @@ export function partnerOf(input: PlanInput): Replica | undefined {
   return more.length === 0 ? other : undefined
 }
 
-/** How many voters there should be: as many as `fit` nodes allow, at most `votersMax`, odd. */
+/** Returns the largest odd number of voters that `fit` eligible nodes and `votersMax` allow. */
 export function votersWanted(fit: number, votersMax: number): number {
   const most = Math.max(1, Math.min(fit, votersMax))
   return most % 2 === 1 ? most : most - 1
@@ -87,7 +94,7 @@ function dropLearner({ membership, keepers, now, replaceAfterMs }: PlanInput): P
   const own = keepers.filter(({ raftId }) => learners.has(raftId))
   const gone =
     own.find(isUnwanted) ??
-    // Room for who is there: a learner counts for nothing while it is away.
+    // Make room for a reachable node, since an unreachable learner is of no use.
     (own.length >= LEARNERS_MAX && hasNewcomer({ membership, keepers })
       ? own.find(({ maySteer, silentSince: since }) => {
           return !maySteer && since !== undefined && now - since >= replaceAfterMs
@@ -113,7 +120,7 @@ function addLearner(input: PlanInput): Plan | undefined {
   return first && change('new keeper', { type: 'add-learner', id: first.raftId })
 }
 
-/** Those an operator wants first, then who has been up longest, then by name. */
+/** Orders replicas: promoted ones first, then by longest uptime, then by id. */
 function byFitness(one: Replica, other: Replica): number {
   const rank = ({ pin }: Replica): number => (pin === 'voter' ? 0 : 1)
   return (
@@ -137,7 +144,7 @@ function fitOf({ keepers, membership: { voters, learners } }: PlanInput): readon
     )
 }
 
-/** A voter that is one no more stays as a learner, if it is a keeper and wanted. */
+/** Demotes a voter to a learner, or removes it if it is no replica or is unwanted. */
 function dropVoter({ keepers }: PlanInput, id: string): MembershipChange['changes'][number] {
   const isKept = keepers.some((one) => one.raftId === id && !isUnwanted(one))
   return { type: isKept ? 'add-learner' : 'remove', id }
@@ -157,7 +164,7 @@ function formPair(input: PlanInput): Plan | undefined {
   )
 }
 
-/** A pair stays, also while one of it is away, until a third machine can vote. */
+/** Changes the voters. A pair stays, even with one machine down, until a third machine can vote. */
 function changeMachines(input: PlanInput): Plan | undefined {
   const { voters } = input.membership
   const plan = changeVoters(input)
@@ -179,19 +186,20 @@ function changeVoters(input: PlanInput): Plan | undefined {
     .filter((one) => mayVote(one) && isReady(one))
     .sort(byFitness)
   const wanted = votersWanted(fitOf(input).length, votersMax)
-  // Whom an operator wants to go, goes. Who is silent, or lost its disk, stays until replaced.
+  // A voter that an operator dismissed goes. A silent one or one without its disk stays until
+  // replaced.
   const wantedVoters = voters.filter(({ pin }) => pin !== 'removed' && pin !== 'learner')
   const isLost = ({ isSuperseded, silentSince }: Replica): boolean =>
     isSuperseded || (silentSince !== undefined && now - silentSince >= replaceAfterMs)
   const lost = wantedVoters.filter(isLost).sort(byFitness)
   const stays = wantedVoters.filter((one) => !isLost(one)).sort(byFitness)
-  // The leader last of all: each change of leader costs its clients a moment.
+  // Drop the leader last of all, because each change of leader delays clients.
   stays.sort((one, other) => Number(other.raftId === self) - Number(one.raftId === self))
   const next = chosen({ preferred: [...stays, ...ready, ...lost], stays, wanted })
   return stepTo({ input, voters, next, self })
 }
 
-/** Voters to be: those who vote and stay, made up with who is ready, then with who is silent. */
+/** Chooses the next voters: those that stay, then ready learners, then silent voters. */
 function chosen({
   preferred,
   stays,
@@ -207,7 +215,7 @@ function chosen({
   const rest = preferred.filter((one) => !pinned.includes(one))
   const all = [...pinned, ...rest]
   const count = votersWanted(all.length, wanted)
-  // With fewer than wanted at hand: as many as there are, odd, but never fewer than stay.
+  // With too few candidates, take an odd number of them, but never fewer than stay.
   return all.slice(0, Math.max(count, Math.min(stays.length, wanted)))
 }
 
@@ -229,11 +237,11 @@ function stepTo({
   if (added.length === 0 && dropped.length === 0) return undefined
   if (next.length === 0) return undefined
   const active = next.filter((one) => one.isActive || one.raftId === self)
-  if (active.length * 2 <= next.length) return undefined // nobody could agree on it
+  if (active.length * 2 <= next.length) return undefined // the new voters could not commit it
   const why = dropped.some(({ silentSince }) => silentSince !== undefined) ? 'silent' : 'voters'
   if (dropped.some(({ raftId }) => raftId === self)) {
     const [to] = active.filter(({ raftId }) => raftId !== self && nowIds.has(raftId))
-    // None that votes already: first add, then hand over.
+    // If no current voter can take over, add the new ones first and hand over later.
     if (to !== undefined) return { type: 'hand-over', to: to.raftId }
     if (added.length === 0) return undefined
     return change('voters', ...added.map(({ raftId: id }) => ({ type: 'add-voter' as const, id })))

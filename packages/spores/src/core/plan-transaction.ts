@@ -1,4 +1,4 @@
-/** What a transaction would do to the state, or why it may not: nothing is changed here. */
+/** Computes a transaction's edits, or why it is refused, without changing the state. */
 import type { Compare, KeyRange, Mutation, NodeId, Transaction } from '@mycelium/interface'
 import { REVISION_BYTES_MAX } from '../constants.ts'
 import { compareKeys, isInRange, keyBytesOf } from './key-order.ts'
@@ -11,7 +11,7 @@ export type TransactionPlan =
   | { readonly type: 'refused'; readonly why: OperationRefusal }
 
 export interface PlannedEdit extends KeyEdit {
-  /** On which the key is to hang; absent: on none. */
+  /** The lease to attach the key to, if any. */
   readonly leaseId: LeaseId | undefined
 }
 
@@ -19,7 +19,7 @@ export interface PlanContext {
   readonly history: KeyValueHistory
   readonly leases: TtlLeases
   readonly quotaBytes: number
-  /** Who asks; absent: the leader itself. */
+  /** The requesting node, or undefined for the leader itself. */
   readonly node: NodeId | undefined
 }
 
@@ -50,15 +50,15 @@ function areEqual(a: Uint8Array, b: Uint8Array): boolean {
   return true
 }
 
-/** Mutations in order, each upon what the ones before left. */
+/** Accumulates mutations in order, each on top of the earlier ones. */
 class Draft {
   readonly #history: KeyValueHistory
   readonly #leases: TtlLeases
   readonly #node: NodeId | undefined
   readonly #edits = new Map<string, PlannedEdit>()
-  /** At most as many as a transaction has mutations. */
+  /** The keys that were put. There are at most as many as the transaction has mutations. */
   readonly #putKeys = new Set<string>()
-  /** Of all mutations, also of those that others undo: it bounds what they cost. */
+  /** The size of all mutations, including overwritten ones, which bounds their cost. */
   #bytes = 0
 
   constructor({ history, leases, node }: PlanContext) {
@@ -88,7 +88,7 @@ class Draft {
       return { code: 'lease-of-another', leaseId }
     }
     const before = this.#edits.get(key)
-    // What was deleted before in this transaction comes into being again.
+    // A key that was deleted earlier in this transaction is created anew.
     const isNew = before === undefined ? this.#history.get(key) === undefined : isBorn(before)
     const keyBytes = keyBytesOf(key)
     this.#bytes += changeBytes(keyBytes, value)
@@ -108,11 +108,11 @@ class Draft {
     for (const key of this.#putKeys) if (isInRange(range, key)) yield key
   }
 
-  /** What is left to do, in order of keys. */
+  /** Returns the net edits in key order. */
   edits(): PlannedEdit[] {
     const edits: PlannedEdit[] = []
     for (const edit of this.#edits.values()) {
-      // Put and deleted, and never there: nothing.
+      // Skip a key that did not exist and was put and then deleted.
       if (edit.value !== undefined || this.#history.get(edit.key) !== undefined) edits.push(edit)
     }
     return edits.length > 1 ? edits.sort((a, b) => compareKeys(a.key, b.key)) : edits
@@ -123,7 +123,9 @@ function isBorn({ value, isNew }: PlannedEdit): boolean {
   return value === undefined || isNew
 }
 
-/** Would the state be too large, or the end of a lease? */
+/**
+ * Returns a refusal if the state would exceed its quota, or a lease's expiry would be too large.
+ */
 function refusal(
   edits: readonly PlannedEdit[],
   { history, leases, quotaBytes }: PlanContext,

@@ -1,4 +1,4 @@
-/** Who waits for changes of a range: long polls of watches. */
+/** The long polls that wait for changes to a range. */
 import type { KeyRange, MonotonicMs, Revision } from '@mycelium/interface'
 import { POLLERS_MAX } from '../constants.ts'
 
@@ -14,7 +14,7 @@ interface Due {
   readonly from: Revision
 }
 
-/** Those of one range stand together: each change is held against it once, however many wait. */
+/** The polls of one range. Each change is matched against the range once, however many wait. */
 interface Group {
   readonly range: KeyRange
   readonly keys: Set<number>
@@ -26,7 +26,7 @@ export class Pollers {
   readonly #groups = new Map<string, Group>()
   readonly #due = new Set<number>()
 
-  /** @param includes - is this key of the range? */
+  /** @param includes - returns whether a key is in a range */
   constructor(includes: (range: KeyRange, key: string) => boolean) {
     this.#includes = includes
   }
@@ -35,7 +35,10 @@ export class Pollers {
     return this.#pollers.size
   }
 
-  /** @returns false: as many wait as may */
+  /**
+   * Adds a poll.
+   * @returns false if the limit is reached
+   */
   add(key: number, poller: Poller): boolean {
     if (this.#pollers.size >= POLLERS_MAX) return false
     this.#pollers.set(key, poller)
@@ -57,7 +60,7 @@ export class Pollers {
     if (group?.keys.size === 0) this.#groups.delete(name)
   }
 
-  /** These keys have changed in `revision`. */
+  /** Marks the polls as due whose range includes one of the keys changed in `revision`. */
   changed(keys: Iterable<string>, revision: Revision): void {
     if (this.#groups.size === 0) return
     const names = [...keys]
@@ -70,17 +73,17 @@ export class Pollers {
     }
   }
 
-  /** Everything may have changed. */
+  /** Marks all polls as due, because anything may have changed. */
   changedAll(): void {
     for (const key of this.#pollers.keys()) this.#due.add(key)
   }
 
-  /** Those that something has changed for, removed. */
+  /** Removes and returns the polls that have changes. */
   takeDue(): Due[] {
     return this.#take(this.#due)
   }
 
-  /** Those that have waited long enough, removed. */
+  /** Removes and returns the polls that have timed out. */
   takeLate(now: MonotonicMs): Due[] {
     const late = [...this.#pollers].filter(([, { until }]) => now >= until)
     return this.#take(late.map(([key]) => key))
@@ -97,7 +100,7 @@ export class Pollers {
   }
 }
 
-/** Two ranges with one name are the same range. */
+/** Returns a string that is equal only for equal ranges. */
 function nameOf(range: KeyRange): string {
   if ('key' in range) return `k${range.key}`
   if ('prefix' in range) return `p${range.prefix}`

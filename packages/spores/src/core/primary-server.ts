@@ -1,6 +1,6 @@
 /**
- * One member's half of the conversation with clients, without I/O: it proposes what they ask, waits
- * until that is applied or a quorum was heard, and answers. Leases are counted here while it leads.
+ * A replica's side of the client protocol, without I/O. It proposes requests, waits until they are
+ * applied or a quorum confirms its leadership, and responds. While it leads, it also times leases.
  */
 import type { KeyRange, KeyValue, MonotonicMs, NodeId, Revision } from '@mycelium/interface'
 import {
@@ -30,14 +30,14 @@ import { Pollers } from './pollers.ts'
 import type { LeaderSpaces } from './spaces/leader-spaces.ts'
 import { TtlClocks } from './ttl-clocks.ts'
 
-/** What the server reads of the replicated state: always of what is applied here. */
+/** What the server reads from the locally applied state. */
 export interface ServedState {
   readonly revision: Revision
   readonly compactRevision: Revision
   readonly epochFloor: bigint
   readonly stateBytes: number
   readonly quotaBytes: number
-  /** The server asks for no revision that is not there. */
+  /** Reads a page. The server requests only revisions that exist. */
   range(
     range: KeyRange,
     options: { readonly revision?: Revision; readonly limit: number },
@@ -47,49 +47,55 @@ export interface ServedState {
     from: Revision,
   ): { readonly batches: readonly ChangeBatch[]; readonly next: Revision }
   includes(range: KeyRange, key: string): boolean
-  /** Keys that `revision` changed. */
+  /** Returns the keys that `revision` changed. */
   changedKeys(revision: Revision): readonly string[]
   leases(): Iterable<readonly [LeaseId, number]>
   ttlMsOf(leaseId: LeaseId): number | undefined
   isLeaseOfAnother(leaseId: LeaseId, node: NodeId): boolean
 }
 
-/** Who may write what. */
+/** Decides who may write what. */
 export interface WritePolicy {
-  /** Why `from` may not do this; `undefined`: it may. Checks the signatures of records. */
+  /** Returns why `from` may not do this, or `undefined` if it may. It checks record signatures. */
   refusal(from: NodeId, operation: Operation): string | undefined
-  /** The same for changes of who keeps the state. */
+  /** The same for membership changes. */
   membersRefusal(from: NodeId, change: MembersChange): string | undefined
-  /** Whether a node may keep the state at all. @default every member of the network may */
+  /**
+   * Returns whether a node may be a replica.
+   * @default every network member may
+   */
   mayKeep?(node: NodeId): boolean
 }
 
-/** Who is a member, and how that changes: see `leader-membership.ts`. */
+/** The group's membership and its changes. See `leader-membership.ts`. */
 export interface MembersPort {
   readonly group: string
   view(): MembersView
-  /** At the leader: a node offers itself. */
+  /** Records a node's offer to be a replica. Leader only. */
   attach(from: NodeId, candidate: Candidate, now: MonotonicMs): void
-  /** At the leader. What is written down about a node, or why nothing is. */
+  /** Returns the operation that records a change, or the reason for refusing it. Leader only. */
   change(change: MembersChange): { readonly operation: Operation } | { readonly refused: string }
 }
 
 export interface ServerPorts extends Pick<LeaderLeasesPorts, 'reply'> {
   /**
-   * Into the log of this leader; commands are taken in the order of the calls.
+   * Appends a command to this leader's log, in the order of the calls.
    *
-   * @param bytes - of the command, if they are at hand
+   * @param bytes - the encoded command, if available
    */
   propose(
     command: Command,
     bytes: Uint8Array | undefined,
     settle: (outcome: CommandOutcome) => void,
   ): void
-  /** Calls `settle(true)` when everything is applied here that was acknowledged anywhere before the
-   * call, by a quorum round begun after it; false: it cannot be known. */
+  /**
+   * Confirms a linearizable read with a quorum round that starts after the call. `settle` gets true
+   * once everything acknowledged anywhere before the call is applied here, or false if that cannot
+   * be known.
+   */
   confirm(settle: (isConfirmed: boolean) => void): void
   answer(key: number, answers: readonly PrimaryAnswer[]): void
-  /** It leads and all of the past is applied, or no more: clients of leases want to know. */
+  /** Reports that this replica has started or stopped granting leases, for the lease clients. */
   inCharge(isInCharge: boolean): void
 }
 
@@ -99,7 +105,7 @@ export interface Leadership {
   readonly leader?: NodeId
 }
 
-/** What a client asks; `bytes`: as it came, if they are at hand. */
+/** A client's request, with its encoded `bytes` if available. */
 export interface AskedRequest {
   readonly request: PrimaryRequest
   readonly bytes?: Uint8Array
@@ -122,7 +128,7 @@ export class PrimaryServer {
   #leadership: Leadership = { isLeader: false, term: 0 }
   #ttl: TtlClocks | undefined
   #leases: LeaderLeases | undefined
-  /** Until then no lease is granted. */
+  /** After a restore, the time before which no lease is granted. */
   #leasesFrom: MonotonicMs | undefined
   #revision: Revision
 
@@ -144,7 +150,7 @@ export class PrimaryServer {
     this.#revision = this.#state.revision
   }
 
-  /** Does it lead, with everything of earlier terms applied? */
+  /** True if this replica leads and has applied all entries of earlier terms. */
   get isInCharge(): boolean {
     return this.#ttl !== undefined
   }
@@ -153,7 +159,7 @@ export class PrimaryServer {
     return this.#leadership.leader
   }
 
-  // ---- what Raft tells
+  // ---- events from Raft
 
   changed(leadership: Leadership): void {
     const before = this.#leadership
@@ -171,9 +177,9 @@ export class PrimaryServer {
   }
 
   /**
-   * An entry of the log is applied.
+   * Handles an applied log entry.
    *
-   * @param result - absent: it holds no command
+   * @param result - undefined if the entry holds no command
    */
   applied(term: number, result: CommandResult | undefined, now: MonotonicMs): void {
     const { isLeader, term: ownTerm } = this.#leadership
@@ -183,7 +189,7 @@ export class PrimaryServer {
     if (result?.type === 'result') this.#watchLeases(result.result, now)
   }
 
-  /** A snapshot replaced the state. */
+  /** Handles the replacement of the state by a snapshot. */
   restored(): void {
     this.#revision = this.#state.revision
     this.#pollers.changedAll()
@@ -193,7 +199,7 @@ export class PrimaryServer {
     const { revision, compactRevision } = this.#state
     let first = this.#revision + 1n
     if (first < compactRevision) {
-      // In an earlier life of this member, or never: a restored state goes on above its revisions.
+      // These revisions are compacted or never existed, since a restored state skips revisions.
       this.#pollers.changedAll()
       first = compactRevision
     }
@@ -209,18 +215,23 @@ export class PrimaryServer {
     if (ttlMs !== undefined) this.#ttl.granted(result.leaseId, ttlMs, now)
   }
 
-  /** An entry of the own term is applied, so everything that earlier leaders may have told is. */
+  /**
+   * Runs once an entry of this term is applied, and with it all that earlier leaders acknowledged.
+   */
   #takeCharge(now: MonotonicMs): void {
     const isThere = (id: LeaseId): boolean => this.#state.ttlMsOf(id) !== undefined
     this.#ttl = new TtlClocks(this.#state.leases(), now, isThere)
     this.#spaces?.takeCharge(now)
     const { epochFloor } = this.#state
-    // After a restore somebody may hold what the backup knows nothing of, until that runs out.
+    // After a restore, a lease that the backup does not know of may be held until it expires.
     if (epochFloor > 0n && !this.#isOpened(epochFloor)) this.#leasesFrom = now + LEASE_TTL_MS_MAX
     else this.#openLeases(now)
   }
 
-  /** Was {@link LEASE_TTL_MS_MAX} waited for since the restore that gave this floor? */
+  /**
+   * Returns whether {@link LEASE_TTL_MS_MAX} has been waited out since the restore that set this
+   * floor.
+   */
   #isOpened(epochFloor: bigint): boolean {
     const [item] = this.#state.range({ key: LEASES_OPENED_KEY }, { limit: 1 }).items
     return item !== undefined && new TextDecoder().decode(item.value) === String(epochFloor)
@@ -254,7 +265,7 @@ export class PrimaryServer {
           }),
         confirm: (then) =>
           this.#ports.confirm((isConfirmed) => {
-            // Heard by a later leader, it says nothing of what this one promised.
+            // A confirmation in a later term says nothing about what this leader promised.
             if (isConfirmed && this.#leases === desk) then()
           }),
         reply: (to, frame) => this.#ports.reply(to, frame),
@@ -268,7 +279,7 @@ export class PrimaryServer {
 
   // ---- clients
 
-  /** Several requests of one client, answered together under `key`, which none had before. */
+  /** Handles a batch of one client's requests, which are answered together under the new `key`. */
   request(key: number, from: NodeId, requests: readonly AskedRequest[], now: MonotonicMs): void {
     const answers = requests.map(() => undefined)
     this.#waiting.set(key, { from, answers, open: requests.length })
@@ -276,7 +287,7 @@ export class PrimaryServer {
     if (requests.length === 0) this.#finish(key)
   }
 
-  /** Nobody waits any more; what is proposed goes on. */
+  /** Drops a batch that nobody waits for. Its proposals continue. */
   cancel(key: number): void {
     this.#waiting.delete(key)
     this.#pollers.remove(key)
@@ -292,7 +303,7 @@ export class PrimaryServer {
       case 'open-session':
         return this.#propose({ ...request, node: from }, bytes, answer)
       case 'execute': {
-        // Who does not lead may lack the facts that say who may write.
+        // A follower may lack the facts that decide who may write.
         if (!this.#leadership.isLeader) return answer(this.#notLeader())
         const reason = this.#policy.refusal(from, request.operation)
         if (reason !== undefined) return answer(failed({ code: 'denied', reason }))
@@ -375,7 +386,10 @@ export class PrimaryServer {
     return { type: 'range', items, more, revision: newest }
   }
 
-  /** Counted from now on, if this member turns out to have been in charge all the time. */
+  /**
+   * Renews a TTL lease as of `now`, if a quorum confirms that this replica was in charge
+   * throughout.
+   */
   #keepAlive(
     { leaseId, from }: { readonly leaseId: LeaseId; readonly from: NodeId },
     answer: (what: PrimaryAnswer) => void,
@@ -408,7 +422,7 @@ export class PrimaryServer {
     const found = this.#changes(range, from)
     const isNews = found.type !== 'changes' || found.batches.length > 0
     const until = now + Math.min(waitMs, POLL_WAIT_MS_MAX)
-    // Only one that is asked alone may wait: it would hold up the others.
+    // Only a poll that is alone in its batch may wait, or it would delay the others.
     const mayWait = this.#waiting.get(key)?.answers.length === 1
     if (isNews || !mayWait || until <= now) return this.#answer(key, at, found)
     if (!this.#pollers.add(key, { range, from, until })) {
@@ -429,19 +443,22 @@ export class PrimaryServer {
     this.#leases?.frame(from, frame, now)
   }
 
-  /** A node is not connected any more. */
+  /** Handles a node's disconnection. */
   gone(node: NodeId, now: MonotonicMs): void {
     this.#leases?.gone(node, now)
   }
 
-  // ---- time
+  // ---- timers
 
-  /** At the end of each turn: watches hear of all that it brought at once. */
+  /**
+   * Responds to the due polls. It runs at the end of each turn, so they get all its changes at
+   * once.
+   */
   flush(): void {
     for (const due of this.#pollers.takeDue()) this.#answerPoll(due)
   }
 
-  /** At {@link nextDeadline}. */
+  /** Runs the timers. Call it at {@link nextDeadline}. */
   tick(now: MonotonicMs): void {
     this.#openLater(now)
     this.#leases?.tick(now)
@@ -466,7 +483,7 @@ export class PrimaryServer {
     }
   }
 
-  /** What waits for a lease to run out waits not a moment longer; for the rest a tick is enough. */
+  /** Returns the next tick's time. A waiter for a lease is served exactly at its expiry. */
   nextDeadline(now: MonotonicMs): MonotonicMs {
     return Math.min(now + SERVER_TICK_MS, this.#leases?.nextDeadline() ?? Infinity)
   }

@@ -1,4 +1,4 @@
-/** The whole Primary state at one moment, as bytes: the same for the same state at every member. */
+/** The snapshot format of the shared state. Equal states give equal bytes on every replica. */
 import { type KeyValue, KV_TTL_MS_MAX } from '@mycelium/interface'
 import { type ByteReader, ByteWriter, WireError } from '@mycelium/raft/core'
 import {
@@ -30,20 +30,23 @@ import { readSpaces, writeSpaces } from './spaces/image-codec.ts'
 import type { SpacesImage } from './spaces/spaces.ts'
 import type { TtlLeaseImage } from './ttl-leases.ts'
 
-/** First byte of each snapshot: another one is of another version. */
+/** The format version, which is a snapshot's first byte. */
 const VERSION = 1
-/** The same with key spaces at its end. Until they are opened, older versions can read all. */
+/**
+ * The same format followed by key spaces. Until they are enabled, older releases can read
+ * snapshots.
+ */
 const VERSION_WITH_SPACES = 2
 
-/** References to all of a state: later commands do not touch what they lead to. */
+/** References to a whole state. Later commands do not affect the image. */
 export interface PrimaryImage {
   readonly generation: number
-  /** The highest that was given. */
+  /** The highest lease id that was issued. */
   readonly lastLeaseId: LeaseId
   readonly history: HistoryImage
-  /** In order of ids. */
+  /** The TTL leases, ordered by id. */
   readonly leases: readonly TtlLeaseImage[]
-  /** In order of ids. */
+  /** The sessions, ordered by id. */
   readonly sessions: readonly SessionImage[]
   readonly spaces?: SpacesImage | undefined
 }
@@ -52,7 +55,7 @@ export interface PrimaryImage {
 
 type PartGenerator = Generator<Uint8Array, void, void>
 
-/** Parts of about {@link SNAPSHOT_PART_BYTES}, longer by one item at most, each made when taken. */
+/** Lazily yields chunks of about {@link SNAPSHOT_PART_BYTES}, exceeding it by at most one item. */
 export function* encodeSnapshot(image: PrimaryImage): PartGenerator {
   const parts = new Parts()
   parts.writer.number(image.spaces ? VERSION_WITH_SPACES : VERSION)
@@ -72,7 +75,7 @@ class Parts {
     this.writer = new ByteWriter(2 * SNAPSHOT_PART_BYTES)
   }
 
-  /** What was written, if it is enough for a part. */
+  /** Yields the buffered bytes if they fill a chunk. */
   *take(): PartGenerator {
     if (this.writer.length < SNAPSHOT_PART_BYTES) return
     yield this.writer.result
@@ -88,13 +91,13 @@ function* writeHistory(parts: Parts, image: HistoryImage): PartGenerator {
     writeItem(parts.writer, item)
     yield* parts.take()
   }
-  // How many batches there are, the revisions say.
+  // The number of batches follows from the two revisions.
   for (const { revision, changes } of image.batches) {
     parts.writer.number(changes.length)
     for (const { key, current } of changes) {
       writeKey(parts.writer, key)
       parts.writer.flag(current !== undefined)
-      // What the revision of compaction has put stands in the base.
+      // The values that the compaction revision put are already in the base.
       if (current !== undefined && revision > image.compactRevision) {
         writeValue(parts.writer, current.value)
         parts.writer.bigint(current.createRevision)
@@ -137,9 +140,9 @@ function* writeSessions(parts: Parts, sessions: readonly SessionImage[]): PartGe
 // ---- reading
 
 /**
- * Values that are most of the bytes are views of them.
+ * Decodes a snapshot. A value that makes up most of the input is a view of it.
  *
- * @throws {SporesWireError} `ERR_SPORES_WIRE`: they are of another version, or of no snapshot
+ * @throws {SporesWireError} `ERR_SPORES_WIRE` if the bytes are of another version or no snapshot
  */
 export function decodeSnapshot(bytes: Uint8Array): PrimaryImage {
   return decodeAll(bytes, SNAPSHOT_BYTES_MAX, (reader) => {
@@ -181,8 +184,8 @@ function readOwnedItem(reader: ByteReader): KeyValue {
 }
 
 /**
- * What the revision of compaction has put stands in the base, and nothing else of it does. It may
- * be one that a restore went on at, which changed nothing.
+ * Reads the batch of the compaction revision, whose puts must be exactly the base's items of that
+ * revision. It may be the empty revision at which a restore continued.
  */
 function readFirstBatch(
   reader: ByteReader,
@@ -253,7 +256,7 @@ function readSessions(reader: ByteReader): readonly SessionImage[] {
   return sessions
 }
 
-/** @param compare - below 0: the first comes first */
+/** @param compare - returns a negative number if its first argument comes first */
 function checkAscending<T>(list: readonly T[], compare: (one: T, other: T) => number): void {
   for (let at = 1; at < list.length; at++) {
     if (compare(list[at - 1] as T, list[at] as T) >= 0) throw new WireError('a list has no order')
@@ -263,8 +266,8 @@ function checkAscending<T>(list: readonly T[], compare: (one: T, other: T) => nu
 // ---- comparing
 
 /**
- * 64 bits of what the parts hold together, in hex: however they are divided. Not cryptographic: it
- * tells members apart that came to different states.
+ * Returns a 64-bit hex digest of the concatenated chunks, however they are split. It is not
+ * cryptographic; it only detects replicas whose states have diverged.
  */
 export function digestOf(parts: Iterable<Uint8Array>): string {
   let [low, high] = [0x811c9dc5, 0xcbf29ce4]

@@ -1,6 +1,6 @@
 /**
- * The replicated state of the Primary Spore: what the log says, entry by entry, at every member
- * alike. No clock, no network, no signatures: a command says all that there is to know.
+ * The replicated state machine, which every replica runs alike, entry by entry. It uses no clock,
+ * network or signatures: a command carries everything that it needs.
  */
 import type { KeyRange, KeyValue, NodeId, Revision } from '@mycelium/interface'
 import {
@@ -27,23 +27,32 @@ import { Sessions, type SessionLimits } from './sessions.ts'
 import { Spaces, type SpacesInit } from './spaces/spaces.ts'
 import { TtlLeases } from './ttl-leases.ts'
 
-/** Limits: alike at all members of a group, for what they allow is part of the state. */
+/** The limits must be equal on all replicas, because they affect the state. */
 export interface PrimaryStateInit {
   /**
-   * Bytes of all items, as `ITEM_OVERHEAD_BYTES` says.
+   * The quota for all items, including `ITEM_OVERHEAD_BYTES` for each.
    *
    * @default 64 MiB
    */
   readonly quotaBytes?: number
-  /** Time-to-live leases. @default 16_384 */
+  /**
+   * The maximum number of TTL leases.
+   * @default 16_384
+   */
   readonly leasesMax?: number
-  /** What is kept of the past. @default 10_000 revisions, 16 MiB */
+  /**
+   * The limits of the history.
+   * @default 10_000 revisions, 16 MiB
+   */
   readonly history?: HistoryLimits
-  /** What is remembered of clients. @default 4_096, 1_024 results each, 262_144 in all */
+  /**
+   * The limits of client sessions.
+   * @default 4_096, 1_024 results each, 262_144 in all
+   */
   readonly sessions?: SessionLimits
   /**
-   * Told of each revision when it is made, within `apply`, with all that it changed: for watches.
-   * Must not throw, and not change anything here. A snapshot that is restored tells nothing.
+   * Called inside `apply` with the changes of each new revision, for watches. It must not throw or
+   * change the state. Restoring a snapshot does not call it.
    */
   readonly revised?: (batch: ChangeBatch) => void
   /** @hidden */
@@ -51,8 +60,8 @@ export interface PrimaryStateInit {
 }
 
 /**
- * A state machine for `@mycelium/raft`. Everything is synchronous; what is handed out never
- * changes, and what lies in an entry may be kept.
+ * The state machine for `@mycelium/raft`. All methods are synchronous. Returned objects are
+ * immutable, and the state may retain an entry's bytes.
  */
 export class PrimaryState {
   readonly #init: PrimaryStateInit
@@ -63,7 +72,7 @@ export class PrimaryState {
   #lastLeaseId: LeaseId = 0n
   #generation = 0
 
-  /** What stands before the first entry: nothing. */
+  /** Creates the empty state. */
   constructor(init: PrimaryStateInit = {}) {
     this.#init = init
     this.#history = new KeyValueHistory(init.history)
@@ -74,8 +83,8 @@ export class PrimaryState {
   // ---- the log
 
   /**
-   * Executes one entry: each once, in the order of the log. Bytes that are no command change
-   * nothing (`malformed`), at every member: the leader has checked them before they were proposed.
+   * Executes one entry. Call it once for each, in log order. Bytes that are no command change
+   * nothing on any replica (`malformed`); the leader validates commands before it proposes them.
    */
   apply({ index, data }: { readonly index: number; readonly data: Uint8Array }): CommandResult {
     let command: Command
@@ -101,7 +110,7 @@ export class PrimaryState {
         return { type: 'result', result: this.#sessions.execute(session, { ...at, index }, run) }
       }
       case 'server':
-        // What the leader keeps has bounds of its own, and must not wait for room among the others.
+        // The leader's own data has separate limits, and must not be blocked by a full quota.
         return { type: 'result', result: this.#operate(command.operation, undefined, Infinity) }
       case 'compact':
         this.#history.compact(numberOf(command.revision))
@@ -115,7 +124,7 @@ export class PrimaryState {
     }
   }
 
-  /** @param node - who asks; absent: the leader itself */
+  /** @param node - the requesting node, or undefined for the leader itself */
   #operate(
     operation: Operation,
     node: NodeId | undefined,
@@ -174,8 +183,8 @@ export class PrimaryState {
   }
 
   /**
-   * A restore may have lost what was acknowledged since: sessions opened, ids given, revisions. No
-   * number of the new generation could be one of those, and watches of the lost ones read anew.
+   * Starts a generation. A restore may have lost acknowledged sessions, ids and revisions, so all
+   * new numbers lie above those, and watches of the lost revisions have to read anew.
    */
   #begin(generation: number): void {
     if (generation <= this.#generation) return
@@ -189,17 +198,17 @@ export class PrimaryState {
 
   // ---- reading
 
-  /** The newest; 0n: nothing has changed yet. */
+  /** The newest revision, or 0n if nothing has changed yet. */
   get revision(): Revision {
     return BigInt(this.#history.revision)
   }
 
-  /** The oldest that can be read, and watched from. */
+  /** The oldest revision that can be read or watched from. */
   get compactRevision(): Revision {
     return BigInt(this.#history.compactRevision)
   }
 
-  /** Of all items, as the quota counts them. */
+  /** The size of all items, as the quota counts it. */
   get stateBytes(): number {
     return this.#history.stateBytes
   }
@@ -208,32 +217,32 @@ export class PrimaryState {
     return this.#init.quotaBytes ?? QUOTA_BYTES
   }
 
-  /** How often the state was restored from a backup. */
+  /** The generation, which grows with each restore from a backup. */
   get generation(): number {
     return this.#generation
   }
 
-  /** Epochs of fencing leases are above it: whatever was granted before a restore is below. */
+  /** Fencing epochs are above this floor, and all granted before a restore are below it. */
   get epochFloor(): bigint {
     return BigInt(this.#generation) * EPOCHS_PER_GENERATION
   }
 
-  /** Absent: they were never opened. @hidden */
+  /** The key spaces, or undefined if they were never enabled. @hidden */
   get spaces(): Spaces | undefined {
     return this.#spaces
   }
 
-  /** What stands at a key now. */
+  /** Returns a key's current item. */
   get(key: string): KeyValue | undefined {
     return this.#history.get(key)
   }
 
   /**
-   * A page of a range: as many items as `limit` allows and as fit into `RANGE_BYTES_MAX`.
+   * Returns a page of a range: as many items as `limit` and `RANGE_BYTES_MAX` allow.
    *
-   * @param options - `revision`: the newest unless told otherwise; `limit`: `Infinity` for all of
-   *   it, however many and long, which is for the member itself
-   * @throws {RangeError} the revision is compacted, or not yet
+   * @param options - `revision` defaults to the newest. A `limit` of `Infinity` lifts both limits,
+   * for the replica's own use.
+   * @throws {RangeError} if the revision is compacted or in the future
    */
   range(
     range: KeyRange,
@@ -243,10 +252,10 @@ export class PrimaryState {
   }
 
   /**
-   * Changes in a range of revisions from `from` on, as many as fit one answer, and from where to go
-   * on: the first revision that was not looked at.
+   * Returns as many changes to a key range, starting at revision `from`, as fit into one response.
+   * `next` is the first revision that they do not cover.
    *
-   * @throws {RangeError} `from` is compacted
+   * @throws {RangeError} if `from` is compacted
    */
   changesFrom(
     range: KeyRange,
@@ -257,17 +266,20 @@ export class PrimaryState {
     return { batches, next: BigInt(next) }
   }
 
-  /** Is this key of the range? */
+  /** Returns whether the key is in the range. */
   includes(range: KeyRange, key: string): boolean {
     return isInRange(range, key)
   }
 
-  /** Keys that a revision changed. @throws {RangeError} it is compacted, or not yet */
+  /**
+   * Returns the keys that a revision changed.
+   * @throws {RangeError} if it is compacted or in the future
+   */
   changedKeys(revision: Revision): readonly string[] {
     return this.#history.changesOf(Number(revision)).map(({ key }) => key)
   }
 
-  /** Time-to-live leases with their times to live in milliseconds, in order of ids. */
+  /** Returns the TTL leases with their TTLs in milliseconds, ordered by id. */
   leases(): Iterable<readonly [LeaseId, number]> {
     return this.#leases.ids()
   }
@@ -276,7 +288,7 @@ export class PrimaryState {
     return this.#leases.has(leaseId)
   }
 
-  /** Is it there, and another node's? */
+  /** Returns whether the lease exists and belongs to another node. */
   isLeaseOfAnother(leaseId: LeaseId, node: NodeId): boolean {
     return this.#leases.isOfAnother(leaseId, node)
   }
@@ -285,12 +297,12 @@ export class PrimaryState {
     return this.#leases.ttlMsOf(leaseId)
   }
 
-  /** What it holds, in numbers. */
+  /** Returns counts and sizes of the state's contents. */
   stats(): {
     readonly items: number
     readonly leases: number
     readonly sessions: number
-    /** Of all keys, with those that say that a key was deleted. */
+    /** The number of versions of all keys, including tombstones. */
     readonly versions: number
     readonly historyBytes: number
   } {
@@ -303,11 +315,11 @@ export class PrimaryState {
     }
   }
 
-  // ---- as a whole
+  // ---- snapshots
 
   /**
-   * The state as it is now, in parts of about 64 KiB. Now it takes only references, some tens of
-   * nanoseconds for each item; a part is made when it is asked for, however much was applied since.
+   * Captures the current state as chunks of about 64 KiB. The call only copies references, at some
+   * tens of nanoseconds an item. Chunks are encoded on demand, unaffected by later entries.
    */
   capture(): Iterable<Uint8Array> {
     return encodeSnapshot({
@@ -321,10 +333,10 @@ export class PrimaryState {
   }
 
   /**
-   * Replaces the state by one that was captured. No bytes: by the one before the first entry.
+   * Replaces the state with a captured one. Empty input gives the empty state.
    *
-   * @throws {SporesWireError} `ERR_SPORES_WIRE`: the bytes are no snapshot, or of another version;
-   *   the state is then as it was
+   * @throws {SporesWireError} `ERR_SPORES_WIRE` if the bytes are no snapshot or of another version.
+   * The state is then unchanged.
    */
   restore(data: Uint8Array): void {
     const other = data.length === 0 ? new PrimaryState(this.#init) : this.#decoded(data)
@@ -358,13 +370,15 @@ export class PrimaryState {
     this.#leases.hang(key, keyBytesOf(key), id)
   }
 
-  /** Of all that it holds, 16 hex digits: the same at members that have applied the same. */
+  /**
+   * Returns a 16-digit hex digest of the state, equal on replicas that applied the same entries.
+   */
   digest(): string {
     return digestOf(this.capture())
   }
 }
 
-/** One that is higher than any there can be is as good as the highest. */
+/** Converts a revision to a number, capping one that is higher than any real revision. */
 function numberOf(revision: Revision): number {
   return Math.min(Number(revision), Number.MAX_SAFE_INTEGER)
 }

@@ -1,18 +1,19 @@
 /**
- * Whether two machines have one place, and not a copy each. A probe writes a growing stamp beside
- * the records. The other machine hears of it by a note, and must find it there at once.
+ * Checks that two machines share one witness instead of having a copy each. A probe writes an
+ * increasing stamp beside the records. The other machine learns of it from a note, and must then
+ * find it there at once.
  */
 import type { UnixMs } from '@mycelium/interface'
 import { PROBE_DOUBTS_MAX } from '../constants.ts'
 
-/** Stamps; 0: none yet. */
+/** One machine's probe state. The numbers are stamps, and 0 means none yet. */
 export interface ProbeReport {
-  /** Of its newest wish that the other probe. */
+  /** The stamp of its newest request that the other machine probe. */
   readonly asked: number
-  /** Of the other's wish after which it has last tried. */
+  /** The stamp of the other's request for which it last tried a probe. */
   readonly answered: number
   readonly written: number
-  /** It finds what the other writes. */
+  /** True if it finds what the other machine writes. */
   readonly isShared: boolean
 }
 
@@ -23,7 +24,7 @@ export class Probes {
   #theirs = NO_PROBES
   #stamp = 0
   #compared = 0
-  /** One more for each stamp that was missed, one less for each that was found. */
+  /** Rises by one for each missed stamp, and falls by one for each found. */
   #doubts = 1
 
   get own(): ProbeReport {
@@ -34,7 +35,9 @@ export class Probes {
     return this.#theirs
   }
 
-  /** For good: copies that are synchronised are alike now and then. */
+  /**
+   * True if the machines have separate copies. It is final, since synced copies sometimes match.
+   */
   get isApart(): boolean {
     return this.#doubts >= PROBE_DOUBTS_MAX
   }
@@ -43,13 +46,13 @@ export class Probes {
     return this.#theirs.answered === this.#own.asked
   }
 
-  /** A stamp of the other that is still to be looked for. */
+  /** The other machine's stamp that has yet to be checked. */
   get expected(): number | undefined {
     const { written } = this.#theirs
     return written === 0 || written === this.#compared ? undefined : written
   }
 
-  /** By the clock, so that it is above those of earlier lives. */
+  /** Returns a new stamp. It is based on the clock, so that it exceeds those of earlier runs. */
   nextStamp(now: UnixMs): number {
     this.#stamp = Math.max(this.#stamp + 1, now)
     return this.#stamp
@@ -59,7 +62,7 @@ export class Probes {
     this.#own = { ...this.#own, asked: this.nextStamp(now) }
   }
 
-  /** Gives the visit that this calls for. */
+  /** Takes in the other machine's report, and returns the access that it calls for. */
   told(theirs: ProbeReport): 'probe' | 'look' | undefined {
     const before = this.#theirs
     this.#theirs = theirs
@@ -71,7 +74,10 @@ export class Probes {
     this.#own = { ...this.#own, ...what }
   }
 
-  /** @param read - `expected`: as it was before the reading began */
+  /**
+   * Compares a stamp that was read.
+   * @param read - `expected` is the value from before the read began
+   */
   compare(read: { readonly expected: number; readonly found: number }, now: UnixMs): void {
     if (this.isApart || read.expected === this.#compared) return
     this.#compared = read.expected

@@ -1,7 +1,6 @@
 /**
- * Which operations of which clients were executed, so that one that stands in the log twice is
- * executed once (dissertation, section 6.3). Alike at all members: what is forgotten, and when,
- * depends on the log alone.
+ * Client sessions, which ensure that an operation that is in the log twice is executed once
+ * (Ongaro's dissertation, section 6.3). Eviction depends only on the log, so all replicas agree.
  */
 import { RESULTS_MAX, SESSION_RESULTS_MAX, SESSIONS_MAX } from '../constants.ts'
 import type { NodeId } from '@mycelium/interface'
@@ -12,24 +11,24 @@ export interface KeptResult {
   readonly result: OperationResult
 }
 
-/** A session at one moment. */
+/** A point-in-time image of a session. */
 export interface SessionImage {
   readonly id: SessionId
-  /** Who opened it: nobody else's operations are executed under it. */
+  /** The node that opened it. No other node's operations run in it. */
   readonly node: NodeId
-  /** Index of the last entry that used it. */
+  /** The index of the last entry that used it. */
   readonly usedAt: number
-  /** Operations below are answered, or nothing is known of them any more. */
+  /** Operations below this number have been answered, or their results were dropped. */
   readonly answeredBelow: number
-  /** Ascending. */
+  /** The kept results, in ascending order of sequence. */
   readonly results: readonly KeptResult[]
 }
 
 export interface SessionLimits {
   readonly sessionsMax: number
-  /** Of one session. */
+  /** The maximum number of results of one session. */
   readonly resultsOfOneMax: number
-  /** Of all. */
+  /** The maximum number of results of all sessions. */
   readonly resultsMax: number
 }
 
@@ -63,19 +62,22 @@ export class Sessions {
     return this.#sessions.size
   }
 
-  /** @param id - above all before it @param index - of the entry */
+  /**
+   * @param id - higher than all earlier ids
+   * @param index - the index of the log entry
+   */
   open(id: SessionId, node: NodeId, index: number): void {
     this.#sessions.set(id, { node, usedAt: index, answeredBelow: 1, results: [] })
     if (this.#sessions.size > this.#limits.sessionsMax) this.#forgetOne(0)
   }
 
   /**
-   * Executes an operation, unless it was executed before: then its result is the one it had.
+   * Executes an operation, or returns its stored result if it was executed before.
    *
-   * To another node than the one that opened it a session is unknown.
+   * To any node but the one that opened it, the session appears lost.
    *
-   * @param at - who asks, number of the operation, what the client has answers of, and the index of
-   *   the entry
+   * @param at - the requesting node, the operation's number, the client's `answeredBelow`, and the
+   * index of the log entry
    */
   execute(
     id: SessionId,
@@ -91,7 +93,7 @@ export class Sessions {
     if (session?.node !== at.node) return { type: 'refused', why: { code: 'session-lost' } }
     session.usedAt = at.index
     this.#forgetAnswered(session, at.answeredBelow)
-    // The client has the answer, or has let too many others pass it.
+    // The client already has the result, or it was dropped after too many later operations.
     if (at.sequence < session.answeredBelow) {
       return { type: 'refused', why: { code: 'session-lost' } }
     }
@@ -121,8 +123,8 @@ export class Sessions {
   }
 
   /**
-   * The one that was silent for longest, of those with so many results at least. No two were used
-   * last by the same entry.
+   * Evicts the least recently used session that has at least `resultsMin` results. There are no
+   * ties, because an entry uses only one session.
    */
   #forgetOne(resultsMin: number): void {
     let oldest: readonly [SessionId, Session] | undefined
@@ -136,13 +138,15 @@ export class Sessions {
     this.#sessions.delete(oldest[0])
   }
 
-  /** After a restore nobody knows what the clients have had executed since. */
+  /**
+   * Drops all sessions. After a restore it is unknown what clients had executed since the backup.
+   */
   clear(): void {
     this.#sessions.clear()
     this.#resultCount = 0
   }
 
-  /** In order of ids. */
+  /** Returns images of the sessions, ordered by id. */
   capture(): SessionImage[] {
     return [...this.#sessions].map(([id, { node, usedAt, answeredBelow, results }]) => {
       return { id, node, usedAt, answeredBelow, results: results.slice() }

@@ -6,15 +6,18 @@ const MINUTES = 60
 
 export interface PlaceCall {
   readonly askedAt: MonotonicMs
-  /** Others count twice: a creation reads first. */
+  /** Other calls count double, because a creation has to read first. */
   readonly isCreation: boolean
 }
 
-/** How long taking the vote may last, by the slowest answer of the place in the last hour. */
+/**
+ * Estimates how long taking the vote may last, from the witness's slowest response in the last
+ * hour.
+ */
 export class SlowestCall {
   readonly #byMinute = new Map<number, number>()
   #tickedAt: MonotonicMs = -Infinity
-  /** Since then this process has run without a standstill. */
+  /** The time since which this process has run without being paused. */
   #steadySince: MonotonicMs = -Infinity
 
   get ms(): number {

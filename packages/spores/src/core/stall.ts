@@ -2,7 +2,7 @@ import type { MonotonicMs } from '@mycelium/interface'
 import type { LogIndex } from '@mycelium/raft/core'
 import { TICK_GAP_MS_MAX } from '../constants.ts'
 
-/** For how long a disk has owed entries and stored none, while this process ran. */
+/** Measures how long a disk has had entries to store and stored none, while this process ran. */
 export class Stall {
   #ms = 0
   #stored: LogIndex = 0

@@ -1,11 +1,12 @@
+/** The status text for the shared state and its witness. */
 import type { NodeId } from '@mycelium/interface'
 import type { MembersView } from './model.ts'
 import type { PairStanding } from './pair-standing.ts'
 
 /**
- * Where a keeper stands, for people.
+ * Describes a replica's quorum and fault tolerance for people.
  *
- * @param isFaulty - whether the disk of a node is known to be faulty
+ * @param isFaulty - returns whether a node's disk is known to be faulty
  */
 export function wordsOf(
   { leader, members }: Pick<MembersView, 'leader' | 'members'>,
@@ -19,7 +20,7 @@ export function wordsOf(
   const needed = Math.floor(voters / 2) + 1
   if (leader === undefined) return `no leader: ${needed} of ${voters} needed`
   if (voters === 1 && members.length === 2) return 'one voter: with two nodes, one decides'
-  // Who is silent only the leader knows.
+  // Only the leader knows which voters are unreachable.
   const silent = all.filter(({ isActive }) => isActive === false).length
   const faulty = all.filter(({ node, isActive }) => isActive !== false && isFaulty(node)).length
   const bears = Math.max(0, voters - needed - silent - faulty)
@@ -31,7 +32,7 @@ export function wordsOf(
   ].join(', ')
 }
 
-/** What may die of two machines with a place, and why not more, for people. */
+/** Describes for people which of two machines with a witness may fail, and what limits that. */
 export function pairWords(
   { place, mayDie, limit, leaseTtlMs }: PairStanding,
   nameOf: (node: NodeId) => string = String,
@@ -47,7 +48,7 @@ export function pairWords(
   return head + why + error + slow
 }
 
-/** Why not either machine of a pair may die, for people. */
+/** Describes for people why a pair does not tolerate the failure of either machine. */
 export function limitWords(
   { why, node, since }: NonNullable<PairStanding['limit']>,
   nameOf: (node: NodeId) => string,

@@ -1,7 +1,7 @@
 /**
- * When time-to-live leases end, as the leader counts it: from the moment it processed the grant or
- * the last keep-alive. Whoever becomes leader counts every lease as renewed at that moment, so that
- * none ends early, whatever clocks say.
+ * The leader's timers for TTL leases. A TTL runs from when the leader processed the grant or the
+ * last keep-alive. A new leader treats every lease as just renewed, so that none expires early,
+ * whatever the clocks say.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 import { TTL_CLOCKS_MAX, TTL_ENDS_AT_ONCE_MAX } from '../constants.ts'
@@ -9,12 +9,12 @@ import type { LeaseId } from './model.ts'
 
 export class TtlClocks {
   readonly #isThere: (id: LeaseId) => boolean
-  /** Also of some that are gone: nobody says which lease was revoked. */
+  /** The deadlines. They may include revoked leases, because revocations are not reported here. */
   readonly #endsAt = new Map<LeaseId, MonotonicMs>()
-  /** Their end is proposed: they cannot be kept alive any more. */
+  /** The leases whose expiry has been proposed. They can no longer be renewed. */
   readonly #ending = new Set<LeaseId>()
 
-  /** @param isThere - is there such a lease? */
+  /** @param isThere - returns whether a lease exists */
   constructor(
     leases: Iterable<readonly [LeaseId, number]>,
     now: MonotonicMs,
@@ -24,7 +24,7 @@ export class TtlClocks {
     for (const [id, ttlMs] of leases) this.#endsAt.set(id, now + ttlMs)
   }
 
-  /** How many ends are counted. */
+  /** The number of tracked deadlines. */
   get count(): number {
     return this.#endsAt.size
   }
@@ -35,14 +35,17 @@ export class TtlClocks {
     for (const one of [...this.#endsAt.keys()]) if (!this.#isThere(one)) this.ended(one)
   }
 
-  /** @returns false: there is no such lease, or it is ending */
+  /**
+   * Renews a lease.
+   * @returns false if it does not exist or is expiring
+   */
   keepAlive(id: LeaseId, ttlMs: number | undefined, now: MonotonicMs): boolean {
     if (ttlMs === undefined || this.#ending.has(id)) return false
     this.#endsAt.set(id, Math.max(this.#endsAt.get(id) ?? 0, now + ttlMs))
     return true
   }
 
-  /** `undefined`: it is not counted, or ending. */
+  /** Returns a lease's deadline, or `undefined` if it is not tracked or is expiring. */
   endOf(id: LeaseId): MonotonicMs | undefined {
     return this.#ending.has(id) ? undefined : this.#endsAt.get(id)
   }
@@ -52,7 +55,7 @@ export class TtlClocks {
     this.#ending.delete(id)
   }
 
-  /** Those whose time is over, some of them: each is to be ended. */
+  /** Returns a limited number of expired leases, which the caller has to revoke. */
   due(now: MonotonicMs): LeaseId[] {
     const due: LeaseId[] = []
     for (const [id, endsAt] of this.#endsAt) {
@@ -68,7 +71,7 @@ export class TtlClocks {
     return due
   }
 
-  /** Its end was not taken: it is due again. */
+  /** Makes a lease due again, because the proposal of its expiry was dropped. */
   retry(id: LeaseId): void {
     this.#ending.delete(id)
   }

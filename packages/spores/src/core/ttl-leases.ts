@@ -1,34 +1,34 @@
-/** Time-to-live leases and the keys that hang on them. When they end, others decide. */
+/** TTL leases and the keys attached to them. `TtlClocks` decides when they expire. */
 import type { NodeId } from '@mycelium/interface'
 import { LEASES_MAX, NODES_PREFIX, REVISION_BYTES_MAX, SERVICES_PREFIX } from '../constants.ts'
 import { changeBytes } from './key-value-history.ts'
 import type { LeaseId } from './model.ts'
 
-/** Where records lie that are their writer's. */
+/** The prefixes of records that belong to their writer. */
 const OWNED: readonly string[] = [NODES_PREFIX, SERVICES_PREFIX]
 
-/** A lease at one moment. */
+/** A point-in-time image of a lease. */
 export interface TtlLeaseImage {
   readonly id: LeaseId
-  /** Whose it is; absent: of no node, for the leader itself took it. */
+  /** The owning node, or undefined if the leader itself created the lease. */
   readonly node: NodeId | undefined
   readonly ttlMs: number
-  /** In any order. */
+  /** The attached keys, in any order. */
   readonly keys: readonly string[]
 }
 
 interface TtlLease {
   readonly node: NodeId | undefined
   readonly ttlMs: number
-  /** With their bytes in UTF-8. */
+  /** The attached keys, each with its size in UTF-8. */
   readonly keys: Map<string, number>
-  /** What its end costs: as `REVISION_BYTES_MAX` counts. */
+  /** The size of the deletions at its expiry, as `REVISION_BYTES_MAX` counts it. */
   bytes: number
 }
 
 export class TtlLeases {
   readonly #leasesMax: number
-  /** In order of ids. */
+  /** The leases, ordered by id. */
   readonly #leases = new Map<LeaseId, TtlLease>()
   readonly #leaseOf = new Map<string, LeaseId>()
 
@@ -44,7 +44,7 @@ export class TtlLeases {
     return this.#leases.size >= this.#leasesMax
   }
 
-  /** @param id - above all before it */
+  /** @param id - higher than all earlier ids */
   add(id: LeaseId, ttlMs: number, node: NodeId | undefined): void {
     this.#leases.set(id, { node, ttlMs, keys: new Map(), bytes: 0 })
   }
@@ -54,10 +54,10 @@ export class TtlLeases {
   }
 
   /**
-   * Is it another node's alone? It is as soon as a record hangs on it that only its writer may
-   * delete; until then anybody may use it.
+   * Returns whether a lease is reserved for another node. It is reserved once a record that only
+   * its writer may delete is attached; until then anyone may use it.
    *
-   * @param node - absent: the leader itself, which may use them all
+   * @param node - undefined for the leader itself, which may use all leases
    */
   isOfAnother(id: LeaseId, node: NodeId | undefined): boolean {
     const lease = this.#leases.get(id)
@@ -69,22 +69,28 @@ export class TtlLeases {
     return this.#leases.get(id)?.ttlMs
   }
 
-  /** Ids with their times to live, in milliseconds. */
+  /** Yields the lease ids with their TTLs in milliseconds. */
   *ids(): Generator<readonly [LeaseId, number], void, void> {
     for (const [id, { ttlMs }] of this.#leases) yield [id, ttlMs]
   }
 
-  /** On which lease a key hangs. */
+  /** Returns the lease that a key is attached to. */
   leaseOf(key: string): LeaseId | undefined {
     return this.#leaseOf.get(key)
   }
 
-  /** Could `bytes` of more keys be deleted together with those that hang on the lease? */
+  /**
+   * Returns whether `bytes` more of keys could still be deleted in one revision at the lease's
+   * expiry.
+   */
   hasRoom(id: LeaseId, bytes: number): boolean {
     return (this.#leases.get(id)?.bytes ?? 0) + bytes <= REVISION_BYTES_MAX
   }
 
-  /** The key hangs on this lease from now on, or on none. @param keyBytes - in UTF-8 */
+  /**
+   * Attaches a key to this lease, or to none.
+   * @param keyBytes - the key's size in UTF-8
+   */
   hang(key: string, keyBytes: number, id: LeaseId | undefined): void {
     const before = this.#leaseOf.get(key)
     if (before === id) return
@@ -105,17 +111,17 @@ export class TtlLeases {
     lease.bytes -= changeBytes(keyBytes, undefined)
   }
 
-  /** Keys of the lease with their bytes in UTF-8, in any order. */
+  /** Returns a lease's keys with their sizes in UTF-8, in any order. */
   keysOf(id: LeaseId): ReadonlyMap<string, number> {
     return this.#leases.get(id)?.keys ?? new Map()
   }
 
-  /** Ends the lease, when nothing hangs on it any more. */
+  /** Removes a lease, whose keys must have been detached. */
   delete(id: LeaseId): void {
     this.#leases.delete(id)
   }
 
-  /** In order of ids. */
+  /** Returns images of the leases, ordered by id. */
   capture(): TtlLeaseImage[] {
     return [...this.#leases].map(([id, { keys, node, ttlMs }]) => {
       return { id, node, ttlMs, keys: [...keys.keys()] }

@@ -1,9 +1,11 @@
-/** Third voters among the members. Their names say where their records are. */
+/**
+ * The Raft ids of witness voters ("thirds" in the code). An id says where the voter's records are.
+ */
 import type { Membership, RaftId } from '@mycelium/raft/core'
 
 const PREFIX = '@third/'
 
-/** What the id of a place looks like. */
+/** The format of a witness id. */
 export const PLACE_ID: RegExp = /^[0-9a-z-]{1,32}$/
 
 export function isThird(id: RaftId): boolean {
@@ -16,7 +18,7 @@ export function thirdId({ place, name }: ThirdAddress): RaftId {
 
 export interface ThirdAddress {
   readonly place: string
-  /** Random, and never used twice. */
+  /** A random name, which is never reused. */
   readonly name: string
 }
 
@@ -25,11 +27,12 @@ export function addressOf(third: RaftId): ThirdAddress {
   return { place, name }
 }
 
+/** Returns the ids that are not witness voters. */
 export function machinesOf(ids: readonly RaftId[]): RaftId[] {
   return ids.filter((id) => !isThird(id))
 }
 
-/** The third voters for which `self` may speak, each with the other of its pair. */
+/** Returns the witness voters for which `self` may act, each with the other machine of its pair. */
 export function seatsOf(membership: Membership, self: RaftId): Map<RaftId, RaftId> {
   const seats = new Map<RaftId, RaftId>()
   for (const half of [membership.votersOutgoing, membership.voters]) {

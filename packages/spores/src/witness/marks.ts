@@ -1,4 +1,7 @@
-/** The newest record of each third voter, on the node's disk: a place that has fewer lost some. */
+/**
+ * Stores each witness voter's newest record on the node's disk, to detect a witness that lost
+ * records.
+ */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { replaceFile } from '@mycelium/disk'
@@ -11,13 +14,16 @@ import type { RecordBytes } from './record-wire.ts'
 
 export interface Marks {
   get(third: RaftId): RecordBytes | undefined
-  /** Durable soon. Nothing waits for that: while the place keeps its word, no mark is needed. */
+  /**
+   * Stores a record in the background. Nothing waits for it, since a correct witness needs no
+   * marks.
+   */
   set(third: RaftId, record: RecordBytes): void
 }
 
 const FILE = 'third-voters'
 
-/** What cannot be read or written is logged. Disposing waits until all is written. */
+/** Opens the marks file. Read and write errors are logged. Disposing waits for pending writes. */
 export async function openMarks(
   { logger }: { readonly logger: Logger },
   folder: string,

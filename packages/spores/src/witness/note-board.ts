@@ -9,11 +9,11 @@ import { decodeNote, encodeNote, type Note } from './note-wire.ts'
 export interface NoteBoardDeps {
   readonly clock: Clock
   readonly logger: Logger
-  /** Of the protocol `primary`, whose requests are somebody else's. */
+  /** The transport of the `primary` protocol. Its requests are handled elsewhere. */
   readonly transport: Pick<MessageTransport, 'send' | 'addEventListener'>
 }
 
-/** Sends the own note to the other members, and keeps the newest of each. */
+/** Sends this replica's note to the other members, and keeps the newest note of each. */
 export class NoteBoard {
   readonly #deps: NoteBoardDeps
   readonly #notes = new Map<RaftId, { readonly note: Note; readonly at: MonotonicMs }>()
@@ -44,25 +44,25 @@ export class NoteBoard {
     )
   }
 
-  /** Only they are told and heard. */
+  /** Sets the only members with which notes are exchanged. */
   address(others: readonly RaftId[]): void {
     this.#others = others
     this.#forget((id) => !others.includes(id))
   }
 
-  /** What a member has said lately. */
+  /** Returns a member's note, if it is recent. */
   of(member: RaftId | undefined): Note | undefined {
     const found = member === undefined ? undefined : this.#notes.get(member)
     if (found === undefined || found.note.isLeaving) return undefined
     return this.#deps.clock.now() - found.at < NOTE_FRESH_MS ? found.note : undefined
   }
 
-  /** What the other of a pair says of their third. */
+  /** Returns the other machine's report about the pair's witness voter. */
   reportOf({ other, third }: Pick<SeatReport, 'other' | 'third'>): SeatReport | undefined {
     return this.of(other)?.seats.find((seat) => seat.third === third)
   }
 
-  /** At once if it is news, otherwise now and then. */
+  /** Sends a note at once if it has changed, and otherwise periodically. */
   post(note: Note): void {
     if (note.places.length === 0 && note.seats.length === 0) return
     const { clock, transport } = this.#deps

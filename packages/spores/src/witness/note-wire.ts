@@ -1,7 +1,7 @@
 /**
- * What keepers tell each other about places and third voters: messages without an answer, of the
- * protocol `primary`, to which versions without third voters do not listen. No right rests on a
- * note, and the record in it is verified.
+ * The notes in which replicas tell each other about witnesses. They are one-way messages of the
+ * `primary` protocol, which versions without witnesses ignore. A note grants no rights, and the
+ * record in it is verified.
  */
 import { type ByteReader, ByteWriter, type RaftId } from '@mycelium/raft/core'
 import { MESSAGE_BYTES_MAX, PLACES_MAX, RECORD_BYTES_MAX } from '../constants.ts'
@@ -10,22 +10,22 @@ import { type SeatReport, TROUBLES, VOTE_STATES } from '../core/pair-standing.ts
 import { decodeAll } from '../wire.ts'
 
 export interface Note {
-  /** Its disk is of one group. */
+  /** The sender's Raft id, whose disk belongs to one group. */
   readonly from: RaftId
-  /** It stops, and has sent its last message of Raft. */
+  /** True if the sender is stopping and has sent its last Raft message. */
   readonly isLeaving: boolean
-  /** Ids of the places that it knows. */
+  /** The ids of the witnesses that the sender knows. */
   readonly places: readonly string[]
-  /** Of a leader: also those that it offers. */
+  /** The sender's reports about its witness voters. A leader includes those that it offers. */
   readonly seats: readonly SeatReport[]
 }
 
-/** Of what a place has said. */
+/** The maximum length of a witness's error message. */
 export const ERROR_CHARS_MAX = 400
 
 const KINDS = ['note'] as const
 const ERROR_BOUNDS = { max: 3 * ERROR_CHARS_MAX } as const
-/** An offer at each place, and two that vote. */
+/** The maximum number of reports: one offer for each witness, and two that vote. */
 const SEATS_MAX = PLACES_MAX + 2
 
 export function encodeNote({ from, isLeaving, places, seats }: Note): Uint8Array {

@@ -1,4 +1,4 @@
-/** The records of one third voter at their place. None is ever replaced or removed. */
+/** The records of one witness voter in the witness's storage. None is ever replaced or removed. */
 import type { AbortOptions, Clock, Place } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { withTimeout } from '@mycelium/interface/system'
@@ -13,19 +13,19 @@ import { type Pairing, pathOf, readVote, signVote, type StoredRecord } from './r
 
 export interface RecordFolderDeps extends ThirdDeps {
   readonly clock: Clock
-  /** Ends all calls. */
+  /** Aborts all calls. */
   readonly signal: AbortSignal
-  /** The place has answered a call. */
+  /** Called when the witness has responded to a call. */
   answered(call: PlaceCall): void
 }
 
-/** What a visit brought. */
+/** The result of one access to the witness. */
 export interface Finding {
   readonly newest?: StoredRecord
   readonly trouble?: Trouble
-  /** The known record is gone, and the other may have got in. */
+  /** True if the known record is gone, so the other machine may have taken the vote. */
   readonly isReplaced?: boolean
-  /** In the probe of the other; 0: none. */
+  /** The stamp in the other machine's probe, or 0 if there is none. */
   readonly stamp?: number
 }
 
@@ -36,7 +36,7 @@ const TROUBLE_BY_CODE: Readonly<Record<string, Trouble['why']>> = {
   ERR_SPORES_RECORD: 'place-lost',
 }
 
-/** No method rejects: what goes wrong is the trouble of its finding. */
+/** Accesses the records. No method rejects; a failure is returned as the finding's `trouble`. */
 export class RecordFolder {
   readonly #deps: RecordFolderDeps
   readonly #pairing: Pairing
@@ -49,8 +49,8 @@ export class RecordFolder {
   }
 
   /**
-   * Makes the folder and record 1. Tried once only: a second try could leave one copy on a NAS and
-   * one in the folder on which that is mounted, and each would pass for the voter.
+   * Creates the directory and record 1. It is tried only once: a retry could leave one copy on a
+   * NAS and another under its mount point, and each would pass for the voter.
    */
   found(record: VoteRecord): void {
     this.#founding ??= this.#visit(async (place) => {
@@ -59,12 +59,15 @@ export class RecordFolder {
     })
   }
 
-  /** Is what was known still there, and what follows it? */
+  /** Checks that the known record still exists, and reads those that follow it. */
   async look(known: StoredRecord | undefined): Promise<Finding> {
     return await this.#visit((place) => this.#look(place, known))
   }
 
-  /** Does the place take a file? Only after a look that went well, for it makes folders. */
+  /**
+   * Tests whether the witness accepts a write. It creates directories, so call it only after a
+   * successful read.
+   */
   async probe(stamp: number): Promise<Finding> {
     const path = this.#probePath('self')
     return await this.#visit(async (place) => {
@@ -86,7 +89,7 @@ export class RecordFolder {
     return pathOf(third, whose === first ? 'probe-a' : 'probe-b')
   }
 
-  /** Creates the record that follows `known`, or finds out what stands there. */
+  /** Creates the record that follows `known`, or reads the one that is already there. */
   async append(known: StoredRecord, wanted: VoteRecord): Promise<Finding> {
     return await this.#visit(async (place) => {
       const first = (this.#first ??= await this.#read(place, 1))
@@ -102,8 +105,9 @@ export class RecordFolder {
   }
 
   /**
-   * Makes held records from those that are left up to the holder's own: so the other finds the vote
-   * held, whichever number it knows. The own one is last, for a look that finds it finds all well.
+   * Recreates lost records as held, from the last surviving one up to the holder's own. So the
+   * other machine finds the vote held, whichever number it knows. The holder's own comes last,
+   * because a read that finds it assumes that all is well.
    */
   async mend(held: StoredRecord): Promise<Finding> {
     return await this.#visit(async (place) => {
@@ -111,7 +115,7 @@ export class RecordFolder {
       if (first === undefined) return LOST
       let last = await this.#lastLeft(place, first, held.number)
       const end = Math.min(held.number, last.number + RECORDS_AT_ONCE_MAX)
-      // One that the other holds may be old, or made since the loss: nothing tells which.
+      // A record held by the other may be old or created since the loss, and nothing tells which.
       while (last.holder !== this.#pairing.other) {
         if (last.number === end) return await this.#look(place, held)
         const record = signVote(this.#deps, this.#pairing, { ...held, number: last.number + 1 })
@@ -124,7 +128,10 @@ export class RecordFolder {
     })
   }
 
-  /** By halving: a place that goes back in time loses its newest records. */
+  /**
+   * Finds the last surviving record by bisection. A witness that is rolled back loses its newest
+   * ones.
+   */
   async #lastLeft(place: Place, first: StoredRecord, lost: number): Promise<StoredRecord> {
     let [last, missing] = [first, lost]
     while (missing - last.number > 1) {

@@ -1,4 +1,4 @@
-/** A record of a third voter as it lies at its place: CBOR, signed with its path and its pair. */
+/** The format of a witness voter's record: CBOR, signed together with its path and its pair. */
 import { decodeCanonical, encodeCanonical } from '@mycelium/identity'
 import type { RaftId } from '@mycelium/raft'
 import { RECORD_BYTES_MAX } from '../constants.ts'
@@ -9,14 +9,14 @@ import { SporesRecordError } from '../errors.ts'
 import { readRecord, signRecord } from '../records.ts'
 import type { ThirdDeps } from '../witness-types.ts'
 
-/** A third voter, and the two members that it belongs to. */
+/** A witness voter and the two members that it belongs to. */
 export interface Pairing {
   readonly third: RaftId
   readonly self: RaftId
   readonly other: RaftId
 }
 
-/** A record that is not verified yet. */
+/** A record that has not been verified yet. */
 export interface RecordBytes {
   readonly number: number
   readonly bytes: Uint8Array
@@ -24,7 +24,7 @@ export interface RecordBytes {
 
 export type StoredRecord = VoteRecord & RecordBytes
 
-/** @param file - the number of a record, or another name in its folder */
+/** @param file - a record's number, or another file name in the voter's directory */
 export function pathOf(third: RaftId, file: number | string): string {
   return `third-${addressOf(third).name}/${file}`
 }
@@ -41,7 +41,12 @@ export function signVote(
   return { ...record, bytes: signRecord(signer, { network, key }, { at, content }) }
 }
 
-/** @throws {SporesRecordError} `ERR_SPORES_RECORD`: none of the two has written this there */
+/**
+ * Verifies and decodes a record.
+ *
+ * @throws {SporesRecordError} `ERR_SPORES_RECORD` if neither machine of the pair wrote it at this
+ * path
+ */
 export function readVote(
   { crypto, network }: Pick<ThirdDeps, 'crypto' | 'network'>,
   pairing: Pairing,

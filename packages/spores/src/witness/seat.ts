@@ -1,4 +1,7 @@
-/** One third voter at one member: the shell between the rules and the place. */
+/**
+ * One member's runtime for one witness voter. It connects the pure voting rules to the witness's
+ * I/O.
+ */
 import type { Clock, Logger, Random } from '@mycelium/interface'
 import type { LogStorage, RaftStatus } from '@mycelium/raft'
 import { durableEnd } from '@mycelium/raft/core'
@@ -21,22 +24,22 @@ export interface SeatDeps extends ThirdDeps {
   readonly random: Random
   readonly logger: Logger
   readonly marks: Marks
-  /** What is durable of the member's log. */
+  /** The durable part of the member's log. */
   readonly storage: LogStorage
-  /** It holds the vote from now on. */
+  /** Called when this member has taken the vote. */
   taken(): void
-  /** A visit of the place has ended: `tick` must follow. */
+  /** Called when an access to the witness has finished. The caller must then call `tick`. */
   visited(): void
 }
 
 const NAME_BYTES = 12
 
-/** For a third voter, or a life. */
+/** Returns a random name for a witness voter or a run. */
 export function randomName(random: Random): string {
   return Buffer.from(random.bytes(NAME_BYTES)).toString('hex')
 }
 
-/** Until its third is among the voters it only looks. */
+/** A member's seat at a witness voter. It does not take the vote until that is among the voters. */
 export class Seat {
   readonly pairing: Pairing
   readonly vote: LentVote
@@ -51,7 +54,10 @@ export class Seat {
   #newest: StoredRecord | undefined
   #isSettled = false
   #isSplit = false
-  /** Calls from before may have waited for a process, a connection, or the end of an outage. */
+  /**
+   * The last time of trouble. Earlier calls may have waited for a process, a connection or an
+   * outage, so their latency is ignored.
+   */
   #troubledAt = Infinity
 
   constructor(deps: SeatDeps, pairing: Pairing, init: { readonly electionMs: number }) {
@@ -68,24 +74,24 @@ export class Seat {
     this.told(marks.get(pairing.third))
   }
 
-  /** Of a new third voter, before the first tick. */
+  /** Creates the first record of a new witness voter. Call it before the first tick. */
   found(): void {
     const at = this.#unixMs
     this.#folder.found({ number: 1, holder: undefined, life: '', end: NO_ENTRY, at })
   }
 
-  /** The records stay as they are. */
+  /** Stops using the witness voter, and leaves its records as they are. */
   end(): void {
     this.#ended.abort(new Error('the third voter is of no concern here any more'))
   }
 
-  /** Both machines are to probe now. */
+  /** Asks both machines to probe now. */
   check(): void {
     this.visits.ask('probe')
     this.probes.ask(this.#unixMs)
   }
 
-  /** What the other says. */
+  /** Takes in the other machine's report. */
   noted({ newest, probes, trouble }: SeatReport): void {
     if (trouble?.why === 'split') this.#split()
     this.told(newest)
@@ -93,7 +99,7 @@ export class Seat {
     if (visit !== undefined) this.visits.ask(visit)
   }
 
-  /** A record that the other, or an earlier life, has seen at the place. */
+  /** Takes in a record that the other machine, or an earlier run, saw at the witness. */
   told(record: RecordBytes | undefined): void {
     if (record === undefined || record.number < (this.#newest?.number ?? 0)) return
     if (this.#newest && Buffer.compare(record.bytes, this.#newest.bytes) === 0) return
@@ -117,14 +123,15 @@ export class Seat {
     this.disk.tick({ stored: durable.index, due: lastIndex }, now)
     this.absence.tick(leader === self ? { match, durable: durable.index } : undefined, now)
     const { isAlone } = this.absence
-    // Who hears nobody may be cut off itself.
+    // A machine that hears nobody may itself be cut off.
     if (isAlone || this.visits.hasFailed) this.#troubledAt = now
     if (!this.#isSplit && (voters.includes(third) || votersOutgoing.includes(third))) {
       const isPlaceWell = this.visits.trouble(now) === undefined
       const index = Math.min(commit, durable.index)
       const agreed = { index, term: storage.term(index) ?? 0 }
       const log = { durable, agreed, match, matchTerm: storage.term(match) }
-      // In a copy of its own each would win; with a disk that hangs it would only block the other.
+      // With separate copies each machine would win, and with a hung disk this one would only block
+      // the other.
       const isFit = !this.probes.isApart && this.disk.ms < DISK_STUCK_MS
       const pair = { isAlone: isAlone, isFit, isPlaceWell }
       this.vote.tick({ leader, term, ...log, ...pair, unixMs: this.#unixMs }, now)
@@ -153,7 +160,7 @@ export class Seat {
     }
   }
 
-  /** What no single visit tells. */
+  /** Returns the problems that no single access reveals. */
   #ownTrouble(vote: SeatReport['vote']): Trouble | undefined {
     if (this.#isSplit) return { why: 'split' }
     if (this.probes.isApart) return { why: 'place-apart' }
@@ -218,7 +225,7 @@ export class Seat {
     return { ...read, ...found }
   }
 
-  /** It speaks for this third no more, and keeps the record that proves it. */
+  /** Handles a split brain: stops acting for this voter, and keeps the record that proves it. */
   #split(): void {
     if (this.#isSplit) return
     this.#isSplit = true

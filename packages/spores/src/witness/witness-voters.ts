@@ -1,7 +1,7 @@
 /**
- * All third voters of one keeper: those that vote, and those that a leader offers. An offer becomes
- * a voter only when the other machine has read its first record, and each the other's probe beside
- * it. That proves that both have the same place, and that both can speak for a third.
+ * All witness voters of one replica: those that vote, and those that a leader offers. An offer
+ * becomes a voter only after the other machine has read its first record, and each has read the
+ * other's probe beside it. That proves that both share the same witness and can act for it.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 import type { EntryId, Message, RaftId, RaftMember, RaftStatus, ThirdVoter } from '@mycelium/raft'
@@ -28,12 +28,12 @@ export interface ThirdVotersDeps extends Omit<SeatDeps, 'taken' | 'visited'>, No
   >
 }
 
-/** A leader's search for a new third voter. */
+/** A leader's search for a new witness voter. */
 interface Search {
   readonly partner: RaftId
   readonly term: number
   readonly since: MonotonicMs
-  /** By place. */
+  /** The offers, by witness id. */
   offers: ReadonlyMap<string, Seat>
 }
 
@@ -43,7 +43,7 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
   readonly #board: NoteBoard
   readonly #seats = new Map<RaftId, Seat>()
   readonly #ended = new AbortController()
-  /** Called after each tick. */
+  /** The callbacks to run after each tick. */
   readonly #waiting = new Set<() => void>()
   #search: Search | undefined
 
@@ -53,17 +53,17 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     this.#board = new NoteBoard(deps)
   }
 
-  /** When the member runs. */
+  /** Starts listening for notes. Call it once the Raft member is running. */
   start(): void {
     this.#board.listen((note) => this.#noted(note), this.#ended.signal)
   }
 
-  /** Before a stop: a vote that stays here would keep the other from going on. */
+  /** Releases the vote before a stop, because a held vote would block the other machine. */
   async giveBack(): Promise<void> {
     await this.#until(({ vote, absence }) => vote.hold === 'idle' || absence.isAlone, LEAVE_MS_MAX)
   }
 
-  /** With the end of the member. The other is told, and need not wait for silence. */
+  /** Stops with the member, and tells the other machine so that it need not wait for a timeout. */
   end(): void {
     if (this.#ended.signal.aborted) return
     this.#ended.abort()
@@ -85,14 +85,14 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
   heard(from: RaftId): void {
     const { clock, member } = this.#deps
     for (const { pairing, absence } of this.#seats.values()) {
-      // While voters change, a third machine may lead.
+      // During a membership change, a third machine may lead.
       if (from === pairing.other || from === member().state.leader) absence.heard(clock.now())
     }
   }
 
-  // ---- time
+  // ---- timers
 
-  /** Ten times a second. */
+  /** Advances all seats. It is called ten times a second. */
   tick(): void {
     if (this.#ended.signal.aborted) return
     const status = this.#deps.member().status()
@@ -106,7 +106,10 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     for (const look of this.#waiting) look()
   }
 
-  /** Its heartbeats would keep the other from going on. */
+  /**
+   * Hands over if the disk is stuck, because this leader's heartbeats would block the other
+   * machine.
+   */
   #handOverIfStuck(): void {
     for (const { disk, pairing } of this.#seats.values()) {
       if (disk.ms < DISK_STUCK_MS_MAX || !this.standing()?.mayDie.includes(nodeOf(pairing.self)))
@@ -115,7 +118,9 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     }
   }
 
-  /** What this member offers, or is offered: each third with the other of its pair. */
+  /**
+   * Returns the witness voters that this member offers or is offered, each with the other machine.
+   */
   #offered({ id, leader, term, membership }: RaftStatus): readonly (readonly [RaftId, RaftId])[] {
     const own = [...(this.#search?.offers.values() ?? [])].map(({ pairing }) => pairing)
     const isFound = own.some(({ third }) => membership.voters.includes(third))
@@ -173,7 +178,7 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     return ids.filter((id) => PLACE_ID.test(id)).slice(0, PLACES_MAX)
   }
 
-  /** Until it holds of all seats, or the time is over. */
+  /** Waits until `isDone` holds for all seats, or for at most `ms`. */
   async #until(isDone: (seat: Seat) => boolean, ms: number): Promise<void> {
     const { clock } = this.#deps
     const { promise, resolve } = Promise.withResolvers<void>()
@@ -188,7 +193,7 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     cancel()
   }
 
-  // ---- for the plan of members
+  // ---- for membership planning
 
   isListed(third: RaftId): boolean {
     const seat = this.#seats.get(third)
@@ -237,9 +242,9 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     return seat
   }
 
-  // ---- for people
+  // ---- for the status
 
-  /** Both machines try the place now. Resolves when the standing shows what came of it. */
+  /** Has both machines test the witness now. Resolves when `standing` reflects the result. */
   async check(): Promise<void> {
     for (const seat of this.#seats.values()) seat.check()
     this.tick()
@@ -249,7 +254,9 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     }, PLACE_CHECK_MS_MAX)
   }
 
-  /** `undefined`: there is no third voter, and none is to be expected. */
+  /**
+   * Returns the pair's fault tolerance, or `undefined` if no witness voter exists or is expected.
+   */
   standing(): PairStanding | undefined {
     const { id: self, membership } = this.#deps.member().status()
     const third = membership.voters.find(isThird)
@@ -268,7 +275,7 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     return standingOf([sideOf(one), sideOf(other)], place)
   }
 
-  /** Why two keepers have no third voter yet. */
+  /** Explains why two replicas have no witness voter yet. */
   #standingBefore(other: RaftId): PairStanding | undefined {
     const own = this.#placeIds()
     if (own.length === 0) return undefined

@@ -1,8 +1,9 @@
+/** Validates and formats keys and values on the command line. */
 import { UsageError } from '@mycelium/component'
 import { inOneLine } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 
-/** Of a key in UTF-8: what the state puts before it comes on top. */
+/** The maximum size of a user's key in UTF-8, without the prefix that the state adds. */
 export const KEY_BYTES_MAX = 1_000
 
 export const KEY_RULE = 'must be text of 1 to 1,000 bytes'
@@ -16,14 +17,17 @@ export function isPrefix(text: string): boolean {
   return text.isWellFormed() && Buffer.byteLength(text) <= KEY_BYTES_MAX
 }
 
-/** An argument that names one key, or all that begin so. @throws {UsageError} */
+/**
+ * Validates an argument that is a key or a prefix.
+ * @throws {UsageError}
+ */
 export function checkKey(text: string, init: { readonly isPrefix?: boolean } = {}): string {
   if (init.isPrefix === true && !isPrefix(text)) throw new UsageError(`the prefix ${PREFIX_RULE}`)
   if (init.isPrefix !== true && !isKey(text)) throw new UsageError(`the key ${KEY_RULE}`)
   return text
 }
 
-/** Text if it is text; otherwise what it is in base64. */
+/** Decodes a value as text, or returns it as `base64:...` if it is not UTF-8. */
 export function textOf(base64: string): string {
   const bytes = Buffer.from(base64, 'base64')
   try {
@@ -34,10 +38,10 @@ export function textOf(base64: string): string {
 }
 
 /**
- * Node puts U+FFFD where the bytes of an argument are no UTF-8, and nobody can tell what they were:
- * another key or value than was meant would be written.
+ * Rejects arguments that contain U+FFFD. Node substitutes it for invalid UTF-8, so the original
+ * bytes are lost and the wrong key or value would be written.
  *
- * @throws {UsageError} an argument or option of the command has it
+ * @throws {UsageError} if an argument or option contains it
  */
 export function checkArguments(command: Command): void {
   const given = [...command.args, ...Object.values<unknown>(command.opts())]

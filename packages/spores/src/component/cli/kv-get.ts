@@ -69,7 +69,7 @@ async function showKeys(
 
 type GetInput = CommandOptions<'kv.get'> & { readonly limit: number }
 
-/** A page of the state has 1 MiB at most: as many as it takes, all of one revision. */
+/** Reads as many pages as needed, all at one revision. A page holds at most 1 MiB. */
 async function readPages(
   input: GetInput,
   init: { readonly paths: Paths } & AbortOptions,
@@ -88,7 +88,9 @@ async function readPages(
   }
 }
 
-/** To be typed again: others choose keys, so none may say anything to a shell. */
+/**
+ * Quotes a key for pasting into a shell. Other users choose keys, so none may inject shell syntax.
+ */
 function inShell(key: string): string {
   const text = inOneLine(key)
   return /^[\w./:@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`

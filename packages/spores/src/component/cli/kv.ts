@@ -26,10 +26,10 @@ import {
 } from './key-text.ts'
 import { addGet } from './kv-get.ts'
 
-/** A value, with what is around it, must fit into a request to the admin socket. */
+/** The maximum size of a value. With its framing it must fit into one admin socket request. */
 export const VALUE_BYTES_MAX = 700_000
 
-/** What a snapshot of the state may take; in base64 it still is one string. */
+/** The maximum size of a backup file: that of a snapshot. Its Base64 still fits into one string. */
 export const BACKUP_BYTES_MAX: number = 256 * 2 ** 20
 
 interface PutOptions extends NodeOptions {
@@ -107,7 +107,7 @@ const addBackup: AddCommand = (kv, act) => {
   addNodeOptions(backup).action(
     act(async (options: NodeOptions, context) => {
       const [file = ''] = backup.args
-      // Elsewhere it is a standard stream: nobody wants a file of that name.
+      // In other commands `-` means a standard stream, so nobody means a file of that name.
       if (file === '-') throw new UsageError('a backup goes into a file: give its name')
       let revision = ''
       await writeNewFile(file, async () => {
@@ -262,7 +262,7 @@ const COMPARE = z.lazy(() =>
   ),
 )
 
-/** What `kv txn` reads: texts, for people. */
+/** The JSON format that `kv txn` reads. Values are plain text unless marked as Base64. */
 const TXN = z.lazy(() =>
   z.strictObject({
     compare: z.array(COMPARE).default([]),
@@ -278,7 +278,7 @@ async function transact(options: TxnOptions, context: CommandContext): Promise<n
   const bytes = await readBounded({ file, ...what })
   let given: unknown
   try {
-    // Fatal: what is put in place of bytes that are no text would be written in their place.
+    // Decode strictly, or replacement characters would be written in place of invalid bytes.
     given = JSON.parse(decodeText(bytes, { fatal: true }))
   } catch (cause) {
     throw new UsageError(`${name} is not JSON: ${(cause as Error).message}`, { cause })

@@ -40,7 +40,7 @@ export const addMembers: AddCommand = (program, act) => {
         const init = { paths: pathsOf(options), signal: context.signal }
         const { members: known } = await clientOf(NODE_COMMANDS)('nodes', {}, init)
         await carryOut('members.change', input, init)
-        // Not refused: it may be a node that this one has not met.
+        // An unknown id is accepted, because this node may not have met that node yet.
         const wasKnown = known.some((member) => member.node === node)
         context.result('mycelium.members.change/1', { ...input, wasKnown }, () => [
           wasKnown

@@ -1,7 +1,10 @@
 import { UsageError } from '@mycelium/component'
 import { parsePlaceUrl, type PlaceAddress } from '@mycelium/places'
 
-/** Of a place that can have a vote. @throws {UsageError} which does not repeat the text */
+/**
+ * Parses the URL of a store that can be a witness.
+ * @throws {UsageError} which does not quote the text
+ */
 export function addressOf(text: string): PlaceAddress {
   const address = asUsage(() => parsePlaceUrl(text))
   if (address.kind !== 'http') return address
@@ -10,7 +13,7 @@ export function addressOf(text: string): PlaceAddress {
   )
 }
 
-/** What the library takes for a wrong argument, a person has typed. */
+/** Turns the library's `RangeError` into a `UsageError`, because a user typed the argument. */
 export function asUsage<T>(use: () => T): T {
   try {
     return use()

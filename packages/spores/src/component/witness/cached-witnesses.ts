@@ -8,13 +8,13 @@ import type { StoredPlace } from './store.ts'
 type Deps = NodeContext & { readonly network: NetworkId }
 
 /**
- * The places of the network, opened, and their records on this node's own disk: a machine that
- * starts alone needs its place before it can read the state. One call at a time.
+ * The network's opened witnesses, with their records cached on this node's disk. A machine that
+ * starts alone needs its witness before it can read the state. Calls must not overlap.
  */
 export class KeptPlaces implements AsyncDisposable {
-  /** The preferred one first. */
+  /** All configured witnesses, the preferred one first. */
   all: readonly KnownPlace[] = []
-  /** Those that this node can use, with removed ones that still vote. */
+  /** The witnesses that this node can use, including removed ones that still vote. */
   usable: readonly NamedPlace[] = []
   readonly #deps: Deps
   readonly #file: string
@@ -26,7 +26,7 @@ export class KeptPlaces implements AsyncDisposable {
     this.#file = join(deps.paths.dataFolder, 'places.json')
   }
 
-  /** Never rejects: what cannot be read comes from the state again. */
+  /** Loads the cache. Never rejects, because an unreadable cache is refilled from the state. */
   async open(): Promise<void> {
     try {
       const bytes = await readStateFile(this.#file)
@@ -44,9 +44,10 @@ export class KeptPlaces implements AsyncDisposable {
   }
 
   /**
-   * A place is used only when the next start will know it. Rejects as the disk does.
+   * Updates the cache. It is written to disk before a witness is used, so that the next start knows
+   * that witness. Rejects with the disk's error.
    *
-   * @param voting - ids of those that stay though they are not listed
+   * @param voting - the ids of witnesses to keep even if they are not listed
    */
   async keep(listed: readonly StoredPlace[], voting: readonly string[]): Promise<void> {
     const removed = this.#opened
@@ -79,7 +80,7 @@ export class KeptPlaces implements AsyncDisposable {
     this.#opened = all
     this.all = all.filter(({ isRemoved }) => !isRemoved)
     this.usable = all.flatMap(({ id, place, isRemoved = false, servers: [servedBy, other] }) => {
-      // Nodes that both serve it share a computer: it dies with neither of them.
+      // If both nodes serve it, they share a computer, and it survives the failure of either node.
       return place ? { id, place, isRemoved, ...(servedBy && !other && { servedBy }) } : []
     })
     for (const { place } of before) {

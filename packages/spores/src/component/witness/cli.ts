@@ -48,6 +48,7 @@ export const addPlace: AddCommand = (program, act) => {
   )
 }
 
+/** Describes the consequence if a witness is served by one of the two machines. */
 export function servedWords({ servedBy: [one, other] }: ShownPlace): readonly string[] {
   if (one === undefined) return []
   return other === undefined

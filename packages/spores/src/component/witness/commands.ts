@@ -7,15 +7,17 @@ export const shownPlace = z.lazy(() =>
     id: z.string(),
     url: z.string(),
     hasLogin: z.boolean(),
-    /** Nodes on whose machine it lies, and with which it dies. */
+    /** The nodes whose machine serves the witness, so that it fails with them. */
     servedBy: z.array(nodeId),
-    /** It has the third vote, as far as this node knows: only keepers do. */
+    /** True if this witness is the third voter. Only replicas know that. */
     hasVote: z.boolean(),
   }),
 )
 export type ShownPlace = z.output<typeof shownPlace>
 
-/** What a node can be asked about places. Handlers check the texts: a complaint would show them. */
+/**
+ * The witness commands. Handlers validate the strings, because a schema error could reveal them.
+ */
 export const PLACE_COMMANDS = {
   'place.add': {
     summary: 'Test and add a witness, or update its credentials',
@@ -27,7 +29,7 @@ export const PLACE_COMMANDS = {
     input: z.lazy(() =>
       z.object({
         url: z.string(),
-        /** For S3: the id of an access key, and its secret. */
+        /** For S3, these are the access key id and its secret. */
         user: z.string().optional(),
         password: z.string().optional(),
       }),
@@ -59,4 +61,5 @@ export const PLACE_COMMANDS = {
   },
 } as const satisfies CommandSpecs
 
+/** The client for {@link PLACE_COMMANDS}. */
 export const carryOut: Client<typeof PLACE_COMMANDS> = clientOf(PLACE_COMMANDS)

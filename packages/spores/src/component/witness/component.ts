@@ -3,11 +3,14 @@ import * as z from 'zod'
 import { addPlace, servedWords } from './cli.ts'
 import { PLACE_COMMANDS, shownPlace, type ShownPlace } from './commands.ts'
 
-/** Folders and buckets that have the third vote of two machines, in a node. */
+/**
+ * The component that manages witnesses: directories and buckets that are the third voter of two
+ * machines.
+ */
 export const placesComponent: Component = defineComponent({
   name: 'places',
   needs: ['state'],
-  // Another node may ask it to race before there is any record.
+  // Another node may ask this one to test a witness before any record exists.
   starts: 'always',
   commands: PLACE_COMMANDS,
   cli: addPlace,

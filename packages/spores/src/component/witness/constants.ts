@@ -1,18 +1,26 @@
-/** In the shared state, where authorities write; the id of a place follows. */
+/** The prefix of witness records, which only authorities write. The witness id follows. */
 export const PLACES_PREFIX = 'config/places/'
-/** As many as the third voter looks at. */
+/** The maximum number of witnesses. It equals the number that the replica considers. */
 export const PLACES_MAX = 16
-/** Keepers for which a log-in is sealed, voters first: a place matters only while there are two. */
+/**
+ * The maximum number of replicas that get a witness's sealed credentials, voters first. A witness
+ * matters only while there are two.
+ */
 export const LOGIN_HOLDERS_MAX = 16
-/** User and password together: sealed for all holders, they fit one record. */
+/**
+ * The maximum size of user and password together, so that all sealed copies fit into one record.
+ */
 export const LOGIN_BYTES_MAX = 2_048
-/** Between two looks whether a keeper has come that lacks a log-in. They cost no message. */
+/** The interval between checks for a new replica that lacks credentials. They send no message. */
 export const TEND_MS = 1_000
-/** After a look that failed. */
+/** The delay after a failed check. */
 export const TEND_AGAIN_MS = 10_000
-/** One call of a race: SeaweedFS lets the last writer of a name wait for 10 s and more. */
+/**
+ * The timeout of one call in a race. SeaweedFS can keep the last writer of a name waiting over 10
+ * s.
+ */
 export const RACE_CALL_MS = 30_000
-/** A whole race; a minute at SeaweedFS. */
+/** The timeout of a whole race, which takes a minute on SeaweedFS. */
 export const RACE_MS_MAX = 300_000
-/** Places that one node tries at a time. */
+/** The maximum number of witnesses that one node tests at a time. */
 export const RACES_MAX = 4

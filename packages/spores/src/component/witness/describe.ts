@@ -1,7 +1,7 @@
 import type { ShownPlace } from './commands.ts'
 import type { PlacesContext } from './context.ts'
 
-/** From this node's own copy, so it answers without a majority too. */
+/** Lists the witnesses from this node's cache, so it also works without a quorum. */
 export function showPlaces({ keptPlaces, primary }: PlacesContext): ShownPlace[] {
   return keptPlaces.all.map(({ id, record, servers }) => ({
     id,

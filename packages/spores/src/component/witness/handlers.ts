@@ -1,4 +1,4 @@
-/** What is written about places into the shared state. */
+/** Adds, removes and updates witness records in the shared state. */
 import { ConflictError, type InputOf, UsageError } from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import { type AbortOptions, KeyValueDeniedError, type NodeId } from '@mycelium/interface'
@@ -15,6 +15,7 @@ import { idOf, openLogin, type PlaceRecord, putOf, sealLogin } from './store.ts'
 
 type AddInput = InputOf<(typeof PLACE_COMMANDS)['place.add']>
 
+/** Tests a witness from up to two replicas, then writes its record. */
 export async function addPlace(
   context: PlacesContext & { readonly races: Races },
   input: AddInput,
@@ -31,7 +32,7 @@ export async function addPlace(
   const logins = login && sealLogin(login, url, keepers.slice(0, LOGIN_HOLDERS_MAX))
   const known = context.keptPlaces.all.find((one) => one.id === id)?.record
   const { why, node } = context.primary.status().pair?.limit ?? {}
-  // A survivor must be able to renew its log-in.
+  // A surviving machine must be able to update the credentials alone.
   const racers = known && why === 'alone' && node ? [node] : keepers.slice(0, 2)
   const { namesCount, serves } = await context.races.run({ url, logins }, racers, options)
   const success = [
@@ -54,7 +55,10 @@ export async function removePlace(
   return place
 }
 
-/** For keepers that came after a place: they get its log-in, and say whether they serve it. */
+/**
+ * Updates witness records for replicas that joined later: it seals the credentials for them, and
+ * records whether this node serves the witness.
+ */
 export async function completePlaces(context: PlacesContext, options: AbortOptions): Promise<void> {
   if (!isAuthority(context)) return
   for (const known of context.keptPlaces.all) {
@@ -87,7 +91,7 @@ async function newServes(
 ): Promise<Partial<Pick<PlaceRecord, 'serves'>>> {
   const { node } = context.membership
   const { pair, view } = context.primary.status()
-  // Only when it has found the records: the folder of a NAS that is not mounted is a local one.
+  // Check only once the records were found there, since an unmounted NAS directory looks local.
   const isInUse = pair?.place === id && (pair.limit?.why ?? 'served') === 'served'
   if (node in record.serves || place === undefined || !isInUse) return {}
   const kept = servesOf(record, keepersIn(context, view))
@@ -102,7 +106,7 @@ function servesOf(
   return Object.fromEntries(all.filter(([node]) => keepers.includes(node as NodeId)))
 }
 
-/** Those that are heard first, and of them the voters. */
+/** Returns the replicas that are not revoked: reachable ones first, and voters before learners. */
 function keepersIn({ membership }: PlacesContext, view: PrimaryStatus['view']): NodeId[] {
   const nodes = (view?.members ?? [])
     .map(({ node, role, isActive }) => {
@@ -123,7 +127,7 @@ async function loginOf({ url, user, password }: AddInput): Promise<PlaceLogin | 
   if (Buffer.byteLength(login.user + login.password) > LOGIN_BYTES_MAX) {
     throw new UsageError(`the log-in is longer than ${LOGIN_BYTES_MAX} bytes`)
   }
-  // Opening checks it, and touches nothing.
+  // Opening validates the credentials without contacting the witness.
   await asUsage(() => openPlace(url, { login }))[Symbol.asyncDispose]()
   return login
 }

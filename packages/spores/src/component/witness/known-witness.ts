@@ -4,17 +4,18 @@ import type { NodeId } from '@mycelium/interface'
 import { type OpenedPlace, openPlace } from '@mycelium/places'
 import { openLogin, type PlaceRecord, readPlace, serversOf, type StoredPlace } from './store.ts'
 
+/** A witness with its decoded record. */
 export interface KnownPlace extends StoredPlace {
   readonly record: PlaceRecord
   readonly servers: readonly NodeId[]
-  /** Absent: its log-in is not sealed for this node. */
+  /** The opened store. Undefined if its credentials are not sealed for this node. */
   readonly place: OpenedPlace | undefined
 }
 
 /**
- * Reads a record, and opens its place unless that of `before` still serves.
+ * Decodes a record and opens its witness, reusing the one of `before` if it is still valid.
  *
- * @throws it cannot be read, or names a kind of place that this version does not have
+ * @throws if the record is unreadable, or names a kind of store that this version lacks
  */
 export function knownWitness(
   deps: Pick<NodeContext, 'seed' | 'membership'> & { readonly network: NetworkId },

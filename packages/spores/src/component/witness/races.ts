@@ -1,4 +1,7 @@
-/** The race of `place add`: one node leads it, and each racer touches the place by itself. */
+/**
+ * The test of `witness add`: nodes race to create the same files, and each file must have one
+ * winner. One node coordinates, and each racer accesses the witness itself.
+ */
 import { randomUUID } from 'node:crypto'
 import { codeOf, type NodeContext, NotReadyError } from '@mycelium/component'
 import type { AbortOptions, MessageTransport, NodeId, Place } from '@mycelium/interface'
@@ -7,7 +10,7 @@ import * as z from 'zod'
 import { RACE_CALL_MS, RACE_MS_MAX, RACES_MAX } from './constants.ts'
 import { openLogin, type PlaceRecord } from './store.ts'
 
-/** No other file can be read or removed this way. */
+/** The pattern keeps a peer from reading or removing any other file. */
 const path = z.string().regex(/^race-[0-9a-f]+(?:\/\d)?$/)
 const call = z.discriminatedUnion('type', [
   z.object({ type: z.literal('open'), url: z.string(), sealed: z.string().optional() }),
@@ -20,7 +23,7 @@ const answer = z.object({
   isSo: z.boolean().optional(),
   data: z.string().optional(),
   error: z.string().optional(),
-  /** Of `open`. A racer of an older version only takes names at the top of the place. */
+  /** Returned by `open`. A racer of an older version accepts only top-level names. */
   hasSubfolders: z.boolean().optional(),
 })
 type Call = z.output<typeof call>
@@ -38,6 +41,7 @@ const base64Of = (bytes: Uint8Array): string => Buffer.from(bytes).toString('bas
 
 type Deps = Pick<NodeContext, 'clock' | 'seed' | 'membership'>
 
+/** Coordinates races, and takes part in those of other nodes. */
 export class Races implements AsyncDisposable {
   readonly #deps: Deps
   readonly #transport: MessageTransport
@@ -48,7 +52,10 @@ export class Races implements AsyncDisposable {
     this.#transport = transport
   }
 
-  /** Rejects `ERR_PLACE_UNFIT`, or `ERR_NODE_NOT_READY` with the racer that cannot use it. */
+  /**
+   * Runs a race. Rejects with `ERR_PLACE_UNFIT`, or with `ERR_NODE_NOT_READY` naming a racer that
+   * cannot use the witness.
+   */
   async run(
     { url, logins }: Pick<PlaceRecord, 'url' | 'logins'>,
     racers: readonly NodeId[],
@@ -68,7 +75,7 @@ export class Races implements AsyncDisposable {
       for (const node of racers) serves[node] = (await ask(node, { type: 'serves' })).isSo === true
       return { namesCount, serves }
     } finally {
-      // Who does not hear it closes the place when the time of a race is over.
+      // A racer that misses this closes the witness when the race times out.
       await Promise.allSettled(racers.map((node) => ask(node, { type: 'close' })))
     }
   }

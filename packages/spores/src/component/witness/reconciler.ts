@@ -5,7 +5,7 @@ import { Mirror } from '../../mirror.ts'
 import { PLACES_MAX, PLACES_PREFIX, TEND_AGAIN_MS, TEND_MS } from './constants.ts'
 import type { PlacesContext } from './context.ts'
 
-/** Keeps this node's copy of the places as the state has them, and their records complete. */
+/** Keeps this node's witness cache in sync with the shared state, and completes witness records. */
 export class WitnessReconciler implements AsyncDisposable {
   readonly #context: PlacesContext
   readonly #serial = new Serial()
@@ -24,7 +24,7 @@ export class WitnessReconciler implements AsyncDisposable {
       signal: this.#stopped.signal,
       intervalMs: () => (this.#isIdle ? Infinity : TEND_MS),
       retryMs: TEND_AGAIN_MS,
-      firstDelayMs: TEND_MS, // without a majority the mirror tells nothing
+      firstDelayMs: TEND_MS, // without a quorum the mirror reports nothing
       failureLevel: 'debug',
     })
     const changed = (): void => {
@@ -32,11 +32,12 @@ export class WitnessReconciler implements AsyncDisposable {
       loop.wake()
     }
     this.#mirror = new Mirror(this.#context, { prefix: PLACES_PREFIX, changed })
-    void this.#mirror.whole.then(changed) // the last one may have gone while this node was off
+    // the last witness may have been removed while this node was off
+    void this.#mirror.whole.then(changed)
     void loop.run(() => this.#serial.run(() => this.#look()))
   }
 
-  /** Resolves when the copy has all that was written before. */
+  /** Resolves when the cache includes all earlier writes. */
   refresh(): Promise<void> {
     return this.#serial.run(() => this.#read({ signal: this.#stopped.signal }))
   }
@@ -52,7 +53,7 @@ export class WitnessReconciler implements AsyncDisposable {
     const options = { signal: this.#stopped.signal }
     try {
       if (keptPlaces.usable.length === 0 && primary.status().votingPlaces !== undefined) {
-        // The copy is lost, and there may be no majority without it.
+        // The cache is lost, and without it there may be no quorum for a linearizable read.
         await this.#read({ ...options, consistency: 'stale' })
       }
       this.#isStale ||= keptPlaces.hasRemoved

@@ -6,10 +6,14 @@ import { showPlaces } from './describe.ts'
 import { WitnessReconciler } from './reconciler.ts'
 import type { Races } from './races.ts'
 
-/** A URL and a sealed log-in; all writers of several races. */
+/**
+ * A message holds a URL and sealed credentials. The handlers cover all writers of several races.
+ */
 const TRANSPORT = { messageBytesMax: 16_384, handlersMax: 128 }
 
-/** A node without places loads nothing of what touches them. */
+/**
+ * Creates the witness component. A node without witnesses never loads the code that accesses them.
+ */
 export function createPlaces(context: PlacesContext): RunningComponent<typeof PLACE_COMMANDS> {
   const follower = new WitnessReconciler(context)
   const transport = context.transport('places', TRANSPORT)

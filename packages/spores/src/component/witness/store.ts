@@ -1,4 +1,4 @@
-/** A place in the shared state: JSON in a record that an authority has signed. */
+/** A witness's record in the shared state: JSON, signed by an authority. */
 import { createHash } from 'node:crypto'
 import { type NodeContext, nodeId } from '@mycelium/component'
 import { createCrypto, type NetworkId } from '@mycelium/identity'
@@ -10,40 +10,46 @@ import { jsonCodec, openRecord } from '../record-store.ts'
 import { openKeyCopy, shareKey } from '../shared-key.ts'
 import { PLACES_PREFIX } from './constants.ts'
 
-/** Loose: who seals it anew keeps what a later version has added. */
+/** The schema is loose, so that rewriting a record keeps the fields of later versions. */
 const placeRecord = z.looseObject({
   url: z.string(),
-  /** Whether it lies on the machine of a node, for those that have looked. */
+  /** For each node that has checked, whether its machine serves the witness. */
   serves: z.record(nodeId, z.boolean()),
-  /** The log-in, sealed for each, in base64. Absent: it needs none. */
+  /** The credentials, sealed for each node, in Base64. Absent if the witness needs none. */
   logins: z.record(nodeId, z.string()).optional(),
 })
 export type PlaceRecord = z.output<typeof placeRecord>
 
 const codec = jsonCodec(placeRecord)
 
-/** A record as it stands in the state: `value` in base64. */
+/** A witness's record as the state stores it, with `value` in Base64. */
 export interface StoredPlace {
   readonly id: string
   readonly value: string
-  /** It stands there no more. */
+  /** Set if the record has been deleted from the state. */
   readonly isRemoved?: true
 }
 
+/** Derives a witness's id from its URL. */
 export function idOf(url: string): string {
   return createHash('sha256').update(url).digest('hex').slice(0, 16)
 }
 
+/** Returns the nodes whose machine serves the witness. */
 export function serversOf({ serves }: PlaceRecord): NodeId[] {
   return Object.keys(serves).filter((node) => serves[node]) as NodeId[]
 }
 
-/** @throws it is none, or of another network */
+/**
+ * Verifies and decodes a witness's record.
+ * @throws if it is invalid or from another network
+ */
 export function readPlace(network: NetworkId, { id, value }: StoredPlace): PlaceRecord {
   const stored = { key: PLACES_PREFIX + id, value: Buffer.from(value, 'base64') }
   return openRecord(codec, { crypto: createCrypto(), network }, stored).value
 }
 
+/** Returns the mutation that writes a witness's signed record. */
 export function putOf(
   { signer, clock, network }: Pick<NodeContext, 'signer' | 'clock'> & { network: NetworkId },
   record: PlaceRecord,
@@ -52,7 +58,10 @@ export function putOf(
   return putRecord({ clock, signer }, { network, key }, codec.encode(record))
 }
 
-/** Bound to the URL: copied into another record, it is not sent to another server. */
+/**
+ * Seals credentials for these nodes. They are bound to the URL, so copying them into another record
+ * cannot send them to another server.
+ */
 export function sealLogin(
   { user, password }: PlaceLogin,
   url: string,
@@ -62,6 +71,7 @@ export function sealLogin(
   return shareKey(secret, { purpose: purposeOf(url), copies: {} }, nodes)
 }
 
+/** Opens this node's sealed credentials, if there are any. */
 export function openLogin(
   { url, sealed }: { readonly url: string; readonly sealed?: string | undefined },
   seed: Uint8Array,

@@ -1,4 +1,4 @@
-/** Changes of key spaces as bytes: see `wire.ts`. */
+/** The encoding of changes to key spaces. See `wire.ts`. */
 import { type ByteReader, ByteWriter, type TextBounds, WireError } from '@mycelium/raft/core'
 import {
   SPACE_CHANGE_BYTES_MAX,
@@ -9,7 +9,7 @@ import {
 import type { SpaceChange, SpaceCompare, SpaceRange, SpaceStep, SpaceTransaction } from './model.ts'
 
 export const SPACE_NAME_BOUNDS: TextBounds = { min: 1, max: 64 }
-/** The length of the whole is what bounds a key. */
+/** A key is limited only by the size of the whole change. */
 export const SPACE_KEY_BOUNDS: TextBounds = { max: Number.MAX_SAFE_INTEGER }
 
 const CHANGES = ['transact', 'grant', 'revoke', 'expire', 'compact'] as const
@@ -19,7 +19,7 @@ const RELATIONS = ['equal', 'greater', 'less', 'unequal'] as const
 
 export interface AddressedChange {
   readonly space: string
-  /** By it the node that asked knows its change when it applies it. */
+  /** An id by which the requesting node recognizes its change when it applies it. */
   readonly ticket: number
   readonly change: SpaceChange
 }
@@ -33,10 +33,10 @@ export function readSigned(reader: ByteReader): bigint {
 }
 
 /**
- * Of any length. An operation holds one or more, one after the other.
+ * Encodes a change without checking its total size. An operation holds one or more, concatenated.
  *
- * @param writer - is cleared; the result is a view of it
- * @throws {RangeError} something else is out of its bounds
+ * @param writer - is cleared first; the result is a view of it
+ * @throws {RangeError} if a field is out of bounds
  */
 export function encodeSpaceChange(
   { space, ticket, change }: AddressedChange,
@@ -60,7 +60,7 @@ export function encodeSpaceChange(
   return writer.view
 }
 
-/** Values are views. */
+/** Decodes concatenated changes, whose values are views of the input. */
 export function readSpaceChanges(reader: ByteReader, bytes: number): AddressedChange[] {
   const changes: AddressedChange[] = []
   while (reader.at < bytes) {

@@ -1,4 +1,4 @@
-/** Key spaces in a snapshot. */
+/** The encoding of key spaces in a snapshot. */
 import { type ByteReader, type ByteWriter, WireError } from '@mycelium/raft/core'
 import {
   LEASES_MAX,
@@ -12,7 +12,7 @@ import { readSigned, SPACE_KEY_BOUNDS, SPACE_NAME_BOUNDS, writeSigned } from './
 import { deletionOf, type NewItem, type SpaceImage } from './space.ts'
 import type { SpacesImage } from './spaces.ts'
 
-/** `take` gives what was written, if it is enough for a part, and then has another `writer`. */
+/** A chunked output. `take` yields the buffer if it fills a chunk, and then replaces `writer`. */
 interface Parts {
   readonly writer: ByteWriter
   take(): Generator<Uint8Array, void, void>

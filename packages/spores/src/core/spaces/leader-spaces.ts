@@ -1,6 +1,7 @@
 /**
- * Key spaces at the leader: it opens them, keeps older versions out from then on, and counts down
- * their leases. An older version would skip their entries, and cannot read a snapshot with them.
+ * Key spaces at the leader. It enables them, keeps older versions out of the group from then on,
+ * and times their leases. An older version would skip their entries and could not read the
+ * snapshot.
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import { ABLE_FRESH_MS, REASON_BYTES_MAX, UNABLE_FRESH_MS } from '../../constants.ts'
@@ -12,11 +13,11 @@ import type { Spaces } from './spaces.ts'
 export type SpacesRequest = Extract<PrimaryRequest, { type: 'spaces' | 'space-lease' }>
 
 export interface LeaderSpacesPorts {
-  /** Absent: they are not open. */
+  /** Returns the key spaces, or undefined if they are not enabled. */
   spaces(): Spaces | undefined
-  /** Other nodes that keep the state, or offer to. */
+  /** Returns the other nodes that are replicas or candidates. */
   keepers(now: MonotonicMs): readonly NodeId[]
-  /** Asks a node whether its version knows key spaces. No answer: false. */
+  /** Asks a node whether its version supports key spaces. No response counts as false. */
   probe(node: NodeId, settle: (isAble: boolean) => void): void
   propose(command: Command, settle: (kind: 'applied' | 'dropped' | 'unknown') => void): void
   confirm(settle: (isConfirmed: boolean) => void): void
@@ -28,7 +29,7 @@ const NOT_LEADER: PrimaryAnswer = { type: 'failed', why: { code: 'not-leader' } 
 export class LeaderSpaces {
   readonly #ports: LeaderSpacesPorts
   readonly #probes = new Map<NodeId, { isAble?: boolean; readonly at: MonotonicMs }>()
-  /** While it is in charge. */
+  /** The lease timers, which exist while this replica is in charge. */
   #clocks: TtlClocks | undefined
   #countedSerial = 0n
   #isOpening = false
@@ -50,12 +51,12 @@ export class LeaderSpaces {
     this.#isOpening = false
   }
 
-  /** May it begin to keep the state? */
+  /** Returns whether a node may become a replica. */
   admits(node: NodeId, now: MonotonicMs): boolean {
     return (!this.#isOpening && this.#ports.spaces() === undefined) || this.#isAble(node, now)
   }
 
-  /** False also while it is being asked. */
+  /** Returns whether a node supports key spaces. It is false while the probe is pending. */
   #isAble(node: NodeId, now: MonotonicMs): boolean {
     for (const [one, { isAble, at }] of this.#probes) {
       const freshMs = isAble === false ? UNABLE_FRESH_MS : ABLE_FRESH_MS

@@ -1,29 +1,36 @@
 /**
- * Key spaces: stores beside that of `KeyValueState`, each with revisions, history and leases of its
- * own, and with the data model of etcd. Types only. No message reads one: only keepers can.
+ * Key spaces are additional stores beside that of `KeyValueState`. Each has its own revisions,
+ * history and leases, and etcd's data model. No request reads one, so only replicas can. Types
+ * only.
  */
 
-/** `key` alone; or with `end` all from `key` up to before it, and with an `end` of '' all after. */
+/**
+ * The single `key`, or the keys from `key` up to but excluding `end`. An `end` of '' means no upper
+ * bound.
+ */
 export interface SpaceRange {
   readonly key: string
   readonly end?: string | undefined
 }
 
-/** What a revision has made of a key. */
+/** A key's state after one revision. */
 export interface SpaceItem {
   readonly key: string
   readonly value: Uint8Array
   readonly createRevision: number
   readonly modRevision: number
-  /** Puts since it was created; 0: it was deleted. */
+  /** The number of puts since the key was created, or 0 if it was deleted. */
   readonly version: number
-  /** Signed, 64 bits; 0n: none. */
+  /** The lease id, a signed 64-bit number. 0n means none. */
   readonly lease: bigint
-  /** What it replaced, until that is compacted. */
+  /** The item that this one replaced, until it is compacted. */
   readonly previous: SpaceItem | undefined
 }
 
-/** Holds if it does for each key of the range. Where none is, numbers are 0 and no value holds. */
+/**
+ * A comparison, which must hold for every key in the range. In an empty range, numbers count as 0
+ * and value comparisons fail.
+ */
 export type SpaceCompare = {
   readonly range: SpaceRange
   readonly is: 'equal' | 'greater' | 'less' | 'unequal'
@@ -32,7 +39,9 @@ export type SpaceCompare = {
   | { readonly of: 'value'; readonly to: Uint8Array }
 )
 
-/** All compares, nested ones too, see what stood before it. Steps see the steps before them. */
+/**
+ * A transaction. All comparisons, even nested ones, see the prior state. Steps see earlier steps.
+ */
 export interface SpaceTransaction {
   readonly type: 'transact'
   readonly compare: readonly SpaceCompare[]
@@ -44,12 +53,12 @@ export type SpaceStep =
   | {
       readonly type: 'get'
       readonly range: SpaceRange
-      /** 0: the newest. */
+      /** The revision to read, or 0 for the newest. */
       readonly revision: number
-      /** Absent: all. */
+      /** The maximum number of items. If absent, all are read. */
       readonly limit?: number | undefined
     }
-  /** What is absent stays as it is; the key must be there then. */
+  /** An undefined value or lease is left unchanged, and the key must then exist. */
   | {
       readonly type: 'put'
       readonly key: string
@@ -63,25 +72,25 @@ export type SpaceChange =
   | SpaceTransaction
   | { readonly type: 'grant'; readonly lease: bigint; readonly ttlSeconds: number }
   | { readonly type: 'revoke'; readonly lease: bigint }
-  /** Of the leader: ends the lease only if its id was not granted anew. */
+  /** Proposed by the leader. It ends the lease only if its id has not been granted again. */
   | { readonly type: 'expire'; readonly lease: bigint; readonly serial: bigint }
-  /** Forgets what stood before this revision. */
+  /** Discards the history before this revision. */
   | { readonly type: 'compact'; readonly revision: number }
 
 export interface StepResult {
-  /** Of the space after this step. */
+  /** The space's revision after this step. */
   readonly revision: number
-  /** That a get has read, or a put or a delete has replaced. */
+  /** The items that a get read, or that a put or delete replaced. */
   readonly items: readonly SpaceItem[]
-  /** The same without a limit. */
+  /** The number of such items, ignoring the limit. */
   readonly count: number
-  /** False: a transaction has taken its `failure`. */
+  /** False if a transaction took its `failure` branch. */
   readonly succeeded: boolean
-  /** Of the steps of a transaction. */
+  /** The results of a transaction's steps. */
   readonly steps: readonly StepResult[]
 }
 
-/** Why nothing was done. */
+/** Why a change had no effect. */
 export type SpaceRefusal =
   | 'compacted'
   | 'future-revision'
@@ -93,31 +102,31 @@ export type SpaceRefusal =
 
 export type SpaceOutcome = StepResult | SpaceRefusal
 
-/** One space as a keeper has applied it. It changes between turns of the event loop. */
+/** One space as this replica has applied it. It changes between turns of the event loop. */
 export interface SpaceView {
-  /** 1: nothing has changed yet. */
+  /** The newest revision, which is 1 if nothing has changed yet. */
   readonly revision: number
-  /** What stood before it is forgotten; 0: nothing is. */
+  /** The history before this revision is discarded. 0 if nothing has been compacted. */
   readonly compactRevision: number
-  /** Of items and history, as the limits count them. */
+  /** The size of items and history, as the limits count it. */
   readonly bytes: number
-  /** In the order of its steps; none of a revision that is compacted, or not yet. */
+  /** Returns a revision's changes in step order, or none if it is compacted or in the future. */
   changesOf(revision: number): readonly SpaceItem[]
   readonly leases: ReadonlyMap<bigint, SpaceLease>
 }
 
 export interface SpaceLease {
-  /** Of all spaces, and never given twice. */
+  /** A number that is unique across all spaces and never reused. */
   readonly serial: bigint
   readonly ttlSeconds: number
   readonly keys: ReadonlySet<string>
 }
 
-/** Is told while an entry of the log is applied: must not throw, and not change the state. */
+/** Callbacks that run while a log entry is applied. They must not throw or change the state. */
 export interface SpacesObserver {
-  /** Does anybody here wait for this change? If not, its gets are left out. */
+  /** Returns whether a local caller waits for this change. If not, its gets are skipped. */
   isAwaited(ticket: number): boolean
   applied(space: string, ticket: number, outcome: SpaceOutcome): void
-  /** What stood before this revision is about to be forgotten. */
+  /** Called just before the history before this revision is discarded. */
   forgets(space: string, revision: number): void
 }

@@ -1,4 +1,4 @@
-/** The keys of one space with their past, and its leases. */
+/** One key space: its keys, their history, and its leases. */
 import { ITEM_OVERHEAD_BYTES } from '../../constants.ts'
 import { Fifo } from '../fifo.ts'
 import { compareKeys, keyBytesOf } from '../key-order.ts'
@@ -7,13 +7,13 @@ import type { SpaceItem, SpaceLease, SpaceRange, SpaceView } from './model.ts'
 
 export type NewItem = Omit<SpaceItem, 'previous'>
 
-/** The whole of it at one moment, as references. */
+/** A point-in-time image of a space, made of references. */
 export interface SpaceImage {
   readonly compactRevision: number
   readonly leases: readonly (Omit<SpaceLease, 'keys'> & { readonly id: bigint })[]
-  /** What stood at `compactRevision` and is older, in order of keys. */
+  /** The items at `compactRevision` that are older than it, in key order. */
   readonly base: readonly NewItem[]
-  /** Changes of `compactRevision`, or of 1, and of every later revision. */
+  /** The changes of `compactRevision` (or of revision 1) and of every later revision. */
   readonly revisions: readonly (readonly NewItem[])[]
 }
 
@@ -28,7 +28,7 @@ export function isInSpaceRange({ key: start, end }: SpaceRange, key: string): bo
   return compareKeys(start, key) <= 0 && (end === '' || compareKeys(key, end) < 0)
 }
 
-/** What the limits count. */
+/** Returns what the limits charge for an item. */
 export function bytesOf({ key, value }: Pick<SpaceItem, 'key' | 'value'>): number {
   return keyBytesOf(key) + value.length + ITEM_OVERHEAD_BYTES
 }
@@ -40,7 +40,7 @@ export function deletionOf(key: string, modRevision: number): NewItem {
 export class Space implements SpaceView {
   readonly leases: Map<bigint, SpaceLease & { readonly keys: Set<string> }> = new Map()
   readonly #slots = new OrderedMap<{ newest: Entry }>()
-  /** What each revision changed, from that of compaction on. */
+  /** The changes of each revision, starting at the compaction revision. */
   #log = new Fifo<Entry[]>()
   #revision = 1
   #compactRevision = 0
@@ -59,7 +59,7 @@ export class Space implements SpaceView {
     return this.#compactRevision
   }
 
-  /** Of what stands now. */
+  /** The size of the current items. */
   get itemBytes(): number {
     return this.#itemBytes
   }
@@ -72,7 +72,7 @@ export class Space implements SpaceView {
     return standing(this.#slots.get(key)?.newest)
   }
 
-  /** In order. Not to be read on after a change. */
+  /** Yields a range's items in order. A change invalidates the iterator. */
   *items({ key, end }: SpaceRange, revision: number = this.#revision): Generator<SpaceItem, void> {
     if (end === undefined) {
       const item = itemAt(this.#slots.get(key)?.newest, revision)
@@ -94,7 +94,7 @@ export class Space implements SpaceView {
     return this.#log.at(revision - Math.max(1, this.#compactRevision)) ?? []
   }
 
-  /** @param item - of the newest revision, or the first of the next */
+  /** @param item - belongs to the newest revision, or is the first of the next */
   append(item: NewItem): void {
     const entry = this.#set(item)
     this.#historyBytes += historyBytesOf(entry)
@@ -137,7 +137,7 @@ export class Space implements SpaceView {
     }
   }
 
-  /** Goes on at a later revision, which changes nothing, and forgets all that came before. */
+  /** Jumps to a later revision without changes, and discards all history before it. */
   skipTo(revision: number): void {
     this.compact(this.#revision)
     this.#log = new Fifo()
@@ -178,7 +178,7 @@ function itemAt(newest: Entry | undefined, revision: number): Entry | undefined 
   return standing(entry)
 }
 
-/** What is freed when its revision is compacted. */
+/** Returns the bytes that are freed when the entry's revision is compacted. */
 function historyBytesOf(entry: Entry): number {
   const replaced = standing(entry.previous)
   return (replaced ? bytesOf(replaced) : 0) + (entry.version === 0 ? bytesOf(entry) : 0)

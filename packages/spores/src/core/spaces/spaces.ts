@@ -1,4 +1,4 @@
-/** All key spaces, as a part of the replicated state. */
+/** The set of key spaces, which is part of the replicated state. */
 import {
   LEASES_MAX,
   SPACE_BYTES_MAX,
@@ -15,11 +15,11 @@ import { deletionOf, Space, type SpaceImage } from './space.ts'
 import { resultOf, transact } from './transact.ts'
 
 export interface SpaceLimits {
-  /** Of what stands in one space: no put goes beyond. */
+  /** The quota for one space's current items. A put beyond it is refused. */
   readonly itemBytesMax: number
-  /** Of one space with its history, of which the oldest is forgotten above. */
+  /** The maximum size of one space with its history. Beyond it the oldest history is compacted. */
   readonly bytesMax: number
-  /** Of all spaces: each has only the room that the others leave. */
+  /** The maximum size of all spaces. Each gets only the room that the others leave. */
   readonly allBytesMax: number
 }
 
@@ -43,7 +43,7 @@ export class Spaces {
   readonly #limits: SpaceLimits
   readonly #observer: SpacesObserver | undefined
   readonly #spaces = new Map<string, Space>()
-  /** Leases by their serials. */
+  /** The leases, by serial number. */
   readonly #granted = new Map<bigint, { readonly space: string; readonly lease: bigint }>()
   #lastSerial = 0n
 
@@ -69,7 +69,10 @@ export class Spaces {
     return this.#lastSerial
   }
 
-  /** @param bytes - of `encodeSpaceChange`; others change nothing, at every member */
+  /**
+   * Applies changes.
+   * @param bytes - from `encodeSpaceChange`; invalid bytes change nothing on any replica
+   */
   apply(bytes: Uint8Array): void {
     let changes: readonly AddressedChange[]
     try {
@@ -129,7 +132,7 @@ export class Spaces {
     }
   }
 
-  /** What it may take with its history. */
+  /** Returns how large a space may be, including its history. */
   #roomOf(space: Space): number {
     let left = this.#limits.allBytesMax
     for (const other of this.#spaces.values()) if (other !== space) left -= other.bytes
@@ -148,7 +151,7 @@ export class Spaces {
     space.compact(revision)
   }
 
-  /** After a restore: whoever has seen revisions that are lost must read anew. */
+  /** Skips revisions after a restore, so that clients that saw lost ones have to read anew. */
   skipTo(revision: number): void {
     for (const space of this.#spaces.values()) space.skipTo(Math.max(space.revision + 1, revision))
   }

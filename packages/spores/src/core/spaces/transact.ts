@@ -1,4 +1,4 @@
-/** A transaction in a space: all of it or nothing, in one revision. */
+/** Executes a transaction in a key space, atomically and in one revision. */
 import { ownedBytes } from '../owned-bytes.ts'
 import type {
   SpaceCompare,
@@ -13,7 +13,7 @@ import { bytesOf, deletionOf, type Space } from './space.ts'
 
 type Leaf = Exclude<SpaceStep, SpaceTransaction>
 
-/** A transaction whose compares are made. */
+/** A transaction whose comparisons have been evaluated. */
 interface Branch {
   readonly type: 'branch'
   readonly succeeded: boolean
@@ -21,9 +21,9 @@ interface Branch {
 }
 
 export interface TransactInit {
-  /** By so much its items may grow. */
+  /** The number of bytes by which the space's items may grow. */
   readonly roomBytes: number
-  /** False: nobody will see the result. */
+  /** False if nobody will read the result. */
   readonly isRead: boolean
 }
 
@@ -37,7 +37,7 @@ export function transact(
   return refusalOf(space, leaves, roomBytes) ?? run(space, branch, space.revision + 1, isRead)
 }
 
-/** Could it change anything, whatever its compares say? */
+/** Returns whether a step could change anything, in either branch. */
 export function isWriting(step: SpaceStep): boolean {
   if (step.type !== 'transact') return step.type !== 'get'
   return step.success.some(isWriting) || step.failure.some(isWriting)
