@@ -11,7 +11,7 @@ export const NODE_TYPES = [
 export type NodeTypeName = (typeof NODE_TYPES)[number]
 
 /** A node id, as `nodes` shows it. */
-export const nodeId = z.string().regex(/^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/, 'is no node id')
+export const nodeId = z.string().regex(/^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/, 'is not a node id')
 export const name = z
   .string()
   .min(1, 'must have 1 to 64 characters')

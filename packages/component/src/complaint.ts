@@ -54,7 +54,7 @@ function inWords(issue: z.core.$ZodRawIssue): string {
     case 'invalid_value':
       return `must be ${issue.values.length > 1 ? 'one of ' : ''}${issue.values.join(', ')}`
     case 'unrecognized_keys':
-      return `has what is unknown here: ${issue.keys.join(', ')}`
+      return `has unknown keys: ${issue.keys.join(', ')}`
     case 'invalid_union':
       return lineOf(nearest(issue.errors))
     case 'not_multiple_of':

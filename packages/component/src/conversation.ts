@@ -65,7 +65,7 @@ export class FramedSocket implements Conversation {
   async read(): Promise<{ readonly kind: Kind; readonly content: unknown }> {
     const head = await this.#take(HEAD_BYTES)
     const kind = KINDS[head.readUInt8(0)]
-    if (kind === undefined) throw new UsageError('a frame is of no known kind')
+    if (kind === undefined) throw new UsageError('a frame has an unknown kind')
     const bytes = await this.#take(checkLength(head.readUInt32BE(1)))
     try {
       return { kind, content: kind === 'bytes' ? bytes : JSON.parse(bytes.toString()) }

@@ -8,15 +8,15 @@ export type DiskFaultKind = DiskRefusal['kind'] | 'hung' | 'emptied'
 const PREFIX = 'data-disk-'
 
 const WORDS: Readonly<Record<DiskFaultKind, readonly [message: string, fix: string]>> = {
-  full: ['the disk of the data folder is full', OF_DISKS.full],
-  'read-only': ['the disk of the data folder is read-only', OF_DISKS['read-only']],
-  broken: ['the disk of the data folder reports errors', OF_DISKS.broken],
+  full: ['the disk of the data directory is full', OF_DISKS.full],
+  'read-only': ['the disk of the data directory is read-only', OF_DISKS['read-only']],
+  broken: ['the disk of the data directory reports errors', OF_DISKS.broken],
   hung: [
-    'the disk of the data folder does not answer',
+    'the disk of the data directory does not respond',
     'check that disk and its cable (dmesg tells what fails), or stop that machine',
   ],
   emptied: [
-    'the data folder has lost its files',
+    'the data directory has lost its files',
     'if its disk was unmounted, mount it and restart that node; if the files are gone, revoke ' +
       'that node and let the machine join again',
   ],

@@ -45,7 +45,7 @@ export class AlreadyRunningError extends KnownError<typeof AlreadyRunningError> 
   static readonly kind = { name: 'AlreadyRunningError', code: 'ERR_NODE_ALREADY_RUNNING' } as const
 
   constructor(socket: string) {
-    super(`a node runs already: it answers on ${socket}`)
+    super(`a node is already running on ${socket}`)
   }
 }
 
@@ -64,8 +64,8 @@ export class SilentError extends KnownError<typeof SilentError> {
 
   constructor(socket: string, seconds: number) {
     super(
-      `the daemon does not answer on ${socket}: nothing came in ${seconds} s, and whether it did ` +
-        'what it was asked is unknown. To do: look whether it is stopped, or start it again',
+      `the daemon does not answer on ${socket}: no response in ${seconds} s, so the outcome ` +
+        'is unknown. To do: check whether the daemon is paused, or restart it',
     )
   }
 }
@@ -75,11 +75,7 @@ export class NoAnswerError extends KnownError<typeof NoAnswerError> {
   static readonly kind = { name: 'NoAnswerError', code: 'ERR_NODE_NO_ANSWER' } as const
 
   constructor(socket: string, why: string, options?: ErrorOptions) {
-    super(
-      `the daemon on ${socket} gave no answer (${why}), and whether it did what it was asked is ` +
-        'unknown',
-      options,
-    )
+    super(`the daemon on ${socket} gave no answer (${why}), so the outcome is unknown`, options)
   }
 }
 

@@ -42,7 +42,7 @@ export function resolvePaths({ isRoot, environment, ...init }: PathsInit): Paths
   }
   // Nothing can be created in /proc, and a recursive mkdir retries forever (Node 24).
   if (/^\/proc(\/|$)/.test(paths.dataFolder)) {
-    throw new UsageError(`the data folder ${paths.dataFolder} is of the kernel: choose another`)
+    throw new UsageError(`the data directory ${paths.dataFolder} is in /proc: choose another`)
   }
   const bytes = Buffer.byteLength(paths.socket)
   if (bytes > SOCKET_BYTES_MAX) {
@@ -77,7 +77,7 @@ function homeOfUser(): string {
   try {
     return userInfo().homedir
   } catch (cause) {
-    throw new UsageError('this user has no home folder: set HOME', { cause })
+    throw new UsageError('this user has no home directory: set HOME', { cause })
   }
 }
 

@@ -48,15 +48,15 @@ export function unpackBackup(bytes: Uint8Array): {
   readonly head: BackupHead
   readonly state: Uint8Array
 } {
-  if (bytes.length > BACKUP_BYTES_MAX) throw new BackupDamagedError('it is too long to be one')
+  if (bytes.length > BACKUP_BYTES_MAX) throw new BackupDamagedError('it is too long to be a backup')
   const end = bytes.subarray(0, HEAD_BYTES_MAX).indexOf(LINE_END)
   if (end < 0 || bytes.length < end + 1 + HASH_BYTES) {
-    throw new BackupDamagedError('it is no backup of the Primary Spore, or cut off')
+    throw new BackupDamagedError('it is cut off, or not a backup of the shared state')
   }
   const content = bytes.subarray(0, bytes.length - HASH_BYTES)
   const hash = createHash('sha256').update(content).digest()
   if (!timingSafeEqual(hash, bytes.subarray(content.length))) {
-    throw new BackupDamagedError('its check sum is not right: cut off, or changed')
+    throw new BackupDamagedError('its checksum is wrong: it is cut off or changed')
   }
   return { head: readHead(bytes.subarray(0, end)), state: content.subarray(end + 1) }
 }

@@ -53,6 +53,6 @@ export class NotKeeperError extends KnownError<typeof NotKeeperError> {
   static readonly kind = { name: 'NotKeeperError', code: 'ERR_SPORES_NOT_KEEPER' } as const
 
   constructor() {
-    super('this node keeps no part of the state')
+    super('this node is not a replica of the shared state')
   }
 }

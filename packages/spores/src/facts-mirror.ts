@@ -72,7 +72,7 @@ export class FactsMirror implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#stopped.abort(new Error('the facts are shared no more'))
+    this.#stopped.abort(new Error('the facts mirror has stopped'))
     await this.#mirror.stop()
     await this.#writing
   }

@@ -58,7 +58,7 @@ export async function restoreGroup(
 ): Promise<{ readonly group: GroupName; readonly revision: Revision }> {
   const { folder, self, state: data, generation } = init
   // Reject it now, not at the first start, where Raft would take no bytes for the empty state.
-  if (data.length === 0) throw new SporesWireError('a captured state has bytes, this one has none')
+  if (data.length === 0) throw new SporesWireError('the captured state is empty')
   const state = new PrimaryState()
   state.restore(data)
   const lowest = checkGeneration(Math.max(generation, state.generation + 1))

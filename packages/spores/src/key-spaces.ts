@@ -112,7 +112,7 @@ export class KeySpaces implements SpacesObserver {
         if (!this.#isOpen) return undefined
         const answer = await client.ask({ type: 'space-lease', space: name, lease, isRenewal })
         if (answer.type === 'space-lease') return answer.time
-        throw new KeyValueUnavailableError(`an answer to something else: ${answer.type}`)
+        throw new KeyValueUnavailableError(`unexpected response: ${answer.type}`)
       },
       listen: (listener) => {
         listeners.add(listener)
@@ -149,7 +149,7 @@ export class KeySpaces implements SpacesObserver {
 
   #keeper(): Replica {
     const keeper = this.#deps.keeper()
-    if (keeper === undefined) throw new KeyValueUnavailableError('this node holds no copy of it')
+    if (keeper === undefined) throw new KeyValueUnavailableError('this node is not a replica')
     return keeper
   }
 
@@ -165,7 +165,7 @@ export class KeySpaces implements SpacesObserver {
       })
     })
     if (!isReadable || keeper !== this.#deps.keeper()) {
-      throw new KeyValueUnavailableError('no majority confirms the copy of this node')
+      throw new KeyValueUnavailableError('no majority confirms that this replica is current')
     }
     this.#caughtUp = keeper
   }
@@ -194,5 +194,5 @@ export class KeySpaces implements SpacesObserver {
 function whyClosed(leader: NodeId | undefined, answer: PrimaryAnswer | undefined): string {
   if (leader === undefined) return 'this node knows no leader'
   const why = answer?.type === 'failed' && 'reason' in answer.why ? answer.why.reason : undefined
-  return why ?? `update or start its leader, which is older or away: ${leader}`
+  return why ?? `update or start its leader, which is older or unreachable: ${leader}`
 }

@@ -96,7 +96,7 @@ export class LeaseSwitch {
     try {
       message = decodeLeaseMessage(bytes)
     } catch (error) {
-      this.#deps.logger?.log('warn', 'no lease message', { from, error: String(error) })
+      this.#deps.logger?.log('warn', 'invalid lease message', { from, error: String(error) })
       return
     }
     if (message.type === 'hello') this.#greet(from, message)

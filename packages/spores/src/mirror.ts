@@ -68,7 +68,10 @@ export class Mirror implements AsyncDisposable {
       } catch (error) {
         if (signal.aborted) return
         const { prefix } = this.#init
-        this.#deps.logger.log('debug', 'reads again', { prefix, error: String(error) })
+        this.#deps.logger.log('debug', 'a mirror failed and reads again', {
+          prefix,
+          error: String(error),
+        })
         await this.#pause(signal)
       }
     }

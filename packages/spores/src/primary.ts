@@ -196,7 +196,7 @@ class NodePrimary implements Primary {
   }
 
   async stop(): Promise<void> {
-    this.#stopped.abort(new Error('the Primary Spore of this node has stopped'))
+    this.#stopped.abort(new Error('the shared state of this node has stopped'))
     this.#cancelTimer()
     this.#unhandle()
     await this.#working
@@ -266,14 +266,14 @@ class NodePrimary implements Primary {
     })
     await keeper.start()
     this.#keeper = keeper
-    logger.log('info', 'keeps the Primary Spore', { group, raftId: keeper.raft.id })
+    logger.log('info', 'started the replica of the shared state', { group, raftId: keeper.raft.id })
   }
 
   /** Marks the replica as failed. From now on the node is only a client. */
   #fail(error: Error): void {
     const { logger } = this.#deps
     this.#failure = error
-    logger.log('error', 'the Primary Spore of this node has failed', { error: String(error) })
+    logger.log('error', 'the replica of the shared state has failed', { error: String(error) })
     this.#cancelTimer()
   }
 
@@ -288,7 +288,7 @@ class NodePrimary implements Primary {
 
   async #putAside(folder: string, group: GroupName, why: string): Promise<void> {
     const aside = await putAside(this.#deps, { folder, group })
-    this.#deps.logger.log('warn', 'the log of the state is put aside', { why, aside })
+    this.#deps.logger.log('warn', 'the log of the state was moved aside', { why, aside })
   }
 
   async #close(): Promise<void> {
@@ -310,7 +310,8 @@ class NodePrimary implements Primary {
     const step = this.#working.then(() => this.#step(folder))
     this.#working = step.catch((error: unknown) => {
       const { logger } = this.#deps
-      if (!this.#stopped.signal.aborted) logger.log('warn', 'no part', { error: String(error) })
+      if (!this.#stopped.signal.aborted)
+        logger.log('warn', 'cannot join the replicas', { error: String(error) })
     })
     void this.#working.then(() => {
       if (this.#isOver) return
@@ -336,7 +337,7 @@ class NodePrimary implements Primary {
     this.#isLogMissing = own !== undefined && (await isLogMissing(folder, own))
     if (group !== undefined && (own === undefined || supersedes(group, own))) {
       if (own !== undefined) {
-        this.#deps.logger.log('warn', 'leaves a group that was restored elsewhere', { own, group })
+        this.#deps.logger.log('warn', 'leaving a group that a restore has replaced', { own, group })
       }
       await this.#close()
       await this.#open(folder, group)
@@ -420,7 +421,7 @@ class NodePrimary implements Primary {
   status(): PrimaryStatus {
     const keeper = this.#keeper
     if (this.#init.folder === undefined) {
-      return { phase: 'client', isLeader: false, message: 'asks others' }
+      return { phase: 'client', isLeader: false, message: 'client of other replicas' }
     }
     const error = this.#failure ?? this.#obstacle
     if (error !== undefined) {

@@ -91,8 +91,9 @@ export function readRecord(
       throw new SporesRecordError(place.key, 'it is not signed by one writer')
     }
     const { network, key, at, content } = body as Readonly<Record<string, unknown>>
-    if (network !== place.network) throw new SporesRecordError(place.key, 'of another network')
-    if (key !== place.key) throw new SporesRecordError(place.key, 'of another place')
+    if (network !== place.network)
+      throw new SporesRecordError(place.key, 'it is of another network')
+    if (key !== place.key) throw new SporesRecordError(place.key, 'it is signed for another key')
     if (!(content instanceof Uint8Array) || typeof at !== 'number' || at < 0) {
       throw new SporesRecordError(place.key, 'it lacks a field')
     }

@@ -208,7 +208,7 @@ export class Registry implements AsyncDisposable {
       const { writer, at, content } = readRecord(crypto, place, value)
       if (writer !== owner) throw new SporesRecordError(key, 'it is signed by another node')
       const parsed = parse(decodeCanonical(content, { bytesMax: RECORD_BYTES_MAX }))
-      if (parsed === undefined) throw new SporesRecordError(key, 'its content makes no sense')
+      if (parsed === undefined) throw new SporesRecordError(key, 'its content is malformed')
       return { ...parsed, at }
     } catch (error) {
       logger.log('warn', 'record ignored', { key, error: String(error) })

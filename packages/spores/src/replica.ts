@@ -128,7 +128,10 @@ export class Replica implements LocalServer, AsyncDisposable {
         },
         reply: (to, frame) => this.#switch.reply(to, frame),
         inCharge: (isInCharge) => {
-          logger.log('info', isInCharge ? 'leads the network' : 'leads the network no more')
+          logger.log(
+            'info',
+            isInCharge ? 'leads the shared state' : 'no longer leads the shared state',
+          )
           this.#switch.inCharge(isInCharge)
         },
       },
@@ -172,7 +175,7 @@ export class Replica implements LocalServer, AsyncDisposable {
       { group, state, thirds, status, admits, isFaulty, items },
       {
         change: (change, why) => {
-          logger.log('info', 'members change', { why, changes: change.changes })
+          logger.log('info', 'changing the Raft members', { why, changes: change.changes })
           this.raft.proposeChange(change).catch((error: unknown) => {
             // The next plan may find another way.
             logger.log('debug', 'members not changed', { error: String(error) })

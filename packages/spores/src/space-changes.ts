@@ -55,7 +55,7 @@ export class SpaceChanges {
   add(space: string, change: SpaceChange): Promise<SpaceOutcome> {
     const { random } = this.#deps
     if (this.#waiting.size >= CALLS_WAITING_MAX) {
-      throw new KeyValueUnavailableError('too many calls wait already')
+      throw new KeyValueUnavailableError('too many calls are queued')
     }
     // A random start among 2^52 keeps tickets apart from those of other nodes and earlier runs.
     this.#lastTicket ??= random.below(2 ** 26) * 2 ** 26 + random.below(2 ** 26)
@@ -108,7 +108,7 @@ export class SpaceChanges {
         if (entry.tickets.size === 0) return
         // A snapshot may skip the entry, so that this node never applies it.
         entry.cancelTimer = clock.schedule(clock.now() + CALL_TIMEOUT_MS, () => {
-          fail(new KeyValueOutcomeUnknownError('this node has not seen what came of it'))
+          fail(new KeyValueOutcomeUnknownError('this node has not seen the result'))
         })
       }, fail)
       .finally(() => {

@@ -53,7 +53,7 @@ export function createWritePolicy(deps: WritePolicyDeps): WritePolicy {
   return {
     refusal: (from, operation) => {
       if (operation.type === 'space' && !deps.mayKeep(from)) {
-        return 'only nodes that may keep the state change key spaces'
+        return 'only nodes that may be replicas change key spaces'
       }
       if (operation.type !== 'transact') return undefined
       const { success, failure = [] } = operation.transaction
@@ -75,14 +75,14 @@ function refusalOf(deps: WritePolicyDeps, from: NodeId, mutation: Mutation): str
   if (key.startsWith(KV_PREFIX)) return undefined
   if (key.startsWith(FACTS_PREFIX)) return factRefusal(deps, key, value)
   if (key.startsWith(NODES_PREFIX) || key.startsWith(SERVICES_PREFIX)) {
-    if (ownerOf(key) !== from) return `${key} is another node's to write`
+    if (ownerOf(key) !== from) return `${key} belongs to another node`
     return recordRefusal(deps, from, key, value)
   }
   if (key.startsWith(CONFIG_PREFIX) || key.startsWith(PLACEMENT_PREFIX)) {
     if (!deps.isAuthority(from)) return `only authorities write ${key}`
     return recordRefusal(deps, from, key, value)
   }
-  return `nobody writes ${key}`
+  return `no client may write ${key}`
 }
 
 /** Returns the node that owns a node record or service record. */
@@ -100,7 +100,7 @@ function recordRefusal(
 ): string | undefined {
   try {
     const { writer } = readRecord(crypto, { network, key }, value)
-    return writer === from ? undefined : `${key}: signed by another`
+    return writer === from ? undefined : `${key}: signed by another node`
   } catch (error) {
     if (error instanceof SporesRecordError) return error.message
     throw error
@@ -120,7 +120,7 @@ function factRefusal(
     const fact = decodeFact(envelope.body)
     if (fact.network !== network) return `${key}: a fact of another network`
     const issuer = nodeIdOf(fact.issuer)
-    if (key !== factKey(issuer, fact.number)) return `${key}: of another place`
+    if (key !== factKey(issuer, fact.number)) return `${key}: the fact belongs at another key`
     const signers = verifyEnvelope(crypto, 'fact', envelope)
     if (signers === undefined) return `${key}: not signed`
     // This keeps anyone from occupying the key of a fact that another node may issue later.
@@ -144,7 +144,7 @@ function deleteRefusal(deps: WritePolicyDeps, from: NodeId, range: KeyRange): st
     const isOwn = 'key' in range && ownerOf(range.key) === from
     return isOwn ? undefined : 'only authorities delete what is not their own'
   }
-  return 'nobody deletes there'
+  return 'no client may delete these keys'
 }
 
 function isWithin(range: KeyRange, prefix: string): boolean {

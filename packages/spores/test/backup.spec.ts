@@ -181,11 +181,11 @@ describe('bounds of a backup', () => {
       return pack({ ...HEAD, network: 'n'.repeat(bytes - rest.length - 1) }, [])
     }
     expect(unpackBackup(line(HEAD_BYTES_MAX)).state).toHaveLength(0)
-    expectDamaged(line(HEAD_BYTES_MAX + 1), /no backup/)
+    expectDamaged(line(HEAD_BYTES_MAX + 1), /not a backup/)
   })
 
   it('of the longest is looked at, of a longer one nothing', () => {
-    expectDamaged(new Uint8Array(BACKUP_BYTES_MAX), /no backup/)
+    expectDamaged(new Uint8Array(BACKUP_BYTES_MAX), /not a backup/)
     expectDamaged(new Uint8Array(BACKUP_BYTES_MAX + 1), /too long/)
   })
 

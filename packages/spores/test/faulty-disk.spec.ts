@@ -26,7 +26,7 @@ describe('a leader whose disk hangs', () => {
     await write(group, 'b', 1_000)
     expect(statusOf(leader.keeper!)).toMatchObject({
       logFault: 'hung',
-      message: '3 voters, 1 with a faulty disk, bears 0 more lost',
+      message: '3 voters, 1 with a faulty disk, tolerates 0 more failures',
     })
     resume()
     await group.elapse(1_000)
@@ -85,7 +85,7 @@ describe('a disk that is reported as faulty', () => {
     await group.until(() => ![leader, undefined].includes(group.leader), 1_000)
     await group.elapse(2_050)
     for (const { keeper } of group.servers)
-      expect(statusOf(keeper!).message).toMatch(/bears 0 more/)
+      expect(statusOf(keeper!).message).toMatch(/tolerates 0 more/)
   })
 
   it('causes no election where most disks are faulty', async () => {

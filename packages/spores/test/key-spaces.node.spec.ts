@@ -69,7 +69,7 @@ it('are not opened beside an older keeper, and admit none afterwards', async () 
   const start = await makeGroup()
   const [one, older] = [await start(0), await start(1, () => {})]
   await older.until('member')
-  await expect(one.space.execute(PUT('a'))).rejects.toThrow('which are older or away: two')
+  await expect(one.space.execute(PUT('a'))).rejects.toThrow('which are older or unreachable: two')
   await older.stop()
   const two = await start(1)
   await two.until('member')
@@ -93,7 +93,7 @@ it('say so when the leader is older', async () => {
   const two = await start(1)
   await two.until('member')
   await expect(two.space.execute(PUT('a'))).rejects.toThrow(
-    'its leader, which is older or away: one',
+    'its leader, which is older or unreachable: one',
   )
   expect(await two.space.timeOf(1n, { isRenewal: false })).toBeUndefined()
 })

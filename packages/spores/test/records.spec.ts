@@ -83,7 +83,7 @@ describe('what is no record of this place is refused', () => {
 
   it('when it is of another network or another key', () => {
     expectRefused(RECORD, /of another network/, { network: networkOf(8), key: PLACE.key })
-    expectRefused(RECORD, /of another place/, { network: NETWORK, key: 'nodes/b' })
+    expectRefused(RECORD, /signed for another key/, { network: NETWORK, key: 'nodes/b' })
   })
 
   it('when it has no signature, two, or one for another purpose', () => {
@@ -100,7 +100,7 @@ describe('what is no record of this place is refused', () => {
     expectRefused(signed({ ...body, at: -1 }), /lacks a field/)
     expectRefused(signed({ ...body, at: '7' }), /lacks a field/)
     expectRefused(signed({ ...body, content: 'text' }), /lacks a field/)
-    expectRefused(signed({ ...body, key: CONTENT }), /of another place/)
+    expectRefused(signed({ ...body, key: CONTENT }), /signed for another key/)
     expectRefused(signed({ at: 7, content: CONTENT }), /of another network/)
     for (const other of [null, 7, 'text', [], {}]) expectRefused(signed(other))
   })

@@ -58,26 +58,26 @@ describe('a put', () => {
 
   it.each(NOBODYS)('at %j is for nobody, not even an authority with a good record', (key) => {
     for (const from of [OWNER, AUTHORITY]) {
-      expect(putRefusal(from, key, recordOf(from, key))).toBe(`nobody writes ${key}`)
+      expect(putRefusal(from, key, recordOf(from, key))).toBe(`no client may write ${key}`)
     }
   })
 
   it.each(OWNED)('at %s is for its node alone, with its signature', (key) => {
     expect(putRefusal(OWNER, key, recordOf(OWNER, key))).toBeUndefined()
     for (const from of [OTHER, AUTHORITY]) {
-      const reason = `${key} is another node's to write`
+      const reason = `${key} belongs to another node`
       expect(putRefusal(from, key, recordOf(from, key))).toBe(reason)
       // What the owner has signed, nobody else brings back later.
       expect(putRefusal(from, key, recordOf(OWNER, key))).toBe(reason)
     }
-    expect(putRefusal(OWNER, key, recordOf(OTHER, key))).toBe(`${key}: signed by another`)
+    expect(putRefusal(OWNER, key, recordOf(OTHER, key))).toBe(`${key}: signed by another node`)
   })
 
   it.each(CENTRAL)('at %s is for authorities, each with its own signature', (key) => {
     expect(putRefusal(AUTHORITY, key, recordOf(AUTHORITY, key))).toBeUndefined()
     expect(putRefusal(OWNER, key, recordOf(OWNER, key))).toBe(`only authorities write ${key}`)
     expect(putRefusal(OWNER, key, recordOf(AUTHORITY, key))).toMatch(/only authorities/)
-    expect(putRefusal(AUTHORITY, key, recordOf(OWNER, key))).toBe(`${key}: signed by another`)
+    expect(putRefusal(AUTHORITY, key, recordOf(OWNER, key))).toBe(`${key}: signed by another node`)
     authorities.add(OWNER.id)
     expect(putRefusal(OWNER, key, recordOf(OWNER, key))).toBeUndefined()
   })
@@ -89,7 +89,7 @@ describe('a put', () => {
       [AUTHORITY, CENTRAL[0]],
     ] as const) {
       if (key === undefined) throw new Error('no key')
-      expect(putRefusal(from, key, recordOf(from, `${key}x`))).toMatch(/of another place/)
+      expect(putRefusal(from, key, recordOf(from, `${key}x`))).toMatch(/signed for another key/)
       expect(putRefusal(from, key, recordOf(from, key, networkOf(8)))).toMatch(/another network/)
       expect(putRefusal(from, key, Uint8Array.of(1))).toMatch(/is not valid/)
       const changed = recordOf(from, key)
@@ -108,7 +108,7 @@ describe('a put', () => {
       `services/${OWNER.id}`,
     ]
     for (const key of keys) {
-      expect(putRefusal(OWNER, key, recordOf(OWNER, key))).toBe(`${key} is another node's to write`)
+      expect(putRefusal(OWNER, key, recordOf(OWNER, key))).toBe(`${key} belongs to another node`)
     }
   })
 })
@@ -123,7 +123,7 @@ describe('a put of a fact', () => {
       expect(putRefusal(from, key, fact)).toBeUndefined()
     }
     for (const other of [factKey(OWNER.id, 5), factKey(OTHER.id, 4), `${key}/`, `${key}4`]) {
-      expect(putRefusal(OWNER, other, fact)).toBe(`${other}: of another place`)
+      expect(putRefusal(OWNER, other, fact)).toBe(`${other}: the fact belongs at another key`)
     }
   })
 
@@ -191,14 +191,15 @@ describe('a delete', () => {
       { key: factKey(OWNER.id, 1) },
       { prefix: 'facts/' },
     ]
-    for (const range of ranges) expect(deleteRefusal(AUTHORITY, range)).toBe('nobody deletes there')
+    for (const range of ranges)
+      expect(deleteRefusal(AUTHORITY, range)).toBe('no client may delete these keys')
   })
 })
 
 it('key spaces are changed only by nodes that may keep the state', () => {
   const change = { type: 'space', bytes: Uint8Array.of() } as const
   expect(policy.refusal(OWNER.id, change)).toBeUndefined()
-  expect(policy.refusal(AUTHORITY.id, change)).toMatch(/only nodes that may keep/)
+  expect(policy.refusal(AUTHORITY.id, change)).toMatch(/only nodes that may be replicas/)
 })
 
 describe('a transaction', () => {
@@ -207,7 +208,7 @@ describe('a transaction', () => {
 
   it('is refused for any one of its mutations, in either branch', () => {
     expect(refusal(OWNER, good, good)).toBeUndefined()
-    expect(refusal(OWNER, good, bad)).toBe('nobody writes leases/a')
+    expect(refusal(OWNER, good, bad)).toBe('no client may write leases/a')
     const transaction = { compare: [], success: [good], failure: [good, bad] }
     expect(policy.refusal(OWNER.id, { type: 'transact', transaction })).toMatch(/leases/)
   })

@@ -36,7 +36,7 @@ export async function readBounded({ file, what, bytesMax }: BoundedFile): Promis
     })
   }
   if (length > bytesMax) {
-    throw new UsageError(`${what} has at most ${bytesMax} bytes here, ${file} has more`)
+    throw new UsageError(`${what} may have at most ${bytesMax} bytes, but ${file} has more`)
   }
   return Buffer.concat(chunks)
 }

@@ -21,7 +21,7 @@ export async function findNode<Options extends NodeOptions>(
   const devNetworks = await findDevNetworks()
   if (devNetworks.length === 0) {
     if (await hasForeignNetwork())
-      hint('a dev network of another user runs here, for that user alone')
+      hint('another user runs a dev network here, which only that user can access')
     return options
   }
   const chosen = chooseNode({ own: await stateOfOwn(pathsOf(options)), devNetworks })

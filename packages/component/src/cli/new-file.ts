@@ -34,7 +34,7 @@ function explained(path: string, cause: unknown): unknown {
   if (isOpening && code === 'EEXIST') return new ExistsError(path, { cause })
   if (isOpening && (code === 'ENOENT' || code === 'ENOTDIR')) {
     const [folder, name] = [dirname(path), basename(path)]
-    return new UsageError(`there is no folder ${folder} to write ${name} into`, { cause })
+    return new UsageError(`there is no directory ${folder} to write ${name} into`, { cause })
   }
   if (isOpening && (code === 'EISDIR' || code === 'ENAMETOOLONG')) {
     return new UsageError(message, { cause })

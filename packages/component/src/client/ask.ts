@@ -35,7 +35,7 @@ class AnswerTooLongError extends Error {
   override readonly name = 'AnswerTooLongError'
 
   constructor(bytesMax: number) {
-    super(`the answer of the daemon has more than ${bytesMax} bytes`)
+    super(`the daemon's response has more than ${bytesMax} bytes`)
   }
 }
 
@@ -125,6 +125,6 @@ function failureIn(text: string, status: number): Failure {
     // The body is not JSON, so the status is reported below.
   }
   const [line = ''] = text.trim().split('\n')
-  const why = line || (STATUS_CODES[status] ?? 'without a word')
+  const why = line || (STATUS_CODES[status] ?? 'no details')
   return { code: CODE_OF_UNCODED, message: `the daemon refuses: HTTP status ${status}, ${why}` }
 }

@@ -29,7 +29,7 @@ export function chooseNode({ own, devNetworks }: NodesHere): ChosenNode {
   if (dataDir === undefined) return {}
   const options = devNetworks.map((folder) => `--data-dir ${folder}`).join(' or ')
   if (own !== 'none') {
-    return { hint: `for the node of this machine; a dev network runs too, with ${options}` }
+    return { hint: `using this machine's node; for the dev network, add ${options}` }
   }
   if (others.length > 0) {
     throw new UsageError(`${devNetworks.length} dev networks run here: add ${options}`)

@@ -18,7 +18,7 @@ it.each(['configured', 'running'] as const)(
   'is never a dev network beside one that is %s',
   (own) => {
     expect(choice(own, '/tmp/a')).toEqual({
-      hint: 'for the node of this machine; a dev network runs too, with --data-dir /tmp/a',
+      hint: "using this machine's node; for the dev network, add --data-dir /tmp/a",
     })
   },
 )

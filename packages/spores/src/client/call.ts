@@ -131,7 +131,7 @@ export class Execution extends Call {
         this.#fail(failureError(verdict.why, 0n))
         break
       case 'unknown':
-        this.#fail(new KeyValueOutcomeUnknownError('an earlier copy may have been executed'))
+        this.#fail(new KeyValueOutcomeUnknownError('an earlier attempt may have been executed'))
         break
     }
   }
@@ -198,7 +198,7 @@ export class Question extends Call {
   #failed(answer: PrimaryAnswer & { readonly type: 'failed' }, from: NodeId): void {
     if (answer.why.code === 'unknown') this.#isInDoubt = true
     else if (this.#isChangeInDoubt && answer.why.code !== 'lease-not-found') {
-      this.#fail(new KeyValueOutcomeUnknownError('an earlier copy may have been executed'))
+      this.#fail(new KeyValueOutcomeUnknownError('an earlier attempt may have been executed'))
     } else if (this.#init.takesFailures === true) {
       if (this.#init.accept(answer, from)) this.#succeed(answer)
     } else {

@@ -39,21 +39,21 @@ export function refusalError(why: OperationRefusal): Error {
     case 'lease-not-found':
       return new KeyValueLeaseNotFoundError(why.leaseId)
     case 'lease-of-another':
-      return new KeyValueDeniedError(`lease ${why.leaseId} is another node's`)
+      return new KeyValueDeniedError(`lease ${why.leaseId} belongs to another node`)
     case 'full':
       return new KeyValueFullError('its quota is reached')
     case 'too-large':
       // The exact size is unknown, because counting stopped at the limit.
       return new KeyValueTooLargeError('transaction', REVISION_BYTES_MAX + 1, REVISION_BYTES_MAX)
     case 'leases-full':
-      return new KeyValueFullError('there are as many leases as may be')
+      return new KeyValueFullError('the limit of leases is reached')
     case 'session-lost':
-      return new KeyValueOutcomeUnknownError('the session is forgotten')
+      return new KeyValueOutcomeUnknownError('the client session was evicted')
   }
 }
 
 /** Describes why a response is not the expected one. */
 export function reasonOf(answer: PrimaryAnswer): string {
-  if (answer.type !== 'failed') return `an answer to something else: ${answer.type}`
+  if (answer.type !== 'failed') return `unexpected response: ${answer.type}`
   return 'reason' in answer.why ? answer.why.reason : answer.why.code
 }

@@ -209,7 +209,7 @@ export class GroupCaller implements LeaderSource {
   }
 
   #begin(lane: BatchLane, call: Call): void {
-    if (!lane.add(call)) throw new KeyValueUnavailableError('too many calls wait already')
+    if (!lane.add(call)) throw new KeyValueUnavailableError('too many calls are queued')
     this.#open.add(call)
     this.#timer.arm(call.deadline)
     if (this.#isPumpDue) return

@@ -259,5 +259,5 @@ export class GroupClient implements PrimaryClient {
 }
 
 function unexpected({ type }: { readonly type: string }): Error {
-  return new KeyValueUnavailableError(`an answer to something else: ${type}`)
+  return new KeyValueUnavailableError(`unexpected response: ${type}`)
 }

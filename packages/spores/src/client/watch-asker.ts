@@ -117,7 +117,7 @@ export class WatchAsker implements WatchPorts {
 
   #changesOf(answer: PrimaryAnswer, from: Revision): Changes {
     if (answer.type === 'failed') throw failureError(answer.why, from)
-    if (answer.type !== 'changes') throw new KeyValueUnavailableError('an answer to something else')
+    if (answer.type !== 'changes') throw new KeyValueUnavailableError('unexpected response')
     this.#pause.end()
     return answer
   }

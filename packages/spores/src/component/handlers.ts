@@ -49,7 +49,7 @@ async function kvGet(
   { key, isPrefix, revision, isStale, limit, after }: CommandInput<'kv.get'>,
 ): Promise<CommandResult<'kv.get'>> {
   if (after !== undefined && !(isPrefix && after.startsWith(key))) {
-    throw new UsageError('keys after another are only listed by a prefix that both have')
+    throw new UsageError('--after needs --prefix, and a key that starts with that prefix')
   }
   const all: KeyRange = isPrefix ? { prefix: KV_PREFIX + key } : { key: KV_PREFIX + key }
   const range = after === undefined ? all : keyRangeAfter(all, KV_PREFIX + after)
@@ -127,7 +127,7 @@ async function kvBackup(part: StateManager): Promise<CommandResult<'kv.backup'>>
   const { primary, network } = part
   const state = await primary.capture()
   const { group, view } = primary.status()
-  if (group === undefined || view === undefined) throw new NotReadyError('no state is here')
+  if (group === undefined || view === undefined) throw new NotReadyError('this node has no replica')
   const revision = String(view.revision)
   const head = { network, group, revision, at: Date.now() }
   return { backup: Buffer.concat([...packBackup(head, state)]).toString('base64'), revision }

@@ -47,7 +47,7 @@ export class LeaseDoor extends TypedTarget<MessageTransportEvents> implements Le
   async serve(delegate: NodeId, channel: BulkChannel): Promise<void> {
     const before = this.#delegates.get(delegate)
     if (before === undefined && this.#delegates.size >= DELEGATES_MAX) {
-      return channel.abort(new Error('too many hosts of VMs'))
+      return channel.abort(new Error('too many VM host processes'))
     }
     before?.abort(new Error('it has a newer channel'))
     this.#delegates.set(delegate, channel)

@@ -61,7 +61,7 @@ async function stateOf(
   if (!isUnused(own)) {
     throw new UsageError(
       `the backup is of another network: ${head.network}, and this one is in use. To do: in an ` +
-        'empty data folder, mycelium identity restore with the identity of one of its full ' +
+        'empty data directory, mycelium identity restore with the identity of one of its full ' +
         'nodes, or mycelium init if its keys and values are enough; then kv restore there',
     )
   }

@@ -63,6 +63,6 @@ export function openSharedKey(
   const copy = copies[self]
   if (copy !== undefined) return openKeyCopy(copy, { seed, purpose })
   throw new NotReadyError(`this node has not got the key of ${owner} yet`, {
-    fix: 'try again while a full node runs that has it',
+    fix: 'try again while a full node that has the key is running',
   })
 }

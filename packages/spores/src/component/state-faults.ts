@@ -21,11 +21,12 @@ const LOG_MISSING: Fault = {
 const REPLACE_WITNESS = 'or add another with mycelium witness add, and remove this one'
 
 const WITNESS_FIXES: Partial<Readonly<Record<PairLimit, string>>> = {
-  'place-away': `make the place reachable from that machine, ${REPLACE_WITNESS}`,
-  'place-full': `make room at the place, ${REPLACE_WITNESS}`,
-  'place-empty': `mount the folder of the place, ${REPLACE_WITNESS}`,
+  'place-away': `make the witness reachable from that machine, ${REPLACE_WITNESS}`,
+  'place-full': `free up space on the witness, ${REPLACE_WITNESS}`,
+  'place-empty': `mount the witness directory, ${REPLACE_WITNESS}`,
   'place-lost': 'keep both machines running: they set up a new vote',
-  'place-apart': 'share one folder between both machines, then remove the place and add it again',
+  'place-apart':
+    'share one directory between both machines, then remove the witness and add it again',
 }
 
 export function faultsOf(status: PrimaryStatus, self: NodeId): readonly Fault[] {
@@ -44,14 +45,18 @@ export function logFaultOf({ logFault }: PrimaryStatus): Fault | undefined {
 export function warningsOf({ view }: PrimaryStatus): NonNullable<ComponentStatus['warnings']> {
   if (view === undefined || view.stateBytes < NEARLY_FULL * view.quotaBytes) return []
   const percent = Math.round((100 * view.stateBytes) / view.quotaBytes)
-  const message = `the shared state is ${percent} % full; at 100 % it takes nothing new`
+  const message = `the shared state is ${percent} % full; at 100 % it rejects new data`
   return [{ name: 'state-full', message, fix: FREE_STATE }]
 }
 
 function failureOf({ error }: PrimaryStatus): Fault | undefined {
   if (error === undefined) return undefined
   const [cause, fix = 'read the log of that node'] = failureInWords(error).split('. To do: ')
-  return { name: 'state-failed', message: `it no longer keeps the shared state: ${cause}`, fix }
+  return {
+    name: 'state-failed',
+    message: `its replica of the shared state has failed: ${cause}`,
+    fix,
+  }
 }
 
 function witnessFaultOf({ pair }: PrimaryStatus, self: NodeId): Fault | undefined {

@@ -141,7 +141,7 @@ export class StateManager implements AsyncDisposable {
       .then(() => registry.announce(record, { signal }))
       .catch((error: unknown) => {
         if (this.#announced === text) this.#announced = ''
-        this.#deps.logger.log('debug', 'not announced', { error: String(error) })
+        this.#deps.logger.log('debug', 'node record not published', { error: String(error) })
       })
   }
 

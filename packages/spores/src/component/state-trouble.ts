@@ -35,8 +35,8 @@ function troubleOf({ phase, leader, message, error }: Standing): string | undefi
   // A node that is no replica knows only that nothing responds.
   if (phase !== 'member' || leader !== undefined) return undefined
   return (
-    `${message}. To do: start the other nodes that keep it (mycelium members), or, if most are ` +
-    'lost for good and stay off, stop this one and mycelium kv restore --from-disk'
+    `${message}. To do: start the other voters (mycelium members), or, if most are ` +
+    'permanently lost and will stay off, stop this node and run mycelium kv restore --from-disk'
   )
 }
 

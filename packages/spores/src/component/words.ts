@@ -15,8 +15,8 @@ export const remedyOfState: RemedyOf = (error) => {
     case 'ERR_RAFT_LOG_CORRUPT':
     case 'ERR_RAFT_LOG_INCOMPLETE':
       return (
-        'start the other nodes that keep the state, and this one gets it from them; if they are ' +
-        'no majority, stop one of them for kv restore --from-disk there, or this one for ' +
+        'start the other replicas, and this node gets the state from them; if they are not ' +
+        'a majority, stop one of them and run kv restore --from-disk there, or stop this node and run ' +
         'mycelium kv restore FILE'
       )
     case 'ERR_KV_FULL':
@@ -24,7 +24,7 @@ export const remedyOfState: RemedyOf = (error) => {
     case 'ERR_LEASE_UNAVAILABLE':
       return 'see mycelium status; after kv restore, wait a minute until leases are granted again'
     case 'ERR_RAFT_LOG_FOREIGN':
-      return 'move it out of its folder'
+      return 'move it out of its directory'
     case 'ERR_RAFT_LOG_VERSION':
       return 'run the version of this program that has written it'
     default:
@@ -49,17 +49,17 @@ export const STATE_WORDS: Words = {
   },
   remedyOf: remedyOfState,
   untold: [
-    'keeps the Primary Spore',
-    'leads the network',
-    'leads the network no more',
+    'started the replica of the shared state',
+    'leads the shared state',
+    'no longer leads the shared state',
     'raft member changed',
     'raft snapshot restored',
-    'members change',
+    'changing the Raft members',
   ],
   sentences: {
     'the log of the state is damaged': ({ error }) =>
       `${error}. This node waits for the state from others`,
-    'the log of the state is put aside': ({ why, aside }) =>
-      `this node gets the state anew. Its old log lies in ${aside}: ${why}`,
+    'the log of the state was moved aside': ({ why, aside }) =>
+      `this node fetches the shared state again. Its old log is in ${aside}: ${why}`,
   },
 }

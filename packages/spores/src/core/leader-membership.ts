@@ -190,9 +190,9 @@ export class LeaderMembership {
     if (type === 'add') return write({ type: 'delete', range: { key } })
     const isVoter = machinesOf(membership.voters).some((id) => nodeOf(id) === node)
     const isMember = isVoter || membership.learners.some((id) => nodeOf(id) === node)
-    if (!isMember) return { refused: `${node} keeps no log` }
+    if (!isMember) return { refused: `${node} is not a voter or learner` }
     if (type !== 'promote' && isVoter && membership.voters.length === 1) {
-      if (membership.learners.length === 0) return { refused: `${node} is the only one` }
+      if (membership.learners.length === 0) return { refused: `${node} is the only replica` }
     }
     if (type === 'promote') {
       const pinned = [...this.#pins()].filter(([other, pin]) => pin === 'voter' && other !== node)

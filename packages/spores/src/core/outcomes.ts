@@ -16,7 +16,7 @@ export function failed(why: PrimaryFailure): PrimaryAnswer {
 /** The response to a node whose type may not be a replica. */
 export const NO_KEEPER: PrimaryAnswer = failed({
   code: 'denied',
-  reason: 'nodes of this type keep no state',
+  reason: 'nodes of this type cannot be replicas',
 })
 
 export const FAILURES: Readonly<Record<'dropped' | 'unknown', PrimaryFailure>> = {

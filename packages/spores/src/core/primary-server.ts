@@ -400,7 +400,9 @@ export class PrimaryServer {
     this.#ports.confirm((isConfirmed) => {
       if (!isConfirmed || this.#ttl !== ttl) return answer(this.#notLeader())
       if (this.#state.isLeaseOfAnother(leaseId, from)) {
-        return answer(failed({ code: 'denied', reason: `lease ${leaseId} is another node's` }))
+        return answer(
+          failed({ code: 'denied', reason: `lease ${leaseId} belongs to another node` }),
+        )
       }
       const isAlive = ttl.keepAlive(leaseId, this.#state.ttlMsOf(leaseId), now)
       answer(isAlive ? { type: 'alive' } : failed({ code: 'lease-not-found', leaseId }))

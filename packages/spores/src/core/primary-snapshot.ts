@@ -167,7 +167,7 @@ function readHistory(reader: ByteReader): HistoryImage {
   const base = reader.list(SNAPSHOT_BYTES_MAX, () => readOwnedItem(reader))
   checkAscending(base, (one, other) => compareKeys(one.key, other.key))
   if (base.some(({ modRevision }) => modRevision > compactRevision)) {
-    throw new WireError('something of a later revision stands among what was before')
+    throw new WireError('the base has an item of a later revision')
   }
   const batches = compactRevision > 0 ? [readFirstBatch(reader, compactRevision, base)] : []
   for (let at = compactRevision + 1; at <= revision; at++) {
@@ -205,7 +205,8 @@ function readFirstBatch(
   const puts = base.filter(({ modRevision }) => modRevision === batch.revision).length
   const deleted = batch.changes.filter((change) => change.current === undefined)
   if (puts !== batch.changes.length - deleted.length) throw new WireError('a change is missing')
-  if (deleted.some(({ key }) => baseByKey.has(key))) throw new WireError('what is deleted stands')
+  if (deleted.some(({ key }) => baseByKey.has(key)))
+    throw new WireError('a deleted key is in the base')
   return batch
 }
 
@@ -259,7 +260,7 @@ function readSessions(reader: ByteReader): readonly SessionImage[] {
 /** @param compare - returns a negative number if its first argument comes first */
 function checkAscending<T>(list: readonly T[], compare: (one: T, other: T) => number): void {
   for (let at = 1; at < list.length; at++) {
-    if (compare(list[at - 1] as T, list[at] as T) >= 0) throw new WireError('a list has no order')
+    if (compare(list[at - 1] as T, list[at] as T) >= 0) throw new WireError('a list is not sorted')
   }
 }
 

@@ -365,7 +365,7 @@ export class PrimaryState {
 
   #hang(key: string, id: LeaseId): void {
     if (this.#history.get(key) === undefined || this.#leases.leaseOf(key) !== undefined) {
-      throw new SporesWireError(`a key that hangs on lease ${id} is not there, or on another too`)
+      throw new SporesWireError(`a key of lease ${id} is missing, or is on another lease too`)
     }
     this.#leases.hang(key, keyBytesOf(key), id)
   }

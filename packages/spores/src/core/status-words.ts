@@ -13,22 +13,23 @@ export function wordsOf(
   phase: 'member' | 'waiting' | 'removed',
   isFaulty: (node: NodeId) => boolean = () => false,
 ): string {
-  if (phase === 'removed') return 'was removed: members add lets it back'
-  if (phase === 'waiting') return 'offers itself to the members'
+  if (phase === 'removed') return 'was removed: mycelium members add lets it rejoin'
+  if (phase === 'waiting') return 'waiting to be added as a replica'
   const all = members.filter(({ role }) => role !== 'learner')
   const voters = all.length
   const needed = Math.floor(voters / 2) + 1
   if (leader === undefined) return `no leader: ${needed} of ${voters} needed`
-  if (voters === 1 && members.length === 2) return 'one voter: with two nodes, one decides'
+  if (voters === 1 && members.length === 2)
+    return '1 voter, tolerates 0 failures: without a witness, only one of two nodes votes'
   // Only the leader knows which voters are unreachable.
   const silent = all.filter(({ isActive }) => isActive === false).length
   const faulty = all.filter(({ node, isActive }) => isActive !== false && isFaulty(node)).length
-  const bears = Math.max(0, voters - needed - silent - faulty)
+  const spare = Math.max(0, voters - needed - silent - faulty)
   return [
     `${voters} ${voters === 1 ? 'voter' : 'voters'}`,
-    ...(silent > 0 ? [`${silent} silent`] : []),
+    ...(silent > 0 ? [`${silent} unreachable`] : []),
     ...(faulty > 0 ? [`${faulty} with a faulty disk`] : []),
-    silent + faulty === 0 ? `bears ${bears} lost` : `bears ${bears} more lost`,
+    `tolerates ${spare}${silent + faulty === 0 ? '' : ' more'} ${spare === 1 ? 'failure' : 'failures'}`,
   ].join(', ')
 }
 
@@ -38,13 +39,16 @@ export function pairWords(
   nameOf: (node: NodeId) => string = String,
 ): string {
   const [first, second] = mayDie
-  const only = first === undefined ? 'bears 0 lost' : `only ${nameOf(first)} may be lost`
-  const bears = second === undefined ? only : 'bears 1 lost'
+  const only = first === undefined ? 'tolerates 0 failures' : `only ${nameOf(first)} may fail`
+  const tolerance = second === undefined ? only : 'tolerates 1 failure'
   const head =
-    place === undefined ? 'one voter, the place has no vote yet' : `2 voters and a place, ${bears}`
+    place === undefined
+      ? '1 voter, the witness has no vote yet'
+      : `2 voters and a witness, ${tolerance}`
   const why = limit === undefined ? '' : `: ${limitWords(limit, nameOf)}`
   const error = limit?.error === undefined ? '' : ` (${limit.error})`
-  const slow = leaseTtlMs === undefined ? '' : `; the place is slow, leases need ${leaseTtlMs} ms`
+  const slow =
+    leaseTtlMs === undefined ? '' : `; the witness is slow, leases need a TTL of ${leaseTtlMs} ms`
   return head + why + error + slow
 }
 
@@ -57,37 +61,37 @@ export function limitWords(
   const time = since === undefined ? '' : ` since ${new Date(since).toJSON()}`
   switch (why) {
     case 'forming':
-      return 'the third voter is being set up'
+      return 'the witness is being set up'
     case 'unable':
-      return `${name} does not know the place, is away, or runs an older version`
+      return `${name} does not know the witness, is unreachable, or runs an older version`
     case 'silent':
-      return `${name} is silent`
+      return `${name} is unreachable`
     case 'alone':
-      return `${name} goes on alone${time}`
+      return `${name} is running alone${time}`
     case 'waiting':
       return (
-        `${name} is away, and only it has what was written${time}; ` +
-        'if it is lost: make sure that it stays off, then kv restore'
+        `${name} is unreachable, and only it has the writes${time}; ` +
+        'if it is permanently lost, keep it off and run mycelium kv restore'
       )
     case 'catching-up':
       return `${name} is catching up`
     case 'place-away':
-      return `${name} cannot use the place`
+      return `${name} cannot use the witness`
     case 'place-full':
-      return `${name} finds the place full`
+      return `${name} finds the witness full`
     case 'place-empty':
-      return `${name} finds no records at the place, which may not be mounted`
+      return `${name} finds no records on the witness, which may not be mounted`
     case 'place-lost':
-      return `${name} finds that the place has lost records`
+      return `${name} finds that the witness has lost records`
     case 'place-apart':
-      return `${name} does not find at the place what the other writes: it is copied, not shared`
+      return `${name} does not see the other's writes on the witness: it is copied, not shared`
     case 'split':
-      return 'both have gone on alone, their states may differ: stop both, and kv restore on one'
+      return 'split brain, the states may differ: stop both nodes, and run mycelium kv restore on one'
     case 'disk-stuck':
       return `the disk of ${name} hangs`
     case 'behind':
-      return `the log of ${name} is older than the records at the place`
+      return `the log of ${name} is older than the records on the witness`
     case 'served':
-      return `${name} serves the place itself`
+      return `${name} serves the witness itself`
   }
 }

@@ -30,7 +30,10 @@ export async function openMarks(
 ): Promise<Marks & AsyncDisposable> {
   const path = join(folder, FILE)
   const warn = (error: unknown): void => {
-    logger.log('warn', 'records of the third voter are not kept', { path, error: String(error) })
+    logger.log('warn', 'cannot access the local copy of witness records', {
+      path,
+      error: String(error),
+    })
   }
   const marks = await readFile(path)
     .then(decodeMarks)

@@ -81,7 +81,7 @@ export class NoteBoard {
       return nodeOf(note.from) === from && this.#others.includes(note.from) ? note : undefined
     } catch (error) {
       if (!(error instanceof SporesWireError)) throw error
-      this.#deps.logger.log('debug', 'no note of a keeper', { from, error: error.message })
+      this.#deps.logger.log('debug', 'invalid note from a replica', { from, error: error.message })
       return undefined
     }
   }

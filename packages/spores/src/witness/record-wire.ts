@@ -56,7 +56,7 @@ export function readVote(
   const { writer, at, content } = readRecord(crypto, { network, key }, bytes)
   const { pair, holder, life, term, index } = fieldsOf(key, content)
   const isOfPair = pair === pairOf(pairing) && membersOf(pairing).map(nodeOf).includes(writer)
-  if (!isOfPair) throw new SporesRecordError(key, 'of another pair')
+  if (!isOfPair) throw new SporesRecordError(key, 'it is of another pair')
   const isHolder = holder === null || (typeof holder === 'string' && nodeOf(holder) === writer)
   if (!isHolder || typeof life !== 'string' || !isCount(term) || !isCount(index)) {
     throw new SporesRecordError(key, 'it lacks a field')

@@ -82,7 +82,7 @@ export class Seat {
 
   /** Stops using the witness voter, and leaves its records as they are. */
   end(): void {
-    this.#ended.abort(new Error('the third voter is of no concern here any more'))
+    this.#ended.abort(new Error('the witness voter is no longer in use'))
   }
 
   /** Asks both machines to probe now. */
@@ -107,7 +107,7 @@ export class Seat {
       this.#learn(readVote(this.#deps, this.pairing, record))
     } catch (error) {
       if (!(error instanceof SporesRecordError)) throw error
-      this.#deps.logger.log('debug', 'no record of the third voter', { error: error.message })
+      this.#deps.logger.log('debug', 'invalid witness record', { error: error.message })
     }
   }
 
@@ -192,8 +192,8 @@ export class Seat {
     this.visits.ended(visit, trouble, clock.now())
     if (trouble?.why !== before) {
       const fields = { third: this.pairing.third, ...trouble }
-      if (trouble === undefined) logger.log('info', 'the place of the third voter works', fields)
-      else logger.log('warn', 'the place of the third voter fails', fields)
+      if (trouble === undefined) logger.log('info', 'the witness works', fields)
+      else logger.log('warn', 'the witness is failing', fields)
     }
     this.#deps.visited()
   }
@@ -220,7 +220,8 @@ export class Seat {
     if (read.stamp !== undefined && found.trouble === undefined) {
       this.probes.compare({ expected, found: read.stamp }, this.#unixMs)
       const { third } = this.pairing
-      if (this.probes.isApart) this.#deps.logger.log('error', 'the place is not shared', { third })
+      if (this.probes.isApart)
+        this.#deps.logger.log('error', 'the witness is not shared', { third })
     }
     return { ...read, ...found }
   }
@@ -231,7 +232,7 @@ export class Seat {
     this.#isSplit = true
     this.vote.replaced()
     const { third } = this.pairing
-    this.#deps.logger.log('error', 'both machines have held the third vote', { third })
+    this.#deps.logger.log('error', 'both machines have held the witness vote', { third })
   }
 
   #learn(record: StoredRecord): void {
@@ -242,7 +243,7 @@ export class Seat {
     const { number, holder } = record
     this.#newest = record
     if (number > (marks.get(third)?.number ?? 1)) marks.set(third, record)
-    logger.log('info', 'the third vote', { third, number, holder: holder ?? 'nobody' })
+    logger.log('info', 'the witness vote changed', { third, number, holder: holder ?? 'nobody' })
     if (this.vote.isHolding) this.#deps.taken()
   }
 }

@@ -53,7 +53,7 @@ it('does not use the log-in of one place at another', async () => {
 it('holds few races, and ends those that nobody ends', async () => {
   const { ask, open, clock } = await racer()
   for (let race = 0; race < RACES_MAX; race++) expect(await ask(`${race}`, open)).toBe(OPENED)
-  expect(await ask('more', open)).toContain('other places are being tried')
+  expect(await ask('more', open)).toContain('other witnesses are being tested')
   clock.advanceSync(RACE_MS_MAX)
   expect(await ask('0', { type: 'serves' })).toContain('took too long')
   expect(await ask('more', open)).toBe(OPENED)

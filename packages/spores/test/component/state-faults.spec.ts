@@ -21,7 +21,7 @@ it('a failed log has its cause and its remedy', () => {
   expect(faults({ error })).toEqual([
     {
       name: 'state-failed',
-      message: 'it no longer keeps the shared state: not written: no space left on device',
+      message: 'its replica of the shared state has failed: not written: no space left on device',
       fix: 'make room on the disk, and start the node again',
     },
   ])
@@ -37,7 +37,7 @@ it('a state that is nearly full has a warning', () => {
 it('a lost witness is reported by the machine that has lost it', () => {
   const limit = { why: 'place-away', node: SELF, error: 'refused' } as const
   expect(faults({ pair: { mayDie: [], limit } })).toMatchObject([
-    { name: 'witness-lost', message: expect.stringMatching(/cannot use the place \(refused\)$/) },
+    { name: 'witness-lost', message: expect.stringMatching(/cannot use the witness \(refused\)$/) },
   ])
   expect(faults({ pair: { mayDie: [], limit: { ...limit, node: OTHER } } })).toEqual([])
   expect(faults({ pair: { mayDie: [], limit: { why: 'forming', node: SELF } } })).toEqual([])

@@ -32,37 +32,45 @@ function words(a: Said, b: Said, servedBy?: NodeId): string {
 }
 
 it.each<[Said, Said, string]>([
-  [{}, {}, 'bears 1 lost'],
-  [{}, { slowestMs: 251 }, 'bears 1 lost; the place is slow, leases need 3502 ms'],
-  [{}, { isSettled: false }, 'bears 0 lost: the third voter is being set up'],
-  [{}, undefined, 'bears 0 lost: B is silent'],
-  [{ isAlone: true }, {}, 'bears 0 lost: B is silent'],
-  [{ vote: 'mine' }, undefined, 'bears 0 lost: A goes on alone since 1970-01-01'],
-  [undefined, { vote: 'mine' }, 'bears 0 lost: B goes on alone'],
+  [{}, {}, 'tolerates 1 failure'],
+  [
+    {},
+    { slowestMs: 251 },
+    'tolerates 1 failure; the witness is slow, leases need a TTL of 3502 ms',
+  ],
+  [{}, { isSettled: false }, 'tolerates 0 failures: the witness is being set up'],
+  [{}, undefined, 'tolerates 0 failures: B is unreachable'],
+  [{ isAlone: true }, {}, 'tolerates 0 failures: B is unreachable'],
+  [{ vote: 'mine' }, undefined, 'tolerates 0 failures: A is running alone since 1970-01-01'],
+  [undefined, { vote: 'mine' }, 'tolerates 0 failures: B is running alone'],
   [
     { vote: 'theirs' },
     undefined,
-    'bears 0 lost: B is away, and only it has what was written since',
+    'tolerates 0 failures: B is unreachable, and only it has the writes since',
   ],
-  [{ vote: 'mine' }, { vote: 'theirs' }, 'only B may be lost: B is catching up'],
-  [{ vote: 'theirs' }, { vote: 'mine' }, 'only A may be lost: A is catching up'],
-  [{}, { vote: 'moving' }, 'bears 0 lost'],
+  [{ vote: 'mine' }, { vote: 'theirs' }, 'only B may fail: B is catching up'],
+  [{ vote: 'theirs' }, { vote: 'mine' }, 'only A may fail: A is catching up'],
+  [{}, { vote: 'moving' }, 'tolerates 0 failures'],
   [
     { trouble: { why: 'place-away', error: 'no route' } },
     {},
-    'only A may be lost: A cannot use the place (no route)',
+    'only A may fail: A cannot use the witness (no route)',
   ],
-  [{}, { trouble: { why: 'place-full' } }, 'only B may be lost: B finds the place full'],
-  [{}, { trouble: { why: 'place-empty' } }, 'only B may be lost: B finds no records'],
-  [{}, { trouble: { why: 'unable' } }, 'only B may be lost: B does not know the place'],
-  [{ trouble: { why: 'place-lost' } }, undefined, 'bears 0 lost: A finds that the place has lost'],
-  [{ trouble: { why: 'behind' } }, undefined, 'bears 0 lost: the log of A is older'],
+  [{}, { trouble: { why: 'place-full' } }, 'only B may fail: B finds the witness full'],
+  [{}, { trouble: { why: 'place-empty' } }, 'only B may fail: B finds no records'],
+  [{}, { trouble: { why: 'unable' } }, 'only B may fail: B does not know the witness'],
+  [
+    { trouble: { why: 'place-lost' } },
+    undefined,
+    'tolerates 0 failures: A finds that the witness has lost',
+  ],
+  [{ trouble: { why: 'behind' } }, undefined, 'tolerates 0 failures: the log of A is older'],
 ])('%j and %j: %s', (a, b, expected) => {
-  expect(words(a, b)).toContain(`2 voters and a place, ${expected}`)
+  expect(words(a, b)).toContain(`2 voters and a witness, ${expected}`)
 })
 
 it('lets no machine die that serves the place', () => {
-  expect(words({}, {}, 'a' as NodeId)).toContain('only B may be lost: A serves the place itself')
+  expect(words({}, {}, 'a' as NodeId)).toContain('only B may fail: A serves the witness itself')
 })
 
 it('counts a slow answer for an hour, and a standstill of its own not at all', () => {

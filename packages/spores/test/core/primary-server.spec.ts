@@ -222,7 +222,7 @@ describe('members', () => {
   it('do not become those whose certificates do not let them, whatever they say', () => {
     const scene = ServerScene.inCharge()
     scene.mayKeep = false
-    const why = { code: 'denied', reason: 'nodes of this type keep no state' }
+    const why = { code: 'denied', reason: 'nodes of this type cannot be replicas' }
     expect(scene.answer(scene.ask(ATTACH))).toEqual({ type: 'failed', why })
   })
 
@@ -248,7 +248,7 @@ describe('members', () => {
     const refused = scene.answer(scene.ask({ type: 'change-members', change: stranger }))
     expect(refused).toEqual({
       type: 'failed',
-      why: { code: 'refused', reason: 'nobody keeps no log' },
+      why: { code: 'refused', reason: 'nobody is not a voter or learner' },
     })
     scene.reason = 'not you'
     expect(scene.answer(scene.ask(DEMOTE))).toEqual({

@@ -14,20 +14,20 @@ const view = (roles: string, silent: readonly number[] = []) => {
 }
 
 it.each([
-  ['l', [], '1 voter, bears 0 lost'],
-  ['ln', [], 'one voter: with two nodes, one decides'],
-  ['lnn', [], '1 voter, bears 0 lost'],
-  ['lvv', [], '3 voters, bears 1 lost'],
-  ['lvv', [2], '3 voters, 1 silent, bears 0 more lost'],
-  ['lvvvv', [1], '5 voters, 1 silent, bears 1 more lost'],
-  ['lvvvv', [1, 2], '5 voters, 2 silent, bears 0 more lost'],
-  ['lvvn', [3], '3 voters, bears 1 lost'],
+  ['l', [], '1 voter, tolerates 0 failures'],
+  ['ln', [], '1 voter, tolerates 0 failures: without a witness, only one of two nodes votes'],
+  ['lnn', [], '1 voter, tolerates 0 failures'],
+  ['lvv', [], '3 voters, tolerates 1 failure'],
+  ['lvv', [2], '3 voters, 1 unreachable, tolerates 0 more failures'],
+  ['lvvvv', [1], '5 voters, 1 unreachable, tolerates 1 more failure'],
+  ['lvvvv', [1, 2], '5 voters, 2 unreachable, tolerates 0 more failures'],
+  ['lvvn', [3], '3 voters, tolerates 1 failure'],
   ['vvv', [], 'no leader: 2 of 3 needed'],
 ] as const)('%s with %j silent: %s', (roles, silent, words) => {
   expect(wordsOf(view(roles, silent), 'member')).toBe(words)
 })
 
 it('says where those stand that are no members', () => {
-  expect(wordsOf(view('lvv'), 'waiting')).toBe('offers itself to the members')
-  expect(wordsOf(view('lvv'), 'removed')).toBe('was removed: members add lets it back')
+  expect(wordsOf(view('lvv'), 'waiting')).toBe('waiting to be added as a replica')
+  expect(wordsOf(view('lvv'), 'removed')).toBe('was removed: mycelium members add lets it rejoin')
 })

@@ -43,7 +43,9 @@ it('goes on without the founder, and knows after a restart what the place had', 
   const [founder, other] = [await start(0), await start(1)]
   // What is no note does no harm.
   networks[1]?.transports[0]?.send(nodes[1].id, Uint8Array.of(9, 9))
-  await expect.poll(() => other.status().message, PATIENCE).toMatch('a place, bears 1 lost')
+  await expect
+    .poll(() => other.status().message, PATIENCE)
+    .toMatch('a witness, tolerates 1 failure')
   await founder.stop()
   await other.put('kv/a', 'alone')
   expect(other.status().pair?.limit).toMatchObject({ why: 'alone', node: nodes[1].id })

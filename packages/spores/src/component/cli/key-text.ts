@@ -48,7 +48,7 @@ export function checkArguments(command: Command): void {
   const changed = given.find((one) => typeof one === 'string' && one.includes('\ufffd'))
   if (changed === undefined) return
   throw new UsageError(
-    `${inOneLine(String(changed))} is no UTF-8, or holds U+FFFD, which cannot be told apart: ` +
-      'give a value by --file FILE, a key by the file of kv txn',
+    `${inOneLine(String(changed))} is invalid UTF-8 or contains U+FFFD: ` +
+      'pass such a value with --file FILE, and such a key with kv txn',
   )
 }

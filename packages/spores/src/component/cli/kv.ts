@@ -154,8 +154,8 @@ async function restoreState(
   }
   if (!options.yes) {
     throw new UsageError(
-      'a restored state takes the place of the one that there is, everywhere, and what it lacks ' +
-        'is forgotten: only when most keepers are lost for good and stay off; if so, give --yes',
+      'a restore replaces the shared state on all nodes, and discards newer writes. Use it only ' +
+        'if most voters are permanently lost and will stay off; if so, give --yes',
     )
   }
   const what = { what: 'the backup', bytesMax: BACKUP_BYTES_MAX }
@@ -165,8 +165,8 @@ async function restoreState(
   const result = await carryOut('kv.restore', input, init)
   context.result('mycelium.kv.restore/1', result, () => [
     ...importLines(result),
-    `this node keeps the state as of revision ${result.revision}, as group ${result.group}: ` +
-      context.typed('start it (mycelium up); the others join it when they meet it'),
+    `restored the shared state as of revision ${result.revision}, as group ${result.group}: ` +
+      context.typed('start this node (mycelium up); the others join when they connect'),
   ])
   return EXIT_OK
 }
@@ -185,7 +185,7 @@ function importLines({ imported }: CommandResult<'kv.restore'>): string[] {
     'Left out, because it belongs to that network:',
     ...rows,
     '  memberships, leases and the history of the keys',
-    'To get all of it, run identity restore and then kv restore in an empty data folder.',
+    'To get all of it, run identity restore and then kv restore in an empty data directory.',
   ]
 }
 
@@ -205,7 +205,7 @@ async function putKey(
       ? Buffer.from(text ?? '')
       : await readBounded({ file, what: 'the value', bytesMax: VALUE_BYTES_MAX })
   if (bytes.length > VALUE_BYTES_MAX) {
-    throw new UsageError(`the value has at most ${VALUE_BYTES_MAX} bytes here`)
+    throw new UsageError(`the value may have at most ${VALUE_BYTES_MAX} bytes`)
   }
   const value = bytes.toString('base64')
   return await change({ success: [{ type: 'put', key, value }] }, options, context)

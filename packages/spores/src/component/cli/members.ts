@@ -44,8 +44,8 @@ export const addMembers: AddCommand = (program, act) => {
         const wasKnown = known.some((member) => member.node === node)
         context.result('mycelium.members.change/1', { ...input, wasKnown }, () => [
           wasKnown
-            ? 'noted; members shows when it is done'
-            : `noted; no member ${node} is known here: look at its id again`,
+            ? 'recorded; mycelium members shows when it is applied'
+            : `recorded, but no member ${node} is known here: check the id`,
         ])
         return EXIT_OK
       }),

@@ -9,7 +9,7 @@ export function addressOf(text: string): PlaceAddress {
   const address = asUsage(() => parsePlaceUrl(text))
   if (address.kind !== 'http') return address
   throw new UsageError(
-    'HTTP can only be read. WebDAV is davs://HOST/FOLDER, a bucket s3://BUCKET?endpoint=URL',
+    'HTTP is read-only. Use davs://HOST/DIRECTORY for WebDAV, or s3://BUCKET?endpoint=URL',
   )
 }
 

@@ -35,7 +35,7 @@ export class KeptPlaces implements AsyncDisposable {
       // SAFETY: each record is verified when it is read.
       await this.#use(JSON.parse(this.#written) as readonly StoredPlace[])
     } catch (error) {
-      this.#deps.logger.log('warn', 'the list of places cannot be read', { error: String(error) })
+      this.#deps.logger.log('warn', 'the witness cache cannot be read', { error: String(error) })
     }
   }
 
@@ -74,7 +74,7 @@ export class KeptPlaces implements AsyncDisposable {
         const old = before.find(({ id }) => id === one.id)
         all.push(knownWitness(this.#deps, one, old))
       } catch (error) {
-        this.#deps.logger.log('warn', 'a place is left out', { id: one.id, error: String(error) })
+        this.#deps.logger.log('warn', 'a witness is ignored', { id: one.id, error: String(error) })
       }
     }
     this.#opened = all

@@ -52,8 +52,8 @@ export const addPlace: AddCommand = (program, act) => {
 export function servedWords({ servedBy: [one, other] }: ShownPlace): readonly string[] {
   if (one === undefined) return []
   return other === undefined
-    ? [`served by ${one} itself: it dies with that machine, so only the other may die`]
-    : ['served by the computer that both nodes run on: a node may die, that computer may not']
+    ? [`served by ${one} itself: it fails with that machine, so only the other may fail`]
+    : ['served by the computer that both nodes run on: a node may fail, that computer may not']
 }
 
 async function add(text: string, options: AddOptions, context: CommandContext): Promise<number> {
@@ -61,33 +61,33 @@ async function add(text: string, options: AddOptions, context: CommandContext): 
   const { url, kind } = (await import('./address.ts')).addressOf(text)
   const isAsked = options.loginFile !== undefined || (kind !== 'folder' && !options.anonymous)
   const login = isAsked ? await readLogin(options.loginFile, signal) : undefined
-  context.hint('the machines race for names there')
+  context.hint('testing that the witness creates files atomically')
   const result = await carryOut('place.add', { url, ...login }, { paths: pathsOf(options), signal })
   context.result('mycelium.place.add/1', result, () => describeAdded(result))
   return EXIT_OK
 }
 
 async function readLogin(file: string | undefined, signal: AbortSignal): Promise<PlaceLogin> {
-  const init = { what: 'log-in (USER:PASSWORD)', flag: '--login-file', file }
+  const init = { what: 'login (USER:PASSWORD)', flag: '--login-file', file }
   const text = (await readPassword(init, { signal })).reveal()
   const [, user, password] = /^(.+?)(?::|\r?\n)(.+)$/.exec(text) ?? []
   if (user !== undefined && password !== undefined) return { user, password }
-  throw new UsageError('the log-in must be USER:PASSWORD, or these two in a line each')
+  throw new UsageError('the credentials must be USER:PASSWORD, or each on its own line')
 }
 
 function describeAdded(added: ResultOf<(typeof PLACE_COMMANDS)['place.add']>): readonly string[] {
   const { place, racers, namesCount, keepersCount } = added
-  const who = racers.length === 1 ? 'one machine raced with itself' : 'two machines raced'
+  const who = racers.length === 1 ? 'one machine raced against itself' : 'two machines raced'
   const isPlain = place.hasLogin && place.url.startsWith('dav:')
   return [
     `added ${place.url} as ${place.id}`,
-    `${who} for ${namesCount} names, and each had one winner`,
+    `test passed: ${who} to create ${namesCount} files, and each had one winner`,
     ...servedWords(place),
-    ...(isPlain ? ['without TLS the network sees the password: prefer davs://'] : []),
-    'keep it out of backups, snapshots and clean-up rules: going back in time can lose writes',
+    ...(isPlain ? ['without TLS the password is sent unencrypted: prefer davs://'] : []),
+    'keep it out of backups, snapshots and clean-up rules: rolling it back can lose writes',
     keepersCount === 2
-      ? 'status says what may die now'
-      : `it votes while two nodes keep the state, not with ${keepersCount}`,
+      ? 'mycelium status shows which machine may fail now'
+      : `it votes only while the shared state has 2 replicas; it has ${keepersCount}`,
   ]
 }
 
@@ -95,7 +95,7 @@ async function list(options: NodeOptions, { signal, result }: CommandContext): P
   const { places } = await carryOut('place.list', {}, { paths: pathsOf(options), signal })
   result('mycelium.place.list/1', { places }, () =>
     renderTable(
-      ['ID', 'URL', 'VOTE', 'LOG-IN', 'SERVED BY'],
+      ['ID', 'URL', 'VOTE', 'CREDENTIALS', 'SERVED BY'],
       places.map(({ id, url, hasVote, hasLogin, servedBy }) => {
         return [id, url, hasVote ? 'yes' : '', hasLogin ? 'sealed' : '', servedBy.join(' ')]
       }),
@@ -108,7 +108,7 @@ async function remove(text: string, options: NodeOptions, context: CommandContex
   const init = { paths: pathsOf(options), signal: context.signal }
   const { place } = await carryOut('place.remove', { place: text }, init)
   context.result('mycelium.place.remove/1', { place }, () => [
-    `removed ${place.url}; its files stay, and status says what may die now`,
+    `removed ${place.url}; its files stay, and mycelium status shows which machine may fail now`,
   ])
   return EXIT_OK
 }

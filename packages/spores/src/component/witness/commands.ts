@@ -24,7 +24,7 @@ export const PLACE_COMMANDS = {
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
-    waitsFor: 'both machines to test the place',
+    waitsFor: 'both machines to test the witness',
     silenceMs: 2 * RACE_MS_MAX,
     input: z.lazy(() =>
       z.object({

@@ -18,7 +18,7 @@ export const placesComponent: Component = defineComponent({
     fields: { places: z.array(shownPlace).optional() },
     lines: ({ places = [] }: { readonly places?: readonly ShownPlace[] }) =>
       places.map((place) => [
-        'place',
+        'witness',
         [place.url, ...(place.hasVote ? ['has the vote'] : []), ...servedWords(place)].join(', '),
       ]),
   },

@@ -23,10 +23,10 @@ export async function addPlace(
 ): Promise<{ id: string; racers: NodeId[]; namesCount: number; keepersCount: number }> {
   const { url } = addressOf(input.url)
   const login = await loginOf(input)
-  if (!isAuthority(context)) throw new KeyValueDeniedError('only authorities add places')
+  if (!isAuthority(context)) throw new KeyValueDeniedError('only authorities add witnesses')
   const id = idOf(url)
   if (context.keptPlaces.all.filter((one) => one.id !== id).length >= PLACES_MAX) {
-    throw new ConflictError(`there are ${PLACES_MAX} places already: remove one`)
+    throw new ConflictError(`there are ${PLACES_MAX} witnesses already: remove one`)
   }
   const keepers = keepersIn(context, await context.primary.members(options))
   const logins = login && sealLogin(login, url, keepers.slice(0, LOGIN_HOLDERS_MAX))
@@ -49,7 +49,8 @@ export async function removePlace(
 ): Promise<ShownPlace> {
   const id = text.includes('/') ? idOf(addressOf(text).url) : text
   const place = showPlaces(context).find((one) => one.id === id)
-  if (place === undefined) throw new UsageError('there is no such place: see mycelium witness list')
+  if (place === undefined)
+    throw new UsageError('there is no such witness: see mycelium witness list')
   const success = [{ type: 'delete', range: { key: PLACES_PREFIX + id } } as const]
   await context.state.transact({ compare: [], success }, options)
   return place
@@ -125,7 +126,7 @@ async function loginOf({ url, user, password }: AddInput): Promise<PlaceLogin | 
   if (user === undefined && password === undefined) return undefined
   const login = { user: user ?? '', password: password ?? '' }
   if (Buffer.byteLength(login.user + login.password) > LOGIN_BYTES_MAX) {
-    throw new UsageError(`the log-in is longer than ${LOGIN_BYTES_MAX} bytes`)
+    throw new UsageError(`the credentials are longer than ${LOGIN_BYTES_MAX} bytes`)
   }
   // Opening validates the credentials without contacting the witness.
   await asUsage(() => openPlace(url, { login }))[Symbol.asyncDispose]()

@@ -33,7 +33,7 @@ type Answer = z.output<typeof answer>
 const OPENED: Answer = { hasSubfolders: true }
 const FOR_UNITS =
   'mount it for writing; under systemd also: systemctl edit mycelium, add [Service] and ' +
-  'ReadWritePaths=FOLDER, and restart it'
+  'ReadWritePaths=DIRECTORY, and restart it'
 
 const encode = (value: Question | Answer): Uint8Array => Buffer.from(JSON.stringify(value))
 const decode = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString())
@@ -82,7 +82,7 @@ export class Races implements AsyncDisposable {
 
   async answer(from: NodeId, bytes: Uint8Array): Promise<Uint8Array> {
     if (!this.#deps.membership.status().network?.authorities.includes(from)) {
-      return encode({ error: 'only authorities add places' })
+      return encode({ error: 'only authorities add witnesses' })
     }
     try {
       return encode(await this.#carryOut(question.parse(decode(bytes))))
@@ -106,7 +106,7 @@ export class Races implements AsyncDisposable {
         })
     const bytes = await asked.catch((cause: unknown) => {
       const fix = 'start it, or update it if it runs an older version'
-      throw new NotReadyError(`${node} keeps the state too, and does not race`, { cause, fix })
+      throw new NotReadyError(`the replica ${node} did not join the witness test`, { cause, fix })
     })
     const got = answer.parse(decode(bytes))
     if (got.error === undefined) return got
@@ -116,7 +116,8 @@ export class Races implements AsyncDisposable {
   async #carryOut({ race, call: what }: Question): Promise<Answer> {
     if (what.type === 'open') return this.#begin(race, what)
     const place = this.#open.get(race)?.place
-    if (place === undefined) throw new Error('the race took too long, or the node was restarted')
+    if (place === undefined)
+      throw new Error('the witness test took too long, or the node was restarted')
     switch (what.type) {
       case 'create':
         return { isSo: await place.create(what.path, Buffer.from(what.data, 'base64')) }
@@ -138,7 +139,8 @@ export class Races implements AsyncDisposable {
   #begin(race: string, what: Call & { readonly type: 'open' }): Answer {
     const { clock, seed } = this.#deps
     if (this.#open.has(race)) return OPENED
-    if (this.#open.size >= RACES_MAX) throw new Error(`${RACES_MAX} other places are being tried`)
+    if (this.#open.size >= RACES_MAX)
+      throw new Error(`${RACES_MAX} other witnesses are being tested`)
     const place = openPlace(what.url, { login: openLogin(what, seed), timeoutMs: RACE_CALL_MS })
     const cancel = clock.schedule(clock.now() + RACE_MS_MAX, () => void this.#close(race))
     this.#open.set(race, { place, cancel })

@@ -37,7 +37,7 @@ export function createPlaces(context: PlacesContext): RunningComponent<typeof PL
         const deps = { ...context, races: await races() }
         const { id, ...proof } = await change(({ addPlace }) => addPlace(deps, input, options))
         const place = showPlaces(context).find((one) => one.id === id)
-        if (place === undefined) throw new ConflictError('another has changed the places meanwhile')
+        if (place === undefined) throw new ConflictError('the witnesses were changed concurrently')
         return { place, ...proof }
       },
       'place.list': () => ({ places: showPlaces(context) }),

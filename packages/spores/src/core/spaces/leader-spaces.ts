@@ -94,7 +94,7 @@ export class LeaderSpaces {
     const unable = this.#ports.keepers(now).filter((node) => !this.#isAble(node, now))
     if (unable.length > 0) {
       const who = unable.join(', ').slice(0, REASON_BYTES_MAX / 4)
-      const reason = `update, start or remove these nodes, which are older or away: ${who}`
+      const reason = `update, start or remove these nodes, which are older or unreachable: ${who}`
       return answer({ type: 'failed', why: { code: 'refused', reason } })
     }
     this.#isOpening = true
