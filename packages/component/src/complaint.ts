@@ -28,7 +28,7 @@ export function examine<Schema extends z.ZodType>(
   schema: Schema,
   value: unknown,
 ): Examined<z.output<Schema>> {
-  const { data, error } = schema.safeParse(value, { error: inWords })
+  const { data, error } = schema.safeParse(value, { error: describeIssue })
   if (error === undefined) return { data: data as z.output<Schema>, complaint: undefined }
   return { data: undefined, complaint: lineOf(error.issues) }
 }
@@ -42,7 +42,7 @@ function lineOf(issues: readonly z.core.$ZodIssue[]): string {
   return [...new Set(problems)].slice(0, PROBLEMS_MAX).join('; ')
 }
 
-function inWords(issue: z.core.$ZodRawIssue): string {
+function describeIssue(issue: z.core.$ZodRawIssue): string {
   switch (issue.code) {
     case 'invalid_type':
       if (issue.input === undefined) return 'is missing'

@@ -36,7 +36,7 @@ export async function makeOwnFolder(prefix: string, within: string): Promise<str
 export async function sweepOwnFolders(prefix: string, parent: string): Promise<void> {
   const within = resolve(parent)
   try {
-    if (!isOurPlace(await stat(within))) return
+    if (!isSafeParent(await stat(within))) return
     let left = SWEPT_MAX
     for (const name of namesIn(within, prefix)) {
       const path = join(within, name)
@@ -51,7 +51,7 @@ export async function sweepOwnFolders(prefix: string, parent: string): Promise<v
 }
 
 /** Returns whether no other user can move our directories away and substitute something else. */
-function isOurPlace({ uid, mode }: Stats): boolean {
+function isSafeParent({ uid, mode }: Stats): boolean {
   const isOfSomebodyElse = uid !== 0 && uid !== process.getuid?.()
   const isOpen = (mode & 0o022) !== 0 && (mode & 0o1000) === 0
   return !isOfSomebodyElse && !isOpen

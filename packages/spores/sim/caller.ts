@@ -9,7 +9,13 @@ import { WakeTimer } from '../src/client/wake-timer.ts'
 import { ClientSession, type CopyOutcome } from '../src/core/client-session.ts'
 import { LeaderSearch } from '../src/core/leader-search.ts'
 import type { Operation, PrimaryAnswer, PrimaryRequest } from '../src/core/model.ts'
-import { type Asking, type Call, Execution, type ExecutionOutcome, Question } from './calls.ts'
+import {
+  type Asking,
+  type Call,
+  Execution,
+  type ExecutionOutcome,
+  IdempotentCall,
+} from './calls.ts'
 import { encodeFrame } from './frames.ts'
 
 /** An ask who leads is given up after so long. */
@@ -44,7 +50,7 @@ interface Batch {
   readonly target: NodeId
   readonly calls: readonly Call[]
   readonly sentAt: MonotonicMs
-  lookAt: MonotonicMs
+  checkAt: MonotonicMs
   isOver: boolean
 }
 
@@ -93,7 +99,7 @@ export class SimCaller implements LeaderSource {
     deadline: MonotonicMs,
     done: (asked: Asking | undefined) => void,
   ): void {
-    this.#begin(new Question({ request, deadline, done }))
+    this.#begin(new IdempotentCall({ request, deadline, done }))
   }
 
   /** One question to one member, once. */
@@ -122,7 +128,7 @@ export class SimCaller implements LeaderSource {
     this.#isOpening = true
     const deadline = this.#now + 2 * BATCH_TIMEOUT_MS
     const request = { type: 'open-session' } as const
-    const question = new Question({
+    const question = new IdempotentCall({
       request,
       deadline,
       done: (asked) => {
@@ -260,10 +266,10 @@ export class SimCaller implements LeaderSource {
     const newOnes = this.#calls.filter((one) => !calls.includes(one) && !left.includes(one))
     this.#calls = [...newOnes.filter(({ isSettled }) => !isSettled), ...left]
     if (calls.length === 0) return false
-    const lookAt = now + LEADER_SILENT_MS
-    const batch: Batch = { target, calls, sentAt: now, lookAt, isOver: false }
+    const checkAt = now + LEADER_SILENT_MS
+    const batch: Batch = { target, calls, sentAt: now, checkAt, isOver: false }
     this.#batches.add(batch)
-    this.#timer.arm(lookAt)
+    this.#timer.arm(checkAt)
     this.#send(target, requests, BATCH_TIMEOUT_MS, (answers, group) => {
       if (batch.isOver) return
       if (answers === undefined) {
@@ -325,12 +331,12 @@ export class SimCaller implements LeaderSource {
       message.answered(undefined, '')
     }
     for (const batch of this.#batches) {
-      if (now >= batch.lookAt) {
+      if (now >= batch.checkAt) {
         this.#search.suspect()
         this.#seek()
-        batch.lookAt = now + LEADER_SILENT_MS
+        batch.checkAt = now + LEADER_SILENT_MS
       }
-      this.#timer.arm(batch.lookAt)
+      this.#timer.arm(batch.checkAt)
     }
     const open = [...this.#calls, ...[...this.#batches].flatMap(({ calls }) => calls)]
     for (const call of open) {

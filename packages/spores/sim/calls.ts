@@ -113,7 +113,7 @@ export interface Asking extends CopyInfo {
 }
 
 /** What is asked without a session: once more does no harm. */
-export class Question implements Call {
+export class IdempotentCall implements Call {
   readonly deadline: MonotonicMs
   readonly #request: PrimaryRequest
   readonly #done: (asked: Asking | undefined) => void

@@ -17,7 +17,7 @@ const LEASES = ['vm/1', 'vm/2'] as const
 
 export interface ClientHostDeps {
   readonly host: Host
-  readonly keepers: readonly string[]
+  readonly replicas: readonly string[]
   readonly clients: readonly string[]
   readonly judge: Judge
   readonly history: KvHistory
@@ -38,14 +38,14 @@ export class ClientHost {
   #lastId = 0
 
   constructor(deps: ClientHostDeps) {
-    const { host, keepers, judge, history, coverage } = deps
-    const caller = new SimCaller({ host, nodes: () => keepers as readonly NodeId[] })
+    const { host, replicas, judge, history, coverage } = deps
+    const caller = new SimCaller({ host, nodes: () => replicas as readonly NodeId[] })
     this.#caller = caller
     this.#leases = new SimLeaseTransport(host)
     this.#link = this.#leaderLink(host, coverage)
     this.#holders = LEASES.map((lease) => this.#holder(deps, lease))
-    this.watcher = new Watcher({ host, caller, judge, coverage, keepers })
-    new KvClient({ host, caller, history, coverage, keepers, thinkMsMax: () => deps.thinkMsMax() })
+    this.watcher = new Watcher({ host, caller, judge, coverage, replicas })
+    new KvClient({ host, caller, history, coverage, replicas, thinkMsMax: () => deps.thinkMsMax() })
     new TtlClient({ host, caller, judge, coverage, isOver: deps.isTtlOver })
   }
 

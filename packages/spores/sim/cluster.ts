@@ -9,18 +9,18 @@ import { generationOf, newGroupName } from '../src/group.ts'
 import { encodeCommand } from '../src/wire.ts'
 import { ClientHost } from './client-host.ts'
 import { Judge } from './judge.ts'
-import { fileOf, groupOf, KeeperHost, newestFile } from './keeper-host.ts'
+import { fileOf, groupOf, ReplicaHost, newestFile } from './replica-host.ts'
 import { KvHistory } from './kv-history.ts'
 import type { SimOptions } from './options.ts'
-import type { SimKeeper } from './sim-keeper.ts'
+import type { SimReplica } from './sim-replica.ts'
 import { readLog, writeLog } from './sim-log.ts'
 
 /** A machine that may keep the state. */
-export interface KeeperMachine {
+export interface ReplicaMachine {
   readonly name: string
   readonly process: SimulatedProcess
   disk: SimulatedDisk
-  host: KeeperHost | undefined
+  host: ReplicaHost | undefined
 }
 
 export interface ClientMachine {
@@ -39,7 +39,7 @@ export class Cluster {
   readonly options: SimOptions
   readonly judge: Judge
   readonly history: KvHistory
-  readonly keepers: readonly KeeperMachine[]
+  readonly replicas: readonly ReplicaMachine[]
   readonly clients: readonly ClientMachine[]
   /** Of the newest group. */
   group: string
@@ -57,12 +57,12 @@ export class Cluster {
     this.options = options
     this.judge = new Judge(world)
     this.history = new KvHistory(this.judge)
-    const names = Array.from({ length: options.keepers }, (_, at) => `k${at + 1}`)
+    const names = Array.from({ length: options.replicas }, (_, at) => `k${at + 1}`)
     const disks = names.map((name) => this.#disk(name, 0))
     this.group = this.#begin(disks, names)
-    this.keepers = names.map((name, at) => this.#keeper(name, disks[at] as SimulatedDisk, names))
+    this.replicas = names.map((name, at) => this.#replica(name, disks[at] as SimulatedDisk, names))
     const clients = Array.from({ length: options.clients }, (_, at) => `c${at + 1}`)
-    this.clients = clients.map((name) => this.#client(name, { keepers: names, clients }))
+    this.clients = clients.map((name) => this.#client(name, { replicas: names, clients }))
   }
 
   #disk(name: string, number: number): SimulatedDisk {
@@ -91,7 +91,7 @@ export class Cluster {
    * As `restoreGroup` of `src/founding.ts`: one machine goes on with a state from elsewhere, as the
    * only member of another group.
    */
-  restore(machine: KeeperMachine, data: Uint8Array): void {
+  restore(machine: ReplicaMachine, data: Uint8Array): void {
     const { random, clock, coverage, trace } = this.world
     const { options, judge } = this
     machine.process.crash()
@@ -121,7 +121,7 @@ export class Cluster {
   }
 
   /** All that a machine's own log holds, also what it does not know to be committed. */
-  readOwnState({ disk }: KeeperMachine): Uint8Array | undefined {
+  readOwnState({ disk }: ReplicaMachine): Uint8Array | undefined {
     const file = newestFile(disk)
     if (file === undefined) return undefined
     const storage = readLog(disk, file)
@@ -138,14 +138,14 @@ export class Cluster {
 
   // ---- machines
 
-  #keeper(name: string, first: SimulatedDisk, peers: readonly string[]): KeeperMachine {
+  #replica(name: string, first: SimulatedDisk, peers: readonly string[]): ReplicaMachine {
     const { judge, options, world } = this
     const { coverage } = world
-    const holder: { machine?: KeeperMachine; host?: KeeperHost } = {}
+    const holder: { machine?: ReplicaMachine; host?: ReplicaHost } = {}
     const asked = new Set<string>()
     const process = world.start(name, (host) => {
       const disk = holder.machine?.disk ?? first
-      const own = new KeeperHost({ host, disk, peers, judge, coverage, options, asked })
+      const own = new ReplicaHost({ host, disk, peers, judge, coverage, options, asked })
       holder.host = own
       if (holder.machine !== undefined) holder.machine.host = own
       return (from, message) => own.receive(from, message)
@@ -156,7 +156,7 @@ export class Cluster {
 
   #client(
     name: string,
-    names: { readonly keepers: readonly string[]; readonly clients: readonly string[] },
+    names: { readonly replicas: readonly string[]; readonly clients: readonly string[] },
   ): ClientMachine {
     const { judge, history, options, world } = this
     const { coverage } = world
@@ -180,14 +180,14 @@ export class Cluster {
   }
 
   /** @param withPower - what was not synchronised is lost with the power */
-  crash({ process, disk }: KeeperMachine, withPower: boolean): void {
+  crash({ process, disk }: ReplicaMachine, withPower: boolean): void {
     if (!process.isRunning) return
     process.crash()
     if (withPower) disk.crash()
   }
 
   /** Nothing is left of what it knew; it comes back as nobody. */
-  loseDisk(machine: KeeperMachine, number: number): void {
+  loseDisk(machine: ReplicaMachine, number: number): void {
     machine.process.crash()
     const raftId = this.raftIdOf(machine)
     if (raftId !== undefined) this.#lost.add(raftId)
@@ -197,7 +197,7 @@ export class Cluster {
   }
 
   /** Its name in the newest group, by what is on its disk. */
-  raftIdOf({ name, disk }: KeeperMachine): string | undefined {
+  raftIdOf({ name, disk }: ReplicaMachine): string | undefined {
     const file = disk.files.find((one) => groupOf(one) === this.group)
     return file === undefined ? undefined : `${name}/${file.slice(this.group.length + 1)}`
   }
@@ -206,7 +206,7 @@ export class Cluster {
    * May one more disk be lost without losing the group? Whoever is a member, or may become a voter
    * by a change that is under way, counts.
    */
-  mayLose(machine: KeeperMachine): boolean {
+  mayLose(machine: ReplicaMachine): boolean {
     const { voters, votersOutgoing, learners } = this.judge.group(this.group).membership
     if (votersOutgoing.length > 0) return false
     const members = new Set([...voters, ...learners])
@@ -217,37 +217,37 @@ export class Cluster {
   }
 
   /** Voters of the newest group that are there. */
-  get voters(): readonly KeeperMachine[] {
+  get voters(): readonly ReplicaMachine[] {
     const { voters } = this.judge.group(this.group).membership
-    return this.keepers.filter((machine) => voters.includes(this.raftIdOf(machine) ?? ''))
+    return this.replicas.filter((machine) => voters.includes(this.raftIdOf(machine) ?? ''))
   }
 
   /** Those that can be asked now. */
-  get awake(): readonly SimKeeper[] {
-    return this.keepers.flatMap(({ process, host }) => {
-      return process.isRunning && !process.isPaused ? (host?.keeper ?? []) : []
+  get awake(): readonly SimReplica[] {
+    return this.replicas.flatMap(({ process, host }) => {
+      return process.isRunning && !process.isPaused ? (host?.replica ?? []) : []
     })
   }
 
   /** Of the newest group. */
-  get leaders(): readonly SimKeeper[] {
+  get leaders(): readonly SimReplica[] {
     return this.awake.filter(({ isLeader, group }) => isLeader && group === this.group)
   }
 
-  get leader(): SimKeeper | undefined {
+  get leader(): SimReplica | undefined {
     return this.leaders[0]
   }
 
-  machineOf(keeper: SimKeeper | undefined): KeeperMachine | undefined {
-    const name = keeper === undefined ? undefined : nodeOf(keeper.raftId)
-    return this.keepers.find((machine) => machine.name === name)
+  machineOf(replica: SimReplica | undefined): ReplicaMachine | undefined {
+    const name = replica === undefined ? undefined : nodeOf(replica.raftId)
+    return this.replicas.find((machine) => machine.name === name)
   }
 
   describe(): string {
     const { features, ...rest } = this.options
-    const lines = this.keepers.map(({ name, process, host }) => {
+    const lines = this.replicas.map(({ name, process, host }) => {
       const state = !process.isRunning ? 'down' : process.isPaused ? 'paused' : ''
-      return `${name} ${state} ${host?.keeper?.describe() ?? 'no keeper'}`
+      return `${name} ${state} ${host?.replica?.describe() ?? 'no keeper'}`
     })
     const words = `${[...features].join(', ')}\n${JSON.stringify(rest)}`
     return `${words}\nnewest group ${this.group}\n${lines.join('\n')}`

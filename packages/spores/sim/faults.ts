@@ -1,7 +1,7 @@
 /** What goes wrong, and what operators do, in one seed: a swarm of both. */
 import type { NodeId } from '@mycelium/interface'
 import type { World } from '@mycelium/simulator'
-import type { ClientMachine, Cluster, KeeperMachine } from './cluster.ts'
+import type { ClientMachine, Cluster, ReplicaMachine } from './cluster.ts'
 import type { Feature } from './options.ts'
 
 const CALM = { delayMsMax: 3, lossPerMille: 0, duplicationPerMille: 0, reorders: false } as const
@@ -80,9 +80,9 @@ export class Faults {
   }
 
   /** The leader's machine as often as any other. */
-  #anyKeeper(): KeeperMachine | undefined {
+  #anyReplica(): ReplicaMachine | undefined {
     const leader = this.#cluster.machineOf(this.#cluster.leader)
-    const other = this.#pick(this.#cluster.keepers)
+    const other = this.#pick(this.#cluster.replicas)
     return this.#random.below(2) === 0 ? (leader ?? other) : other
   }
 
@@ -91,13 +91,13 @@ export class Faults {
   }
 
   get #names(): readonly string[] {
-    const { keepers, clients } = this.#cluster
-    return [...keepers, ...clients].map(({ name }) => name)
+    const { replicas, clients } = this.#cluster
+    return [...replicas, ...clients].map(({ name }) => name)
   }
 
   #drift(): void {
-    const { keepers, clients } = this.#cluster
-    for (const { process } of [...keepers, ...clients]) {
+    const { replicas, clients } = this.#cluster
+    for (const { process } of [...replicas, ...clients]) {
       const drift = this.#random.below(2 * DRIFT_PER_MILLE_MAX + 1) - DRIFT_PER_MILLE_MAX
       process.setClockRate(1_000 + drift)
     }
@@ -106,7 +106,7 @@ export class Faults {
   // ---- processes
 
   #crash(withPower: boolean): void {
-    const machine = this.#anyKeeper()
+    const machine = this.#anyReplica()
     if (machine?.process.isRunning !== true) return
     this.#cluster.crash(machine, withPower)
     this.#later(this.#random.below(2) === 0 ? 60 : 900, () => restart(machine))
@@ -114,7 +114,7 @@ export class Faults {
 
   /** Longer than most leases last, or so short that whoever led leads still. */
   #pause(): void {
-    const machine = this.#anyKeeper()
+    const machine = this.#anyReplica()
     machine?.process.pause()
     const msMax = this.#random.below(2) === 0 ? 250 : 1_300
     if (machine !== undefined) this.#later(msMax, () => machine.process.resume())
@@ -177,7 +177,7 @@ export class Faults {
     this.#healLater(ELECTION_MS)
     if (this.#random.below(4) === 0) return
     // Their connections have ended, and they elect at once; it has not noticed.
-    for (const { process, host, name } of this.#cluster.keepers) {
+    for (const { process, host, name } of this.#cluster.replicas) {
       if (name !== old.name && process.isRunning && !process.isPaused) host?.peerDown(old.name)
     }
   }
@@ -188,12 +188,12 @@ export class Faults {
     const machine = this.#anyClient()
     if (machine === undefined) return
     coverage.hit('network: client mute')
-    const { keepers } = this.#cluster
+    const { replicas } = this.#cluster
     const lateMs = LATE_MS_MIN + this.#random.below(LATE_MS_MAX - LATE_MS_MIN + 1)
-    for (const { name } of keepers) network.clog(name, machine.name, lateMs)
+    for (const { name } of replicas) network.clog(name, machine.name, lateMs)
     this.#later(lateMs, () => {
       if (this.#isOver) return
-      for (const { name } of keepers) network.cut(machine.name, name)
+      for (const { name } of replicas) network.cut(machine.name, name)
       this.#healLater(ELECTION_MS)
     })
   }
@@ -215,14 +215,14 @@ export class Faults {
 
   /** Two learn that their connection has ended. */
   #disconnect(): void {
-    const { keepers, clients } = this.#cluster
-    const keeper = this.#anyKeeper()
-    const other = this.#pick([...keepers, ...clients])
-    if (keeper === undefined || other === undefined || keeper === other) return
+    const { replicas, clients } = this.#cluster
+    const replica = this.#anyReplica()
+    const other = this.#pick([...replicas, ...clients])
+    if (replica === undefined || other === undefined || replica === other) return
     this.#world.coverage.hit('connection lost')
     for (const [one, peer] of [
-      [keeper, other],
-      [other, keeper],
+      [replica, other],
+      [other, replica],
     ] as const) {
       if (one.process.isRunning && !one.process.isPaused) one.host?.peerDown(peer.name)
     }
@@ -237,7 +237,7 @@ export class Faults {
   }
 
   #loseDisk(): void {
-    const machine = this.#anyKeeper()
+    const machine = this.#anyReplica()
     if (this.#isLost || machine === undefined || !this.#cluster.mayLose(machine)) return
     this.#cluster.loseDisk(machine, ++this.#disks)
     this.#later(900, () => restart(machine))
@@ -246,7 +246,7 @@ export class Faults {
   /** An operator wants somebody to vote, or not; or has no wish any more. */
   #pin(): void {
     const { leader, options } = this.#cluster
-    const machine = this.#pick(this.#cluster.keepers)
+    const machine = this.#pick(this.#cluster.replicas)
     // Fewer voters bear fewer losses: of that the other faults know nothing.
     const areDisksLost = options.features.has('lost disks')
     const types = areDisksLost ? (['add', 'promote'] as const) : PINS
@@ -260,8 +260,8 @@ export class Faults {
 
   /** Every node may do what it can again. */
   unpin(): void {
-    const { leader, keepers } = this.#cluster
-    for (const { name } of keepers) {
+    const { leader, replicas } = this.#cluster
+    for (const { name } of replicas) {
       const change = { type: 'add', node: name as NodeId } as const
       leader?.serve('operator', [{ request: { type: 'change-members', change } }], () => {})
     }
@@ -274,12 +274,12 @@ export class Faults {
    * @param backup - of before; absent: there is none
    */
   loseMajority(backup: Uint8Array | undefined): void {
-    const { voters, keepers, judge, group } = this.#cluster
+    const { voters, replicas, judge, group } = this.#cluster
     const count = Math.floor(judge.group(group).membership.voters.length / 2) + 1
     const lost = shuffled(voters, this.#random).slice(0, count)
-    const isLeft = (machine: KeeperMachine): boolean =>
+    const isLeft = (machine: ReplicaMachine): boolean =>
       !lost.includes(machine) && this.#cluster.readOwnState(machine) !== undefined
-    if (this.#isLost || (backup === undefined && !keepers.some(isLeft))) return
+    if (this.#isLost || (backup === undefined && !replicas.some(isLeft))) return
     this.#isLost = true
     this.#world.coverage.hit('majority lost')
     for (const machine of lost) this.#cluster.loseDisk(machine, ++this.#disks)
@@ -292,14 +292,14 @@ export class Faults {
   }
 
   #restore(backup: Uint8Array | undefined): void {
-    const { keepers } = this.#cluster
+    const { replicas } = this.#cluster
     const { coverage } = this.#world
-    const own = keepers
+    const own = replicas
       .map((machine) => ({ machine, state: this.#cluster.readOwnState(machine) }))
       .filter(({ state }) => state !== undefined)
     const hasNone = backup === undefined
     const survivor = this.#random.below(3) === 0 || hasNone ? this.#pick(own) : undefined
-    const machine = survivor?.machine ?? this.#pick(keepers)
+    const machine = survivor?.machine ?? this.#pick(replicas)
     const state = survivor?.state ?? backup
     if (machine === undefined || state === undefined) {
       throw new Error('there is nothing to restore from')
@@ -312,11 +312,11 @@ export class Faults {
   /** Who has leases is where the majority was lost, and hears nothing of the restore. */
   #cutOffHolders(): void {
     if (this.#isOver) return
-    const { keepers, judge } = this.#cluster
+    const { replicas, judge } = this.#cluster
     const { network, coverage } = this.#world
     for (const holder of judge.leases.holders) {
       coverage.hit('network: holder cut off')
-      for (const { name } of keepers) network.cut(holder, name)
+      for (const { name } of replicas) network.cut(holder, name)
     }
     this.#healLater(2 * ELECTION_MS)
   }
@@ -328,15 +328,15 @@ export class Faults {
     const { network } = this.#world
     network.heal()
     network.setFaults(CALM)
-    const { keepers, clients } = this.#cluster
-    for (const { process } of [...keepers, ...clients]) process.resume()
-    for (const machine of [...keepers, ...clients]) restart(machine)
+    const { replicas, clients } = this.#cluster
+    for (const { process } of [...replicas, ...clients]) process.resume()
+    for (const machine of [...replicas, ...clients]) restart(machine)
   }
 }
 
 const PINS = ['add', 'promote', 'demote', 'remove'] as const
 
-function restart({ process }: KeeperMachine | ClientMachine): void {
+function restart({ process }: ReplicaMachine | ClientMachine): void {
   if (!process.isRunning) process.restart()
 }
 

@@ -18,21 +18,21 @@ export interface KnownBug {
 }
 
 const SERVER = 'spores/src/core/primary-server.ts'
-const DESK = 'spores/src/core/leader-leases.ts'
+const LEADER_LEASES = 'spores/src/core/leader-leases.ts'
 const SESSIONS = 'spores/src/core/sessions.ts'
 
 export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'a renewal is answered without a quorum round',
     seed: 5,
-    file: DESK,
+    file: LEADER_LEASES,
     right: 'if (mustConfirm) this.#ports.confirm(one)',
     wrong: 'if (mustConfirm) one()',
   },
   {
     name: 'a new leader does not count leases as renewed',
     seed: 15,
-    file: DESK,
+    file: LEADER_LEASES,
     right: 'new LeaseTable(leases, now, { epochFloor })',
     wrong: 'new LeaseTable(leases, now - 60_000, { epochFloor })',
   },
@@ -46,7 +46,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'renewals are counted by a clock that stood still while the leader was frozen',
     seed: 43,
-    file: 'spores/sim/sim-keeper.ts',
+    file: 'spores/sim/sim-replica.ts',
     right: 'server.leaseFrame(from, frame, now)',
     wrong: 'server.leaseFrame(from, frame, (this as { turnAt?: number }).turnAt ?? now)',
     also: {
@@ -57,7 +57,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'epochs are not above the floor after a restore',
     seed: 24,
-    file: DESK,
+    file: LEADER_LEASES,
     right: 'new LeaseTable(leases, now, { epochFloor })',
     wrong: 'new LeaseTable(leases, now, { epochFloor: 0n })',
   },

@@ -14,7 +14,7 @@ export interface KvClientDeps {
   readonly caller: SimCaller
   readonly history: KvHistory
   readonly coverage: Coverage
-  readonly keepers: readonly string[]
+  readonly replicas: readonly string[]
   /** Longest pause between operations; asked each time. */
   thinkMsMax(): number
 }
@@ -127,9 +127,9 @@ export class KvClient {
 
   /** Whatever one member knows, now or as of a revision. */
   #look(): void {
-    const { host, caller, history, coverage, keepers } = this.#deps
+    const { host, caller, history, coverage, replicas } = this.#deps
     const { random, name } = host
-    const node = keepers[random.below(keepers.length)]
+    const node = replicas[random.below(replicas.length)]
     const isOld = random.below(2) === 0 && this.#revision > 0n
     const revision = isOld ? this.#revision - BigInt(random.below(10)) : undefined
     const range = REGISTERS_RANGE

@@ -35,7 +35,7 @@ export type Feature = (typeof FEATURES)[number]
 
 export interface SimOptions {
   readonly features: ReadonlySet<Feature>
-  readonly keepers: number
+  readonly replicas: number
   readonly clients: number
   readonly votersMax: number
   readonly replaceAfterMs: number
@@ -69,7 +69,7 @@ export function chooseOptions(deps: {
   const voters = coin() ? 3 : 5
   return {
     features,
-    keepers: voters === 3 && features.has('spares') ? 4 : voters,
+    replicas: voters === 3 && features.has('spares') ? 4 : voters,
     clients: 2 + random.below(3),
     votersMax: voters,
     replaceAfterMs: 1_200 + random.below(1_500),

@@ -90,25 +90,25 @@ function checkServed(cluster: Cluster, run: (ms: number) => void): void {
   run(SERVING_MS)
   const enough = answered + clients.length
   assert.ok(history.answered > enough, `clients wait\n${cluster.describe()}`)
-  for (let looks = 1; judge.leases.grants === grants; looks++) {
-    assert.ok(looks < SERVING_LOOKS, `nobody is granted a lease\n${cluster.describe()}`)
+  for (let staleReads = 1; judge.leases.grants === grants; staleReads++) {
+    assert.ok(staleReads < SERVING_LOOKS, `nobody is granted a lease\n${cluster.describe()}`)
     run(SERVING_MS)
   }
 }
 
 function checkAgreement(cluster: Cluster): void {
-  const { leaders, judge, keepers } = cluster
+  const { leaders, judge, replicas } = cluster
   assert.equal(leaders.length, 1, `${leaders.length} leaders\n${cluster.describe()}`)
   const [leader] = leaders
   assert.ok(leader !== undefined && leader.isInCharge, `nobody in charge\n${cluster.describe()}`)
   assert.equal([...leader.state.leases()].length, 0, 'a time-to-live lease did not end')
-  for (const { host } of keepers) {
-    const { keeper } = host ?? {}
-    assert.equal(keeper?.group, cluster.group, `somebody is elsewhere\n${cluster.describe()}`)
-    if (keeper === undefined || !isMember(keeper.raftId, leader.membership)) continue
-    const isNear = keeper.appliedIndex + 200 > leader.appliedIndex
-    assert.ok(isNear, `${keeper.raftId} is far behind\n${cluster.describe()}`)
-    judge.state(cluster.group, keeper.raftId, keeper.appliedIndex, keeper.state)
+  for (const { host } of replicas) {
+    const { replica } = host ?? {}
+    assert.equal(replica?.group, cluster.group, `somebody is elsewhere\n${cluster.describe()}`)
+    if (replica === undefined || !isMember(replica.raftId, leader.membership)) continue
+    const isNear = replica.appliedIndex + 200 > leader.appliedIndex
+    assert.ok(isNear, `${replica.raftId} is far behind\n${cluster.describe()}`)
+    judge.state(cluster.group, replica.raftId, replica.appliedIndex, replica.state)
   }
 }
 
@@ -116,9 +116,9 @@ function checkAgreement(cluster: Cluster): void {
 function checkWatched(cluster: Cluster, run: (ms: number) => void): void {
   const { newest } = cluster.judge.group(cluster.group).history
   let behind = cluster.clients
-  for (let looks = 0; behind.length > 0; looks++) {
+  for (let staleReads = 0; behind.length > 0; staleReads++) {
     const words = behind.map(({ name: one, host }) => `${one} at ${host?.watcher.progress}`)
-    assert.ok(looks < WATCH_LOOKS, `${words.join()} of ${newest}\n${cluster.describe()}`)
+    assert.ok(staleReads < WATCH_LOOKS, `${words.join()} of ${newest}\n${cluster.describe()}`)
     run(WATCH_LOOK_MS)
     behind = behind.filter(({ host }) => (host?.watcher.progress ?? -1n) < newest)
   }

@@ -19,7 +19,7 @@ export interface WatcherDeps {
   readonly caller: SimCaller
   readonly judge: Judge
   readonly coverage: Coverage
-  readonly keepers: readonly string[]
+  readonly replicas: readonly string[]
 }
 
 export class Watcher {
@@ -65,8 +65,8 @@ export class Watcher {
   }
 
   #poll(from: Revision): void {
-    const { host, caller, keepers, coverage } = this.#deps
-    const node = this.#choice.pick(keepers as readonly NodeId[])
+    const { host, caller, replicas, coverage } = this.#deps
+    const node = this.#choice.pick(replicas as readonly NodeId[])
     if (node === undefined) return this.#later(PAUSE_MS)
     const waitMs = host.random.below(3) === 0 ? 0 : POLL_WAIT_MS
     const request = { type: 'poll', range: REGISTERS_RANGE, from, waitMs } as const

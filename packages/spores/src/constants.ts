@@ -357,10 +357,10 @@ export const LEASE_SILENT_MS = 10_000
 // ---- the witness
 
 /** The maximum number of configured witnesses that are considered. */
-export const PLACES_MAX = 16
+export const WITNESSES_MAX = 16
 
 /** Between two reads of a working witness. Its loss must be reported within 30 s. */
-export const LOOK_EVERY_MS = 20_000
+export const POLL_INTERVAL_MS = 20_000
 
 /**
  * The interval between write probes. Only a write shows that a witness is full, but more frequent
@@ -369,16 +369,16 @@ export const LOOK_EVERY_MS = 20_000
 export const PROBE_EVERY_MS = 3_600_000
 
 /** The initial backoff before a witness is retried. It doubles up to the maximum. */
-export const PLACE_PAUSE_MS_MIN = 100
-export const PLACE_PAUSE_MS_MAX = 2_000
+export const WITNESS_PAUSE_MS_MIN = 100
+export const WITNESS_PAUSE_MS_MAX = 2_000
 
 /** How long a witness may owe a response before it counts as unreachable. The call continues. */
-export const PLACE_SILENT_MS = 2_000
+export const WITNESS_SILENT_MS = 2_000
 
 /**
  * The timeout of a check. It also waits for the other machine, which may report a silent witness.
  */
-export const PLACE_CHECK_MS_MAX: number = PLACE_SILENT_MS + 500
+export const WITNESS_CHECK_MS_MAX: number = WITNESS_SILENT_MS + 500
 
 /**
  * The number of missed stamps that proves separate copies. One proves nothing, since an older write
@@ -402,10 +402,10 @@ export const DISK_STUCK_MS_MAX = 10_000
 export const DISK_HUNG_MS = 5_000
 
 /** The timeout of one call to a witness. It is longer than sleeping disks take to spin up. */
-export const PLACE_CALL_MS_MAX = 15_000
+export const WITNESS_CALL_MS_MAX = 15_000
 
 /** How long a witness may be unusable before the next one replaces it. A NAS restarts in less. */
-export const PLACE_AWAY_MS_MAX = 600_000
+export const WITNESS_AWAY_MS_MAX = 600_000
 
 /** How long records may be missing before it is clear that their holder will not recreate them. */
 export const RECORDS_LOST_MS = 5_000

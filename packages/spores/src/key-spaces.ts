@@ -68,7 +68,7 @@ export interface KeySpacesDeps {
   readonly clock: Clock
   readonly random: Random
   readonly client: Pick<GroupClient, 'ask' | 'execute'>
-  keeper(): Replica | undefined
+  replica(): Replica | undefined
   /** Sends a request in its own message, because an older version would reject the whole batch. */
   askAlone(node: NodeId, request: PrimaryRequest): Promise<PrimaryAnswer | undefined>
 }
@@ -87,8 +87,8 @@ export class KeySpaces implements SpacesObserver {
   }
 
   space(name: string): KeySpace {
-    const { keeper, client } = this.#deps
-    const own = (): Space => keeper()?.state.spaces?.get(name) ?? this.#empty
+    const { replica, client } = this.#deps
+    const own = (): Space => replica()?.state.spaces?.get(name) ?? this.#empty
     const listeners = this.#listeners.get(name) ?? new Set()
     this.#listeners.set(name, listeners)
     const read = async (change: SpaceTransaction, options?: SpaceReadOptions) => {
@@ -100,7 +100,7 @@ export class KeySpaces implements SpacesObserver {
         return own()
       },
       get leadership() {
-        return { leader: keeper()?.leader, term: keeper()?.raft.state.term ?? 0 }
+        return { leader: replica()?.leader, term: replica()?.raft.state.term ?? 0 }
       },
       catchUp: (options) => this.#catchUp(options),
       execute: (change, options) =>
@@ -144,30 +144,30 @@ export class KeySpaces implements SpacesObserver {
   // ---- requests
 
   get #isOpen(): boolean {
-    return this.#deps.keeper()?.state.spaces !== undefined
+    return this.#deps.replica()?.state.spaces !== undefined
   }
 
-  #keeper(): Replica {
-    const keeper = this.#deps.keeper()
-    if (keeper === undefined) throw new KeyValueUnavailableError('this node is not a replica')
-    return keeper
+  #replica(): Replica {
+    const replica = this.#deps.replica()
+    if (replica === undefined) throw new KeyValueUnavailableError('this node is not a replica')
+    return replica
   }
 
   async #catchUp({ isStale = false }: SpaceReadOptions = {}): Promise<void> {
-    const keeper = this.#keeper()
-    if (isStale && this.#caughtUp === keeper) return
+    const replica = this.#replica()
+    if (isStale && this.#caughtUp === replica) return
     const { clock } = this.#deps
     const isReadable = await new Promise<boolean>((resolve) => {
       const cancel = clock.schedule(clock.now() + CALL_TIMEOUT_MS, () => resolve(false))
-      keeper.raft.whenReadable((outcome) => {
+      replica.raft.whenReadable((outcome) => {
         cancel()
         resolve(outcome === 'readable')
       })
     })
-    if (!isReadable || keeper !== this.#deps.keeper()) {
+    if (!isReadable || replica !== this.#deps.replica()) {
       throw new KeyValueUnavailableError('no majority confirms that this replica is current')
     }
-    this.#caughtUp = keeper
+    this.#caughtUp = replica
   }
 
   async #change(space: string, change: SpaceChange): Promise<SpaceOutcome> {
@@ -181,7 +181,7 @@ export class KeySpaces implements SpacesObserver {
     const { clock, askAlone } = this.#deps
     const deadline = clock.now() + CALL_TIMEOUT_MS
     for (;;) {
-      const { leader } = this.#keeper()
+      const { leader } = this.#replica()
       const answer = leader && (await askAlone(leader, { type: 'spaces', isWanted: true }))
       if (answer?.type === 'done') await this.#catchUp()
       if (this.#isOpen) return

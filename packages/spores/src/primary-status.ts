@@ -1,8 +1,8 @@
 import type { NodeId } from '@mycelium/interface'
 import type { MembersView } from './core/model.ts'
 import type { PairStanding } from './core/pair-standing.ts'
-import { pairWords, wordsOf } from './core/status-words.ts'
-import { addressOf, isThird } from './core/witness-names.ts'
+import { pairWords, describeQuorum } from './core/status-words.ts'
+import { addressOf, isWitness } from './core/witness-names.ts'
 import type { GroupName } from './group.ts'
 import type { Replica } from './replica.ts'
 
@@ -36,24 +36,26 @@ export interface PrimaryStatus {
 }
 
 /** Returns the status of a node whose replica is running. */
-export function statusOf(keeper: Replica): PrimaryStatus {
-  const view = keeper.view()
-  const isMember = view.members.some(({ raftId }) => raftId === keeper.raft.id)
+export function statusOf(replica: Replica): PrimaryStatus {
+  const view = replica.view()
+  const isMember = view.members.some(({ raftId }) => raftId === replica.raft.id)
   const { group, leader } = view
-  const phase = isMember ? 'member' : keeper.isRemoved ? 'removed' : 'waiting'
-  const pair = isMember ? keeper.thirds?.standing() : undefined
-  const { voters, votersOutgoing } = keeper.raft.status().membership
-  const thirds = [...voters, ...votersOutgoing].filter(isThird)
+  const phase = isMember ? 'member' : replica.isRemoved ? 'removed' : 'waiting'
+  const pair = isMember ? replica.witnesses?.standing() : undefined
+  const { voters, votersOutgoing } = replica.raft.status().membership
+  const witnesses = [...voters, ...votersOutgoing].filter(isWitness)
   return {
     phase,
     group,
     ...(leader !== undefined && { leader }),
-    isLeader: keeper.isInCharge,
+    isLeader: replica.isInCharge,
     view,
     ...(pair && { pair }),
-    ...(thirds.length > 0 && { votingPlaces: thirds.map((id) => addressOf(id).place) }),
-    ...(keeper.isDiskHung && { logFault: 'hung' }),
+    ...(witnesses.length > 0 && { votingPlaces: witnesses.map((id) => addressOf(id).place) }),
+    ...(replica.isDiskHung && { logFault: 'hung' }),
     message:
-      pair === undefined ? wordsOf(view, phase, (node) => keeper.isFaulty(node)) : pairWords(pair),
+      pair === undefined
+        ? describeQuorum(view, phase, (node) => replica.isFaulty(node))
+        : pairWords(pair),
   }
 }

@@ -23,7 +23,7 @@ import {
 import { reasonOf } from './client/failures.ts'
 import { GroupClient } from './client/primary-client.ts'
 import { createPrimaryLeases, type PrimaryLeases } from './client/primary-leases.ts'
-import { NOTHING } from './client/watch-asker.ts'
+import { NOTHING } from './client/watch-poller.ts'
 import {
   ATTACH_EVERY_MS,
   CALL_TIMEOUT_MS,
@@ -105,7 +105,7 @@ class NodePrimary implements Primary {
   readonly #loop: LeaseLoop = new LeaseLoop()
   readonly #startedAt: number
   readonly #stopped = new AbortController()
-  #keeper: Replica | undefined
+  #replica: Replica | undefined
   #log: DiskLog | undefined
   #marks: (Marks & AsyncDisposable) | undefined
   /** The error that stopped the replica. */
@@ -143,7 +143,7 @@ class NodePrimary implements Primary {
       clock,
       random,
       client: this.#client,
-      keeper: () => this.#keeper,
+      replica: () => this.#replica,
       askAlone: async (node, request) => (await this.#askPeer(node, [request]))[0],
     })
     this.#leases = createPrimaryLeases({
@@ -181,7 +181,7 @@ class NodePrimary implements Primary {
       const answers = await this.#serve(from, decodeRequests(message), options.signal)
       return encodeAnswers(fitAnswers(answers, bytesMax))
     })
-    if (folder !== undefined) this.#look(folder)
+    if (folder !== undefined) this.#reconcile(folder)
   }
 
   async ready(options: AbortOptions = {}): Promise<void> {
@@ -242,7 +242,7 @@ class NodePrimary implements Primary {
     const hasDiskFault = (node: NodeId): boolean =>
       (node === raft.self && this.#isLogMissing) || this.#deps.hasDiskFault?.(node) === true
     const more = { probe, hasDiskFault, ...third }
-    const keeper = new Replica(
+    const replica = new Replica(
       { clock, random, logger, raft, leases, loop: this.#loop, policy, log, ...more },
       {
         group,
@@ -253,9 +253,9 @@ class NodePrimary implements Primary {
         state: { spaces: { observer: this.#spaces } },
       },
     )
-    keeper.raft.observe({ restored: () => this.#spaces.restored() })
-    keeper.raft.failed.addEventListener('abort', () => {
-      const error = keeper.raft.failed.reason as Error
+    replica.raft.observe({ restored: () => this.#spaces.restored() })
+    replica.raft.failed.addEventListener('abort', () => {
+      const error = replica.raft.failed.reason as Error
       this.#fail(error)
       this.#working = this.#working
         .then(async () => {
@@ -264,9 +264,12 @@ class NodePrimary implements Primary {
         })
         .catch((next: Error) => this.#fail(next))
     })
-    await keeper.start()
-    this.#keeper = keeper
-    logger.log('info', 'started the replica of the shared state', { group, raftId: keeper.raft.id })
+    await replica.start()
+    this.#replica = replica
+    logger.log('info', 'started the replica of the shared state', {
+      group,
+      raftId: replica.raft.id,
+    })
   }
 
   /** Marks the replica as failed. From now on the node is only a client. */
@@ -283,7 +286,7 @@ class NodePrimary implements Primary {
     this.#failure = undefined
     if (this.#isOver) return
     await this.#openNewest(folder)
-    this.#look(folder)
+    this.#reconcile(folder)
   }
 
   async #putAside(folder: string, group: GroupName, why: string): Promise<void> {
@@ -292,10 +295,10 @@ class NodePrimary implements Primary {
   }
 
   async #close(): Promise<void> {
-    const [keeper, log] = [this.#keeper, this.#log]
-    this.#keeper = undefined
+    const [replica, log] = [this.#replica, this.#log]
+    this.#replica = undefined
     this.#log = undefined
-    await keeper?.stop()
+    await replica?.stop()
     await log?.[Symbol.asyncDispose]()
   }
 
@@ -305,7 +308,7 @@ class NodePrimary implements Primary {
   }
 
   /** Repeatedly searches for a group, or offers this replica to its own group. */
-  #look(folder: string): void {
+  #reconcile(folder: string): void {
     if (this.#isOver) return
     const step = this.#working.then(() => this.#step(folder))
     this.#working = step.catch((error: unknown) => {
@@ -318,9 +321,9 @@ class NodePrimary implements Primary {
       const { clock } = this.#deps
       // Retry slowly if the log cannot be opened, so that a full disk is not refilled four times a
       // second.
-      const isSearching = this.#damaged !== undefined || !(this.#keeper ?? this.#obstacle)
+      const isSearching = this.#damaged !== undefined || !(this.#replica ?? this.#obstacle)
       const everyMs = isSearching ? SEARCH_EVERY_MS : ATTACH_EVERY_MS
-      this.#cancelTimer = clock.schedule(clock.now() + everyMs, () => this.#look(folder))
+      this.#cancelTimer = clock.schedule(clock.now() + everyMs, () => this.#reconcile(folder))
     })
   }
 
@@ -333,7 +336,7 @@ class NodePrimary implements Primary {
       await this.#putAside(folder, this.#damaged, 'it is damaged')
       this.#damaged = undefined
     }
-    const own = this.#keeper?.group
+    const own = this.#replica?.group
     this.#isLogMissing = own !== undefined && (await isLogMissing(folder, own))
     if (group !== undefined && (own === undefined || supersedes(group, own))) {
       if (own !== undefined) {
@@ -342,7 +345,7 @@ class NodePrimary implements Primary {
       await this.#close()
       await this.#open(folder, group)
     }
-    if (this.#keeper !== undefined) await this.#attach(this.#keeper)
+    if (this.#replica !== undefined) await this.#attach(this.#replica)
   }
 
   /** Asks one random peer for its view of the group. */
@@ -376,10 +379,10 @@ class NodePrimary implements Primary {
     return await withTimeout({ clock, ms, signal: this.#stopped.signal, createError }, work)
   }
 
-  async #attach(keeper: Replica): Promise<void> {
+  async #attach(replica: Replica): Promise<void> {
     const { clock } = this.#deps
     const candidate = {
-      raftId: keeper.raft.id,
+      raftId: replica.raft.id,
       maySteer: this.#init.maySteer ?? true,
       uptimeMs: Math.floor(clock.now() - this.#startedAt),
     }
@@ -393,9 +396,9 @@ class NodePrimary implements Primary {
   /** Returns the connected nodes, with the known leader first. */
   #nodes(): readonly NodeId[] {
     const { primary } = this.#deps.transports
-    const leader = this.#keeper?.leader
+    const leader = this.#replica?.leader
     const peers = primary.peers()
-    const own = this.#keeper === undefined ? [] : [primary.self]
+    const own = this.#replica === undefined ? [] : [primary.self]
     if (leader === undefined) return [...own, ...peers]
     return [leader, ...[...own, ...peers].filter((node) => node !== leader)]
   }
@@ -413,13 +416,13 @@ class NodePrimary implements Primary {
     requests: readonly AskedRequest[],
     signal: AbortSignal,
   ): Promise<readonly PrimaryAnswer[]> {
-    const keeper = this.#failure === undefined ? this.#keeper : undefined
-    if (keeper !== undefined) return await keeper.serve(from, requests, signal)
+    const replica = this.#failure === undefined ? this.#replica : undefined
+    if (replica !== undefined) return await replica.serve(from, requests, signal)
     return requests.map(() => ({ type: 'failed', why: { code: 'not-leader' } }))
   }
 
   status(): PrimaryStatus {
-    const keeper = this.#keeper
+    const replica = this.#replica
     if (this.#init.folder === undefined) {
       return { phase: 'client', isLeader: false, message: 'client of other replicas' }
     }
@@ -427,14 +430,14 @@ class NodePrimary implements Primary {
     if (error !== undefined) {
       return { phase: 'failed', isLeader: false, error, message: error.message }
     }
-    if (keeper === undefined) {
+    if (replica === undefined) {
       return { phase: 'searching', isLeader: false, message: 'no group is known yet' }
     }
-    return { ...statusOf(keeper), ...(this.#isLogMissing && { logFault: 'missing' }) }
+    return { ...statusOf(replica), ...(this.#isLogMissing && { logFault: 'missing' }) }
   }
 
   async checkPlace(): Promise<void> {
-    await this.#keeper?.thirds?.check()
+    await this.#replica?.witnesses?.check()
   }
 
   async members(options?: AbortOptions): Promise<MembersView> {
@@ -449,10 +452,10 @@ class NodePrimary implements Primary {
   }
 
   async capture(): Promise<Iterable<Uint8Array>> {
-    const keeper = this.#keeper
-    if (keeper === undefined) throw new NotKeeperError()
+    const replica = this.#replica
+    if (replica === undefined) throw new NotKeeperError()
     try {
-      return await this.#within(CALL_TIMEOUT_MS, (signal) => keeper.capture({ signal }))
+      return await this.#within(CALL_TIMEOUT_MS, (signal) => replica.capture({ signal }))
     } catch (error) {
       if (!(error instanceof ReadDroppedError)) throw error
       throw new KeyValueUnavailableError('no majority confirms it', { cause: error })

@@ -31,13 +31,13 @@ import { PrimaryState, type PrimaryStateInit } from './core/primary-state.ts'
 import { LeaderSpaces, type LeaderSpacesPorts } from './core/spaces/leader-spaces.ts'
 import { Stall } from './core/stall.ts'
 import { successorOf } from './core/successor.ts'
-import { isThird } from './core/witness-names.ts'
+import { isWitness } from './core/witness-names.ts'
 import { NotKeeperError } from './errors.ts'
 import type { GroupName } from './group.ts'
 import type { LeaseLoop } from './lease-loop.ts'
 import { LeaseSwitch } from './lease-switch.ts'
 import type { ThirdDeps } from './witness-types.ts'
-import { WitnessVoters, type ThirdVotersDeps } from './witness/witness-voters.ts'
+import { WitnessVoters, type WitnessVotersDeps } from './witness/witness-voters.ts'
 import { encodeCommand } from './wire.ts'
 
 export interface ReplicaDeps {
@@ -53,7 +53,7 @@ export interface ReplicaDeps {
   readonly policy: WritePolicy
   readonly log: MemberLog
   /** If absent, the replica never acts for a witness. */
-  readonly third?: ThirdDeps & Pick<ThirdVotersDeps, 'marks' | 'transport'>
+  readonly third?: ThirdDeps & Pick<WitnessVotersDeps, 'marks' | 'transport'>
   /** If absent, no other node is assumed to support key spaces. */
   readonly probe?: LeaderSpacesPorts['probe']
   /** Returns whether a node's disk is faulty, according to a check or the node's own report. */
@@ -81,7 +81,7 @@ export class Replica implements LocalServer, AsyncDisposable {
   readonly group: GroupName
   readonly raft: RaftMember<CommandResult>
   readonly state: PrimaryState
-  readonly thirds: WitnessVoters | undefined
+  readonly witnesses: WitnessVoters | undefined
   readonly #deps: ReplicaDeps
   readonly #members: LeaderMembership
   readonly #server: PrimaryServer
@@ -101,11 +101,11 @@ export class Replica implements LocalServer, AsyncDisposable {
     this.#deps = deps
     this.group = init.group
     this.state = new PrimaryState(init.state)
-    this.thirds = this.#createThirds(init)
+    this.witnesses = this.#createWitnessVoters(init)
     this.raft = this.#createMember(init)
     const { state } = this
-    const spaces = this.#createSpacesDesk()
-    this.#members = this.#createMembersDesk(init, spaces)
+    const spaces = this.#createLeaderSpaces()
+    this.#members = this.#createMembership(init, spaces)
     this.#server = new PrimaryServer(
       { state, policy, members: this.#members, spaces },
       {
@@ -161,18 +161,18 @@ export class Replica implements LocalServer, AsyncDisposable {
       this.raft.tellCommit?.(command.node)
   }
 
-  #createMembersDesk(
+  #createMembership(
     { group, votersMax, replaceAfterMs }: ReplicaInit,
     spaces: LeaderSpaces,
   ): LeaderMembership {
     const { logger } = this.#deps
-    const { state, thirds } = this
+    const { state, witnesses } = this
     const status = (): GroupStatus => this.#status()
     const admits = spaces.admits.bind(spaces)
     const isFaulty = (node: NodeId): boolean => this.isFaulty(node)
     const items = (prefix: string): ReturnType<typeof itemsOf> => itemsOf(state, prefix)
     return new LeaderMembership(
-      { group, state, thirds, status, admits, isFaulty, items },
+      { group, state, witnesses, status, admits, isFaulty, items },
       {
         change: (change, why) => {
           logger.log('info', 'changing the Raft members', { why, changes: change.changes })
@@ -187,11 +187,11 @@ export class Replica implements LocalServer, AsyncDisposable {
     )
   }
 
-  #createSpacesDesk(): LeaderSpaces {
+  #createLeaderSpaces(): LeaderSpaces {
     const { raft, state } = this
     return new LeaderSpaces({
       spaces: () => state.spaces,
-      keepers: (now) => this.#members.others(now),
+      replicas: (now) => this.#members.others(now),
       probe: this.#deps.probe ?? ((_, settle) => settle(false)),
       propose: (command, settle) => {
         raft.submit(encodeCommand(command), ({ kind }) => {
@@ -202,7 +202,7 @@ export class Replica implements LocalServer, AsyncDisposable {
     })
   }
 
-  #createThirds({ tickMs, electionTicks }: ReplicaInit): WitnessVoters | undefined {
+  #createWitnessVoters({ tickMs, electionTicks }: ReplicaInit): WitnessVoters | undefined {
     const { clock, random, logger, log, third } = this.#deps
     if (third === undefined) return undefined
     return new WitnessVoters(
@@ -219,7 +219,10 @@ export class Replica implements LocalServer, AsyncDisposable {
   }: ReplicaInit): RaftMember<CommandResult> {
     const { clock, random, logger, policy, log, raft: transport, nextTurn } = this.#deps
     const mayTakePart = (node: NodeId): boolean => policy.mayKeep?.(node) ?? true
-    const more = { ...(this.thirds && { thirdVoter: this.thirds }), ...(nextTurn && { nextTurn }) }
+    const more = {
+      ...(this.witnesses && { thirdVoter: this.witnesses }),
+      ...(nextTurn && { nextTurn }),
+    }
     return createRaftMember(
       { clock, random, logger, transport, mayTakePart, log, machine: this.state, ...more },
       { group, tickMs, electionTicks, leaderAppliesUnstable: true, ...snapshots },
@@ -246,7 +249,7 @@ export class Replica implements LocalServer, AsyncDisposable {
       }),
     )
     await this.raft.start()
-    this.thirds?.start()
+    this.witnesses?.start()
     const { voters } = this.raft.status().membership
     // A sole voter need not wait for an election timeout.
     if (voters.length === 1 && voters[0] === this.raft.id) this.raft.campaign()
@@ -255,15 +258,15 @@ export class Replica implements LocalServer, AsyncDisposable {
 
   /** Stops all activity, because nothing can be made durable any more. */
   #fail(): void {
-    this.thirds?.end()
+    this.witnesses?.end()
     this.#isStopped = true
     this.#cancelTimer?.()
     this.#server.changed({ isLeader: false, term: 0 })
   }
 
   async stop(): Promise<void> {
-    if (this.thirds !== undefined) await this.thirds.giveBack()
-    this.thirds?.end()
+    if (this.witnesses !== undefined) await this.witnesses.giveBack()
+    this.witnesses?.end()
     this.#isStopped = true
     this.#cancelTimer?.()
     for (const end of this.#ends.splice(0).reverse()) end()
@@ -371,7 +374,7 @@ export class Replica implements LocalServer, AsyncDisposable {
       this.#armedFor = Infinity
       const now = clock.now()
       this.#server.tick(now)
-      this.thirds?.tick()
+      this.witnesses?.tick()
       this.#watchDisk(now)
       if (now >= this.#planAt) {
         // Jitter avoids running in step with Raft's quorum check, right after which no member is
@@ -389,7 +392,7 @@ export class Replica implements LocalServer, AsyncDisposable {
     this.#stall.tick({ stored: this.#deps.log.storage.lastIndex, due: status.lastIndex }, now)
     if (!status.isLeader || !this.isFaulty(nodeOf(status.self))) return
     // A pair hands over by the rules of its witness: see `WitnessVoters`.
-    const to = successorOf(status, (id) => isThird(id) || this.isFaulty(nodeOf(id)))
+    const to = successorOf(status, (id) => isWitness(id) || this.isFaulty(nodeOf(id)))
     if (to !== undefined) this.raft.transferLeadership(to)
   }
 

@@ -24,14 +24,14 @@ describe('a leader whose disk hangs', () => {
     expect(await group.drive(group.node(0).client.get('a'), 100)).toMatchObject({ key: 'a' })
     await group.until(() => ![leader, undefined].includes(group.leader), DISK_HUNG_MS + 500)
     await write(group, 'b', 1_000)
-    expect(statusOf(leader.keeper!)).toMatchObject({
+    expect(statusOf(leader.replica!)).toMatchObject({
       logFault: 'hung',
       message: '3 voters, 1 with a faulty disk, tolerates 0 more failures',
     })
     resume()
     await group.elapse(1_000)
-    expect(statusOf(leader.keeper!).logFault).toBeUndefined()
-    expect(leader.keeper!.state.revision).toBe(group.leader!.keeper!.state.revision)
+    expect(statusOf(leader.replica!).logFault).toBeUndefined()
+    expect(leader.replica!.state.revision).toBe(group.leader!.replica!.state.revision)
   })
 
   it('lets no lease expire that is being renewed', async () => {
@@ -63,7 +63,7 @@ describe('a leader whose disk hangs', () => {
     await expect(write(group, 'a', 3 * DISK_HUNG_MS)).rejects.toThrow()
     await group.elapse(DISK_HUNG_MS)
     expect(group.leader).toBe(leader)
-    expect(statusOf(leader.keeper!).logFault).toBe('hung')
+    expect(statusOf(leader.replica!).logFault).toBe('hung')
     expect(fencing.lost.aborted).toBe(false)
   })
 })
@@ -73,7 +73,7 @@ it('a follower whose disk hangs says so', async () => {
   await using _ = group
   followers[0].disk.hang()
   await write(group, 'a')
-  await group.until(() => statusOf(followers[0].keeper!).logFault === 'hung', DISK_HUNG_MS + 500)
+  await group.until(() => statusOf(followers[0].replica!).logFault === 'hung', DISK_HUNG_MS + 500)
   expect(group.leader).toBe(leader)
 })
 
@@ -84,16 +84,16 @@ describe('a disk that is reported as faulty', () => {
     group.faulty.add(leader.name)
     await group.until(() => ![leader, undefined].includes(group.leader), 1_000)
     await group.elapse(2_050)
-    for (const { keeper } of group.servers)
-      expect(statusOf(keeper!).message).toMatch(/tolerates 0 more/)
+    for (const { replica } of group.servers)
+      expect(statusOf(replica!).message).toMatch(/tolerates 0 more/)
   })
 
   it('causes no election where most disks are faulty', async () => {
     const { group, leader, followers } = await begun()
     await using _ = group
-    const { term } = leader.keeper!.raft.state
+    const { term } = leader.replica!.raft.state
     group.faulty.add(leader.name).add(followers[0].name)
     await group.elapse(10_000)
-    expect(leader.keeper!.raft.state).toMatchObject({ role: 'leader', term })
+    expect(leader.replica!.raft.state).toMatchObject({ role: 'leader', term })
   })
 })

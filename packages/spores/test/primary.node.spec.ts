@@ -11,20 +11,20 @@ import { createPrimary, foundGroup, type Primary } from '../src/index.ts'
 
 const clock = createSystemClock()
 const random = createSystemRandom()
-const [KEEPER, CLIENT] = ['keeper', 'client'] as unknown as readonly [NodeId, NodeId]
+const [REPLICA, CLIENT] = ['keeper', 'client'] as unknown as readonly [NodeId, NodeId]
 
 /** One that keeps the state alone, and one that asks it, not connected yet. */
 async function startTwo(): Promise<{
-  readonly keeper: Primary
+  readonly replica: Primary
   readonly client: Primary
   connect(): void
 }> {
   const folder = await mkdtemp(join(tmpdir(), 'mycelium-primary-'))
-  await foundGroup({ random }, { folder, self: KEEPER })
+  await foundGroup({ random }, { folder, self: REPLICA })
   const networks = [1, 2, 3].map(() =>
-    createMemoryTransports({ clock }, [KEEPER, CLIENT], { messageBytesMax: MESSAGE_BYTES_MAX }),
+    createMemoryTransports({ clock }, [REPLICA, CLIENT], { messageBytesMax: MESSAGE_BYTES_MAX }),
   )
-  for (const network of networks) network.disconnect(KEEPER, CLIENT)
+  for (const network of networks) network.disconnect(REPLICA, CLIENT)
   const create = (at: number, init: { readonly folder?: string }): Primary => {
     const [raft, primary, leases] = networks.map(({ transports }) => transports[at])
     if (!raft || !primary || !leases) throw new Error('no transport')
@@ -32,21 +32,21 @@ async function startTwo(): Promise<{
     const transports = { raft, primary, leases }
     return createPrimary({ clock, random, logger: { log: () => {} }, policy, transports }, init)
   }
-  const [keeper, client] = [create(0, { folder }), create(1, {})]
+  const [replica, client] = [create(0, { folder }), create(1, {})]
   onTestFinished(async () => {
-    await Promise.all([client.stop(), keeper.stop()])
+    await Promise.all([client.stop(), replica.stop()])
     await rm(folder, { recursive: true })
   })
-  await Promise.all([client.start(), keeper.start()])
+  await Promise.all([client.start(), replica.start()])
   const connect = (): void => {
-    for (const network of networks) network.connect(KEEPER, CLIENT)
+    for (const network of networks) network.connect(REPLICA, CLIENT)
   }
-  return { keeper, client, connect }
+  return { replica, client, connect }
 }
 
 it('is ready when state and leases answer', async () => {
-  const { keeper, client, connect } = await startTwo()
-  await keeper.ready()
+  const { replica, client, connect } = await startTwo()
+  await replica.ready()
   const reason = new Error('no patience')
   const controller = new AbortController()
   const given = client.ready({ signal: controller.signal })
@@ -54,7 +54,7 @@ it('is ready when state and leases answer', async () => {
   await expect(given).rejects.toBe(reason)
   const order: string[] = []
   const ready = client.ready().then(() => order.push('ready'))
-  await keeper.state.get('kv/a')
+  await replica.state.get('kv/a')
   order.push('connected')
   connect()
   await ready
@@ -65,25 +65,25 @@ it('is ready when state and leases answer', async () => {
 })
 
 it('stop ends the loops over its watches, and whoever waits for it to be ready', async () => {
-  const { keeper, client } = await startTwo()
-  await keeper.ready()
+  const { replica, client } = await startTwo()
+  await replica.ready()
   const count = async (items: AsyncIterable<unknown>): Promise<number> => {
     let found = 0
     for await (const _ of items) found++
     return found
   }
   const loops = Promise.all([
-    count(keeper.state.watch({ prefix: 'kv/' }, { from: 1n })),
-    count(keeper.leases.watch('one')),
+    count(replica.state.watch({ prefix: 'kv/' }, { from: 1n })),
+    count(replica.leases.watch('one')),
     count(client.state.watch({ prefix: 'kv/' })),
     count(client.leases.watch('one')),
   ])
-  await keeper.leases.read('one')
+  await replica.leases.read('one')
   const waiting = expect(client.ready()).rejects.toMatchObject({ code: 'ERR_KV_CLOSED' })
-  await Promise.all([client.stop(), keeper.stop()])
+  await Promise.all([client.stop(), replica.stop()])
   await waiting
   const [changes, views, ...ofClient] = await loops
   expect(changes).toBeLessThanOrEqual(1) // progress
   expect([views, ...ofClient]).toEqual([1, 0, 0])
-  await expect(keeper.ready()).rejects.toMatchObject({ code: 'ERR_KV_CLOSED' })
+  await expect(replica.ready()).rejects.toMatchObject({ code: 'ERR_KV_CLOSED' })
 })

@@ -20,9 +20,9 @@ async function begun(init: TestGroupInit): Promise<TestGroup> {
 }
 
 function keeperOf({ servers }: TestGroup, index = 0): Replica {
-  const keeper = servers[index]?.keeper
-  if (keeper === undefined) throw new Error('no keeper')
-  return keeper
+  const replica = servers[index]?.replica
+  if (replica === undefined) throw new Error('no keeper')
+  return replica
 }
 
 async function write(group: TestGroup, key: string): Promise<void> {
@@ -65,9 +65,9 @@ describe('a keeper', () => {
   it('captures what was acknowledged before, also where that is not applied yet', async () => {
     const group = await begun({ servers: 3 })
     const follower = group.servers.findIndex((server) => server !== group.leader)
-    const keeper = keeperOf(group, follower)
+    const replica = keeperOf(group, follower)
     await write(group, 'a')
-    const parts = await group.drive(keeper.capture())
+    const parts = await group.drive(replica.capture())
     const state = new PrimaryState()
     state.restore(Buffer.concat([...parts]))
     expect(state.range({ prefix: '' }, { limit: 10 }).items.map(({ key }) => key)).toEqual(['a'])
@@ -80,7 +80,7 @@ describe('a keeper without a majority', () => {
     const [one, ...others] = group.servers
     for (const server of others) await group.kill(server)
     const late = new AbortController()
-    const captured = expect(one?.keeper?.capture({ signal: late.signal })).rejects.toThrow('late')
+    const captured = expect(one?.replica?.capture({ signal: late.signal })).rejects.toThrow('late')
     await group.elapse(500)
     late.abort(new Error('late'))
     await captured
@@ -94,8 +94,8 @@ describe('a keeper whose disk fails', () => {
     if (failing === undefined) throw new Error('no leader')
     await write(group, 'a')
     failing.disk.fail()
-    expect(failing.keeper?.isInCharge).toBe(false)
-    expect(failing.keeper?.leader).toBeUndefined()
+    expect(failing.replica?.isInCharge).toBe(false)
+    expect(failing.replica?.leader).toBeUndefined()
     await group.until(() => group.leader !== undefined)
     await write(group, 'b')
     expect(group.leader).not.toBe(failing)
@@ -107,13 +107,13 @@ describe('a keeper whose disk fails', () => {
 describe('requests to a keeper', () => {
   it('are answered when they are applied', async () => {
     const group = await begun({ servers: 1 })
-    const keeper = keeperOf(group)
-    const [opened] = await group.drive(keeper.ask([{ type: 'open-session' }], { signal: never() }))
+    const replica = keeperOf(group)
+    const [opened] = await group.drive(replica.ask([{ type: 'open-session' }], { signal: never() }))
     if (opened?.type !== 'session') throw new Error('no session')
     const { session } = opened
     const operation = transact(put('a'))
     const request = { type: 'execute', session, sequence: 1, answeredBelow: 1, operation } as const
-    const [answer] = await group.drive(keeper.ask([request], { signal: never() }))
+    const [answer] = await group.drive(replica.ask([request], { signal: never() }))
     expect(answer).toMatchObject({ type: 'result', result: { succeeded: true, revision: 1n } })
   })
 
@@ -136,12 +136,12 @@ describe('requests to a keeper', () => {
 
   it('that wait are told when it stops that it keeps nothing any more', async () => {
     const group = await begun({ servers: 1 })
-    const keeper = keeperOf(group)
-    const asked = keeper.ask([POLL], { signal: never() })
+    const replica = keeperOf(group)
+    const asked = replica.ask([POLL], { signal: never() })
     const told = expect(asked).rejects.toThrow(NotKeeperError)
-    await keeper.stop()
+    await replica.stop()
     await told
-    await keeper.stop()
+    await replica.stop()
   })
 
   it('are answered when their time is over, by its own timer', async () => {

@@ -55,8 +55,8 @@ async function stateOfOwn(paths: Paths): Promise<'running' | 'configured' | 'non
 }
 
 /** Returns whether a path exists, given an access to it. A permission error counts as existing. */
-async function isThere(looking: Promise<unknown>): Promise<boolean> {
-  return await looking.then(
+async function isThere(attempt: Promise<unknown>): Promise<boolean> {
+  return await attempt.then(
     () => true,
     ({ code }: NodeJS.ErrnoException) => code !== 'ENOENT' && code !== 'ENOTDIR',
   )

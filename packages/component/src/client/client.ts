@@ -36,7 +36,7 @@ export type Client<Specs extends CommandSpecs> = <Name extends keyof Specs & str
 
 /** Returns a typed client for a set of commands. */
 export function clientOf<Specs extends CommandSpecs>(specs: Specs): Client<Specs> {
-  const carryOut: Client<CommandSpecs> = async (name, input, init) => {
+  const execute: Client<CommandSpecs> = async (name, input, init) => {
     const { where = 'daemon', silenceMs } = specs[name] ?? {}
     const { socket } = init.paths
     const options = { ...(silenceMs !== undefined && { silenceMs }), ...init }
@@ -55,7 +55,7 @@ export function clientOf<Specs extends CommandSpecs>(specs: Specs): Client<Specs
     return await init.offline(name, input, init)
   }
   const client: Client<CommandSpecs> = async (name, input, init) => {
-    const answer = carryOut(name, input, init)
+    const answer = execute(name, input, init)
     publishRequest({ socket: init.paths.socket, name, waitsFor: specs[name]?.waitsFor, answer })
     return await answer
   }

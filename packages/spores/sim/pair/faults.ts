@@ -3,13 +3,13 @@ import type { Random } from '@mycelium/interface'
 import { pathOf } from '../../src/witness/record-wire.ts'
 import type { Garden } from './garden.ts'
 import type { Machine } from './machine.ts'
-import type { SimPlace, Weather } from './sim-place.ts'
+import type { SimWitness, Weather } from './sim-witness.ts'
 
 interface Scene {
   readonly garden: Garden
   readonly random: Random
   readonly machine: Machine
-  readonly place: SimPlace
+  readonly place: SimWitness
 }
 
 /** Returns what ends it. */
@@ -104,7 +104,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
 /** It loses records that both have on their disks. The loss of newer ones cannot be noticed. */
 function restorePlace({ garden, place, random }: Scene): () => void {
   const { third = '', judge, machines, world } = garden
-  const { number = 0, pair = [] } = judge.thirds.get(pathOf(third, '')) ?? {}
+  const { number = 0, pair = [] } = judge.witnesses.get(pathOf(third, '')) ?? {}
   const knowing = machines.filter(
     ({ raftId, marks }) => pair.includes(raftId) && marks.get(third)?.number === number,
   )
@@ -114,6 +114,6 @@ function restorePlace({ garden, place, random }: Scene): () => void {
   }
   return () => {
     for (const { life, process } of machines)
-      if (!process?.isPaused) void life?.keeper.thirds?.check()
+      if (!process?.isPaused) void life?.replica.witnesses?.check()
   }
 }

@@ -5,11 +5,11 @@ import type { World } from '@mycelium/simulator'
 import type { MembersChange } from '../../src/core/model.ts'
 import { PrimaryState } from '../../src/core/primary-state.ts'
 import { pairWords } from '../../src/core/status-words.ts'
-import { isThird } from '../../src/core/witness-names.ts'
+import { isWitness } from '../../src/core/witness-names.ts'
 import { writeLog } from '../sim-log.ts'
 import { Judge } from './judge.ts'
 import { LOG_FILE, Machine, type MachineDeps } from './machine.ts'
-import { SimPlace } from './sim-place.ts'
+import { SimWitness } from './sim-witness.ts'
 
 export interface GardenInit extends Pick<MachineDeps, 'syncMsMax' | 'loadMsMax'> {
   readonly hasSpare: boolean
@@ -20,14 +20,14 @@ const POLL_INTERVAL_MS = 50
 export class Garden {
   readonly world: World
   readonly judge: Judge
-  readonly places: readonly [SimPlace, SimPlace]
+  readonly places: readonly [SimWitness, SimWitness]
   /** None runs yet. */
   readonly machines: readonly [Machine, Machine, ...Machine[]]
 
   constructor(world: World, init: GardenInit) {
     const judge = new Judge(world.coverage)
-    const place = (id: string): SimPlace =>
-      new SimPlace(world, id, (...all) => judge.created(...all))
+    const place = (id: string): SimWitness =>
+      new SimWitness(world, id, (...all) => judge.created(...all))
     this.world = world
     this.judge = judge
     this.places = [place('nas'), place('bucket')]
@@ -49,16 +49,16 @@ export class Garden {
   }
 
   get leader(): Machine | undefined {
-    return this.machines.find(({ life }) => life?.keeper.raft.state.role === 'leader')
+    return this.machines.find(({ life }) => life?.replica.raft.state.role === 'leader')
   }
 
   /** As the leader has them. */
   get voters(): readonly string[] {
-    return this.leader?.life?.keeper.raft.status().membership.voters ?? []
+    return this.leader?.life?.replica.raft.status().membership.voters ?? []
   }
 
   get third(): string | undefined {
-    return this.voters.find(isThird)
+    return this.voters.find(isWitness)
   }
 
   async run(ms: number): Promise<void> {
@@ -100,7 +100,7 @@ export class Garden {
   }
 
   async checkPlaces(asked: readonly Machine[] = this.machines): Promise<void> {
-    await this.during(Promise.all(asked.map(async ({ life }) => life?.keeper.thirds?.check())))
+    await this.during(Promise.all(asked.map(async ({ life }) => life?.replica.witnesses?.check())))
   }
 
   /** An operator wants all to vote but this one. False: not all of that is written down. */
@@ -109,7 +109,7 @@ export class Garden {
       const change: MembersChange = { type: one === benched ? 'demote' : 'add', node: one.node }
       return { type: 'change-members' as const, change }
     })
-    const answers = await this.leader?.life?.keeper
+    const answers = await this.leader?.life?.replica
       .ask(requests, new AbortController())
       .catch(() => {})
     return answers?.every(({ type }) => type === 'done') ?? false
@@ -117,7 +117,7 @@ export class Garden {
 
   #describe(): string {
     const lines = this.machines.map(({ node, life, standing }) => {
-      const status = JSON.stringify(life?.keeper.raft.status())
+      const status = JSON.stringify(life?.replica.raft.status())
       return `${node}: ${standing && pairWords(standing)}\n  ${status}`
     })
     return lines.join('\n')

@@ -20,7 +20,7 @@ export interface TrueThird {
 
 export class Judge {
   /** By folder, with `/` at its end. */
-  readonly thirds: Map<string, TrueThird> = new Map<string, TrueThird>()
+  readonly witnesses: Map<string, TrueThird> = new Map<string, TrueThird>()
   /** What is durable at each member. */
   readonly disks: Map<RaftId, MemoryStorage> = new Map<RaftId, MemoryStorage>()
   /** The last index that was applied anywhere. */
@@ -56,7 +56,7 @@ export class Judge {
 
   created(by: Host, path: string, data: Uint8Array): void {
     const [name, file] = path.split('/')
-    const before = this.thirds.get(`${name}/`)
+    const before = this.witnesses.get(`${name}/`)
     const number = Number(file)
     if (number <= (before?.number ?? 0)) return this.#coverage.hit('record made again')
     const { content } = fieldsOf(decodeEnvelope(data).body)
@@ -67,7 +67,7 @@ export class Judge {
       pair: [...new Set([...(before?.pair ?? []), ...String(pair).split(' ')])],
       speaker: holder === null ? undefined : by,
     }
-    this.thirds.set(`${name}/`, third)
+    this.witnesses.set(`${name}/`, third)
     if (holder !== null)
       return this.#coverage.hit(before?.speaker ? 'vote followed up' : 'vote taken')
     this.#coverage.hit(number === 1 ? 'third founded' : 'vote freed')
@@ -75,7 +75,7 @@ export class Judge {
   }
 
   answered(by: Host, answer: Message): void {
-    const third = this.thirds.get(pathOf(answer.from, ''))
+    const third = this.witnesses.get(pathOf(answer.from, ''))
     this.expect(third?.speaker === by, 'one speaks for the third whose record is not the newest')
     if (third === undefined) return
     this.#expectAll(answer.to, third, 'it speaks for the third')

@@ -67,7 +67,7 @@ const BUGS: readonly KnownBug[] = [
   {
     name: 'the place replaces a record of the vote',
     seed: 4,
-    file: 'spores/sim/pair/sim-place.ts',
+    file: 'spores/sim/pair/sim-witness.ts',
     right: "if (this.weather === 'away')",
     wrong: `if (type === 'create' && this.weather === 'well') this.files.delete(path)
       if (this.weather === 'away')`,

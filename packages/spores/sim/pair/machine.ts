@@ -19,13 +19,13 @@ import type { RecordBytes } from '../../src/witness/record-wire.ts'
 import { decodeRequests, encodeAnswers, encodeCommand } from '../../src/wire.ts'
 import { SimLog } from '../sim-log.ts'
 import type { Judge } from './judge.ts'
-import type { SimPlace } from './sim-place.ts'
+import type { SimWitness } from './sim-witness.ts'
 import { SimTransport } from './transport.ts'
 
 export interface MachineDeps {
   readonly world: World
   readonly judge: Judge
-  readonly places: readonly SimPlace[]
+  readonly places: readonly SimWitness[]
   readonly nodes: () => readonly NodeId[]
   readonly syncMsMax: number
   /** Longest time between two writes, and reads. */
@@ -34,7 +34,7 @@ export interface MachineDeps {
 
 interface Life {
   readonly host: Host
-  readonly keeper: Replica
+  readonly replica: Replica
   readonly client: PrimaryClient
   readonly leases: PrimaryLeases
   readonly transports: readonly SimTransport[]
@@ -42,7 +42,7 @@ interface Life {
 
 export const LOG_FILE = 'log'
 
-const KEEPER = {
+const REPLICA = {
   group: '0.00000000deadbeef',
   tickMs: 100,
   electionTicks: 10,
@@ -59,7 +59,7 @@ export class Machine {
   readonly raftId: RaftId
   readonly disk: SimulatedDisk
   readonly marks: Map<RaftId, RecordBytes> = new Map<RaftId, RecordBytes>()
-  places: readonly SimPlace[]
+  places: readonly SimWitness[]
   /** From its next start on it knows no third voters. */
   isOld = false
   /** What it writes is never reported as durable. */
@@ -82,7 +82,7 @@ export class Machine {
   }
 
   get standing(): PairStanding | undefined {
-    return this.life?.keeper.thirds?.standing()
+    return this.life?.replica.witnesses?.standing()
   }
 
   start(): void {
@@ -101,7 +101,7 @@ export class Machine {
   /** In good order. */
   async stop(): Promise<void> {
     const { life } = this
-    await life?.keeper.stop()
+    await life?.replica.stop()
     if (this.life === life) this.crash()
   }
 
@@ -118,7 +118,7 @@ export class Machine {
     const transports = [open(0), open(1), open(2)] as const
     const [raft, primary, leases] = transports
     const loop = new LeaseLoop()
-    const keeper = new Replica(
+    const replica = new Replica(
       {
         ...{ clock, random, raft, leases, loop, log: this.#openLog(host) },
         logger: { log: () => {} },
@@ -126,17 +126,17 @@ export class Machine {
         nextTurn: (callback) => clock.schedule(clock.now(), callback),
         ...(!this.isOld && { third: this.#thirdOf(host, primary) }),
       },
-      KEEPER,
+      REPLICA,
     )
     primary.handle(async (from, message, { signal }) =>
-      encodeAnswers(await keeper.serve(from, decodeRequests(message), signal)),
+      encodeAnswers(await replica.serve(from, decodeRequests(message), signal)),
     )
-    const client = createPrimaryClient({ clock, random, transport: primary, nodes, local: keeper })
+    const client = createPrimaryClient({ clock, random, transport: primary, nodes, local: replica })
     const link = { clock, random, transport: leases, leaders: client.leaders, loop }
-    const life = { host, keeper, client, leases: createPrimaryLeases(link), transports }
+    const life = { host, replica, client, leases: createPrimaryLeases(link), transports }
     this.life = life
     this.#watch(life)
-    void keeper.start().then(() => {
+    void replica.start().then(() => {
       this.#attach(life)
       this.#load(life)
     })
@@ -184,7 +184,7 @@ export class Machine {
     }
   }
 
-  #watch({ host, keeper: { raft, thirds } }: Life): void {
+  #watch({ host, replica: { raft, witnesses } }: Life): void {
     const { judge, world } = this.#deps
     raft.addEventListener('failed', ({ detail }) => judge.expect(false, String(detail.error)))
     raft.observe({
@@ -192,9 +192,9 @@ export class Machine {
       restored: () => world.coverage.hit('snapshot received'),
       changed: ({ role, term }) => role === 'leader' && judge.leads(raft.id, term),
     })
-    if (thirds === undefined) return
-    const step = thirds.step.bind(thirds)
-    thirds.step = (message, durable) => {
+    if (witnesses === undefined) return
+    const step = witnesses.step.bind(witnesses)
+    witnesses.step = (message, durable) => {
       const answer = step(message, durable)
       if (answer !== undefined) judge.answered(host, answer)
       if (answer && message.type === 'snapshot') world.coverage.hit('snapshot to the third')
@@ -213,7 +213,7 @@ export class Machine {
   #load(life: Life): void {
     const { world, judge, loadMsMax } = this.#deps
     const { clock, random } = life.host
-    const { raft } = life.keeper
+    const { raft } = life.replica
     const [madeAt, { agreed }] = [world.clock.now(), judge]
     clock.schedule(clock.now() + 1 + random.below(loadMsMax), () => this.#load(life))
     if (raft.state.role !== 'leader') return

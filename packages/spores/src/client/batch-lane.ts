@@ -14,7 +14,7 @@ import {
 } from '../constants.ts'
 import { GrowingPause } from '../core/growing-pause.ts'
 import type { PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
-import type { Call, CallPlace } from './call.ts'
+import type { Call, CallOwner } from './call.ts'
 
 /** The bytes reserved for a message's framing. */
 const MESSAGE_HEAD_BYTES = 16
@@ -47,20 +47,20 @@ export interface LaneInit {
 }
 
 /** The calls that are sent in one message. */
-class Batch implements CallPlace {
+class Batch implements CallOwner {
   readonly target: NodeId
   readonly calls: readonly Call[]
   readonly sentAt: MonotonicMs
   readonly #controller = new AbortController()
   #waiting: number
-  lookAt: MonotonicMs
+  checkAt: MonotonicMs
   isOver = false
 
   constructor(target: NodeId, calls: readonly Call[], now: MonotonicMs) {
     this.target = target
     this.calls = calls
     this.sentAt = now
-    this.lookAt = now + LEADER_SILENT_MS
+    this.checkAt = now + LEADER_SILENT_MS
     this.#waiting = calls.length
   }
 
@@ -86,7 +86,7 @@ class Batch implements CallPlace {
  * A queue of calls of one kind. It batches the calls of one event loop turn into a message, and
  * limits the number of messages in flight.
  */
-export class BatchLane implements CallPlace {
+export class BatchLane implements CallOwner {
   readonly #clock: Pick<Clock, 'now'>
   readonly #ports: LanePorts
   readonly #init: LaneInit
@@ -124,7 +124,7 @@ export class BatchLane implements CallPlace {
       this.#waiting = this.#waiting.filter(({ isSettled }) => !isSettled)
     }
     this.#waiting.push(call)
-    call.place = this
+    call.owner = this
     this.#waitingCount++
     return true
   }
@@ -132,7 +132,7 @@ export class BatchLane implements CallPlace {
   /** Queues a call that others depend on, at the front and regardless of the limit. */
   addFirst(call: Call): void {
     this.#waiting.unshift(call)
-    call.place = this
+    call.owner = this
     this.#waitingCount++
   }
 
@@ -158,12 +158,12 @@ export class BatchLane implements CallPlace {
     for (const batch of [...this.#batches]) {
       const isLate = now >= batch.sentAt + BATCH_TIMEOUT_MS
       if (batch.isIdle) this.#lost(batch)
-      else if (isLate || (now >= batch.lookAt && this.#ports.isGivenUp(batch.target))) {
+      else if (isLate || (now >= batch.checkAt && this.#ports.isGivenUp(batch.target))) {
         this.#lost(batch)
         if (isLate) this.#ports.failed(batch.target)
       } else {
-        if (now >= batch.lookAt) batch.lookAt = now + LEADER_SILENT_MS
-        this.#ports.arm(batch.lookAt)
+        if (now >= batch.checkAt) batch.checkAt = now + LEADER_SILENT_MS
+        this.#ports.arm(batch.checkAt)
       }
     }
     this.pump()
@@ -188,10 +188,10 @@ export class BatchLane implements CallPlace {
     const { calls, requests } = this.#gather()
     if (calls.length === 0) return false
     const batch = new Batch(target, calls, now)
-    for (const call of calls) call.place = batch
+    for (const call of calls) call.owner = batch
     this.#waitingCount -= calls.length
     this.#batches.add(batch)
-    this.#ports.arm(batch.lookAt)
+    this.#ports.arm(batch.checkAt)
     this.#ports.ask(target, requests, batch.signal).then(
       (answers) => this.#answered(batch, answers),
       (error: unknown) => this.#rejected(batch, error),
@@ -287,11 +287,11 @@ export class BatchLane implements CallPlace {
     const again: Call[] = []
     batch.calls.forEach((call, at) => {
       if (call.isSettled) return
-      call.place = undefined
+      call.owner = undefined
       tell(call, at)
       if (!call.isSettled) again.push(call)
     })
-    for (const call of again) call.place = this
+    for (const call of again) call.owner = this
     this.#waitingCount += again.length
     if (again.length > 0) this.#waiting.unshift(...again)
   }

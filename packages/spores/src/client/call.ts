@@ -15,7 +15,7 @@ import type { Operation, OperationResult, PrimaryAnswer, PrimaryRequest } from '
 import { failureError } from './failures.ts'
 
 /** The queue or batch that holds a call. It is notified when the call settles. */
-export interface CallPlace {
+export interface CallOwner {
   left(call: Call): void
 }
 
@@ -30,7 +30,7 @@ export interface CallInit {
 export abstract class Call {
   readonly bytes: number
   readonly deadline: MonotonicMs
-  place: CallPlace | undefined
+  owner: CallOwner | undefined
   #isSettled = false
   readonly #settled: (call: Call) => void
 
@@ -68,7 +68,7 @@ export abstract class Call {
   protected settle(): boolean {
     if (this.#isSettled) return false
     this.#isSettled = true
-    this.place?.left(this)
+    this.owner?.left(this)
     this.#settled(this)
     return true
   }
@@ -153,7 +153,7 @@ export class Execution extends Call {
   }
 }
 
-export interface QuestionInit extends CallInit {
+export interface IdempotentCallInit extends CallInit {
   readonly request: PrimaryRequest
   /** True if the request changes state, so a lost attempt leaves its outcome unknown. */
   readonly isChange: boolean
@@ -166,13 +166,13 @@ export interface QuestionInit extends CallInit {
 }
 
 /** A call that needs no session, because repeating it is harmless. */
-export class Question extends Call {
+export class IdempotentCall extends Call {
   readonly #outcome = Promise.withResolvers<PrimaryAnswer>()
-  readonly #init: QuestionInit
+  readonly #init: IdempotentCallInit
   #isUnderWay = false
   #isInDoubt = false
 
-  constructor(init: QuestionInit) {
+  constructor(init: IdempotentCallInit) {
     super(init)
     this.#init = init
   }

@@ -17,7 +17,7 @@ import { MemberChoice } from '../core/member-choice.ts'
 import type { Operation, OperationResult, PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
 import { decodeAnswers, encodeRequests } from '../wire.ts'
 import { BatchLane, type LanePorts } from './batch-lane.ts'
-import { type Call, Execution, Question, type QuestionInit } from './call.ts'
+import { type Call, Execution, IdempotentCall, type IdempotentCallInit } from './call.ts'
 import { type GroupNews, LeaderFinder } from './leader-finder.ts'
 import type { LeaderSource, PrimaryClientDeps, PrimaryClientInit } from './ports.ts'
 import { WakeTimer } from './wake-timer.ts'
@@ -25,8 +25,8 @@ import { WakeTimer } from './wake-timer.ts'
 /** The bytes reserved for an operation's session id, two sequence numbers, kind and counts. */
 const EXECUTION_HEAD_BYTES = 64
 
-export interface QuestionOptions extends Pick<
-  QuestionInit,
+export interface RequestOptions extends Pick<
+  IdempotentCallInit,
   'request' | 'bytes' | 'isChange' | 'accept' | 'takesFailures'
 > {
   readonly signal: AbortSignal | undefined
@@ -44,7 +44,7 @@ export class GroupCaller implements LeaderSource {
   readonly #writes: BatchLane
   readonly #reads: BatchLane
   /** The lane for reads that any replica can serve. */
-  readonly #looks: BatchLane
+  readonly #staleReads: BatchLane
   readonly #choice: MemberChoice
   readonly #choicePause: GrowingPause
   #choiceAt: MonotonicMs = -Infinity
@@ -81,7 +81,7 @@ export class GroupCaller implements LeaderSource {
       new BatchLane({ clock, random: random.fork(name) }, ports, { batchesMax, messageBytesMax })
     this.#writes = lane('writes', this.#leaderPorts())
     this.#reads = lane('reads', this.#leaderPorts())
-    this.#looks = lane('looks', this.#memberPorts())
+    this.#staleReads = lane('looks', this.#memberPorts())
     const { signal } = this.#ended
     transport.addEventListener('peer:up', ({ detail }) => this.#up(detail.peer), { signal })
     transport.addEventListener('peer:down', ({ detail }) => this.#down(detail.peer), { signal })
@@ -118,15 +118,15 @@ export class GroupCaller implements LeaderSource {
   }
 
   /** Sends a request to the leader. */
-  async ask(options: QuestionOptions): Promise<PrimaryAnswer> {
+  async ask(options: RequestOptions): Promise<PrimaryAnswer> {
     return await this.#question(this.#reads, options)
   }
 
   /** Sends a request to any replica, preferring this node if it is one. */
-  async askAny(options: QuestionOptions): Promise<PrimaryAnswer> {
+  async askAny(options: RequestOptions): Promise<PrimaryAnswer> {
     if (!this.#finder.knowsMembers) this.#finder.tick()
     const { accept, ...rest } = options
-    return await this.#question(this.#looks, {
+    return await this.#question(this.#staleReads, {
       ...rest,
       accept: (answer, from) => {
         const isAccepted = accept(answer, from)
@@ -183,18 +183,18 @@ export class GroupCaller implements LeaderSource {
     this.#isClosed = true
     this.#ended.abort(new KeyValueClosedError())
     for (const call of this.#open) call.giveUp(new KeyValueClosedError())
-    for (const lane of [this.#writes, this.#reads, this.#looks]) lane.close()
+    for (const lane of [this.#writes, this.#reads, this.#staleReads]) lane.close()
     this.#finder.close()
     this.#timer.stop()
   }
 
   // ---- calls
 
-  async #question(lane: BatchLane, options: QuestionOptions): Promise<PrimaryAnswer> {
+  async #question(lane: BatchLane, options: RequestOptions): Promise<PrimaryAnswer> {
     this.throwIfClosed()
     const { signal, bytes, ...init } = options
     signal?.throwIfAborted()
-    const call = new Question({ ...init, ...this.#callInit(bytes) })
+    const call = new IdempotentCall({ ...init, ...this.#callInit(bytes) })
     this.#begin(lane, call)
     return await this.#untilAborted(call, signal)
   }
@@ -238,7 +238,7 @@ export class GroupCaller implements LeaderSource {
   #openSession(): void {
     if (this.#isOpening) return
     this.#isOpening = true
-    const call = new Question({
+    const call = new IdempotentCall({
       ...this.#callInit(EXECUTION_HEAD_BYTES),
       request: { type: 'open-session' },
       isChange: false,
@@ -272,7 +272,7 @@ export class GroupCaller implements LeaderSource {
     if (this.leader === undefined && this.#isSearchWanted()) this.#finder.tick()
     this.#writes.pump()
     this.#reads.pump()
-    this.#looks.pump()
+    this.#staleReads.pump()
   }
 
   #tick(): void {
@@ -285,12 +285,14 @@ export class GroupCaller implements LeaderSource {
       call.giveUp(new KeyValueUnavailableError(`no answer in ${this.#timeoutMs} ms`))
     }
     if (this.#isSearchWanted()) this.#finder.tick()
-    for (const lane of [this.#writes, this.#reads, this.#looks]) lane.tick(now)
+    for (const lane of [this.#writes, this.#reads, this.#staleReads]) lane.tick(now)
   }
 
   #isSearchWanted(): boolean {
     const isBusy = this.#writes.isBusy || this.#reads.isBusy
-    return isBusy || this.#followers.size > 0 || (this.#looks.isBusy && !this.#finder.knowsMembers)
+    return (
+      isBusy || this.#followers.size > 0 || (this.#staleReads.isBusy && !this.#finder.knowsMembers)
+    )
   }
 
   // ---- choosing a target

@@ -21,7 +21,7 @@ export interface LeaderLinkDeps {
 }
 
 /** One session of the link, starting with its first hello. */
-interface Life {
+interface LinkSession {
   readonly node: NodeId
   readonly link: number
   beat: number
@@ -48,9 +48,9 @@ export class LeaderLink implements LeaseLink {
   readonly #ended = new AbortController()
   readonly #endLoop: (() => void) | undefined
   /** The established session. */
-  #life: Life | undefined
+  #session: LinkSession | undefined
   /** A session that awaits its welcome. Until then the established one continues. */
-  #next: Life | undefined
+  #next: LinkSession | undefined
   #unfollow: (() => void) | undefined
   #cancelTimer: (() => void) | undefined
 
@@ -70,7 +70,7 @@ export class LeaderLink implements LeaseLink {
   }
 
   get isUp(): boolean {
-    return this.#life !== undefined
+    return this.#session !== undefined
   }
 
   want(): void {
@@ -81,11 +81,11 @@ export class LeaderLink implements LeaseLink {
   }
 
   send(frame: LeaseClientFrame): void {
-    const life = this.#life
-    if (life === undefined) return
-    life.sent++
-    if (!this.#transmit(life.node, { type: 'client', link: life.link, frame })) {
-      this.#later(() => this.#failed(life))
+    const session = this.#session
+    if (session === undefined) return
+    session.sent++
+    if (!this.#transmit(session.node, { type: 'client', link: session.link, frame })) {
+      this.#later(() => this.#failed(session))
     }
   }
 
@@ -94,7 +94,7 @@ export class LeaderLink implements LeaseLink {
     this.#endLoop?.()
     this.#unfollow?.()
     this.#cancelTimer?.()
-    this.#life = undefined
+    this.#session = undefined
     this.#next = undefined
     await Promise.resolve()
   }
@@ -115,13 +115,13 @@ export class LeaderLink implements LeaseLink {
 
   #turnTo(leader: NodeId): void {
     if (this.#ended.signal.aborted) return
-    if (leader === this.#life?.node || leader === this.#next?.node) return
+    if (leader === this.#session?.node || leader === this.#next?.node) return
     this.#begin(leader)
   }
 
   #begin(node: NodeId): void {
     const now = this.#deps.clock.now()
-    const life: Life = {
+    const session: LinkSession = {
       node,
       link: this.#deps.random.below(LINKS),
       beat: 0,
@@ -131,16 +131,20 @@ export class LeaderLink implements LeaseLink {
       beatAt: now,
       until: now + LEASE_WELCOME_MS,
     }
-    this.#next = life
-    this.#hello(life, now)
+    this.#next = session
+    this.#hello(session, now)
   }
 
-  #hello(life: Life, now: MonotonicMs): void {
-    life.beat++
-    life.sentBefore = life.sent
-    life.beatAt = now + LEASE_BEAT_MS
-    const isSent = this.#transmit(life.node, { type: 'hello', link: life.link, beat: life.beat })
-    if (!isSent) this.#later(() => this.#failed(life))
+  #hello(session: LinkSession, now: MonotonicMs): void {
+    session.beat++
+    session.sentBefore = session.sent
+    session.beatAt = now + LEASE_BEAT_MS
+    const isSent = this.#transmit(session.node, {
+      type: 'hello',
+      link: session.link,
+      beat: session.beat,
+    })
+    if (!isSent) this.#later(() => this.#failed(session))
     this.#arm()
   }
 
@@ -171,65 +175,65 @@ export class LeaderLink implements LeaseLink {
   #welcomed(from: NodeId, welcome: LeaseServerMessage & { readonly type: 'welcome' }): void {
     if (this.#unfollow === undefined) return
     const now = this.#deps.clock.now()
-    const life = this.#life
+    const session = this.#session
     if (this.#next?.node === from && this.#next.link === welcome.link) {
       const next = this.#next
       this.#next = undefined
       this.#goDown()
       next.until = now + LEASE_LINK_TIMEOUT_MS
-      this.#life = next
+      this.#session = next
       this.#arm()
       this.#handlers.onUp()
-    } else if (life?.node !== from || life.link !== welcome.link) {
+    } else if (session?.node !== from || session.link !== welcome.link) {
       // The sender has started to grant leases, and knows this node from an earlier hello.
       this.#turnTo(from)
     } else {
-      life.until = now + LEASE_LINK_TIMEOUT_MS
-      const isLost = welcome.received !== life.sentBefore || welcome.sent !== life.received
-      if (welcome.beat === life.beat && isLost) this.#beginAnew(life)
+      session.until = now + LEASE_LINK_TIMEOUT_MS
+      const isLost = welcome.received !== session.sentBefore || welcome.sent !== session.received
+      if (welcome.beat === session.beat && isLost) this.#beginAnew(session)
     }
   }
 
   #frame(from: NodeId, link: number, frame: LeaseServerFrame): void {
-    const life = this.#life
-    if (life?.node !== from || life.link !== link) return
-    life.received++
-    life.until = this.#deps.clock.now() + LEASE_LINK_TIMEOUT_MS
+    const session = this.#session
+    if (session?.node !== from || session.link !== link) return
+    session.received++
+    session.until = this.#deps.clock.now() + LEASE_LINK_TIMEOUT_MS
     this.#handlers.onFrame(frame)
   }
 
   #refused(from: NodeId, leader: NodeId | undefined): void {
     if (this.#next?.node === from) this.#next = undefined
-    if (this.#life?.node === from) this.#goDown()
+    if (this.#session?.node === from) this.#goDown()
     this.#arm()
     this.#deps.leaders.refused(from, leader)
     if (this.#next === undefined) this.#turnToLeader()
   }
 
   /** Restarts the session after a lost frame, so that unanswered requests are sent again. */
-  #beginAnew(life: Life): void {
+  #beginAnew(session: LinkSession): void {
     this.#goDown()
-    if (this.#next === undefined) this.#begin(life.node)
+    if (this.#next === undefined) this.#begin(session.node)
   }
 
   #lost(node: NodeId): void {
     if (this.#next?.node === node) this.#next = undefined
-    if (this.#life?.node === node) this.#goDown()
+    if (this.#session?.node === node) this.#goDown()
     if (this.#next === undefined) this.#turnToLeader()
   }
 
   /** Ends a session whose node does not respond. */
-  #failed(life: Life): void {
-    if (life === this.#next) this.#next = undefined
-    else if (life === this.#life) this.#goDown()
+  #failed(session: LinkSession): void {
+    if (session === this.#next) this.#next = undefined
+    else if (session === this.#session) this.#goDown()
     else return
-    this.#deps.leaders.failed(life.node)
+    this.#deps.leaders.failed(session.node)
     if (this.#next === undefined) this.#turnToLeader()
   }
 
   #goDown(): void {
-    if (this.#life === undefined) return
-    this.#life = undefined
+    if (this.#session === undefined) return
+    this.#session = undefined
     this.#handlers.onDown()
   }
 
@@ -237,18 +241,18 @@ export class LeaderLink implements LeaseLink {
 
   #arm(): void {
     this.#cancelTimer?.()
-    const lives = [this.#life, this.#next].filter((life) => life !== undefined)
-    const at = Math.min(...lives.map(({ beatAt, until }) => Math.min(beatAt, until)))
+    const sessions = [this.#session, this.#next].filter((session) => session !== undefined)
+    const at = Math.min(...sessions.map(({ beatAt, until }) => Math.min(beatAt, until)))
     this.#cancelTimer =
       at < Infinity ? this.#deps.clock.schedule(at, () => this.#tick()) : undefined
   }
 
   #tick(): void {
     const now = this.#deps.clock.now()
-    for (const life of [this.#life, this.#next]) {
-      if (life === undefined) continue
-      if (now >= life.until) this.#failed(life)
-      else if (now >= life.beatAt) this.#hello(life, now)
+    for (const session of [this.#session, this.#next]) {
+      if (session === undefined) continue
+      if (now >= session.until) this.#failed(session)
+      else if (now >= session.beatAt) this.#hello(session, now)
     }
     this.#arm()
   }

@@ -28,7 +28,7 @@ import {
 } from './check-arguments.ts'
 import { refusalError } from './failures.ts'
 import { GroupCaller } from './group-caller.ts'
-import { PollPlaces } from './poll-places.ts'
+import { PollSlots } from './poll-slots.ts'
 import type {
   LeaderRequest,
   LeaderSource,
@@ -36,7 +36,7 @@ import type {
   PrimaryClientDeps,
   PrimaryClientInit,
 } from './ports.ts'
-import { QUESTION_HEAD_BYTES, WatchAsker } from './watch-asker.ts'
+import { REQUEST_HEAD_BYTES, WatchPoller } from './watch-poller.ts'
 import { WatchFeed } from './watch-feed.ts'
 
 export type { PrimaryClient, PrimaryClientDeps, PrimaryClientInit } from './ports.ts'
@@ -62,7 +62,7 @@ type RangeRequest = Extract<PrimaryRequest, { readonly type: 'range' }>
 export class GroupClient implements PrimaryClient {
   readonly #deps: PrimaryClientDeps
   readonly #caller: GroupCaller
-  readonly #places: PollPlaces
+  readonly #slots: PollSlots
   readonly #watches = new Set<WatchFeed>()
   /** The highest revision returned so far. Stale reads never go back before it. */
   #seen: Revision = 0n
@@ -74,7 +74,7 @@ export class GroupClient implements PrimaryClient {
     if (!Number.isSafeInteger(pollsMax) || pollsMax < 0) {
       throw new RangeError(`pollsMax must be an integer of 0 or more, got ${pollsMax}`)
     }
-    this.#places = new PollPlaces(deps.clock, pollsMax)
+    this.#slots = new PollSlots(deps.clock, pollsMax)
   }
 
   async get(key: string, options: ReadOptions = {}): Promise<KeyValue | undefined> {
@@ -113,7 +113,7 @@ export class GroupClient implements PrimaryClient {
     if (!isLeaseId(leaseId)) throw new KeyValueLeaseNotFoundError(leaseId)
     await this.#caller.ask({
       request: { type: 'keep-alive', leaseId },
-      bytes: QUESTION_HEAD_BYTES,
+      bytes: REQUEST_HEAD_BYTES,
       isChange: true,
       accept: ({ type }) => type === 'alive',
       signal: options.signal,
@@ -143,8 +143,8 @@ export class GroupClient implements PrimaryClient {
     if (this.#watches.size >= WATCHES_MAX) {
       throw new KeyValueUnavailableError(`there are ${WATCHES_MAX} watches already`)
     }
-    const deps = { caller: this.#caller, random: this.#deps.random, places: this.#places }
-    const feed = new WatchFeed(new WatchAsker(deps, { ...range }, bytes), from)
+    const deps = { caller: this.#caller, random: this.#deps.random, slots: this.#slots }
+    const feed = new WatchFeed(new WatchPoller(deps, { ...range }, bytes), from)
     const abort = (): void => feed.abort(signal?.reason)
     this.#watches.add(feed)
     signal?.addEventListener('abort', abort)
@@ -172,7 +172,7 @@ export class GroupClient implements PrimaryClient {
   ): Promise<PrimaryAnswer> {
     return await this.#caller.ask({
       request,
-      bytes: QUESTION_HEAD_BYTES + 2 * MEMBER_NAME_BYTES_MAX,
+      bytes: REQUEST_HEAD_BYTES + 2 * MEMBER_NAME_BYTES_MAX,
       isChange: request.type === 'change-members',
       accept: () => true,
       takesFailures: true,
@@ -217,7 +217,7 @@ export class GroupClient implements PrimaryClient {
       isLinearizable: consistency === 'linearizable',
       ...(revision !== undefined && { revision }),
     }
-    const bytes = QUESTION_HEAD_BYTES + rangeBytes
+    const bytes = REQUEST_HEAD_BYTES + rangeBytes
     const answer =
       consistency === 'linearizable'
         ? await this.#askLeader(request, bytes, signal)

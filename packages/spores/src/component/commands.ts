@@ -235,5 +235,5 @@ export type CommandInput<Name extends keyof Commands> = InputOf<Commands[Name]>
 export type CommandResult<Name extends keyof Commands> = ResultOf<Commands[Name]>
 
 /** The client for {@link STATE_COMMANDS}. */
-export const carryOut: Client<Commands> = clientOf(STATE_COMMANDS)
+export const runCommand: Client<Commands> = clientOf(STATE_COMMANDS)
 export type CommandOptions<Name extends keyof Commands> = OptionsOf<Commands[Name]>

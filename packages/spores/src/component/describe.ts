@@ -2,7 +2,7 @@ import type { Check } from '@mycelium/component'
 import type { PrimaryStatus } from '../primary-status.ts'
 import type { StateStatus } from './commands.ts'
 import { logFaultOf } from './state-faults.ts'
-import { failureInWords } from './state-trouble.ts'
+import { describeFailure } from './state-trouble.ts'
 
 /** Returns the health check of the shared state on this node. */
 export function checkOf(status: PrimaryStatus): Check {
@@ -12,7 +12,7 @@ export function checkOf(status: PrimaryStatus): Check {
   // A node that an operator has removed uses other replicas, like a client.
   const isClient = phase === 'client' || phase === 'removed'
   const ok = isClient || (phase === 'member' && leader !== undefined)
-  return { name: 'primary', ok, message: error ? failureInWords(error) : message }
+  return { name: 'primary', ok, message: error ? describeFailure(error) : message }
 }
 
 /** Describes the shared state for the `primary` field of the node's status. */

@@ -5,7 +5,7 @@ import type { Clock, Logger, NodeId } from '@mycelium/interface'
  * The interval between passes. A longer one delays retries; a shorter one costs more requests to
  * the leader, one for each pass.
  */
-export const LOOK_EVERY_MS = 5_000
+export const POLL_INTERVAL_MS = 5_000
 
 export interface RevokedRemovalDeps {
   readonly clock: Clock
@@ -46,13 +46,13 @@ export class RevokedRemoval implements AsyncDisposable {
     const { signal } = this.#stopped
     this.#loop = new ReconcileLoop(deps, {
       name: 'revoked nodes',
-      intervalMs: LOOK_EVERY_MS,
+      intervalMs: POLL_INTERVAL_MS,
       signal,
     })
   }
 
   /** Starts a pass now, and the loop on the first call. Call it at startup and after a change. */
-  look(): void {
+  reconcile(): void {
     this.#loop.wake()
     this.#running ??= this.#loop.run(async () => {
       if (this.#ports.mayRemove()) await this.#removeAll(this.#stopped.signal)

@@ -10,7 +10,7 @@ import { StateManager } from './state-manager.ts'
 import { ServiceDirectory } from './service-directory.ts'
 import type { StateConfig } from './settings.ts'
 import { faultsOf, warningsOf } from './state-faults.ts'
-import { askState, failureInWords } from './state-trouble.ts'
+import { askState, describeFailure } from './state-trouble.ts'
 import type { STATE_COMMANDS } from './commands.ts'
 
 /**
@@ -60,7 +60,7 @@ export function createState(
       isSelfSufficient: () => primary.status().isLeader,
       failure: () => {
         const { error } = primary.status()
-        return error && failureInWords(error)
+        return error && describeFailure(error)
       },
       handOff: async (options) => void (await primary.members(options)),
       announce: (description) => part.announce(description),

@@ -2,9 +2,9 @@
 import { type ComponentStatus, diskFault, type Fault } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import type { PairLimit } from '../core/pair-standing.ts'
-import { limitWords } from '../core/status-words.ts'
+import { describeLimit } from '../core/status-words.ts'
 import type { PrimaryStatus } from '../primary-status.ts'
-import { failureInWords } from './state-trouble.ts'
+import { describeFailure } from './state-trouble.ts'
 import { FREE_STATE } from './words.ts'
 
 /** The fraction of its quota at which the shared state counts as nearly full. */
@@ -51,7 +51,7 @@ export function warningsOf({ view }: PrimaryStatus): NonNullable<ComponentStatus
 
 function failureOf({ error }: PrimaryStatus): Fault | undefined {
   if (error === undefined) return undefined
-  const [cause, fix = 'read the log of that node'] = failureInWords(error).split('. To do: ')
+  const [cause, fix = 'read the log of that node'] = describeFailure(error).split('. To do: ')
   return {
     name: 'state-failed',
     message: `its replica of the shared state has failed: ${cause}`,
@@ -64,6 +64,6 @@ function witnessFaultOf({ pair }: PrimaryStatus, self: NodeId): Fault | undefine
   const fix = limit?.node === self ? WITNESS_FIXES[limit.why] : undefined
   if (limit === undefined || fix === undefined) return undefined
   const cause = limit.error === undefined ? '' : ` (${limit.error})`
-  const message = `the witness has no vote: ${limitWords(limit, () => 'the node')}${cause}`
+  const message = `the witness has no vote: ${describeLimit(limit, () => 'the node')}${cause}`
   return { name: 'witness-lost', message, fix }
 }

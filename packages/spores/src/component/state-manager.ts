@@ -38,7 +38,7 @@ export class StateManager implements AsyncDisposable {
     this.network = network.id
     const authorities = (): ReadonlySet<NodeId> =>
       new Set((membership.state?.authorities ?? []).map((key) => nodeIdOf(key)))
-    const keepers = new KnownReplicas(membership)
+    const replicas = new KnownReplicas(membership)
     const transports = createPrimaryTransports({ transport })
     this.leaseDoor = new LeaseDoor(transports.leases)
     this.keptPlaces = this.#ends.use(new KeptPlaces({ ...deps, network: network.id }))
@@ -56,7 +56,7 @@ export class StateManager implements AsyncDisposable {
           crypto,
           network: network.id,
           isAuthority: (node) => authorities().has(node),
-          mayKeep: (node) => keepers.has(node),
+          mayKeep: (node) => replicas.has(node),
         }),
       },
       {
@@ -88,7 +88,7 @@ export class StateManager implements AsyncDisposable {
             if (node === membership.node || record === undefined) return
             // The record predates the node's knowledge of its revocation, or a restore brought it
             // back.
-            if (this.#isRevoked(node)) return this.#removal?.look()
+            if (this.#isRevoked(node)) return this.#removal?.reconcile()
             fabric.learn(node, record.addresses)
           },
         },
@@ -108,8 +108,8 @@ export class StateManager implements AsyncDisposable {
     membership.addEventListener('fact', () => facts.publish())
     const removal = this.#ends.use(this.#makeRemoval(this.#registry))
     this.#removal = removal
-    membership.addEventListener('member:revoked', () => removal.look())
-    removal.look()
+    membership.addEventListener('member:revoked', () => removal.reconcile())
+    removal.reconcile()
   }
 
   get registry(): Registry | undefined {

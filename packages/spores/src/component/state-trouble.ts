@@ -22,7 +22,7 @@ export async function askState<Result>(
 }
 
 /** Describes why this node's replica has failed, and how to fix it. */
-export function failureInWords(error: Error): string {
+export function describeFailure(error: Error): string {
   return (
     withRemedy(error, remedyOfState) + (diskRefusalOf(error) ? ', and start the node again' : '')
   )
@@ -31,7 +31,7 @@ export function failureInWords(error: Error): string {
 type Standing = Pick<PrimaryStatus, 'phase' | 'leader' | 'message' | 'error'>
 
 function troubleOf({ phase, leader, message, error }: Standing): string | undefined {
-  if (error !== undefined) return failureInWords(error)
+  if (error !== undefined) return describeFailure(error)
   // A node that is no replica knows only that nothing responds.
   if (phase !== 'member' || leader !== undefined) return undefined
   return (

@@ -103,7 +103,7 @@ export class LeaderLeases {
     const client = this.#clients.get(from) ?? { ids: new Map(), acquires: new Map() }
     if ('cancel' in frame) {
       const key = client.ids.get(frame.cancel)
-      if (key !== undefined) this.#carryOut(this.#table.step({ type: 'cancel', key }, now))
+      if (key !== undefined) this.#applyEffects(this.#table.step({ type: 'cancel', key }, now))
       return
     }
     const { id, request } = frame
@@ -123,14 +123,14 @@ export class LeaderLeases {
     const asked: Asked = { client: from, id, isAnswered: false }
     if (request.op !== 'acquire') {
       this.#keys.set(key, asked)
-      this.#carryOut(this.#table.step({ type: 'request', key, request }, now))
+      this.#applyEffects(this.#table.step({ type: 'request', key, request }, now))
       return
     }
     const acquire = `${request.token.join()} ${request.name}`
     this.#keys.set(key, { ...asked, acquire })
     const before = client.acquires.get(acquire)
     client.acquires.set(acquire, key)
-    this.#carryOut(this.#table.step({ type: 'request', key, request }, now))
+    this.#applyEffects(this.#table.step({ type: 'request', key, request }, now))
     // A waiting acquire is resent under a new id, and only the newest gets a reply.
     if (before !== undefined && this.#keys.get(before)?.isAnswered === false) this.#forget(before)
   }
@@ -140,7 +140,7 @@ export class LeaderLeases {
     const known = this.#clients.get(client)
     if (known === undefined) return
     for (const key of [...known.ids.values()]) {
-      this.#carryOut(this.#table.step({ type: 'cancel', key }, now))
+      this.#applyEffects(this.#table.step({ type: 'cancel', key }, now))
       this.#keys.delete(key)
     }
     this.#clients.delete(client)
@@ -152,7 +152,7 @@ export class LeaderLeases {
       const next = this.#writing.get(name)?.next
       if (next !== undefined) this.#write(name, next.value, next.after)
     }
-    this.#carryOut(this.#table.step({ type: 'tick' }, now))
+    this.#applyEffects(this.#table.step({ type: 'tick' }, now))
   }
 
   nextDeadline(): MonotonicMs {
@@ -168,7 +168,7 @@ export class LeaderLeases {
     return this.#keys.size
   }
 
-  #carryOut(effects: readonly LeaseTableEffect[]): void {
+  #applyEffects(effects: readonly LeaseTableEffect[]): void {
     for (const effect of effects) {
       switch (effect.type) {
         case 'persist':

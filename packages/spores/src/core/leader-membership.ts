@@ -7,7 +7,7 @@ import type { Membership, MembershipChange } from '@mycelium/raft/core'
 import { CANDIDATE_FRESH_MS, CANDIDATES_MAX, MEMBERS_PREFIX } from '../constants.ts'
 import type { Candidate, MembersChange, MembersView, MemberView, Operation } from './model.ts'
 import { type Replica, partnerOf, type Pin, planMembers, votersWanted } from './plan-members.ts'
-import { isThird, machinesOf } from './witness-names.ts'
+import { isWitness, machinesOf } from './witness-names.ts'
 
 /** Raft's view of its members. Only the leader has `progress`. */
 export interface GroupStatus {
@@ -21,7 +21,7 @@ export interface GroupStatus {
 }
 
 /** What the leader needs to know about witnesses. */
-export interface ThirdsPort {
+export interface WitnessPort {
   /** Returns whether either machine of the pair still lists this witness voter's witness. */
   isListed(third: string): boolean
   /**
@@ -31,7 +31,7 @@ export interface ThirdsPort {
 }
 
 export interface MembersDeps {
-  readonly thirds?: ThirdsPort | undefined
+  readonly witnesses?: WitnessPort | undefined
   /**
    * Returns whether this node may become a replica.
    * @default yes
@@ -109,15 +109,17 @@ export class LeaderMembership {
     const input = {
       self: status.self,
       membership: status.membership,
-      keepers: this.#keepers(status, now),
+      replicas: this.#replicas(status, now),
       now,
       ...this.#init,
     }
-    const { thirds } = this.#deps
+    const { witnesses } = this.#deps
     const plan = planMembers({
       ...input,
-      offeredThird: thirds?.offer(partnerOf(input)?.raftId),
-      isThirdListed: status.membership.voters.some((id) => isThird(id) && thirds?.isListed(id)),
+      offeredWitness: witnesses?.offer(partnerOf(input)?.raftId),
+      isWitnessListed: status.membership.voters.some(
+        (id) => isWitness(id) && witnesses?.isListed(id),
+      ),
     })
     if (plan?.type === 'change') this.#ports.change(plan.change, plan.why)
     else if (plan?.type === 'hand-over') this.#ports.handOver(plan.to)
@@ -134,7 +136,7 @@ export class LeaderMembership {
     return [...nodes].filter((node) => node !== nodeOf(self))
   }
 
-  #keepers(status: GroupStatus, now: MonotonicMs): Replica[] {
+  #replicas(status: GroupStatus, now: MonotonicMs): Replica[] {
     const { membership, progress, lastIndex, self } = status
     const pins = this.#pins()
     const ids = new Set([...machinesOf(membership.voters), ...membership.learners])
@@ -217,7 +219,7 @@ export class LeaderMembership {
       const pin = pins.get(nodeOf(id))
       return pin !== 'learner' && pin !== 'removed'
     })
-    const isPair = fit.length === 2 && membership.voters.some(isThird)
+    const isPair = fit.length === 2 && membership.voters.some(isWitness)
     const wanted = isPair ? 2 : votersWanted(fit.length, this.#init.votersMax)
     const { revision, compactRevision, stateBytes, quotaBytes } = this.#deps.state
     return {

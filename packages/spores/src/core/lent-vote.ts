@@ -32,7 +32,7 @@ export interface VoteRecord {
 export type Hold = 'idle' | 'taking' | 'held' | 'paused' | 'freeing'
 
 /** The member's current observations, which are the input of each tick. */
-export interface Sight {
+export interface Observation {
   readonly leader: RaftId | undefined
   readonly term: Term
   /** The last entry that is synced to the local disk. */
@@ -48,7 +48,7 @@ export interface Sight {
   /** True if nothing on this machine forbids taking a free vote. */
   readonly isFit: boolean
   /** True if the witness has no known problem. */
-  readonly isPlaceWell: boolean
+  readonly isWitnessHealthy: boolean
   readonly unixMs: UnixMs
 }
 
@@ -142,7 +142,7 @@ export class LentVote {
     return { ...reply, type: 'append-response', index: durable.index }
   }
 
-  tick(sight: Sight, now: MonotonicMs): void {
+  tick(sight: Observation, now: MonotonicMs): void {
     switch (this.#hold) {
       case 'idle':
         return this.#takeIfDue(sight)
@@ -156,7 +156,7 @@ export class LentVote {
     }
   }
 
-  #takeIfDue(sight: Sight): void {
+  #takeIfDue(sight: Observation): void {
     if (this.#newest === undefined || this.isBehind(sight.durable)) return
     const { holder } = this.#newest
     const isToBeHad = holder === undefined && sight.isAlone && sight.isFit
@@ -164,10 +164,10 @@ export class LentVote {
     if (isToBeHad || holder === this.#init.self) this.#want('taking', sight)
   }
 
-  #giveBackIfDue(sight: Sight, now: MonotonicMs): void {
+  #giveBackIfDue(sight: Observation, now: MonotonicMs): void {
     const { self, other } = this.#init
     // At a failing witness, a free vote would help neither machine.
-    if (sight.isAlone || !sight.isPlaceWell) return
+    if (sight.isAlone || !sight.isWitnessHealthy) return
     // A leader has everything that was committed.
     if (sight.leader === other) return this.#want('freeing', sight)
     if (sight.leader !== self) return
@@ -179,7 +179,7 @@ export class LentVote {
     this.#freeIfDue(sight, now)
   }
 
-  #freeIfDue(sight: Sight, now: MonotonicMs): void {
+  #freeIfDue(sight: Observation, now: MonotonicMs): void {
     const mayGoOn = sight.leader === this.#init.self && !sight.isAlone
     const hasAll = sight.match >= this.#end.index
     // That implies all that earlier runs acknowledged, and a term in which the voter has voted.
@@ -191,7 +191,7 @@ export class LentVote {
     }
   }
 
-  #want(hold: 'taking' | 'freeing', { agreed, unixMs: at }: Sight): void {
+  #want(hold: 'taking' | 'freeing', { agreed, unixMs: at }: Observation): void {
     const { self, life } = this.#init
     const number = (this.#newest?.number ?? 0) + 1
     const holder = hold === 'taking' ? self : undefined

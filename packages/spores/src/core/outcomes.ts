@@ -14,7 +14,7 @@ export function failed(why: PrimaryFailure): PrimaryAnswer {
 }
 
 /** The response to a node whose type may not be a replica. */
-export const NO_KEEPER: PrimaryAnswer = failed({
+export const NOT_REPLICA: PrimaryAnswer = failed({
   code: 'denied',
   reason: 'nodes of this type cannot be replicas',
 })

@@ -15,7 +15,7 @@
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Membership, MembershipChange } from '@mycelium/raft/core'
 import { LEARNER_LAG_MAX, LEARNERS_MAX } from '../constants.ts'
-import { isThird } from './witness-names.ts'
+import { isWitness } from './witness-names.ts'
 
 /** The role that an operator has fixed for a node. */
 export type Pin = 'voter' | 'learner' | 'removed'
@@ -46,14 +46,14 @@ export interface Replica {
 export interface PlanInput {
   readonly self: string
   readonly membership: Membership
-  readonly keepers: readonly Replica[]
+  readonly replicas: readonly Replica[]
   readonly now: MonotonicMs
   readonly votersMax: number
   readonly replaceAfterMs: number
   /** A new witness voter, which the leader and its {@link partnerOf} have both seen. */
-  readonly offeredThird?: string | undefined
+  readonly offeredWitness?: string | undefined
   /** True if the current witness voter's witness is still configured. */
-  readonly isThirdListed?: boolean
+  readonly isWitnessListed?: boolean
 }
 
 export type Plan =
@@ -89,13 +89,13 @@ function isUnwanted({ isSuperseded, pin }: Replica): boolean {
   return isSuperseded || pin === 'removed'
 }
 
-function dropLearner({ membership, keepers, now, replaceAfterMs }: PlanInput): Plan | undefined {
+function dropLearner({ membership, replicas, now, replaceAfterMs }: PlanInput): Plan | undefined {
   const learners = new Set(membership.learners)
-  const own = keepers.filter(({ raftId }) => learners.has(raftId))
+  const own = replicas.filter(({ raftId }) => learners.has(raftId))
   const gone =
     own.find(isUnwanted) ??
     // Make room for a reachable node, since an unreachable learner is of no use.
-    (own.length >= LEARNERS_MAX && hasNewcomer({ membership, keepers })
+    (own.length >= LEARNERS_MAX && hasNewcomer({ membership, replicas })
       ? own.find(({ maySteer, silentSince: since }) => {
           return !maySteer && since !== undefined && now - since >= replaceAfterMs
         })
@@ -103,14 +103,14 @@ function dropLearner({ membership, keepers, now, replaceAfterMs }: PlanInput): P
   return gone && change('learner gone', { type: 'remove', id: gone.raftId })
 }
 
-function newcomers({ membership, keepers }: Pick<PlanInput, 'membership' | 'keepers'>): Replica[] {
+function newcomers({ membership, replicas }: Pick<PlanInput, 'membership' | 'replicas'>): Replica[] {
   const members = new Set([...membership.voters, ...membership.learners])
-  return keepers
+  return replicas
     .filter((one) => one.maySteer && !isUnwanted(one) && !members.has(one.raftId))
     .sort(byFitness)
 }
 
-function hasNewcomer(input: Pick<PlanInput, 'membership' | 'keepers'>): boolean {
+function hasNewcomer(input: Pick<PlanInput, 'membership' | 'replicas'>): boolean {
   return newcomers(input).length > 0
 }
 
@@ -136,8 +136,8 @@ function isReady({ maySteer, isActive, lag }: Replica): boolean {
   return maySteer && isActive && lag !== undefined && lag <= LEARNER_LAG_MAX
 }
 
-function fitOf({ keepers, membership: { voters, learners } }: PlanInput): readonly Replica[] {
-  return keepers
+function fitOf({ replicas, membership: { voters, learners } }: PlanInput): readonly Replica[] {
+  return replicas
     .filter(mayVote)
     .filter(
       ({ raftId: id, maySteer }) => voters.includes(id) || (maySteer && learners.includes(id)),
@@ -145,16 +145,16 @@ function fitOf({ keepers, membership: { voters, learners } }: PlanInput): readon
 }
 
 /** Demotes a voter to a learner, or removes it if it is no replica or is unwanted. */
-function dropVoter({ keepers }: PlanInput, id: string): MembershipChange['changes'][number] {
-  const isKept = keepers.some((one) => one.raftId === id && !isUnwanted(one))
+function dropVoter({ replicas }: PlanInput, id: string): MembershipChange['changes'][number] {
+  const isKept = replicas.some((one) => one.raftId === id && !isUnwanted(one))
   return { type: isKept ? 'add-learner' : 'remove', id }
 }
 
 function formPair(input: PlanInput): Plan | undefined {
-  const { self, offeredThird, membership } = input
+  const { self, offeredWitness, membership } = input
   const partner = partnerOf(input)
-  if (offeredThird === undefined || partner === undefined || !isReady(partner)) return undefined
-  const next = [self, partner.raftId, offeredThird]
+  if (offeredWitness === undefined || partner === undefined || !isReady(partner)) return undefined
+  const next = [self, partner.raftId, offeredWitness]
   const added = next.filter((id) => !membership.voters.includes(id))
   const dropped = membership.voters.filter((id) => !next.includes(id))
   return change(
@@ -168,18 +168,18 @@ function formPair(input: PlanInput): Plan | undefined {
 function changeMachines(input: PlanInput): Plan | undefined {
   const { voters } = input.membership
   const plan = changeVoters(input)
-  const third = voters.find(isThird)
+  const third = voters.find(isWitness)
   if (third === undefined) return plan
   const isWhole = fitOf(input).filter(({ raftId }) => voters.includes(raftId)).length === 2
   const changes = plan?.type === 'change' ? plan.change.changes : []
   const isGrowing = changes.some(({ type }) => type === 'add-voter')
-  if (isWhole && input.isThirdListed && input.votersMax >= 3 && !isGrowing) return undefined
+  if (isWhole && input.isWitnessListed && input.votersMax >= 3 && !isGrowing) return undefined
   return plan?.type === 'change' ? change(plan.why, ...changes, dropVoter(input, third)) : plan
 }
 
 function changeVoters(input: PlanInput): Plan | undefined {
-  const { membership, keepers, now, replaceAfterMs, votersMax, self } = input
-  const byId = new Map(keepers.map((one) => [one.raftId, one]))
+  const { membership, replicas, now, replaceAfterMs, votersMax, self } = input
+  const byId = new Map(replicas.map((one) => [one.raftId, one]))
   const known = (ids: readonly string[]): Replica[] => ids.flatMap((id) => byId.get(id) ?? [])
   const voters = known(membership.voters)
   const ready = known(membership.learners)

@@ -131,16 +131,19 @@ function refusal(
   { history, leases, quotaBytes }: PlanContext,
 ): OperationRefusal | undefined {
   let growth = 0
-  const hanging = new Map<LeaseId, number>()
+  const attachedBytes = new Map<LeaseId, number>()
   for (const { key, keyBytes, value, leaseId } of edits) {
     const before = history.get(key)
     growth += value === undefined ? 0 : itemBytes(keyBytes, value)
     growth -= before === undefined ? 0 : itemBytes(keyBytes, before.value)
     if (leaseId !== undefined && leases.leaseOf(key) !== leaseId) {
-      hanging.set(leaseId, (hanging.get(leaseId) ?? 0) + changeBytes(keyBytes, undefined))
+      attachedBytes.set(
+        leaseId,
+        (attachedBytes.get(leaseId) ?? 0) + changeBytes(keyBytes, undefined),
+      )
     }
   }
-  for (const [leaseId, bytes] of hanging) {
+  for (const [leaseId, bytes] of attachedBytes) {
     if (!leases.hasRoom(leaseId, bytes)) return { code: 'too-large' }
   }
   return growth > 0 && history.stateBytes + growth > quotaBytes ? { code: 'full' } : undefined

@@ -25,7 +25,7 @@ import type {
   PrimaryRequest,
 } from './model.ts'
 import { commandBytesOf } from '../wire.ts'
-import { type CommandOutcome, failed, FAILURES, isWritten, NO_KEEPER } from './outcomes.ts'
+import { type CommandOutcome, failed, FAILURES, isWritten, NOT_REPLICA } from './outcomes.ts'
 import { Pollers } from './pollers.ts'
 import type { LeaderSpaces } from './spaces/leader-spaces.ts'
 import { TtlClocks } from './ttl-clocks.ts'
@@ -255,25 +255,25 @@ export class PrimaryServer {
   #openLeases(now: MonotonicMs): void {
     const { epochFloor } = this.#state
     const { items } = this.#state.range({ prefix: LEASES_PREFIX }, { limit: Infinity })
-    const desk: LeaderLeases = new LeaderLeases(
+    const leases: LeaderLeases = new LeaderLeases(
       {
         propose: (operation, settle) =>
           this.#ports.propose({ type: 'server', operation }, undefined, (outcome) => {
-            if (this.#leases === desk && outcome.kind !== 'unknown') {
+            if (this.#leases === leases && outcome.kind !== 'unknown') {
               settle(isWritten(outcome))
             }
           }),
         confirm: (then) =>
           this.#ports.confirm((isConfirmed) => {
             // A confirmation in a later term says nothing about what this leader promised.
-            if (isConfirmed && this.#leases === desk) then()
+            if (isConfirmed && this.#leases === leases) then()
           }),
         reply: (to, frame) => this.#ports.reply(to, frame),
       },
       items,
       { epochFloor, now },
     )
-    this.#leases = desk
+    this.#leases = leases
     this.#ports.inCharge(true)
   }
 
@@ -328,7 +328,7 @@ export class PrimaryServer {
         return this.#changeMembers(from, request.change, answer)
       case 'spaces':
       case 'space-lease':
-        if (!this.#spaces || this.#policy.mayKeep?.(from) === false) return answer(NO_KEEPER)
+        if (!this.#spaces || this.#policy.mayKeep?.(from) === false) return answer(NOT_REPLICA)
         return this.#spaces.request(request, answer, now)
     }
   }
@@ -340,7 +340,7 @@ export class PrimaryServer {
     now: MonotonicMs,
   ): void {
     if (this.#policy.mayKeep?.(from) === false) {
-      return answer(NO_KEEPER)
+      return answer(NOT_REPLICA)
     }
     this.#members.attach(from, candidate, now)
     answer({ type: 'attached', group: this.#members.group })

@@ -156,7 +156,7 @@ export class PrimaryState {
   #commit(edits: readonly PlannedEdit[]): void {
     if (edits.length === 0) return
     const batch = this.#history.commit(edits)
-    for (const { key, keyBytes, leaseId } of edits) this.#leases.hang(key, keyBytes, leaseId)
+    for (const { key, keyBytes, leaseId } of edits) this.#leases.attach(key, keyBytes, leaseId)
     this.#init.revised?.(batch)
   }
 
@@ -358,16 +358,16 @@ export class PrimaryState {
     state.#spaces = image.spaces && new Spaces(this.#init.spaces, image.spaces)
     for (const { id, node, ttlMs, keys } of image.leases) {
       state.#leases.add(id, ttlMs, node)
-      for (const key of keys) state.#hang(key, id)
+      for (const key of keys) state.#attach(key, id)
     }
     return state
   }
 
-  #hang(key: string, id: LeaseId): void {
+  #attach(key: string, id: LeaseId): void {
     if (this.#history.get(key) === undefined || this.#leases.leaseOf(key) !== undefined) {
       throw new SporesWireError(`a key of lease ${id} is missing, or is on another lease too`)
     }
-    this.#leases.hang(key, keyBytesOf(key), id)
+    this.#leases.attach(key, keyBytesOf(key), id)
   }
 
   /**

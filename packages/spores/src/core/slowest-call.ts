@@ -4,7 +4,7 @@ import { TICK_GAP_MS_MAX } from '../constants.ts'
 const MINUTE_MS = 60_000
 const MINUTES = 60
 
-export interface PlaceCall {
+export interface WitnessCall {
   readonly askedAt: MonotonicMs
   /** Other calls count double, because a creation has to read first. */
   readonly isCreation: boolean
@@ -33,7 +33,7 @@ export class SlowestCall {
     }
   }
 
-  answered({ askedAt, isCreation }: PlaceCall, now: MonotonicMs): void {
+  answered({ askedAt, isCreation }: WitnessCall, now: MonotonicMs): void {
     this.tick(now)
     if (askedAt < this.#steadySince) return
     const ms = Math.ceil(now - askedAt) * (isCreation ? 1 : 2)

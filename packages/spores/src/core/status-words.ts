@@ -8,7 +8,7 @@ import type { PairStanding } from './pair-standing.ts'
  *
  * @param isFaulty - returns whether a node's disk is known to be faulty
  */
-export function wordsOf(
+export function describeQuorum(
   { leader, members }: Pick<MembersView, 'leader' | 'members'>,
   phase: 'member' | 'waiting' | 'removed',
   isFaulty: (node: NodeId) => boolean = () => false,
@@ -45,7 +45,7 @@ export function pairWords(
     place === undefined
       ? '1 voter, the witness has no vote yet'
       : `2 voters and a witness, ${tolerance}`
-  const why = limit === undefined ? '' : `: ${limitWords(limit, nameOf)}`
+  const why = limit === undefined ? '' : `: ${describeLimit(limit, nameOf)}`
   const error = limit?.error === undefined ? '' : ` (${limit.error})`
   const slow =
     leaseTtlMs === undefined ? '' : `; the witness is slow, leases need a TTL of ${leaseTtlMs} ms`
@@ -53,7 +53,7 @@ export function pairWords(
 }
 
 /** Describes for people why a pair does not tolerate the failure of either machine. */
-export function limitWords(
+export function describeLimit(
   { why, node, since }: NonNullable<PairStanding['limit']>,
   nameOf: (node: NodeId) => string,
 ): string {

@@ -91,10 +91,10 @@ export class TtlLeases {
    * Attaches a key to this lease, or to none.
    * @param keyBytes - the key's size in UTF-8
    */
-  hang(key: string, keyBytes: number, id: LeaseId | undefined): void {
+  attach(key: string, keyBytes: number, id: LeaseId | undefined): void {
     const before = this.#leaseOf.get(key)
     if (before === id) return
-    if (before !== undefined) this.#takeOff(key, before)
+    if (before !== undefined) this.#detach(key, before)
     const lease = id === undefined ? undefined : this.#leases.get(id)
     if (id === undefined || lease === undefined) return
     this.#leaseOf.set(key, id)
@@ -102,7 +102,7 @@ export class TtlLeases {
     lease.bytes += changeBytes(keyBytes, undefined)
   }
 
-  #takeOff(key: string, id: LeaseId): void {
+  #detach(key: string, id: LeaseId): void {
     this.#leaseOf.delete(key)
     const lease = this.#leases.get(id)
     const keyBytes = lease?.keys.get(key)

@@ -6,37 +6,37 @@ import type { Membership, RaftId } from '@mycelium/raft/core'
 const PREFIX = '@third/'
 
 /** The format of a witness id. */
-export const PLACE_ID: RegExp = /^[0-9a-z-]{1,32}$/
+export const WITNESS_ID: RegExp = /^[0-9a-z-]{1,32}$/
 
-export function isThird(id: RaftId): boolean {
+export function isWitness(id: RaftId): boolean {
   return id.startsWith(PREFIX)
 }
 
-export function thirdId({ place, name }: ThirdAddress): RaftId {
+export function witnessId({ place, name }: WitnessAddress): RaftId {
   return `${PREFIX}${place}/${name}`
 }
 
-export interface ThirdAddress {
+export interface WitnessAddress {
   readonly place: string
   /** A random name, which is never reused. */
   readonly name: string
 }
 
-export function addressOf(third: RaftId): ThirdAddress {
+export function addressOf(third: RaftId): WitnessAddress {
   const [, place = '', name = ''] = third.split('/')
   return { place, name }
 }
 
 /** Returns the ids that are not witness voters. */
 export function machinesOf(ids: readonly RaftId[]): RaftId[] {
-  return ids.filter((id) => !isThird(id))
+  return ids.filter((id) => !isWitness(id))
 }
 
 /** Returns the witness voters for which `self` may act, each with the other machine of its pair. */
 export function seatsOf(membership: Membership, self: RaftId): Map<RaftId, RaftId> {
   const seats = new Map<RaftId, RaftId>()
   for (const half of [membership.votersOutgoing, membership.voters]) {
-    const third = half.find(isThird)
+    const third = half.find(isWitness)
     const other = machinesOf(half).find((id) => id !== self)
     if (third === undefined || other === undefined) continue
     if (half.length === 3 && half.includes(self)) seats.set(third, other)

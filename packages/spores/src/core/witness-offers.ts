@@ -1,11 +1,11 @@
 /** Decides when a pair needs a new witness voter, and at which witnesses to try one. */
-import { OFFER_PATIENCE_MS, PLACE_AWAY_MS_MAX, RECORDS_LOST_MS } from '../constants.ts'
+import { OFFER_PATIENCE_MS, WITNESS_AWAY_MS_MAX, RECORDS_LOST_MS } from '../constants.ts'
 import type { SeatReport, Trouble } from './pair-standing.ts'
 
 /**
  * Returns whether the current witness voter needs replacing, according to both machines' reports.
  */
-export function isWorn(reports: readonly SeatReport[]): boolean {
+export function needsReplacement(reports: readonly SeatReport[]): boolean {
   if (isSplit(reports)) return false
   const has = (why: Trouble['why']) => (report: SeatReport) =>
     report.trouble?.why === why && report.troubleMs >= RECORDS_LOST_MS
@@ -13,7 +13,7 @@ export function isWorn(reports: readonly SeatReport[]): boolean {
     reports.some(has('place-lost')) ||
     // If only one machine finds it empty, it is just not mounted there.
     reports.every(has('place-empty')) ||
-    reports.some(({ troubleMs }) => troubleMs >= PLACE_AWAY_MS_MAX)
+    reports.some(({ troubleMs }) => troubleMs >= WITNESS_AWAY_MS_MAX)
   )
 }
 
@@ -34,7 +34,7 @@ function isSplit(reports: readonly (SeatReport | undefined)[]): boolean {
 /**
  * Returns the witnesses to try among those that both know: the first, plus one after each timeout.
  */
-export function placesToTry(search: {
+export function witnessesToTry(search: {
   readonly own: readonly string[]
   readonly theirs: readonly string[]
   readonly searchedMs: number
@@ -55,7 +55,7 @@ export function isAccepted(report: SeatReport | undefined): boolean {
  * Returns whether an offer has failed because its record 1 is missing. That record is never created
  * twice under one name.
  */
-export function isStillborn({ trouble, troubleMs }: SeatReport): boolean {
+export function isFailedOffer({ trouble, troubleMs }: SeatReport): boolean {
   const isMissing = trouble?.why === 'place-empty' || trouble?.why === 'place-lost'
   return isMissing && troubleMs >= OFFER_PATIENCE_MS
 }

@@ -4,7 +4,7 @@
  * record in it is verified.
  */
 import { type ByteReader, ByteWriter, type RaftId } from '@mycelium/raft/core'
-import { MESSAGE_BYTES_MAX, PLACES_MAX, RECORD_BYTES_MAX } from '../constants.ts'
+import { MESSAGE_BYTES_MAX, WITNESSES_MAX, RECORD_BYTES_MAX } from '../constants.ts'
 import { NAME_BOUNDS } from '../core/answer-codec.ts'
 import { type SeatReport, TROUBLES, VOTE_STATES } from '../core/pair-standing.ts'
 import { decodeAll } from '../wire.ts'
@@ -26,14 +26,14 @@ export const ERROR_CHARS_MAX = 400
 const KINDS = ['note'] as const
 const ERROR_BOUNDS = { max: 3 * ERROR_CHARS_MAX } as const
 /** The maximum number of reports: one offer for each witness, and two that vote. */
-const SEATS_MAX = PLACES_MAX + 2
+const SEATS_MAX = WITNESSES_MAX + 2
 
 export function encodeNote({ from, isLeaving, places, seats }: Note): Uint8Array {
   const writer = new ByteWriter()
   writer.number(KINDS.indexOf('note'))
   writer.text(from, NAME_BOUNDS)
   writer.flag(isLeaving)
-  writer.list(PLACES_MAX, places, (place) => writer.text(place, NAME_BOUNDS))
+  writer.list(WITNESSES_MAX, places, (place) => writer.text(place, NAME_BOUNDS))
   writer.list(SEATS_MAX, seats, (seat) => writeSeat(writer, seat))
   return writer.result
 }
@@ -45,7 +45,7 @@ export function decodeNote(message: Uint8Array): Note {
     return {
       from: reader.text(NAME_BOUNDS),
       isLeaving: reader.flag(),
-      places: reader.list(PLACES_MAX, () => reader.text(NAME_BOUNDS)),
+      places: reader.list(WITNESSES_MAX, () => reader.text(NAME_BOUNDS)),
       seats: reader.list(SEATS_MAX, () => readSeat(reader)),
     }
   })

@@ -2,10 +2,10 @@
 import type { AbortOptions, Clock, Place } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { withTimeout } from '@mycelium/interface/system'
-import { PLACE_CALL_MS_MAX, RECORDS_AT_ONCE_MAX } from '../constants.ts'
+import { WITNESS_CALL_MS_MAX, RECORDS_AT_ONCE_MAX } from '../constants.ts'
 import type { VoteRecord } from '../core/lent-vote.ts'
 import type { Trouble } from '../core/pair-standing.ts'
-import type { PlaceCall } from '../core/slowest-call.ts'
+import type { WitnessCall } from '../core/slowest-call.ts'
 import { addressOf } from '../core/witness-names.ts'
 import type { ThirdDeps } from '../witness-types.ts'
 import { ERROR_CHARS_MAX } from './note-wire.ts'
@@ -16,7 +16,7 @@ export interface RecordFolderDeps extends ThirdDeps {
   /** Aborts all calls. */
   readonly signal: AbortSignal
   /** Called when the witness has responded to a call. */
-  answered(call: PlaceCall): void
+  answered(call: WitnessCall): void
 }
 
 /** The result of one access to the witness. */
@@ -109,7 +109,7 @@ export class RecordFolder {
    * other machine finds the vote held, whichever number it knows. The holder's own comes last,
    * because a read that finds it assumes that all is well.
    */
-  async mend(held: StoredRecord): Promise<Finding> {
+  async repair(held: StoredRecord): Promise<Finding> {
     return await this.#visit(async (place) => {
       const first = this.#first
       if (first === undefined) return LOST
@@ -186,7 +186,7 @@ export class RecordFolder {
     { isCreation = false } = {},
   ): Promise<T> {
     const askedAt = this.#deps.clock.now()
-    const bound = { clock: this.#deps.clock, ms: PLACE_CALL_MS_MAX, signal: this.#deps.signal }
+    const bound = { clock: this.#deps.clock, ms: WITNESS_CALL_MS_MAX, signal: this.#deps.signal }
     const result = await withTimeout(bound, (signal) => call({ signal }))
     this.#deps.answered({ askedAt, isCreation })
     return result

@@ -9,9 +9,9 @@ import { DISK_STUCK_MS } from '../constants.ts'
 import { Absence } from '../core/absence.ts'
 import { LentVote, NO_ENTRY } from '../core/lent-vote.ts'
 import type { SeatReport, Trouble } from '../core/pair-standing.ts'
-import { PlaceVisits, type Visit } from '../core/place-visits.ts'
+import { WitnessPoller, type Visit } from '../core/witness-poller.ts'
 import { Probes } from '../core/probes.ts'
-import { type PlaceCall, SlowestCall } from '../core/slowest-call.ts'
+import { type WitnessCall, SlowestCall } from '../core/slowest-call.ts'
 import { Stall } from '../core/stall.ts'
 import { SporesRecordError } from '../errors.ts'
 import type { ThirdDeps } from '../witness-types.ts'
@@ -44,7 +44,7 @@ export class Seat {
   readonly pairing: Pairing
   readonly vote: LentVote
   readonly absence: Absence
-  readonly visits: PlaceVisits
+  readonly visits: WitnessPoller
   readonly probes: Probes = new Probes()
   readonly disk: Stall = new Stall()
   readonly #deps: SeatDeps
@@ -66,8 +66,8 @@ export class Seat {
     this.pairing = pairing
     this.vote = new LentVote({ ...pairing, life: randomName(random) })
     this.absence = new Absence(init, clock.now())
-    this.visits = new PlaceVisits(clock.now())
-    const answered = (call: PlaceCall): void => {
+    this.visits = new WitnessPoller(clock.now())
+    const answered = (call: WitnessCall): void => {
       if (call.askedAt >= this.#troubledAt) this.#slowest.answered(call, clock.now())
     }
     this.#folder = new RecordFolder({ ...deps, signal: this.#ended.signal, answered }, pairing)
@@ -126,14 +126,14 @@ export class Seat {
     // A machine that hears nobody may itself be cut off.
     if (isAlone || this.visits.hasFailed) this.#troubledAt = now
     if (!this.#isSplit && (voters.includes(third) || votersOutgoing.includes(third))) {
-      const isPlaceWell = this.visits.trouble(now) === undefined
+      const isWitnessHealthy = this.visits.trouble(now) === undefined
       const index = Math.min(commit, durable.index)
       const agreed = { index, term: storage.term(index) ?? 0 }
       const log = { durable, agreed, match, matchTerm: storage.term(match) }
       // With separate copies each machine would win, and with a hung disk this one would only block
       // the other.
       const isFit = !this.probes.isApart && this.disk.ms < DISK_STUCK_MS
-      const pair = { isAlone: isAlone, isFit, isPlaceWell }
+      const pair = { isAlone: isAlone, isFit, isWitnessHealthy }
       this.vote.tick({ leader, term, ...log, ...pair, unixMs: this.#unixMs }, now)
     }
     const isWaiting = isAlone && this.#newest?.holder === other
@@ -204,7 +204,7 @@ export class Seat {
     const found = await this.#look(known)
     const isHeld = known !== undefined && known === this.#newest && this.vote.isHolding
     if (isHeld && found.trouble?.why === 'place-lost' && !found.isReplaced) {
-      return await this.#folder.mend(known)
+      return await this.#folder.repair(known)
     }
     if (type === 'look' || found.trouble !== undefined) return found
     const written = this.probes.nextStamp(this.#unixMs)

@@ -5,23 +5,34 @@
  */
 import type { MonotonicMs } from '@mycelium/interface'
 import type { EntryId, Message, RaftId, RaftMember, RaftStatus, ThirdVoter } from '@mycelium/raft'
-import { DISK_STUCK_MS_MAX, LEAVE_MS_MAX, PLACE_CHECK_MS_MAX, PLACES_MAX } from '../constants.ts'
-import { nodeOf, type ThirdsPort } from '../core/leader-membership.ts'
+import {
+  DISK_STUCK_MS_MAX,
+  LEAVE_MS_MAX,
+  WITNESS_CHECK_MS_MAX,
+  WITNESSES_MAX,
+} from '../constants.ts'
+import { nodeOf, type WitnessPort } from '../core/leader-membership.ts'
 import { type PairSide, type PairStanding, standingOf } from '../core/pair-standing.ts'
 import {
   addressOf,
-  isThird,
+  isWitness,
   machinesOf,
-  PLACE_ID,
+  WITNESS_ID,
   seatsOf,
-  thirdId,
+  witnessId,
 } from '../core/witness-names.ts'
-import { isAccepted, isCopied, isStillborn, isWorn, placesToTry } from '../core/witness-offers.ts'
+import {
+  isAccepted,
+  isCopied,
+  isFailedOffer,
+  needsReplacement,
+  witnessesToTry,
+} from '../core/witness-offers.ts'
 import { NoteBoard, type NoteBoardDeps } from './note-board.ts'
 import type { Note } from './note-wire.ts'
 import { randomName, Seat, type SeatDeps } from './seat.ts'
 
-export interface ThirdVotersDeps extends Omit<SeatDeps, 'taken' | 'visited'>, NoteBoardDeps {
+export interface WitnessVotersDeps extends Omit<SeatDeps, 'taken' | 'visited'>, NoteBoardDeps {
   readonly member: () => Pick<
     RaftMember<unknown>,
     'id' | 'state' | 'status' | 'campaign' | 'transferLeadership'
@@ -37,8 +48,8 @@ interface Search {
   offers: ReadonlyMap<string, Seat>
 }
 
-export class WitnessVoters implements ThirdVoter, ThirdsPort {
-  readonly #deps: ThirdVotersDeps
+export class WitnessVoters implements ThirdVoter, WitnessPort {
+  readonly #deps: WitnessVotersDeps
   readonly #init: { readonly electionMs: number }
   readonly #board: NoteBoard
   readonly #seats = new Map<RaftId, Seat>()
@@ -47,7 +58,7 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
   readonly #waiting = new Set<() => void>()
   #search: Search | undefined
 
-  constructor(deps: ThirdVotersDeps, init: { readonly electionMs: number }) {
+  constructor(deps: WitnessVotersDeps, init: { readonly electionMs: number }) {
     this.#deps = deps
     this.#init = init
     this.#board = new NoteBoard(deps)
@@ -69,13 +80,13 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     this.#ended.abort()
     this.#post()
     this.#keepSeats(new Map())
-    for (const look of this.#waiting) look()
+    for (const recheck of this.#waiting) recheck()
   }
 
   // ---- for Raft
 
   has(id: RaftId): boolean {
-    return isThird(id)
+    return isWitness(id)
   }
 
   step(message: Message, durable: EntryId): Message | undefined {
@@ -103,7 +114,7 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     for (const seat of this.#seats.values()) seat.tick(status)
     if (status.leader === id && status.transferee === undefined) this.#handOverIfStuck()
     this.#post()
-    for (const look of this.#waiting) look()
+    for (const recheck of this.#waiting) recheck()
   }
 
   /**
@@ -128,8 +139,8 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     if (this.#search !== undefined) return own.map(({ third, other }) => [third, other])
     const note = this.#board.of(leader)
     if (note === undefined) return []
-    const offered = note.seats.filter(({ third, other }) => other === id && isThird(third))
-    return offered.slice(-PLACES_MAX).map(({ third }) => [third, note.from])
+    const offered = note.seats.filter(({ third, other }) => other === id && isWitness(third))
+    return offered.slice(-WITNESSES_MAX).map(({ third }) => [third, note.from])
   }
 
   #keepSeats(wanted: ReadonlyMap<RaftId, RaftId>): void {
@@ -168,28 +179,28 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     this.#board.post({
       from: this.#deps.member().id,
       isLeaving: this.#ended.signal.aborted,
-      places: this.#placeIds(),
+      places: this.#witnessIds(),
       seats: [...this.#seats.values()].map((seat) => seat.report()),
     })
   }
 
-  #placeIds(): readonly string[] {
+  #witnessIds(): readonly string[] {
     const ids = this.#deps.places().flatMap(({ id, isRemoved }) => (isRemoved ? [] : id))
-    return ids.filter((id) => PLACE_ID.test(id)).slice(0, PLACES_MAX)
+    return ids.filter((id) => WITNESS_ID.test(id)).slice(0, WITNESSES_MAX)
   }
 
   /** Waits until `isDone` holds for all seats, or for at most `ms`. */
   async #until(isDone: (seat: Seat) => boolean, ms: number): Promise<void> {
     const { clock } = this.#deps
     const { promise, resolve } = Promise.withResolvers<void>()
-    const look = (): void => {
+    const recheck = (): void => {
       if ([...this.#seats.values()].every(isDone)) resolve()
     }
     const cancel = clock.schedule(clock.now() + ms, resolve)
-    this.#waiting.add(look)
-    look()
+    this.#waiting.add(recheck)
+    recheck()
     await promise
-    this.#waiting.delete(look)
+    this.#waiting.delete(recheck)
     cancel()
   }
 
@@ -199,11 +210,11 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     const seat = this.#seats.get(third)
     if (seat && isCopied([seat.report(), this.#board.reportOf(seat.pairing)])) return false
     const theirs = this.#board.of(seat?.pairing.other)?.places ?? []
-    return [...this.#placeIds(), ...theirs].includes(addressOf(third).place)
+    return [...this.#witnessIds(), ...theirs].includes(addressOf(third).place)
   }
 
   offer(partner: RaftId | undefined): RaftId | undefined {
-    if (partner === undefined || !this.#needsThird(partner)) {
+    if (partner === undefined || !this.#needsWitness(partner)) {
       this.#search = undefined
       return undefined
     }
@@ -214,7 +225,7 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     const search = this.#search
     const theirs = this.#board.of(partner)?.places ?? []
     const searchedMs = clock.now() - search.since
-    const places = placesToTry({ own: this.#placeIds(), theirs, searchedMs })
+    const places = witnessesToTry({ own: this.#witnessIds(), theirs, searchedMs })
     search.offers = new Map(places.map((place) => [place, this.#offerAt(place, search)]))
     const accepted = [...search.offers.values()].find(
       (seat) => isAccepted(seat.report()) && isAccepted(this.#board.reportOf(seat.pairing)),
@@ -222,21 +233,21 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     return accepted?.pairing.third
   }
 
-  #needsThird(partner: RaftId): boolean {
-    const own = this.#placeIds()
+  #needsWitness(partner: RaftId): boolean {
+    const own = this.#witnessIds()
     if (!this.#board.of(partner)?.places.some((place) => own.includes(place))) return false
     const { voters } = this.#deps.member().status().membership
-    const third = voters.find(isThird)
+    const third = voters.find(isWitness)
     if (third === undefined || !voters.includes(partner)) return true
     const ours = this.#seats.get(third)?.report()
     const theirs = this.#board.reportOf({ third, other: partner })
-    return ours !== undefined && theirs !== undefined && isWorn([ours, theirs])
+    return ours !== undefined && theirs !== undefined && needsReplacement([ours, theirs])
   }
 
   #offerAt(place: string, { offers, partner }: Search): Seat {
     const known = offers.get(place)
-    if (known !== undefined && !isStillborn(known.report())) return known
-    const third = thirdId({ place, name: randomName(this.#deps.random) })
+    if (known !== undefined && !isFailedOffer(known.report())) return known
+    const third = witnessId({ place, name: randomName(this.#deps.random) })
     const seat = this.#seat({ third, other: partner })
     seat.found()
     return seat
@@ -251,7 +262,7 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     await this.#until(({ visits, probes, absence, pairing }) => {
       const isAway = absence.isAlone || this.#board.reportOf(pairing) === undefined
       return visits.isAtRest && (isAway || probes.isAnswered)
-    }, PLACE_CHECK_MS_MAX)
+    }, WITNESS_CHECK_MS_MAX)
   }
 
   /**
@@ -259,7 +270,7 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
    */
   standing(): PairStanding | undefined {
     const { id: self, membership } = this.#deps.member().status()
-    const third = membership.voters.find(isThird)
+    const third = membership.voters.find(isWitness)
     const all =
       third === undefined ? [...membership.voters, ...membership.learners] : membership.voters
     const [one, other, ...more] = machinesOf(all).sort((a, b) => +(b === self) - +(a === self))
@@ -277,7 +288,7 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
 
   /** Explains why two replicas have no witness voter yet. */
   #standingBefore(other: RaftId): PairStanding | undefined {
-    const own = this.#placeIds()
+    const own = this.#witnessIds()
     if (own.length === 0) return undefined
     if (!this.#board.of(other)?.places.some((place) => own.includes(place))) {
       return { mayDie: [], limit: { why: 'unable', node: nodeOf(other) } }

@@ -60,11 +60,11 @@ async function trouble(group: TestGroup, random: Random): Promise<void> {
   const server = servers[random.below(servers.length)]
   const client = clients[random.below(clients.length)]
   if (server === undefined || client === undefined) return
-  const isDead = server.keeper === undefined
+  const isDead = server.replica === undefined
   switch (random.below(4)) {
     case 0:
       if (isDead) await group.start(server)
-      else if (servers.every(({ keeper }) => keeper !== undefined)) await group.kill(server)
+      else if (servers.every(({ replica }) => replica !== undefined)) await group.kill(server)
       break
     case 1:
       group.cutOff(client.name)
@@ -90,7 +90,7 @@ describe('under kills and cuts', () => {
       if (random.below(3) === 0) await trouble(group, random)
     }
     for (const { name } of group.nodes) group.connect(name)
-    for (const server of group.servers) if (server.keeper === undefined) await group.start(server)
+    for (const server of group.servers) if (server.replica === undefined) await group.start(server)
     await group.drive(Promise.all(running))
     const page = await group.drive(group.node(1).client.range({ prefix: '' }, { limit: 10_000 }))
     const there = new Set(page.items.map(({ key }) => key))

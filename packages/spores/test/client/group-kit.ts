@@ -37,7 +37,7 @@ interface Server {
   readonly name: NodeId
   readonly disk: MemoryDisk
   readonly loop: LeaseLoop
-  keeper: Replica | undefined
+  replica: Replica | undefined
 }
 
 /** Members and clients of a Primary Spore in one process, on a virtual clock. */
@@ -72,7 +72,7 @@ export class TestGroup implements AsyncDisposable {
         name,
         disk: new MemoryDisk(diskOf(name), start),
         loop: new LeaseLoop(),
-        keeper: undefined,
+        replica: undefined,
       }
     })
     for (const server of this.servers) this.#serve(server)
@@ -82,7 +82,7 @@ export class TestGroup implements AsyncDisposable {
   static async begin(init?: TestGroupInit): Promise<TestGroup> {
     const group = new TestGroup(init)
     for (const server of group.servers) await group.start(server)
-    group.servers[0]?.keeper?.raft.campaign()
+    group.servers[0]?.replica?.raft.campaign()
     await group.until(() => group.leader !== undefined)
     return group
   }
@@ -94,7 +94,7 @@ export class TestGroup implements AsyncDisposable {
   }
 
   get leader(): Server | undefined {
-    return this.servers.find(({ keeper }) => keeper?.isInCharge === true)
+    return this.servers.find(({ replica }) => replica?.isInCharge === true)
   }
 
   async elapse(ms: number): Promise<void> {
@@ -127,7 +127,7 @@ export class TestGroup implements AsyncDisposable {
     const { clock } = this
     const [raft, , leases] = this.#networks.map((network) => transportOf(network, server.name))
     if (raft === undefined || leases === undefined) throw new Error('no transport')
-    const keeper = new Replica(
+    const replica = new Replica(
       {
         clock,
         random: this.#random.fork(`${server.name} ${clock.now()}`),
@@ -148,18 +148,18 @@ export class TestGroup implements AsyncDisposable {
         ...(this.#init.state && { state: this.#init.state }),
       },
     )
-    server.keeper = keeper
-    await keeper.start()
+    server.replica = replica
+    await replica.start()
     this.#connectAll()
   }
 
   /** As with a power cut: its connections end, and what was not on its disk is gone. */
   async kill(server: Server): Promise<void> {
-    const { keeper } = server
-    server.keeper = undefined
+    const { replica } = server
+    server.replica = undefined
     server.disk.open()
     this.#isolate(server.name)
-    await keeper?.stop()
+    await replica?.stop()
   }
 
   cutOff(name: NodeId): void {
@@ -175,9 +175,9 @@ export class TestGroup implements AsyncDisposable {
   /** Forgets the past at all members that are connected. */
   async compact(revision: Revision): Promise<void> {
     const data = encodeCommand({ type: 'compact', revision })
-    await this.drive(this.leader?.keeper?.raft.propose(data) ?? Promise.reject(new Error('none')))
+    await this.drive(this.leader?.replica?.raft.propose(data) ?? Promise.reject(new Error('none')))
     const servers = this.servers.filter(({ name }) => !this.#cutOff.has(name))
-    const states = servers.flatMap(({ keeper }) => keeper?.state ?? [])
+    const states = servers.flatMap(({ replica }) => replica?.state ?? [])
     await this.until(() => states.every(({ compactRevision }) => compactRevision >= revision))
   }
 
@@ -186,16 +186,16 @@ export class TestGroup implements AsyncDisposable {
       await leases.stop()
       await client.close()
     }
-    for (const { keeper } of this.servers) await keeper?.stop()
+    for (const { replica } of this.servers) await replica?.stop()
   }
 
   #serve(server: Server): void {
     const transport = transportOf(this.#networks[1], server.name)
     transport.handle(async (from, message, { signal }) => {
       const asked = decodeRequests(message)
-      const { keeper } = server
-      if (keeper === undefined) throw new Error('it is killed')
-      return encodeAnswers(fitAnswers(await keeper.serve(from, asked, signal), MESSAGE_BYTES_MAX))
+      const { replica } = server
+      if (replica === undefined) throw new Error('it is killed')
+      return encodeAnswers(fitAnswers(await replica.serve(from, asked, signal), MESSAGE_BYTES_MAX))
     })
   }
 
@@ -204,8 +204,8 @@ export class TestGroup implements AsyncDisposable {
     const server = this.servers.find((one) => one.name === name)
     const local: LocalServer | undefined = server && {
       ask: async (requests, options) => {
-        const { keeper } = server
-        if (keeper !== undefined) return await keeper.ask(requests, options)
+        const { replica } = server
+        if (replica !== undefined) return await replica.ask(requests, options)
         return requests.map(() => ({ type: 'failed', why: { code: 'not-leader' } }))
       },
     }
@@ -241,7 +241,7 @@ export class TestGroup implements AsyncDisposable {
   #connectAll(): void {
     const isDead = (name: NodeId): boolean =>
       this.#cutOff.has(name) ||
-      this.servers.some((server) => server.name === name && server.keeper === undefined)
+      this.servers.some((server) => server.name === name && server.replica === undefined)
     for (const network of this.#networks) {
       const names = network.transports.map(({ self }) => self).filter((name) => !isDead(name))
       for (const one of names) for (const other of names) network.connect(one, other)

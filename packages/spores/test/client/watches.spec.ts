@@ -7,7 +7,7 @@ import { A, B, C, failed, ScriptedMembers } from './scripted-members.ts'
 type Poll = Extract<PrimaryRequest, { type: 'poll' }>
 
 /** Long polls wait at members; short ones find nothing. */
-class PollKeeper {
+class PollReplica {
   readonly members: ScriptedMembers
   /** Who holds which poll. */
   readonly held: { readonly by: NodeId; readonly poll: Poll; answer(what: PrimaryAnswer): void }[] =
@@ -45,17 +45,17 @@ function iteratorOf(members: ScriptedMembers, from?: bigint): AsyncIterator<Watc
 describe('a watch', () => {
   it('waits at one member, and stays there while it works', async () => {
     await using members = await begun()
-    const keeper = new PollKeeper(members)
+    const replica = new PollReplica(members)
     const watch = iteratorOf(members)
     expect((await members.drive(watch.next())).value).toEqual({ revision: 1n, changes: [] })
     const asked: NodeId[] = []
     for (let revision = 2n; revision < 8n; revision++) {
       const next = watch.next()
       await members.elapse(5)
-      expect(keeper.held).toHaveLength(1)
-      expect(keeper.held[0]?.poll).toMatchObject({ from: revision, waitMs: POLL_WAIT_MS })
-      asked.push(keeper.held[0]?.by ?? A)
-      keeper.tell(revision)
+      expect(replica.held).toHaveLength(1)
+      expect(replica.held[0]?.poll).toMatchObject({ from: revision, waitMs: POLL_WAIT_MS })
+      asked.push(replica.held[0]?.by ?? A)
+      replica.tell(revision)
       expect((await members.drive(next)).value).toMatchObject({ revision })
     }
     expect(new Set(asked).size).toBe(1)
@@ -64,18 +64,18 @@ describe('a watch', () => {
 
   it('goes on elsewhere, from where it was, when its member is lost', async () => {
     await using members = await begun()
-    const keeper = new PollKeeper(members)
+    const replica = new PollReplica(members)
     const watch = iteratorOf(members)
     await members.drive(watch.next())
     const next = watch.next()
     await members.elapse(5)
-    const first = keeper.held.pop()?.by ?? A
+    const first = replica.held.pop()?.by ?? A
     members.disconnect(first)
     await members.elapse(30)
-    const second = keeper.held[0]
+    const second = replica.held[0]
     expect(second?.by).not.toBe(first)
     expect(second?.poll.from).toBe(2n)
-    keeper.tell(2n)
+    replica.tell(2n)
     expect((await members.drive(next)).value).toMatchObject({ revision: 2n })
     await watch.return?.()
   })
@@ -86,31 +86,31 @@ describe('a watch', () => {
     ['answers something else', { type: 'done' } as const],
   ])('goes on elsewhere when a member %s', async (_what, answer) => {
     await using members = await begun()
-    const keeper = new PollKeeper(members)
+    const replica = new PollReplica(members)
     const watch = iteratorOf(members)
     await members.drive(watch.next())
     const next = watch.next()
     await members.elapse(5)
-    const first = keeper.held.pop()
+    const first = replica.held.pop()
     first?.answer(answer)
     await members.elapse(30)
-    expect(keeper.held).toHaveLength(1)
-    expect(keeper.held[0]?.by).not.toBe(first?.by)
-    keeper.tell(2n)
+    expect(replica.held).toHaveLength(1)
+    expect(replica.held[0]?.by).not.toBe(first?.by)
+    replica.tell(2n)
     await members.drive(next)
     await watch.return?.()
   })
 
   it('does not wait for an answer that is overdue', async () => {
     await using members = await begun()
-    const keeper = new PollKeeper(members)
+    const replica = new PollReplica(members)
     const watch = iteratorOf(members)
     await members.drive(watch.next())
     const next = watch.next()
     await members.elapse(POLL_WAIT_MS + POLL_GRACE_MS + 100)
-    expect(keeper.held).toHaveLength(2)
-    expect(keeper.held[0]?.by).not.toBe(keeper.held[1]?.by)
-    keeper.tell(2n)
+    expect(replica.held).toHaveLength(2)
+    expect(replica.held[0]?.by).not.toBe(replica.held[1]?.by)
+    replica.tell(2n)
     await members.drive(next)
     await watch.return?.()
   })
@@ -120,12 +120,12 @@ describe('a watch', () => {
     ['denied', failed({ code: 'denied', reason: 'no' }), {}],
   ])('ends when it is %s', async (code, answer, fields) => {
     await using members = await begun()
-    const keeper = new PollKeeper(members)
+    const replica = new PollReplica(members)
     const watch = iteratorOf(members)
     await members.drive(watch.next())
     const next = watch.next()
     await members.elapse(5)
-    keeper.held[0]?.answer(answer)
+    replica.held[0]?.answer(answer)
     const expected = { code: `ERR_KV_${code.toUpperCase()}`, ...fields }
     await expect(members.drive(next)).rejects.toMatchObject(expected)
   })
@@ -177,12 +177,12 @@ describe('a watch', () => {
 describe('more watches than may wait at members', () => {
   it('look for changes together, in one message at a time', async () => {
     await using members = await begun({ pollsMax: 2 })
-    const keeper = new PollKeeper(members)
+    const replica = new PollReplica(members)
     const watches = Array.from({ length: 10 }, () => iteratorOf(members))
     await members.drive(Promise.all(watches.map((watch) => watch.next())))
     const reads = watches.map((watch) => watch.next())
     await members.elapse(5 * POLL_EVERY_MS)
-    expect(keeper.held).toHaveLength(2)
+    expect(replica.held).toHaveLength(2)
     const before = members.heard.length
     await members.elapse(10 * POLL_EVERY_MS)
     const polls = members.heard.slice(before)
@@ -194,7 +194,7 @@ describe('more watches than may wait at members', () => {
         ? { type: 'changes', batches, next: 3n }
         : { type: 'changes', batches: [], next: 3n }
     }
-    for (const { answer } of keeper.held) {
+    for (const { answer } of replica.held) {
       answer({ type: 'changes', batches: [{ revision: 2n, changes: [{ key: 'k' }] }], next: 3n })
     }
     const found = await members.drive(Promise.all(reads))
@@ -204,15 +204,15 @@ describe('more watches than may wait at members', () => {
 
   it('take the place of one that ends', async () => {
     await using members = await begun({ pollsMax: 1 })
-    const keeper = new PollKeeper(members)
+    const replica = new PollReplica(members)
     const [first, second] = [iteratorOf(members), iteratorOf(members)]
     await members.drive(Promise.all([first.next(), second.next()]))
     second.next().catch(() => {})
     await members.elapse(2 * POLL_EVERY_MS)
-    expect(keeper.held).toHaveLength(1)
+    expect(replica.held).toHaveLength(1)
     await first.return?.()
     await members.elapse(2 * POLL_EVERY_MS)
-    expect(keeper.held).toHaveLength(2)
-    expect(new Set([A, B, C])).toContain(keeper.held[1]?.by)
+    expect(replica.held).toHaveLength(2)
+    expect(new Set([A, B, C])).toContain(replica.held[1]?.by)
   })
 })

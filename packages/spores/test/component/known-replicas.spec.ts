@@ -39,18 +39,18 @@ class Said extends TypedTarget<MembershipEvents> {
 describe('known keepers', () => {
   it('are nodes that have proved the type, this one included', () => {
     const said = new Said('sclerotium-dynamic', [session(A, 'sclerotium-dedicated')])
-    const keepers = new KnownReplicas(said)
+    const replicas = new KnownReplicas(said)
     said.proven(B, 'hypha')
-    expect([SELF, A, B, C].map((node) => keepers.has(node))).toEqual([true, true, false, false])
+    expect([SELF, A, B, C].map((node) => replicas.has(node))).toEqual([true, true, false, false])
   })
 
   it('change with a new certificate, and with a revocation', () => {
     const said = new Said('rhizomorph')
-    const keepers = new KnownReplicas(said)
+    const replicas = new KnownReplicas(said)
     said.proven(A, 'sclerotium-dynamic')
     said.proven(B, 'sclerotium-dynamic')
     said.proven(B, 'rhizomorph')
     said.revoked(A)
-    expect([SELF, A, B].map((node) => keepers.has(node))).toEqual([false, false, false])
+    expect([SELF, A, B].map((node) => replicas.has(node))).toEqual([false, false, false])
   })
 })

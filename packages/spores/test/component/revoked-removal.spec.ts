@@ -1,7 +1,7 @@
 import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it } from 'vitest'
-import { LOOK_EVERY_MS, RevokedRemoval } from '../../src/component/revoked-removal.ts'
+import { POLL_INTERVAL_MS, RevokedRemoval } from '../../src/component/revoked-removal.ts'
 
 const WELL = 'well' as NodeId
 const REVOKED = 'revoked' as NodeId
@@ -16,7 +16,7 @@ function makeNetwork() {
     revoked: new Set<NodeId>(),
     members: [WELL, REVOKED],
     records: [WELL, REVOKED].map((node) => ({ node, key: `nodes/${node}` })),
-    looks: 0,
+    staleReads: 0,
     logged: [] as string[],
   }
   const change = async (act: () => void): Promise<void> => {
@@ -37,7 +37,7 @@ function makeNetwork() {
       isRevoked: (node) => state.revoked.has(node),
       records: () => state.records,
       members: async () => {
-        state.looks++
+        state.staleReads++
         await Promise.resolve()
         if (!state.hasLeader) throw new Error('no leader')
         return state.members
@@ -61,11 +61,11 @@ const ALL_GONE = { members: [WELL], records: [{ node: WELL, key: `nodes/${WELL}`
 
 it('removes a member and its records at once when it is told of a revocation', async () => {
   const { clock, state, removal } = makeNetwork()
-  removal.look()
+  removal.reconcile()
   await clock.advance(0)
   expect(state.members).toHaveLength(2)
   state.revoked.add(REVOKED)
-  removal.look()
+  removal.reconcile()
   await clock.advance(0)
   expect(state).toMatchObject({ ...ALL_GONE, logged: [] })
 })
@@ -73,64 +73,64 @@ it('removes a member and its records at once when it is told of a revocation', a
 it('tries again until there is a leader', async () => {
   const { clock, state, removal } = makeNetwork()
   Object.assign(state, { hasLeader: false, revoked: new Set([REVOKED]) })
-  removal.look()
-  await clock.advance(3 * LOOK_EVERY_MS)
+  removal.reconcile()
+  await clock.advance(3 * POLL_INTERVAL_MS)
   expect(state.members).toHaveLength(2)
   state.hasLeader = true
-  await clock.advance(LOOK_EVERY_MS)
+  await clock.advance(POLL_INTERVAL_MS)
   expect(state).toMatchObject(ALL_GONE)
 })
 
 it('says once that it is not allowed to, however often it tries', async () => {
   const { clock, state, removal } = makeNetwork()
   Object.assign(state, { isAllowed: false, revoked: new Set([REVOKED]) })
-  removal.look()
-  await clock.advance(5 * LOOK_EVERY_MS)
-  expect(state.looks).toBe(6)
+  removal.reconcile()
+  await clock.advance(5 * POLL_INTERVAL_MS)
+  expect(state.staleReads).toBe(6)
   expect(state.logged).toEqual(['revoked nodes are not removed yet'])
   state.isAllowed = true
-  await clock.advance(LOOK_EVERY_MS)
+  await clock.advance(POLL_INTERVAL_MS)
   expect(state).toMatchObject(ALL_GONE)
 })
 
 it('begins when this node may, also without being told', async () => {
   const { clock, state, removal } = makeNetwork()
   Object.assign(state, { mayRemove: false, revoked: new Set([REVOKED]) })
-  removal.look()
-  await clock.advance(LOOK_EVERY_MS)
-  expect(state).toMatchObject({ looks: 0, members: [WELL, REVOKED] })
+  removal.reconcile()
+  await clock.advance(POLL_INTERVAL_MS)
+  expect(state).toMatchObject({ staleReads: 0, members: [WELL, REVOKED] })
   state.mayRemove = true
-  await clock.advance(LOOK_EVERY_MS)
+  await clock.advance(POLL_INTERVAL_MS)
   expect(state).toMatchObject(ALL_GONE)
 })
 
 it('looks once more after a look during which it was told, and has one timer', async () => {
   const { clock, state, removal } = makeNetwork()
-  for (let times = 0; times < 5; times++) removal.look()
+  for (let times = 0; times < 5; times++) removal.reconcile()
   await clock.advance(0)
-  expect(state.looks).toBe(2)
-  removal.look()
+  expect(state.staleReads).toBe(2)
+  removal.reconcile()
   await clock.advance(0)
-  expect(state.looks).toBe(3)
+  expect(state.staleReads).toBe(3)
   expect(clock.pendingCount).toBe(1)
 })
 
 it('ends in the middle of a look without a word', async () => {
   const { state, removal } = makeNetwork()
   Object.assign(state, { isAllowed: false, revoked: new Set([REVOKED]) })
-  removal.look()
+  removal.reconcile()
   await removal[Symbol.asyncDispose]()
-  expect(state).toMatchObject({ looks: 1, logged: [] })
+  expect(state).toMatchObject({ staleReads: 1, logged: [] })
   expect(state.members).toHaveLength(2)
 })
 
 it('does nothing any more once it has ended', async () => {
   const { clock, state, removal } = makeNetwork()
-  removal.look()
+  removal.reconcile()
   await removal[Symbol.asyncDispose]()
   state.revoked.add(REVOKED)
-  removal.look()
-  await clock.advance(LOOK_EVERY_MS)
+  removal.reconcile()
+  await clock.advance(POLL_INTERVAL_MS)
   expect(state.members).toHaveLength(2)
   expect(clock.pendingCount).toBe(0)
 })

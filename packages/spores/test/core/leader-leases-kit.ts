@@ -33,8 +33,8 @@ export const token = (number: number): Uint8Array => new Uint8Array(LEASE_TOKEN_
 export const record = (number: number): Uint8Array => Uint8Array.of(number)
 
 /** A desk whose log and quorum are the test. */
-export class DeskScene {
-  readonly desk: LeaderLeases
+export class LeaderLeasesScene {
+  readonly leaderLeases: LeaderLeases
   /** Not settled yet, in order. */
   readonly proposals: Proposal[] = []
   /** Rounds that are not heard yet, in order. */
@@ -45,7 +45,7 @@ export class DeskScene {
 
   constructor(entries: readonly LeaseEntry[] = [], { epochFloor = 0n, now = 0 } = {}) {
     this.now = now
-    this.desk = new LeaderLeases(
+    this.leaderLeases = new LeaderLeases(
       {
         propose: (operation, settle) => {
           this.proposals.push({ ...read(operation), settle })
@@ -82,7 +82,7 @@ export class DeskScene {
   }
 
   cancel(from: NodeId, id: number): void {
-    this.desk.frame(from, { cancel: id }, this.now)
+    this.leaderLeases.frame(from, { cancel: id }, this.now)
   }
 
   /** The oldest entry is applied, or, with false, surely not. */
@@ -107,12 +107,12 @@ export class DeskScene {
 
   tick(now: number): void {
     this.now = now
-    this.desk.tick(now)
+    this.leaderLeases.tick(now)
   }
 
   #ask(from: NodeId, request: LeaseRequest): number {
     const id = ++this.#lastId
-    this.desk.frame(from, { id, request }, this.now)
+    this.leaderLeases.frame(from, { id, request }, this.now)
     return id
   }
 }

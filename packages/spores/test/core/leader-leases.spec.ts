@@ -1,13 +1,13 @@
 import type { NodeId } from '@mycelium/interface'
 import { describe, expect, it } from 'vitest'
 import { LEASE_CLIENTS_MAX } from '../../src/constants.ts'
-import { A, B, C, DeskScene, heldBy, record, token, TTL_MS } from './leader-leases-kit.ts'
+import { A, B, C, LeaderLeasesScene, heldBy, record, token, TTL_MS } from './leader-leases-kit.ts'
 
 const FLOOR = 2n ** 32n
 
 /** A desk with a grant to `A`, which is applied and told. */
-function granted(): DeskScene {
-  const scene = new DeskScene()
+function granted(): LeaderLeasesScene {
+  const scene = new LeaderLeasesScene()
   scene.acquire(A, 1)
   scene.settle()
   scene.take()
@@ -16,7 +16,7 @@ function granted(): DeskScene {
 
 describe('a grant', () => {
   it('is told when its entry is applied, and not before', () => {
-    const scene = new DeskScene()
+    const scene = new LeaderLeasesScene()
     const id = scene.acquire(A, 1)
     expect(scene.take()).toEqual([])
     expect(scene.rounds).toEqual([])
@@ -36,15 +36,15 @@ describe('a grant', () => {
   })
 
   it('is refused to a node that asks for another, without an entry', () => {
-    const scene = new DeskScene()
+    const scene = new LeaderLeasesScene()
     const id = scene.acquire(B, 1, { holder: A })
     expect(scene.take()).toEqual([{ to: B, id, reply: { kind: 'refused', why: 'lost' } }])
     expect(scene.proposals).toEqual([])
-    expect(scene.desk.clients).toEqual([])
+    expect(scene.leaderLeases.clients).toEqual([])
   })
 
   it('is granted to a delegate of the node that asks, and not to one of another', () => {
-    const scene = new DeskScene()
+    const scene = new LeaderLeasesScene()
     const id = scene.acquire(B, 1, { holder: `${A}/vm` as NodeId })
     expect(scene.take()).toEqual([{ to: B, id, reply: { kind: 'refused', why: 'lost' } }])
     scene.acquire(A, 1, { holder: `${A}/vm` as NodeId })
@@ -62,7 +62,7 @@ describe('a grant', () => {
   it('comes to who waits when the lease has run out, not a moment before', () => {
     const scene = granted()
     const id = scene.acquire(B, 2)
-    expect(scene.desk.nextDeadline()).toBe(TTL_MS)
+    expect(scene.leaderLeases.nextDeadline()).toBe(TTL_MS)
     scene.tick(TTL_MS - 1)
     expect(scene.proposals).toEqual([])
     scene.tick(TTL_MS)
@@ -87,7 +87,7 @@ describe('a renewal', () => {
   it.each([['entry first'], ['round first']])(
     'waits for an entry under way as well: %s',
     (order) => {
-      const scene = new DeskScene()
+      const scene = new LeaderLeasesScene()
       scene.acquire(A, 1)
       const id = scene.renew(A, 1)
       const both = [(): unknown => scene.settle(), (): unknown => scene.hear()]
@@ -105,7 +105,7 @@ describe('a renewal', () => {
     scene.renew(A, 1)
     scene.hear()
     scene.acquire(B, 2)
-    expect(scene.desk.nextDeadline()).toBe(600 + TTL_MS)
+    expect(scene.leaderLeases.nextDeadline()).toBe(600 + TTL_MS)
   })
 
   it('by another node, or with the token of another, is refused', () => {
@@ -139,7 +139,7 @@ describe('a release', () => {
 
 describe('entries about one name', () => {
   it('go one at a time, each after what is applied, and the newest stands for older ones', () => {
-    const scene = new DeskScene()
+    const scene = new LeaderLeasesScene()
     const ids = [scene.acquire(A, 1), scene.update(A, 1, 1), scene.update(A, 1, 2)]
     expect(scene.proposals).toHaveLength(1)
     const first = scene.settle()
@@ -156,7 +156,7 @@ describe('entries about one name', () => {
   })
 
   it('do not wait for those about another name', () => {
-    const scene = new DeskScene()
+    const scene = new LeaderLeasesScene()
     scene.acquire(A, 1, { name: 'n' })
     const id = scene.acquire(A, 2, { name: 'm' })
     expect(scene.proposals.map(({ key }) => key)).toEqual(['leases/n', 'leases/m'])
@@ -166,7 +166,7 @@ describe('entries about one name', () => {
   })
 
   it('are proposed again with the next tick, if the log did not take them', () => {
-    const scene = new DeskScene()
+    const scene = new LeaderLeasesScene()
     const id = scene.acquire(A, 1)
     scene.settle(false)
     expect(scene.take()).toEqual([])
@@ -181,7 +181,7 @@ describe('entries about one name', () => {
   })
 
   it.each([1, 2])('are proposed again with what has come since, and answer all: %i', (last) => {
-    const scene = new DeskScene()
+    const scene = new LeaderLeasesScene()
     const ids = [scene.acquire(A, 1), scene.update(A, 1, 1)]
     scene.settle(false)
     if (last === 2) ids.push(scene.update(A, 1, 2))
@@ -194,7 +194,7 @@ describe('entries about one name', () => {
 
 describe('a watch', () => {
   it('hears of each change when it is applied, without a round', () => {
-    const scene = new DeskScene()
+    const scene = new LeaderLeasesScene()
     const id = scene.watch(B)
     expect(scene.take()).toMatchObject([{ to: B, id, reply: { view: { epoch: 0n } } }])
     scene.acquire(A, 1)
@@ -208,7 +208,7 @@ describe('a watch', () => {
   })
 
   it('begins with what is applied, not with what is under way', () => {
-    const scene = new DeskScene()
+    const scene = new LeaderLeasesScene()
     scene.acquire(A, 1)
     scene.watch(B)
     expect(scene.take()).toEqual([])
@@ -226,7 +226,7 @@ describe('a watch', () => {
     scene.release(A, 1)
     scene.settle()
     expect(scene.take().map(({ to }) => to)).toEqual([A])
-    expect(scene.desk.openCount).toBe(0)
+    expect(scene.leaderLeases.openCount).toBe(0)
   })
 
   it('of another node is not cancelled by its number', () => {
@@ -234,7 +234,7 @@ describe('a watch', () => {
     const id = scene.watch(B)
     scene.cancel(C, id)
     expect(scene.rounds).toEqual([])
-    expect(scene.desk.openCount).toBe(1)
+    expect(scene.leaderLeases.openCount).toBe(1)
   })
 })
 
@@ -244,21 +244,21 @@ describe('a node that is gone', () => {
     scene.acquire(B, 2)
     scene.watch(B)
     scene.take()
-    scene.desk.gone(B, 0)
+    scene.leaderLeases.gone(B, 0)
     scene.acquire(C, 3)
-    scene.desk.gone(A, 0)
-    expect(scene.desk.nextDeadline()).toBe(TTL_MS)
+    scene.leaderLeases.gone(A, 0)
+    expect(scene.leaderLeases.nextDeadline()).toBe(TTL_MS)
     scene.tick(TTL_MS)
     expect(scene.settle().entry).toMatchObject({ holder: C, epoch: 2n })
     while (scene.rounds.length > 0) scene.hear()
     expect(scene.take().map(({ to }) => to)).toEqual([C])
-    expect(scene.desk.openCount).toBe(0)
+    expect(scene.leaderLeases.openCount).toBe(0)
   })
 
   it('is not told what was under way, but that is applied', () => {
-    const scene = new DeskScene()
+    const scene = new LeaderLeasesScene()
     scene.acquire(A, 1)
-    scene.desk.gone(A, 0)
+    scene.leaderLeases.gone(A, 0)
     scene.settle()
     expect(scene.take()).toEqual([])
     scene.acquire(B, 2, { wait: false })
@@ -267,17 +267,17 @@ describe('a node that is gone', () => {
   })
 
   it('makes room: so many may be there', () => {
-    const scene = new DeskScene()
+    const scene = new LeaderLeasesScene()
     const node = (index: number): NodeId => `node-${index}` as NodeId
     for (let at = 0; at < LEASE_CLIENTS_MAX; at++) scene.renew(node(at), 1)
     scene.rounds.length = 0
     const id = scene.renew(A, 1)
     expect(scene.take()).toEqual([{ to: A, id, reply: { kind: 'refused', why: 'full' } }])
     expect(scene.rounds).toEqual([])
-    scene.desk.gone(node(0), 0)
+    scene.leaderLeases.gone(node(0), 0)
     scene.renew(A, 1)
     expect(scene.rounds).toHaveLength(1)
-    expect(scene.desk.clients).toHaveLength(LEASE_CLIENTS_MAX)
+    expect(scene.leaderLeases.clients).toHaveLength(LEASE_CLIENTS_MAX)
   })
 })
 
@@ -287,23 +287,23 @@ describe('a request that waits and is asked again under another number', () => {
     let id = 0
     for (let times = 0; times < 100; times++) {
       id = scene.acquire(B, 2)
-      expect(scene.desk.openCount).toBe(1)
+      expect(scene.leaderLeases.openCount).toBe(1)
     }
     scene.tick(TTL_MS)
     scene.settle()
     expect(scene.take()).toEqual([{ to: B, id, reply: { kind: 'granted', epoch: 2n } }])
-    expect(scene.desk.openCount).toBe(0)
+    expect(scene.leaderLeases.openCount).toBe(0)
   })
 
   it('is answered under each number, if the grant was under way already', () => {
-    const scene = new DeskScene()
+    const scene = new LeaderLeasesScene()
     const ids = [scene.acquire(A, 1), scene.acquire(A, 1)]
     scene.settle()
     scene.hear()
     expect(scene.take().map(({ id, reply }) => [id, reply.kind])).toEqual(
       ids.map((id) => [id, 'granted']),
     )
-    expect(scene.desk.openCount).toBe(0)
+    expect(scene.leaderLeases.openCount).toBe(0)
   })
 
   it('is answered under each number, if that is what grants it', () => {
@@ -315,13 +315,13 @@ describe('a request that waits and is asked again under another number', () => {
     expect(scene.take().map(({ id, reply }) => [id, reply.kind])).toEqual(
       ids.map((id) => [id, 'granted']),
     )
-    expect(scene.desk.openCount).toBe(0)
+    expect(scene.leaderLeases.openCount).toBe(0)
   })
 
   it('is not mistaken for one about another name, or of another node', () => {
-    const scene = new DeskScene([heldBy(A), heldBy(A, { name: 'm' })])
+    const scene = new LeaderLeasesScene([heldBy(A), heldBy(A, { name: 'm' })])
     const ids = [scene.acquire(B, 2), scene.acquire(B, 2, { name: 'm' }), scene.acquire(C, 3)]
-    expect(scene.desk.openCount).toBe(3)
+    expect(scene.leaderLeases.openCount).toBe(3)
     for (const [at, from] of [B, B, C].entries()) scene.cancel(from, ids[at] ?? 0)
     while (scene.rounds.length > 0) scene.hear()
     expect(scene.take().map(({ id }) => id)).toEqual(ids)
@@ -330,9 +330,9 @@ describe('a request that waits and is asked again under another number', () => {
 
 describe('a new leader', () => {
   it('counts each lease as renewed at the moment it takes over', () => {
-    const scene = new DeskScene([heldBy(A)], { now: 5_000 })
+    const scene = new LeaderLeasesScene([heldBy(A)], { now: 5_000 })
     scene.acquire(B, 2)
-    expect(scene.desk.nextDeadline()).toBe(5_000 + TTL_MS)
+    expect(scene.leaderLeases.nextDeadline()).toBe(5_000 + TTL_MS)
     scene.renew(A, 1)
     scene.hear()
     expect(scene.take()).toMatchObject([{ to: A, reply: { kind: 'renewed' } }])
@@ -340,7 +340,7 @@ describe('a new leader', () => {
 
   it('writes after what it has found', () => {
     const held = heldBy(A, { version: 7n, epoch: 3n })
-    const scene = new DeskScene([held])
+    const scene = new LeaderLeasesScene([held])
     scene.release(A, 1, { epoch: 3n })
     const { before, entry } = scene.settle()
     expect(before).toEqual(held)
@@ -350,7 +350,7 @@ describe('a new leader', () => {
 
   it('of a restored state gives epochs and versions above all that were given', () => {
     const held = heldBy(A, { version: 7n, epoch: 3n })
-    const scene = new DeskScene(
+    const scene = new LeaderLeasesScene(
       [held, heldBy(A, { name: 'm', version: FLOOR, epoch: FLOOR + 5n })],
       {
         epochFloor: FLOOR,

@@ -31,7 +31,7 @@ function changes(match: number): readonly MembershipChange[] {
     membership: MEMBERSHIP,
     progress,
   }
-  const desk = new LeaderMembership(
+  const leaderLeases = new LeaderMembership(
     {
       group: '0.0123456789abcdef',
       state: new PrimaryState(),
@@ -42,9 +42,9 @@ function changes(match: number): readonly MembershipChange[] {
     { votersMax: 3, replaceAfterMs: 1_000 },
   )
   for (const node of ['a', 'b', 'c']) {
-    desk.attach(node as NodeId, { raftId: `${node}/1`, maySteer: true, uptimeMs: 1 }, 0)
+    leaderLeases.attach(node as NodeId, { raftId: `${node}/1`, maySteer: true, uptimeMs: 1 }, 0)
   }
-  desk.tick(0)
+  leaderLeases.tick(0)
   return made
 }
 

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest'
 import { GIVE_BACK_MS } from '../../src/constants.ts'
-import { LentVote, NO_ENTRY, type Sight } from '../../src/core/lent-vote.ts'
+import { LentVote, NO_ENTRY, type Observation } from '../../src/core/lent-vote.ts'
 
 const TO_THIRD = { from: 'a', to: 'third', term: 2 }
 const APPEND = { ...TO_THIRD, type: 'append', previous: NO_ENTRY, entries: [], commit: 0 } as const
 const BEAT = { ...TO_THIRD, type: 'heartbeat', commit: 0, round: 1 } as const
 const HELD = { number: 2, holder: 'a', life: 'life', end: NO_ENTRY, at: 0 }
 const durable = { term: 2, index: 10 }
-const BACK: Sight = {
+const BACK: Observation = {
   leader: 'a',
   term: 2,
   durable,
@@ -16,7 +16,7 @@ const BACK: Sight = {
   matchTerm: 2,
   isAlone: false,
   isFit: true,
-  isPlaceWell: true,
+  isWitnessHealthy: true,
   unixMs: 0,
 }
 
@@ -43,10 +43,10 @@ it('holds writes up only for one who is near, for a second, and leases not at al
   expect(vote.answer(BEAT, more)).toBeUndefined()
 })
 
-it.each<[string, Partial<Sight>, string]>([
+it.each<[string, Partial<Observation>, string]>([
   ['the other leads', { leader: 'b', match: 0 }, 'freeing'],
   ['a third machine leads', { leader: 'c' }, 'held'],
-  ['the place fails', { isPlaceWell: false }, 'held'],
+  ['the place fails', { isWitnessHealthy: false }, 'held'],
   ['the other has nothing of this term', { term: 3 }, 'paused'],
 ])('when %s', (_, sight, hold) => {
   const vote = holding()

@@ -40,7 +40,7 @@ const inputArbitrary: fc.Arbitrary<PlanInput> = fc
     const ids = Array.from({ length: voters + learners + others }, (_, at) => `n${at}`)
     return fc
       .tuple(fc.tuple(...ids.map(keeperArbitrary)), fc.constantFrom(1, 3, 5, 7))
-      .map(([keepers, votersMax]) => {
+      .map(([replicas, votersMax]) => {
         const majority = Math.floor(voters / 2) + 1
         const membership: Membership = {
           voters: ids.slice(0, voters),
@@ -52,7 +52,7 @@ const inputArbitrary: fc.Arbitrary<PlanInput> = fc
         return {
           self: 'n0',
           membership,
-          keepers: keepers.map((one, at) => {
+          replicas: replicas.map((one, at) => {
             if (at >= voters + learners) {
               const { lag: _, silentSince: __, ...rest } = one
               return { ...rest, isActive: false, maySteer: true, isSuperseded: false }
@@ -83,7 +83,7 @@ function carriedOut(input: PlanInput, plan: Plan): PlanInput {
     ...input,
     membership: { ...input.membership, voters: [...voters], learners: [...learners] },
     // Whoever joins answers and catches up; who is removed offers itself no more.
-    keepers: input.keepers
+    replicas: input.replicas
       .filter(({ raftId, pin }) => voters.has(raftId) || learners.has(raftId) || !pin)
       .map((one) =>
         one.lag === undefined && learners.has(one.raftId)
@@ -105,8 +105,8 @@ function settled(input: PlanInput): readonly PlanInput[] {
   throw new Error(`no end: ${JSON.stringify(all.slice(-3).map(({ membership }) => membership))}`)
 }
 
-const byId = ({ keepers }: PlanInput): ReadonlyMap<string, Replica> =>
-  new Map(keepers.map((one) => [one.raftId, one]))
+const byId = ({ replicas }: PlanInput): ReadonlyMap<string, Replica> =>
+  new Map(replicas.map((one) => [one.raftId, one]))
 
 describe('planMembers', () => {
   it('comes to an end', () => {
@@ -122,9 +122,9 @@ describe('planMembers', () => {
         const plan = planMembers(step)
         if (plan?.type !== 'change') continue
         const { voters } = carriedOut(step, plan).membership
-        const keepers = byId(step)
+        const replicas = byId(step)
         const isHeard = (id: string): boolean =>
-          id === step.self || keepers.get(id)?.isActive === true
+          id === step.self || replicas.get(id)?.isActive === true
         const heard = voters.filter(isHeard)
         const wereHeard = step.membership.voters.every((id) => voters.includes(id))
           ? heard.length * 2 > voters.length || step.membership.voters.length === voters.length
@@ -137,11 +137,11 @@ describe('planMembers', () => {
 
   it('never makes voters fewer because somebody is silent', () => {
     const property = fc.property(inputArbitrary, (input) => {
-      const unpinned = input.keepers.map(({ pin: _, ...rest }) => ({
+      const unpinned = input.replicas.map(({ pin: _, ...rest }) => ({
         ...rest,
         isSuperseded: false,
       }))
-      const start = { ...input, keepers: unpinned, votersMax: 7 }
+      const start = { ...input, replicas: unpinned, votersMax: 7 }
       const voters = start.membership.voters.length
       const odd = voters % 2 === 1 ? voters : voters - 1
       for (const { membership } of settled(start)) {
@@ -154,19 +154,19 @@ describe('planMembers', () => {
   it('ends with an odd number of voters, none of them sent away', () => {
     const property = fc.property(inputArbitrary, (input) => {
       const end = settled(input).at(-1) ?? input
-      const keepers = byId(end)
+      const replicas = byId(end)
       const { voters } = end.membership
       const isGood = (id: string): boolean => {
-        const pin = keepers.get(id)?.pin
+        const pin = replicas.get(id)?.pin
         return pin !== 'removed' && pin !== 'learner'
       }
-      const active = voters.filter((id) => id === end.self || keepers.get(id)?.isActive)
+      const active = voters.filter((id) => id === end.self || replicas.get(id)?.isActive)
       // Where too few are heard nothing can be changed, and somebody must vote.
       if (active.length < voters.length || !voters.some(isGood)) return
       expect(voters.filter((id) => !isGood(id))).toEqual([])
       // Whoever is not ready yet is waited for, rather than voters sent away for a while.
       const isReady = (id: string): boolean => {
-        const one = keepers.get(id)
+        const one = replicas.get(id)
         return !one?.maySteer || (one.isActive && (one.lag ?? 0) <= 1_000)
       }
       if (end.membership.learners.every(isReady)) expect(voters.length % 2).toBe(1)
@@ -195,15 +195,15 @@ it('keeps a third voter for its pair alone, and makes one only for two that are 
   const [old, offered] = ['@third/nas/old', '@third/nas/new']
   const few = inputArbitrary.filter(({ membership: { voters } }) => voters.length <= 3)
   fc.assert(
-    fc.property(few, fc.boolean(), fc.boolean(), (input, isOffered, isThirdListed) => {
+    fc.property(few, fc.boolean(), fc.boolean(), (input, isOffered, isWitnessListed) => {
       const { voters: machines, learners } = input.membership
       const voters = machines.length === 2 ? [old, ...machines] : machines
       const plan = planMembers({
         ...input,
-        keepers: input.keepers.slice(0, machines.length + learners.length),
+        replicas: input.replicas.slice(0, machines.length + learners.length),
         membership: { ...input.membership, voters },
-        offeredThird: isOffered ? offered : undefined,
-        isThirdListed,
+        offeredWitness: isOffered ? offered : undefined,
+        isWitnessListed,
       })
       const next = new Set(voters)
       for (const { type, id } of plan?.type === 'change' ? plan.change.changes : []) {
@@ -213,7 +213,7 @@ it('keeps a third voter for its pair alone, and makes one only for two that are 
       }
       if (next.has(old)) expect([...next]).toEqual(voters)
       if (!next.has(offered)) return
-      const there = input.keepers.filter(({ raftId, isActive }) => isActive && next.has(raftId))
+      const there = input.replicas.filter(({ raftId, isActive }) => isActive && next.has(raftId))
       expect([next.size, there.length]).toEqual([3, 2])
       expect(input.votersMax).toBeGreaterThan(1)
     }),

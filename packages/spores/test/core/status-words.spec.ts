@@ -1,7 +1,7 @@
 import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
 import type { MemberView } from '../../src/core/model.ts'
-import { wordsOf } from '../../src/core/status-words.ts'
+import { describeQuorum } from '../../src/core/status-words.ts'
 
 const view = (roles: string, silent: readonly number[] = []) => {
   const members = [...roles].map((role, at): MemberView => {
@@ -24,10 +24,12 @@ it.each([
   ['lvvn', [3], '3 voters, tolerates 1 failure'],
   ['vvv', [], 'no leader: 2 of 3 needed'],
 ] as const)('%s with %j silent: %s', (roles, silent, words) => {
-  expect(wordsOf(view(roles, silent), 'member')).toBe(words)
+  expect(describeQuorum(view(roles, silent), 'member')).toBe(words)
 })
 
 it('says where those stand that are no members', () => {
-  expect(wordsOf(view('lvv'), 'waiting')).toBe('waiting to be added as a replica')
-  expect(wordsOf(view('lvv'), 'removed')).toBe('was removed: mycelium members add lets it rejoin')
+  expect(describeQuorum(view('lvv'), 'waiting')).toBe('waiting to be added as a replica')
+  expect(describeQuorum(view('lvv'), 'removed')).toBe(
+    'was removed: mycelium members add lets it rejoin',
+  )
 })

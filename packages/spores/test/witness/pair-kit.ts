@@ -2,12 +2,12 @@ import { createWorld } from '@mycelium/simulator'
 import { expect } from 'vitest'
 import { Garden, type GardenInit } from '../../sim/pair/garden.ts'
 import type { Machine } from '../../sim/pair/machine.ts'
-import type { SimPlace } from '../../sim/pair/sim-place.ts'
+import type { SimWitness } from '../../sim/pair/sim-witness.ts'
 import { pathOf } from '../../src/witness/record-wire.ts'
 
 export interface Scene {
   readonly garden: Garden
-  readonly nas: SimPlace
+  readonly nas: SimWitness
   readonly third: string
   readonly records: () => number | undefined
   readonly leader: Machine
@@ -28,7 +28,7 @@ export async function whole(init?: Partial<GardenInit>): Promise<Scene> {
   for (const machine of garden.machines.slice(0, 2)) machine.start()
   const roles = await garden.whole()
   const third = garden.third ?? ''
-  const records = (): number | undefined => garden.judge.thirds.get(pathOf(third, ''))?.number
+  const records = (): number | undefined => garden.judge.witnesses.get(pathOf(third, ''))?.number
   return { garden, nas: garden.places[0], third, records, ...roles }
 }
 

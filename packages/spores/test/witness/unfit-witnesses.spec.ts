@@ -1,8 +1,8 @@
 /** Places that do not keep their word. */
 import { describe, expect, it } from 'vitest'
 import type { Machine } from '../../sim/pair/machine.ts'
-import type { SimPlace } from '../../sim/pair/sim-place.ts'
-import { LOOK_EVERY_MS } from '../../src/constants.ts'
+import type { SimWitness } from '../../sim/pair/sim-witness.ts'
+import { POLL_INTERVAL_MS } from '../../src/constants.ts'
 import { pathOf } from '../../src/witness/record-wire.ts'
 import { expectNoWrite, planted, type Scene, whole } from './pair-kit.ts'
 
@@ -25,7 +25,7 @@ describe('a place loses two records of a holder', () => {
     const { garden, nas, leader, follower } = await lost()
     const { size } = nas.files
     nas.answerMs = 200
-    await garden.until('one is there', () => nas.files.size > size, 2 * LOOK_EVERY_MS)
+    await garden.until('one is there', () => nas.files.size > size, 2 * POLL_INTERVAL_MS)
     nas.weather = 'away'
     await garden.run(500)
     nas.weather = 'well'
@@ -47,7 +47,7 @@ describe('a place loses two records of a holder', () => {
 })
 
 describe('one machine has a copy of the place', () => {
-  function copy(nas: SimPlace, { node }: Machine): void {
+  function copy(nas: SimWitness, { node }: Machine): void {
     for (const [path, data] of nas.files) nas.mountPointOf(node).set(path, data)
     nas.unmountedAt.add(node)
   }

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest'
-import { LOOK_EVERY_MS, PLACE_AWAY_MS_MAX } from '../../src/constants.ts'
+import { POLL_INTERVAL_MS, WITNESS_AWAY_MS_MAX } from '../../src/constants.ts'
 import { pathOf } from '../../src/witness/record-wire.ts'
 import { expectNoWrite, planted, whole } from './pair-kit.ts'
 
 describe('two machines get a third voter', () => {
   it('that is no member to anybody, and costs the place a look a minute', async () => {
     const { garden, nas, leader } = await whole()
-    expect(leader.life?.keeper.view()).toMatchObject({ members: [{}, {}], votersWanted: 2 })
+    expect(leader.life?.replica.view()).toMatchObject({ members: [{}, {}], votersWanted: 2 })
     const before = { ...nas.sent }
-    await garden.run(LOOK_EVERY_MS + 1_000)
+    await garden.run(POLL_INTERVAL_MS + 1_000)
     expect(nas.sent).toEqual({ ...before, read: before.read + 6 })
   })
 
@@ -231,9 +231,9 @@ describe('when the place fails', () => {
   it('the next gets a third voter after ten minutes', async () => {
     const { garden, nas, leader } = await whole({ loadMsMax: 10_000 })
     nas.weather = 'away'
-    await garden.run(PLACE_AWAY_MS_MAX)
+    await garden.run(WITNESS_AWAY_MS_MAX)
     expect(leader.standing).toMatchObject({ place: 'nas', mayDie: [] })
-    await garden.whole(2 * LOOK_EVERY_MS)
+    await garden.whole(2 * POLL_INTERVAL_MS)
     expect(leader.standing?.place).toBe('bucket')
   })
 
@@ -279,7 +279,7 @@ describe('when the place fails', () => {
     leader.start()
     await garden.writes(leader)
     for (const number of [2, 3]) expect(nas.files.delete(pathOf(third, number))).toBe(true)
-    await garden.run(LOOK_EVERY_MS + 1_000)
+    await garden.run(POLL_INTERVAL_MS + 1_000)
     leader.crash()
     follower.start()
     await expectNoWrite(garden, follower)

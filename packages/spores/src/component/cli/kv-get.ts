@@ -9,7 +9,7 @@ import {
   pathsOf,
 } from '@mycelium/component/cli'
 import type { AbortOptions } from '@mycelium/interface'
-import { carryOut, type CommandOptions, type CommandResult } from '../commands.ts'
+import { runCommand, type CommandOptions, type CommandResult } from '../commands.ts'
 import { NoSuchKeyError } from '../errors.ts'
 import { checkKey, textOf } from './key-text.ts'
 
@@ -74,7 +74,7 @@ async function readPages(
   input: GetInput,
   init: { readonly paths: Paths } & AbortOptions,
 ): Promise<CommandResult<'kv.get'>> {
-  const first = await carryOut('kv.get', input, init)
+  const first = await runCommand('kv.get', input, init)
   const { revision } = first
   const items = [...first.items]
   let { more } = first
@@ -82,7 +82,7 @@ async function readPages(
     const after = items.at(-1)?.key
     const limit = input.limit - items.length
     if (!more || limit === 0 || after === undefined) return { items, more, revision }
-    const page = await carryOut('kv.get', { ...input, revision, limit, after }, init)
+    const page = await runCommand('kv.get', { ...input, revision, limit, after }, init)
     items.push(...page.items)
     ;({ more } = page)
   }

@@ -14,7 +14,7 @@ import {
 import { decodeText } from '@mycelium/component/core'
 import { type Command, Option } from 'commander'
 import * as z from 'zod'
-import { carryOut, type CommandOptions, type CommandResult } from '../commands.ts'
+import { runCommand, type CommandOptions, type CommandResult } from '../commands.ts'
 import {
   checkArguments,
   checkKey,
@@ -112,7 +112,7 @@ const addBackup: AddCommand = (kv, act) => {
       let revision = ''
       await writeNewFile(file, async () => {
         const init = { paths: pathsOf(options), signal: context.signal }
-        const packed = await carryOut('kv.backup', {}, init)
+        const packed = await runCommand('kv.backup', {}, init)
         ;({ revision } = packed)
         return Buffer.from(packed.backup, 'base64')
       })
@@ -162,7 +162,7 @@ async function restoreState(
   const backup = file && (await readBounded({ file, ...what })).toString('base64')
   const input = backup === undefined ? {} : { backup }
   const init = { paths: pathsOf(options), signal: context.signal, offline: context.offline }
-  const result = await carryOut('kv.restore', input, init)
+  const result = await runCommand('kv.restore', input, init)
   context.result('mycelium.kv.restore/1', result, () => [
     ...importLines(result),
     `restored the shared state as of revision ${result.revision}, as group ${result.group}: ` +
@@ -228,7 +228,7 @@ async function change(
   context: CommandContext,
 ): Promise<number> {
   const init = { paths: pathsOf(options), signal: context.signal }
-  const result = await carryOut('kv.txn', input, init)
+  const result = await runCommand('kv.txn', input, init)
   context.result('mycelium.kv.txn/1', result, () => [
     result.succeeded ? `revision ${result.revision}` : 'the comparison failed',
   ])
@@ -322,7 +322,7 @@ async function watchKeys(
   let from = options.from === undefined ? undefined : `${options.from}`
   while (!signal.aborted) {
     const input = { prefix, ...(from !== undefined && { from }) }
-    const { changes, next }: WatchResult = await carryOut('kv.watch', input, init)
+    const { changes, next }: WatchResult = await runCommand('kv.watch', input, init)
     from = next
     for (const one of changes) {
       const { revision, key, current } = one

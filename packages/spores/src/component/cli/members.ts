@@ -9,7 +9,7 @@ import {
   pathsOf,
   renderTable,
 } from '@mycelium/component/cli'
-import { carryOut } from '../commands.ts'
+import { runCommand } from '../commands.ts'
 
 const CHANGES = {
   add: 'Let a node replicate the shared state again, and vote if needed',
@@ -39,7 +39,7 @@ export const addMembers: AddCommand = (program, act) => {
         const input = { change: change as keyof typeof CHANGES, node }
         const init = { paths: pathsOf(options), signal: context.signal }
         const { members: known } = await clientOf(NODE_COMMANDS)('nodes', {}, init)
-        await carryOut('members.change', input, init)
+        await runCommand('members.change', input, init)
         // An unknown id is accepted, because this node may not have met that node yet.
         const wasKnown = known.some((member) => member.node === node)
         context.result('mycelium.members.change/1', { ...input, wasKnown }, () => [
@@ -59,7 +59,7 @@ export const addMembers: AddCommand = (program, act) => {
 
 async function showMembers(options: NodeOptions, context: CommandContext): Promise<number> {
   const { signal } = context
-  const result = await carryOut('members.list', {}, { paths: pathsOf(options), signal })
+  const result = await runCommand('members.list', {}, { paths: pathsOf(options), signal })
   context.result('mycelium.members/1', result, () =>
     renderTable(
       ['NODE', 'ROLE', 'STATE', 'BEHIND'],
@@ -76,7 +76,7 @@ async function showMembers(options: NodeOptions, context: CommandContext): Promi
 
 async function showLeases(options: NodeOptions, context: CommandContext): Promise<number> {
   const { signal } = context
-  const { leases } = await carryOut('lease.list', {}, { paths: pathsOf(options), signal })
+  const { leases } = await runCommand('lease.list', {}, { paths: pathsOf(options), signal })
   context.result('mycelium.lease.list/1', { leases }, () =>
     renderTable(
       ['NAME', 'EPOCH', 'HOLDER', 'TTL', 'VERSION'],

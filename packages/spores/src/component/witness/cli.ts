@@ -11,7 +11,7 @@ import {
 } from '@mycelium/component/cli'
 import type { PlaceLogin } from '@mycelium/places'
 import { Option } from 'commander'
-import { carryOut, type PLACE_COMMANDS, type ShownPlace } from './commands.ts'
+import { runCommand, type PLACE_COMMANDS, type WitnessView } from './commands.ts'
 
 interface AddOptions extends NodeOptions {
   readonly loginFile?: string
@@ -19,7 +19,7 @@ interface AddOptions extends NodeOptions {
 }
 
 /** Adds `mycelium witness`, which was released as `place`. */
-export const addPlace: AddCommand = (program, act) => {
+export const addWitness: AddCommand = (program, act) => {
   const place = program
     .command('witness')
     .alias('place')
@@ -49,7 +49,7 @@ export const addPlace: AddCommand = (program, act) => {
 }
 
 /** Describes the consequence if a witness is served by one of the two machines. */
-export function servedWords({ servedBy: [one, other] }: ShownPlace): readonly string[] {
+export function describeServer({ servedBy: [one, other] }: WitnessView): readonly string[] {
   if (one === undefined) return []
   return other === undefined
     ? [`served by ${one} itself: it fails with that machine, so only the other may fail`]
@@ -62,7 +62,11 @@ async function add(text: string, options: AddOptions, context: CommandContext): 
   const isAsked = options.loginFile !== undefined || (kind !== 'folder' && !options.anonymous)
   const login = isAsked ? await readLogin(options.loginFile, signal) : undefined
   context.hint('testing that the witness creates files atomically')
-  const result = await carryOut('place.add', { url, ...login }, { paths: pathsOf(options), signal })
+  const result = await runCommand(
+    'place.add',
+    { url, ...login },
+    { paths: pathsOf(options), signal },
+  )
   context.result('mycelium.place.add/1', result, () => describeAdded(result))
   return EXIT_OK
 }
@@ -82,7 +86,7 @@ function describeAdded(added: ResultOf<(typeof PLACE_COMMANDS)['place.add']>): r
   return [
     `added ${place.url} as ${place.id}`,
     `test passed: ${who} to create ${namesCount} files, and each had one winner`,
-    ...servedWords(place),
+    ...describeServer(place),
     ...(isPlain ? ['without TLS the password is sent unencrypted: prefer davs://'] : []),
     'keep it out of backups, snapshots and clean-up rules: rolling it back can lose writes',
     keepersCount === 2
@@ -92,7 +96,7 @@ function describeAdded(added: ResultOf<(typeof PLACE_COMMANDS)['place.add']>): r
 }
 
 async function list(options: NodeOptions, { signal, result }: CommandContext): Promise<number> {
-  const { places } = await carryOut('place.list', {}, { paths: pathsOf(options), signal })
+  const { places } = await runCommand('place.list', {}, { paths: pathsOf(options), signal })
   result('mycelium.place.list/1', { places }, () =>
     renderTable(
       ['ID', 'URL', 'VOTE', 'CREDENTIALS', 'SERVED BY'],
@@ -106,7 +110,7 @@ async function list(options: NodeOptions, { signal, result }: CommandContext): P
 
 async function remove(text: string, options: NodeOptions, context: CommandContext) {
   const init = { paths: pathsOf(options), signal: context.signal }
-  const { place } = await carryOut('place.remove', { place: text }, init)
+  const { place } = await runCommand('place.remove', { place: text }, init)
   context.result('mycelium.place.remove/1', { place }, () => [
     `removed ${place.url}; its files stay, and mycelium status shows which machine may fail now`,
   ])

@@ -2,7 +2,7 @@ import { type Client, clientOf, type CommandSpecs, nodeId, nothing } from '@myce
 import * as z from 'zod'
 import { RACE_MS_MAX } from './constants.ts'
 
-export const shownPlace = z.lazy(() =>
+export const witnessView = z.lazy(() =>
   z.object({
     id: z.string(),
     url: z.string(),
@@ -13,7 +13,7 @@ export const shownPlace = z.lazy(() =>
     hasVote: z.boolean(),
   }),
 )
-export type ShownPlace = z.output<typeof shownPlace>
+export type WitnessView = z.output<typeof witnessView>
 
 /**
  * The witness commands. Handlers validate the strings, because a schema error could reveal them.
@@ -36,7 +36,7 @@ export const PLACE_COMMANDS = {
     ),
     output: z.lazy(() =>
       z.object({
-        place: shownPlace,
+        place: witnessView,
         racers: z.array(nodeId),
         namesCount: z.int(),
         keepersCount: z.int(),
@@ -48,7 +48,7 @@ export const PLACE_COMMANDS = {
     authority: 'read',
     where: 'daemon',
     input: nothing,
-    output: z.lazy(() => z.object({ places: z.array(shownPlace) })),
+    output: z.lazy(() => z.object({ places: z.array(witnessView) })),
   },
   'place.remove': {
     summary: 'Remove a witness by ID or URL, leaving its files in place',
@@ -57,9 +57,9 @@ export const PLACE_COMMANDS = {
     isAudited: true,
     silenceMs: 60_000,
     input: z.lazy(() => z.object({ place: z.string() })),
-    output: z.lazy(() => z.object({ place: shownPlace })),
+    output: z.lazy(() => z.object({ place: witnessView })),
   },
 } as const satisfies CommandSpecs
 
 /** The client for {@link PLACE_COMMANDS}. */
-export const carryOut: Client<typeof PLACE_COMMANDS> = clientOf(PLACE_COMMANDS)
+export const runCommand: Client<typeof PLACE_COMMANDS> = clientOf(PLACE_COMMANDS)

@@ -1,7 +1,7 @@
 import { type Component, defineComponent } from '@mycelium/component'
 import * as z from 'zod'
-import { addPlace, servedWords } from './cli.ts'
-import { PLACE_COMMANDS, shownPlace, type ShownPlace } from './commands.ts'
+import { addWitness, describeServer } from './cli.ts'
+import { PLACE_COMMANDS, witnessView, type WitnessView } from './commands.ts'
 
 /**
  * The component that manages witnesses: directories and buckets that are the third voter of two
@@ -13,14 +13,16 @@ export const placesComponent: Component = defineComponent({
   // Another node may ask this one to test a witness before any record exists.
   starts: 'always',
   commands: PLACE_COMMANDS,
-  cli: addPlace,
+  cli: addWitness,
   status: {
-    fields: { places: z.array(shownPlace).optional() },
-    lines: ({ places = [] }: { readonly places?: readonly ShownPlace[] }) =>
+    fields: { places: z.array(witnessView).optional() },
+    lines: ({ places = [] }: { readonly places?: readonly WitnessView[] }) =>
       places.map((place) => [
         'witness',
-        [place.url, ...(place.hasVote ? ['has the vote'] : []), ...servedWords(place)].join(', '),
+        [place.url, ...(place.hasVote ? ['has the vote'] : []), ...describeServer(place)].join(
+          ', ',
+        ),
       ]),
   },
-  load: async () => (await import('./running.ts')).createPlaces,
+  load: async () => (await import('./running.ts')).createWitnesses,
 })

@@ -1,7 +1,7 @@
 /** The prefix of witness records, which only authorities write. The witness id follows. */
-export const PLACES_PREFIX = 'config/places/'
+export const WITNESSES_PREFIX = 'config/places/'
 /** The maximum number of witnesses. It equals the number that the replica considers. */
-export const PLACES_MAX = 16
+export const WITNESSES_MAX = 16
 /**
  * The maximum number of replicas that get a witness's sealed credentials, voters first. A witness
  * matters only while there are two.
@@ -12,9 +12,9 @@ export const LOGIN_HOLDERS_MAX = 16
  */
 export const LOGIN_BYTES_MAX = 2_048
 /** The interval between checks for a new replica that lacks credentials. They send no message. */
-export const TEND_MS = 1_000
+export const RECONCILE_INTERVAL_MS = 1_000
 /** The delay after a failed check. */
-export const TEND_AGAIN_MS = 10_000
+export const RECONCILE_RETRY_MS = 10_000
 /**
  * The timeout of one call in a race. SeaweedFS can keep the last writer of a name waiting over 10
  * s.

@@ -1,8 +1,8 @@
-import type { ShownPlace } from './commands.ts'
-import type { PlacesContext } from './context.ts'
+import type { WitnessView } from './commands.ts'
+import type { WitnessContext } from './context.ts'
 
 /** Lists the witnesses from this node's cache, so it also works without a quorum. */
-export function showPlaces({ keptPlaces, primary }: PlacesContext): ShownPlace[] {
+export function describeWitnesses({ keptPlaces, primary }: WitnessContext): WitnessView[] {
   return keptPlaces.all.map(({ id, record, servers }) => ({
     id,
     url: record.url,

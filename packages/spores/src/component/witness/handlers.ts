@@ -5,10 +5,10 @@ import { type AbortOptions, KeyValueDeniedError, type NodeId } from '@mycelium/i
 import { openPlace, type PlaceLogin } from '@mycelium/places'
 import type { PrimaryStatus } from '../../primary-status.ts'
 import { addressOf, asUsage } from './address.ts'
-import type { PLACE_COMMANDS, ShownPlace } from './commands.ts'
-import { LOGIN_BYTES_MAX, LOGIN_HOLDERS_MAX, PLACES_MAX, PLACES_PREFIX } from './constants.ts'
-import type { PlacesContext } from './context.ts'
-import { showPlaces } from './describe.ts'
+import type { PLACE_COMMANDS, WitnessView } from './commands.ts'
+import { LOGIN_BYTES_MAX, LOGIN_HOLDERS_MAX, WITNESSES_MAX, WITNESSES_PREFIX } from './constants.ts'
+import type { WitnessContext } from './context.ts'
+import { describeWitnesses } from './describe.ts'
 import type { KnownPlace } from './known-witness.ts'
 import type { Races } from './races.ts'
 import { idOf, openLogin, type PlaceRecord, putOf, sealLogin } from './store.ts'
@@ -16,8 +16,8 @@ import { idOf, openLogin, type PlaceRecord, putOf, sealLogin } from './store.ts'
 type AddInput = InputOf<(typeof PLACE_COMMANDS)['place.add']>
 
 /** Tests a witness from up to two replicas, then writes its record. */
-export async function addPlace(
-  context: PlacesContext & { readonly races: Races },
+export async function addWitness(
+  context: WitnessContext & { readonly races: Races },
   input: AddInput,
   options: AbortOptions,
 ): Promise<{ id: string; racers: NodeId[]; namesCount: number; keepersCount: number }> {
@@ -25,33 +25,33 @@ export async function addPlace(
   const login = await loginOf(input)
   if (!isAuthority(context)) throw new KeyValueDeniedError('only authorities add witnesses')
   const id = idOf(url)
-  if (context.keptPlaces.all.filter((one) => one.id !== id).length >= PLACES_MAX) {
-    throw new ConflictError(`there are ${PLACES_MAX} witnesses already: remove one`)
+  if (context.keptPlaces.all.filter((one) => one.id !== id).length >= WITNESSES_MAX) {
+    throw new ConflictError(`there are ${WITNESSES_MAX} witnesses already: remove one`)
   }
-  const keepers = keepersIn(context, await context.primary.members(options))
-  const logins = login && sealLogin(login, url, keepers.slice(0, LOGIN_HOLDERS_MAX))
+  const replicas = replicasIn(context, await context.primary.members(options))
+  const logins = login && sealLogin(login, url, replicas.slice(0, LOGIN_HOLDERS_MAX))
   const known = context.keptPlaces.all.find((one) => one.id === id)?.record
   const { why, node } = context.primary.status().pair?.limit ?? {}
   // A surviving machine must be able to update the credentials alone.
-  const racers = known && why === 'alone' && node ? [node] : keepers.slice(0, 2)
+  const racers = known && why === 'alone' && node ? [node] : replicas.slice(0, 2)
   const { namesCount, serves } = await context.races.run({ url, logins }, racers, options)
   const success = [
-    putOf(context, { url, serves: { ...servesOf(known, keepers), ...serves }, logins }),
+    putOf(context, { url, serves: { ...servesOf(known, replicas), ...serves }, logins }),
   ]
   await context.state.transact({ compare: [], success }, options)
-  return { id, racers, namesCount, keepersCount: keepers.length }
+  return { id, racers, namesCount, keepersCount: replicas.length }
 }
 
-export async function removePlace(
-  context: PlacesContext,
+export async function removeWitness(
+  context: WitnessContext,
   text: string,
   options: AbortOptions,
-): Promise<ShownPlace> {
+): Promise<WitnessView> {
   const id = text.includes('/') ? idOf(addressOf(text).url) : text
-  const place = showPlaces(context).find((one) => one.id === id)
+  const place = describeWitnesses(context).find((one) => one.id === id)
   if (place === undefined)
     throw new UsageError('there is no such witness: see mycelium witness list')
-  const success = [{ type: 'delete', range: { key: PLACES_PREFIX + id } } as const]
+  const success = [{ type: 'delete', range: { key: WITNESSES_PREFIX + id } } as const]
   await context.state.transact({ compare: [], success }, options)
   return place
 }
@@ -60,7 +60,10 @@ export async function removePlace(
  * Updates witness records for replicas that joined later: it seals the credentials for them, and
  * records whether this node serves the witness.
  */
-export async function completePlaces(context: PlacesContext, options: AbortOptions): Promise<void> {
+export async function completeWitnesses(
+  context: WitnessContext,
+  options: AbortOptions,
+): Promise<void> {
   if (!isAuthority(context)) return
   for (const known of context.keptPlaces.all) {
     const news = { ...newLogins(context, known), ...(await newServes(context, known, options)) }
@@ -72,13 +75,13 @@ export async function completePlaces(context: PlacesContext, options: AbortOptio
 }
 
 function newLogins(
-  context: PlacesContext,
+  context: WitnessContext,
   { record: { url, logins = {} } }: KnownPlace,
 ): Pick<PlaceRecord, 'logins'> {
-  const keepers = keepersIn(context, context.primary.status().view)
-  const kept = Object.entries(logins).filter(([node]) => keepers.includes(node as NodeId))
+  const replicas = replicasIn(context, context.primary.status().view)
+  const kept = Object.entries(logins).filter(([node]) => replicas.includes(node as NodeId))
   const room = Math.max(0, LOGIN_HOLDERS_MAX - kept.length)
-  const lacking = keepers.filter((node) => !(node in logins)).slice(0, room)
+  const lacking = replicas.filter((node) => !(node in logins)).slice(0, room)
   if (lacking.length === 0) return {}
   const login = openLogin({ url, sealed: logins[context.membership.node] }, context.seed)
   if (login === undefined) return {}
@@ -86,7 +89,7 @@ function newLogins(
 }
 
 async function newServes(
-  context: PlacesContext,
+  context: WitnessContext,
   { id, record, place }: KnownPlace,
   options: AbortOptions,
 ): Promise<Partial<Pick<PlaceRecord, 'serves'>>> {
@@ -95,20 +98,20 @@ async function newServes(
   // Check only once the records were found there, since an unmounted NAS directory looks local.
   const isInUse = pair?.place === id && (pair.limit?.why ?? 'served') === 'served'
   if (node in record.serves || place === undefined || !isInUse) return {}
-  const kept = servesOf(record, keepersIn(context, view))
+  const kept = servesOf(record, replicasIn(context, view))
   return { serves: { ...kept, [node]: await place.isServedHere(options) } }
 }
 
 function servesOf(
   record: PlaceRecord | undefined,
-  keepers: readonly NodeId[],
+  replicas: readonly NodeId[],
 ): PlaceRecord['serves'] {
   const all = Object.entries(record?.serves ?? {})
-  return Object.fromEntries(all.filter(([node]) => keepers.includes(node as NodeId)))
+  return Object.fromEntries(all.filter(([node]) => replicas.includes(node as NodeId)))
 }
 
 /** Returns the replicas that are not revoked: reachable ones first, and voters before learners. */
-function keepersIn({ membership }: PlacesContext, view: PrimaryStatus['view']): NodeId[] {
+function replicasIn({ membership }: WitnessContext, view: PrimaryStatus['view']): NodeId[] {
   const nodes = (view?.members ?? [])
     .map(({ node, role, isActive }) => {
       return { node, rank: (isActive === false ? 2 : 0) + (role === 'learner' ? 1 : 0) }
@@ -118,7 +121,7 @@ function keepersIn({ membership }: PlacesContext, view: PrimaryStatus['view']): 
   return [...new Set(nodes)].filter((node) => !membership.state?.isNodeRevoked(publicKeyOf(node)))
 }
 
-function isAuthority({ membership }: PlacesContext): boolean {
+function isAuthority({ membership }: WitnessContext): boolean {
   return membership.status().network?.isAuthority === true
 }
 

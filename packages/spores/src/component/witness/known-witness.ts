@@ -2,7 +2,7 @@ import type { NodeContext } from '@mycelium/component'
 import type { NetworkId } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { type OpenedPlace, openPlace } from '@mycelium/places'
-import { openLogin, type PlaceRecord, readPlace, serversOf, type StoredPlace } from './store.ts'
+import { openLogin, type PlaceRecord, readWitness, serversOf, type StoredPlace } from './store.ts'
 
 /** A witness with its decoded record. */
 export interface KnownPlace extends StoredPlace {
@@ -22,7 +22,7 @@ export function knownWitness(
   stored: StoredPlace,
   before: KnownPlace | undefined,
 ): KnownPlace {
-  const record = readPlace(deps.network, stored)
+  const record = readWitness(deps.network, stored)
   const { url, logins } = record
   const known = { ...stored, record, servers: serversOf(record) }
   const { node } = deps.membership

@@ -18,7 +18,7 @@ const call = z.discriminatedUnion('type', [
   z.object({ type: z.enum(['read', 'remove']), path }),
   z.object({ type: z.enum(['serves', 'close']) }),
 ])
-const question = z.object({ race: z.string(), call })
+const request = z.object({ race: z.string(), call })
 const answer = z.object({
   isSo: z.boolean().optional(),
   data: z.string().optional(),
@@ -27,7 +27,7 @@ const answer = z.object({
   hasSubfolders: z.boolean().optional(),
 })
 type Call = z.output<typeof call>
-type Question = z.output<typeof question>
+type RaceRequest = z.output<typeof request>
 type Answer = z.output<typeof answer>
 
 const OPENED: Answer = { hasSubfolders: true }
@@ -35,7 +35,7 @@ const FOR_UNITS =
   'mount it for writing; under systemd also: systemctl edit mycelium, add [Service] and ' +
   'ReadWritePaths=DIRECTORY, and restart it'
 
-const encode = (value: Question | Answer): Uint8Array => Buffer.from(JSON.stringify(value))
+const encode = (value: RaceRequest | Answer): Uint8Array => Buffer.from(JSON.stringify(value))
 const decode = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString())
 const base64Of = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
 
@@ -85,7 +85,7 @@ export class Races implements AsyncDisposable {
       return encode({ error: 'only authorities add witnesses' })
     }
     try {
-      return encode(await this.#carryOut(question.parse(decode(bytes))))
+      return encode(await this.#execute(request.parse(decode(bytes))))
     } catch (error) {
       const { message, cause } = error as Error
       const fix = codeOf(cause) === 'EROFS' ? `. To do: ${FOR_UNITS}` : ''
@@ -97,7 +97,7 @@ export class Races implements AsyncDisposable {
     for (const race of this.#open.keys()) await this.#close(race)
   }
 
-  async #ask(node: NodeId, what: Question): Promise<Answer> {
+  async #ask(node: NodeId, what: RaceRequest): Promise<Answer> {
     const isSelf = node === this.#transport.self
     const asked = isSelf
       ? this.answer(node, encode(what))
@@ -113,7 +113,7 @@ export class Races implements AsyncDisposable {
     throw new NotReadyError(`on ${isSelf ? 'this node' : node}: ${got.error}`)
   }
 
-  async #carryOut({ race, call: what }: Question): Promise<Answer> {
+  async #execute({ race, call: what }: RaceRequest): Promise<Answer> {
     if (what.type === 'open') return this.#begin(race, what)
     const place = this.#open.get(race)?.place
     if (place === undefined)

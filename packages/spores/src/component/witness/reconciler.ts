@@ -2,19 +2,24 @@ import { ReconcileLoop } from '@mycelium/component'
 import type { ReadOptions } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
 import { Mirror } from '../../mirror.ts'
-import { PLACES_MAX, PLACES_PREFIX, TEND_AGAIN_MS, TEND_MS } from './constants.ts'
-import type { PlacesContext } from './context.ts'
+import {
+  WITNESSES_MAX,
+  WITNESSES_PREFIX,
+  RECONCILE_RETRY_MS,
+  RECONCILE_INTERVAL_MS,
+} from './constants.ts'
+import type { WitnessContext } from './context.ts'
 
 /** Keeps this node's witness cache in sync with the shared state, and completes witness records. */
 export class WitnessReconciler implements AsyncDisposable {
-  readonly #context: PlacesContext
+  readonly #context: WitnessContext
   readonly #serial = new Serial()
   readonly #stopped = new AbortController()
   #mirror: Mirror | undefined
   #isStale = true
   #isIdle = false
 
-  constructor(context: PlacesContext) {
+  constructor(context: WitnessContext) {
     this.#context = context
   }
 
@@ -22,19 +27,19 @@ export class WitnessReconciler implements AsyncDisposable {
     const loop = new ReconcileLoop(this.#context, {
       name: 'witnesses',
       signal: this.#stopped.signal,
-      intervalMs: () => (this.#isIdle ? Infinity : TEND_MS),
-      retryMs: TEND_AGAIN_MS,
-      firstDelayMs: TEND_MS, // without a quorum the mirror reports nothing
+      intervalMs: () => (this.#isIdle ? Infinity : RECONCILE_INTERVAL_MS),
+      retryMs: RECONCILE_RETRY_MS,
+      firstDelayMs: RECONCILE_INTERVAL_MS, // without a quorum the mirror reports nothing
       failureLevel: 'debug',
     })
     const changed = (): void => {
       this.#isStale = true
       loop.wake()
     }
-    this.#mirror = new Mirror(this.#context, { prefix: PLACES_PREFIX, changed })
+    this.#mirror = new Mirror(this.#context, { prefix: WITNESSES_PREFIX, changed })
     // the last witness may have been removed while this node was off
     void this.#mirror.whole.then(changed)
-    void loop.run(() => this.#serial.run(() => this.#look()))
+    void loop.run(() => this.#serial.run(() => this.#reconcile()))
   }
 
   /** Resolves when the cache includes all earlier writes. */
@@ -48,7 +53,7 @@ export class WitnessReconciler implements AsyncDisposable {
     await this.#serial.run(() => {})
   }
 
-  async #look(): Promise<void> {
+  async #reconcile(): Promise<void> {
     const { keptPlaces, primary } = this.#context
     const options = { signal: this.#stopped.signal }
     try {
@@ -63,7 +68,7 @@ export class WitnessReconciler implements AsyncDisposable {
       }
       this.#isIdle = keptPlaces.all.length === 0 && !keptPlaces.hasRemoved
       if (this.#isIdle) return
-      await (await import('./handlers.ts')).completePlaces(this.#context, options)
+      await (await import('./handlers.ts')).completeWitnesses(this.#context, options)
     } catch (error) {
       this.#isStale = true
       throw error
@@ -72,11 +77,11 @@ export class WitnessReconciler implements AsyncDisposable {
 
   async #read(options: ReadOptions): Promise<void> {
     const { state, keptPlaces, primary } = this.#context
-    const { items } = await state.range({ prefix: PLACES_PREFIX }, options)
+    const { items } = await state.range({ prefix: WITNESSES_PREFIX }, options)
     const first = items.toSorted((one, other) => Number(one.createRevision - other.createRevision))
     await keptPlaces.keep(
-      first.slice(0, PLACES_MAX).map(({ key, value }) => ({
-        id: key.slice(PLACES_PREFIX.length),
+      first.slice(0, WITNESSES_MAX).map(({ key, value }) => ({
+        id: key.slice(WITNESSES_PREFIX.length),
         value: Buffer.from(value).toString('base64'),
       })),
       primary.status().votingPlaces ?? [],

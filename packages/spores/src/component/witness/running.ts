@@ -1,8 +1,8 @@
 import { ConflictError, type RunningComponent } from '@mycelium/component'
 import type * as Changes from './handlers.ts'
 import type { PLACE_COMMANDS } from './commands.ts'
-import type { PlacesContext } from './context.ts'
-import { showPlaces } from './describe.ts'
+import type { WitnessContext } from './context.ts'
+import { describeWitnesses } from './describe.ts'
 import { WitnessReconciler } from './reconciler.ts'
 import type { Races } from './races.ts'
 
@@ -14,7 +14,7 @@ const TRANSPORT = { messageBytesMax: 16_384, handlersMax: 128 }
 /**
  * Creates the witness component. A node without witnesses never loads the code that accesses them.
  */
-export function createPlaces(context: PlacesContext): RunningComponent<typeof PLACE_COMMANDS> {
+export function createWitnesses(context: WitnessContext): RunningComponent<typeof PLACE_COMMANDS> {
   const follower = new WitnessReconciler(context)
   const transport = context.transport('places', TRANSPORT)
   let loaded: Promise<Races> | undefined
@@ -35,18 +35,18 @@ export function createPlaces(context: PlacesContext): RunningComponent<typeof PL
     handlers: {
       'place.add': async (input, options) => {
         const deps = { ...context, races: await races() }
-        const { id, ...proof } = await change(({ addPlace }) => addPlace(deps, input, options))
-        const place = showPlaces(context).find((one) => one.id === id)
+        const { id, ...proof } = await change(({ addWitness }) => addWitness(deps, input, options))
+        const place = describeWitnesses(context).find((one) => one.id === id)
         if (place === undefined) throw new ConflictError('the witnesses were changed concurrently')
         return { place, ...proof }
       },
-      'place.list': () => ({ places: showPlaces(context) }),
+      'place.list': () => ({ places: describeWitnesses(context) }),
       'place.remove': async ({ place }, options) => ({
-        place: await change(({ removePlace }) => removePlace(context, place, options)),
+        place: await change(({ removeWitness }) => removeWitness(context, place, options)),
       }),
     },
     status: () => {
-      const places = showPlaces(context)
+      const places = describeWitnesses(context)
       return { fields: places.length > 0 ? { places } : {} }
     },
     [Symbol.asyncDispose]: async () => {

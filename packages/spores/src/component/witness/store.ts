@@ -8,7 +8,7 @@ import * as z from 'zod'
 import { putRecord } from '../../records.ts'
 import { jsonCodec, openRecord } from '../record-store.ts'
 import { openKeyCopy, shareKey } from '../shared-key.ts'
-import { PLACES_PREFIX } from './constants.ts'
+import { WITNESSES_PREFIX } from './constants.ts'
 
 /** The schema is loose, so that rewriting a record keeps the fields of later versions. */
 const placeRecord = z.looseObject({
@@ -44,8 +44,8 @@ export function serversOf({ serves }: PlaceRecord): NodeId[] {
  * Verifies and decodes a witness's record.
  * @throws if it is invalid or from another network
  */
-export function readPlace(network: NetworkId, { id, value }: StoredPlace): PlaceRecord {
-  const stored = { key: PLACES_PREFIX + id, value: Buffer.from(value, 'base64') }
+export function readWitness(network: NetworkId, { id, value }: StoredPlace): PlaceRecord {
+  const stored = { key: WITNESSES_PREFIX + id, value: Buffer.from(value, 'base64') }
   return openRecord(codec, { crypto: createCrypto(), network }, stored).value
 }
 
@@ -54,7 +54,7 @@ export function putOf(
   { signer, clock, network }: Pick<NodeContext, 'signer' | 'clock'> & { network: NetworkId },
   record: PlaceRecord,
 ): Mutation & { readonly type: 'put' } {
-  const key = PLACES_PREFIX + idOf(record.url)
+  const key = WITNESSES_PREFIX + idOf(record.url)
   return putRecord({ clock, signer }, { network, key }, codec.encode(record))
 }
 

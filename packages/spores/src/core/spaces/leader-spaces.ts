@@ -16,7 +16,7 @@ export interface LeaderSpacesPorts {
   /** Returns the key spaces, or undefined if they are not enabled. */
   spaces(): Spaces | undefined
   /** Returns the other nodes that are replicas or candidates. */
-  keepers(now: MonotonicMs): readonly NodeId[]
+  replicas(now: MonotonicMs): readonly NodeId[]
   /** Asks a node whether its version supports key spaces. No response counts as false. */
   probe(node: NodeId, settle: (isAble: boolean) => void): void
   propose(command: Command, settle: (kind: 'applied' | 'dropped' | 'unknown') => void): void
@@ -91,7 +91,7 @@ export class LeaderSpaces {
 
   #open(answer: (what: PrimaryAnswer) => void, now: MonotonicMs): void {
     if (this.#isOpening || this.#ports.spaces() !== undefined) return answer(DONE)
-    const unable = this.#ports.keepers(now).filter((node) => !this.#isAble(node, now))
+    const unable = this.#ports.replicas(now).filter((node) => !this.#isAble(node, now))
     if (unable.length > 0) {
       const who = unable.join(', ').slice(0, REASON_BYTES_MAX / 4)
       const reason = `update, start or remove these nodes, which are older or unreachable: ${who}`

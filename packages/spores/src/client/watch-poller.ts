@@ -12,20 +12,20 @@ import { MemberChoice } from '../core/member-choice.ts'
 import type { PrimaryAnswer } from '../core/model.ts'
 import { failureError } from './failures.ts'
 import type { GroupCaller } from './group-caller.ts'
-import type { PollPlaces } from './poll-places.ts'
+import type { PollSlots } from './poll-slots.ts'
 import type { Changes, WatchPorts } from './watch-feed.ts'
 
 /** An empty range. Reading it returns only the current revision. */
 export const NOTHING: KeyRange = { start: '', end: '' }
 /** The size of a range request without its bounds. */
-export const QUESTION_HEAD_BYTES = 64
+export const REQUEST_HEAD_BYTES = 64
 
 /** Sends the requests of one watch. It stays with one replica as long as that works. */
-export class WatchAsker implements WatchPorts {
+export class WatchPoller implements WatchPorts {
   readonly #caller: GroupCaller
   readonly #range: KeyRange
   readonly #rangeBytes: number
-  readonly #places: PollPlaces
+  readonly #slots: PollSlots
   readonly #choice: MemberChoice
   readonly #pause: GrowingPause
 
@@ -33,13 +33,13 @@ export class WatchAsker implements WatchPorts {
     deps: {
       readonly caller: GroupCaller
       readonly random: Pick<Random, 'below'>
-      readonly places: PollPlaces
+      readonly slots: PollSlots
     },
     range: KeyRange,
     rangeBytes: number,
   ) {
     this.#caller = deps.caller
-    this.#places = deps.places
+    this.#slots = deps.slots
     this.#range = range
     this.#rangeBytes = rangeBytes
     this.#choice = new MemberChoice(deps.random)
@@ -49,7 +49,7 @@ export class WatchAsker implements WatchPorts {
   async newest(signal: AbortSignal): Promise<Revision> {
     const answer = await this.#caller.ask({
       request: { type: 'range', range: NOTHING, limit: 1, isLinearizable: true },
-      bytes: QUESTION_HEAD_BYTES,
+      bytes: REQUEST_HEAD_BYTES,
       isChange: false,
       accept: ({ type }) => type === 'range',
       signal,
@@ -61,7 +61,7 @@ export class WatchAsker implements WatchPorts {
   async look(from: Revision, signal: AbortSignal): Promise<Changes> {
     const answer = await this.#caller.askAny({
       request: { type: 'poll', range: this.#range, from, waitMs: 0 },
-      bytes: QUESTION_HEAD_BYTES + this.#rangeBytes,
+      bytes: REQUEST_HEAD_BYTES + this.#rangeBytes,
       isChange: false,
       accept: ({ type }) => type === 'changes',
       signal,
@@ -70,14 +70,14 @@ export class WatchAsker implements WatchPorts {
   }
 
   async wait(from: Revision, signal: AbortSignal): Promise<Changes> {
-    if (!this.#places.take()) {
-      await this.#places.untilNextLook(signal)
+    if (!this.#slots.take()) {
+      await this.#slots.untilNextPoll(signal)
       return await this.look(from, signal)
     }
     try {
       return await this.#poll(from, signal)
     } finally {
-      this.#places.giveBack()
+      this.#slots.giveBack()
     }
   }
 

@@ -1,9 +1,9 @@
 import type { MonotonicMs } from '@mycelium/interface'
 import {
-  LOOK_EVERY_MS,
-  PLACE_PAUSE_MS_MAX,
-  PLACE_PAUSE_MS_MIN,
-  PLACE_SILENT_MS,
+  POLL_INTERVAL_MS,
+  WITNESS_PAUSE_MS_MAX,
+  WITNESS_PAUSE_MS_MIN,
+  WITNESS_SILENT_MS,
   PROBE_EVERY_MS,
 } from '../constants.ts'
 import type { Trouble } from './pair-standing.ts'
@@ -14,7 +14,7 @@ export type Visit = { readonly at: MonotonicMs } & (
 )
 
 /** Schedules the accesses to a witness voter's records, and tracks the witness's health. */
-export class PlaceVisits {
+export class WitnessPoller {
   /** The latest access. Only its result counts, because a creation does not wait for a read. */
   #current: Visit | undefined
   #trouble: Trouble | undefined = { why: 'forming' }
@@ -40,7 +40,7 @@ export class PlaceVisits {
   }
 
   trouble(now: MonotonicMs): Trouble | undefined {
-    const isSilent = this.#current !== undefined && now - this.#current.at >= PLACE_SILENT_MS
+    const isSilent = this.#current !== undefined && now - this.#current.at >= WITNESS_SILENT_MS
     return this.#trouble ?? (isSilent ? { why: 'place-away' } : undefined)
   }
 
@@ -66,7 +66,7 @@ export class PlaceVisits {
     const isNew = wanted !== undefined && wanted !== this.#triedNumber
     const isEager = wanted !== undefined || isWaiting || this.#trouble !== undefined
     if (isNew || !isEager) this.#pauseMs = 0
-    const dueAt = this.#endedAt + (isEager ? this.#pauseMs : LOOK_EVERY_MS)
+    const dueAt = this.#endedAt + (isEager ? this.#pauseMs : POLL_INTERVAL_MS)
     const isDue = this.#current === undefined && (now >= dueAt || this.#asked !== undefined)
     if (!isNew && !isDue) return undefined
     const isProbe =
@@ -90,6 +90,9 @@ export class PlaceVisits {
     // After a recovery, repeat at once: only an access to a working witness measures its latency.
     this.#endedAt = this.hasFailed && trouble === undefined ? -Infinity : now
     this.#trouble = trouble
-    this.#pauseMs = Math.min(Math.max(2 * this.#pauseMs, PLACE_PAUSE_MS_MIN), PLACE_PAUSE_MS_MAX)
+    this.#pauseMs = Math.min(
+      Math.max(2 * this.#pauseMs, WITNESS_PAUSE_MS_MIN),
+      WITNESS_PAUSE_MS_MAX,
+    )
   }
 }

@@ -11,18 +11,18 @@ import { decodeFrame, encodeFrame } from './frames.ts'
 import type { Judge } from './judge.ts'
 import { SimLeaseTransport } from './lease-transport.ts'
 import type { SimOptions } from './options.ts'
-import { SimKeeper } from './sim-keeper.ts'
+import { SimReplica } from './sim-replica.ts'
 import { SimLog, writeLog } from './sim-log.ts'
 import { MemoryStorage } from '@mycelium/raft'
 import type { Coverage } from '@mycelium/simulator'
 
 /** More often than in earnest, so that runs may be short. */
-const LOOK_EVERY_MS = 900
+const POLL_INTERVAL_MS = 900
 const LOOK_TIMEOUT_MS = 200
 const ATTACH_TIMEOUT_MS = 1_000
 const DISK_ID_BYTES = 2
 
-export interface KeeperHostDeps {
+export interface ReplicaHostDeps {
   readonly host: Host
   readonly disk: SimulatedDisk
   /** All that may keep the state. */
@@ -50,14 +50,14 @@ export function groupOf(file: string): string {
 }
 
 /** One life of its process. */
-export class KeeperHost {
-  keeper: SimKeeper | undefined
-  readonly #deps: KeeperHostDeps
+export class ReplicaHost {
+  replica: SimReplica | undefined
+  readonly #deps: ReplicaHostDeps
   readonly #caller: SimCaller
   readonly #leases: SimLeaseTransport
   readonly #startedAt: number
 
-  constructor(deps: KeeperHostDeps) {
+  constructor(deps: ReplicaHostDeps) {
     this.#deps = deps
     const { host, disk } = deps
     this.#startedAt = host.clock.now()
@@ -76,19 +76,19 @@ export class KeeperHost {
     const { syncMsMax } = options
     const log = new SimLog({ disk, file, clock, random, coverage, syncMsMax })
     const leases = this.#leases
-    this.keeper = new SimKeeper({ host, group, raftId, log, leases, judge, coverage, options })
+    this.replica = new SimReplica({ host, group, raftId, log, leases, judge, coverage, options })
   }
 
   /** What is not synchronised when a keeper ends stays in its file. */
   #close(): void {
-    this.keeper?.stop()
-    this.keeper = undefined
+    this.replica?.stop()
+    this.replica = undefined
   }
 
   #nodes(): readonly NodeId[] {
     const { host, peers } = this.#deps
-    const leader = this.keeper?.leader
-    const own = this.keeper === undefined ? [] : [host.name as NodeId]
+    const leader = this.replica?.leader
+    const own = this.replica === undefined ? [] : [host.name as NodeId]
     const others = peers.filter((name) => name !== host.name) as NodeId[]
     if (leader === undefined) return [...own, ...others]
     return [leader, ...[...own, ...others].filter((node) => node !== leader)]
@@ -96,7 +96,7 @@ export class KeeperHost {
 
   #lookLater(): void {
     const { clock } = this.#deps.host
-    clock.schedule(clock.now() + LOOK_EVERY_MS, () => {
+    clock.schedule(clock.now() + POLL_INTERVAL_MS, () => {
       this.#look()
       this.#lookLater()
     })
@@ -110,13 +110,13 @@ export class KeeperHost {
     this.#caller.askOne(peer, { type: 'members' }, LOOK_TIMEOUT_MS, (answers) => {
       const [answer] = answers ?? []
       if (answer?.type === 'members') this.#heardOf(answer.view.group)
-      if (this.keeper !== undefined) this.#attach(this.keeper)
+      if (this.replica !== undefined) this.#attach(this.replica)
     })
   }
 
   #heardOf(group: string): void {
     const { disk, host, coverage } = this.#deps
-    const own = this.keeper?.group
+    const own = this.replica?.group
     if (own !== undefined && !supersedes(group, own)) return
     if (own !== undefined) coverage.hit('left a group that was restored elsewhere')
     this.#close()
@@ -128,10 +128,10 @@ export class KeeperHost {
     this.#open(file)
   }
 
-  #attach(keeper: SimKeeper): void {
+  #attach(replica: SimReplica): void {
     const { clock } = this.#deps.host
     const uptimeMs = Math.floor(clock.now() - this.#startedAt)
-    const candidate = { raftId: keeper.raftId, maySteer: true, uptimeMs }
+    const candidate = { raftId: replica.raftId, maySteer: true, uptimeMs }
     this.#caller.ask({ type: 'attach', candidate }, clock.now() + ATTACH_TIMEOUT_MS, () => {})
   }
 
@@ -139,7 +139,7 @@ export class KeeperHost {
     const frame = decodeFrame(bytes)
     switch (frame.type) {
       case 'raft':
-        if (frame.group === this.keeper?.group) this.keeper.receive(from, frame.messages)
+        if (frame.group === this.replica?.group) this.replica.receive(from, frame.messages)
         return
       case 'ask':
         return this.#serve(from, frame)
@@ -155,13 +155,15 @@ export class KeeperHost {
     { id, requests }: Extract<ReturnType<typeof decodeFrame>, { type: 'ask' }>,
   ): void {
     const { host, asked } = this.#deps
-    const { keeper } = this
+    const { replica } = this
     if (asked.has(`${from} ${id}`)) return
     asked.add(`${from} ${id}`)
-    const tell = (group: string, answers: Parameters<Parameters<SimKeeper['serve']>[2]>[0]): void =>
-      host.send(from, encodeFrame({ type: 'answer', id, group, answers }))
-    if (keeper !== undefined) {
-      return keeper.serve(from, requests, (answers) => tell(keeper.group, answers))
+    const tell = (
+      group: string,
+      answers: Parameters<Parameters<SimReplica['serve']>[2]>[0],
+    ): void => host.send(from, encodeFrame({ type: 'answer', id, group, answers }))
+    if (replica !== undefined) {
+      return replica.serve(from, requests, (answers) => tell(replica.group, answers))
     }
     const notLeader = { type: 'failed', why: { code: 'not-leader' } } as const
     tell(
@@ -172,7 +174,7 @@ export class KeeperHost {
 
   /** The connection to a node ended. */
   peerDown(peer: string): void {
-    this.keeper?.peerDown(peer)
+    this.replica?.peerDown(peer)
     this.#leases.down(peer)
     this.#caller.down(peer as NodeId)
   }

@@ -10,7 +10,7 @@ type Files = Map<string, Uint8Array>
 
 const LATE_MS_MAX = 5_000
 
-export class SimPlace {
+export class SimWitness {
   readonly id: string
   readonly files: Files = new Map()
   /** Machines that see a folder of their own disk in its stead. */

@@ -2,7 +2,7 @@ import type { Clock } from '@mycelium/interface'
 import { POLL_EVERY_MS } from '../constants.ts'
 
 /** Limits how many watches of one client long-poll at once. The others poll together on a timer. */
-export class PollPlaces {
+export class PollSlots {
   readonly #clock: Clock
   #left: number
   readonly #waiting = new Set<() => void>()
@@ -31,7 +31,7 @@ export class PollPlaces {
    * Resolves at the next poll time. All waiters wake in one turn, so that their requests are
    * batched. Rejects with `signal.reason`.
    */
-  async untilNextLook(signal: AbortSignal): Promise<void> {
+  async untilNextPoll(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted()
     const { promise, resolve, reject } = Promise.withResolvers<void>()
     const abort = (): void => reject(signal.reason)

@@ -37,7 +37,7 @@ const ROUNDS_MAX = 1_000
 const PLAN_EVERY_MS = 250
 const SNAPSHOT_MS_MAX = 100
 
-export interface SimKeeperDeps {
+export interface SimReplicaDeps {
   readonly host: Host
   readonly group: string
   readonly raftId: RaftId
@@ -51,11 +51,11 @@ export interface SimKeeperDeps {
 type Driver = RaftDriver<CommandResult>
 
 /** One life of a member; `stop` ends it while its process goes on. */
-export class SimKeeper implements DriverPorts<CommandResult> {
+export class SimReplica implements DriverPorts<CommandResult> {
   readonly group: string
   readonly raftId: RaftId
   readonly state: PrimaryState
-  readonly #deps: SimKeeperDeps
+  readonly #deps: SimReplicaDeps
   readonly #members: LeaderMembership
   readonly #server: PrimaryServer
   readonly #switch: LeaseSwitch
@@ -70,7 +70,7 @@ export class SimKeeper implements DriverPorts<CommandResult> {
   #planAt = 0
   #isStopped = false
 
-  constructor(deps: SimKeeperDeps) {
+  constructor(deps: SimReplicaDeps) {
     const { host, group, raftId, log, judge, options } = deps
     const { clock, random } = host
     this.#deps = deps
@@ -78,7 +78,7 @@ export class SimKeeper implements DriverPorts<CommandResult> {
     this.raftId = raftId
     const revised = (batch: Parameters<Judge['revised']>[1]): void => judge.revised(group, batch)
     this.state = new PrimaryState({ ...options.state, revised })
-    this.#members = this.#membersDesk()
+    this.#members = this.#leaderMembership()
     this.#server = this.#primaryServer()
     this.#switch = this.#leaseSwitch()
     const { storage } = log
@@ -105,7 +105,7 @@ export class SimKeeper implements DriverPorts<CommandResult> {
     this.#turnSoon()
   }
 
-  #membersDesk(): LeaderMembership {
+  #leaderMembership(): LeaderMembership {
     const { state } = this
     const { group, options, coverage } = this.#deps
     const { votersMax, replaceAfterMs } = options
