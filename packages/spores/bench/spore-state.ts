@@ -1,7 +1,7 @@
 /**
- * What one small put costs the processor on its way: as bytes in a message of a hundred and alone,
- * beside JSON with base64; applied to a state of 10,000 keys, beside a bare map of decoded puts;
- * and a snapshot of 100,000 items, beside `v8.serialize`. Alternating.
+ * Measures the CPU time of one small put, alternating with a baseline: encoding alone and in a
+ * batch of 100, against JSON with Base64; applying to a state of 10,000 keys, against a bare map;
+ * and a snapshot of 100,000 items, against `v8.serialize`.
  */
 import { deserialize, serialize } from 'node:v8'
 import type { NodeId } from '@mycelium/interface'

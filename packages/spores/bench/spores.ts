@@ -1,9 +1,8 @@
 /**
- * A registry in a network of 100 nodes, of which 3 and then 5 keep the state, all in this process:
- * transports in memory, real signatures, logs on the disk of the folder for temporary files
- * (`TMPDIR`). How long until 1,000 services are registered and known everywhere, beside their
- * signatures alone; how long one change takes to all nodes, beside a bare message to each that
- * verifies the same record; what all of it takes of memory, beside the process before.
+ * Measures a registry in a network of 100 nodes, of which 3 and then 5 are replicas. All run in
+ * this process, with in-memory transports, real signatures and logs in `TMPDIR`. It reports the
+ * time until 1,000 services are known everywhere, against their signatures alone; the time for one
+ * change to reach all nodes, against a bare verified message to each; and the memory used.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

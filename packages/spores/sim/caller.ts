@@ -1,6 +1,6 @@
 /**
- * A client without promises: the cores of the real one (`leader-search.ts`, `client-session.ts`),
- * and around them, in callbacks, what `src/client` does with promises.
+ * A client without promises. It uses the real client's cores (`leader-search.ts`,
+ * `client-session.ts`), and does with callbacks what `src/client` does with promises.
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Host } from '@mycelium/simulator'

@@ -1,4 +1,4 @@
-/** One call of a simulated client, from when it is made until it is settled. */
+/** One call of a simulated client, from its start until it is settled. */
 import type { MonotonicMs } from '@mycelium/interface'
 import {
   type ClientSession,
@@ -112,7 +112,7 @@ export interface Asking extends CopyInfo {
   readonly answer: PrimaryAnswer
 }
 
-/** What is asked without a session: once more does no harm. */
+/** A call that needs no session, because repeating it is harmless. */
 export class IdempotentCall implements Call {
   readonly deadline: MonotonicMs
   readonly #request: PrimaryRequest

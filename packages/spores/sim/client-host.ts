@@ -1,4 +1,4 @@
-/** A machine that uses the Primary Spore: one caller, one link for leases, and several users. */
+/** A machine that uses the shared state, with one caller, one lease link and several users. */
 import type { NodeId } from '@mycelium/interface'
 import type { Coverage, Host } from '@mycelium/simulator'
 import { LeaderLink } from '../src/client/leader-link.ts'
@@ -28,7 +28,7 @@ export interface ClientHostDeps {
   readonly isTtlOver: () => boolean
 }
 
-/** One life of its process. */
+/** One run of the machine's process. */
 export class ClientHost {
   readonly watcher: Watcher
   readonly #caller: SimCaller

@@ -1,4 +1,4 @@
-/** The machines of one seed, what is done to them, and how a group begins. */
+/** The machines of one seed, the operations on them, and the bootstrap of a group. */
 import assert from 'node:assert/strict'
 import { type Entry, type Membership, MemoryStorage, type Snapshot } from '@mycelium/raft'
 import { createDisk } from '@mycelium/simulator'

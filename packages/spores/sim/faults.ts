@@ -1,4 +1,4 @@
-/** What goes wrong, and what operators do, in one seed: a swarm of both. */
+/** The faults and operator actions of one seed, chosen by swarm testing. */
 import type { NodeId } from '@mycelium/interface'
 import type { World } from '@mycelium/simulator'
 import type { ClientMachine, Cluster, ReplicaMachine } from './cluster.ts'
@@ -15,7 +15,7 @@ const LEASELESS_MS = 100
 const LATE_MS_MIN = 100
 const LATE_MS_MAX = 500
 
-/** Lets things go wrong until {@link Faults.stop}. */
+/** Injects faults until {@link Faults.stop}. */
 export class Faults {
   readonly #cluster: Cluster
   readonly #world: World

@@ -1,4 +1,4 @@
-/** What travels between the machines of the simulation: each message with what it is about. */
+/** The messages between simulated machines, each tagged with its purpose. */
 import { decodeMessage, encodeMessage, type Message } from '@mycelium/raft'
 import { ByteReader, ByteWriter } from '@mycelium/raft/core'
 import type { PrimaryAnswer, PrimaryRequest } from '../src/core/model.ts'

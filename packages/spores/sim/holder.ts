@@ -1,4 +1,4 @@
-/** Wants a fencing lease, acts with it, and lets it go in all ways. */
+/** A client that acquires a fencing lease, acts under it, and gives it up in every possible way. */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import {
   LEASE_TOKEN_BYTES,

@@ -1,7 +1,7 @@
 /**
- * Sees all members of all groups at once; they do not see it. Of Raft it asks that a term has one
- * leader and that what somebody applied stays what it is; of the state that equal logs make equal
- * states, and that no operation of a client is executed twice.
+ * The invariant checker, which sees all members of all groups. It checks that a term has one
+ * leader, that applied entries never change, that equal logs give equal states, and that no client
+ * operation is executed twice.
  */
 import assert from 'node:assert/strict'
 import type { Clock, KeyValue } from '@mycelium/interface'

@@ -1,5 +1,5 @@
 /**
- * Bugs that such systems have had, or that we had; each is put back alone, and the simulation must
+ * Bugs that this or similar systems have had. Each is reintroduced alone, and the simulation must
  * find it.
  */
 export interface KnownBug {

@@ -1,4 +1,4 @@
-/** Writes and reads registers, a few at once, and notes what it asked and was told. */
+/** Writes and reads registers, several at once, and records its requests and their results. */
 import type { KeyRange, Mutation, Revision, Transaction } from '@mycelium/interface'
 import type { Coverage, Host } from '@mycelium/simulator'
 import type { PrimaryRequest } from '../src/core/model.ts'

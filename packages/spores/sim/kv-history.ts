@@ -1,6 +1,6 @@
 /**
- * What clients asked of the keys and were told. Held to the log, revision by revision; and, without
- * looking at the log, to what a single copy would have answered.
+ * The history of the clients' key operations. It is checked against the log, revision by revision,
+ * and separately for linearizability.
  */
 import assert from 'node:assert/strict'
 import type { KeyRange, KeyValue, Revision } from '@mycelium/interface'

@@ -1,4 +1,4 @@
-/** Fencing leases in true time: who acts, under which epoch, and what the log says of it. */
+/** Checks fencing leases in true time: who acts, under which epoch, and what the log says. */
 import assert from 'node:assert/strict'
 import type { Clock, LeaseView, MonotonicMs } from '@mycelium/interface'
 import { decodeLeaseEntry, type LeaseEntry } from '@mycelium/lease/core'

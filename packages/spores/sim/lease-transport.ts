@@ -1,4 +1,4 @@
-/** The transport of lease messages as its contract says: in order, none twice, any may be lost. */
+/** A lease transport with the contract's guarantees: ordered, without duplicates, and lossy. */
 import type { MessageTransportEvents, NodeId } from '@mycelium/interface'
 import type { Host } from '@mycelium/simulator'
 import type { LeaseTransport } from '../src/client/ports.ts'
@@ -6,7 +6,7 @@ import { encodeFrame } from './frames.ts'
 
 type Listener = (event: { readonly detail: never }) => void
 
-/** Of one life of a process. */
+/** The transport for one run of a process. */
 export class SimLeaseTransport implements LeaseTransport {
   readonly messageBytesMax: number = 2 ** 16
   readonly #host: Host

@@ -1,4 +1,4 @@
-/** What differs from seed to seed: size of the world, its speeds and limits, and its troubles. */
+/** The parameters that vary by seed: the cluster's size, speeds, limits and faults. */
 import type { Coverage } from '@mycelium/simulator'
 import { chooseSwarm } from '@mycelium/simulator'
 import type { Random } from '@mycelium/interface'

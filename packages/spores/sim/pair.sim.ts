@@ -1,12 +1,14 @@
 /**
- * Two machines and a place, with the real keeper: power cuts, restarts, freezes and cuts; disks
- * that take their time, and snapshots; a place that is slow, away, full, late, restored or not
- * mounted. In some seeds a third machine changes places with the two.
+ * Simulates two machines with a witness, using the real replica. The faults are power cuts,
+ * restarts, freezes, partitions, slow disks and disk rollbacks, and a witness that is slow,
+ * unreachable, full, late, rolled back or unmounted. In some seeds a third machine replaces one of
+ * the two.
  *
- * At every moment: one leader a term; what was applied stays; no read is old; only the life that
- * made the newest record speaks for a third voter; what that has acknowledged is on the holder's
- * disk, and on both when it is free. Once the faults are over both say that either may die. Then
- * one does: the other writes within 3 s, and keeps its lease.
+ * The invariants: a term has one leader; applied entries never change; no read is stale; only the
+ * run that created the newest record acts for a witness voter; and what that voter acknowledged is
+ * on the holder's disk, and on both disks while the vote is free. After the faults, both machines
+ * must report that either may fail. Then one does, and the other must write within 3 s and keep its
+ * lease.
  */
 import assert from 'node:assert/strict'
 import type { Random } from '@mycelium/interface'

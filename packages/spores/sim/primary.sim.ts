@@ -1,12 +1,12 @@
 /**
- * The Primary Spore under faults: 3 to 5 machines keep it, 2 to 4 use it. Clocks are a bit wrong,
- * processes stop and crash, disks are lost, the network loses, cuts and delays; in some seeds a
- * majority is lost for good and the state is restored.
+ * Simulates the shared state under faults, with 3 to 5 replicas and 2 to 4 clients. Clocks drift,
+ * processes pause and crash, disks are lost, and the network drops, partitions and delays. In some
+ * seeds the quorum is lost permanently and the state is restored.
  *
- * At every moment: at most one holder of a fencing lease acts, under epochs that only grow; what is
- * applied stays; equal logs make equal states; no operation is executed twice; watches see every
- * change once; no time to live ends early. Once the faults are over there is one leader, and
- * everybody gets what they ask for.
+ * The invariants: at most one holder of a fencing lease acts, under increasing epochs; applied
+ * entries never change; equal logs give equal states; no operation is executed twice; watches see
+ * every change once; and no TTL expires early. After the faults there must be one leader, and every
+ * request must succeed.
  */
 import assert from 'node:assert/strict'
 import { createWorld, type SimulationResult, type World } from '@mycelium/simulator'

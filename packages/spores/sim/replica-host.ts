@@ -1,7 +1,7 @@
 /**
- * A machine that may keep the state: what `src/primary.ts` does with promises, in callbacks. It
- * goes on with the newest group on its disk, leaves one that was replaced by a restore, and offers
- * itself to the leader.
+ * A machine that can be a replica. It does with callbacks what `src/primary.ts` does with promises:
+ * it opens the newest group on its disk, leaves one that a restore replaced, and offers itself to
+ * the leader.
  */
 import type { NodeId } from '@mycelium/interface'
 import type { Host, SimulatedDisk } from '@mycelium/simulator'

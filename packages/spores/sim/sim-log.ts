@@ -1,7 +1,6 @@
 /**
- * The log of a member in one file of a simulated disk. Places and recovery of the real one are the
- * business of `@mycelium/raft` and its simulation; here it is enough that what was not synchronised
- * may be lost or torn.
+ * A member's log in one file of a simulated disk. The real log's layout and recovery are tested in
+ * `@mycelium/raft`; here it is enough that unsynced data may be lost or torn.
  */
 import { crc32 } from 'node:zlib'
 import type { Clock, Random } from '@mycelium/interface'

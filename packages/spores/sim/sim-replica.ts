@@ -1,6 +1,6 @@
 /**
- * A member of one group, plugged together as `src/replica.ts` does it, from the same parts: only
- * turns, disk and network are those of the simulation.
+ * A replica wired from the same parts as `src/replica.ts`. Only scheduling, disk and network are
+ * simulated.
  */
 import type { NodeId } from '@mycelium/interface'
 import {
@@ -50,7 +50,7 @@ export interface SimReplicaDeps {
 
 type Driver = RaftDriver<CommandResult>
 
-/** One life of a member; `stop` ends it while its process goes on. */
+/** One run of a replica. `stop` ends it while its process continues. */
 export class SimReplica implements DriverPorts<CommandResult> {
   readonly group: string
   readonly raftId: RaftId

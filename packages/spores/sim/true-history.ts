@@ -1,4 +1,6 @@
-/** What the log of a group says about keys, by revision: what clients are told is held to it. */
+/**
+ * The keys at each revision according to a group's log, against which clients' results are checked.
+ */
 import assert from 'node:assert/strict'
 import type { KeyRange, KeyValue, Revision } from '@mycelium/interface'
 import { isInRange } from '../src/core/key-order.ts'

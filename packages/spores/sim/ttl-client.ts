@@ -1,4 +1,4 @@
-/** Takes time-to-live leases, hangs a key on each, keeps it alive for a while, and lets it end. */
+/** Takes TTL leases, attaches a key to each, renews them for a while, and lets them expire. */
 import { KV_TTL_MS_MIN, type MonotonicMs } from '@mycelium/interface'
 import type { Coverage, Host } from '@mycelium/simulator'
 import type { LeaseId } from '../src/core/model.ts'

@@ -1,4 +1,4 @@
-/** Time-to-live leases never end early, whoever leads and whatever clocks say. */
+/** Checks that TTL leases never expire early, whoever leads and whatever the clocks say. */
 import assert from 'node:assert/strict'
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 import type { Coverage } from '@mycelium/simulator'

@@ -1,4 +1,4 @@
-/** Follows the registers through whatever members answer, and holds what it knows to the log. */
+/** Watches the registers through any replica that responds, and checks its view against the log. */
 import assert from 'node:assert/strict'
 import type { NodeId, Revision } from '@mycelium/interface'
 import type { Coverage, Host } from '@mycelium/simulator'

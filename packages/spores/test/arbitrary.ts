@@ -1,4 +1,4 @@
-/** Values of the Primary Spore for property tests. */
+/** Generators of the shared state's values, for property tests. */
 import type { Compare, KeyRange, KeyValue, Mutation, Transaction } from '@mycelium/interface'
 import fc from 'fast-check'
 import type {

@@ -1,4 +1,4 @@
-/** Key spaces among keepers with disks, of which some are of the version before. */
+/** Key spaces among replicas with disks, some of which run the previous version. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

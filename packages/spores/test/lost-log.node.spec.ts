@@ -1,4 +1,4 @@
-/** Keepers whose log is older than what they have acknowledged, or damaged. */
+/** Replicas whose log is damaged, or older than what they have acknowledged. */
 import { cp, mkdir, mkdtemp, readdir, rm, truncate } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** Nodes as programs have them: when they answer, and how their stop ends what is under way. */
+/** Nodes through the public API: when they become ready, and how a stop ends pending calls. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

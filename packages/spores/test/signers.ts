@@ -1,4 +1,4 @@
-/** Nodes that sign, each made of one number. */
+/** Signing nodes, each derived from one number. */
 import {
   createCrypto,
   createSigner,

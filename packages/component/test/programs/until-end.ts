@@ -1,4 +1,6 @@
-/** Waits for its end, takes a moment to stop, and writes to standard error what ended it. */
+/**
+ * Waits for the shutdown signal, takes a moment to stop, and writes the cause to standard error.
+ */
 import { setTimeout as delay } from 'node:timers/promises'
 import { EndedError } from '../../src/errors.ts'
 import { untilEnd } from '../../src/cli/lifetime.ts'

@@ -1,4 +1,4 @@
-/** What befalls machines, links and places. Each fault ends by itself. */
+/** The faults of machines, links and witnesses. Each ends by itself. */
 import type { Random } from '@mycelium/interface'
 import { pathOf } from '../../src/witness/record-wire.ts'
 import type { Garden } from './garden.ts'

@@ -1,4 +1,4 @@
-/** Machines and places of one seed. The first machine has founded the group. */
+/** The machines and witnesses of one seed. The first machine has created the group. */
 import assert from 'node:assert/strict'
 import { MemoryStorage } from '@mycelium/raft'
 import type { World } from '@mycelium/simulator'

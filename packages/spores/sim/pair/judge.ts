@@ -1,4 +1,7 @@
-/** Sees all disks, all places and every answer for a third voter. */
+/**
+ * The invariant checker, which sees all disks, all witnesses and every response for a witness
+ * voter.
+ */
 import assert from 'node:assert/strict'
 import { decodeCanonical, decodeEnvelope } from '@mycelium/identity'
 import type { EntryId, MemoryStorage, Message, RaftId } from '@mycelium/raft'

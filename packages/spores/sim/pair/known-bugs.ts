@@ -1,4 +1,4 @@
-/** Each breaks one rule of the third voter. */
+/** Each bug breaks one rule of the witness voter. */
 import type { KnownBug } from '../known-bugs.ts'
 
 const VOTE = 'spores/src/core/lent-vote.ts'

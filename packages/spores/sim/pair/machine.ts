@@ -1,4 +1,4 @@
-/** A machine with the real keeper and clients. Only disk, network and places are simulated. */
+/** A machine with the real replica and clients. Only disk, network and witnesses are simulated. */
 import { createCrypto, createSigner, networkIdOf, nodeIdOf, type Signer } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import type { MemberLog, RaftId } from '@mycelium/raft'

@@ -1,4 +1,4 @@
-/** A place with its faults. What was sent to it lands also when its sender has died. */
+/** A witness with faults. A request takes effect even if its sender has crashed. */
 import { type Place, PlaceFullError, PlaceUnavailableError } from '@mycelium/interface'
 import { createMemoryPlace, type MemoryPlaceCall } from '@mycelium/interface/testing'
 import type { Host, World } from '@mycelium/simulator'

@@ -1,4 +1,4 @@
-/** One protocol of one life of a process, over a network that may lose, delay and reorder. */
+/** One protocol's transport for one run of a process. The network may lose, delay and reorder. */
 import {
   type AbortOptions,
   type Bytes,

@@ -40,7 +40,7 @@ interface Server {
   replica: Replica | undefined
 }
 
-/** Members and clients of a Primary Spore in one process, on a virtual clock. */
+/** Replicas and clients of a shared state in one process, on a virtual clock. */
 export class TestGroup implements AsyncDisposable {
   readonly clock: VirtualClock = createVirtualClock()
   readonly servers: readonly Server[]

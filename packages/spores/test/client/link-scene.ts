@@ -41,7 +41,7 @@ class Leaders implements LeaderSource {
   }
 }
 
-/** A member's end, and what came through it. */
+/** A replica's end of a lease link, and the frames that it received. */
 export class Member {
   readonly heard: string[] = []
   leader: NodeId | undefined
@@ -98,7 +98,7 @@ class LossyTransport implements LeaseTransport {
   }
 }
 
-/** A link, two members, and what the link told its client. */
+/** A lease link, two replicas, and the events that the link reported to its client. */
 export class Scene implements AsyncDisposable {
   readonly clock: VirtualClock = createVirtualClock()
   readonly leaders = new Leaders()

@@ -1,6 +1,6 @@
 import { type MemberLog, MemoryStorage, type Snapshot } from '@mycelium/raft'
 
-/** A disk without a disk: what is on it stays when its member is killed. */
+/** An in-memory disk, whose contents survive when its member is killed. */
 export class MemoryDisk {
   readonly #id: string
   readonly #stored: MemoryStorage

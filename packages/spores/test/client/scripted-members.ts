@@ -25,7 +25,7 @@ export type Script = (
   by: NodeId,
 ) => PrimaryAnswer | Error | undefined | Promise<PrimaryAnswer>
 
-/** Members that answer as a test says, and a client that asks them. */
+/** Members that respond as the test scripts them, and a client that calls them. */
 export class ScriptedMembers implements AsyncDisposable {
   readonly clock: VirtualClock = createVirtualClock()
   readonly client: PrimaryClient

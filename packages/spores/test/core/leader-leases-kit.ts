@@ -32,7 +32,7 @@ export interface Reply {
 export const token = (number: number): Uint8Array => new Uint8Array(LEASE_TOKEN_BYTES).fill(number)
 export const record = (number: number): Uint8Array => Uint8Array.of(number)
 
-/** A desk whose log and quorum are the test. */
+/** A `LeaderLeases` whose log and quorum the test controls. */
 export class LeaderLeasesScene {
   readonly leaderLeases: LeaderLeases
   /** Not settled yet, in order. */

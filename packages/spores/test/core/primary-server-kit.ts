@@ -26,7 +26,7 @@ export interface Proposal {
   readonly settle: (outcome: CommandOutcome) => void
 }
 
-/** A server with a true state, whose log, quorum and policy are the test. */
+/** A server with a real state, whose log, quorum and policy the test controls. */
 export class ServerScene {
   readonly kit: Kit
   readonly server: PrimaryServer

@@ -1,4 +1,4 @@
-/** A state with the log that it follows, and short words for operations. */
+/** A state with its log, and shorthands for operations. */
 import type { KeyRange, Mutation, NodeId } from '@mycelium/interface'
 import type { ChangeBatch, Command, Operation } from '../../src/core/model.ts'
 import { PrimaryState, type PrimaryStateInit } from '../../src/core/primary-state.ts'

@@ -1,8 +1,8 @@
 /**
  * usage: failing-primary.ts FOLDER
  *
- * Keeps the state alone, says `leads`, and puts keys one after the other until that fails. Whoever
- * started it takes the disk away meanwhile. Then it says what is left, one line each.
+ * Runs a sole replica, prints `leads`, and puts keys until that fails, because the caller takes the
+ * disk away. Then it prints what still works, one line each.
  */
 import { createSystemClock, createSystemRandom } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'

@@ -1,4 +1,4 @@
-/** Two nodes as programs have them, with folders, and a place. */
+/** Two nodes with directories and a witness, through the public API. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** Places that do not keep their word. */
+/** Witnesses that break their contract. */
 import { describe, expect, it } from 'vitest'
 import type { Machine } from '../../sim/pair/machine.ts'
 import type { SimWitness } from '../../sim/pair/sim-witness.ts'
