@@ -16,8 +16,8 @@ export const remedyOfState: RemedyOf = (error) => {
     case 'ERR_RAFT_LOG_INCOMPLETE':
       return (
         'start the other replicas, and this node gets the state from them; if they are not ' +
-        'a majority, stop one of them and run kv restore --from-disk there, or stop this node and run ' +
-        'mycelium kv restore FILE'
+        'a majority, stop one of them and run kv restore --from-disk there, or stop this node ' +
+        'and run mycelium kv restore FILE'
       )
     case 'ERR_KV_FULL':
       return FREE_STATE

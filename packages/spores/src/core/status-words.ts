@@ -19,17 +19,19 @@ export function describeQuorum(
   const voters = all.length
   const needed = Math.floor(voters / 2) + 1
   if (leader === undefined) return `no leader: ${needed} of ${voters} needed`
-  if (voters === 1 && members.length === 2)
+  if (voters === 1 && members.length === 2) {
     return '1 voter, tolerates 0 failures: without a witness, only one of two nodes votes'
+  }
   // Only the leader knows which voters are unreachable.
   const silent = all.filter(({ isActive }) => isActive === false).length
   const faulty = all.filter(({ node, isActive }) => isActive !== false && isFaulty(node)).length
   const spare = Math.max(0, voters - needed - silent - faulty)
+  const more = silent + faulty === 0 ? '' : ' more'
   return [
     `${voters} ${voters === 1 ? 'voter' : 'voters'}`,
     ...(silent > 0 ? [`${silent} unreachable`] : []),
     ...(faulty > 0 ? [`${faulty} with a faulty disk`] : []),
-    `tolerates ${spare}${silent + faulty === 0 ? '' : ' more'} ${spare === 1 ? 'failure' : 'failures'}`,
+    `tolerates ${spare}${more} ${spare === 1 ? 'failure' : 'failures'}`,
   ].join(', ')
 }
 
@@ -84,9 +86,9 @@ export function describeLimit(
     case 'place-lost':
       return `${name} finds that the witness has lost records`
     case 'place-apart':
-      return `${name} does not see the other's writes on the witness: it is copied, not shared`
+      return `${name} does not see the other's writes: the witness is copied, not shared`
     case 'split':
-      return 'split brain, the states may differ: stop both nodes, and run mycelium kv restore on one'
+      return 'split brain, the states may differ: stop both, and run mycelium kv restore on one'
     case 'disk-stuck':
       return `the disk of ${name} hangs`
     case 'behind':
