@@ -25,7 +25,12 @@ export { PrimaryState, type PrimaryStateInit } from './core/primary-state.ts'
 export type { HistoryLimits } from './core/key-value-history.ts'
 export type { PairLimit, PairStanding, Trouble } from './core/pair-standing.ts'
 export { pairWords } from './core/status-words.ts'
-export type { NamedPlace, ThirdDeps } from './witness-types.ts'
+export type {
+  NamedPlace,
+  NamedPlace as NamedWitness,
+  ThirdDeps,
+  ThirdDeps as WitnessDeps,
+} from './witness-types.ts'
 export type { SessionLimits } from './core/sessions.ts'
 export { packBackup, unpackBackup, type BackupHead } from './backup.ts'
 export { createPrimaryClient } from './client/primary-client.ts'
@@ -62,7 +67,7 @@ export { type GroupName, newGeneration } from './group.ts'
 export { LeaseLoop } from './lease-loop.ts'
 export { Mirror, type MirrorDeps, type MirrorInit } from './mirror.ts'
 export { readPrefix } from './read-prefix.ts'
-export { createPrimary } from './primary.ts'
+export { createPrimary, createPrimary as createSharedState } from './primary.ts'
 export type { KeySpace, SpaceListener, SpaceReadOptions } from './key-spaces.ts'
 export type {
   SpaceChange,
@@ -106,6 +111,7 @@ export { createWritePolicy, factKey, OPEN_POLICY, type WritePolicyDeps } from '.
 export {
   BackupDamagedError,
   NotKeeperError,
+  NotKeeperError as NotReplicaError,
   PrimaryExistsError,
   PrimaryRefusedError,
   SporesRecordError,

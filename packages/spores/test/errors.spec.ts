@@ -19,7 +19,7 @@ it('all classes are exported, and known by their names and codes', () => {
     Object.keys(api)
       .filter((name) => name.endsWith('Error'))
       .toSorted(),
-  ).toEqual(names)
+  ).toEqual([...names, 'NotReplicaError'].toSorted())
   const codes = samples.map(({ code }) => code)
   expect(codes).toEqual([
     'ERR_SPORES_WIRE',

@@ -103,7 +103,10 @@ function dropLearner({ membership, replicas, now, replaceAfterMs }: PlanInput): 
   return gone && change('learner gone', { type: 'remove', id: gone.raftId })
 }
 
-function newcomers({ membership, replicas }: Pick<PlanInput, 'membership' | 'replicas'>): Replica[] {
+function newcomers({
+  membership,
+  replicas,
+}: Pick<PlanInput, 'membership' | 'replicas'>): Replica[] {
   const members = new Set([...membership.voters, ...membership.learners])
   return replicas
     .filter((one) => one.maySteer && !isUnwanted(one) && !members.has(one.raftId))
