@@ -1,10 +1,10 @@
-/** What is wrong with a value that somebody gave, in our words and not in those of a library. */
+/** Validates user input, and describes problems in plain words instead of zod's messages. */
 import type * as z from 'zod'
 
-/** Problems that are told of one value: the first ones usually cause the others. */
+/** The maximum number of problems reported for one value. The first usually cause the rest. */
 const PROBLEMS_MAX = 3
 
-/** What a value must be, by the name that the schemas have for it. */
+/** Plain descriptions of zod's type names. */
 const KINDS: Readonly<Record<string, string>> = {
   string: 'text',
   number: 'a number',
@@ -21,28 +21,28 @@ export type Examined<Value> =
   | { readonly data: undefined; readonly complaint: string }
 
 /**
- * The value as `schema` reads it, or what is wrong with it: one line without the value itself,
- * which may be a secret. What a schema says itself goes before the words of this file.
+ * Parses a value with `schema`, or describes its problems in one line. The line omits the value,
+ * which may be a secret. A schema's own messages take precedence over those of this file.
  */
 export function examine<Schema extends z.ZodType>(
   schema: Schema,
   value: unknown,
 ): Examined<z.output<Schema>> {
-  const { data, error } = schema.safeParse(value, { error: inWords })
+  const { data, error } = schema.safeParse(value, { error: describeIssue })
   if (error === undefined) return { data: data as z.output<Schema>, complaint: undefined }
   return { data: undefined, complaint: lineOf(error.issues) }
 }
 
 function lineOf(issues: readonly z.core.$ZodIssue[]): string {
   const problems = issues.map(({ path, message }) => {
-    // All entries of a list are alike: which one it is, people see.
+    // Omit the index of a list entry, since users can see which entry is meant.
     const isEntry = path.length === 1 && typeof path[0] === 'number'
     return path.length === 0 || isEntry ? message : `${path.join('.')}: ${message}`
   })
   return [...new Set(problems)].slice(0, PROBLEMS_MAX).join('; ')
 }
 
-function inWords(issue: z.core.$ZodRawIssue): string {
+function describeIssue(issue: z.core.$ZodRawIssue): string {
   switch (issue.code) {
     case 'invalid_type':
       if (issue.input === undefined) return 'is missing'
@@ -54,7 +54,7 @@ function inWords(issue: z.core.$ZodRawIssue): string {
     case 'invalid_value':
       return `must be ${issue.values.length > 1 ? 'one of ' : ''}${issue.values.join(', ')}`
     case 'unrecognized_keys':
-      return `has what is unknown here: ${issue.keys.join(', ')}`
+      return `has unknown keys: ${issue.keys.join(', ')}`
     case 'invalid_union':
       return lineOf(nearest(issue.errors))
     case 'not_multiple_of':
@@ -71,7 +71,9 @@ function amount(origin: string, bound: string, value: number | bigint): string {
   return unit === undefined ? `be ${bound} ${value}` : `have ${bound} ${value}${unit}`
 }
 
-/** What is wrong with the form that was most likely meant: the one with the fewest problems. */
+/**
+ * Returns the problems of the union variant that was most likely meant: the one with the fewest.
+ */
 function nearest(forms: readonly (readonly z.core.$ZodIssue[])[]): readonly z.core.$ZodIssue[] {
   const [first = []] = forms.toSorted((one, other) => one.length - other.length)
   return first

@@ -1,4 +1,4 @@
-/** Writes and reads registers, a few at once, and notes what it asked and was told. */
+/** Writes and reads registers, several at once, and records its requests and their results. */
 import type { KeyRange, Mutation, Revision, Transaction } from '@mycelium/interface'
 import type { Coverage, Host } from '@mycelium/simulator'
 import type { PrimaryRequest } from '../src/core/model.ts'
@@ -14,7 +14,7 @@ export interface KvClientDeps {
   readonly caller: SimCaller
   readonly history: KvHistory
   readonly coverage: Coverage
-  readonly keepers: readonly string[]
+  readonly replicas: readonly string[]
   /** Longest pause between operations; asked each time. */
   thinkMsMax(): number
 }
@@ -127,9 +127,9 @@ export class KvClient {
 
   /** Whatever one member knows, now or as of a revision. */
   #look(): void {
-    const { host, caller, history, coverage, keepers } = this.#deps
+    const { host, caller, history, coverage, replicas } = this.#deps
     const { random, name } = host
-    const node = keepers[random.below(keepers.length)]
+    const node = replicas[random.below(replicas.length)]
     const isOld = random.below(2) === 0 && this.#revision > 0n
     const revision = isOld ? this.#revision - BigInt(random.below(10)) : undefined
     const range = REGISTERS_RANGE

@@ -1,4 +1,4 @@
-/** Key spaces as a keeper offers them: changed through the leader, read from its own copy. */
+/** The key space API of a replica. Changes go through the leader, and reads use the local state. */
 import { type Clock, KeyValueUnavailableError, type NodeId, type Random } from '@mycelium/interface'
 import type { GroupClient } from './client/primary-client.ts'
 import { CALL_TIMEOUT_MS, SEARCH_EVERY_MS } from './constants.ts'
@@ -16,40 +16,51 @@ import type { Replica } from './replica.ts'
 import { SpaceChanges } from './space-changes.ts'
 
 export interface SpaceReadOptions {
-  /** As this node has it, also without a majority, once it has caught up. @default false */
+  /**
+   * Reads the local state without a quorum, once this node has caught up once.
+   * @default false
+   */
   readonly isStale?: boolean
 }
 
-/** Is called while the state is applied: must not throw, and only read `view`. */
+/** Callbacks that run while the state is applied. They must not throw, and may only read `view`. */
 export interface SpaceListener {
-  /** Perhaps there are new revisions. */
+  /** Called when there may be new revisions. */
   changed(): void
-  /** What stood before this revision is about to be forgotten. */
+  /** Called just before the history before this revision is discarded. */
   forgets(revision: number): void
 }
 
 /**
- * One key space, on a node that holds a copy of the state. Calls reject `ERR_KV_UNAVAILABLE` after
- * 10 s, and changes also `ERR_KV_OUTCOME_UNKNOWN` and `ERR_KV_TOO_LARGE`.
+ * One key space, on a node that is a replica. Calls reject with `ERR_KV_UNAVAILABLE` after 10 s.
+ * Changes may also reject with `ERR_KV_OUTCOME_UNKNOWN` and `ERR_KV_TOO_LARGE`.
  */
 export interface KeySpace {
-  /** As it is here now. */
+  /** The current local state of the space. */
   readonly view: SpaceView
-  /** Who leads the state, as far as this node knows. */
+  /** The leader and term, as far as this node knows. */
   readonly leadership: { readonly leader: NodeId | undefined; readonly term: number }
-  /** Resolves when {@link view} holds all that was acknowledged anywhere before the call. */
+  /**
+   * Resolves when {@link view} includes everything that was acknowledged anywhere before the call.
+   */
   catchUp(options?: SpaceReadOptions): Promise<void>
-  /** Executes it at most once; {@link view} holds it then. What only reads is not logged. */
+  /** Executes a change at most once, after which {@link view} includes it. Reads bypass the log. */
   execute(
     change: Exclude<SpaceChange, { readonly type: 'expire' }>,
     options?: SpaceReadOptions,
   ): Promise<SpaceOutcome>
-  /** As the leader counts it. `undefined`: there is no such lease, or it is ending. */
+  /**
+   * Returns a lease's TTL and remaining time at the leader, or `undefined` if it is absent or
+   * expiring.
+   */
   timeOf(
     lease: bigint,
     options: { readonly isRenewal: boolean },
   ): Promise<{ readonly ttlSeconds: number; readonly leftMs: number } | undefined>
-  /** @returns its end */
+  /**
+   * Adds a listener.
+   * @returns a function that removes it
+   */
   listen(listener: SpaceListener): () => void
 }
 
@@ -57,8 +68,8 @@ export interface KeySpacesDeps {
   readonly clock: Clock
   readonly random: Random
   readonly client: Pick<GroupClient, 'ask' | 'execute'>
-  keeper(): Replica | undefined
-  /** In a message of its own: an older version refuses all that travels with it. */
+  replica(): Replica | undefined
+  /** Sends a request in its own message, because an older version would reject the whole batch. */
   askAlone(node: NodeId, request: PrimaryRequest): Promise<PrimaryAnswer | undefined>
 }
 
@@ -76,8 +87,8 @@ export class KeySpaces implements SpacesObserver {
   }
 
   space(name: string): KeySpace {
-    const { keeper, client } = this.#deps
-    const own = (): Space => keeper()?.state.spaces?.get(name) ?? this.#empty
+    const { replica, client } = this.#deps
+    const own = (): Space => replica()?.state.spaces?.get(name) ?? this.#empty
     const listeners = this.#listeners.get(name) ?? new Set()
     this.#listeners.set(name, listeners)
     const read = async (change: SpaceTransaction, options?: SpaceReadOptions) => {
@@ -89,7 +100,7 @@ export class KeySpaces implements SpacesObserver {
         return own()
       },
       get leadership() {
-        return { leader: keeper()?.leader, term: keeper()?.raft.state.term ?? 0 }
+        return { leader: replica()?.leader, term: replica()?.raft.state.term ?? 0 }
       },
       catchUp: (options) => this.#catchUp(options),
       execute: (change, options) =>
@@ -101,7 +112,7 @@ export class KeySpaces implements SpacesObserver {
         if (!this.#isOpen) return undefined
         const answer = await client.ask({ type: 'space-lease', space: name, lease, isRenewal })
         if (answer.type === 'space-lease') return answer.time
-        throw new KeyValueUnavailableError(`an answer to something else: ${answer.type}`)
+        throw new KeyValueUnavailableError(`unexpected response: ${answer.type}`)
       },
       listen: (listener) => {
         listeners.add(listener)
@@ -110,7 +121,7 @@ export class KeySpaces implements SpacesObserver {
     }
   }
 
-  // ---- what the state tells
+  // ---- events from the state
 
   isAwaited(ticket: number): boolean {
     return this.#changes.has(ticket)
@@ -125,38 +136,38 @@ export class KeySpaces implements SpacesObserver {
     for (const listener of this.#listeners.get(space) ?? []) listener.forgets(revision)
   }
 
-  /** A snapshot has replaced the state. */
+  /** Handles the replacement of the state by a snapshot. */
   restored(): void {
     for (const listeners of this.#listeners.values()) for (const one of listeners) one.changed()
   }
 
-  // ---- asking
+  // ---- requests
 
   get #isOpen(): boolean {
-    return this.#deps.keeper()?.state.spaces !== undefined
+    return this.#deps.replica()?.state.spaces !== undefined
   }
 
-  #keeper(): Replica {
-    const keeper = this.#deps.keeper()
-    if (keeper === undefined) throw new KeyValueUnavailableError('this node holds no copy of it')
-    return keeper
+  #replica(): Replica {
+    const replica = this.#deps.replica()
+    if (replica === undefined) throw new KeyValueUnavailableError('this node is not a replica')
+    return replica
   }
 
   async #catchUp({ isStale = false }: SpaceReadOptions = {}): Promise<void> {
-    const keeper = this.#keeper()
-    if (isStale && this.#caughtUp === keeper) return
+    const replica = this.#replica()
+    if (isStale && this.#caughtUp === replica) return
     const { clock } = this.#deps
     const isReadable = await new Promise<boolean>((resolve) => {
       const cancel = clock.schedule(clock.now() + CALL_TIMEOUT_MS, () => resolve(false))
-      keeper.raft.whenReadable((outcome) => {
+      replica.raft.whenReadable((outcome) => {
         cancel()
         resolve(outcome === 'readable')
       })
     })
-    if (!isReadable || keeper !== this.#deps.keeper()) {
-      throw new KeyValueUnavailableError('no majority confirms the copy of this node')
+    if (!isReadable || replica !== this.#deps.replica()) {
+      throw new KeyValueUnavailableError('no majority confirms that this replica is current')
     }
-    this.#caughtUp = keeper
+    this.#caughtUp = replica
   }
 
   async #change(space: string, change: SpaceChange): Promise<SpaceOutcome> {
@@ -170,7 +181,7 @@ export class KeySpaces implements SpacesObserver {
     const { clock, askAlone } = this.#deps
     const deadline = clock.now() + CALL_TIMEOUT_MS
     for (;;) {
-      const { leader } = this.#keeper()
+      const { leader } = this.#replica()
       const answer = leader && (await askAlone(leader, { type: 'spaces', isWanted: true }))
       if (answer?.type === 'done') await this.#catchUp()
       if (this.#isOpen) return
@@ -183,5 +194,5 @@ export class KeySpaces implements SpacesObserver {
 function whyClosed(leader: NodeId | undefined, answer: PrimaryAnswer | undefined): string {
   if (leader === undefined) return 'this node knows no leader'
   const why = answer?.type === 'failed' && 'reason' in answer.why ? answer.why.reason : undefined
-  return why ?? `update or start its leader, which is older or away: ${leader}`
+  return why ?? `update or start its leader, which is older or unreachable: ${leader}`
 }

@@ -1,55 +1,61 @@
 import type { NodeId } from '@mycelium/interface'
 import type { MembersView } from './core/model.ts'
 import type { PairStanding } from './core/pair-standing.ts'
-import { pairWords, wordsOf } from './core/status-words.ts'
-import { addressOf, isThird } from './core/witness-names.ts'
+import { pairWords, describeQuorum } from './core/status-words.ts'
+import { addressOf, isWitness } from './core/witness-names.ts'
 import type { GroupName } from './group.ts'
 import type { Replica } from './replica.ts'
 
-/** Where this node stands. */
+/** This node's view of the shared state and of its own role. */
 export interface PrimaryStatus {
   /**
-   * `client`: it keeps nothing. `searching`: it knows no group yet. `waiting`: it has offered
-   * itself, and is no member yet. `member`. `removed`: an operator wants it so; it asks others.
-   * `failed`: its disk takes nothing, or its log is damaged and no other node leads.
+   * The node's role:
+   * - `client`: it is no replica.
+   * - `searching`: it knows no group yet.
+   * - `waiting`: it has offered itself and is no member yet.
+   * - `member`: it is a voter or learner.
+   * - `removed`: an operator removed it, and it acts as a client.
+   * - `failed`: its disk accepts no writes, or its log is damaged and no other node leads.
    */
   readonly phase: 'client' | 'searching' | 'waiting' | 'member' | 'removed' | 'failed'
   readonly group?: GroupName
   readonly leader?: NodeId
   readonly isLeader: boolean
-  /** Of what this member has applied; absent where it keeps nothing. */
+  /** The group as this replica has applied it. Absent if the node is no replica. */
   readonly view?: MembersView
-  /** Of two keepers with a place: what may die now, and why not more. */
+  /** For two replicas with a witness, which may fail now and what limits that. */
   readonly pair?: PairStanding
-  /** Ids of the places that have a third voter, if any: two while one replaces the other. */
+  /** The ids of the witnesses that vote, if any. There are two while one replaces the other. */
   readonly votingPlaces?: readonly string[]
-  /** Its log has stored nothing for 5 s (`hung`), or was deleted while it ran (`missing`). */
+  /** Set if the log has stored nothing for 5 s (`hung`), or was deleted while open (`missing`). */
   readonly logFault?: 'hung' | 'missing'
-  /** Why it has failed. */
+  /** The cause of the phase `failed`. */
   readonly error?: Error
-  /** In words, for people. */
+  /** A summary for people. */
   readonly message: string
 }
 
-/** Of a node whose keeper runs. */
-export function statusOf(keeper: Replica): PrimaryStatus {
-  const view = keeper.view()
-  const isMember = view.members.some(({ raftId }) => raftId === keeper.raft.id)
+/** Returns the status of a node whose replica is running. */
+export function statusOf(replica: Replica): PrimaryStatus {
+  const view = replica.view()
+  const isMember = view.members.some(({ raftId }) => raftId === replica.raft.id)
   const { group, leader } = view
-  const phase = isMember ? 'member' : keeper.isRemoved ? 'removed' : 'waiting'
-  const pair = isMember ? keeper.thirds?.standing() : undefined
-  const { voters, votersOutgoing } = keeper.raft.status().membership
-  const thirds = [...voters, ...votersOutgoing].filter(isThird)
+  const phase = isMember ? 'member' : replica.isRemoved ? 'removed' : 'waiting'
+  const pair = isMember ? replica.witnesses?.standing() : undefined
+  const { voters, votersOutgoing } = replica.raft.status().membership
+  const witnesses = [...voters, ...votersOutgoing].filter(isWitness)
   return {
     phase,
     group,
     ...(leader !== undefined && { leader }),
-    isLeader: keeper.isInCharge,
+    isLeader: replica.isInCharge,
     view,
     ...(pair && { pair }),
-    ...(thirds.length > 0 && { votingPlaces: thirds.map((id) => addressOf(id).place) }),
-    ...(keeper.isDiskHung && { logFault: 'hung' }),
+    ...(witnesses.length > 0 && { votingPlaces: witnesses.map((id) => addressOf(id).place) }),
+    ...(replica.isDiskHung && { logFault: 'hung' }),
     message:
-      pair === undefined ? wordsOf(view, phase, (node) => keeper.isFaulty(node)) : pairWords(pair),
+      pair === undefined
+        ? describeQuorum(view, phase, (node) => replica.isFaulty(node))
+        : pairWords(pair),
   }
 }

@@ -1,4 +1,4 @@
-/** The Primary Spore as one node has it: a client always, and a part in keeping it if it may. */
+/** One node's access to the shared state: always a client, and a replica if it has a directory. */
 import { join } from 'node:path'
 import { makeFolders } from '@mycelium/disk'
 import {
@@ -23,7 +23,7 @@ import {
 import { reasonOf } from './client/failures.ts'
 import { GroupClient } from './client/primary-client.ts'
 import { createPrimaryLeases, type PrimaryLeases } from './client/primary-leases.ts'
-import { NOTHING } from './client/watch-asker.ts'
+import { NOTHING } from './client/watch-poller.ts'
 import {
   ATTACH_EVERY_MS,
   CALL_TIMEOUT_MS,
@@ -46,41 +46,46 @@ import { createSimpleCalls, type SimpleCalls } from './simple-calls.ts'
 import { type Marks, openMarks } from './witness/marks.ts'
 import { decodeAnswers, decodeRequests, encodeAnswers, encodeRequests } from './wire.ts'
 
+/** One node's handle on the shared state (the "Primary Spore"). */
 export interface Primary extends Startable {
   readonly state: KeyValueState
   readonly leases: PrimaryLeases
   /**
-   * Resolves when `state` and `leases` answer, however long it takes until this node is connected
-   * and a majority has a leader: until then their calls wait only for so long. Rejects with
-   * `signal.reason`, or `ERR_KV_CLOSED` or `ERR_LEASE_CLOSED` when the node is stopped.
+   * Resolves when `state` and `leases` respond. Unlike their own calls, it waits without a timeout
+   * until this node is connected and a majority has a leader. Rejects with `signal.reason`, or with
+   * `ERR_KV_CLOSED` or `ERR_LEASE_CLOSED` when the node is stopped.
    */
   ready(options?: AbortOptions): Promise<void>
   status(): PrimaryStatus
   /**
-   * Both machines try the place of the third voter now, for `status`, which otherwise learns within
-   * 20 s that it is away and within an hour that it is full or a copy. Resolves within 2.5 s.
+   * Has both machines test the witness now, to update `status`. Otherwise an unreachable witness is
+   * noticed within 20 s, and a full or copied one within an hour. Resolves within 2.5 s.
    */
   checkPlace?(): Promise<void>
-  /** As the leader sees it. Rejects `ERR_KV_UNAVAILABLE`. */
+  /** Returns the members as the leader sees them. Rejects with `ERR_KV_UNAVAILABLE`. */
   members(options?: AbortOptions): Promise<MembersView>
   /**
-   * Writes down what an operator wants of a node; the leader carries it out as soon as it can.
+   * Records an operator's membership change, which the leader applies as soon as it can.
    *
-   * @throws {PrimaryRefusedError} `ERR_SPORES_REFUSED` it makes no sense, or is not allowed
+   * @throws {PrimaryRefusedError} `ERR_SPORES_REFUSED` if it is invalid or not allowed
    */
   changeMembers(change: MembersChange, options?: AbortOptions): Promise<void>
   /**
-   * Everything that was acknowledged before this call, for {@link packBackup}. Of keepers only.
-   * Rejects `ERR_KV_UNAVAILABLE` without a majority.
+   * Captures everything that was acknowledged before this call, for {@link packBackup}. It works
+   * only on a replica, and rejects with `ERR_KV_UNAVAILABLE` without a quorum.
    */
   capture(): Promise<Iterable<Uint8Array>>
 }
 
 export interface WithKeySpaces {
-  /** Comes into being with its first change. @param name - 1 to 64 bytes */
+  /**
+   * Returns a key space, which its first change creates.
+   * @param name - 1 to 64 bytes
+   */
   keySpace(name: string): KeySpace
 }
 
+/** Creates this node's handle on the shared state. Call `start` before using it. */
 export function createPrimary(
   deps: Defaulted<Omit<PrimaryDeps, 'logger'>> & { readonly logger?: Logger },
   init: PrimaryInit = {},
@@ -96,22 +101,22 @@ class NodePrimary implements Primary {
   readonly #client: GroupClient
   readonly #spaces: KeySpaces
   readonly #leases: PrimaryLeases
-  /** Between the client and the server of leases of this node. */
+  /** Connects this node's lease client to its own lease server. */
   readonly #loop: LeaseLoop = new LeaseLoop()
   readonly #startedAt: number
   readonly #stopped = new AbortController()
-  #keeper: Replica | undefined
+  #replica: Replica | undefined
   #log: DiskLog | undefined
   #marks: (Marks & AsyncDisposable) | undefined
-  /** What has ended its keeper. */
+  /** The error that stopped the replica. */
   #failure: Error | undefined
-  /** Why no log could be opened, which is tried again. */
+  /** Why the log could not be opened. Opening is retried. */
   #obstacle: Error | undefined
-  /** Whose log here cannot be read. */
+  /** The group whose local log is unreadable. */
   #damaged: GroupName | undefined
-  /** The files of the open log were deleted, or their disk was unmounted. */
+  /** True if the open log's files were deleted, or their disk was unmounted. */
   #isLogMissing = false
-  /** One at a time: finding a group, leaving one. */
+  /** Serializes joining and leaving groups. */
   #working: Promise<void> = Promise.resolve()
   #cancelTimer = (): void => {}
   #unhandle = (): void => {}
@@ -138,7 +143,7 @@ class NodePrimary implements Primary {
       clock,
       random,
       client: this.#client,
-      keeper: () => this.#keeper,
+      replica: () => this.#replica,
       askAlone: async (node, request) => (await this.#askPeer(node, [request]))[0],
     })
     this.#leases = createPrimaryLeases({
@@ -176,7 +181,7 @@ class NodePrimary implements Primary {
       const answers = await this.#serve(from, decodeRequests(message), options.signal)
       return encodeAnswers(fitAnswers(answers, bytesMax))
     })
-    if (folder !== undefined) this.#look(folder)
+    if (folder !== undefined) this.#reconcile(folder)
   }
 
   async ready(options: AbortOptions = {}): Promise<void> {
@@ -184,14 +189,14 @@ class NodePrimary implements Primary {
     await this.#leases.ready(options)
   }
 
-  /** A watch tells from where on it sees changes, once somebody knows. */
+  /** Waits for the first batch of a watch, which arrives once there is a leader. */
   async #stateAnswers(options: AbortOptions): Promise<void> {
     for await (const _ of this.#client.watch(NOTHING, options)) return
     throw new KeyValueClosedError()
   }
 
   async stop(): Promise<void> {
-    this.#stopped.abort(new Error('the Primary Spore of this node has stopped'))
+    this.#stopped.abort(new Error('the shared state of this node has stopped'))
     this.#cancelTimer()
     this.#unhandle()
     await this.#working
@@ -204,7 +209,7 @@ class NodePrimary implements Primary {
     await this.stop()
   }
 
-  // ---- keeping
+  // ---- the replica
 
   async #openNewest(folder: string): Promise<void> {
     const group = await findGroup(folder)
@@ -237,7 +242,7 @@ class NodePrimary implements Primary {
     const hasDiskFault = (node: NodeId): boolean =>
       (node === raft.self && this.#isLogMissing) || this.#deps.hasDiskFault?.(node) === true
     const more = { probe, hasDiskFault, ...third }
-    const keeper = new Replica(
+    const replica = new Replica(
       { clock, random, logger, raft, leases, loop: this.#loop, policy, log, ...more },
       {
         group,
@@ -248,9 +253,9 @@ class NodePrimary implements Primary {
         state: { spaces: { observer: this.#spaces } },
       },
     )
-    keeper.raft.observe({ restored: () => this.#spaces.restored() })
-    keeper.raft.failed.addEventListener('abort', () => {
-      const error = keeper.raft.failed.reason as Error
+    replica.raft.observe({ restored: () => this.#spaces.restored() })
+    replica.raft.failed.addEventListener('abort', () => {
+      const error = replica.raft.failed.reason as Error
       this.#fail(error)
       this.#working = this.#working
         .then(async () => {
@@ -259,86 +264,91 @@ class NodePrimary implements Primary {
         })
         .catch((next: Error) => this.#fail(next))
     })
-    await keeper.start()
-    this.#keeper = keeper
-    logger.log('info', 'keeps the Primary Spore', { group, raftId: keeper.raft.id })
+    await replica.start()
+    this.#replica = replica
+    logger.log('info', 'started the replica of the shared state', {
+      group,
+      raftId: replica.raft.id,
+    })
   }
 
-  /** It asks others from now on, as a node without a disk does. */
+  /** Marks the replica as failed. From now on the node is only a client. */
   #fail(error: Error): void {
     const { logger } = this.#deps
     this.#failure = error
-    logger.log('error', 'the Primary Spore of this node has failed', { error: String(error) })
+    logger.log('error', 'the replica of the shared state has failed', { error: String(error) })
     this.#cancelTimer()
   }
 
-  /** A new log has a new name in Raft: of that, no vote and no entry can be forgotten. */
+  /** Replaces the log. The new one has a new Raft id, which has no votes or entries to forget. */
   async #beginAnew(folder: string, group: GroupName): Promise<void> {
     await this.#putAside(folder, group, 'it is older than what this node has acknowledged')
     this.#failure = undefined
     if (this.#isOver) return
     await this.#openNewest(folder)
-    this.#look(folder)
+    this.#reconcile(folder)
   }
 
   async #putAside(folder: string, group: GroupName, why: string): Promise<void> {
     const aside = await putAside(this.#deps, { folder, group })
-    this.#deps.logger.log('warn', 'the log of the state is put aside', { why, aside })
+    this.#deps.logger.log('warn', 'the log of the state was moved aside', { why, aside })
   }
 
   async #close(): Promise<void> {
-    const [keeper, log] = [this.#keeper, this.#log]
-    this.#keeper = undefined
+    const [replica, log] = [this.#replica, this.#log]
+    this.#replica = undefined
     this.#log = undefined
-    await keeper?.stop()
+    await replica?.stop()
     await log?.[Symbol.asyncDispose]()
   }
 
-  /** It keeps nothing, and looks for no group. */
+  /** True if the node has stopped or failed, and so no longer searches for a group. */
   get #isOver(): boolean {
     return this.#stopped.signal.aborted || this.#failure !== undefined
   }
 
-  /** Looks for a group, or offers itself to the one it belongs to; again and again. */
-  #look(folder: string): void {
+  /** Repeatedly searches for a group, or offers this replica to its own group. */
+  #reconcile(folder: string): void {
     if (this.#isOver) return
     const step = this.#working.then(() => this.#step(folder))
     this.#working = step.catch((error: unknown) => {
       const { logger } = this.#deps
-      if (!this.#stopped.signal.aborted) logger.log('warn', 'no part', { error: String(error) })
+      if (!this.#stopped.signal.aborted)
+        logger.log('warn', 'cannot join the replicas', { error: String(error) })
     })
     void this.#working.then(() => {
       if (this.#isOver) return
       const { clock } = this.#deps
-      // A disk without room for a log is not filled four times a second.
-      const isSearching = this.#damaged !== undefined || !(this.#keeper ?? this.#obstacle)
+      // Retry slowly if the log cannot be opened, so that a full disk is not refilled four times a
+      // second.
+      const isSearching = this.#damaged !== undefined || !(this.#replica ?? this.#obstacle)
       const everyMs = isSearching ? SEARCH_EVERY_MS : ATTACH_EVERY_MS
-      this.#cancelTimer = clock.schedule(clock.now() + everyMs, () => this.#look(folder))
+      this.#cancelTimer = clock.schedule(clock.now() + everyMs, () => this.#reconcile(folder))
     })
   }
 
   async #step(folder: string): Promise<void> {
     const { group, leader } = (await this.#viewOfPeer()) ?? {}
     if (this.#damaged !== undefined) {
-      // Until others go on without it, it may be all that is left of the state.
+      // Until others continue without it, the damaged log may be all that is left of the state.
       if (leader === undefined || leader === this.#deps.transports.primary.self) return
       if (group === undefined || supersedes(this.#damaged, group)) return
       await this.#putAside(folder, this.#damaged, 'it is damaged')
       this.#damaged = undefined
     }
-    const own = this.#keeper?.group
+    const own = this.#replica?.group
     this.#isLogMissing = own !== undefined && (await isLogMissing(folder, own))
     if (group !== undefined && (own === undefined || supersedes(group, own))) {
       if (own !== undefined) {
-        this.#deps.logger.log('warn', 'leaves a group that was restored elsewhere', { own, group })
+        this.#deps.logger.log('warn', 'leaving a group that a restore has replaced', { own, group })
       }
       await this.#close()
       await this.#open(folder, group)
     }
-    if (this.#keeper !== undefined) await this.#attach(this.#keeper)
+    if (this.#replica !== undefined) await this.#attach(this.#replica)
   }
 
-  /** What a member of another node says, one each time. */
+  /** Asks one random peer for its view of the group. */
   async #viewOfPeer(): Promise<MembersView | undefined> {
     const peers = this.#deps.transports.primary.peers()
     const peer = peers[this.#deps.random.below(Math.max(1, peers.length))]
@@ -359,7 +369,7 @@ class NodePrimary implements Primary {
           : decodeAnswers(await primary.request(peer, encodeRequests(requests), { signal })),
       )
     } catch {
-      return [] // another one, next time
+      return [] // the next attempt picks a peer again
     }
   }
 
@@ -369,10 +379,10 @@ class NodePrimary implements Primary {
     return await withTimeout({ clock, ms, signal: this.#stopped.signal, createError }, work)
   }
 
-  async #attach(keeper: Replica): Promise<void> {
+  async #attach(replica: Replica): Promise<void> {
     const { clock } = this.#deps
     const candidate = {
-      raftId: keeper.raft.id,
+      raftId: replica.raft.id,
       maySteer: this.#init.maySteer ?? true,
       uptimeMs: Math.floor(clock.now() - this.#startedAt),
     }
@@ -381,14 +391,14 @@ class NodePrimary implements Primary {
     )
   }
 
-  // ---- asking
+  // ---- requests
 
-  /** Whoever is connected, the leader that this member knows of first. */
+  /** Returns the connected nodes, with the known leader first. */
   #nodes(): readonly NodeId[] {
     const { primary } = this.#deps.transports
-    const leader = this.#keeper?.leader
+    const leader = this.#replica?.leader
     const peers = primary.peers()
-    const own = this.#keeper === undefined ? [] : [primary.self]
+    const own = this.#replica === undefined ? [] : [primary.self]
     if (leader === undefined) return [...own, ...peers]
     return [leader, ...[...own, ...peers].filter((node) => node !== leader)]
   }
@@ -406,28 +416,28 @@ class NodePrimary implements Primary {
     requests: readonly AskedRequest[],
     signal: AbortSignal,
   ): Promise<readonly PrimaryAnswer[]> {
-    const keeper = this.#failure === undefined ? this.#keeper : undefined
-    if (keeper !== undefined) return await keeper.serve(from, requests, signal)
+    const replica = this.#failure === undefined ? this.#replica : undefined
+    if (replica !== undefined) return await replica.serve(from, requests, signal)
     return requests.map(() => ({ type: 'failed', why: { code: 'not-leader' } }))
   }
 
   status(): PrimaryStatus {
-    const keeper = this.#keeper
+    const replica = this.#replica
     if (this.#init.folder === undefined) {
-      return { phase: 'client', isLeader: false, message: 'asks others' }
+      return { phase: 'client', isLeader: false, message: 'client of other replicas' }
     }
     const error = this.#failure ?? this.#obstacle
     if (error !== undefined) {
       return { phase: 'failed', isLeader: false, error, message: error.message }
     }
-    if (keeper === undefined) {
+    if (replica === undefined) {
       return { phase: 'searching', isLeader: false, message: 'no group is known yet' }
     }
-    return { ...statusOf(keeper), ...(this.#isLogMissing && { logFault: 'missing' }) }
+    return { ...statusOf(replica), ...(this.#isLogMissing && { logFault: 'missing' }) }
   }
 
   async checkPlace(): Promise<void> {
-    await this.#keeper?.thirds?.check()
+    await this.#replica?.witnesses?.check()
   }
 
   async members(options?: AbortOptions): Promise<MembersView> {
@@ -442,10 +452,10 @@ class NodePrimary implements Primary {
   }
 
   async capture(): Promise<Iterable<Uint8Array>> {
-    const keeper = this.#keeper
-    if (keeper === undefined) throw new NotKeeperError()
+    const replica = this.#replica
+    if (replica === undefined) throw new NotKeeperError()
     try {
-      return await this.#within(CALL_TIMEOUT_MS, (signal) => keeper.capture({ signal }))
+      return await this.#within(CALL_TIMEOUT_MS, (signal) => replica.capture({ signal }))
     } catch (error) {
       if (!(error instanceof ReadDroppedError)) throw error
       throw new KeyValueUnavailableError('no majority confirms it', { cause: error })

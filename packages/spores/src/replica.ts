@@ -1,6 +1,6 @@
 /**
- * A member of one group: log, state machine and server of a node that keeps the state, plugged
- * together. One life: `start`, then `stop`.
+ * A replica of one group, which wires together the Raft log, the state machine and the server. It
+ * runs once: `start`, then `stop`.
  */
 import type {
   AbortOptions,
@@ -31,34 +31,37 @@ import { PrimaryState, type PrimaryStateInit } from './core/primary-state.ts'
 import { LeaderSpaces, type LeaderSpacesPorts } from './core/spaces/leader-spaces.ts'
 import { Stall } from './core/stall.ts'
 import { successorOf } from './core/successor.ts'
-import { isThird } from './core/witness-names.ts'
+import { isWitness } from './core/witness-names.ts'
 import { NotKeeperError } from './errors.ts'
 import type { GroupName } from './group.ts'
 import type { LeaseLoop } from './lease-loop.ts'
 import { LeaseSwitch } from './lease-switch.ts'
 import type { ThirdDeps } from './witness-types.ts'
-import { WitnessVoters, type ThirdVotersDeps } from './witness/witness-voters.ts'
+import { WitnessVoters, type WitnessVotersDeps } from './witness/witness-voters.ts'
 import { encodeCommand } from './wire.ts'
 
 export interface ReplicaDeps {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  /** Of the protocol `raft`; the keeper is its only user. */
+  /** The transport of the `raft` protocol, which only the replica uses. */
   readonly raft: MessageTransport
-  /** Of the protocol `primary-leases`. */
+  /** The transport of the `primary-leases` protocol. */
   readonly leases: LeaseTransport
-  /** To the client of leases of this node. */
+  /** The loopback to this node's lease client. */
   readonly loop: LeaseLoop
   readonly policy: WritePolicy
   readonly log: MemberLog
-  /** Absent: it speaks for no third voter. */
-  readonly third?: ThirdDeps & Pick<ThirdVotersDeps, 'marks' | 'transport'>
-  /** Absent: no other node is taken to know key spaces. */
+  /** If absent, the replica never acts for a witness. */
+  readonly third?: ThirdDeps & Pick<WitnessVotersDeps, 'marks' | 'transport'>
+  /** If absent, no other node is assumed to support key spaces. */
   readonly probe?: LeaderSpacesPorts['probe']
-  /** Whether a check of this node's disk, or its own report, says that it is faulty. */
+  /** Returns whether a node's disk is faulty, according to a check or the node's own report. */
   readonly hasDiskFault?: (node: NodeId) => boolean
-  /** As Raft's member has it. @default `setImmediate` */
+  /**
+   * The same as for the Raft member.
+   * @default `setImmediate`
+   */
   readonly nextTurn?: (callback: () => void) => void
 }
 
@@ -68,17 +71,17 @@ export interface ReplicaInit {
   readonly replaceAfterMs: number
   readonly tickMs: number
   readonly electionTicks: number
-  /** Limits of the state: alike at all members. */
+  /** The state's limits, which must be equal on all replicas. */
   readonly state?: PrimaryStateInit
   readonly snapshots?: SnapshotInit
 }
 
-/** One node's part in keeping the state. */
+/** One node's replica of the shared state: a Raft voter or learner. */
 export class Replica implements LocalServer, AsyncDisposable {
   readonly group: GroupName
   readonly raft: RaftMember<CommandResult>
   readonly state: PrimaryState
-  readonly thirds: WitnessVoters | undefined
+  readonly witnesses: WitnessVoters | undefined
   readonly #deps: ReplicaDeps
   readonly #members: LeaderMembership
   readonly #server: PrimaryServer
@@ -98,11 +101,11 @@ export class Replica implements LocalServer, AsyncDisposable {
     this.#deps = deps
     this.group = init.group
     this.state = new PrimaryState(init.state)
-    this.thirds = this.#createThirds(init)
+    this.witnesses = this.#createWitnessVoters(init)
     this.raft = this.#createMember(init)
     const { state } = this
-    const spaces = this.#createSpacesDesk()
-    this.#members = this.#createMembersDesk(init, spaces)
+    const spaces = this.#createLeaderSpaces()
+    this.#members = this.#createMembership(init, spaces)
     this.#server = new PrimaryServer(
       { state, policy, members: this.#members, spaces },
       {
@@ -125,7 +128,10 @@ export class Replica implements LocalServer, AsyncDisposable {
         },
         reply: (to, frame) => this.#switch.reply(to, frame),
         inCharge: (isInCharge) => {
-          logger.log('info', isInCharge ? 'leads the network' : 'leads the network no more')
+          logger.log(
+            'info',
+            isInCharge ? 'leads the shared state' : 'no longer leads the shared state',
+          )
           this.#switch.inCharge(isInCharge)
         },
       },
@@ -142,36 +148,36 @@ export class Replica implements LocalServer, AsyncDisposable {
         },
         leaseFrame: (from, frame, now) => {
           server.leaseFrame(from, frame, now)
-          this.#flushSoon() // it may wait for a deadline that is sooner than all others
+          this.#flushSoon() // the request may have set a new earliest deadline
         },
         gone: (node, now) => server.gone(node, now),
       },
     })
   }
 
-  /** Who changes a key space waits until it has applied that itself. */
+  /** Tells a node of the commit at once, because it waits to apply its key space change itself. */
   #tellWhoWaits(command: Command): void {
     if (command.type === 'client' && command.operation.type === 'space')
       this.raft.tellCommit?.(command.node)
   }
 
-  #createMembersDesk(
+  #createMembership(
     { group, votersMax, replaceAfterMs }: ReplicaInit,
     spaces: LeaderSpaces,
   ): LeaderMembership {
     const { logger } = this.#deps
-    const { state, thirds } = this
+    const { state, witnesses } = this
     const status = (): GroupStatus => this.#status()
     const admits = spaces.admits.bind(spaces)
     const isFaulty = (node: NodeId): boolean => this.isFaulty(node)
     const items = (prefix: string): ReturnType<typeof itemsOf> => itemsOf(state, prefix)
     return new LeaderMembership(
-      { group, state, thirds, status, admits, isFaulty, items },
+      { group, state, witnesses, status, admits, isFaulty, items },
       {
         change: (change, why) => {
-          logger.log('info', 'members change', { why, changes: change.changes })
+          logger.log('info', 'changing the Raft members', { why, changes: change.changes })
           this.raft.proposeChange(change).catch((error: unknown) => {
-            // The next look at it may find another way.
+            // The next plan may find another way.
             logger.log('debug', 'members not changed', { error: String(error) })
           })
         },
@@ -181,11 +187,11 @@ export class Replica implements LocalServer, AsyncDisposable {
     )
   }
 
-  #createSpacesDesk(): LeaderSpaces {
+  #createLeaderSpaces(): LeaderSpaces {
     const { raft, state } = this
     return new LeaderSpaces({
       spaces: () => state.spaces,
-      keepers: (now) => this.#members.others(now),
+      replicas: (now) => this.#members.others(now),
       probe: this.#deps.probe ?? ((_, settle) => settle(false)),
       propose: (command, settle) => {
         raft.submit(encodeCommand(command), ({ kind }) => {
@@ -196,7 +202,7 @@ export class Replica implements LocalServer, AsyncDisposable {
     })
   }
 
-  #createThirds({ tickMs, electionTicks }: ReplicaInit): WitnessVoters | undefined {
+  #createWitnessVoters({ tickMs, electionTicks }: ReplicaInit): WitnessVoters | undefined {
     const { clock, random, logger, log, third } = this.#deps
     if (third === undefined) return undefined
     return new WitnessVoters(
@@ -213,7 +219,10 @@ export class Replica implements LocalServer, AsyncDisposable {
   }: ReplicaInit): RaftMember<CommandResult> {
     const { clock, random, logger, policy, log, raft: transport, nextTurn } = this.#deps
     const mayTakePart = (node: NodeId): boolean => policy.mayKeep?.(node) ?? true
-    const more = { ...(this.thirds && { thirdVoter: this.thirds }), ...(nextTurn && { nextTurn }) }
+    const more = {
+      ...(this.witnesses && { thirdVoter: this.witnesses }),
+      ...(nextTurn && { nextTurn }),
+    }
     return createRaftMember(
       { clock, random, logger, transport, mayTakePart, log, machine: this.state, ...more },
       { group, tickMs, electionTicks, leaderAppliesUnstable: true, ...snapshots },
@@ -240,24 +249,24 @@ export class Replica implements LocalServer, AsyncDisposable {
       }),
     )
     await this.raft.start()
-    this.thirds?.start()
+    this.witnesses?.start()
     const { voters } = this.raft.status().membership
-    // Nobody else could lead: no time is to be lost.
+    // A sole voter need not wait for an election timeout.
     if (voters.length === 1 && voters[0] === this.raft.id) this.raft.campaign()
     this.#arm()
   }
 
-  /** Nothing acts any more on what can not be made durable. */
+  /** Stops all activity, because nothing can be made durable any more. */
   #fail(): void {
-    this.thirds?.end()
+    this.witnesses?.end()
     this.#isStopped = true
     this.#cancelTimer?.()
     this.#server.changed({ isLeader: false, term: 0 })
   }
 
   async stop(): Promise<void> {
-    if (this.thirds !== undefined) await this.thirds.giveBack()
-    this.thirds?.end()
+    if (this.witnesses !== undefined) await this.witnesses.giveBack()
+    this.witnesses?.end()
     this.#isStopped = true
     this.#cancelTimer?.()
     for (const end of this.#ends.splice(0).reverse()) end()
@@ -279,18 +288,18 @@ export class Replica implements LocalServer, AsyncDisposable {
     return this.#members.view()
   }
 
-  /** The log has had entries to store for {@link DISK_HUNG_MS}, and has stored none. */
+  /** True if the log has had entries to store for {@link DISK_HUNG_MS} and has stored none. */
   get isDiskHung(): boolean {
     return this.#stall.ms >= DISK_HUNG_MS
   }
 
-  /** Whether the disk of this or another node cannot be counted on. */
+  /** Returns whether the disk of this or another node is unreliable. */
   isFaulty(node: NodeId): boolean {
     const { raft, hasDiskFault } = this.#deps
     return (node === raft.self && this.isDiskHung) || hasDiskFault?.(node) === true
   }
 
-  /** An operator has removed this node, as far as is known here. */
+  /** True if an operator has removed this node, as far as this replica knows. */
   get isRemoved(): boolean {
     return this.#members.isRemoved(this.#deps.raft.self)
   }
@@ -299,7 +308,7 @@ export class Replica implements LocalServer, AsyncDisposable {
     return this.#server.leader
   }
 
-  /** What the machine holds when all that was acknowledged before this call is applied here. */
+  /** Captures the state once everything acknowledged before this call is applied here. */
   async capture(options?: AbortOptions): Promise<Iterable<Uint8Array>> {
     await this.raft.readIndex(options)
     return this.state.capture()
@@ -315,7 +324,7 @@ export class Replica implements LocalServer, AsyncDisposable {
     return this.serve(this.#deps.raft.self, asked, signal)
   }
 
-  /** Answers requests of a node whose connection has been proved. */
+  /** Serves the requests of an authenticated node. */
   async serve(
     from: NodeId,
     requests: readonly AskedRequest[],
@@ -339,9 +348,9 @@ export class Replica implements LocalServer, AsyncDisposable {
     }
   }
 
-  // ---- time
+  // ---- timers
 
-  /** Watches hear of everything that one turn brought at once. */
+  /** Schedules one flush, so that watches get all changes of a turn at once. */
   #flushSoon(): void {
     if (this.#isFlushDue) return
     this.#isFlushDue = true
@@ -354,7 +363,7 @@ export class Replica implements LocalServer, AsyncDisposable {
     })
   }
 
-  /** For the next deadline, if none is armed that comes as soon. */
+  /** Sets the timer to the next deadline, unless it already fires by then. */
   #arm(): void {
     const { clock } = this.#deps
     const deadline = this.#server.nextDeadline(clock.now())
@@ -365,10 +374,11 @@ export class Replica implements LocalServer, AsyncDisposable {
       this.#armedFor = Infinity
       const now = clock.now()
       this.#server.tick(now)
-      this.thirds?.tick()
+      this.witnesses?.tick()
       this.#watchDisk(now)
       if (now >= this.#planAt) {
-        // Not in step with Raft's check of the quorum, right after which nobody counts as active.
+        // Jitter avoids running in step with Raft's quorum check, right after which no member is
+        // active.
         this.#planAt = now + PLAN_EVERY_MS - this.#deps.random.below(PLAN_EVERY_MS / 4)
         this.#members.tick(now)
       }
@@ -382,7 +392,7 @@ export class Replica implements LocalServer, AsyncDisposable {
     this.#stall.tick({ stored: this.#deps.log.storage.lastIndex, due: status.lastIndex }, now)
     if (!status.isLeader || !this.isFaulty(nodeOf(status.self))) return
     // A pair hands over by the rules of its witness: see `WitnessVoters`.
-    const to = successorOf(status, (id) => isThird(id) || this.isFaulty(nodeOf(id)))
+    const to = successorOf(status, (id) => isWitness(id) || this.isFaulty(nodeOf(id)))
     if (to !== undefined) this.raft.transferLeadership(to)
   }
 

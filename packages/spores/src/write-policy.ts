@@ -1,7 +1,7 @@
 /**
- * Who may write where in the shared state, held to by the leader before it proposes:
+ * Who may write where in the shared state. The leader enforces it before it proposes a write.
  *
- * | place                               | who writes                    | signed                  |
+ * | key                                 | who writes                    | signed                  |
  * | ----------------------------------- | ----------------------------- | ----------------------- |
  * | `kv/...`                            | every member                  | no: the connection is   |
  * | `nodes/<node>`                      | the node; authorities delete  | by the node             |
@@ -34,24 +34,26 @@ import { readRecord } from './records.ts'
 export interface WritePolicyDeps {
   readonly crypto: Pick<Crypto, 'verify'>
   readonly network: NetworkId
-  /** May this node admit and revoke? */
+  /** Returns whether a node may admit and revoke members. */
   isAuthority(node: NodeId): boolean
-  /** May this node keep the state, by its certificate? */
+  /** Returns whether a node's certificate allows it to be a replica. */
   mayKeep(node: NodeId): boolean
 }
 
-/** Whoever is connected may write everywhere, keep the state and change its members. */
+/** A policy that lets every connected peer write anywhere, be a replica and change the members. */
 export const OPEN_POLICY: WritePolicy = Object.freeze({
   refusal: () => undefined,
   membersRefusal: () => undefined,
 })
 
-/** The table above. Whose a time-to-live lease is, the state knows: it refuses others itself. */
+/**
+ * Creates the policy of the table above. The state machine itself enforces who owns a TTL lease.
+ */
 export function createWritePolicy(deps: WritePolicyDeps): WritePolicy {
   return {
     refusal: (from, operation) => {
       if (operation.type === 'space' && !deps.mayKeep(from)) {
-        return 'only nodes that may keep the state change key spaces'
+        return 'only nodes that may be replicas change key spaces'
       }
       if (operation.type !== 'transact') return undefined
       const { success, failure = [] } = operation.transaction
@@ -73,17 +75,17 @@ function refusalOf(deps: WritePolicyDeps, from: NodeId, mutation: Mutation): str
   if (key.startsWith(KV_PREFIX)) return undefined
   if (key.startsWith(FACTS_PREFIX)) return factRefusal(deps, key, value)
   if (key.startsWith(NODES_PREFIX) || key.startsWith(SERVICES_PREFIX)) {
-    if (ownerOf(key) !== from) return `${key} is another node's to write`
+    if (ownerOf(key) !== from) return `${key} belongs to another node`
     return recordRefusal(deps, from, key, value)
   }
   if (key.startsWith(CONFIG_PREFIX) || key.startsWith(PLACEMENT_PREFIX)) {
     if (!deps.isAuthority(from)) return `only authorities write ${key}`
     return recordRefusal(deps, from, key, value)
   }
-  return `nobody writes ${key}`
+  return `no client may write ${key}`
 }
 
-/** Whose a record of a node or of one of its services is. */
+/** Returns the node that owns a node record or service record. */
 function ownerOf(key: string): string | undefined {
   const parts = key.split('/')
   if (key.startsWith(NODES_PREFIX)) return parts.length === 2 ? parts[1] : undefined
@@ -98,14 +100,16 @@ function recordRefusal(
 ): string | undefined {
   try {
     const { writer } = readRecord(crypto, { network, key }, value)
-    return writer === from ? undefined : `${key}: signed by another`
+    return writer === from ? undefined : `${key}: signed by another node`
   } catch (error) {
     if (error instanceof SporesRecordError) return error.message
     throw error
   }
 }
 
-/** Whether it counts, its readers find out by the facts before it; here that its issuer made it. */
+/**
+ * Checks only that the fact's issuer signed it. Readers judge its validity by the earlier facts.
+ */
 function factRefusal(
   { crypto, network }: WritePolicyDeps,
   key: string,
@@ -116,10 +120,10 @@ function factRefusal(
     const fact = decodeFact(envelope.body)
     if (fact.network !== network) return `${key}: a fact of another network`
     const issuer = nodeIdOf(fact.issuer)
-    if (key !== factKey(issuer, fact.number)) return `${key}: of another place`
+    if (key !== factKey(issuer, fact.number)) return `${key}: the fact belongs at another key`
     const signers = verifyEnvelope(crypto, 'fact', envelope)
     if (signers === undefined) return `${key}: not signed`
-    // Nobody takes the place of what another may state one day.
+    // This keeps anyone from occupying the key of a fact that another node may issue later.
     const isByIssuer = signers.some((publicKey) => nodeIdOf(publicKey) === issuer)
     return isByIssuer ? undefined : `${key}: not signed by its issuer`
   } catch (error) {
@@ -127,7 +131,7 @@ function factRefusal(
   }
 }
 
-/** Where a fact stands. */
+/** Returns the key of a fact. */
 export function factKey(issuer: NodeId, number: number): string {
   return `${FACTS_PREFIX}${issuer}/${number}`
 }
@@ -140,7 +144,7 @@ function deleteRefusal(deps: WritePolicyDeps, from: NodeId, range: KeyRange): st
     const isOwn = 'key' in range && ownerOf(range.key) === from
     return isOwn ? undefined : 'only authorities delete what is not their own'
   }
-  return 'nobody deletes there'
+  return 'no client may delete these keys'
 }
 
 function isWithin(range: KeyRange, prefix: string): boolean {

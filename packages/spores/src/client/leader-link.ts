@@ -20,36 +20,37 @@ export interface LeaderLinkDeps {
   readonly loop: LeaseLoop | undefined
 }
 
-/** One life of the link, from the first hello. */
-interface Life {
+/** One session of the link, starting with its first hello. */
+interface LinkSession {
   readonly node: NodeId
   readonly link: number
   beat: number
-  /** Frames that had left when the newest hello did. */
+  /** The number of frames that had been sent before the latest hello. */
   sentBefore: number
   sent: number
   received: number
   beatAt: MonotonicMs
-  /** Then it is over, unless the node says something before. */
+  /** When the session expires, unless the node is heard from first. */
   until: MonotonicMs
 }
 
-/** Links may have any number that fits; one that nobody had before is likely. */
+/** The range of link ids. A random one is unlikely to have been used before. */
 const LINKS = 2 ** 32
 
 /**
- * A link to whoever grants leases. It is up when a member has welcomed it; it goes down when that
- * member says so, is silent, or something got lost, and then comes up again, perhaps elsewhere.
+ * A lease client's link to the leader, which grants leases. It is up once a member has sent a
+ * welcome. It goes down when that member redirects it or is silent, or a frame is lost, and then
+ * reconnects, possibly to another member.
  */
 export class LeaderLink implements LeaseLink {
   readonly #deps: LeaderLinkDeps
   readonly #handlers: LeaseLinkHandlers
   readonly #ended = new AbortController()
   readonly #endLoop: (() => void) | undefined
-  /** With the member that welcomed it. */
-  #life: Life | undefined
-  /** With one that has not answered yet: until it does, the other goes on. */
-  #next: Life | undefined
+  /** The established session. */
+  #session: LinkSession | undefined
+  /** A session that awaits its welcome. Until then the established one continues. */
+  #next: LinkSession | undefined
   #unfollow: (() => void) | undefined
   #cancelTimer: (() => void) | undefined
 
@@ -69,7 +70,7 @@ export class LeaderLink implements LeaseLink {
   }
 
   get isUp(): boolean {
-    return this.#life !== undefined
+    return this.#session !== undefined
   }
 
   want(): void {
@@ -80,11 +81,11 @@ export class LeaderLink implements LeaseLink {
   }
 
   send(frame: LeaseClientFrame): void {
-    const life = this.#life
-    if (life === undefined) return
-    life.sent++
-    if (!this.#transmit(life.node, { type: 'client', link: life.link, frame })) {
-      this.#later(() => this.#failed(life))
+    const session = this.#session
+    if (session === undefined) return
+    session.sent++
+    if (!this.#transmit(session.node, { type: 'client', link: session.link, frame })) {
+      this.#later(() => this.#failed(session))
     }
   }
 
@@ -93,19 +94,19 @@ export class LeaderLink implements LeaseLink {
     this.#endLoop?.()
     this.#unfollow?.()
     this.#cancelTimer?.()
-    this.#life = undefined
+    this.#session = undefined
     this.#next = undefined
     await Promise.resolve()
   }
 
-  /** Handlers are called from within no call of the client. */
+  /** Defers a callback, so that handlers never run inside a call from the client. */
   #later(what: () => void): void {
     queueMicrotask(() => {
       if (!this.#ended.signal.aborted) what()
     })
   }
 
-  // ---- whom to ask
+  // ---- choosing a target
 
   #turnToLeader(): void {
     const { leader } = this.#deps.leaders
@@ -114,13 +115,13 @@ export class LeaderLink implements LeaseLink {
 
   #turnTo(leader: NodeId): void {
     if (this.#ended.signal.aborted) return
-    if (leader === this.#life?.node || leader === this.#next?.node) return
+    if (leader === this.#session?.node || leader === this.#next?.node) return
     this.#begin(leader)
   }
 
   #begin(node: NodeId): void {
     const now = this.#deps.clock.now()
-    const life: Life = {
+    const session: LinkSession = {
       node,
       link: this.#deps.random.below(LINKS),
       beat: 0,
@@ -130,20 +131,24 @@ export class LeaderLink implements LeaseLink {
       beatAt: now,
       until: now + LEASE_WELCOME_MS,
     }
-    this.#next = life
-    this.#hello(life, now)
+    this.#next = session
+    this.#hello(session, now)
   }
 
-  #hello(life: Life, now: MonotonicMs): void {
-    life.beat++
-    life.sentBefore = life.sent
-    life.beatAt = now + LEASE_BEAT_MS
-    const isSent = this.#transmit(life.node, { type: 'hello', link: life.link, beat: life.beat })
-    if (!isSent) this.#later(() => this.#failed(life))
+  #hello(session: LinkSession, now: MonotonicMs): void {
+    session.beat++
+    session.sentBefore = session.sent
+    session.beatAt = now + LEASE_BEAT_MS
+    const isSent = this.#transmit(session.node, {
+      type: 'hello',
+      link: session.link,
+      beat: session.beat,
+    })
+    if (!isSent) this.#later(() => this.#failed(session))
     this.#arm()
   }
 
-  // ---- what members say
+  // ---- incoming messages
 
   #receive(from: NodeId, bytes: Uint8Array): void {
     if (!isForLeaseClient(bytes)) return
@@ -151,7 +156,7 @@ export class LeaderLink implements LeaseLink {
     try {
       message = decodeLeaseMessage(bytes)
     } catch {
-      // Whatever it was, it is missing now: the counts will not agree.
+      // Drop the message. The frame counts will reveal the loss.
       return
     }
     switch (message.type) {
@@ -163,91 +168,91 @@ export class LeaderLink implements LeaseLink {
         return this.#frame(from, message.link, message.frame)
       case 'hello':
       case 'client':
-        break // for the server of this node
+        break // these are for this node's server
     }
   }
 
   #welcomed(from: NodeId, welcome: LeaseServerMessage & { readonly type: 'welcome' }): void {
     if (this.#unfollow === undefined) return
     const now = this.#deps.clock.now()
-    const life = this.#life
+    const session = this.#session
     if (this.#next?.node === from && this.#next.link === welcome.link) {
       const next = this.#next
       this.#next = undefined
       this.#goDown()
       next.until = now + LEASE_LINK_TIMEOUT_MS
-      this.#life = next
+      this.#session = next
       this.#arm()
       this.#handlers.onUp()
-    } else if (life?.node !== from || life.link !== welcome.link) {
-      // It has begun to grant leases, and knows this node by an earlier hello.
+    } else if (session?.node !== from || session.link !== welcome.link) {
+      // The sender has started to grant leases, and knows this node from an earlier hello.
       this.#turnTo(from)
     } else {
-      life.until = now + LEASE_LINK_TIMEOUT_MS
-      const isLost = welcome.received !== life.sentBefore || welcome.sent !== life.received
-      if (welcome.beat === life.beat && isLost) this.#beginAnew(life)
+      session.until = now + LEASE_LINK_TIMEOUT_MS
+      const isLost = welcome.received !== session.sentBefore || welcome.sent !== session.received
+      if (welcome.beat === session.beat && isLost) this.#beginAnew(session)
     }
   }
 
   #frame(from: NodeId, link: number, frame: LeaseServerFrame): void {
-    const life = this.#life
-    if (life?.node !== from || life.link !== link) return
-    life.received++
-    life.until = this.#deps.clock.now() + LEASE_LINK_TIMEOUT_MS
+    const session = this.#session
+    if (session?.node !== from || session.link !== link) return
+    session.received++
+    session.until = this.#deps.clock.now() + LEASE_LINK_TIMEOUT_MS
     this.#handlers.onFrame(frame)
   }
 
   #refused(from: NodeId, leader: NodeId | undefined): void {
     if (this.#next?.node === from) this.#next = undefined
-    if (this.#life?.node === from) this.#goDown()
+    if (this.#session?.node === from) this.#goDown()
     this.#arm()
     this.#deps.leaders.refused(from, leader)
     if (this.#next === undefined) this.#turnToLeader()
   }
 
-  /** Something got lost: what is unanswered is to be asked once more. */
-  #beginAnew(life: Life): void {
+  /** Restarts the session after a lost frame, so that unanswered requests are sent again. */
+  #beginAnew(session: LinkSession): void {
     this.#goDown()
-    if (this.#next === undefined) this.#begin(life.node)
+    if (this.#next === undefined) this.#begin(session.node)
   }
 
   #lost(node: NodeId): void {
     if (this.#next?.node === node) this.#next = undefined
-    if (this.#life?.node === node) this.#goDown()
+    if (this.#session?.node === node) this.#goDown()
     if (this.#next === undefined) this.#turnToLeader()
   }
 
-  /** The node does not answer. */
-  #failed(life: Life): void {
-    if (life === this.#next) this.#next = undefined
-    else if (life === this.#life) this.#goDown()
+  /** Ends a session whose node does not respond. */
+  #failed(session: LinkSession): void {
+    if (session === this.#next) this.#next = undefined
+    else if (session === this.#session) this.#goDown()
     else return
-    this.#deps.leaders.failed(life.node)
+    this.#deps.leaders.failed(session.node)
     if (this.#next === undefined) this.#turnToLeader()
   }
 
   #goDown(): void {
-    if (this.#life === undefined) return
-    this.#life = undefined
+    if (this.#session === undefined) return
+    this.#session = undefined
     this.#handlers.onDown()
   }
 
-  // ---- time
+  // ---- timers
 
   #arm(): void {
     this.#cancelTimer?.()
-    const lives = [this.#life, this.#next].filter((life) => life !== undefined)
-    const at = Math.min(...lives.map(({ beatAt, until }) => Math.min(beatAt, until)))
+    const sessions = [this.#session, this.#next].filter((session) => session !== undefined)
+    const at = Math.min(...sessions.map(({ beatAt, until }) => Math.min(beatAt, until)))
     this.#cancelTimer =
       at < Infinity ? this.#deps.clock.schedule(at, () => this.#tick()) : undefined
   }
 
   #tick(): void {
     const now = this.#deps.clock.now()
-    for (const life of [this.#life, this.#next]) {
-      if (life === undefined) continue
-      if (now >= life.until) this.#failed(life)
-      else if (now >= life.beatAt) this.#hello(life, now)
+    for (const session of [this.#session, this.#next]) {
+      if (session === undefined) continue
+      if (now >= session.until) this.#failed(session)
+      else if (now >= session.beatAt) this.#hello(session, now)
     }
     this.#arm()
   }

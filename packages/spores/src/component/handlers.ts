@@ -1,4 +1,4 @@
-/** Commands about the shared state, carried out by the Primary Spore of a daemon. */
+/** The daemon's handlers for the commands of the shared state. */
 import { type Handlers, NotReadyError, UsageError } from '@mycelium/component'
 import {
   type KeyRange,
@@ -32,7 +32,7 @@ export function stateHandlers(part: StateManager): Handlers<typeof STATE_COMMAND
   }
 }
 
-/** Before anybody sees a key: users have a place of their own in the state. */
+/** Removes the prefix under which the state stores users' keys. */
 const shown = (key: string): string => key.slice(KV_PREFIX.length)
 
 function itemOf({ key, value, createRevision, modRevision }: KeyValue) {
@@ -49,7 +49,7 @@ async function kvGet(
   { key, isPrefix, revision, isStale, limit, after }: CommandInput<'kv.get'>,
 ): Promise<CommandResult<'kv.get'>> {
   if (after !== undefined && !(isPrefix && after.startsWith(key))) {
-    throw new UsageError('keys after another are only listed by a prefix that both have')
+    throw new UsageError('--after needs --prefix, and a key that starts with that prefix')
   }
   const all: KeyRange = isPrefix ? { prefix: KV_PREFIX + key } : { key: KV_PREFIX + key }
   const range = after === undefined ? all : keyRangeAfter(all, KV_PREFIX + after)
@@ -91,7 +91,7 @@ async function kvTxn(
   return { succeeded, revision: String(revision) }
 }
 
-/** One answer of a long poll. */
+/** Serves one long poll. */
 async function kvWatch(
   { primary }: StateManager,
   { prefix, from, waitSeconds }: CommandInput<'kv.watch'>,
@@ -127,7 +127,7 @@ async function kvBackup(part: StateManager): Promise<CommandResult<'kv.backup'>>
   const { primary, network } = part
   const state = await primary.capture()
   const { group, view } = primary.status()
-  if (group === undefined || view === undefined) throw new NotReadyError('no state is here')
+  if (group === undefined || view === undefined) throw new NotReadyError('this node has no replica')
   const revision = String(view.revision)
   const head = { network, group, revision, at: Date.now() }
   return { backup: Buffer.concat([...packBackup(head, state)]).toString('base64'), revision }

@@ -1,11 +1,11 @@
-/** This package as a part of a node. It needs the optional peer dependencies. */
+/** The components that add this package to a node. They need the optional peer dependencies. */
 export { KEY_BYTES_MAX } from './cli/key-text.ts'
 export { BACKUP_BYTES_MAX, VALUE_BYTES_MAX } from './cli/kv.ts'
 export { primaryStatus, STATE_COMMANDS, type StateStatus } from './commands.ts'
 export { stateComponent } from './component.ts'
 export { LEASE_MESSAGE_BYTES_MAX } from './constants.ts'
 export { keepsState } from './known-replicas.ts'
-export { LeaseDoor } from './lease-listener.ts'
+export { LeaseDoor, LeaseDoor as LeaseListener } from './lease-listener.ts'
 export { PLACE_COMMANDS } from './witness/commands.ts'
 export { placesComponent } from './witness/component.ts'
 export { primaryFolder } from './primary-folder.ts'

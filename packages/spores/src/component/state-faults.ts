@@ -1,13 +1,13 @@
-/** What this node has found wrong with its own part of the shared state. */
+/** The faults and warnings of this node's replica of the shared state. */
 import { type ComponentStatus, diskFault, type Fault } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import type { PairLimit } from '../core/pair-standing.ts'
-import { limitWords } from '../core/status-words.ts'
+import { describeLimit } from '../core/status-words.ts'
 import type { PrimaryStatus } from '../primary-status.ts'
-import { failureInWords } from './state-trouble.ts'
+import { describeFailure } from './state-trouble.ts'
 import { FREE_STATE } from './words.ts'
 
-/** From this share of its quota on, the shared state is nearly full. */
+/** The fraction of its quota at which the shared state counts as nearly full. */
 const NEARLY_FULL = 0.9
 
 const LOG_MISSING: Fault = {
@@ -21,11 +21,12 @@ const LOG_MISSING: Fault = {
 const REPLACE_WITNESS = 'or add another with mycelium witness add, and remove this one'
 
 const WITNESS_FIXES: Partial<Readonly<Record<PairLimit, string>>> = {
-  'place-away': `make the place reachable from that machine, ${REPLACE_WITNESS}`,
-  'place-full': `make room at the place, ${REPLACE_WITNESS}`,
-  'place-empty': `mount the folder of the place, ${REPLACE_WITNESS}`,
+  'place-away': `make the witness reachable from that machine, ${REPLACE_WITNESS}`,
+  'place-full': `free up space on the witness, ${REPLACE_WITNESS}`,
+  'place-empty': `mount the witness directory, ${REPLACE_WITNESS}`,
   'place-lost': 'keep both machines running: they set up a new vote',
-  'place-apart': 'share one folder between both machines, then remove the place and add it again',
+  'place-apart':
+    'share one directory between both machines, then remove the witness and add it again',
 }
 
 export function faultsOf(status: PrimaryStatus, self: NodeId): readonly Fault[] {
@@ -38,18 +39,24 @@ export function logFaultOf({ logFault }: PrimaryStatus): Fault | undefined {
   return logFault === 'hung' ? diskFault('hung') : LOG_MISSING
 }
 
-/** The quota is no fault of one machine: every keeper sees it, and warns of it itself. */
+/**
+ * Warns when the state is nearly full. That is no machine's fault, so each replica warns itself.
+ */
 export function warningsOf({ view }: PrimaryStatus): NonNullable<ComponentStatus['warnings']> {
   if (view === undefined || view.stateBytes < NEARLY_FULL * view.quotaBytes) return []
   const percent = Math.round((100 * view.stateBytes) / view.quotaBytes)
-  const message = `the shared state is ${percent} % full; at 100 % it takes nothing new`
+  const message = `the shared state is ${percent} % full; at 100 % it rejects new data`
   return [{ name: 'state-full', message, fix: FREE_STATE }]
 }
 
 function failureOf({ error }: PrimaryStatus): Fault | undefined {
   if (error === undefined) return undefined
-  const [cause, fix = 'read the log of that node'] = failureInWords(error).split('. To do: ')
-  return { name: 'state-failed', message: `it no longer keeps the shared state: ${cause}`, fix }
+  const [cause, fix = 'read the log of that node'] = describeFailure(error).split('. To do: ')
+  return {
+    name: 'state-failed',
+    message: `its replica of the shared state has failed: ${cause}`,
+    fix,
+  }
 }
 
 function witnessFaultOf({ pair }: PrimaryStatus, self: NodeId): Fault | undefined {
@@ -57,6 +64,6 @@ function witnessFaultOf({ pair }: PrimaryStatus, self: NodeId): Fault | undefine
   const fix = limit?.node === self ? WITNESS_FIXES[limit.why] : undefined
   if (limit === undefined || fix === undefined) return undefined
   const cause = limit.error === undefined ? '' : ` (${limit.error})`
-  const message = `the witness has no vote: ${limitWords(limit, () => 'the node')}${cause}`
+  const message = `the witness has no vote: ${describeLimit(limit, () => 'the node')}${cause}`
   return { name: 'witness-lost', message, fix }
 }

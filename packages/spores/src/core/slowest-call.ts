@@ -4,17 +4,20 @@ import { TICK_GAP_MS_MAX } from '../constants.ts'
 const MINUTE_MS = 60_000
 const MINUTES = 60
 
-export interface PlaceCall {
+export interface WitnessCall {
   readonly askedAt: MonotonicMs
-  /** Others count twice: a creation reads first. */
+  /** Other calls count double, because a creation has to read first. */
   readonly isCreation: boolean
 }
 
-/** How long taking the vote may last, by the slowest answer of the place in the last hour. */
+/**
+ * Estimates how long taking the vote may last, from the witness's slowest response in the last
+ * hour.
+ */
 export class SlowestCall {
   readonly #byMinute = new Map<number, number>()
   #tickedAt: MonotonicMs = -Infinity
-  /** Since then this process has run without a standstill. */
+  /** The time since which this process has run without being paused. */
   #steadySince: MonotonicMs = -Infinity
 
   get ms(): number {
@@ -30,7 +33,7 @@ export class SlowestCall {
     }
   }
 
-  answered({ askedAt, isCreation }: PlaceCall, now: MonotonicMs): void {
+  answered({ askedAt, isCreation }: WitnessCall, now: MonotonicMs): void {
     this.tick(now)
     if (askedAt < this.#steadySince) return
     const ms = Math.ceil(now - askedAt) * (isCreation ? 1 : 2)

@@ -1,4 +1,7 @@
-/** The newest record of each third voter, on the node's disk: a place that has fewer lost some. */
+/**
+ * Stores each witness voter's newest record on the node's disk, to detect a witness that lost
+ * records.
+ */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { replaceFile } from '@mycelium/disk'
@@ -11,20 +14,26 @@ import type { RecordBytes } from './record-wire.ts'
 
 export interface Marks {
   get(third: RaftId): RecordBytes | undefined
-  /** Durable soon. Nothing waits for that: while the place keeps its word, no mark is needed. */
+  /**
+   * Stores a record in the background. Nothing waits for it, since a correct witness needs no
+   * marks.
+   */
   set(third: RaftId, record: RecordBytes): void
 }
 
 const FILE = 'third-voters'
 
-/** What cannot be read or written is logged. Disposing waits until all is written. */
+/** Opens the marks file. Read and write errors are logged. Disposing waits for pending writes. */
 export async function openMarks(
   { logger }: { readonly logger: Logger },
   folder: string,
 ): Promise<Marks & AsyncDisposable> {
   const path = join(folder, FILE)
   const warn = (error: unknown): void => {
-    logger.log('warn', 'records of the third voter are not kept', { path, error: String(error) })
+    logger.log('warn', 'cannot access the local copy of witness records', {
+      path,
+      error: String(error),
+    })
   }
   const marks = await readFile(path)
     .then(decodeMarks)

@@ -1,81 +1,92 @@
 /**
- * All third voters of one keeper: those that vote, and those that a leader offers. An offer becomes
- * a voter only when the other machine has read its first record, and each the other's probe beside
- * it. That proves that both have the same place, and that both can speak for a third.
+ * All witness voters of one replica: those that vote, and those that a leader offers. An offer
+ * becomes a voter only after the other machine has read its first record, and each has read the
+ * other's probe beside it. That proves that both share the same witness and can act for it.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 import type { EntryId, Message, RaftId, RaftMember, RaftStatus, ThirdVoter } from '@mycelium/raft'
-import { DISK_STUCK_MS_MAX, LEAVE_MS_MAX, PLACE_CHECK_MS_MAX, PLACES_MAX } from '../constants.ts'
-import { nodeOf, type ThirdsPort } from '../core/leader-membership.ts'
+import {
+  DISK_STUCK_MS_MAX,
+  LEAVE_MS_MAX,
+  WITNESS_CHECK_MS_MAX,
+  WITNESSES_MAX,
+} from '../constants.ts'
+import { nodeOf, type WitnessPort } from '../core/leader-membership.ts'
 import { type PairSide, type PairStanding, standingOf } from '../core/pair-standing.ts'
 import {
   addressOf,
-  isThird,
+  isWitness,
   machinesOf,
-  PLACE_ID,
+  WITNESS_ID,
   seatsOf,
-  thirdId,
+  witnessId,
 } from '../core/witness-names.ts'
-import { isAccepted, isCopied, isStillborn, isWorn, placesToTry } from '../core/witness-offers.ts'
+import {
+  isAccepted,
+  isCopied,
+  isFailedOffer,
+  needsReplacement,
+  witnessesToTry,
+} from '../core/witness-offers.ts'
 import { NoteBoard, type NoteBoardDeps } from './note-board.ts'
 import type { Note } from './note-wire.ts'
 import { randomName, Seat, type SeatDeps } from './seat.ts'
 
-export interface ThirdVotersDeps extends Omit<SeatDeps, 'taken' | 'visited'>, NoteBoardDeps {
+export interface WitnessVotersDeps extends Omit<SeatDeps, 'taken' | 'visited'>, NoteBoardDeps {
   readonly member: () => Pick<
     RaftMember<unknown>,
     'id' | 'state' | 'status' | 'campaign' | 'transferLeadership'
   >
 }
 
-/** A leader's search for a new third voter. */
+/** A leader's search for a new witness voter. */
 interface Search {
   readonly partner: RaftId
   readonly term: number
   readonly since: MonotonicMs
-  /** By place. */
+  /** The offers, by witness id. */
   offers: ReadonlyMap<string, Seat>
 }
 
-export class WitnessVoters implements ThirdVoter, ThirdsPort {
-  readonly #deps: ThirdVotersDeps
+export class WitnessVoters implements ThirdVoter, WitnessPort {
+  readonly #deps: WitnessVotersDeps
   readonly #init: { readonly electionMs: number }
   readonly #board: NoteBoard
   readonly #seats = new Map<RaftId, Seat>()
   readonly #ended = new AbortController()
-  /** Called after each tick. */
+  /** The callbacks to run after each tick. */
   readonly #waiting = new Set<() => void>()
   #search: Search | undefined
 
-  constructor(deps: ThirdVotersDeps, init: { readonly electionMs: number }) {
+  constructor(deps: WitnessVotersDeps, init: { readonly electionMs: number }) {
     this.#deps = deps
     this.#init = init
     this.#board = new NoteBoard(deps)
   }
 
-  /** When the member runs. */
+  /** Starts listening for notes. Call it once the Raft member is running. */
   start(): void {
     this.#board.listen((note) => this.#noted(note), this.#ended.signal)
   }
 
-  /** Before a stop: a vote that stays here would keep the other from going on. */
+  /** Releases the vote before a stop, because a held vote would block the other machine. */
   async giveBack(): Promise<void> {
     await this.#until(({ vote, absence }) => vote.hold === 'idle' || absence.isAlone, LEAVE_MS_MAX)
   }
 
-  /** With the end of the member. The other is told, and need not wait for silence. */
+  /** Stops with the member, and tells the other machine so that it need not wait for a timeout. */
   end(): void {
     if (this.#ended.signal.aborted) return
     this.#ended.abort()
     this.#post()
     this.#keepSeats(new Map())
-    for (const look of this.#waiting) look()
+    for (const recheck of this.#waiting) recheck()
   }
 
   // ---- for Raft
 
   has(id: RaftId): boolean {
-    return isThird(id)
+    return isWitness(id)
   }
 
   step(message: Message, durable: EntryId): Message | undefined {
@@ -85,14 +96,14 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
   heard(from: RaftId): void {
     const { clock, member } = this.#deps
     for (const { pairing, absence } of this.#seats.values()) {
-      // While voters change, a third machine may lead.
+      // During a membership change, a third machine may lead.
       if (from === pairing.other || from === member().state.leader) absence.heard(clock.now())
     }
   }
 
-  // ---- time
+  // ---- timers
 
-  /** Ten times a second. */
+  /** Advances all seats. It is called ten times a second. */
   tick(): void {
     if (this.#ended.signal.aborted) return
     const status = this.#deps.member().status()
@@ -103,10 +114,13 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     for (const seat of this.#seats.values()) seat.tick(status)
     if (status.leader === id && status.transferee === undefined) this.#handOverIfStuck()
     this.#post()
-    for (const look of this.#waiting) look()
+    for (const recheck of this.#waiting) recheck()
   }
 
-  /** Its heartbeats would keep the other from going on. */
+  /**
+   * Hands over if the disk is stuck, because this leader's heartbeats would block the other
+   * machine.
+   */
   #handOverIfStuck(): void {
     for (const { disk, pairing } of this.#seats.values()) {
       if (disk.ms < DISK_STUCK_MS_MAX || !this.standing()?.mayDie.includes(nodeOf(pairing.self)))
@@ -115,7 +129,9 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     }
   }
 
-  /** What this member offers, or is offered: each third with the other of its pair. */
+  /**
+   * Returns the witness voters that this member offers or is offered, each with the other machine.
+   */
   #offered({ id, leader, term, membership }: RaftStatus): readonly (readonly [RaftId, RaftId])[] {
     const own = [...(this.#search?.offers.values() ?? [])].map(({ pairing }) => pairing)
     const isFound = own.some(({ third }) => membership.voters.includes(third))
@@ -123,8 +139,8 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     if (this.#search !== undefined) return own.map(({ third, other }) => [third, other])
     const note = this.#board.of(leader)
     if (note === undefined) return []
-    const offered = note.seats.filter(({ third, other }) => other === id && isThird(third))
-    return offered.slice(-PLACES_MAX).map(({ third }) => [third, note.from])
+    const offered = note.seats.filter(({ third, other }) => other === id && isWitness(third))
+    return offered.slice(-WITNESSES_MAX).map(({ third }) => [third, note.from])
   }
 
   #keepSeats(wanted: ReadonlyMap<RaftId, RaftId>): void {
@@ -163,42 +179,42 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     this.#board.post({
       from: this.#deps.member().id,
       isLeaving: this.#ended.signal.aborted,
-      places: this.#placeIds(),
+      places: this.#witnessIds(),
       seats: [...this.#seats.values()].map((seat) => seat.report()),
     })
   }
 
-  #placeIds(): readonly string[] {
+  #witnessIds(): readonly string[] {
     const ids = this.#deps.places().flatMap(({ id, isRemoved }) => (isRemoved ? [] : id))
-    return ids.filter((id) => PLACE_ID.test(id)).slice(0, PLACES_MAX)
+    return ids.filter((id) => WITNESS_ID.test(id)).slice(0, WITNESSES_MAX)
   }
 
-  /** Until it holds of all seats, or the time is over. */
+  /** Waits until `isDone` holds for all seats, or for at most `ms`. */
   async #until(isDone: (seat: Seat) => boolean, ms: number): Promise<void> {
     const { clock } = this.#deps
     const { promise, resolve } = Promise.withResolvers<void>()
-    const look = (): void => {
+    const recheck = (): void => {
       if ([...this.#seats.values()].every(isDone)) resolve()
     }
     const cancel = clock.schedule(clock.now() + ms, resolve)
-    this.#waiting.add(look)
-    look()
+    this.#waiting.add(recheck)
+    recheck()
     await promise
-    this.#waiting.delete(look)
+    this.#waiting.delete(recheck)
     cancel()
   }
 
-  // ---- for the plan of members
+  // ---- for membership planning
 
   isListed(third: RaftId): boolean {
     const seat = this.#seats.get(third)
     if (seat && isCopied([seat.report(), this.#board.reportOf(seat.pairing)])) return false
     const theirs = this.#board.of(seat?.pairing.other)?.places ?? []
-    return [...this.#placeIds(), ...theirs].includes(addressOf(third).place)
+    return [...this.#witnessIds(), ...theirs].includes(addressOf(third).place)
   }
 
   offer(partner: RaftId | undefined): RaftId | undefined {
-    if (partner === undefined || !this.#needsThird(partner)) {
+    if (partner === undefined || !this.#needsWitness(partner)) {
       this.#search = undefined
       return undefined
     }
@@ -209,7 +225,7 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     const search = this.#search
     const theirs = this.#board.of(partner)?.places ?? []
     const searchedMs = clock.now() - search.since
-    const places = placesToTry({ own: this.#placeIds(), theirs, searchedMs })
+    const places = witnessesToTry({ own: this.#witnessIds(), theirs, searchedMs })
     search.offers = new Map(places.map((place) => [place, this.#offerAt(place, search)]))
     const accepted = [...search.offers.values()].find(
       (seat) => isAccepted(seat.report()) && isAccepted(this.#board.reportOf(seat.pairing)),
@@ -217,42 +233,44 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     return accepted?.pairing.third
   }
 
-  #needsThird(partner: RaftId): boolean {
-    const own = this.#placeIds()
+  #needsWitness(partner: RaftId): boolean {
+    const own = this.#witnessIds()
     if (!this.#board.of(partner)?.places.some((place) => own.includes(place))) return false
     const { voters } = this.#deps.member().status().membership
-    const third = voters.find(isThird)
+    const third = voters.find(isWitness)
     if (third === undefined || !voters.includes(partner)) return true
     const ours = this.#seats.get(third)?.report()
     const theirs = this.#board.reportOf({ third, other: partner })
-    return ours !== undefined && theirs !== undefined && isWorn([ours, theirs])
+    return ours !== undefined && theirs !== undefined && needsReplacement([ours, theirs])
   }
 
   #offerAt(place: string, { offers, partner }: Search): Seat {
     const known = offers.get(place)
-    if (known !== undefined && !isStillborn(known.report())) return known
-    const third = thirdId({ place, name: randomName(this.#deps.random) })
+    if (known !== undefined && !isFailedOffer(known.report())) return known
+    const third = witnessId({ place, name: randomName(this.#deps.random) })
     const seat = this.#seat({ third, other: partner })
     seat.found()
     return seat
   }
 
-  // ---- for people
+  // ---- for the status
 
-  /** Both machines try the place now. Resolves when the standing shows what came of it. */
+  /** Has both machines test the witness now. Resolves when `standing` reflects the result. */
   async check(): Promise<void> {
     for (const seat of this.#seats.values()) seat.check()
     this.tick()
     await this.#until(({ visits, probes, absence, pairing }) => {
       const isAway = absence.isAlone || this.#board.reportOf(pairing) === undefined
       return visits.isAtRest && (isAway || probes.isAnswered)
-    }, PLACE_CHECK_MS_MAX)
+    }, WITNESS_CHECK_MS_MAX)
   }
 
-  /** `undefined`: there is no third voter, and none is to be expected. */
+  /**
+   * Returns the pair's fault tolerance, or `undefined` if no witness voter exists or is expected.
+   */
   standing(): PairStanding | undefined {
     const { id: self, membership } = this.#deps.member().status()
-    const third = membership.voters.find(isThird)
+    const third = membership.voters.find(isWitness)
     const all =
       third === undefined ? [...membership.voters, ...membership.learners] : membership.voters
     const [one, other, ...more] = machinesOf(all).sort((a, b) => +(b === self) - +(a === self))
@@ -268,9 +286,9 @@ export class WitnessVoters implements ThirdVoter, ThirdsPort {
     return standingOf([sideOf(one), sideOf(other)], place)
   }
 
-  /** Why two keepers have no third voter yet. */
+  /** Explains why two replicas have no witness voter yet. */
   #standingBefore(other: RaftId): PairStanding | undefined {
-    const own = this.#placeIds()
+    const own = this.#witnessIds()
     if (own.length === 0) return undefined
     if (!this.#board.of(other)?.places.some((place) => own.includes(place))) {
       return { mayDie: [], limit: { why: 'unable', node: nodeOf(other) } }

@@ -9,7 +9,7 @@ import {
   pathsOf,
 } from '@mycelium/component/cli'
 import type { AbortOptions } from '@mycelium/interface'
-import { carryOut, type CommandOptions, type CommandResult } from '../commands.ts'
+import { runCommand, type CommandOptions, type CommandResult } from '../commands.ts'
 import { NoSuchKeyError } from '../errors.ts'
 import { checkKey, textOf } from './key-text.ts'
 
@@ -69,12 +69,12 @@ async function showKeys(
 
 type GetInput = CommandOptions<'kv.get'> & { readonly limit: number }
 
-/** A page of the state has 1 MiB at most: as many as it takes, all of one revision. */
+/** Reads as many pages as needed, all at one revision. A page holds at most 1 MiB. */
 async function readPages(
   input: GetInput,
   init: { readonly paths: Paths } & AbortOptions,
 ): Promise<CommandResult<'kv.get'>> {
-  const first = await carryOut('kv.get', input, init)
+  const first = await runCommand('kv.get', input, init)
   const { revision } = first
   const items = [...first.items]
   let { more } = first
@@ -82,13 +82,15 @@ async function readPages(
     const after = items.at(-1)?.key
     const limit = input.limit - items.length
     if (!more || limit === 0 || after === undefined) return { items, more, revision }
-    const page = await carryOut('kv.get', { ...input, revision, limit, after }, init)
+    const page = await runCommand('kv.get', { ...input, revision, limit, after }, init)
     items.push(...page.items)
     ;({ more } = page)
   }
 }
 
-/** To be typed again: others choose keys, so none may say anything to a shell. */
+/**
+ * Quotes a key for pasting into a shell. Other users choose keys, so none may inject shell syntax.
+ */
 function inShell(key: string): string {
   const text = inOneLine(key)
   return /^[\w./:@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`

@@ -14,7 +14,7 @@ import {
 import { decodeText } from '@mycelium/component/core'
 import { type Command, Option } from 'commander'
 import * as z from 'zod'
-import { carryOut, type CommandOptions, type CommandResult } from '../commands.ts'
+import { runCommand, type CommandOptions, type CommandResult } from '../commands.ts'
 import {
   checkArguments,
   checkKey,
@@ -26,10 +26,10 @@ import {
 } from './key-text.ts'
 import { addGet } from './kv-get.ts'
 
-/** A value, with what is around it, must fit into a request to the admin socket. */
+/** The maximum size of a value. With its framing it must fit into one admin socket request. */
 export const VALUE_BYTES_MAX = 700_000
 
-/** What a snapshot of the state may take; in base64 it still is one string. */
+/** The maximum size of a backup file: that of a snapshot. Its Base64 still fits into one string. */
 export const BACKUP_BYTES_MAX: number = 256 * 2 ** 20
 
 interface PutOptions extends NodeOptions {
@@ -107,12 +107,12 @@ const addBackup: AddCommand = (kv, act) => {
   addNodeOptions(backup).action(
     act(async (options: NodeOptions, context) => {
       const [file = ''] = backup.args
-      // Elsewhere it is a standard stream: nobody wants a file of that name.
+      // In other commands `-` means a standard stream, so nobody means a file of that name.
       if (file === '-') throw new UsageError('a backup goes into a file: give its name')
       let revision = ''
       await writeNewFile(file, async () => {
         const init = { paths: pathsOf(options), signal: context.signal }
-        const packed = await carryOut('kv.backup', {}, init)
+        const packed = await runCommand('kv.backup', {}, init)
         ;({ revision } = packed)
         return Buffer.from(packed.backup, 'base64')
       })
@@ -154,19 +154,19 @@ async function restoreState(
   }
   if (!options.yes) {
     throw new UsageError(
-      'a restored state takes the place of the one that there is, everywhere, and what it lacks ' +
-        'is forgotten: only when most keepers are lost for good and stay off; if so, give --yes',
+      'a restore replaces the shared state on all nodes, and discards newer writes. Use it only ' +
+        'if most voters are permanently lost and will stay off; if so, give --yes',
     )
   }
   const what = { what: 'the backup', bytesMax: BACKUP_BYTES_MAX }
   const backup = file && (await readBounded({ file, ...what })).toString('base64')
   const input = backup === undefined ? {} : { backup }
   const init = { paths: pathsOf(options), signal: context.signal, offline: context.offline }
-  const result = await carryOut('kv.restore', input, init)
+  const result = await runCommand('kv.restore', input, init)
   context.result('mycelium.kv.restore/1', result, () => [
     ...importLines(result),
-    `this node keeps the state as of revision ${result.revision}, as group ${result.group}: ` +
-      context.typed('start it (mycelium up); the others join it when they meet it'),
+    `restored the shared state as of revision ${result.revision}, as group ${result.group}: ` +
+      context.typed('start this node (mycelium up); the others join when they connect'),
   ])
   return EXIT_OK
 }
@@ -185,7 +185,7 @@ function importLines({ imported }: CommandResult<'kv.restore'>): string[] {
     'Left out, because it belongs to that network:',
     ...rows,
     '  memberships, leases and the history of the keys',
-    'To get all of it, run identity restore and then kv restore in an empty data folder.',
+    'To get all of it, run identity restore and then kv restore in an empty data directory.',
   ]
 }
 
@@ -205,7 +205,7 @@ async function putKey(
       ? Buffer.from(text ?? '')
       : await readBounded({ file, what: 'the value', bytesMax: VALUE_BYTES_MAX })
   if (bytes.length > VALUE_BYTES_MAX) {
-    throw new UsageError(`the value has at most ${VALUE_BYTES_MAX} bytes here`)
+    throw new UsageError(`the value may have at most ${VALUE_BYTES_MAX} bytes`)
   }
   const value = bytes.toString('base64')
   return await change({ success: [{ type: 'put', key, value }] }, options, context)
@@ -228,7 +228,7 @@ async function change(
   context: CommandContext,
 ): Promise<number> {
   const init = { paths: pathsOf(options), signal: context.signal }
-  const result = await carryOut('kv.txn', input, init)
+  const result = await runCommand('kv.txn', input, init)
   context.result('mycelium.kv.txn/1', result, () => [
     result.succeeded ? `revision ${result.revision}` : 'the comparison failed',
   ])
@@ -262,7 +262,7 @@ const COMPARE = z.lazy(() =>
   ),
 )
 
-/** What `kv txn` reads: texts, for people. */
+/** The JSON format that `kv txn` reads. Values are plain text unless marked as Base64. */
 const TXN = z.lazy(() =>
   z.strictObject({
     compare: z.array(COMPARE).default([]),
@@ -278,7 +278,7 @@ async function transact(options: TxnOptions, context: CommandContext): Promise<n
   const bytes = await readBounded({ file, ...what })
   let given: unknown
   try {
-    // Fatal: what is put in place of bytes that are no text would be written in their place.
+    // Decode strictly, or replacement characters would be written in place of invalid bytes.
     given = JSON.parse(decodeText(bytes, { fatal: true }))
   } catch (cause) {
     throw new UsageError(`${name} is not JSON: ${(cause as Error).message}`, { cause })
@@ -322,7 +322,7 @@ async function watchKeys(
   let from = options.from === undefined ? undefined : `${options.from}`
   while (!signal.aborted) {
     const input = { prefix, ...(from !== undefined && { from }) }
-    const { changes, next }: WatchResult = await carryOut('kv.watch', input, init)
+    const { changes, next }: WatchResult = await runCommand('kv.watch', input, init)
     from = next
     for (const one of changes) {
       const { revision, key, current } = one

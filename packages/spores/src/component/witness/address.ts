@@ -1,16 +1,19 @@
 import { UsageError } from '@mycelium/component'
 import { parsePlaceUrl, type PlaceAddress } from '@mycelium/places'
 
-/** Of a place that can have a vote. @throws {UsageError} which does not repeat the text */
+/**
+ * Parses the URL of a store that can be a witness.
+ * @throws {UsageError} which does not quote the text
+ */
 export function addressOf(text: string): PlaceAddress {
   const address = asUsage(() => parsePlaceUrl(text))
   if (address.kind !== 'http') return address
   throw new UsageError(
-    'HTTP can only be read. WebDAV is davs://HOST/FOLDER, a bucket s3://BUCKET?endpoint=URL',
+    'HTTP is read-only. Use davs://HOST/DIRECTORY for WebDAV, or s3://BUCKET?endpoint=URL',
   )
 }
 
-/** What the library takes for a wrong argument, a person has typed. */
+/** Turns the library's `RangeError` into a `UsageError`, because a user typed the argument. */
 export function asUsage<T>(use: () => T): T {
   try {
     return use()

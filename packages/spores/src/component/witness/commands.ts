@@ -2,39 +2,41 @@ import { type Client, clientOf, type CommandSpecs, nodeId, nothing } from '@myce
 import * as z from 'zod'
 import { RACE_MS_MAX } from './constants.ts'
 
-export const shownPlace = z.lazy(() =>
+export const witnessView = z.lazy(() =>
   z.object({
     id: z.string(),
     url: z.string(),
     hasLogin: z.boolean(),
-    /** Nodes on whose machine it lies, and with which it dies. */
+    /** The nodes whose machine serves the witness, so that it fails with them. */
     servedBy: z.array(nodeId),
-    /** It has the third vote, as far as this node knows: only keepers do. */
+    /** True if this witness is the third voter. Only replicas know that. */
     hasVote: z.boolean(),
   }),
 )
-export type ShownPlace = z.output<typeof shownPlace>
+export type WitnessView = z.output<typeof witnessView>
 
-/** What a node can be asked about places. Handlers check the texts: a complaint would show them. */
+/**
+ * The witness commands. Handlers validate the strings, because a schema error could reveal them.
+ */
 export const PLACE_COMMANDS = {
   'place.add': {
     summary: 'Test and add a witness, or update its credentials',
     authority: 'admin',
     where: 'daemon',
     isAudited: true,
-    waitsFor: 'both machines to test the place',
+    waitsFor: 'both machines to test the witness',
     silenceMs: 2 * RACE_MS_MAX,
     input: z.lazy(() =>
       z.object({
         url: z.string(),
-        /** For S3: the id of an access key, and its secret. */
+        /** For S3, these are the access key id and its secret. */
         user: z.string().optional(),
         password: z.string().optional(),
       }),
     ),
     output: z.lazy(() =>
       z.object({
-        place: shownPlace,
+        place: witnessView,
         racers: z.array(nodeId),
         namesCount: z.int(),
         keepersCount: z.int(),
@@ -46,7 +48,7 @@ export const PLACE_COMMANDS = {
     authority: 'read',
     where: 'daemon',
     input: nothing,
-    output: z.lazy(() => z.object({ places: z.array(shownPlace) })),
+    output: z.lazy(() => z.object({ places: z.array(witnessView) })),
   },
   'place.remove': {
     summary: 'Remove a witness by ID or URL, leaving its files in place',
@@ -55,8 +57,9 @@ export const PLACE_COMMANDS = {
     isAudited: true,
     silenceMs: 60_000,
     input: z.lazy(() => z.object({ place: z.string() })),
-    output: z.lazy(() => z.object({ place: shownPlace })),
+    output: z.lazy(() => z.object({ place: witnessView })),
   },
 } as const satisfies CommandSpecs
 
-export const carryOut: Client<typeof PLACE_COMMANDS> = clientOf(PLACE_COMMANDS)
+/** The client for {@link PLACE_COMMANDS}. */
+export const runCommand: Client<typeof PLACE_COMMANDS> = clientOf(PLACE_COMMANDS)

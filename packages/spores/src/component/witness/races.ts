@@ -1,4 +1,7 @@
-/** The race of `place add`: one node leads it, and each racer touches the place by itself. */
+/**
+ * The test of `witness add`: nodes race to create the same files, and each file must have one
+ * winner. One node coordinates, and each racer accesses the witness itself.
+ */
 import { randomUUID } from 'node:crypto'
 import { codeOf, type NodeContext, NotReadyError } from '@mycelium/component'
 import type { AbortOptions, MessageTransport, NodeId, Place } from '@mycelium/interface'
@@ -7,7 +10,7 @@ import * as z from 'zod'
 import { RACE_CALL_MS, RACE_MS_MAX, RACES_MAX } from './constants.ts'
 import { openLogin, type PlaceRecord } from './store.ts'
 
-/** No other file can be read or removed this way. */
+/** The pattern keeps a peer from reading or removing any other file. */
 const path = z.string().regex(/^race-[0-9a-f]+(?:\/\d)?$/)
 const call = z.discriminatedUnion('type', [
   z.object({ type: z.literal('open'), url: z.string(), sealed: z.string().optional() }),
@@ -15,29 +18,30 @@ const call = z.discriminatedUnion('type', [
   z.object({ type: z.enum(['read', 'remove']), path }),
   z.object({ type: z.enum(['serves', 'close']) }),
 ])
-const question = z.object({ race: z.string(), call })
+const request = z.object({ race: z.string(), call })
 const answer = z.object({
   isSo: z.boolean().optional(),
   data: z.string().optional(),
   error: z.string().optional(),
-  /** Of `open`. A racer of an older version only takes names at the top of the place. */
+  /** Returned by `open`. A racer of an older version accepts only top-level names. */
   hasSubfolders: z.boolean().optional(),
 })
 type Call = z.output<typeof call>
-type Question = z.output<typeof question>
+type RaceRequest = z.output<typeof request>
 type Answer = z.output<typeof answer>
 
 const OPENED: Answer = { hasSubfolders: true }
 const FOR_UNITS =
   'mount it for writing; under systemd also: systemctl edit mycelium, add [Service] and ' +
-  'ReadWritePaths=FOLDER, and restart it'
+  'ReadWritePaths=DIRECTORY, and restart it'
 
-const encode = (value: Question | Answer): Uint8Array => Buffer.from(JSON.stringify(value))
+const encode = (value: RaceRequest | Answer): Uint8Array => Buffer.from(JSON.stringify(value))
 const decode = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString())
 const base64Of = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
 
 type Deps = Pick<NodeContext, 'clock' | 'seed' | 'membership'>
 
+/** Coordinates races, and takes part in those of other nodes. */
 export class Races implements AsyncDisposable {
   readonly #deps: Deps
   readonly #transport: MessageTransport
@@ -48,7 +52,10 @@ export class Races implements AsyncDisposable {
     this.#transport = transport
   }
 
-  /** Rejects `ERR_PLACE_UNFIT`, or `ERR_NODE_NOT_READY` with the racer that cannot use it. */
+  /**
+   * Runs a race. Rejects with `ERR_PLACE_UNFIT`, or with `ERR_NODE_NOT_READY` naming a racer that
+   * cannot use the witness.
+   */
   async run(
     { url, logins }: Pick<PlaceRecord, 'url' | 'logins'>,
     racers: readonly NodeId[],
@@ -68,17 +75,17 @@ export class Races implements AsyncDisposable {
       for (const node of racers) serves[node] = (await ask(node, { type: 'serves' })).isSo === true
       return { namesCount, serves }
     } finally {
-      // Who does not hear it closes the place when the time of a race is over.
+      // A racer that misses this closes the witness when the race times out.
       await Promise.allSettled(racers.map((node) => ask(node, { type: 'close' })))
     }
   }
 
   async answer(from: NodeId, bytes: Uint8Array): Promise<Uint8Array> {
     if (!this.#deps.membership.status().network?.authorities.includes(from)) {
-      return encode({ error: 'only authorities add places' })
+      return encode({ error: 'only authorities add witnesses' })
     }
     try {
-      return encode(await this.#carryOut(question.parse(decode(bytes))))
+      return encode(await this.#execute(request.parse(decode(bytes))))
     } catch (error) {
       const { message, cause } = error as Error
       const fix = codeOf(cause) === 'EROFS' ? `. To do: ${FOR_UNITS}` : ''
@@ -90,7 +97,7 @@ export class Races implements AsyncDisposable {
     for (const race of this.#open.keys()) await this.#close(race)
   }
 
-  async #ask(node: NodeId, what: Question): Promise<Answer> {
+  async #ask(node: NodeId, what: RaceRequest): Promise<Answer> {
     const isSelf = node === this.#transport.self
     const asked = isSelf
       ? this.answer(node, encode(what))
@@ -99,17 +106,18 @@ export class Races implements AsyncDisposable {
         })
     const bytes = await asked.catch((cause: unknown) => {
       const fix = 'start it, or update it if it runs an older version'
-      throw new NotReadyError(`${node} keeps the state too, and does not race`, { cause, fix })
+      throw new NotReadyError(`the replica ${node} did not join the witness test`, { cause, fix })
     })
     const got = answer.parse(decode(bytes))
     if (got.error === undefined) return got
     throw new NotReadyError(`on ${isSelf ? 'this node' : node}: ${got.error}`)
   }
 
-  async #carryOut({ race, call: what }: Question): Promise<Answer> {
+  async #execute({ race, call: what }: RaceRequest): Promise<Answer> {
     if (what.type === 'open') return this.#begin(race, what)
     const place = this.#open.get(race)?.place
-    if (place === undefined) throw new Error('the race took too long, or the node was restarted')
+    if (place === undefined)
+      throw new Error('the witness test took too long, or the node was restarted')
     switch (what.type) {
       case 'create':
         return { isSo: await place.create(what.path, Buffer.from(what.data, 'base64')) }
@@ -131,7 +139,8 @@ export class Races implements AsyncDisposable {
   #begin(race: string, what: Call & { readonly type: 'open' }): Answer {
     const { clock, seed } = this.#deps
     if (this.#open.has(race)) return OPENED
-    if (this.#open.size >= RACES_MAX) throw new Error(`${RACES_MAX} other places are being tried`)
+    if (this.#open.size >= RACES_MAX)
+      throw new Error(`${RACES_MAX} other witnesses are being tested`)
     const place = openPlace(what.url, { login: openLogin(what, seed), timeoutMs: RACE_CALL_MS })
     const cancel = clock.schedule(clock.now() + RACE_MS_MAX, () => void this.#close(race))
     this.#open.set(race, { place, cancel })

@@ -1,21 +1,21 @@
 import type { MonotonicMs } from '@mycelium/interface'
 import {
-  LOOK_EVERY_MS,
-  PLACE_PAUSE_MS_MAX,
-  PLACE_PAUSE_MS_MIN,
-  PLACE_SILENT_MS,
+  POLL_INTERVAL_MS,
+  WITNESS_PAUSE_MS_MAX,
+  WITNESS_PAUSE_MS_MIN,
+  WITNESS_SILENT_MS,
   PROBE_EVERY_MS,
 } from '../constants.ts'
 import type { Trouble } from './pair-standing.ts'
 
-/** `look` reads; `probe` also writes; `create` makes the record of this number. */
+/** One access to the witness. `look` reads, `probe` also writes, and `create` creates a record. */
 export type Visit = { readonly at: MonotonicMs } & (
   { readonly type: 'look' | 'probe' } | { readonly type: 'create'; readonly number: number }
 )
 
-/** When the records of a third voter are visited, and what is known against their place. */
-export class PlaceVisits {
-  /** Only its end counts: a creation does not wait for a look. */
+/** Schedules the accesses to a witness voter's records, and tracks the witness's health. */
+export class WitnessPoller {
+  /** The latest access. Only its result counts, because a creation does not wait for a read. */
   #current: Visit | undefined
   #trouble: Trouble | undefined = { why: 'forming' }
   #troubleAt: MonotonicMs
@@ -29,22 +29,22 @@ export class PlaceVisits {
     this.#troubleAt = now
   }
 
-  /** Nothing is under way or asked for. */
+  /** True if no access is running or requested. */
   get isAtRest(): boolean {
     return this.#current === undefined && this.#asked === undefined
   }
 
-  /** The last visit did not go well, or none has ended yet. */
+  /** True if the last access failed, or none has finished yet. */
   get hasFailed(): boolean {
     return this.#trouble !== undefined
   }
 
   trouble(now: MonotonicMs): Trouble | undefined {
-    const isSilent = this.#current !== undefined && now - this.#current.at >= PLACE_SILENT_MS
+    const isSilent = this.#current !== undefined && now - this.#current.at >= WITNESS_SILENT_MS
     return this.#trouble ?? (isSilent ? { why: 'place-away' } : undefined)
   }
 
-  /** For how long no visit has gone well. */
+  /** Returns how long the witness has been failing. */
   troubleMs(now: MonotonicMs): number {
     return this.#trouble === undefined ? 0 : Math.floor(now - this.#troubleAt)
   }
@@ -54,9 +54,10 @@ export class PlaceVisits {
   }
 
   /**
-   * What is to begin now.
+   * Returns the access to start now, if any.
    *
-   * @param needs - `wanted`: number of a record to be made; `isWaiting`: for the vote to be freed
+   * @param needs - `wanted` is the number of a record to create; `isWaiting` means waiting for the
+   * vote to be freed
    */
   next(
     { wanted, isWaiting }: { readonly wanted: number | undefined; readonly isWaiting: boolean },
@@ -65,7 +66,7 @@ export class PlaceVisits {
     const isNew = wanted !== undefined && wanted !== this.#triedNumber
     const isEager = wanted !== undefined || isWaiting || this.#trouble !== undefined
     if (isNew || !isEager) this.#pauseMs = 0
-    const dueAt = this.#endedAt + (isEager ? this.#pauseMs : LOOK_EVERY_MS)
+    const dueAt = this.#endedAt + (isEager ? this.#pauseMs : POLL_INTERVAL_MS)
     const isDue = this.#current === undefined && (now >= dueAt || this.#asked !== undefined)
     if (!isNew && !isDue) return undefined
     const isProbe =
@@ -86,9 +87,12 @@ export class PlaceVisits {
     if (this.#trouble === undefined) this.#troubleAt = now
     if (visit.type !== 'look') this.#writtenAt = now
     this.#current = undefined
-    // Once more at once: only a visit of a place that works tells how fast it is.
+    // After a recovery, repeat at once: only an access to a working witness measures its latency.
     this.#endedAt = this.hasFailed && trouble === undefined ? -Infinity : now
     this.#trouble = trouble
-    this.#pauseMs = Math.min(Math.max(2 * this.#pauseMs, PLACE_PAUSE_MS_MIN), PLACE_PAUSE_MS_MAX)
+    this.#pauseMs = Math.min(
+      Math.max(2 * this.#pauseMs, WITNESS_PAUSE_MS_MIN),
+      WITNESS_PAUSE_MS_MAX,
+    )
   }
 }

@@ -1,4 +1,4 @@
-/** A place with its faults. What was sent to it lands also when its sender has died. */
+/** A witness with faults. A request takes effect even if its sender has crashed. */
 import { type Place, PlaceFullError, PlaceUnavailableError } from '@mycelium/interface'
 import { createMemoryPlace, type MemoryPlaceCall } from '@mycelium/interface/testing'
 import type { Host, World } from '@mycelium/simulator'
@@ -10,7 +10,7 @@ type Files = Map<string, Uint8Array>
 
 const LATE_MS_MAX = 5_000
 
-export class SimPlace {
+export class SimWitness {
   readonly id: string
   readonly files: Files = new Map()
   /** Machines that see a folder of their own disk in its stead. */
