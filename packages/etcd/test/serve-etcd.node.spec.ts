@@ -162,7 +162,7 @@ it('ends the watches that need a leader, and is not healthy, when the copy is go
     'grpc-message': 'etcdserver:%20no%20leader',
   })
   expect((await target.http('/health')).statusCode).toBe(503)
-  expect(await text(await target.http('/v3/kv/put', '{"key":"YQ=="}'))).toContain('holds no copy')
+  expect(await text(await target.http('/v3/kv/put', '{"key":"YQ=="}'))).toContain('not a replica')
 })
 
 it('names itself as it was reached, and the others; says what it does not serve', async () => {

@@ -44,12 +44,12 @@ describe('kv backup', () => {
       [
         'into a file',
         () => kv('backup', `${nodes.path('backup')}/x`),
-        /^there is no folder .*backup to write x into$/,
+        /^there is no directory .*backup to write x into$/,
       ],
       [
         'into a folder that is not there',
         () => kv('backup', nodes.path('nowhere/x')),
-        /^there is no folder .*nowhere to write x into$/,
+        /^there is no directory .*nowhere to write x into$/,
       ],
       ['too long a name', () => kv('backup', nodes.path('x'.repeat(256))), /^ENAMETOOLONG: /],
     ),
@@ -62,7 +62,7 @@ describe('kv backup', () => {
       [
         'of a node that keeps no state',
         () => ['kv', 'backup', nodes.path('none'), ...nodes.at('hypha')],
-        'this node keeps no part of the state',
+        'this node is not a replica of the shared state',
       ],
     ]),
     ...table(EXIT_NOT_READY, 'ERR_NODE_NOT_RUNNING', [
@@ -148,8 +148,8 @@ describe('kv restore', () => {
         'give either the file of a backup or --from-disk',
       ],
       ['two files', () => restore('a', 'b', '--yes'), /^too many arguments for 'restore'/],
-      ['without --yes', () => restore(nodes.path('own-backup')), /is forgotten: .*give --yes$/],
-      ['from disk, without --yes', () => restore('--from-disk'), /is forgotten: .*give --yes$/],
+      ['without --yes', () => restore(nodes.path('own-backup')), /newer writes.*give --yes$/],
+      ['from disk, without --yes', () => restore('--from-disk'), /newer writes.*give --yes$/],
       [
         'a file that is not there',
         () => restore('/nowhere', '--yes'),
@@ -162,7 +162,7 @@ describe('kv restore', () => {
           truncateSync(file(''), 2 ** 28 + 1)
           return restore(nodes.path('file'), '--yes')
         },
-        /^the backup has at most 268435456 bytes here, .*file has more$/,
+        /^the backup may have at most 268435456 bytes, but .*file has more$/,
       ],
       [
         'a backup of another network',
@@ -171,16 +171,16 @@ describe('kv restore', () => {
       ],
     ),
     ...table(EXIT_USAGE, 'ERR_SPORES_BACKUP_DAMAGED', [
-      ['an empty file', () => from(Buffer.alloc(0)), /^the backup cannot be used: it is no backup/],
-      ['something else', () => from(Buffer.from('frog')), /^the backup cannot be used: it is no/],
-      ['a first line alone', () => from(own().bytes.subarray(0, 150)), /: it is no|check sum/],
-      ['the last byte missing', () => from(own().bytes.subarray(0, -1)), /check sum is not right/],
+      ['an empty file', () => from(Buffer.alloc(0)), /^the backup cannot be used: .* not a backup/],
+      ['something else', () => from(Buffer.from('frog')), /^the backup cannot be used: it is cut/],
+      ['a first line alone', () => from(own().bytes.subarray(0, 150)), /not a backup|checksum/],
+      ['the last byte missing', () => from(own().bytes.subarray(0, -1)), /checksum is wrong/],
       [
         'a byte too many',
         () => from(Buffer.concat([own().bytes, Buffer.of(0)])),
-        /: its check sum is not right: cut off, or changed$/,
+        /: its checksum is wrong: it is cut off or changed$/,
       ],
-      ['a changed bit', () => from(damaged(nodes.path('own-backup'))), /check sum is not right/],
+      ['a changed bit', () => from(damaged(nodes.path('own-backup'))), /checksum is wrong/],
       ['another format', () => from(withHead({ format: 'x' })), /: not of the format mycelium/],
       ['a field missing', () => from(withHead({ revision: 1 })), /: its first line lacks a field$/],
       ['a first line that is null', () => from(sealed('null\n', own().state)), /not of the format/],
@@ -209,12 +209,12 @@ describe('kv restore', () => {
       [
         'while the node runs',
         () => ['kv', 'restore', nodes.path('backup'), '--yes', ...nodes.at('up')],
-        /^a node runs already: it answers on .*mycelium\.sock$/,
+        /^a node is already running on .*mycelium\.sock$/,
       ],
       [
         'from disk, while the node runs',
         () => ['kv', 'restore', '--from-disk', '--yes', ...nodes.at('up')],
-        /^a node runs already: it answers on .*mycelium\.sock$/,
+        /^a node is already running on .*mycelium\.sock$/,
       ],
     ]),
     ...table(EXIT_NOT_READY, 'ERR_IDENTITY_NOT_MEMBER', [
@@ -237,7 +237,7 @@ describe('kv restore', () => {
           await must('join', ...nodes.at('hypha-down'), ...nodes.tokenFrom(token))
           return ['kv', 'restore', nodes.path('backup'), '--yes', ...nodes.at('hypha-down')]
         },
-        'this node keeps no part of the state',
+        'this node is not a replica of the shared state',
       ],
       [
         'from disk, on a node that never kept it',
@@ -245,7 +245,7 @@ describe('kv restore', () => {
           await must('join', ...nodes.at('joined'), ...nodes.tokenFrom(await nodes.token('up')))
           return ['kv', 'restore', '--from-disk', '--yes', ...nodes.at('joined')]
         },
-        'this node keeps no part of the state',
+        'this node is not a replica of the shared state',
       ],
     ]),
   ])
@@ -292,7 +292,11 @@ describe('members and leases', () => {
       usage(
         [`${change} of nobody`, () => members(change), "missing required argument 'node'"],
         [`${change} of two`, () => members(change, STRANGER, 'x'), /^too many arguments for '/],
-        [`${change} of no id`, () => members(change, 'x'), 'members.change: node: is no node id'],
+        [
+          `${change} of no id`,
+          () => members(change, 'x'),
+          'members.change: node: is not a node id',
+        ],
       ),
     ),
     ...table(EXIT_CONFLICT, 'ERR_SPORES_REFUSED', [
@@ -301,7 +305,7 @@ describe('members and leases', () => {
           [
             `${change} of a stranger`,
             () => members(change, STRANGER),
-            `refused: ${STRANGER} keeps no log`,
+            `refused: ${STRANGER} is not a voter or learner`,
           ] as const,
       ),
       ...['demote', 'remove'].map(
@@ -309,13 +313,13 @@ describe('members and leases', () => {
           [
             `${change} of the last voter`,
             async () => members(change, await self()),
-            /^refused: 12D3KooW\w+ is the only one$/,
+            /^refused: 12D3KooW\w+ is the only replica$/,
           ] as const,
       ),
       [
         'promote of a node that keeps no state',
         async () => members('promote', await nodes.idOf('hypha')),
-        /^refused: 12D3KooW\w+ keeps no log$/,
+        /^refused: 12D3KooW\w+ is not a voter or learner$/,
       ],
       [
         'remove by who is no authority',
@@ -349,10 +353,10 @@ describe('members and leases', () => {
 
   it('add of a stranger, and promote of the last voter, are noted', async () => {
     expect(await must(...members('add', STRANGER))).toBe(
-      `noted; no member ${STRANGER} is known here: look at its id again\n`,
+      `recorded, but no member ${STRANGER} is known here: check the id\n`,
     )
     expect(await must(...members('promote', await self()))).toBe(
-      'noted; members shows when it is done\n',
+      'recorded; mycelium members shows when it is applied\n',
     )
   })
 

@@ -30,7 +30,7 @@ afterAll(async () => {
 describe('kv get, put, del and watch', () => {
   const keyRule = 'the key must be text of 1 to 1,000 bytes'
   const prefixRule = 'the prefix must be text of at most 1,000 bytes'
-  const noText = /^.*\ufffd is no UTF-8, or holds U\+FFFD, .* value by --file FILE, a key by the /
+  const noText = /^.*\ufffd is invalid UTF-8 or contains U\+FFFD: .* with --file FILE, .* kv txn/
   const revisionRule = /^option .* is invalid\. It must be a whole number from 1 to \d+\.$/
   nodes.run([
     ...usage(
@@ -57,12 +57,12 @@ describe('kv get, put, del and watch', () => {
       [
         'get after a key that has not the prefix',
         () => kv('get', 'b', '--prefix', '--after', 'a'),
-        'keys after another are only listed by a prefix that both have',
+        '--after needs --prefix, and a key that starts with that prefix',
       ],
       [
         'get of one key after another',
         () => kv('get', 'kept', '--after', 'a'),
-        'keys after another are only listed by a prefix that both have',
+        '--after needs --prefix, and a key that starts with that prefix',
       ],
       ['get after no key', () => kv('get', '', '--prefix', '--after', ''), keyRule],
       ['put of nothing', () => kv('put'), "missing required argument 'key'"],
@@ -83,17 +83,17 @@ describe('kv get, put, del and watch', () => {
       [
         'put of a file that is too long',
         () => kv('put', 'a', '--file', file(Buffer.alloc(700_001))),
-        /^the value has at most 700000 bytes here, .*file has more$/,
+        /^the value may have at most 700000 bytes, but .*file has more$/,
       ],
       [
         'put of a device without an end',
         () => kv('put', 'a', '--file', '/dev/zero'),
-        'the value has at most 700000 bytes here, /dev/zero has more',
+        'the value may have at most 700000 bytes, but /dev/zero has more',
       ],
       [
         'put of too long a value',
         () => kv('put', 'a', 'x'.repeat(700_001)),
-        'the value has at most 700000 bytes here',
+        'the value may have at most 700000 bytes',
       ],
       ['del of nothing', () => kv('del'), "missing required argument 'key'"],
       ['del of two', () => kv('del', 'a', 'b'), /^too many arguments for 'del'/],
@@ -188,7 +188,7 @@ describe('kv txn', () => {
       ['a list', () => txn([]), after('must be a mapping of names to values')],
       ['no success', () => txn({}), after('success: must be a list of changes')],
       ['success of a wrong shape', () => txn({ success: 1 }), after('success: must be a list .*')],
-      ['an unknown field', () => txn({ success: [], x: 1 }), after('has what is unknown here: x')],
+      ['an unknown field', () => txn({ success: [], x: 1 }), after('has unknown keys: x')],
       ['an unknown change', () => changes({ frog: 1 }), action],
       ['put without a value', () => changes({ put: 'a' }), action],
       ['put of two values', () => changes({ put: 'a', value: '', valueBase64: '' }), action],
@@ -241,12 +241,12 @@ describe('kv txn', () => {
       [
         'too long a file',
         () => txn({ success: [{ put: 'a', value: 'x'.repeat(700_000) }] }),
-        /^a transaction has at most 700000 bytes here, .*file has more$/,
+        /^a transaction may have at most 700000 bytes, but .*file has more$/,
       ],
       [
         'a device without an end',
         () => kv('txn', '--file', '/dev/zero'),
-        'a transaction has at most 700000 bytes here, /dev/zero has more',
+        'a transaction may have at most 700000 bytes, but /dev/zero has more',
       ],
     ),
   )

@@ -42,7 +42,7 @@ describe('a node that does not run, or may not', () => {
         () => ['token', 'create', ...at('down')],
         /^nobody could find this node by the token: start it \(mycelium up\), or give --address$/,
       ],
-      ['revoke of no id', () => ['revoke', 'frog', ...at('up')], 'revoke: node: is no node id'],
+      ['revoke of no id', () => ['revoke', 'frog', ...at('up')], 'revoke: node: is not a node id'],
       [
         'token revoke of no id',
         () => ['token', 'revoke', 'frog', ...at('up')],
@@ -109,7 +109,7 @@ describe('backup and restore', () => {
       [
         'no folder to write into',
         () => backup('/dev/null/backup', ...nodes.passphrase()),
-        'there is no folder /dev/null to write backup into',
+        'there is no directory /dev/null to write backup into',
       ],
       [
         'no backup to restore',
@@ -140,7 +140,7 @@ describe('backup and restore', () => {
       [
         'while the node runs',
         () => restore('up', file(), ...nodes.passphrase()),
-        /^a node runs already: it answers on /,
+        /^a node is already running on /,
       ],
     ]),
     ...table(EXIT_USAGE, 'ERR_IDENTITY_PASSPHRASE_WRONG', [

@@ -90,7 +90,7 @@ describe('init', () => {
       [
         'while the node runs',
         () => ['init', '--name', 'x', ...at('up')],
-        /^a node runs already: it answers on .*mycelium\.sock$/,
+        /^a node is already running on .*mycelium\.sock$/,
       ],
     ]),
   ])
@@ -246,7 +246,7 @@ describe('join', () => {
       ],
     ]),
     ...table(EXIT_CONFLICT, 'ERR_NODE_ALREADY_RUNNING', [
-      ['while the node runs', () => join('up', 'x'), /^a node runs already: it answers on /],
+      ['while the node runs', () => join('up', 'x'), /^a node is already running on /],
     ]),
   ])
 })
@@ -264,7 +264,7 @@ describe('up', () => {
       ],
     ]),
     ...table(EXIT_CONFLICT, 'ERR_NODE_ALREADY_RUNNING', [
-      ['twice', () => ['up', ...at('up')], /^a node runs already: it answers on .*\.sock$/],
+      ['twice', () => ['up', ...at('up')], /^a node is already running on .*\.sock$/],
     ]),
     ...usage(
       ['no address', () => up('--listen', 'frog'), /^--listen: frog is no multiaddr, as \/ip4\//],

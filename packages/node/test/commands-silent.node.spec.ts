@@ -41,7 +41,7 @@ async function daemon(listener: RequestListener): Promise<void> {
 
 describe('a daemon that says nothing', () => {
   const silent =
-    /^(mycelium: )?the daemon does not answer on .*mycelium\.sock: nothing came in 1 s, /
+    /^(mycelium: )?the daemon does not answer on .*mycelium\.sock: no response in 1 s, /
 
   it('is called so', async () => {
     await daemon(() => {})
@@ -106,7 +106,9 @@ describe('a daemon that fails', () => {
     await daemon((request) => request.socket.destroy())
     await expect(askCommand(socket, 'log.level', {})).rejects.toMatchObject({
       code: 'ERR_NODE_NO_ANSWER',
-      message: expect.stringMatching(/ gave no answer \(socket hang up\), and whether /) as unknown,
+      message: expect.stringMatching(
+        / gave no answer \(socket hang up\), so the outcome /,
+      ) as unknown,
     })
   })
 })

@@ -51,7 +51,7 @@ describe('what is wrong with a value', () => {
   it.each([
     [z.string(), 7, 'must be text'],
     [z.object({ a: z.int() }), {}, 'a: is missing'],
-    [z.strictObject({}), { b: 1 }, 'has what is unknown here: b'],
+    [z.strictObject({}), { b: 1 }, 'has unknown keys: b'],
     [z.string().max(2), 'abc', 'must have at most 2 characters'],
     [z.array(z.int().min(3)), [3, 2, 1], 'must be at least 3'],
     [z.object({ a: z.array(z.string()) }), { a: [1] }, 'a.0: must be text'],

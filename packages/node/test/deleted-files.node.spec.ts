@@ -6,7 +6,7 @@ import { must, mycelium, Place } from './commands-kit.ts'
 const PATIENCE = { timeout: 60_000, interval: 100 }
 
 it.each([
-  ['identity', 'the data folder has lost its files', 'revoke that node'],
+  ['identity', 'the data directory has lost its files', 'revoke that node'],
   ['raft', 'the log of the shared state was deleted', 'kv backup'],
 ])(
   'a node whose folder %s is deleted is not ready, and its peer names it',

@@ -122,8 +122,8 @@ describe('links between nodes', { timeout: MS_MAX }, () => {
     const stranger = `${self.slice(0, -1)}${self.endsWith('1') ? '2' : '1'}`
     const unknown = /12D3\w+ is no member that this node knows: see mycelium --data-dir \S+ nodes$/
     const cases = [
-      [['bench', 'net', 'somebody'], 2, /^mycelium: "somebody" is no node id$/],
-      [['links', 'somebody'], 2, /^mycelium: "somebody" is no node id$/],
+      [['bench', 'net', 'somebody'], 2, /^mycelium: "somebody" is not a node id$/],
+      [['links', 'somebody'], 2, /^mycelium: "somebody" is not a node id$/],
       [['links', stranger], 2, unknown],
       [['bench', 'net', stranger], 2, unknown],
       [['bench', 'net', self, '--seconds', '11'], 2, /whole number from 1 to 10/],

@@ -18,7 +18,7 @@ describe.skipIf(why !== '')(name, { timeout: DRILL_MS_MAX, concurrent: true }, (
     expect(report.faults).toHaveLength(6)
     expect(report.faults.find(({ place }) => place === 'full')).toMatchObject({
       writeAgainMs: null,
-      status: expect.stringContaining('finds the place full') as string,
+      status: expect.stringContaining('finds the witness full') as string,
     })
   })
 

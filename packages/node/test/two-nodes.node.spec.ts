@@ -23,7 +23,7 @@ it(
     await must('join', '--token-file', place.put('token', token), ...at('second'))
     // Alone, it is one voter too, but nobody else could decide.
     await vi.waitUntil(async () => (await primaryOf('first')).isLeader, PATIENCE)
-    expect(await primaryOf('first')).toMatchObject({ message: '1 voter, bears 0 lost' })
+    expect(await primaryOf('first')).toMatchObject({ message: '1 voter, tolerates 0 failures' })
     await place.start('second')
     for (const name of ['first', 'second']) {
       await vi.waitUntil(async () => {
@@ -31,7 +31,7 @@ it(
         return leader !== undefined && voters === 1 && learners === 1
       }, PATIENCE)
       expect(await must('status', '--wait', '--timeout', '60', ...at(name))).toMatch(
-        /^state {4}one voter: with two nodes, one decides(, leads)?$/m,
+        /^state {4}1 voter, tolerates 0 failures: without a witness, only one of two nodes votes(, leads)?$/m,
       )
     }
   },

@@ -13,7 +13,7 @@ import { mycelium, Place } from './commands-kit.ts'
 const PATIENCE = { timeout: 60_000, interval: 100 }
 /** In each half of each log-in. */
 const SECRET = 'hush-hush'
-const WELL = '2 voters and a place, bears 1 lost'
+const WELL = '2 voters and a witness, tolerates 1 failure'
 
 let home: Place
 const store = new TestStore()
@@ -79,10 +79,10 @@ afterAll(async () => {
 
 it('names the machine that serves a place itself', async () => {
   const added = await must('a', 'place', 'add', store.urlOf('garden'), ...login())
-  expect(added).toContain('one machine raced with itself for 50 names')
+  expect(added).toContain('one machine raced against itself to create 50 files')
   expect(added).toContain(`served by ${daemons.get('a')?.status.node} itself`)
   expect(added).toContain('keep it out of backups')
-  await untilStatus('a', /^place +s3:.*so only the other may die$/m)
+  await untilStatus('a', /^witness +s3:.*so only the other may fail$/m)
 })
 
 it('a keeper that comes later gets the log-in, and the place its vote', async () => {
@@ -104,12 +104,12 @@ it('refuses what cannot have a vote, in one line', async () => {
   await refuses(3, 'answers 403', 'add', url, '--anonymous')
   await refuses(3, 'there is no such directory', 'add', home.path('missing'))
   await refuses(2, 'must not contain credentials', 'add', url.replace('//', `//me:${SECRET}@`))
-  await refuses(2, 'HTTP can only be read', 'add', url.replace(/.*=/, ''))
+  await refuses(2, 'HTTP is read-only', 'add', url.replace(/.*=/, ''))
   await refuses(2, 'give --login-file', 'add', url)
   await refuses(2, 'must be USER:PASSWORD', 'add', url, ...login(SECRET))
   await refuses(2, 'longer than', 'add', url, ...login(`me:${SECRET.repeat(300)}`))
   await refuses(2, 'left out for a directory', 'add', home.folder, ...login())
-  await refuses(2, 'no such place', 'remove', url)
+  await refuses(2, 'no such witness', 'remove', url)
   for (const wrong of [{ password: [SECRET] }, { password: SECRET }]) {
     const body = JSON.stringify({ url, ...wrong })
     const request = { method: 'POST', path: '/v1/commands/place.add', body } as const
@@ -130,7 +130,7 @@ it('a member that keeps no state sees the places, and changes none', async () =>
 
 it('says that a log-in is refused, and takes a new one', async () => {
   store.key = `second-${SECRET}`
-  await untilStatus('a', /cannot use the place.*403/)
+  await untilStatus('a', /cannot use the witness.*403/)
   const twoLines = login(`${store.key}\r\n${SECRET}\r\n`)
   const added = await must('b', 'place', 'add', store.urlOf('garden'), ...twoLines)
   expect(added).toContain('two machines raced')
@@ -139,12 +139,14 @@ it('says that a log-in is refused, and takes a new one', async () => {
 
 it('a machine goes on alone, also after its own restart', async () => {
   await stop('a')
-  await untilStatus('b', 'goes on alone')
+  await untilStatus('b', 'is running alone')
   await stop('b')
   await start('b')
-  await untilStatus('b', /goes on alone.*, leads/)
+  await untilStatus('b', /is running alone.*, leads/)
   await must('b', 'kv', 'put', 'written', 'alone')
-  expect((await at('b', 'place', 'add', home.folder)).stderr).toContain('does not race')
+  expect((await at('b', 'place', 'add', home.folder)).stderr).toContain(
+    'did not join the witness test',
+  )
 })
 
 it('alone, it takes a new log-in', async () => {
@@ -158,7 +160,7 @@ it('alone, it finds a lost list of places in its own state', async () => {
   await stop('b')
   rmSync(home.path('b/places.json'))
   await start('b')
-  await untilStatus('b', /goes on alone.*, leads/)
+  await untilStatus('b', /is running alone.*, leads/)
 })
 
 it('a damaged list of places comes from the state again', async () => {
@@ -188,7 +190,7 @@ it('the next place gets the vote of one that is removed', async () => {
   const [first] = await placesAt('a')
   expect(first).toMatchObject({ url: store.urlOf('garden'), hasVote: true })
   await must('a', 'place', 'remove', first?.id ?? '')
-  await untilStatus('b', new RegExp(`${WELL}.*\nplace +file:.*has the vote`))
+  await untilStatus('b', new RegExp(`${WELL}.*\nwitness +file:.*has the vote`))
 })
 
 it('says that the folder is not mounted, and without a place one machine decides', async () => {
@@ -196,7 +198,7 @@ it('says that the folder is not mounted, and without a place one machine decides
   mkdirSync(home.path('nas'))
   await untilStatus('a', 'may not be mounted')
   await must('a', 'place', 'remove', home.path('nas'))
-  await untilStatus('a', /^state +one voter/m)
+  await untilStatus('a', /^state +1 voter/m)
   await must('b', 'kv', 'put', 'written', 'without')
 })
 
@@ -204,11 +206,11 @@ it('a machine that is alone keeps a removed place until that has lost its vote',
   await must('a', 'place', 'add', store.urlOf('garden'), ...login())
   await untilStatus('a', WELL)
   await stop('b')
-  await untilStatus('a', /goes on alone.*, leads/)
+  await untilStatus('a', /is running alone.*, leads/)
   await must('a', 'place', 'remove', store.urlOf('garden'))
   await stop('a')
   await start('a')
   expect(await placesAt('a')).toEqual([])
-  await untilStatus('a', /^state +one voter.*, leads/m)
+  await untilStatus('a', /^state +1 voter.*, leads/m)
   await expect.poll(() => readFileSync(home.path('a/places.json'), 'utf8'), PATIENCE).toBe('[]')
 })

@@ -73,7 +73,7 @@ it('keeps room for other commands, and ends all streams with the daemon', async 
 
 it.each([
   [0, FRAME_BYTES_MAX + 1, 'at most 33554432 bytes'],
-  [9, 1, 'no known kind'],
+  [9, 1, 'an unknown kind'],
   [0, 1, 'must be JSON'],
 ])('refuses a frame of kind %i and %i bytes', async (kind, length, words) => {
   const { socket } = await serve(async () => ({}))
