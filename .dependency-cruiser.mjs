@@ -37,10 +37,10 @@ const notSideways = layers.map((names, index) =>
   ),
 )
 
-/** Files whose types may go in a circle, each with its reason. */
+/** The files that may have cyclic type imports, each with its reason. */
 const circlesOfTypes = [
-  // One state machine, cut by role to be read: the functions of a role work on the whole object,
-  // and an interface of what they use would repeat the class.
+  // This is one state machine, split by role for readability. Each role's functions work on the
+  // whole object, and an interface for them would repeat the class.
   '^packages/raft/src/core/(?:raft|leader|follower)[.]ts$',
 ]
 
@@ -106,7 +106,7 @@ export default {
     rule(
       'node-names-no-subsystem',
       'The node knows subsystems by the list in components.ts alone.',
-      // The clock that counts suspend is in the addon of `ram`.
+      // The clock that includes suspended time is in the addon of `ram`.
       { path: '^packages/node/src/(?!(?:components|daemon-clock)[.]ts$)' },
       {
         path: '^packages/',

@@ -1,6 +1,6 @@
 packages: ['packages/*', native, scripts, test-support]
-# What git gives to others is the root, and npm installs all that it depends on to build it: hence
-# nothing. The tools of the other manifests are used from the root all the same.
+# The root has no dependencies, because npm would install them all for an installation from git.
+# The tools are declared in other manifests, and hoisted so that the root can use them.
 publicHoistPattern:
   - '@changesets/cli'
   - '@types/node'
@@ -22,11 +22,11 @@ publicHoistPattern:
   - typescript-eslint
   - vitest
 linkWorkspacePackages: true
-# Engine checks are about the Node that runs the tools, not the one that started the install.
+# Engine checks apply to the Node that runs the tools, not the one that started the install.
 nodeVersion: 24.21.0
 # An install script that is not listed makes the install fail. esbuild works without its own;
-# pnpm's links its native program and downloads nothing. Of lz4 and xxhash-addon only the C sources
-# are used, compiled into our own addon. That of protobufjs only warns.
+# pnpm's links its native program and downloads nothing. We use only the C sources of lz4 and
+# xxhash-addon, compiled into our own addon. The script of protobufjs only prints a warning.
 allowBuilds: { esbuild: false, lz4: false, pnpm: true, protobufjs: false, xxhash-addon: false }
 # scripts/with-node.sh installs what is missing; `pnpm exec` must not do it a second time.
 verifyDepsBeforeRun: false

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { defineConfig, type Options } from 'tsup'
 
-/** Libraries: bundled from their own sources; everything imported by name stays an import. */
+/** The libraries. Each is bundled from its own sources, and imports of packages stay external. */
 const libraries = [
   'interface',
   'disk',
@@ -34,7 +34,7 @@ const libraries = [
   'drills',
 ].filter((name) => existsSync(`packages/${name}/src/index.ts`))
 
-/** The sources that a package exports. */
+/** Returns the source files of a package's entry points. */
 function entries(name: string): string[] {
   const { exports } = JSON.parse(readFileSync(`packages/${name}/package.json`, 'utf8')) as {
     readonly exports: Readonly<Record<string, string | Readonly<Record<string, string>>>>
@@ -50,8 +50,8 @@ export default defineConfig(
     platform: 'node',
     target: 'node22',
     sourcemap: true,
-    dts: false, // declarations come from `tsc -b`
-    clean: false, // would delete them
+    dts: false, // Declarations come from `tsc -b`.
+    clean: false, // Cleaning would delete the declarations.
     entry: entries(name),
     outDir: `packages/${name}/dist`,
     skipNodeModulesBundle: true,

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds what the package consists of before it is packed.
+# Builds the package's files before it is packed.
 set -eu
 case ${npm_config_user_agent-} in
   pnpm/*) exec sh "${0%/*}/with-node.sh" --eval '' ;;

@@ -58,7 +58,7 @@ function readArguments() {
   }
 }
 
-/** Where it came from; the last line says how to repeat it. */
+/** Formats a failure: the stack of its cause, then the message that says how to reproduce it. */
 function whole(error: unknown): string {
   const cause = error instanceof Error ? error.cause : undefined
   return cause instanceof Error ? `${cause.stack}\n${words(error)}` : words(error)

@@ -1,16 +1,18 @@
-/** Processor time of processes, in seconds. */
+/** Measures the CPU time of processes, in seconds. */
 import { readFileSync } from 'node:fs'
 
-/** `USER_HZ`, in which Linux tells the CPU time of a process (proc(5)). */
+/** `USER_HZ`, the unit in which Linux reports a process's CPU time (proc(5)). */
 const TICKS_PER_SECOND = 100
 
-/** Of this process so far, user and system. */
+/** Returns the user and system time that this process has used. */
 export function ownCpuSeconds(): number {
   const { user, system } = process.cpuUsage()
   return (user + system) / 1e6
 }
 
-/** Of another process so far, threads that ended included, to a hundredth of a second. */
+/**
+ * Returns the CPU time of another process, including exited threads, to a hundredth of a second.
+ */
 export function cpuSecondsOf(pid: number): number {
   const line = readFileSync(`/proc/${pid}/stat`, 'latin1')
   const [, ...fields] = line.slice(line.lastIndexOf(')') + 1).split(' ')

@@ -1,8 +1,8 @@
 /**
- * Puts the QEMU of another release of Debian into a folder, to run guests on machines that differ:
- * `node test-support/fetch-qemu.ts FOLDER`, then `mycelium drill failover --qemu FOLDER`. Its packages
- * come by apt with lists of their own, are unpacked there, and change nothing in the system. Where
- * that cannot be done it ends with 3 and one line on standard error.
+ * Unpacks the QEMU of another Debian release into a directory, to test hosts with different
+ * versions: `node test-support/fetch-qemu.ts FOLDER`, then `mycelium drill failover --qemu FOLDER`.
+ * apt downloads the packages with separate package lists, and nothing is installed in the system.
+ * On failure it prints one line to standard error and exits with 3.
  */
 import { spawnSync } from 'node:child_process'
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync } from 'node:fs'
@@ -38,7 +38,7 @@ try {
   process.exitCode = EXIT_MACHINE_LACKS
 }
 
-/** Whole, or not there. */
+/** Downloads and unpacks QEMU. The directory appears atomically, by rename. */
 function fetch(folder: string): void {
   mkdirSync(dirname(folder), { recursive: true })
   const making = mkdtempSync(`${folder}-`)
@@ -51,12 +51,12 @@ function fetch(folder: string): void {
     for (const name of ['cache', 'lists']) rmSync(join(making, name), { recursive: true })
     const { loader, libraries, program } = machine
     const at = (path: string): string => `"$here/${path}"`
-    // Its libraries are those of its release, the loader included.
+    // This QEMU runs with the libraries and the dynamic loader of its own release.
     const call = [at(loader), '--library-path', at(libraries), at(`usr/bin/${program}`)]
     const data = ['-L', at('usr/share/qemu'), '-L', at('usr/share/seabios'), '"$@"']
     const lines = ['#!/bin/sh', 'here=${0%/*}', `exec ${[...call, ...data].join(' ')}`]
     writeFileSync(join(making, program), `${lines.join('\n')}\n`, { mode: 0o755 })
-    chmodSync(making, 0o755) // QEMU runs as another user
+    chmodSync(making, 0o755) // QEMU runs as another user.
     renameSync(making, folder)
   } finally {
     rmSync(making, { recursive: true, force: true })
@@ -84,7 +84,7 @@ function download(folder: string): void {
     `Dir::Etc::sourcelist=${sources}`,
     'Dir::Etc::sourceparts=/dev/null',
     `Dir::State::lists=${lists}`,
-    'Dir::State::status=/dev/null', // nothing is installed: all that it needs comes
+    'Dir::State::status=/dev/null', // With nothing installed, all dependencies are fetched.
     `Dir::Cache=${join(folder, 'cache')}`,
     'APT::Sandbox::User=',
   ].flatMap((option) => ['-o', option])
@@ -93,7 +93,7 @@ function download(folder: string): void {
   run('apt-get', [...options, ...install, machine.package])
 }
 
-/** The server from which this machine has its own Debian. */
+/** Returns the Debian mirror that this machine uses, unless DEBIAN_MIRROR names one. */
 function findMirror(): string {
   const format = ['--no-release-info', '--format', '$(RELEASE) $(COMPONENT) $(REPO_URI)']
   const sources = run('apt-get', ['indextargets', ...format])

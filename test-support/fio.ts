@@ -1,4 +1,4 @@
-/** Load on a disk, for benchmarks. */
+/** Generates disk load with fio, for benchmarks. */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 
@@ -12,7 +12,7 @@ export interface Requests {
   readonly perSecond: number
 }
 
-/** One job; its reads and writes together. */
+/** Runs one fio job, and returns the totals of its reads and writes. */
 export async function fio(args: readonly string[], env?: NodeJS.ProcessEnv): Promise<Requests> {
   const all = ['--name=bench', '--output-format=json', ...args]
   const { stdout } = await promisify(execFile)('fio', all, { env })

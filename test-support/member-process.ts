@@ -1,32 +1,35 @@
-/** The servers of benchmarks. */
+/** Runs the server processes of benchmarks. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 
-/** Whatever ends the benchmark ends the members. */
+/** The options of setpriv that make a member die with the benchmark. */
 const LEASH = ['--pdeathsig', 'KILL', '--']
 
-/** How long a member may take to start or to come back, in milliseconds. */
+/** How long a member may take to start or restart. */
 const READY_MS_MAX = 60_000
 const LOOK_MS = 20
 
-/** Of what a member said before it ended, in characters. */
+/** How many characters from the end of a member's log an error shows. */
 const COMPLAINT_MAX = 300
 
-/** Below those that the kernel gives to outgoing connections: a restart finds its port free. */
+/**
+ * The first port to try. The range is below the ephemeral ports, so a restarted member finds its
+ * port free.
+ */
 const PORT_MIN = 20_000
 const PORTS = 12_000
 const PORT_TRIES = 1_000
 
-/** A member as a process of its own. */
+/** A cluster member that runs as a separate process. */
 export class MemberProcess {
   readonly pid: number
   readonly #child: ChildProcess
   readonly #logFile: string
 
-  /** @param logFile - gets what the process says, after what is in it */
+  /** @param logFile - the file to which the process's output is appended */
   constructor(command: readonly string[], logFile: string) {
     const log = openSync(logFile, 'a')
     this.#child = spawn('setpriv', [...LEASH, ...command], {
@@ -34,17 +37,19 @@ export class MemberProcess {
       env: environment(),
     })
     closeSync(log)
-    this.#child.on('error', () => {}) // there is no pid then
+    this.#child.on('error', () => {}) // A failed spawn leaves no pid, which is checked below.
     this.#logFile = logFile
     if (this.#child.pid === undefined) throw new Error('setpriv cannot be run')
-    this.pid = this.#child.pid // setpriv becomes the command
+    this.pid = this.#child.pid // setpriv execs the command, so the pid stays the same.
   }
 
   get hasEnded(): boolean {
     return this.#child.exitCode !== null || this.#child.signalCode !== null
   }
 
-  /** Waits until `look` is content; what it throws counts as not yet. */
+  /**
+   * Polls `look` until it resolves. Rejects if the process exits or the time limit passes first.
+   */
   async untilReady(look: () => Promise<unknown>): Promise<void> {
     const deadlineMs = performance.now() + READY_MS_MAX
     for (;;) {
@@ -68,13 +73,16 @@ export class MemberProcess {
   }
 }
 
-/** Ours, without what would configure a member: all run as they come. */
+/**
+ * Returns our environment without the variables that configure a member, so that all use their
+ * defaults.
+ */
 export function environment(): NodeJS.ProcessEnv {
   const configures = /^(?:ETCD|MYCELIUM)_/
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !configures.test(name)))
 }
 
-/** Ports of 127.0.0.1 where nobody listens now, all different. */
+/** Returns `count` distinct ports that are currently free on 127.0.0.1. */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports = new Set<number>()
   for (let tries = 0; ports.size < count; tries++) {

@@ -1,4 +1,4 @@
-/** How tests and benchmarks of native/src/core are compiled, for this machine or the emulator. */
+/** Compiles the tests and benchmarks of native/src/core, for this machine or the emulator. */
 import { execFile, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { globSync, mkdirSync, statSync } from 'node:fs'
@@ -9,24 +9,26 @@ import { asOneUnit, CORE_HEADERS, LZ4_SOURCE, OPENSSL_HEADERS } from '../native/
 import { root } from './system.ts'
 
 const native = join(root, 'native')
-/** Each file there is a program; all other folders are compiled as one unit each. */
+/** Each file in this directory is a program. Every other directory is compiled as one unit. */
 const BENCH = join(native, 'bench')
 
 export interface NativeBuild {
-  /** Names the folder of the objects. */
+  /** The name of the cache directory for the object files. */
   readonly name: string
-  /** Prefix of the compilers, e.g. `aarch64-linux-gnu-`. */
+  /** The prefix of the compilers, such as `aarch64-linux-gnu-`. */
   readonly prefix: string
   readonly flags: readonly string[]
   readonly libraries?: readonly string[]
 }
 
-/** Compiles the core with its tests. Returns the program. */
+/** Compiles the core with its tests, and returns the program's path. */
 export async function buildNativeTests(build: NativeBuild): Promise<string> {
   return await buildNative(build, 'test/*.cc', 'core_test')
 }
 
-/** The same with the storage data path and TLS streams, over this machine's OpenSSL and zlib. */
+/**
+ * Also includes the storage data path and TLS streams, linked with this machine's OpenSSL and zlib.
+ */
 export async function buildAllNativeTests(build: NativeBuild): Promise<string> {
   const flags = [...build.flags, ...OPENSSL_HEADERS]
   const libraries = ['-l:libssl.so.3', '-l:libcrypto.so.3', '-l:libz.so.1']
@@ -62,9 +64,9 @@ async function buildNative(
   const units = Map.groupBy(files, (file) => (file.startsWith(BENCH) ? file : dirname(file)))
   const jobs = [...units].map(([unit, parts]) => {
     const object = join(folder, `${relative(native, unit).replaceAll('/', '-')}.o`)
-    // A folder is changed when a file leaves it.
+    // The directory's time counts too, because it changes when a file is removed.
     const isFresh = modifiedMs([object]) > Math.max(headersMs, modifiedMs([unit, ...parts]))
-    // Tests are not optimized, only what they test: that compiles in half the time.
+    // Only the code under test is optimized, not the tests, which halves the compile time.
     const level = unit.startsWith(join(native, 'test')) ? ['-O0'] : []
     return { object, isFresh, command: compileCommand(parts, object, prefix, [...flags, ...level]) }
   })
@@ -80,7 +82,7 @@ async function buildNative(
 const headers = (): string[] =>
   globSync('{src,test}/**/*.h', { cwd: native }).map((file) => join(native, file))
 
-/** Of the newest of `files`; -1 without any. */
+/** Returns the newest modification time among `files`, or -1 if none exists. */
 function modifiedMs(files: readonly string[]): number {
   const times = files.map((file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? -1)
   return Math.max(-1, ...times)
@@ -94,7 +96,7 @@ function compileCommand(
   prefix: string,
   flags: readonly string[],
 ): CompilerCommand {
-  // Lines are all that a sanitizer's report needs; variables too take much longer to compile.
+  // Sanitizer reports need only line numbers. Full debug information compiles much more slowly.
   const common = [...flags, '-g1', '-c', ...asOneUnit(sources), '-o', object]
   if (sources.includes(LZ4_SOURCE)) return [`${prefix}gcc`, common]
   const strict = ['-std=c++20', '-Wall', '-Wextra', '-Werror']
@@ -102,7 +104,7 @@ function compileCommand(
   return [`${prefix}g++`, [...strict, ...folders, ...common]]
 }
 
-/** One compiler per processor. Its own words go to standard error; throws if one fails. */
+/** Runs one compiler per CPU, with its output on standard error. Rejects if one fails. */
 async function inParallel(commands: readonly CompilerCommand[]): Promise<void> {
   const left = [...commands]
   const work = async (): Promise<void> => {

@@ -1,3 +1,4 @@
+/** A low-level NBD client for testing servers. */
 import assert from 'node:assert/strict'
 import type { Duplex } from 'node:stream'
 
@@ -10,7 +11,7 @@ export interface OptionReply {
 
 export interface Reply {
   readonly error: number
-  /** Of a structured reply; -1: a simple one. */
+  /** The chunk type of a structured reply, or -1 for a simple reply. */
   readonly chunk: number
   readonly payload: Buffer
 }
@@ -32,14 +33,14 @@ export function u32(value: number): Buffer {
 const text = (value: string): Buffer =>
   Buffer.concat([u32(Buffer.byteLength(value)), Buffer.from(value)])
 
-/** Data of `INFO` and `GO`. */
+/** Encodes the data of the options `INFO` and `GO`. */
 export const infoData = (name: string, ...infos: readonly number[]): Buffer =>
   Buffer.concat([text(name), u16(infos.length), ...infos.map(u16)])
-/** Data of the two options about metadata contexts. */
+/** Encodes the data of the options `LIST_META_CONTEXT` and `SET_META_CONTEXT`. */
 export const contextData = (name: string, ...queries: readonly string[]): Buffer =>
   Buffer.concat([text(name), u32(queries.length), ...queries.map(text)])
 
-/** Speaks the protocol byte by byte, so that it can also be broken. */
+/** An NBD client that writes raw bytes, so that tests can also violate the protocol. */
 export class RawClient {
   readonly stream: Duplex
   #isStructured = false
@@ -51,10 +52,10 @@ export class RawClient {
 
   constructor(stream: Duplex) {
     this.stream = stream
-    stream.on('error', () => {}) // told by `end`
+    stream.on('error', () => {}) // An error shows as the end of the stream.
   }
 
-  /** Sends no more, and reads whatever comes: a pair of streams has no other end. */
+  /** Stops sending and discards all further input, which is the only way to close a stream pair. */
   close(): void {
     this.stream.end()
     this.stream.resume()
@@ -66,12 +67,13 @@ export class RawClient {
     return bytes
   }
 
-  /** @returns fewer bytes at the end only */
+  /** Reads `length` bytes, or fewer if the stream ends first. */
   async #read(length: number): Promise<Buffer> {
     const { stream } = this
     const parts: Buffer[] = []
     for (let left = length; left > 0 && !stream.readableEnded && !stream.destroyed;) {
-      // What is there: while some is left, a new listener is told so at once, again and again.
+      // This drains what is buffered. Otherwise each new `readable` listener would fire at once, in
+      // a busy loop.
       const bytes = stream.read(Math.min(left, stream.readableLength || left)) as Buffer | null
       if (bytes !== null) {
         parts.push(bytes)
@@ -89,7 +91,7 @@ export class RawClient {
     return Buffer.concat(parts)
   }
 
-  /** Settles when the server has closed, without another byte. */
+  /** Resolves when the server closes the connection. Rejects if it sends another byte. */
   async ended(): Promise<void> {
     assert.equal((await this.#read(1)).length, 0)
   }
@@ -105,7 +107,7 @@ export class RawClient {
     this.stream.write(Buffer.concat([...head, data]))
   }
 
-  /** Sends an option and returns all that is answered. */
+  /** Sends an option, and returns all replies to it. */
   async option(option: number, data?: Uint8Array): Promise<readonly OptionReply[]> {
     this.sendOption(option, data)
     const replies: OptionReply[] = []
@@ -121,7 +123,10 @@ export class RawClient {
     return replies
   }
 
-  /** Chooses an export, with all that the protocol has. */
+  /**
+   * Performs the handshake and selects an export, by default with structured replies and block
+   * status.
+   */
   async go(name = '', isStructured = true): Promise<void> {
     await this.greet()
     if (isStructured) {
@@ -133,9 +138,9 @@ export class RawClient {
   }
 
   /**
-   * Sends a request. Its payload goes with it, whatever `length` says.
+   * Sends a request. The payload is sent in full, whatever `length` says.
    *
-   * @returns its name, for {@link receive}: until somebody calls that, nothing is read
+   * @returns the cookie for {@link receive}; no reply is read until that is called
    */
   send({ command, flags = 0, offset = 0, payload, ...rest }: Command): bigint {
     const cookie = this.#nextCookie++

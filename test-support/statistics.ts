@@ -1,6 +1,9 @@
-/** Robust statistics of samples, for benchmarks. */
+/** Robust statistics for benchmark samples. */
 
-/** The value that `share` (0..1) of the samples do not exceed. @throws {RangeError} no samples */
+/**
+ * Returns the value that `share` (0..1) of the samples do not exceed.
+ * @throws {RangeError} if there are no samples
+ */
 export function quantile(samples: readonly number[], share: number): number {
   const sorted = samples.toSorted((a, b) => a - b)
   const index = Math.min(sorted.length - 1, Math.floor(share * sorted.length))
@@ -9,12 +12,15 @@ export function quantile(samples: readonly number[], share: number): number {
   return value
 }
 
-/** @throws {RangeError} no samples */
+/** @throws {RangeError} if there are no samples */
 export function median(samples: readonly number[]): number {
   return quantile(samples, 0.5)
 }
 
-/** Distance between the quartiles, in the unit of the samples. @throws {RangeError} no samples */
+/**
+ * Returns the interquartile range, in the unit of the samples.
+ * @throws {RangeError} if there are no samples
+ */
 export function spread(samples: readonly number[]): number {
   return quantile(samples, 0.75) - quantile(samples, 0.25)
 }

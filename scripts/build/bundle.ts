@@ -1,6 +1,6 @@
 /**
- * Bundles the command `mycelium` from sources: nothing else has to be built for it. `bin.js` loads
- * from one file the parts that `import()` asks for (ADR 0028).
+ * Bundles the command `mycelium` from the sources, so nothing else has to be built first. `bin.js`
+ * loads the parts (chunks) that `import()` requests from one file (ADR 0028).
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -25,12 +25,13 @@ const dist = join(root, 'packages/node/dist')
 const target = 'node22.18'
 
 /**
- * Of a part before it is minified. To parse one, V8 takes ten times its text from `malloc`, which
- * keeps it: 7 MB of a daemon with libp2p in one part. Less: more calls cross between parts.
+ * The target size of a part before minification. To parse a part, V8 takes ten times its size from
+ * `malloc`, which keeps that memory: 7 MB in a daemon with libp2p in one part. With a smaller size,
+ * more calls cross between parts.
  */
 const SLICE_BYTES = 300_000
 
-/** Modules of a large part that run one after the other. */
+/** Consecutive modules of a large part, which become a part of their own. */
 interface Slice {
   readonly name: string
   readonly moduleIds: string[]
@@ -38,7 +39,10 @@ interface Slice {
   readonly after: string | undefined
 }
 
-/** As CommonJS it would run in the slice that imports it, later than those that count on it. */
+/**
+ * Marks the reflect-metadata polyfill as an ES module. As CommonJS it would run in the slice that
+ * imports it, after modules that depend on it.
+ */
 const polyfillInPlace: Plugin = {
   name: 'polyfill-in-place',
   transform: {
@@ -57,7 +61,10 @@ const common: BuildOptions = {
   checks: { pluginTimings: false, ineffectiveDynamicImport: false },
 }
 
-/** Code that `node:vm` compiles has no `import()` but an experimental one. */
+/**
+ * Replaces each `import()` with a call of the loader's function, because code that `node:vm`
+ * compiles has only an experimental `import()`.
+ */
 function withGivenImport({ fileName, code }: OutputChunk): string {
   return parseSync(fileName, code).module.dynamicImports.reduce(
     (text, { start }) =>
@@ -92,17 +99,20 @@ async function split(slices: readonly Slice[]): Promise<readonly OutputChunk[]> 
         const after = slices.find(({ name }) => name === chunk.name)?.after
         return after === undefined ? '' : `require('./${after}.js');`
       },
-      // One character beyond Latin-1 doubles the memory that the text of its part takes.
+      // One character beyond Latin-1 would double the memory that a part's text takes.
       minify: { compress: true, mangle: true, codegen: { asciiOnly: true } },
       comments: false,
-      // Node would copy a map that is named into each report of coverage.
+      // Node would copy a referenced source map into every coverage report.
       sourcemap: 'hidden',
     },
   })
   return output.filter((file) => file.type === 'chunk')
 }
 
-/** None of a small part. @param uncut - modules with which no slice may begin */
+/**
+ * Cuts a large part into slices. Returns none for a small part.
+ * @param uncut - the modules with which no slice may begin
+ */
 function cut(chunk: OutputChunk, uncut: ReadonlySet<string>): readonly Slice[] {
   const slices: Slice[] = []
   let bytes = Infinity
@@ -118,7 +128,7 @@ function cut(chunk: OutputChunk, uncut: ReadonlySet<string>): readonly Slice[] {
   return slices.length > 1 ? slices : []
 }
 
-/** Whether a slice before it needs it: the cut goes through a circle of imports. */
+/** True if an earlier slice imports this one, which means that the cut splits an import cycle. */
 function isNeededEarlier(
   slice: Slice,
   slices: readonly Slice[],
@@ -132,7 +142,9 @@ function isNeededEarlier(
   )
 }
 
-/** Each round that fails takes a cut back. */
+/**
+ * Bundles with large parts cut into slices. Retries without the cuts that split an import cycle.
+ */
 async function splitSmall(): Promise<readonly OutputChunk[]> {
   const whole = await split([])
   const uncut = new Set<string>()
@@ -150,7 +162,10 @@ function pack(entries: ReadonlyMap<string, Buffer>): Buffer {
   return writePack(entries, hash.digest('hex').slice(0, 16))
 }
 
-/** Of what a command runs that asks a daemon, here in vain: it saves a quarter of its time. */
+/**
+ * Collects the bytecode of a command that calls a daemon, by running one without a daemon. The
+ * bytecode saves a quarter of a command's time.
+ */
 function bytecodeOf(parts: readonly string[]): ReadonlyMap<string, Buffer> {
   const keeper = new URL('keep-bytecode.ts', import.meta.url).href
   const nowhere = ['--data-dir', '/dev/null/none', '--config-dir', '/dev/null/none']
@@ -174,7 +189,7 @@ async function bundleBin(): Promise<OutputChunk> {
   return output[0]
 }
 
-/** A program that runs keeps the file that it has opened. */
+/** Replaces a file by renaming, so that a running program keeps the file that it has opened. */
 function replace(name: string, content: string | Buffer, mode = 0o644): void {
   const fresh = join(dist, PARTS_FOLDER, `${name}.new`)
   writeFileSync(fresh, content, { mode })

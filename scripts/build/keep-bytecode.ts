@@ -1,6 +1,6 @@
 /**
- * For `--import` before the built command, by bundle.ts: writes beside each part that it loads the
- * bytecode of what has run.
+ * bundle.ts preloads this with `--import` before the built command. On exit it writes the bytecode
+ * of the code that has run beside each loaded part.
  */
 import { writeFileSync } from 'node:fs'
 import vm from 'node:vm'
@@ -11,7 +11,7 @@ const scripts = new Map<string, vm.Script>()
 vm.Script = class extends vm.Script {
   constructor(code: string, options?: vm.ScriptOptions | string) {
     const { filename = '' } = options as vm.ScriptOptions
-    super(code) // without its name: no path of this machine is packed
+    super(code) // The file name is omitted, so that no local path is packed.
     scripts.set(filename, this)
   }
 }

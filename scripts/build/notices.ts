@@ -1,6 +1,6 @@
 /**
- * Writes THIRD-PARTY-NOTICES.txt of the packages that ship compiled or bundled code of others: the
- * licences ask for it. What the bundle holds is read from its source maps.
+ * Writes THIRD-PARTY-NOTICES.txt for the packages that ship compiled or bundled third-party code,
+ * as the licences require. The contents of the bundle are read from its source maps.
  */
 import { execFileSync } from 'node:child_process'
 import { globSync, readFileSync, writeFileSync } from 'node:fs'
@@ -14,7 +14,7 @@ interface Notice {
   readonly text: string
 }
 
-/** The first comment of a C header: where xxHash keeps its licence. */
+/** Returns the first comment of a C header, which is where xxHash keeps its licence. */
 function firstComment(file: string): string {
   const comment = /^\/\*(.*?)\*\//s.exec(readFileSync(file, 'utf8'))?.[1]
   if (comment === undefined) throw new Error(`${file} does not begin with a comment`)
@@ -26,14 +26,14 @@ const nodeAddonApi: Notice = {
   text: licencesIn(join(native, 'node-addon-api')),
 }
 
-/** What is compiled into the addon of packages/ram. */
+/** The libraries that are compiled into the addon of packages/ram. */
 const compiled: readonly Notice[] = [
   { name: 'LZ4', text: readFileSync(join(native, 'lz4/deps/lz4/lib/LICENSE'), 'utf8') },
   { name: 'xxHash', text: firstComment(join(native, 'xxhash-addon/xxHash/xxhash.h')) },
   nodeAddonApi,
 ]
 
-/** A program in `prebuilds/` that is linked statically, and the command that links it. */
+/** The statically linked programs in `prebuilds/`, each with the command that links it. */
 const programs = {
   guard: ['mycelium-guard', 'g++ -std=c++20 -static guard/guard.cc'],
   init: ['mycelium-init', 'gcc -std=gnu17 -static guest/init.c'],
@@ -41,7 +41,7 @@ const programs = {
   cni: ['mycelium-cni', 'gcc -std=gnu17 -static shim/shim.c shim/conntrack.c'],
 } as const
 
-/** Its licence asks whoever passes such programs on for more than a notice. */
+/** Returns the notice for statically linked glibc, whose licence also requires a way to relink. */
 function cLibraryIn(...names: readonly (keyof typeof programs)[]): Notice {
   const [, version = 'GNU libc'] =
     /\((.*)\)/.exec(execFileSync('ldd', ['--version'], { encoding: 'utf8' })) ?? []
@@ -70,7 +70,7 @@ function licencesIn(folder: string): string {
   return files.map((file) => readFileSync(join(folder, file), 'utf8').trim()).join('\n\n')
 }
 
-/** Some packages only name their licence. */
+/** Returns the licence that a manifest names, for packages without a licence file. */
 function statedIn(manifest: string): string {
   const { license, homepage } = JSON.parse(readFileSync(manifest, 'utf8')) as {
     readonly license?: string
@@ -80,7 +80,7 @@ function statedIn(manifest: string): string {
   return `Licence: ${license}${homepage === undefined ? '' : `\nHome: ${homepage}`}`
 }
 
-/** What is bundled into the command. */
+/** Returns the notices of the packages that are bundled into the command. */
 function bundled(): readonly Notice[] {
   const sources = globSync(join(root, 'packages/node/dist/parts/*.map')).flatMap(
     (map) => (JSON.parse(readFileSync(map, 'utf8')) as { readonly sources: string[] }).sources,

@@ -1,10 +1,10 @@
 /**
  * usage: prebuild.ts host | x64 | arm64 ...
  *
- * Builds what `native/` gives to the packages, for one architecture each, without any download:
- * the addons, the guard and the shim (see {@link ARTIFACTS}); the bundle in packages/node gets
- * copies. Only what is older than its sources is built, and a new file takes the place of the old
- * one by rename, so that programs which run from the old one go on.
+ * Builds the native files of the packages for each given architecture, without any download: the
+ * addons, the guard and the shim (see {@link ARTIFACTS}). The bundle in packages/node gets copies.
+ * Only files older than their sources are rebuilt. A new file replaces the old one by rename, so
+ * that programs running from the old one continue.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import {
@@ -27,14 +27,14 @@ import { EXIT_MACHINE_LACKS, missingTools, root } from '../../test-support/syste
 
 interface Target {
   readonly arch: string
-  /** Prefix of the compiler's programs: empty on the machine's own architecture. */
+  /** The prefix of the cross compiler's programs. It is empty for the host's architecture. */
   readonly prefix: string
 }
 
 interface Artifact {
   readonly isProgram: boolean
   readonly file: (arch: string) => string
-  /** Absolute paths of everything it is made from. */
+  /** Returns the absolute paths of all its source files. */
   readonly sources: (arch: string) => readonly string[]
   /** Makes the file `output`. */
   readonly build: (target: Target, output: string) => void
@@ -47,11 +47,14 @@ const triples: Readonly<Record<string, string>> = {
 const native = join(root, 'native')
 const cache = join(root, 'node_modules/.cache/prebuild')
 
-/** `-D_FORTIFY_SOURCE` and the protector cost nothing measurable here and catch what tests miss. */
+/**
+ * `-D_FORTIFY_SOURCE` and the stack protector cost nothing measurable here, and catch bugs that
+ * tests miss.
+ */
 const hardening = ['-O2', '-fstack-protector-strong', '-D_FORTIFY_SOURCE=2', '-fPIC']
 const warnings = ['-Wall', '-Wextra', '-Werror']
 
-/** OpenSSL is in Node itself: where something of it is missing the addon must not load. */
+/** Node provides OpenSSL. Immediate binding makes the addon fail to load if a symbol is missing. */
 const WITH_OPENSSL = ['-Wl,-z,now', ...OPENSSL_HEADERS]
 
 const ARTIFACTS: readonly Artifact[] = [
@@ -63,7 +66,7 @@ const ARTIFACTS: readonly Artifact[] = [
     isProgram: true,
     file: (arch) => `packages/endophyte/prebuilds/linux-${arch}/mycelium-guard`,
     sources: (arch) => compiledFrom(`guard-${arch}`, 'native/src/guard/*.cc'),
-    // Static: it must not depend on what the machine of a guest has, nor obey LD_PRELOAD.
+    // The guard is static, so that it neither depends on the host's libraries nor obeys LD_PRELOAD.
     build: ({ arch, prefix }, output) => {
       compile(`guard-${arch}`, `${prefix}g++`, 'native/src/guard/*.cc', ['-static'], output)
     },
@@ -97,7 +100,10 @@ function addon(name: string, folder: string, sources: string, more: readonly str
   }
 }
 
-/** For a guest in which it is alone, or a runtime that calls it on any machine. */
+/**
+ * Describes a static program, for a guest without libraries or for a container runtime on any
+ * machine.
+ */
 function staticProgram(name: string, folder: string, sources: string): Artifact {
   const source = `${folder}/${sources}`
   return {
@@ -110,13 +116,16 @@ function staticProgram(name: string, folder: string, sources: string): Artifact 
   }
 }
 
-/** The sources that the compiler named in the last build; before the first: what `glob` finds. */
+/**
+ * Returns the files that `glob` matches, and the dependencies that the compiler listed in the last
+ * build.
+ */
 function compiledFrom(name: string, glob: string): string[] {
   const own = globSync(glob, { cwd: root }).map((file) => join(root, file))
   const list = join(cache, `${name}.d`)
   if (!existsSync(list)) return own
   const named = readFileSync(list, 'utf8').replaceAll('\\\n', ' ').split(/\s+/)
-  // What ends in a colon is the object that was made of them.
+  // A word that ends in a colon is the rule's target, not a source.
   return [...own, ...named.filter((file) => file.startsWith(root) && !file.endsWith(':'))]
 }
 
@@ -131,7 +140,8 @@ function compile(
   if (sources.length === 0) throw new Error(`${glob} matches nothing`)
   mkdirSync(cache, { recursive: true })
   const units = unitsOf(sources)
-  // In one call the dependency lists of several units overwrite each other: one call each.
+  // Each unit gets its own compiler call, because their dependency lists would overwrite each
+  // other.
   const objects = units.map((unit, index) => {
     const object = join(cache, `${name}-${index}.o`)
     execFileSync(
@@ -163,18 +173,20 @@ function compile(
   )
 }
 
-/** Arguments for each call of the compiler: all C++ in one, and each file of C in its own. */
+/** Returns the arguments of each compiler call: one for all C++ files, and one for each C file. */
 function unitsOf(sources: readonly string[]): string[][] {
   const inCpp = sources.filter((file) => file.endsWith('.cc'))
   const inC = sources.filter((file) => file.endsWith('.c'))
   return [
     ...(inCpp.length > 0 ? [['-std=c++20', ...asOneUnit(inCpp)]] : []),
-    // LZ4 as its makers build it; its warnings are not ours.
+    // LZ4 is optimized as upstream builds it, and its warnings are suppressed.
     ...inC.map((file) => [...(file === LZ4_SOURCE ? ['-O3', '-w'] : []), '-xc', file]),
   ]
 }
 
-/** System headers: their warnings are not ours. */
+/**
+ * Returns the flags for Node-API. Its headers count as system headers, to suppress their warnings.
+ */
 function nodeApiFlags(): string[] {
   const require = createRequire(join(native, 'package.json'))
   const folders = ['node-api-headers', 'node-addon-api'].map(
@@ -184,7 +196,7 @@ function nodeApiFlags(): string[] {
     '-DNAPI_VERSION=8',
     '-DNODE_ADDON_API_DISABLE_DEPRECATED',
     '-DNODE_ADDON_API_CPP_EXCEPTIONS',
-    // A worker thread that is terminated takes no exceptions any more.
+    // A terminated worker thread can no longer receive exceptions.
     '-DNODE_API_SWALLOW_UNTHROWABLE_EXCEPTIONS',
     ...folders.flatMap((folder) => ['-isystem', resolve(folder)]),
   ]
@@ -227,13 +239,13 @@ function prebuild(arch: string): void {
     try {
       artifact.build(target, `${path}.new`)
     } catch (error) {
-      // The others are still worth having; the exit code tells.
+      // The other artifacts are still built. The exit code reports the failure.
       console.error(`${file} failed: ${error instanceof Error ? error.message : String(error)}`)
       process.exitCode = 1
       continue
     }
     chmodSync(`${path}.new`, artifact.isProgram ? 0o755 : 0o644)
-    // As old as the start of the build: an edit made meanwhile is not lost.
+    // The file gets the start time of the build, so that an edit during the build triggers another.
     utimesSync(`${path}.new`, startedMs / 1e3, startedMs / 1e3)
     renameSync(`${path}.new`, path)
     report(file)
@@ -241,8 +253,8 @@ function prebuild(arch: string): void {
 }
 
 /**
- * Says what the file needs of a machine. More than the floor is no error here: this machine has it.
- * What is published is held to the floor by `check:prebuilds`.
+ * Prints the library versions that the file needs. Exceeding the supported minimum is not an error
+ * here, because this machine has them. `check:prebuilds` enforces it for published files.
  */
 function report(file: string): void {
   const symbols = newestSymbols(join(root, file))
@@ -253,7 +265,10 @@ function report(file: string): void {
   }
 }
 
-/** The bundle is self-contained: what it loads lies beside it under the same names. */
+/**
+ * Copies the native files into packages/node under the same names, so that the bundle is
+ * self-contained.
+ */
 function copyToBundle(): void {
   const loaded =
     'packages/{{ram,rhizomorph,gateway,storage}/prebuilds,images/guest,cni/shim}/**/*.*'
@@ -264,7 +279,10 @@ function copyToBundle(): void {
   }
 }
 
-/** A program that is linked statically is packed with its source: see notices.ts. */
+/**
+ * Copies the guard's source, because a statically linked program is packed with it (see
+ * notices.ts).
+ */
 function copyGuardSources(): void {
   for (const file of globSync('native/src/guard/*', { cwd: root })) {
     for (const name of ['endophyte', 'node']) {
@@ -282,7 +300,9 @@ function copy(file: string, target: string): void {
   renameSync(`${to}.new`, to)
 }
 
-/** Two builds at once would overwrite each other's objects: the second waits. */
+/**
+ * Runs the build under a lock, because two concurrent builds would overwrite each other's objects.
+ */
 function runLocked(args: readonly string[]): void {
   mkdirSync(cache, { recursive: true })
   const { status, error } = spawnSync(

@@ -1,11 +1,12 @@
-/** Which versions of the system's libraries a compiled file needs. */
+/** Finds the versions of the system libraries that a compiled file needs. */
 import { readFileSync } from 'node:fs'
 
 /**
- * The oldest systems we support are Debian 12 (glibc 2.36, GCC 12's libstdc++: GLIBCXX_3.4.30,
- * CXXABI_1.3.13) and Ubuntu 24.04 (newer in all). The floor for glibc is lower than both: what
- * Debian 12's compiler binds without an effort (`pthread_create` is GLIBC_2.34), and nothing more.
- * Hence no -static-libstdc++ -static-libgcc for addons: on Debian 12 they need glibc 2.36.
+ * The newest library versions that a published file may need. The oldest supported systems are
+ * Debian 12 (glibc 2.36, GCC 12's libstdc++: GLIBCXX_3.4.30, CXXABI_1.3.13) and Ubuntu 24.04 (newer
+ * in all). The limit for glibc is lower than both: it is what Debian 12's compiler binds by default
+ * (`pthread_create` is GLIBC_2.34). Addons therefore avoid -static-libstdc++ and -static-libgcc,
+ * which on Debian 12 need glibc 2.36.
  */
 const FLOOR: Readonly<Record<string, string>> = {
   GLIBC: '2.34',
@@ -13,7 +14,7 @@ const FLOOR: Readonly<Record<string, string>> = {
   CXXABI: '1.3.13',
 }
 
-/** The newest version of each library whose symbols `file` names. */
+/** Returns the newest symbol version that `file` references, for each library. */
 export function newestSymbols(file: string): ReadonlyMap<string, string> {
   const newest = new Map<string, string>()
   const names = readFileSync(file, 'latin1').matchAll(/\b(GLIBC|GLIBCXX|CXXABI)_(\d[\d.]*)\0/g)
@@ -24,14 +25,14 @@ export function newestSymbols(file: string): ReadonlyMap<string, string> {
   return newest
 }
 
-/** One sentence for each library of which more than the floor is needed. */
+/** Returns a message for each library whose required version exceeds {@link FLOOR}. */
 export function aboveFloor(symbols: ReadonlyMap<string, string>): string[] {
   return [...symbols]
     .filter(([library, version]) => isNewer(version, FLOOR[library] ?? '0'))
     .map(([library, version]) => `${library} ${version} is above the floor ${FLOOR[library]}`)
 }
 
-/** Is `version` newer than `other`? Both are numbers with dots. */
+/** True if `version` is newer than `other`. Both are dotted numbers. */
 export function isNewer(version: string, other: string): boolean {
   return version.localeCompare(other, 'en', { numeric: true }) > 0
 }

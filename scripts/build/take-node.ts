@@ -1,7 +1,7 @@
 /**
- * In a clone that npm made to build the command `mycelium` (see scripts/prepare.sh): has the Node
- * that built it packed with it, if the one that npm runs on does not run it. npm unpacks it by
- * `postinstall`.
+ * Runs in the clone that npm makes to build the command `mycelium` (see scripts/prepare.sh). If the
+ * user's Node cannot run the command, this adds the Node that built it to the package. The
+ * `postinstall` script unpacks it.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -15,6 +15,6 @@ const command = [join(root, 'packages/node/dist/bin.js'), '--version']
 if (isClone && spawnSync(users, command).status !== 0) {
   const packed = join(root, 'build/node.gz')
   mkdirSync(dirname(packed), { recursive: true })
-  // npm packs everything at the highest level, which takes it ten times as long as this.
+  // npm would compress it at the highest level, which takes ten times as long.
   writeFileSync(packed, gzipSync(readFileSync(process.execPath), { level: 1 }), { mode: 0o755 })
 }

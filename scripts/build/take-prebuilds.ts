@@ -1,7 +1,7 @@
 /**
- * In a clone that npm made to build the command `mycelium` (see scripts/prepare.sh): if it is one
- * of a checkout on this machine, takes what that has built of the same native sources, which saves
- * most of the time.
+ * Runs in the clone that npm makes to build the command `mycelium` (see scripts/prepare.sh). If the
+ * origin is a local checkout that has built the same native sources, this copies its prebuilds,
+ * which saves most of the build time.
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -32,7 +32,7 @@ function sourcesIn(folder: string): Sources {
 }
 
 function takeFrom(checkout: string): void {
-  // Of scripts/with-node.sh: as old as the start of the last build that succeeded.
+  // scripts/with-node.sh dates this stamp to the start of the last successful build.
   const stamp = join(checkout, 'node_modules/.cache/with-node/built')
   const builtMs = statSync(stamp, { throwIfNoEntry: false })?.mtimeMs ?? -Infinity
   const { digest, newestMs } = sourcesIn(checkout)

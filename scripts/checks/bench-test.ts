@@ -1,4 +1,4 @@
-/** `npm run bench`: its list, its report, what it refuses, in a checkout that is made up; TAP. */
+/** Tests the list, report and errors of `npm run bench` in a fake checkout. Prints TAP. */
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'

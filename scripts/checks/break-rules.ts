@@ -1,7 +1,7 @@
 /**
- * Breaks each structural rule on purpose in a scratch copy and expects its tool to say so; TAP.
- * The breakages of one tool are made together, and the tool runs once. Most live in files of their
- * own, so that they do not depend on how the sources look today.
+ * Breaks each structural rule on purpose in a scratch copy, and expects its tool to report it.
+ * Prints TAP. All violations for one tool are applied together, and the tool runs once. Most are in
+ * files of their own, so that they do not depend on the current sources.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import {
@@ -17,9 +17,9 @@ import { tmpdir } from 'node:os'
 import { basename, delimiter, dirname, join } from 'node:path'
 import { root } from '../../test-support/system.ts'
 
-/** Of a file that may not be there yet. */
+/** Changes the text of a file. The text is empty if the file does not exist yet. */
 type Edit = (text: string) => string
-/** `says` is what the tool must print. */
+/** One violation of a rule. `says` is what the tool must print. */
 type Breakage = readonly [rule: string, file: string, edit: Edit, says: RegExp | string]
 
 const append =
@@ -310,12 +310,13 @@ const scratch = mkdtempSync(join(tmpdir(), 'break-rules-'))
 process.once('exit', () => {
   rmSync(scratch, { recursive: true })
 })
-// Among them all that other checks write meanwhile: it may be gone before it is copied.
+// The names that are not copied. They include all that other checks write meanwhile, which could
+// vanish during the copy.
 const left = new Set(['.git', 'node_modules', 'coverage', 'docs', 'build', 'linux-arm64'])
 const isCopied = (path: string): boolean =>
   path === join(root, 'scripts/build') || (!left.has(basename(path)) && !path.endsWith('.tgz'))
 cpSync(root, scratch, { recursive: true, filter: isCopied })
-// Not links into our own node_modules: pnpm would write through them.
+// The copy gets its own node_modules, because pnpm would write through links into ours.
 execFileSync('pnpm', ['install', '--frozen-lockfile', '--prefer-offline', '--silent'], {
   cwd: scratch,
   stdio: ['ignore', 2, 2],
@@ -326,7 +327,10 @@ const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   readonly scripts: Readonly<Record<string, string>>
 }
 
-/** For a shell. A tool that looks at each file by itself looks at the broken ones only. */
+/**
+ * Returns the shell command of a tool. A tool that checks files one by one gets only the broken
+ * ones.
+ */
 function commandOf(tool: string, broken: readonly string[]): string {
   if (tool === 'test') return 'vitest run packages/ram/test/broken.spec.ts'
   const script = scripts[tool] ?? `no script is called ${tool}`

@@ -1,4 +1,7 @@
-/** CI counts what reports say, and trusts none that is missing, cut off or too cheerful; TAP. */
+/**
+ * Tests that CI counts results correctly, and distrusts a report that is missing, truncated or
+ * contradicted by the exit code. Prints TAP.
+ */
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -182,9 +185,11 @@ describe('a command', () => {
   })
 })
 
-// ---- The whole of it, in a checkout that is made up ---------------------------------------------
+// ---- Whole runs of CI in a fake checkout --------------------------------------------------------
 
-/** A double of `npm test` that writes `report` where vitest is told to, and its exit code. */
+/**
+ * Returns a fake `npm test` that writes `report` to vitest's output file and exits with `exitCode`.
+ */
 function doubleOfVitest(report: string, exitCode = 0): string {
   return `import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -196,7 +201,7 @@ process.exitCode = ${exitCode}
 `
 }
 
-/** For such a double: what only the tests beside the checks do. */
+/** A condition for the fake `npm test`: true for the tests that run beside the checks. */
 const IF_BESIDE = "if (process.argv.includes('--project=commands'))"
 
 const status = (name: string) => ({ status: name, fullName: `it ${name}`, meta: {} })
@@ -204,16 +209,18 @@ const passing = JSON.stringify({
   testResults: [{ name: 'x', status: 'passed', assertionResults: [status('passed')] }],
 })
 
-/** A double of `npm test` with a process of its own. */
+/** A fake `npm test` that starts a child process. */
 const PARENT = `import { spawn } from 'node:child_process'
 spawn('sleep', ['600'], { stdio: 'ignore' })
 `
 
-/** The same, to run inside of a block. */
+/** The same as an expression, for use inside a block. */
 const BESIDE_PARENT =
   "(await import('node:child_process')).spawn('sleep', ['600'], { stdio: 'ignore' })"
 
-/** For doubles of checks: what one of them sees of another, or waits for, bounded. */
+/**
+ * A prelude for fake checks: `say` prints a result, and `until` waits a bounded time for a file.
+ */
 const MEETING = `import { existsSync, writeFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 const say = (isOk, name) => console.log(\`\${isOk ? 'ok' : 'not ok'} 1 - \${name}\\n1..1\`)
@@ -223,13 +230,13 @@ const until = async (file, looks = 500) => {
 `
 
 let checkouts = 0
-/** A checkout with these programs: `npm test`, and the others as `check:NAME`. */
+/** Creates a checkout in which the program `test` is `npm test` and each other is `check:NAME`. */
 function createCheckout(programs: Readonly<Record<string, string>>, tool = 'true'): string {
   const checkout = join(scratch, String(++checkouts))
   for (const directory of ['scripts/ci', 'test-support']) {
     cpSync(join(root, directory), join(checkout, directory), { recursive: true })
   }
-  // `check:tool` is one that reports nothing.
+  // `check:tool` is a check that prints no report.
   const scripts: Record<string, string> = {
     test: 'node test.js',
     'test:all': 'node test.js',
@@ -325,7 +332,7 @@ describe('the order of the checks', () => {
     const { code, lastLine } = runCi({
       test: vitest,
       prebuilds: `${MEETING}say(existsSync('arm64'), 'prebuilds')`,
-      // Long enough for the others to end before it.
+      // This waits long enough for the other checks to finish first.
       arm64: `${MEETING}await until('never', 20)\nsay(true, 'arm64')\nwriteFileSync('arm64', '')`,
     })
     assert.deepEqual({ code, lastLine }, { code: 0, lastLine: '9 passed, 0 failed' })
@@ -390,7 +397,7 @@ describe('the list of tests and checks', () => {
 })
 
 describe('scripts/ci/ci.ts, ended', () => {
-  // All signals are handled by the same lines: each ends it at another time.
+  // The same code handles all signals, so each signal is tested in a different phase.
   for (const [signal, code, what, programs, sleepers] of [
     ['SIGTERM', 143, 'the tests', { test: PARENT }, 2],
     ['SIGINT', 130, 'the checks', { test: vitest, a: PARENT, b: PARENT }, 2],

@@ -1,4 +1,7 @@
-/** Ends `npm test` in the middle of a test with a guest, in several ways: nothing is left; TAP. */
+/**
+ * Interrupts `npm test` in several ways while a guest runs, and checks that nothing is left behind.
+ * Prints TAP.
+ */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { commandLineOf } from '../../packages/node/test/process-family.ts'
@@ -11,7 +14,7 @@ import {
 
 const GUESTS = 'packages/endophyte/test/qemu/qemu.node'
 
-/** Not QEMU that is asked for its version only. */
+/** True if a QEMU runs a guest, rather than only printing its version. */
 const hasGuest = ({ family }: Seen): boolean =>
   family.some(
     (member) => member.name.startsWith('qemu') && commandLineOf(member).includes('-kernel'),
@@ -20,10 +23,11 @@ const hasGuest = ({ family }: Seen): boolean =>
 describe('npm test leaves nothing behind after', () => {
   for (const [name, way] of Object.entries(ways)) {
     test(name, async () => {
-      // Verbose: a line after each test, not after each file, is what shows that nobody reads.
+      // The verbose reporter prints after each test, so it soon notices that its output is closed.
       const args = ['test', '--silent', '--', '--reporter=verbose', GUESTS]
       const { processes, sharedMemory, namespaces } = await endCommand(way, args, hasGuest)
-      // Tests make temporary folders under any name: what is there goes with the folder around.
+      // Files are not checked: tests give temporary directories any name, and these are removed
+      // with the enclosing directory.
       assert.deepEqual({ processes, sharedMemory, namespaces, files: [] }, NOTHING_LEFT)
     })
   }

@@ -1,7 +1,7 @@
 /**
- * Runs the first command of the README as on a new machine: in a clean clone, with an empty home,
- * no cache and no lists of packages. What the system has installed stays there: for a system that
- * has nothing see new-machine.sh. TAP.
+ * Runs the README's first command as on a new machine: in a clean clone, with an empty home
+ * directory, no cache and no package lists. Installed system packages remain; new-machine.sh tests
+ * a bare system. Prints TAP.
  */
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
@@ -21,17 +21,17 @@ import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { root } from '../../test-support/system.ts'
 
-/** Of the README. */
+/** The first command of the README. */
 const COMMAND = ['npm', 'run', 'demo'] as const
-/** What says by which way servers are reached. */
+/** The environment variables that configure network access: proxies, CAs and the registry. */
 const WAYS_OUT = /^(?:(?:https?|no|all)_proxy|node_extra_ca_certs|npm_config_registry)$/i
-/** Lines of the output that a failure shows. */
+/** The number of output lines that a failure shows. */
 const LINES_SHOWN = 60
 
 const git = (...args: string[]): string =>
   execFileSync('git', args, { cwd: root, encoding: 'utf8', stdio: ['ignore', 'pipe', 2] })
 
-/** A clone with what is not committed yet. */
+/** Clones the repository, and adds the uncommitted changes. */
 function clone(to: string): void {
   git('clone', '--quiet', root, to)
   const changes = git('status', '--porcelain', '-z', '--no-renames', '--untracked-files=all')
@@ -42,7 +42,7 @@ function clone(to: string): void {
   }
 }
 
-/** The environment of somebody who has just logged in for the first time. */
+/** Returns the environment of a user who has just logged in for the first time. */
 function firstLogin(folder: string): NodeJS.ProcessEnv {
   const home = join(folder, 'home')
   const apt = join(folder, 'apt')
@@ -51,13 +51,13 @@ function firstLogin(folder: string): NodeJS.ProcessEnv {
   }
   const lines = [`Dir::State::lists "${apt}/lists";`, `Dir::Cache "${apt}/cache";`, '']
   writeFileSync(join(folder, 'apt.conf'), lines.join('\n'))
-  // Where the registry is, this machine knows.
+  // The registry's address comes from this machine's npm configuration.
   const npmrc = process.env['npm_config_userconfig'] ?? join(homedir(), '.npmrc')
   if (existsSync(npmrc)) symlinkSync(npmrc, join(home, '.npmrc'))
   const path = (process.env['PATH'] ?? '').split(delimiter)
   return {
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => WAYS_OUT.test(name))),
-    // Without what npm and the checkout have added.
+    // The directories that npm and the checkout have added are removed.
     PATH: path.filter((one) => !one.includes('node_modules')).join(delimiter),
     HOME: home,
     APT_CONFIG: join(folder, 'apt.conf'),

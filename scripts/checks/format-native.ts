@@ -1,9 +1,11 @@
-/** Checks the format of C and C++ against .clang-format; TAP. `--write` changes the files. */
+/**
+ * Checks the format of C and C++ files against .clang-format, and prints TAP. `--write` fixes them.
+ */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { globSync } from 'node:fs'
 import { missingTools, root } from '../../test-support/system.ts'
 
-/** Other releases format some lines otherwise, so only one can be the measure: Debian 12's. */
+/** The required version, which is Debian 12's. Other versions format some lines differently. */
 const CLANG_FORMAT_MAJOR = '14'
 
 function reasonToSkip(): string | undefined {

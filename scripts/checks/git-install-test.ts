@@ -1,6 +1,6 @@
 /**
- * Installs the command `mycelium` from git as somebody would who has only Node and npm, in a folder
- * of their own: what is committed here, by its file:// address; TAP.
+ * Installs the command `mycelium` from git as a user with only Node and npm would. It installs the
+ * committed state by its file:// URL into a separate directory. Prints TAP.
  */
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
@@ -11,7 +11,10 @@ import { after, before, test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { root } from '../../test-support/system.ts'
 
-/** Far above the slowest: a minute of computing where nothing is built yet. */
+/**
+ * The time limit of the installation. It is far above the minute of CPU time that a full build
+ * takes.
+ */
 const INSTALL_TIMEOUT_MS = 10 * 60_000
 
 const isGit = existsSync(join(root, '.git'))
@@ -20,12 +23,12 @@ const folder = mkdtempSync(join(tmpdir(), 'git-install-'))
 const command = join(folder, 'node_modules/.bin/mycelium')
 const source = `git+${pathToFileURL(root).href}`
 
-/** Without the tools of the checkout: with the Node that the machine has. */
+/** The PATH without the checkout's tools, so that the machine's own Node is used. */
 const PATH = (process.env['PATH'] ?? '')
   .split(delimiter)
   .filter((path) => !path.includes('node_modules'))
   .join(delimiter)
-// As `npx --package` sets it for all that it starts.
+// `npx --package` sets `npm_config_package` for every process that it starts.
 const env = { ...process.env, PATH, npm_config_package: source }
 
 before(() => {

@@ -1,6 +1,6 @@
 /**
- * The packages as users have them: packed, installed outside of the checkout, and run by the oldest
- * Node that is promised.
+ * Provides the packages as users have them: packed, installed outside the checkout, and run by the
+ * oldest supported Node.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -11,7 +11,7 @@ import { text } from 'node:stream/consumers'
 import { runTool } from '../../test-support/system.ts'
 import { pack, published } from '../release/tarballs.ts'
 
-/** Bound on one program: they are small. */
+/** The default time limit of a program. The programs are small. */
 const PROGRAM_TIMEOUT_MS = 60_000
 
 interface RunOptions {
@@ -20,24 +20,28 @@ interface RunOptions {
   readonly timeoutMs?: number
 }
 
+/** A temporary installation of all published packages. */
 export class Installed {
   readonly folder: string = mkdtempSync(join(tmpdir(), 'installed-'))
-  /** For programs that use the packages. */
+  /** The directory for programs that use the packages. */
   readonly programs: string = join(this.folder, 'programs')
   readonly #packages: string = join(this.folder, 'packages')
   readonly #oldest: string = join(this.folder, 'oldest')
   readonly modules: string = join(this.#packages, 'node_modules')
   readonly node: string = join(this.#oldest, 'node_modules/.bin/node')
-  /** First what was installed, and that Node. */
+  /** An environment whose PATH starts with the installed commands and the oldest Node. */
   readonly env: NodeJS.ProcessEnv = {
     ...process.env,
     PATH: [join(this.modules, '.bin'), dirname(this.node), process.env['PATH']].join(delimiter),
   }
 
-  /** @param others - of the registry, beside all of ours */
+  /**
+   * Packs and installs all our packages, and the oldest Node.
+   * @param others - further packages from the registry
+   */
   install(others: readonly string[]): void {
     const tarballs = pack(published, this.folder)
-    // Together: none of ours is in a registry yet.
+    // Our packages are installed in one command, because none of them is in a registry yet.
     makePackage(this.#packages)
     const named = [...tarballs, ...others, '@types/node']
     const options = ['--prefer-offline', '--no-audit', '--no-fund']
@@ -47,7 +51,7 @@ export class Installed {
     runTool('pnpm', ['add', `node-linux-${process.arch}@${oldestNode()}`], this.#oldest)
   }
 
-  /** Lets programs below `folder` find these packages, and nothing else that is installed. */
+  /** Makes these packages, and no other installed ones, resolvable for programs below `folder`. */
   link(packages: readonly string[], folder: string): void {
     for (const one of packages) {
       const link = join(folder, 'node_modules', one)
@@ -56,7 +60,10 @@ export class Installed {
     }
   }
 
-  /** Rejects with what a command printed, unless it ends with 0. What it started ends with it. */
+  /**
+   * Runs a command, and then ends all processes that it started. Rejects with its output unless it
+   * exits with 0.
+   */
   async run(
     command: string,
     args: readonly string[],
@@ -66,20 +73,20 @@ export class Installed {
       cwd,
       env: { ...this.env, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],
-      detached: true, // a group, so that all of it can be ended
+      detached: true, // A process group can be ended as a whole.
     })
     const end = (signal: NodeJS.Signals): void => {
       try {
         process.kill(-(child.pid ?? 0), signal)
       } catch {
-        // Nothing runs on.
+        // The group has no processes left.
       }
     }
     const output = Promise.all([text(child.stdout), text(child.stderr)])
     const timeout = setTimeout(() => end('SIGKILL'), timeoutMs)
     const [code, signal] = (await once(child, 'exit')) as [number | null, string | null]
     end('SIGTERM')
-    const printed = await output // until the last one has ended
+    const printed = await output // This waits until the last process has exited.
     clearTimeout(timeout)
     if (code !== 0) throw new Error([...printed, `ended with ${code ?? signal}`].join('\n'))
   }
@@ -94,7 +101,7 @@ function makePackage(folder: string): void {
   writeFileSync(join(folder, 'package.json'), '{"private":true}\n')
 }
 
-/** The one that all packages promise. */
+/** Returns the oldest Node version that the packages support. All must name the same one. */
 function oldestNode(): string {
   const promises = new Set(published.map(({ engines }) => engines.node))
   const [, version] = /^>=(\d+[.]\d+)$/.exec([...promises].join()) ?? []

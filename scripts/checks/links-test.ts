@@ -1,4 +1,7 @@
-/** Links between the Markdown files lead somewhere, and the indexes leave nothing out; TAP. */
+/**
+ * Checks that the links between Markdown files resolve, and that the indexes are complete. Prints
+ * TAP.
+ */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
@@ -7,12 +10,12 @@ import { test } from 'node:test'
 import { root } from '../../test-support/system.ts'
 
 interface Link {
-  /** From the root. */
+  /** The target's path, relative to the repository root. */
   readonly path: string
   readonly anchor: string | undefined
 }
 
-/** Each of these links to all files that match. */
+/** The index pages. Each must link to all files that match its pattern. */
 const INDEXES: Readonly<Record<string, RegExp>> = {
   'README.md': /^docs\/[^/]+\/[^/]+$/,
   'docs/explanation/decisions.md': /^docs\/explanation\/adr\//,
@@ -24,12 +27,12 @@ const files = execFileSync('git', listing, { cwd: root, encoding: 'utf8' })
   .split('\0')
   .filter((file) => file !== '' && existsSync(join(root, file)))
 
-/** Without fenced blocks, where a comment looks like a heading. */
+/** Returns a file's text without fenced code blocks, in which a comment looks like a heading. */
 function proseOf(file: string): string {
   return readFileSync(join(root, file), 'utf8').replaceAll(/^ *```.*?^ *```$/gms, '')
 }
 
-/** The relative ones, written in place or as a definition. */
+/** Returns a file's relative links, both inline links and link definitions. */
 function linksOf(file: string): readonly Link[] {
   const text = proseOf(file).replaceAll(/`[^`\n]*`/g, '')
   return [...text.matchAll(/(?:\]\(|^\[[^\]]+\]: +)([^\s)]+)/gm)]
@@ -41,7 +44,7 @@ function linksOf(file: string): readonly Link[] {
     })
 }
 
-/** As GitHub names headings: a name that repeats gets a number. */
+/** Returns a file's heading anchors as GitHub generates them. A repeated anchor gets a number. */
 function anchorsOf(file: string): readonly string[] {
   const names = [...proseOf(file).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
     heading

@@ -1,4 +1,4 @@
-/** Checks what the manifests of the published packages promise to those who install them; TAP. */
+/** Checks the manifests of the published packages. Prints TAP. */
 import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

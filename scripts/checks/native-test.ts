@@ -1,4 +1,4 @@
-/** Runs the tests in native/test under AddressSanitizer and UndefinedBehaviorSanitizer; TAP. */
+/** Runs native/test under AddressSanitizer and UndefinedBehaviorSanitizer. Prints TAP. */
 import { spawnSync } from 'node:child_process'
 import { buildAllNativeTests } from '../../test-support/native-build.ts'
 

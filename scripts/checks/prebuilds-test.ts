@@ -1,8 +1,7 @@
 /**
- * Checks what is published: every prebuild is there, runs on the oldest systems we support, and is
- * packed with its rights and with the notices that licences ask for; TAP. For the host's
- * architecture, and for the other one if it was built (`check:arm64` does so before): otherwise it
- * says what it skipped.
+ * Checks that every prebuild exists, runs on the oldest supported systems, and is packed with the
+ * right mode and the required licence notices. Prints TAP. It covers the host's architecture, and
+ * the other one if that was built (`check:arm64` runs earlier); otherwise it reports a skip.
  */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -12,7 +11,9 @@ import { aboveFloor, isNewer, newestSymbols } from '../build/symbol-versions.ts'
 import { pack, published, shortName } from '../release/tarballs.ts'
 import { root } from '../../test-support/system.ts'
 
-/** Debian 12's. A newer one binds newer symbols, which is no fault of ours. */
+/**
+ * The glibc version of Debian 12. A build on a newer one binds newer symbols, which is not a bug.
+ */
 const GLIBC_OF_RELEASES = '2.36'
 
 const scratch = mkdtempSync(join(tmpdir(), 'prebuilds-'))
@@ -29,7 +30,9 @@ function check(name: string, faults: readonly string[], skip?: string): void {
   if (!isOk) process.exitCode = 1
 }
 
-/** `-rwxr-xr-x ... package/FILE` of each file in the tarball. */
+/**
+ * Packs a package, and returns a line `-rwxr-xr-x ... package/FILE` for each file in its tarball.
+ */
 function listTarball(name: string): readonly string[] {
   const manifests = published.filter((one) => shortName(one) === name)
   const list = execFileSync('tar', ['-tvzf', ...pack(manifests, scratch)], { encoding: 'utf8' })

@@ -1,22 +1,24 @@
-/** What READMEs and pages show that runs, as somebody finds it who reads them. */
+/** Extracts the runnable examples from the READMEs and documentation pages. */
 import { globSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { root } from '../../test-support/system.ts'
 import { SCOPE } from '../release/tarballs.ts'
 
+/** A TypeScript program that a README shows. */
 export interface Program {
   readonly name: string
   readonly code: string
 }
 
+/** The testable contents of a package's README. */
 export interface Readme {
-  /** Folder under `packages/`. */
+  /** The package's directory under `packages/`. */
   readonly name: string
-  /** The packages that its lines `npm run pack` and `npm install` name, with their scopes. */
+  /** The packages that its `npm run pack` and `npm install` lines name, with their scopes. */
   readonly installs: readonly string[]
-  /** A fenced block that begins with ```ts run or, for an example of the package, ```ts FILE. */
+  /** The fenced blocks that begin with ```ts run or, for a file in `examples/`, with ```ts FILE. */
   readonly programs: readonly Program[]
-  /** Files in `examples/` that it does not show, or not word for word. */
+  /** The files in `examples/` that it does not show verbatim. */
   readonly differing: readonly string[]
 }
 
@@ -25,8 +27,8 @@ export function readReadmes(): readonly Readme[] {
 }
 
 /**
- * Scripts for `sh -e`, by the file that shows them: its fenced blocks that begin with ```sh run,
- * in their order. A line that ends with `# prints: TEXT` fails unless it prints that.
+ * Returns a script for `sh -e` for each page that has fenced blocks beginning with ```sh run. The
+ * blocks are joined in order. A line that ends with `# prints: TEXT` fails unless it prints that.
  */
 export function readSessions(): ReadonlyMap<string, string> {
   const files = globSync(['docs/*/*.md', 'packages/*/README.md'], { cwd: root }).sort()

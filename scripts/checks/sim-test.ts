@@ -1,4 +1,7 @@
-/** `npm run sim`: its list, what it prints of seeds, and the line that repeats a failure; TAP. */
+/**
+ * Tests the list and report of `npm run sim`, and the command that reproduces a failure. Prints
+ * TAP.
+ */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'

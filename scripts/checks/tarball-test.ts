@@ -1,6 +1,6 @@
 /**
- * Packs the packages and uses them as a person would, on the oldest Node that is promised: the
- * command, the faces of the libraries, and all that READMEs and pages show; TAP.
+ * Packs the packages and uses them as a user would, on the oldest supported Node: the command, the
+ * libraries' entry points, and all examples in READMEs and pages. Prints TAP.
  */
 import assert from 'node:assert/strict'
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
@@ -23,9 +23,11 @@ import { type Program, readReadmes, readSessions } from './readmes.ts'
 import { root } from '../../test-support/system.ts'
 import { typeErrorsBelow } from './user-types.ts'
 
-/** Programs at once: they wait more than they compute. */
+/** The number of programs that run at once. They mostly wait. */
 const PROGRAMS_MAX = 2
-/** Libraries that people begin with: the first program of their READMEs fits on a screen. */
+/**
+ * The libraries that new users start with. The first program of each README must fit on a screen.
+ */
 const BEGUN_WITH = [
   'consensus',
   'endpoints',
@@ -37,7 +39,9 @@ const BEGUN_WITH = [
   'tasks',
 ]
 const FIRST_LINES_MAX = 30
-/** Bound on a session: a dozen commands, which stand back for the tests that run beside them. */
+/**
+ * The time limit of a shell session: a dozen commands, at a lower priority than concurrent tests.
+ */
 const SESSION_TIMEOUT_MS = 180_000
 
 const installed = new Installed()
@@ -60,7 +64,7 @@ const counts = faces.map((face) => Object.keys(face).length)
 if (counts.includes(0)) throw new Error(\`one exports nothing: \${counts.join()}\`)`,
 }
 const broken = 'packages/endpoints/test/programs/broken-answer.ts'
-/** Of ours: what only shows here. */
+/** Test programs from no README, for bugs that appear only in the installed packages. */
 const own = {
   name: 'own',
   installs: published.map(({ name }) => name),
@@ -70,7 +74,7 @@ const own = {
   ],
 }
 
-/** Saved as READMEs say it, each in a folder of its own. */
+/** Returns a program's path. Each has its own directory, and the file name that READMEs suggest. */
 const fileOf = (readme: string, program: Program): string =>
   join(installed.programs, readme, program.name, 'program.mts')
 let typeErrors: readonly string[] = []
@@ -133,7 +137,7 @@ describe('mycelium', () => {
   })
 })
 
-/** Of what lies in a folder, in MiB as files have them. */
+/** Returns the total size of the files below a directory, in MiB. */
 function mebibytesIn(path: string): string {
   const files = globSync('**', { cwd: path }).map((name) => lstatSync(join(path, name)))
   const bytes = files.reduce((sum, file) => (file.isFile() ? sum + file.size : sum), 0)
@@ -187,7 +191,7 @@ for (const name of BEGUN_WITH) {
   })
 }
 
-/** Types first: of a program that does not fit, they say more than its end. */
+/** Checks a program's types and then runs it. Type errors come first, because they explain more. */
 async function check(readme: string, program: Program): Promise<void> {
   const file = fileOf(readme, program)
   const name = relative(installed.programs, file)

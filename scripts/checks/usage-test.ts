@@ -1,4 +1,4 @@
-/** Scripts that people type say how they are used; TAP. */
+/** Checks that the scripts which people run directly print their usage. Prints TAP. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'

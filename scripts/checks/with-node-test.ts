@@ -1,6 +1,6 @@
 /**
- * Runs scripts/with-node.sh on a machine that is made up: a scratch checkout, and a PATH with only
- * the programs that a case wants, some of them doubles; TAP.
+ * Tests scripts/with-node.sh on a fake machine: a scratch checkout, and a PATH with only the
+ * programs that a case needs, some of them fakes. Prints TAP.
  */
 import assert from 'node:assert/strict'
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
@@ -26,7 +26,7 @@ after(() => {
   rmSync(scratch, { recursive: true })
 })
 
-/** What the script uses of the system. */
+/** The system programs that the script uses. */
 const SYSTEM = [
   'cat',
   'env',
@@ -42,7 +42,7 @@ const SYSTEM = [
   'sleep',
 ]
 const TOOLCHAIN = ['g++']
-/** Bound on waiting for a process to be there or gone. */
+/** How long to wait for a process to start or exit. */
 const EVENT_TIMEOUT_MS = 15_000
 
 interface Machine {
@@ -58,7 +58,7 @@ function which(name: string): string {
 }
 
 let machines = 0
-/** A checkout that has just been cloned, on a machine with git, Node and a C++ toolchain. */
+/** Creates a fresh checkout on a machine with git, Node and a C++ toolchain. */
 function createMachine(tools: readonly string[] = TOOLCHAIN): Machine {
   const folder = join(scratch, `machine-${++machines}`)
   const checkout = join(folder, 'checkout')
@@ -106,7 +106,7 @@ test('installs, builds, runs; the second time it only runs', () => {
   assert.deepEqual(withNode(machine, 'program.js'), { status: 0, stdout: 'ran\n', stderr: '' })
   writeFileSync(join(machine.checkout, 'packages/node/src/new.ts'), '')
   assert.match(withNode(machine, 'program.js').stderr, /^built: .*\n$/)
-  // What `npm install` does to a checkout.
+  // `npm install` leaves this file in a checkout.
   writeFileSync(join(machine.checkout, 'node_modules/.package-lock.json'), '')
   assert.match(withNode(machine, 'program.js').stderr, /^installed with .*\nbuilt: .*\n$/)
   assert.equal(withNode(machine, 'program.js').stderr, '')
@@ -163,7 +163,7 @@ test('set-up keeps compiled code in the checkout; what runs afterwards keeps non
 })
 
 describe('what this machine lacks', () => {
-  /** apt-get that writes down how it was called, and installs by making QEMU appear. */
+  /** Adds a fake apt-get that logs its arguments, and whose `install` creates an empty QEMU. */
   function withApt(machine: Machine, hasLists: boolean): void {
     const { bin } = machine
     machine.program('apt-cache', `[ -e ${bin}/lists ]`)
@@ -236,11 +236,11 @@ describe('what this machine lacks', () => {
   })
 })
 
-// ---- Whatever ends the command ends its processes -----------------------------------------------
+// ---- Ending the command also ends its child processes -------------------------------------------
 
 const isAlive = (pid: number): boolean => {
   try {
-    // A zombie has ended; only its parent has not looked yet.
+    // A zombie has exited; its parent just has not reaped it yet.
     return !/^\d+ \(.*\) Z/.test(readFileSync(`/proc/${pid}/stat`, 'utf8'))
   } catch {
     return false
@@ -267,7 +267,7 @@ describe('ended during the install', () => {
     test(`${name}: nothing is left`, async () => {
       const machine = createMachine()
       const pids = join(dirname(machine.bin), 'pids')
-      // An installer with children, one of which does not care about SIGTERM.
+      // The fake installer has children, one of which ignores SIGTERM.
       machine.program(
         'npx',
         `sleep 1000 & a=$!

@@ -1,6 +1,6 @@
 /**
- * The lines of the sources that ran in a part of the bundle. Minifying joins and reorders
- * statements, so the bundle's statements are not those of the sources. Its words still map to them.
+ * Maps the coverage of a bundled part to source lines. Minifying joins and reorders statements, so
+ * the mapping uses identifiers and keywords instead of statements.
  */
 import type { Profiler } from 'node:inspector'
 import { readFileSync } from 'node:fs'

@@ -1,13 +1,13 @@
-/** What the reports of the commands of CI come to. No report, or half of one, is a failure. */
+/** The results of a CI command. A missing or truncated report counts as a failure. */
 
 export interface Counts {
   readonly passed: number
   readonly failed: number
-  /** Names of the tests that failed, with the reason where it is known. */
+  /** The names of the failed tests, with the reason if it is known. */
   readonly failures: readonly string[]
-  /** One line for each that was skipped. */
+  /** One line for each skipped test. */
   readonly skipped: readonly string[]
-  /** What is wrong with the report itself, one line each; counted in `failed`. */
+  /** One line for each problem with the report itself. These are counted in `failed`. */
   readonly faults: readonly string[]
 }
 
@@ -30,7 +30,7 @@ interface VitestReport {
   }[]
 }
 
-/** Of vitest's JSON; `undefined`: there is none. */
+/** Counts the results in vitest's JSON report. `undefined` means that no report was written. */
 export function countVitest(report: string | undefined): Counts {
   if (report === undefined) return faulty('no report of vitest')
   let files: VitestReport['testResults']
@@ -41,7 +41,7 @@ export function countVitest(report: string | undefined): Counts {
   }
   const tests = files.flatMap(({ assertionResults }) => assertionResults)
   const ofStatus = (status: string) => tests.filter((test) => test.status === status)
-  // A file that cannot be loaded, or a hook that fails, fails none of its tests.
+  // A file that fails to load, or whose hook fails, has no failed test.
   const faults = files
     .filter(({ status, assertionResults }) => {
       return status === 'failed' && !assertionResults.some((test) => test.status === 'failed')
@@ -54,7 +54,7 @@ export function countVitest(report: string | undefined): Counts {
     failures: ofStatus('failed').map(({ fullName, failureMessages = [] }) =>
       [fullName, ...failureMessages.slice(0, 1).map(inBrief)].join(': '),
     ),
-    // The reason is in its name, or was given when it ran: see vitest-skip-reasons.ts.
+    // The reason is in the test's name, or was given at run time (see vitest-skip-reasons.ts).
     skipped: tests
       .filter(({ status }) => status !== 'passed' && status !== 'failed')
       .map(({ fullName, meta: { skipReason } }) =>
@@ -64,18 +64,18 @@ export function countVitest(report: string | undefined): Counts {
   }
 }
 
-/** Whoever sees only the end of the output still learns why. */
+/** Shortens a failure message to one line, so that the end of CI's output shows the cause. */
 function inBrief(message: string): string {
   return message.replaceAll(/\s+/g, ' ').slice(0, REASON_LENGTH_MAX)
 }
 
-/** A test of TAP, at any depth, with what node:test says of it: a suite is no test. */
+/** Matches a TAP test at any depth, with the details in which node:test marks suites. */
 const TAP_TEST = /^( *)(not ok|ok) \d+(?: - )?(.*)\n(?: *---\n([^]*?)\n *[.]{3}$)?/gm
 
-/** Tests with a reason beside their names, instead of a verdict. */
+/** Matches the name and reason of a test with a SKIP or TODO directive. */
 const TAP_DIRECTIVE = /^(.*?) # (?:SKIP|TODO)(?: (.*))?$/i
 
-/** Of the standard output of a command that reports with TAP: one report, or one after another. */
+/** Counts the results in a command's standard output, which holds one or more TAP reports. */
 export function countTap(output: string): Counts {
   let planned: number | undefined
   const skipped: string[] = []
@@ -95,7 +95,7 @@ export function countTap(output: string): Counts {
     else failures.push(unescapeTap(line))
   }
   const faults: string[] = []
-  // A program that ends in the middle, even with exit code 0, has told the truth only so far.
+  // A program that stops early has not reported all its tests, even if it exits with 0.
   if (planned !== reported) faults.push(`TAP with ${reported} of ${planned ?? 'unknown'} tests`)
   else if (reported + skipped.length === 0) faults.push('TAP of no test')
   return { passed, failed: failures.length + faults.length, failures, skipped, faults }
@@ -105,17 +105,17 @@ function unescapeTap(text: string): string {
   return text.replaceAll(/\\([#\\])/g, '$1')
 }
 
-/** Of a command: what it reported, if it reports, and how it ended (`null`: by a signal). */
+/** Combines a command's report, if it has one, with its exit code (`null` if a signal ended it). */
 export function judge(report: Counts | undefined, exitCode: number | null): Counts {
   const isOk = exitCode === 0
   if (report === undefined) return { ...NOTHING, passed: isOk ? 1 : 0, failed: isOk ? 0 : 1 }
   if (isOk || report.failed > 0) return report
-  // A tool that failed without saying so in its report (a crash, a bad set-up) failed once.
+  // A failure that the report does not show, such as a crash or a bad setup, counts as one.
   const fault = `ended with ${exitCode ?? 'a signal'}, which its report does not explain`
   return { ...report, failed: 1, faults: [fault] }
 }
 
-/** The sum, as the last line of CI. */
+/** Returns the totals as the last line of CI, and whether the run passed. */
 export function summarize(all: readonly Pick<Counts, 'passed' | 'failed' | 'skipped'>[]): {
   readonly line: string
   readonly isOk: boolean

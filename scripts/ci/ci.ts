@@ -23,19 +23,26 @@ import {
 import { type Counts, countTap, countVitest, judge, summarize } from './ci-report.ts'
 import { root } from '../../test-support/system.ts'
 
-/** `undefined`: it reports nothing, so it counts as one, by its exit code. */
+/**
+ * Parses a command's output. `undefined` means that the command has no report, and counts as one
+ * result by its exit code.
+ */
 type Count = (output: string) => Counts | undefined
 
-/** Bound on one command: far above the slowest, so that a hang becomes a failure. */
+/**
+ * The time limit of one command. It is far above the slowest, and only turns a hang into a failure.
+ */
 const COMMAND_TIMEOUT_MS = 25 * 60_000
 
-/** Checks at once: most of them use one processor, or wait for a disk and for processes. */
+/**
+ * The number of checks that run at once. Most use one CPU, or wait for the disk or for processes.
+ */
 const LANES = Math.max(2, availableParallelism())
 
 const coverage = join(root, 'coverage')
 const all: Counts[] = []
 
-/** Whatever ends the run ends the commands under way, each with all of its processes. */
+/** Functions that kill the running commands with all their processes, for when the run is ended. */
 const underWay = new Set<() => void>()
 function endAll(): void {
   for (const end of underWay) end()
@@ -52,7 +59,7 @@ for (const [signal, code] of [
 }
 process.stdout.on('error', () => {
   endAll()
-  process.exit(1) // nobody reads the result
+  process.exit(1) // The reader of the output is gone.
 })
 
 interface Ran {
@@ -74,18 +81,21 @@ interface Command {
   readonly isLowPriority: boolean
 }
 
-/** Linux shares processors by session, sched(7): `nice` counts only among those of one. */
+/**
+ * Lowers the priority of a process's session. Linux shares CPU time between sessions (sched(7)), so
+ * `nice` only has an effect within one.
+ */
 function lowerSessionPriority(pid: number): void {
   try {
     writeFileSync(`/proc/${pid}/autogroup`, '10')
   } catch {
-    // It has ended, or this kernel shares by process.
+    // The process has exited, or this kernel has no autogroups.
   }
 }
 
 async function run({ name, command, args, count, env, isLowPriority }: Command): Promise<Ran> {
   const startMs = performance.now()
-  // A process group of its own: see `underWay`.
+  // The command gets its own process group, so that `underWay` can end all of it.
   const line = [...(isLowPriority ? ['nice', '-n', '10'] : []), command, ...args]
   const child = spawn(line[0] ?? command, line.slice(1), {
     cwd: root,
@@ -110,7 +120,7 @@ async function run({ name, command, args, count, env, isLowPriority }: Command):
   return { name, seconds, counts: judge(count(stdout), code), stdout, stderr, code }
 }
 
-/** Says how it went, and counts it. */
+/** Prints a command's result, and adds it to the totals. */
 function report({ name, seconds, counts, stdout, stderr, code }: Ran): void {
   const { passed, failed, faults } = counts
   const ofThis = (what: string): string => `${name}: ${what}`
@@ -121,7 +131,7 @@ function report({ name, seconds, counts, stdout, stderr, code }: Ran): void {
   console.log(`${failed === 0 ? 'ok    ' : 'FAILED'} ${seconds} s  ${name}: ${sum}`)
   for (const [, note] of stdout.matchAll(/^# say: (.*)$/gm)) console.log(`${' '.repeat(17)}${note}`)
   if (failed === 0) return
-  // What went well says nothing here.
+  // The lines of passed tests are left out.
   const rest = stdout.replaceAll(/^ *ok \d.*\n/gm, '')
   console.log([rest, stderr, `exit code ${code}`, ...faults].join('\n'))
 }

@@ -1,13 +1,13 @@
 /**
- * The gate on coverage; TAP. Reads what `vitest run --coverage` left in coverage/, adds what the
- * processes that tests started wrote beside it (`NODE_V8_COVERAGE`: see child-coverage-setup.ts),
- * and prints the share of each package's lines of TypeScript that ran.
+ * Enforces the minimum coverage, and prints TAP. It reads the reports of `vitest run --coverage` in
+ * coverage/, adds those of the tests' child processes (`NODE_V8_COVERAGE`, see
+ * child-coverage-setup.ts), and prints the share of each package's TypeScript lines that ran.
  *
- * Searches (see vitest.config.ts) run without: what only they reach counts as not run.
+ * Searches (see vitest.config.ts) run without coverage, so lines that only they reach count as not
+ * run.
  *
- * The lines that count are vitest's: it also knows the files that nothing ran. A process that was
- * killed with SIGKILL leaves nothing, or the beginning of a report if it was just writing it: such
- * reports are left out and counted.
+ * The set of lines comes from vitest, which also knows the files that never ran. A process killed
+ * with SIGKILL leaves no report, or a truncated one. Truncated reports are skipped and counted.
  */
 import type { Profiler } from 'node:inspector'
 import { existsSync, globSync, readFileSync } from 'node:fs'
@@ -20,9 +20,9 @@ import { parseAstAsync } from 'vitest/node'
 import { linesRunIn } from './bundle-coverage.ts'
 import { root } from '../../test-support/system.ts'
 
-/** Of the lines of each package, in percent. */
+/** The minimum line coverage of each package, in percent. */
 const GATE = 90
-/** Files with less are listed, so that a failed gate says where to look. */
+/** Files below this percentage are listed, so that a failure shows where to look. */
 const LISTED_BELOW = 80
 
 interface FileCoverage {
@@ -31,7 +31,7 @@ interface FileCoverage {
 }
 type Coverage = Readonly<Record<string, FileCoverage>>
 
-/** By file, by line: how often it ran. */
+/** The execution counts, by file and line. */
 const lines = new Map<string, Map<number, number>>()
 
 function add(coverage: Coverage, isComplete: boolean): void {
@@ -46,9 +46,9 @@ function add(coverage: Coverage, isComplete: boolean): void {
   }
 }
 
-/** Of a source that runs without a build. */
+/** Reads and parses a TypeScript file that Node ran directly. */
 async function readSource(file: string) {
-  // Types become blanks of the same length: all offsets stay right.
+  // Types are replaced by spaces, so all offsets stay valid.
   const code = stripTypeScriptTypes(readFileSync(file, 'utf8'))
   return { code, ast: await parseAstAsync(code) }
 }
@@ -63,7 +63,9 @@ function addBundle(file: string, coverage: Profiler.ScriptCoverage): void {
 const isOurs = (file: string): boolean =>
   /^packages\/[^/]+\/(?:src\/.*\.ts|dist\/.*\.js)$/.test(relative(root, file))
 
-/** `undefined` for one whose writer was killed in the middle of it. */
+/**
+ * Reads a child process's report. Returns `undefined` if the process was killed while writing it.
+ */
 function readChildReport(file: string): readonly Profiler.ScriptCoverage[] | undefined {
   try {
     const report = JSON.parse(readFileSync(file, 'utf8')) as {
@@ -76,7 +78,10 @@ function readChildReport(file: string): readonly Profiler.ScriptCoverage[] | und
   }
 }
 
-/** Reports on one script are merged before they are converted, which is what takes long. */
+/**
+ * Adds the coverage of child processes. The reports for one script are merged first, because the
+ * conversion is slow.
+ */
 async function addChildren(): Promise<{ readonly whole: number; readonly torn: number }> {
   const merged = new Map<string, Profiler.ScriptCoverage>()
   const files = globSync(join(root, 'coverage/children/*.json'))

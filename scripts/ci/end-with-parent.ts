@@ -1,22 +1,23 @@
 /**
- * Global set-up of vitest: whoever started it has gone (npm was killed, the reader of its output
- * went away), so nobody waits for its result. And whatever ends it, nothing that its tests started
- * outlives it: a worker that is killed leaves its guests running, as orphans that nobody knows.
+ * Global setup for vitest. It ends the run when its parent is gone (npm was killed) or its output
+ * is closed. However the run ends, it also kills all processes that the tests started, because a
+ * killed worker would leave its guests running as orphans.
  */
 import { spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import type { Socket } from 'node:net'
 
-/** How often it looks. */
+/** How often the parent process is checked. */
 const POLL_MS = 500
 
-/** Every process of this run of the tests has it in its environment. */
+/** The environment variable that marks every process of this test run. */
 const MARK = 'MYCELIUM_TEST_RUN'
 
 /**
- * Waits for the end of its standard input, which is the end of vitest, and kills what has the mark
- * `$1`: again and again, since what is killed may just have started something. Bounded: what does
- * not go belongs to somebody else or waits for a disk.
+ * A script that waits until its standard input closes, which means that vitest has exited, and then
+ * kills the processes with the mark `$1`. It repeats, because a killed process may just have
+ * started another. The rounds are bounded, because a survivor belongs to another user or is blocked
+ * on a disk.
  */
 const SWEEP = `
 cat >/dev/null
@@ -46,7 +47,7 @@ export function setup(): void {
 function sweepAfterwards(): void {
   const { [MARK]: _, ...env } = process.env
   const run = randomUUID()
-  // In a session of its own: Ctrl-C must not end it before it has done its work.
+  // The sweeper gets its own session, so that Ctrl-C does not end it before it has cleaned up.
   const sweeper = spawn('sh', ['-c', SWEEP, 'sweeper', `${MARK}=${run}`], {
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],

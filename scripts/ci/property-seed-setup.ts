@@ -1,7 +1,6 @@
 /**
- * Set-up of vitest's workers: in CI properties are tried on the same cases in every run, so that
- * what fails there is the change at hand. Everywhere else each run looks at new ones, and a failure
- * names its seed.
+ * Setup for vitest's workers. In CI, property tests use a fixed seed, so that a failure is caused
+ * by the change under test. Elsewhere each run tries new cases, and a failure prints its seed.
  */
 import { configureGlobal, readConfigureGlobal } from 'fast-check'
 

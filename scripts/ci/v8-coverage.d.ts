@@ -1,8 +1,8 @@
-/** Of what it has, the part that we use: it comes without types. */
+/** Types for the part of this untyped package that we use. */
 declare module '@bcoe/v8-coverage' {
   import type { Profiler } from 'node:inspector'
 
-  /** What several reports on one script come to. */
+  /** Merges several coverage reports for one script. */
   export function mergeScriptCovs(
     scripts: readonly Profiler.ScriptCoverage[],
   ): Profiler.ScriptCoverage

@@ -1,4 +1,4 @@
-/** Reporter of vitest: puts the reason of `skip(reason)` where the JSON report shows it. */
+/** A vitest reporter that adds the reason of `skip(reason)` to the JSON report. */
 import type { Reporter, TestCase } from 'vitest/node'
 
 export default class SkipReasons implements Reporter {

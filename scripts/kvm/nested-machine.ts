@@ -125,7 +125,7 @@ export function boot(init: BootInit): AsyncIterable<string> {
     ...['cryptomgr.notests', 'systemd.condition_needs_update=0', 'systemd.condition_first_boot=0'],
     ...UNUSED_UNITS.map((unit) => `systemd.mask=${unit}`),
   ]
-  // Whatever ends this process ends the machine: hence setpriv.
+  // setpriv makes the machine die with this process.
   const machine = spawn(
     'setpriv',
     [
@@ -134,7 +134,7 @@ export function boot(init: BootInit): AsyncIterable<string> {
       // Each device costs the emulated boot a driver.
       ...['-M', 'q35,sata=off,smbus=off,i8042=off'],
       ...['-accel', 'tcg', '-cpu', 'max,vendor=AuthenticAMD,la57=off'],
-      // Its time goes by instructions, so no limit runs out because this host is slow or busy.
+      // The clock counts instructions, so no timeout expires because this host is slow or busy.
       ...['-icount', 'shift=0,sleep=off'],
       ...['-serial', `file:${consoleLog}`, '-serial', 'stdio'],
       ...['-drive', drive(debian.disk), '-drive', drive(payload)],

@@ -7,7 +7,7 @@ import { root, runTool } from '../../test-support/system.ts'
 import type { Plan } from './systems.ts'
 
 const PROGRAMS = join(import.meta.dirname, 'programs')
-/** What an installed `@mycelium/node` has. */
+/** The files of an installed `@mycelium/node`. */
 const PRODUCT = [
   'package.json',
   'dist/bin.js',
@@ -53,7 +53,7 @@ async function copyGuestCache(cache: string): Promise<void> {
   }
 }
 
-/** Beside the product's own bundle it finds the same addons, guard and shim. */
+/** Bundles the test beside the product's bundle, where it finds the same addons, guard and shim. */
 async function bundleTest(file: string): Promise<void> {
   await build({
     input: join(import.meta.dirname, 'inside/main.ts'),

@@ -4,7 +4,7 @@ import type { TrackerTierName } from '../../packages/ram/src/index.ts'
 export interface System {
   /** The Debian release, with its own kernel, systemd, udev and QEMU. */
   readonly suite: 'bookworm' | 'trixie'
-  /** False: as on Raspberry Pi OS, the system call fails with ENOSYS and there is no device. */
+  /** If false, the system call fails with ENOSYS and there is no device, as on Raspberry Pi OS. */
   readonly hasUserfaultfd: boolean
   /** The tiers that must work for root, best first. */
   readonly rootTiers: readonly TrackerTierName[]
@@ -51,5 +51,5 @@ export interface Plan {
   readonly parts: readonly Part[]
 }
 
-/** The line by which the nested machine says that it has done all of its plan. */
+/** The line that the nested machine prints when it has completed its plan. */
 export const END_LINE = '# the plan is done'

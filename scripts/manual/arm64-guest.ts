@@ -1,7 +1,7 @@
 /**
- * Boots an arm64 guest and runs the tests of the C++ core in it; TAP. User-mode emulation (see
- * `arm64-test.ts`) has no userfaultfd and no ptrace, so only here tiers A and B of the trackers
- * and the injection of descriptors run on arm64. It takes minutes: beside CI, not in it.
+ * Boots an arm64 guest, runs the C++ core's tests in it, and prints TAP. User-mode emulation (see
+ * `arm64-test.ts`) has no userfaultfd and no ptrace, so only this tests the tiers `async` and
+ * `sync` and descriptor injection on arm64. It takes minutes, so CI does not run it.
  *
  *     npm run arm64-guest -- [--flavor FLAVOR] [FILTER]
  *
@@ -30,18 +30,21 @@ import { openGuestCache } from '../../packages/images/src/guest/cache.ts'
 import { buildNativeTests } from '../../test-support/native-build.ts'
 import { missingTools, root } from '../../test-support/system.ts'
 
-/** The first Linux with asynchronous write protection and PAGEMAP_SCAN on arm64. */
+/** The first Linux version with asynchronous write protection and PAGEMAP_SCAN on arm64. */
 const KERNEL_MIN = [6, 10, 0]
-/** Three times what it took on 2 busy cores of x86-64, in milliseconds. */
+/** The time limit of the guest: three times what it took on 2 busy x86-64 cores. */
 const GUEST_TIMEOUT_MS = 900_000
 const GUEST_MEBIBYTES = 1024
-/** The arm64 code of the codec is fuzzed at length in user-mode emulation. */
+/**
+ * The guest runs fewer rounds, because user-mode emulation already fuzzes the arm64 codec at
+ * length.
+ */
 const TEST_ROUNDS_DIVISOR = 100
 
 const emulator = 'qemu-system-aarch64'
 const prefix = 'aarch64-linux-gnu-'
 const cache = join(root, 'node_modules/.cache/arm64-guest')
-/** The last line of native/test/guest/init.c. */
+/** Matches the last line that native/test/guest/init.c prints. */
 const END = /^# ended with exit code (\d+)$/
 
 const { values, positionals } = parseArgs({
@@ -70,7 +73,9 @@ async function test(): Promise<void> {
   if (!(await boot(kernel, initramfs))) process.exitCode = 1
 }
 
-/** The path of the newest kernel that apt offers, from the cache or downloaded; no root needed. */
+/**
+ * Returns the path of the newest kernel that apt offers, cached or downloaded. It needs no root.
+ */
 async function fetchKernel(flavor: string): Promise<string> {
   const guests = await openGuestCache(cache)
   const onProgress = (line: string): void => {
@@ -98,9 +103,9 @@ async function fetchKernel(flavor: string): Promise<string> {
 }
 
 /**
- * Names of kernels that are new enough, newest first.
+ * Returns the names of the kernels that are new enough, newest first.
  *
- * @param records - what `apt-cache show` prints
+ * @param records - the output of `apt-cache show`
  */
 function newest(records: string): string[] {
   const kernels = [...records.matchAll(/^Package: (linux-image-(\d+)\.(\d+)\.(\d+).*)$/gm)]
@@ -110,13 +115,13 @@ function newest(records: string): string[] {
   return [...new Set(kernels.map(({ name }) => name))].slice(0, KERNELS_TRIED_MAX)
 }
 
-/** Of two versions; negative if `left` is the older one. */
+/** Compares two versions. The result is negative if `left` is older. */
 function compare(left: readonly number[], right: readonly number[]): number {
   const at = left.findIndex((part, index) => part !== right[index])
   return at < 0 ? 0 : (left[at] ?? 0) - (right[at] ?? 0)
 }
 
-/** @returns the path of the archive */
+/** Builds an initramfs that runs `program`, and returns its path. */
 function buildInitramfs(program: string): string {
   const init = join(cache, 'init')
   const source = join(root, 'native/test/guest/init.c')
@@ -136,7 +141,10 @@ function buildInitramfs(program: string): string {
   return archive
 }
 
-/** The kernel gives init what it does not know itself: variables, and arguments after `--`. */
+/**
+ * Returns the kernel command line. The kernel passes unknown variables, and the arguments after
+ * `--`, on to init.
+ */
 function kernelArguments(): string {
   const seed = process.env['TEST_SEED']
   return [
@@ -147,15 +155,15 @@ function kernelArguments(): string {
   ].join(' ')
 }
 
-/** Passes the guest's TAP through. @returns whether all tests ran and passed */
+/** Boots the guest and forwards its TAP output. Resolves to true if all tests ran and passed. */
 async function boot(kernel: string, initramfs: string): Promise<boolean> {
   const startedAt = performance.now()
-  // Whatever ends this process ends the guest: hence setpriv.
+  // setpriv makes the guest die with this process.
   const guest = spawn(
     'setpriv',
     [
       ...['--pdeathsig', 'KILL', emulator, '-nodefaults', '-display', 'none', '-no-reboot'],
-      // The architecture's own algorithm of pointer authentication is slow to emulate.
+      // The architecture's standard pointer authentication algorithm is slow to emulate.
       ...['-M', 'virt', '-accel', 'tcg', '-cpu', 'max,pauth-impdef=on', '-smp', '2'],
       ...['-m', String(GUEST_MEBIBYTES), '-serial', 'stdio'],
       ...['-kernel', kernel, '-initrd', initramfs, '-append', kernelArguments()],
@@ -163,12 +171,12 @@ async function boot(kernel: string, initramfs: string): Promise<boolean> {
     { stdio: ['ignore', 'pipe', 'inherit'], timeout: GUEST_TIMEOUT_MS, killSignal: 'SIGKILL' },
   )
   const exited = once(guest, 'exit')
-  let planned = Number.NaN // equals no count
+  let planned = Number.NaN // NaN equals no count.
   let passed = 0
   let failed = 0
   let exitCode: number | undefined
   for await (const line of createInterface({ input: guest.stdout })) {
-    if (exitCode !== undefined) continue // the kernel says that it powers off
+    if (exitCode !== undefined) continue // Only the kernel's power-off message follows.
     console.log(line)
     planned = Number(/^1\.\.(\d+)$/.exec(line)?.[1] ?? planned)
     if (line.startsWith('ok ')) passed++

@@ -1,13 +1,13 @@
 #!/bin/sh
 # usage: sh scripts/manual/new-machine.sh [--tests]
 #
-# Makes a new machine, as far as a root file system is one: Debian 12 with git, Node 20, npm and a
-# C++ toolchain, and nothing else. Clones into it what is committed here, and runs what the README
-# begins with, `npm run demo`; with --tests then `npm test` too, which takes much longer.
+# Builds the root file system of a new machine: Debian 12 with only git, Node 20, npm and a C++
+# toolchain. Clones the committed state into it, and runs the README's first command,
+# `npm run demo`. With --tests it then runs `npm test`, which takes much longer.
 #
-# Needs root. Servers are reached as this machine is set up to: by apt's sources and options, npm's
-# settings, certificates, names and proxies. All of it happens in namespaces of its own: whatever
-# ends this script ends all that it started and mounted. Its files go too, or with the next run.
+# Needs root. It reuses this machine's apt sources and options, npm settings, certificates, name
+# resolution and proxies. Everything runs in private namespaces, so all its processes and mounts end
+# with this script. Its files are removed then, or by the next run.
 set -eu
 cd "${0%/*}/../.."
 folder=$PWD/node_modules/.cache/new-machine
@@ -15,7 +15,7 @@ root=$folder/root
 
 say() { echo "new-machine: $*"; }
 
-# ---- In namespaces of its own -------------------------------------------------------------------
+# ---- Inside the namespaces ----------------------------------------------------------------------
 
 install_debian() {
   say 'installing Debian 12 with git and a C++ toolchain'
@@ -24,7 +24,7 @@ install_debian() {
     >"$root/etc/apt/apt.conf.d/90host" || :
 }
 
-# Debian 12 has an older one. npm's registry has what nodejs.org gives out.
+# Installs Node 20, because Debian 12's is older. The npm registry has the builds of nodejs.org.
 install_node() {
   architecture=x64
   [ "$(uname -m)" != aarch64 ] || architecture=arm64
@@ -41,7 +41,7 @@ install_node() {
   done
 }
 
-# Shows the new machine a file of this one.
+# Mounts the file $1 of this machine read-only at $2 in the new one.
 lend() {
   [ -f "$1" ] || return 0
   mkdir -p "$root${2%/*}"
@@ -49,7 +49,7 @@ lend() {
   mount --bind -o ro "$1" "$root$2"
 }
 
-# Becomes a shell in the new machine that runs each of the commands $*.
+# Replaces this process with a shell in the new machine that runs each of the commands $*.
 enter() {
   mount --bind "$root" "$root"
   mount -t proc proc "$root/proc"
@@ -103,9 +103,9 @@ flock --nonblock 9 || { say 'another one is at work here' && exit 1; }
 
 child=
 clean() {
-  # With its first process all others of the namespace end, and their mounts with them.
+  # Killing the namespace's first process ends all others, and removes their mounts.
   [ -z "$child" ] || kill -KILL "$child" || :
-  # The last of them may still write.
+  # The removal is retried, because a dying process may still write.
   for _ in 1 2 3 4 5; do
     rm -rf --one-file-system "$folder" && break
     sleep 1

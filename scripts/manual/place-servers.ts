@@ -1,6 +1,7 @@
 /**
- * Tests `places` against the S3 stores that Debian does not have. They come from conda-forge into
- * the checkout, and listen on loopback while their tests run. Exit code 3: they cannot be had.
+ * Tests `places` against the S3 servers that Debian does not package. They are installed from
+ * conda-forge into the checkout, and listen on loopback while their tests run. Exits with 3 if they
+ * cannot be installed.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'

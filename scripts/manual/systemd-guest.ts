@@ -1,7 +1,7 @@
 /**
- * Tries `mycelium install --systemd` under a real systemd: boots an emulated Debian 12 without a
- * network, in which `fixtures/systemd-session.sh` does what the keeper of a machine does; TAP. The
- * VM of that machine is emulated twice, so it takes minutes: beside CI, not in it.
+ * Tests `mycelium install --systemd` under a real systemd, and prints TAP. It boots an emulated
+ * Debian 12 without a network, in which `fixtures/systemd-session.sh` acts as the administrator.
+ * The VM inside that machine is emulated twice, so the test takes minutes and CI does not run it.
  *
  *     sudo npm run systemd-guest
  */
@@ -11,10 +11,12 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { EXIT_MACHINE_LACKS, root, runTool } from '../../test-support/system.ts'
 
-/** Only so that a hang ends. */
+/** The time limit of the guest. It only serves to end a hang. */
 const GUEST_TIMEOUT_MS = 60 * 60_000
 const PACKAGES = 'systemd-sysv,udev,dbus,linux-image-cloud-amd64,qemu-system-x86,iproute2'
-/** The first serial line is the kernel's. */
+/**
+ * The unit that runs the session. It uses the second serial port, because the kernel has the first.
+ */
 const SESSION = `[Unit]
 After=multi-user.target
 [Service]
@@ -24,7 +26,7 @@ TTYPath=/dev/ttyS1
 `
 
 const cache = join(root, 'node_modules/.cache/systemd-guest')
-/** Kept for the next run. */
+/** The installed Debian, which is kept for the next run. */
 const debian = join(cache, 'debian')
 const disk = join(cache, 'disk')
 const consoleLog = join(cache, 'console.log')
@@ -63,15 +65,18 @@ function makeDisk(): void {
   runTool('mkfs.ext4', ['-q', '-d', debian, disk, '4G'])
 }
 
-/** Passes the session's TAP through. @returns whether it came to its end: a fault ends it before */
+/**
+ * Boots the guest and forwards the session's TAP output. Resolves to true if the session reached
+ * its end, which a failure prevents.
+ */
 async function boot(): Promise<boolean> {
-  // Whatever ends this process ends the guest: hence setpriv.
+  // setpriv makes the guest die with this process.
   const guest = spawn(
     'setpriv',
     [
       ...['--pdeathsig', 'KILL', 'qemu-system-x86_64', '-nodefaults', '-display', 'none'],
       ...['-M', 'q35', '-accel', 'tcg', '-cpu', 'Nehalem', '-m', '2048'],
-      // Its time goes by instructions: no limit runs out because this machine is slow.
+      // The clock counts instructions, so no timeout expires because this host is slow.
       ...['-icount', 'shift=0,sleep=off'],
       ...['-serial', `file:${consoleLog}`, '-serial', 'stdio'],
       ...['-drive', 'file=disk,format=raw,if=virtio,cache=unsafe'],

@@ -1,7 +1,6 @@
 /**
- * What was stored stays: the data directories of each release open with this build, and have all
- * that was in them; TAP. Where RELEASED names a directory with the whole archives, their VM boots
- * too.
+ * Checks that this build opens the data directories of each release and finds all their data.
+ * Prints TAP. If RELEASED names a directory with the full archives, it also boots their VM.
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

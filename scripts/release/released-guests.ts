@@ -1,4 +1,4 @@
-/** What the scripts share that boot guests with the build of a release. */
+/** Shared code of the scripts that boot guests with the build of a release. */
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -16,7 +16,10 @@ import { EXIT_MACHINE_LACKS, root } from '../../test-support/system.ts'
 
 export const LAN_RANGE = '192.168.91.240-249'
 
-/** Runs in a checkout. Releases from before Compose projects lack the last two functions. */
+/**
+ * A script that downloads the guests in a checkout. Releases from before Compose projects lack the
+ * last two functions.
+ */
 const FETCH_GUESTS = `
   const images = await import('@mycelium/images')
   await images.prepareGuestImage()

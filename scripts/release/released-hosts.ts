@@ -35,7 +35,9 @@ interface Guest {
   readonly name: string
 }
 
-/** Waits until all other nodes are standbys. Returns who runs it, and all host processes. */
+/**
+ * Waits until all other nodes are standbys. Returns the active node and each node's host process.
+ */
 async function protectedHosts({ network, nodes, name }: Guest): Promise<readonly unknown[]> {
   const hostOf = async (node: string): Promise<unknown> => {
     const { vm, here } = await network.ask<Shown>(node, ['vm', 'show', name])

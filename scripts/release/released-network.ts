@@ -94,7 +94,7 @@ interface Outcome {
   readonly stdout: string
 }
 
-/** Needs {@link isolate}. Only one network can exist at a time. */
+/** A network of daemons. It needs {@link isolate}, and only one can exist at a time. */
 export class Network implements AsyncDisposable {
   readonly #backing = mkdtempSync(join(tmpdir(), 'released-'))
   readonly #programs = new Map<string, string>()

@@ -1,4 +1,4 @@
-/** What `mycelium` gives to people and programs: its part of the surface. */
+/** Lists the public surface of the command `mycelium` and its daemon. */
 import { once } from 'node:events'
 import { globSync, readFileSync } from 'node:fs'
 import { request } from 'node:http'
@@ -33,7 +33,7 @@ function choicesOf(name: string, option: Command['options'][number]): readonly s
   return [...option.argChoices, ...released.map((line) => line.slice(prefix.length))].filter(parses)
 }
 
-/** Of the command and of all below it. What helps people to read them is no promise. */
+/** Yields the lines of a command and its subcommands. Help texts are not part of the surface. */
 function* linesOfCommand(path: string, command: Command): Iterable<SurfaceLine> {
   yield { text: path }
   const help = command.createHelp()
@@ -69,7 +69,7 @@ function* linesOfCommand(path: string, command: Command): Iterable<SurfaceLine> 
   }
 }
 
-/** JSON Schema, as far as our documents use it. */
+/** The subset of JSON Schema that our documents use. */
 interface Schema {
   readonly $ref?: string
   readonly type?: string
@@ -82,10 +82,13 @@ interface Schema {
   readonly default?: unknown
 }
 
-/** What narrows a value that is given. */
+/** The schema keywords that restrict an input value. */
 const BOUNDS = ['minimum', 'maximum', 'minLength', 'maxLength', 'maxItems', 'pattern'] as const
 
-/** Of a value at a place, and of all in it. `isGiven`: a user gives it, and does not get it. */
+/**
+ * Yields the lines of the value at the path `place`, and of its members. `isGiven` is true for
+ * input and false for output.
+ */
 function* linesOfSchema(place: string, schema: Schema, isGiven: boolean): Iterable<SurfaceLine> {
   const { $ref, type, enum: choices, anyOf = [], items, properties = {}, required = [] } = schema
   if ($ref !== undefined || type !== undefined) yield { text: `${place}: ${$ref ?? type}` }
@@ -154,7 +157,7 @@ function* linesOfApi({ paths, components }: OpenApi): Iterable<SurfaceLine> {
   }
 }
 
-/** Asks a daemon, as others do. */
+/** Starts a daemon, and reads its OpenAPI document and metrics as a client would. */
 async function linesOfDaemon(): Promise<readonly SurfaceLine[]> {
   await using place = new Place()
   await must('init', '--name', 'surface', '--data-dir', place.path('node'))
@@ -171,7 +174,7 @@ async function linesOfDaemon(): Promise<readonly SurfaceLine[]> {
   ]
 }
 
-/** Names that programs match: codes of errors, and of the shapes of `-o json`. */
+/** Yields the names that programs match: error codes, and the schema names of `-o json`. */
 function* linesOfNames(): Iterable<SurfaceLine> {
   const sources = globSync('packages/*/src/**/*.ts', { cwd: root })
     .map((file) => readFileSync(join(root, file), 'utf8'))

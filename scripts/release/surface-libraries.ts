@@ -1,4 +1,4 @@
-/** What each library gives to programs, from its built declarations: its part of the surface. */
+/** Lists the public surface of each library, from its built declarations. */
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import ts from 'typescript'
@@ -11,15 +11,18 @@ interface Manifest {
   readonly exports: Readonly<Record<string, string | { readonly types: string }>>
 }
 
-/** A library, and what the files of its faces export. */
+/** A library, and the exports of its entry points (faces). */
 interface Library {
-  /** Of its folder in `packages/`. */
+  /** The name of its directory in `packages/`. */
   readonly id: string
   readonly manifest: Manifest
   readonly exported: readonly { readonly face: string; readonly symbol: ts.Symbol }[]
 }
 
-/** For what no face exports but what is exported speaks of: who uses that sees it change. */
+/**
+ * Marks a declaration that is not exported itself, but that an export refers to. Changes to it are
+ * visible to users.
+ */
 const REACHED = '(reached)'
 
 const OPTIONS: ts.CompilerOptions = {
@@ -33,17 +36,17 @@ const OPTIONS: ts.CompilerOptions = {
 
 const printer = ts.createPrinter({ removeComments: true })
 
-/** A declaration on one line. */
+/** Prints a declaration on one line. */
 function textOf(node: ts.Node): string {
   return printer
     .printNode(ts.EmitHint.Unspecified, node, node.getSourceFile())
     .replaceAll(/\s+/g, ' ')
-    .replaceAll(/"([^"'\\]*)"/g, "'$1'") // compilers write them differently
+    .replaceAll(/"([^"'\\]*)"/g, "'$1'") // Compilers differ in their quotes.
     .replace(/^(export )?(declare )?/, '')
     .replace(/;$/, '')
 }
 
-/** Of which package a file is a declaration: `ram`, `@libp2p/interface`. */
+/** Returns the package that declares a node, such as `ram` or `@libp2p/interface`. */
 function packageOf(node: ts.Node): string {
   const { fileName } = node.getSourceFile()
   const [, ofOthers] = /^.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(fileName) ?? []
@@ -61,7 +64,9 @@ function isPrivate(member: Member): boolean {
   )
 }
 
-/** Classes, interfaces and enums have a line for each member, all others one. */
+/**
+ * Returns a declaration's lines. Classes, interfaces and enums have an extra line for each member.
+ */
 function linesOf(name: string, declaration: ts.Node, isGiven: boolean): SurfaceLine[] {
   const isInterface = ts.isInterfaceDeclaration(declaration)
   const hasTypes = isInterface || ts.isClassDeclaration(declaration)
@@ -89,7 +94,7 @@ function linesOf(name: string, declaration: ts.Node, isGiven: boolean): SurfaceL
 
 class Declarations {
   readonly #checker: ts.TypeChecker
-  /** What programs hand over, rather than get. */
+  /** The declarations of values that programs pass in. `#gotten` has those that they receive. */
   readonly #given = new Set<ts.Node>()
   readonly #gotten = new Set<ts.Node>()
 
@@ -97,7 +102,7 @@ class Declarations {
     this.#checker = checker
   }
 
-  /** What an identifier names, where it is declared. */
+  /** Resolves an identifier to its declared symbol. */
   #declared(identifier: ts.Identifier): ts.Symbol | undefined {
     const symbol = this.#checker.getSymbolAtLocation(identifier)
     return symbol && this.follow(symbol)
@@ -107,7 +112,10 @@ class Declarations {
     return symbol.flags & ts.SymbolFlags.Alias ? this.#checker.getAliasedSymbol(symbol) : symbol
   }
 
-  /** What is reached from a declaration, and on which side of calls it stands. */
+  /**
+   * Classifies a declaration, and all that it refers to, as input or output. Parameters reverse the
+   * direction.
+   */
   sort(declaration: ts.Node, isGiven: boolean): void {
     const seen = isGiven ? this.#given : this.#gotten
     if (seen.has(declaration) || !isOurs(declaration)) return
@@ -139,7 +147,7 @@ class Declarations {
       for (const declaration of symbol.declarations ?? []) {
         const name = `${face} ${symbol.name}`
         if (packageOf(declaration) !== id) {
-          // What another package declares is told by that package.
+          // A declaration from another package is listed in that package's surface.
           lines.push({ text: `${name}: from ${packageOf(declaration)}` })
           continue
         }
@@ -155,7 +163,9 @@ class Declarations {
     return sortLines(lines)
   }
 
-  /** What a class has from `KnownError`, in the lines of a class that declares it by itself. */
+  /**
+   * Returns the lines for what a class inherits from `KnownError`, as if it declared that itself.
+   */
   #inheritedByError(name: string, declaration: ts.Node): readonly SurfaceLine[] {
     if (!ts.isClassDeclaration(declaration)) return []
     const base = declaration.heritageClauses?.[0]?.types[0]?.expression
@@ -172,7 +182,7 @@ class Declarations {
     ]
   }
 
-  /** Types and constants of the same package that a declaration names. */
+  /** Returns the types and constants of the same package that a declaration refers to. */
   #reachedFrom(declaration: ts.Node): readonly ts.Symbol[] {
     const found: ts.Symbol[] = []
     const visit = (node: ts.Node): void => {
@@ -192,7 +202,7 @@ const isOurs = (node: ts.Node): boolean =>
   node.getSourceFile().fileName.startsWith(join(root, 'packages')) &&
   !node.getSourceFile().fileName.includes('/node_modules/')
 
-/** Not a parameter, a member, or a whole module as `import * as` names it. */
+/** True unless the node is a parameter, a member, or a whole module imported with `import * as`. */
 const isTopLevel = (node: ts.Node): boolean =>
   !ts.isSourceFile(node) && (ts.isSourceFile(node.parent) || ts.isVariableDeclaration(node))
 

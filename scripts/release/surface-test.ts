@@ -1,4 +1,4 @@
-/** What was released stays: the surface of this checkout has all that users rest on; TAP. */
+/** Checks that this checkout still has the public surface of each release. Prints TAP. */
 import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
@@ -82,7 +82,10 @@ for (const folder of globSync('released/*/surface', { cwd: root }).map(dirname))
   })
 }
 
-/** Pure by design, as all of `./core` and of the simulator: chance is their argument. */
+/**
+ * Matches exports that are pure by design, like all of `./core` and the simulator. They take their
+ * source of randomness as an argument.
+ */
 const PURE = /^(?:\.\/core |\. RawNode\.|\. newGeneration:)/
 const DEMAND = /\b(?:clock|random): (?:Pick<)?(?:Clock|Random)\b/
 for (const [name, lines] of current) {

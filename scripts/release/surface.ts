@@ -1,37 +1,40 @@
 /**
- * What users of the project rest on, as lines that can be compared: names and signatures of the
- * libraries, commands, requests, settings, metrics, exit codes. See released/README.md.
+ * Represents the project's public surface as comparable lines: the libraries' names and signatures,
+ * commands, requests, settings, metrics and exit codes. See released/README.md.
  */
 
-/** Ends the line of what somebody must give who uses what it belongs to: it may go. */
+/** The suffix of a line that marks an input as required. Removing such a line breaks no user. */
 export const MUST_BE_GIVEN = ' must be given'
 
 export interface SurfaceLine {
   readonly text: string
-  /** What its users must give or keep to: who used this before the line was there does not. */
+  /**
+   * Set if the line is a requirement. It names the item whose existing users the line would break
+   * if it were new.
+   */
   readonly neededIn?: string
 }
 
-/** Lines by the name of their file: a package, without `.txt`. */
+/** The lines of each package, keyed by its file name without `.txt`. */
 export type Surface = ReadonlyMap<string, readonly SurfaceLine[]>
 
-/** A line that differs from what was released, and why nobody breaks. */
+/** A line that differs from the release, with the reason why no user is affected. */
 export interface Change {
   readonly file: string
-  /** As it was released. Absent: there was none, and now somebody must give something. */
+  /** The line as released. It is absent for a new requirement. */
   readonly was?: string
-  /** As it is. Absent: it is gone. */
+  /** The current line. It is absent if the line was removed. */
   readonly is?: string
   readonly because: string
 }
 
-/** Sorts, and leaves out what is there twice. */
+/** Sorts the lines and removes duplicates. */
 export function sortLines(lines: Iterable<SurfaceLine>): readonly SurfaceLine[] {
   const byText = new Map([...lines].map((line) => [line.text, line]))
   return [...byText.values()].sort((a, b) => (a.text < b.text ? -1 : a.text > b.text ? 1 : 0))
 }
 
-/** What has changed in one file and may break somebody: without a reason. */
+/** Returns the potentially breaking changes in one file. */
 function changesIn(
   file: string,
   released: readonly string[],
@@ -52,11 +55,11 @@ function changesIn(
 }
 
 /**
- * Looks for what breaks somebody who uses what was released: a line that is gone or changed, or
- * something new that must be given, unless `changes` says why not.
+ * Finds breaking changes since a release: a line that was removed or changed, or a new requirement,
+ * unless an entry of `changes` explains it.
  *
- * @returns a line for each fault; an entry of `changes` that matches nothing, or gives no reason,
- * is one too
+ * @returns a line for each problem, including entries of `changes` that match nothing or give no
+ * reason
  */
 export function compareSurface(
   released: ReadonlyMap<string, readonly string[]>,

@@ -65,7 +65,7 @@ export async function tryTakeover(who: 'root' | 'user', system: System): Promise
   client?.[Symbol.dispose]()
 }
 
-/** Polls until `poll` names nothing that is missing. */
+/** Polls until `poll` returns `undefined`, rather than a description of what is missing. */
 async function wait(what: string, poll: () => Promise<string | undefined>): Promise<void> {
   const signal = new AbortController().signal
   await until(() => setTimeout(POLL_GAP_MS).then(poll), { signal, timeoutMs: WAIT_MS_MAX, what })
