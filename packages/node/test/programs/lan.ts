@@ -102,14 +102,14 @@ const setUp = (): string[] => [one, two].map((at) => ip(at, '-4 address') + ip(a
 const before = setUp()
 
 await assert.rejects(
-  mycelium('house publish cache -p 6379'),
+  mycelium('lan publish cache -p 6379'),
   /with 2: .*no addresses are reserved/,
 )
-await mycelium('house range 10.99.0.4-9')
-await assert.rejects(mycelium('house publish cache -p 6379'), /no gateway of cache is on a LAN/)
+await mycelium('lan range 10.99.0.4-9')
+await assert.rejects(mycelium('lan publish cache -p 6379'), /no gateway of cache is on a LAN/)
 // Its first address is the laptop's.
-await mycelium('house range 10.203.0.4-9')
-const said = await mycelium('house publish cache -p 7000:6379 -p 7001:6379 -p 127.0.0.1:7002:6379')
+await mycelium('lan range 10.203.0.4-9')
+const said = await mycelium('lan publish cache -p 7000:6379 -p 7001:6379 -p 127.0.0.1:7002:6379')
 assert.match(said, /redis:\/\/10.203.0.5:7001\n +redis:\/\/cache.drill.local:7001\n$/)
 for (const place of [laptop, one, two]) await untilAnswer('+PONG', place, 'tcp', ADDRESS, '7000')
 assert.equal(await answerAt(laptop, 'name', 'cache.drill.local', laptop.address), ADDRESS)
@@ -118,7 +118,7 @@ assert.equal(await answerAt(laptop, 'tcp', ADDRESS, '6379'), 'ECONNREFUSED')
 assert.equal(await answerAt(laptop, 'tcp', ADDRESS, '7002'), 'ECONNREFUSED')
 assert.equal(await answerAt(laptop, 'tcp', one.address, '7002'), 'ECONNREFUSED')
 assert.deepEqual(setUp(), before)
-assert((await mycelium('house -o json')).includes(ADDRESS))
+assert((await mycelium('lan -o json')).includes(ADDRESS))
 
 const writer = client(laptop, 'tcp', ADDRESS, '7000')
 assert.equal(await writer.ask('INCR n'), ':1')
@@ -156,12 +156,12 @@ await untilAnswer(one.address, laptop, 'name', 'cache.drill.local', laptop.addre
 await untilAnswer('+PONG', laptop, 'tcp', one.address, '7000')
 const kept = client(laptop, 'tcp', one.address, '7000')
 assert.equal(await kept.ask('PING'), '+PONG')
-const lesser = await mycelium('house publish cache -p 7000:6379 -p 53/udp -p 8080:80')
+const lesser = await mycelium('lan publish cache -p 7000:6379 -p 53/udp -p 8080:80')
 assert.match(lesser, /does not run as root.*UDP needs root.*redis:\/\/10.203.0.1:7000/s)
 assert.equal(await kept.ask('PING'), '+PONG')
-await mycelium('house unpublish cache')
+await mycelium('lan unpublish cache')
 await untilAnswer('ECONNREFUSED', laptop, 'tcp', one.address, '7000')
-await mycelium('house range none')
+await mycelium('lan range none')
 // A daemon that is killed reports no coverage.
 await Promise.all([host, unprivileged].map((node) => node.stopDaemon()))
 // All that it has started ends with it.
