@@ -1,29 +1,36 @@
-/** The interface behind which the other machines are, and the table of nftables. */
+/** The name of the tunnel interface to the other machines, and of the nftables table. */
 export const NETWORK_NAME = 'mycelium-pods'
-/** Of this machine's end of each pod's cable. */
+/** The name prefix of the host end of each pod's veth pair. */
 export const CABLE_PREFIX = 'mycp'
-/** Of every tunnel and every cable's end here: nobody has to ask for it, or to change a frame. */
+/** The MAC address of every tunnel and host-side veth, so no ARP or frame rewriting is needed. */
 export const MAC = '02:6d:79:63:65:6c'
 
-/** Links are streams, which have no packet length: the longest that a TAP interface takes. */
+/**
+ * The largest MTU that a TAP interface accepts. Links are streams and set no limit of their own.
+ */
 export const MTU = 9_000
 
-/** Of a call of the shim. A runtime sends a few hundred bytes, and 80 more for each host port. */
+/**
+ * The maximum size of a shim request. A runtime sends a few hundred bytes, plus 80 per host port.
+ */
 export const REQUEST_BYTES_MAX: number = 2 ** 20
-/** Calls of the shim at once: a kubelet starts at most its 110 pods, each with two. */
+/**
+ * The maximum number of concurrent shim requests. A kubelet starts up to 110 pods, with two each.
+ */
 export const REQUESTS_MAX = 1_024
 
-/** Sent to one machine and not acknowledged: 60 ms of a gigabit. */
+/** The maximum unacknowledged data in flight to one machine: 60 ms at one gigabit per second. */
 export const BACKLOG_BYTES_MAX: number = 8 * 2 ** 20
-/** So much may always be under way, however long ago it left. */
+/** The amount of data that may always be in flight, however long ago it was sent. */
 export const BACKLOG_BYTES_MIN: number = 256 * 2 ** 10
 /**
- * Above that, packets are dropped while the oldest has waited this long beyond a round trip. More:
- * a slow link answers late under load. Less: a pause of either daemon looks like congestion.
+ * The maximum queueing delay. Above `BACKLOG_BYTES_MIN`, packets are dropped while the oldest has
+ * waited this much longer than a round trip. A higher value adds latency on a slow, loaded link; a
+ * lower one mistakes a pause of either daemon for congestion.
  */
 export const BACKLOG_MS_MAX = 100
 
-/** Between two checks of what others may have changed in the kernel, as a firewall that reloads. */
+/** The interval for reapplying kernel state that others, such as a firewall reload, may change. */
 export const REPAIR_MS = 30_000
-/** After a failure: of the kernel, or of a channel. */
+/** The delay before a failed kernel change or channel is retried. */
 export const RETRY_MS = 1_000

@@ -6,17 +6,17 @@ import type { Range } from './core/ipv4.ts'
 import type { PodNetworkFault } from './pod-network-types.ts'
 
 const INTERVAL_MS = 1_000
-/** So many probes in a row must be lost: a busy daemon reads an answer late. */
+/** The number of consecutive lost probes that make a fault. A busy daemon may read a reply late. */
 const LOST_MIN = 3
-/** Each round has another source port, or a firewall would know its connections. */
+/** Each round uses a new source port, or a firewall would treat it as a known connection. */
 const PORT_FIRST = 32_768
 const PORT_COUNT = 16_384
-/** Where a frame with IPv4 and TCP, both without options, has its fields. */
+/** Field offsets in an Ethernet frame with IPv4 and TCP headers, both without options. */
 const AT = { type: 12, ip: 14, ttl: 22, protocol: 23, source: 26, target: 30 }
 const TCP_AT = { sourcePort: 34, targetPort: 36, sequence: 38, length: 46, flags: 47 }
 const FRAME_BYTES = 54
 const [TCP, SYN, RESET] = [6, 0x02, 0x04]
-/** The probe of forwarding goes to this port of an address that nobody has (RFC 863). */
+/** The forwarding probe goes to the discard port (RFC 863) of an unused address. */
 const DISCARD = 9
 
 interface End {
@@ -26,17 +26,17 @@ interface End {
 
 export interface FirewallCheckDeps {
   readonly clock: Clock
-  /** Gives frames to the kernel, as if another machine had sent them. */
+  /** Injects frames into the kernel, as if another machine had sent them. */
   send(frames: Uint8Array): void
-  /** This machine's pod range, and the ports that the cluster must reach; none: not now. */
+  /** Returns this machine's pod range and the ports to probe, or undefined to skip a round. */
   subject(): { readonly range: Range; readonly ports: readonly number[] } | undefined
 }
 
 /**
- * Finds out whether another firewall, such as Docker's or ufw's, drops the packets of pods, however
- * its rules were made. It sends SYNs through the kernel, from the first address of this
- * machine's range. One is forwarded to the last address, and so returns by the tunnel. The others
- * go to the machine's own ports, which answer or refuse. No pod has either address.
+ * Detects whether another firewall, such as Docker's or ufw's, drops pod packets, however its rules
+ * were made. It injects SYNs from the first address of this machine's range. One is forwarded to
+ * the last address, and so returns through the tunnel. The others go to the machine's own ports,
+ * which accept or reset. No pod has either address.
  */
 export class FirewallCheck implements Disposable {
   readonly #deps: FirewallCheckDeps
@@ -76,7 +76,9 @@ export class FirewallCheck implements Disposable {
     this.#cancel = clock.schedule(clock.now() + INTERVAL_MS, () => this.start())
   }
 
-  /** Sees the frames for addresses of this machine's range that no pod has. */
+  /**
+   * Handles frames for unassigned addresses of this machine's range, which include probe replies.
+   */
   receive(frames: Uint8Array): void {
     const { range } = this.#deps.subject() ?? {}
     for (const frame of framesIn(frames)) {
@@ -87,7 +89,7 @@ export class FirewallCheck implements Disposable {
       if (from.address === range[0] && to.address === range[1]) this.#lost.delete(DISCARD)
       if (from.address !== gatewayOf(range) || to.address !== range[0]) continue
       this.#lost.delete(from.port)
-      // The port must not keep a half-open connection.
+      // Send a reset, so that the port keeps no half-open connection.
       if (view.getUint8(TCP_AT.flags) & SYN) this.#deps.send(batchOf([segment(to, from, RESET)]))
     }
   }

@@ -1,11 +1,11 @@
-/** The sysctl `net.ipv4.ip_forward`, and the record that it is on for pods alone. */
+/** Manages the sysctl `net.ipv4.ip_forward`, and records whether only pods need it. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readPrivateFile, removeFile, replaceFile } from '@mycelium/disk'
 
 const FORWARDING = '/proc/sys/net/ipv4/ip_forward'
 const BOOT_ID = '/proc/sys/kernel/random/boot_id'
-/** It holds the id of the boot in which forwarding was found off: the next boot may turn it on. */
+/** This file holds the id of the boot in which forwarding was off. A later boot may turn it on. */
 const FILE = 'forwarding-was-off'
 const FILE_BYTES_MAX = 1_024
 
@@ -17,7 +17,7 @@ async function wasOff(folder: string): Promise<boolean> {
 /**
  * Turns forwarding on. A crash at any point leaves it off, or recorded and restricted.
  *
- * @param restrict - is called before, and told whether only pods need forwarding
+ * @param restrict - called first, with whether only pods need forwarding
  */
 export async function enableForwarding(
   folder: string,
@@ -29,7 +29,7 @@ export async function enableForwarding(
   if (isOff) await writeFile(FORWARDING, '1')
 }
 
-/** Turns it off again if it was off. */
+/** Turns forwarding off if it was off before {@link enableForwarding}. */
 export async function restoreForwarding(folder: string): Promise<void> {
   if (await wasOff(folder)) await writeFile(FORWARDING, '0')
   await removeFile(join(folder, FILE))

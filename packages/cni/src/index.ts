@@ -1,5 +1,5 @@
 /**
- * The network of Kubernetes' pods, through the encrypted links between machines.
+ * A Kubernetes pod network (CNI plugin) over the encrypted links between machines.
  *
  * @packageDocumentation
  */
@@ -34,9 +34,9 @@ export type {
 } from './pod-network-types.ts'
 
 /**
- * Changes the network namespace of this process, from `start` on.
+ * Creates a pod network. From `start` on, it changes the network namespace of this process.
  *
- * @throws {RangeError} a range is malformed, or `folder` too long for a socket
+ * @throws {RangeError} if a range is malformed, or `folder` is too long for a socket path
  */
 export function createPodNetwork(
   deps: Defaulted<PodNetworkDeps>,

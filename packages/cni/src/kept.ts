@@ -1,4 +1,4 @@
-/** What a run leaves for the next. */
+/** The state of the pod network that persists across restarts. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { readPrivateFile, removeFile, replaceFile } from '@mycelium/disk'
@@ -9,14 +9,14 @@ import { CniSystemError } from './errors.ts'
 
 const FILE = 'pods.json'
 const VERSION = 1
-/** Some 200 bytes for each pod and machine. */
+/** The maximum file size. Each pod and machine takes about 200 bytes. */
 const BYTES_MAX = 64 * 2 ** 20
 
 export interface Kept {
-  /** So that pods reach each other again while no API server answers. */
+  /** The last known machines, so that pods reach each other while no API server responds. */
   readonly machines: readonly Machine[]
   readonly attachments: readonly Attachment[]
-  /** The address that was given last. */
+  /** The most recently allocated address. */
   readonly latest: number
 }
 

@@ -1,4 +1,4 @@
-/** Interfaces, routes and rules of this machine. All of it but the tunnel outlives the process. */
+/** Manages this machine's interfaces, routes and rules. All but the tunnel outlive the process. */
 import { messageOf } from '@mycelium/interface/errors'
 import { formatIpv4, parseIpv4Lenient } from '@mycelium/interface/ipv4'
 import { CABLE_PREFIX, MAC, MTU, NETWORK_NAME } from './constants.ts'
@@ -11,9 +11,9 @@ import { CniSystemError } from './errors.ts'
 import { run } from './programs.ts'
 import type { ShimRequest } from './wire.ts'
 
-/** Marks our routes; free in iproute2's rt_protos. */
+/** The routing protocol number that marks our routes. It is unassigned in iproute2's rt_protos. */
 const PROTOCOL = 109
-/** The table of routes from pods to other machines' own addresses, and the place of its rule. */
+/** The routing table from pods to other machines' host addresses, and the priority of its rule. */
 const TABLE = 28_025
 
 type Sandbox = Pick<ShimRequest, 'sandbox' | 'device'>
@@ -28,12 +28,12 @@ const batch = (lines: readonly string[]): Promise<string> =>
 const batchIn = (sandbox: string, lines: readonly string[]): Promise<string> =>
   run('nsenter', [`--net=${sandbox}`, 'ip', '-batch', '-'], `${lines.join('\n')}\n`)
 
-/** Older versions of `ip` print an empty object for each that they leave out. */
+/** Runs an `ip` query. Older versions print an empty object for each entry that they filter out. */
 async function list<Entry>(words: string): Promise<Partial<Entry>[]> {
   return JSON.parse((await run('ip', ['-json', '-N', ...words.split(' ')])) || '[]') as Entry[]
 }
 
-/** Rejects with what this machine lacks for pods. */
+/** Checks that this machine can run pods, and rejects with what it lacks. */
 export async function checkMachine(clusterRange: Range): Promise<void> {
   for (const { ifname, addr_info: addresses = [] } of await list<Interface>('-4 addr list')) {
     const clash = addresses.find(({ local }) => isIn(clusterRange, parseIpv4Lenient(local) ?? -1))
@@ -59,7 +59,7 @@ const lacking =
     throw new CniSystemError(`${why} (${message})`, { cause })
   }
 
-/** All of them, or none and those from before stay. */
+/** Applies an nftables rule set atomically: on failure, the previous rules stay. */
 export async function applyRules(rules: string): Promise<void> {
   try {
     await run('nft', ['-f', '-'], rules)
@@ -70,6 +70,7 @@ export async function applyRules(rules: string): Promise<void> {
   }
 }
 
+/** Configures the tunnel interface, and routes the other machines' addresses through it. */
 export async function applyRoutes(clusterRange: Range, plan: AddressPlan): Promise<void> {
   const cluster = formatRange(clusterRange)
   const gateway = plan.ownRange && formatIpv4(gatewayOf(plan.ownRange))
@@ -82,7 +83,7 @@ export async function applyRoutes(clusterRange: Range, plan: AddressPlan): Promi
     ({ dst = '', table }) => table === `${TABLE}` && !machines.includes(dst),
   )
   const lead = (to: string, more: string): string[] => [
-    // Without the tunnel, packets would leave by the default route, in the clear.
+    // If the tunnel is gone, packets must not leave unencrypted by the default route.
     `route replace blackhole ${to} proto ${PROTOCOL} metric 2 ${more}`,
     `route replace ${to} dev ${NETWORK_NAME} proto ${PROTOCOL} metric 1 ${more}`,
   ]
@@ -102,11 +103,13 @@ export async function applyRoutes(clusterRange: Range, plan: AddressPlan): Promi
 const hasRule = async (): Promise<boolean> =>
   (await list<{ table: string }>('-4 rule list')).some(({ table }) => table === `${TABLE}`)
 
+/** Lists the host ends of the pods' veth pairs. */
 export async function listCables(): Promise<string[]> {
   const links = await list<{ ifname: string }>('-brief link list')
   return links.map(({ ifname = '' }) => ifname).filter((name) => name.startsWith(CABLE_PREFIX))
 }
 
+/** Connects a sandbox with a veth pair, and sets up its address and routes. */
 export async function addCable(
   attachment: Attachment,
   { sandbox, device }: Sandbox,
@@ -125,7 +128,7 @@ export async function addCable(
   await batch([`route replace ${address} dev ${cable}`])
 }
 
-/** Whether both ends have what {@link addCable} gave them. */
+/** Checks that both ends still have the configuration from {@link addCable}. */
 export async function isPlugged(attachment: Attachment, at: Sandbox): Promise<boolean> {
   const address = formatIpv4(attachment.address)
   const routes = await list<{ dev: string }>(`-4 route list exact ${address}`)
@@ -139,13 +142,14 @@ export async function raiseLoopback({ sandbox }: Sandbox): Promise<void> {
   await batchIn(sandbox, ['link set lo up'])
 }
 
-/** Also one that has gone with its sandbox. */
+/** Deletes a veth pair. It is no error if the pair has gone with its sandbox. */
 export async function removeCable(cable: string): Promise<void> {
   await batch([`link del ${cable}`]).catch(async (error: unknown) => {
     if ((await listCables()).includes(cable)) throw error
   })
 }
 
+/** Deletes the UDP conntrack entries that lead to the wrong pod. */
 export async function deleteStaleFlows(owners: Omit<FlowOwners, 'addresses'>): Promise<void> {
   const addresses = (await list<Interface>('-4 addr list'))
     .flatMap(({ addr_info: all = [] }) => all)
@@ -155,6 +159,7 @@ export async function deleteStaleFlows(owners: Omit<FlowOwners, 'addresses'>): P
   if (stale.length > 0) await run('shim', ['delete-flows'], `${stale.join('\n')}\n`)
 }
 
+/** Removes the veth pairs, routes and nftables tables of the pod network. */
 export async function removeAll(): Promise<void> {
   for (const cable of await listCables()) await removeCable(cable)
   await batch([

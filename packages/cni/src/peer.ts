@@ -5,9 +5,9 @@ import { RETRY_MS } from './constants.ts'
 import { Backlog } from './core/backlog.ts'
 import type { PodNetworkDeps } from './pod-network-types.ts'
 
-/** Each message is a batch of frames, as a TAP interface gives it. */
+/** The channel purpose. Each message is a batch of frames, as read from a TAP interface. */
 export const PURPOSE = 'pods/1'
-/** Both ends may have opened one at the same time. */
+/** Two channels are allowed, because both ends may open one at the same time. */
 const CHANNELS_MAX = 2
 
 /** The channels to one other machine. Either end opens one while it has none. */
@@ -16,7 +16,7 @@ export class Peer {
   readonly #node: NodeId
   readonly #deliver: (frames: Uint8Array) => void
   readonly #end = new AbortController()
-  /** The latest first, which sends: older ones may lead to a process that has died. */
+  /** The channels, newest first. Only the newest sends: older ones may lead to a dead process. */
   #lines: readonly { readonly channel: BulkChannel; readonly backlog: Backlog }[] = []
 
   constructor(deps: PodNetworkDeps, node: NodeId, deliver: (frames: Uint8Array) => void) {
@@ -30,7 +30,7 @@ export class Peer {
     return this.#lines[0]?.channel.state === 'open'
   }
 
-  /** Or drops them, as a cable would that is full or cut. */
+  /** Sends frames, or drops them if the channel is congested or down. */
   send(frames: Uint8Array): void {
     const { clock } = this.#deps
     const [line] = this.#lines
@@ -41,7 +41,7 @@ export class Peer {
       .catch((error: Error) => line.channel.abort(error))
   }
 
-  /** Resolves when the channel has ended. */
+  /** Sends and receives on a channel. Resolves when the channel has ended. */
   async use(channel: BulkChannel): Promise<void> {
     this.#lines = [{ channel, backlog: new Backlog() }, ...this.#lines]
     this.#lines[CHANNELS_MAX]?.channel.abort(new Error('there are newer channels'))

@@ -7,67 +7,76 @@ export interface PodNetworkDeps {
   readonly logger?: Logger
 }
 
-/** What Kubernetes was told. */
+/** The network settings that Kubernetes and its container runtime were started with. */
 export interface RuntimeInit {
-  /** The ranges of all machines lie in it: `--cluster-cidr`. */
+  /** The range that contains all machines' pod ranges: `--cluster-cidr`. */
   readonly clusterRange: string
-  /** `--service-cluster-ip-range`. Only machines and pods reach it. @default it is not closed */
+  /**
+   * The `--service-cluster-ip-range`, which only machines and pods may reach.
+   * @default the range is not closed to the outside
+   */
   readonly serviceRange?: string | undefined
   /** Where the container runtime finds plugins. @default '/opt/cni/bin' */
   readonly pluginFolder?: string | undefined
-  /** Where it finds their configuration. @default '/etc/cni/net.d' */
+  /**
+   * Where the container runtime finds plugin configuration.
+   * @default '/etc/cni/net.d'
+   */
   readonly configFolder?: string | undefined
 }
 
 export interface PodNetworkInit extends RuntimeInit {
   readonly self: NodeId
-  /** Private, for the addresses that pods have, and the socket of the shim. */
+  /** A private directory for the allocated pod addresses and the shim's socket. */
   readonly folder: string
 }
 
-/** Something of the machine that keeps packets from pods. New pods are taken all the same. */
+/** A problem on the machine that keeps packets from pods. New pods are still accepted. */
 export interface PodNetworkFault {
   readonly name: string
   readonly message: string
-  /** What to do. */
+  /** Advice on how to fix the problem. */
   readonly fix: string
 }
 
 export interface PodNetworkStatus {
-  /** Why it takes no pods, or does not follow the cluster; none: all is well. */
+  /** Why the network accepts no pods or lags behind the cluster. Undefined if it is healthy. */
   readonly trouble: string | undefined
-  /** Present if this is all that `trouble` tells of. */
+  /** Present if `trouble` describes only this fault. */
   readonly fault?: PodNetworkFault
-  /** How many have an address here. */
+  /** The number of pods that have an address on this machine. */
   readonly pods: number
   /** The other machines. */
   readonly machines: readonly { readonly node: NodeId; readonly isReached: boolean }[]
 }
 
-/** The network of the pods of one machine. Disposing of it is `stop`. */
+/** The pod network of one machine. Disposing of it calls `stop`. */
 export interface PodNetwork extends AsyncDisposable {
-  /** Serves the pods that an earlier run has left. New ones need an `update` first. */
+  /** Starts serving the pods of an earlier run. New pods are accepted only after an `update`. */
   start(): Promise<void>
   /**
-   * Call it once all lists are read, and after each change, however often: the latest counts.
-   * Resolves when that is in force, or `status` says why not. Never rejects.
+   * Applies a cluster snapshot. Call it once all lists are read, and after each change; calls are
+   * coalesced and the latest wins. Resolves when the snapshot is in force or `status` says why not.
+   * Never rejects.
    */
   update(cluster: Cluster): Promise<void>
-  /** The same for the machines alone: for when policies cannot be known. */
+  /** Like `update`, but for the machines only. Use it when the policies are unavailable. */
   setMachines(machines: readonly Machine[]): Promise<void>
   /**
-   * From now on only machines and pods reach these TCP ports of this machine. Before the first
-   * call, those of the run before stay closed. Resolves as `update` does.
+   * Restricts these TCP ports of this machine to cluster machines and pods. Until the first call,
+   * the ports of the previous run stay closed. Resolves as `update` does.
    *
-   * @throws {RangeError} one is no port
+   * @throws {RangeError} if a port is invalid
    */
   closePorts(ports: readonly number[]): Promise<void>
   status(): PodNetworkStatus
-  /** Pods keep their addresses, their policies and their way out, but reach no other machine. */
+  /**
+   * Stops the network. Pods keep their addresses, policies and egress, but reach no other machine.
+   */
   stop(): Promise<void>
   /**
-   * Stops, and removes all that it or an earlier run has made on this machine: for when its pods
-   * are gone. Forwarding is turned off if it was off before.
+   * Stops, and removes everything that this or an earlier run created on this machine. Call it when
+   * the pods are gone. Forwarding is turned off if it was off before.
    */
   remove(): Promise<void>
 }

@@ -31,17 +31,17 @@ import { serveShim } from './shim-server.ts'
 import { Tunnel } from './tunnel.ts'
 import type { Plugged, ShimRequest } from './wire.ts'
 
-/** Of the path of a unix socket. */
+/** The maximum length of a Unix socket path. */
 const SOCKET_BYTES_MAX = 107
 const UNTOLD = 'it has not heard from Kubernetes yet'
 
-/** Each is set while the kernel is believed to have it. */
+/** Caches what has been applied to the kernel. An unset field must be applied again. */
 interface Applied {
   isBounded?: true
   plan?: AddressPlan
   rules?: string
   closing?: string
-  /** The UDP host ports that the tracked flows agree with. */
+  /** The UDP host ports for which stale conntrack entries were last deleted. */
   udpPorts?: string
   isInstalled?: true
 }
@@ -52,7 +52,7 @@ function rangeOf(name: string, text: string): Range {
   return range
 }
 
-/** All that changes this machine happens one after the other. */
+/** The {@link PodNetwork} for Linux. All changes to the machine run one at a time. */
 export class KernelPodNetwork implements PodNetwork {
   readonly #deps: PodNetworkDeps
   readonly #self: NodeId
@@ -147,7 +147,7 @@ export class KernelPodNetwork implements PodNetwork {
     await this.stop()
     await using _ = await this.#lock()
     await uninstall(this.#runtime)
-    await restoreForwarding(this.#folder) // before the rules go that restrict it
+    await restoreForwarding(this.#folder) // before removing the rules that restrict it
     await kernel.removeAll()
     await removeKept(this.#folder)
     this.#kept = NOTHING_KEPT
@@ -179,7 +179,7 @@ export class KernelPodNetwork implements PodNetwork {
     await this.#follow()
   }
 
-  /** Calls that come while one waits are served with it. */
+  /** Schedules a reconciliation. Calls made while one is queued share it. */
   #soon(): Promise<void> {
     return (this.#waiting ??= this.#serial.run(() => {
       this.#waiting = undefined
@@ -222,7 +222,10 @@ export class KernelPodNetwork implements PodNetwork {
     this.#trouble = trouble
   }
 
-  /** It comes first: no pod, address or forwarding is there before the rules that guard it. */
+  /**
+   * Applies the boundary rules and enables forwarding. This runs first, so that no pod, address or
+   * forwarding exists unguarded.
+   */
   async #bound(): Promise<void> {
     if (this.#applied.isBounded) return
     const [clusterRange, serviceRange] = [this.#clusterRange, this.#serviceRange]
@@ -239,7 +242,7 @@ export class KernelPodNetwork implements PodNetwork {
     this.#applied.isBounded = true
   }
 
-  /** Leads the clients of UDP host ports to the pods that have them now. Never rejects. */
+  /** Redirects the clients of UDP host ports to the ports' current pods. Never rejects. */
   async #redirectFlows(): Promise<void> {
     const { attachments } = this.#kept
     const { plan, udpPorts: before = '[]' } = this.#applied
@@ -259,7 +262,7 @@ export class KernelPodNetwork implements PodNetwork {
     }
   }
 
-  /** Until the cluster is known, the rules of the run before stay. */
+  /** Applies the main rule set. Until the cluster is known, the previous run's rules stay. */
   async #filter(): Promise<void> {
     if (!this.#cluster) return
     const { attachments } = this.#kept
@@ -293,7 +296,7 @@ export class KernelPodNetwork implements PodNetwork {
     this.#kept = kept
   }
 
-  /** A sandbox that has ended without a DEL, as by a reboot, has taken its cable along. */
+  /** Forgets sandboxes that ended without a DEL, as in a reboot. Their veth pairs are gone. */
   async #forgetGone(): Promise<void> {
     const cables = await kernel.listCables()
     const attachments = this.#kept.attachments.filter((one) => cables.includes(cableOf(one)))
@@ -311,7 +314,7 @@ export class KernelPodNetwork implements PodNetwork {
     const known = this.#kept.attachments.find((one) => one.id === id)
     switch (request.command) {
       case 'ADD':
-        if (known) await this.#detach(known) // a crash has cut the first try short
+        if (known) await this.#detach(known) // a crash interrupted the first attempt
         return await this.#attach(id, request)
       case 'DEL':
         if (known) await this.#detach(known)
@@ -333,7 +336,8 @@ export class KernelPodNetwork implements PodNetwork {
     const { namespace, name, hostPorts } = request
     const attachment = { id, address, namespace, name, hostPorts }
     const gateway = formatIpv4(gatewayOf(range))
-    // In this order: no crash gives an address twice, and no packet comes before its policy.
+    // Persist, filter, then connect: a crash never allocates an address twice, and no packet
+    // precedes its policy.
     await this.#keep({ attachments: [...attachments, attachment], latest: address })
     try {
       await this.#filter()

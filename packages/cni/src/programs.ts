@@ -1,16 +1,17 @@
+/** Runs the external programs that configure the kernel. */
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { CniSystemError } from './errors.ts'
 
-/** The same step up is right from src/, from dist/, and from the node's bundle. */
+/** The shim binary. The same relative path works from src/, dist/ and the node's bundle. */
 export const SHIM: URL = new URL(`../prebuilds/linux-${process.arch}/mycelium-cni`, import.meta.url)
-/** Of Debian and Ubuntu. */
+/** The Debian and Ubuntu package of each program. */
 const PACKAGES = { ip: 'iproute2', nft: 'nftables', nsenter: 'util-linux' } as const
 const RUN_MS_MAX = 60_000
-/** A million tracked flows, four times what the kernel keeps by default. */
+/** Room for a million conntrack entries, four times the kernel's default limit. */
 const OUTPUT_BYTES_MAX = 64 * 2 ** 20
 
-/** @returns what it has printed */
+/** Runs a program and returns its standard output. */
 export function run(
   name: keyof typeof PACKAGES | 'shim',
   args: readonly string[],
@@ -31,6 +32,6 @@ export function run(
               .slice(0, 300)}`
       reject(new CniSystemError(`${name} ${why}`, { cause }))
     })
-    stdin?.on('error', () => {}).end(input) // its exit tells why it did not read
+    stdin?.on('error', () => {}).end(input) // the exit status explains a failed write
   })
 }

@@ -1,4 +1,4 @@
-/** What a container runtime finds of the network. */
+/** Installs the CNI plugin and its configuration where the container runtime finds them. */
 import { chmod, mkdir, readFile, readlink, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -7,7 +7,7 @@ import { CniSystemError } from './errors.ts'
 import { SHIM } from './programs.ts'
 
 const PLUGIN = 'mycelium'
-/** A runtime takes the first in the order of names. */
+/** A runtime uses the first configuration file in name order. */
 const CONFIG_FILE = '05-mycelium.conflist'
 const CONFIG = {
   cniVersion: '1.0.0',
@@ -23,7 +23,7 @@ export interface RuntimeFolders {
 const holds = async (path: string, bytes: Buffer): Promise<boolean> =>
   (await readFile(path).catch(() => undefined))?.equals(bytes) ?? false
 
-/** The configuration comes last: with it the kubelet says that the machine takes pods. */
+/** Installs the files. The configuration comes last, because it makes the kubelet report ready. */
 export async function install(folders: RuntimeFolders, socket: string): Promise<void> {
   const { pluginFolder, configFolder } = folders
   const shim = await readFile(SHIM).catch((cause: unknown) => {
@@ -37,7 +37,7 @@ export async function install(folders: RuntimeFolders, socket: string): Promise<
     await rm(`${plugin}.sock`, { force: true })
     await symlink(socket, `${plugin}.sock`)
   }
-  // containerd calls it for every pod, and few machines have the stock plugins.
+  // containerd calls `loopback` for every pod, and few machines have the standard plugins.
   await symlink(PLUGIN, join(pluginFolder, 'loopback')).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EEXIST') throw error
   })

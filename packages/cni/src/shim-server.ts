@@ -13,7 +13,7 @@ import {
 
 type Handler = (request: ShimRequest) => Promise<Plugged | undefined>
 
-/** Answers the shim at a socket, in a folder that only this user may enter. */
+/** Serves shim requests on a Unix socket. Its directory must be private to this user. */
 export async function serveShim(path: string, handle: Handler): Promise<AsyncDisposable> {
   const callers = new Set<Socket>()
   const server = createServer({ allowHalfOpen: true }, (socket) => {

@@ -6,7 +6,7 @@ import type { AddressPlan } from './core/address-plan.ts'
 import { Peer, PURPOSE } from './peer.ts'
 import type { PodNetworkDeps, PodNetworkStatus } from './pod-network-types.ts'
 
-/** Where a frame has its type, and the addresses of IPv4. */
+/** The offsets of the EtherType and the IPv4 addresses in a frame. */
 const AT = { type: 12, source: 26, target: 30 }
 const HEADS_BYTES = 34
 
@@ -21,7 +21,7 @@ export class Tunnel {
   #tap: Tap | undefined
   #accepting: Promise<void> | undefined
 
-  /** @param unclaimed - gets the frames for addresses of this machine's range that no pod has */
+  /** @param unclaimed - receives the frames for unassigned addresses of this machine's range */
   constructor(deps: PodNetworkDeps, self: NodeId, unclaimed: (frames: Uint8Array) => void) {
     this.#unclaimed = unclaimed
     this.#deps = deps
@@ -32,7 +32,10 @@ export class Tunnel {
     return [...this.#peers].map(([node, { isReached }]) => ({ node, isReached }))
   }
 
-  /** Makes the interface if it is not there. @param onLost - somebody has deleted it */
+  /**
+   * Creates the TAP interface unless it is open.
+   * @param onLost - called if it is deleted
+   */
   open(onLost: () => void): void {
     if (this.#tap) return
     const tap = (this.#tap = openTap({ name: NETWORK_NAME, mtu: MTU }))
@@ -59,7 +62,7 @@ export class Tunnel {
     this.#accepting ??= this.#accept()
   }
 
-  /** Gives frames to the kernel. */
+  /** Injects frames into the kernel. */
   deliver(frames: Uint8Array): void {
     this.#tap?.send(frames)
   }
@@ -94,7 +97,9 @@ export class Tunnel {
     }
   }
 
-  /** A hub that has a packet from a hub asks no third: none goes round for ever. */
+  /**
+   * Delivers or relays a peer's frames. Those from a hub go to no further hub, to prevent loops.
+   */
   #take(from: NodeId, bytes: Uint8Array): void {
     const nextOf = (frame: Uint8Array): NodeId | undefined =>
       this.#plan?.nextOf(from, addressAt(frame, AT.source), addressAt(frame, AT.target))
@@ -113,7 +118,7 @@ export class Tunnel {
   }
 }
 
-/** A batch for each machine. Frames that are not IPv4, or for nobody, are left out. */
+/** Splits a batch by destination machine. Frames that are not IPv4 or have none are dropped. */
 function* sortOut(
   bytes: Uint8Array,
   machineOf: (frame: Uint8Array) => NodeId | undefined,

@@ -1,23 +1,23 @@
 /**
- * Between the shim and the daemon. A request is five variables of the CNI specification, each ended
- * by a zero byte, then the configuration. An answer is `0` or `1`, then what the shim prints.
+ * The protocol between the shim and the daemon. A request is five CNI variables, each ended by a
+ * zero byte, then the configuration. A response is `0` or `1`, then the text that the shim prints.
  */
 import { messageOf } from '@mycelium/interface/errors'
 import { parseIpv4Lenient } from '@mycelium/interface/ipv4'
 import { type HostPort, isPort, protocolOf } from './core/attachment.ts'
 import { Refusal } from './errors.ts'
 
-/** As shim.c tells them. containerd asks for the loopback in the oldest. */
+/** The CNI versions that shim.c reports. containerd requests the loopback with the oldest. */
 const VERSIONS = ['0.3.1', '0.4.0', '1.0.0']
 const CODE_OTHER = 100
 
 export interface ShimRequest {
   readonly command: 'ADD' | 'DEL' | 'CHECK'
   readonly version: string
-  /** The shim was called in the place of the stock plugin of that name. */
+  /** True if the shim was called in place of the standard `loopback` plugin. */
   readonly isLoopback: boolean
   readonly container: string
-  /** The path of its network namespace; DEL may have none. */
+  /** The path of the sandbox's network namespace. It may be empty for DEL. */
   readonly sandbox: string
   readonly device: string
   readonly namespace: string
@@ -25,9 +25,9 @@ export interface ShimRequest {
   readonly hostPorts: readonly HostPort[]
 }
 
-/** An interface of a sandbox. */
+/** The address configuration of a sandbox's interface. */
 export interface Plugged {
-  /** With the length of its prefix. */
+  /** The address with its prefix length. */
   readonly address: string
   readonly gateway?: string
 }
@@ -38,7 +38,10 @@ interface Config {
   readonly runtimeConfig?: { readonly portMappings?: unknown } | null
 }
 
-/** @throws {Refusal} */
+/**
+ * Parses and validates a shim request.
+ * @throws {Refusal} if it is invalid
+ */
 export function decodeRequest(text: string): ShimRequest {
   const [command, container = '', sandbox = '', device = '', args = '', json = ''] =
     text.split('\0')
@@ -79,7 +82,7 @@ function parseConfig(json: string): Config {
   }
 }
 
-/** Go reads keys in any case, and containerd writes them with a capital. */
+/** Parses a port mapping. Keys match in any case, as in Go: containerd capitalizes them. */
 function hostPortsOf(mapping: unknown): HostPort[] {
   const fields = new Map<string, unknown>(
     Object.entries(mapping ?? {}).map(([key, value]) => [key.toLowerCase(), value]),
@@ -90,7 +93,7 @@ function hostPortsOf(mapping: unknown): HostPort[] {
   }
   const [hostPort, podPort] = [fields.get('hostport'), fields.get('containerport')]
   const host = textOf('hostip', '0.0.0.0')
-  if (host.includes(':')) return [] // the half for IPv6
+  if (host.includes(':')) return [] // IPv6 mappings are ignored
   const [protocol, hostAddress] = [protocolOf(textOf('protocol', 'tcp')), parseIpv4Lenient(host)]
   if (!protocol || hostAddress === undefined || !isPort(hostPort) || !isPort(podPort))
     throw new Refusal('config', `${JSON.stringify(mapping)} is no port mapping`)

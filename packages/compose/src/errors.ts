@@ -1,13 +1,13 @@
 import { KnownError, messageOf } from '@mycelium/interface/errors'
 import { type Finding, findingLine, inReadingOrder } from './core/read/outline.ts'
 
-/** Something in a project's files cannot work. The message has a line for each such thing. */
+/** A project's files have settings that cannot work. The message has a line for each. */
 export class ProjectRefusedError extends KnownError<typeof ProjectRefusedError> {
   static readonly kind = {
     name: 'ProjectRefusedError',
     code: 'ERR_COMPOSE_PROJECT_REFUSED',
   } as const
-  /** With the warnings, which often tell the cause. */
+  /** All findings, including the warnings, which often explain the cause. */
   readonly findings: readonly Finding[]
 
   constructor(findings: readonly Finding[]) {
@@ -28,7 +28,7 @@ export class PasswordMissingError extends KnownError<typeof PasswordMissingError
     name: 'PasswordMissingError',
     code: 'ERR_COMPOSE_PASSWORD_MISSING',
   } as const
-  /** Of the variables. */
+  /** The names of the variables. */
   readonly names: readonly string[]
 
   constructor(names: readonly string[], why: string) {
@@ -41,7 +41,7 @@ export class PasswordMissingError extends KnownError<typeof PasswordMissingError
   }
 }
 
-/** No connection to the engine, or it broke. All but `exec` can be repeated. */
+/** The connection to the engine failed or broke. Every operation but `exec` is safe to retry. */
 export class EngineUnreachableError extends KnownError<typeof EngineUnreachableError> {
   static readonly kind = {
     name: 'EngineUnreachableError',
@@ -54,10 +54,10 @@ export class EngineUnreachableError extends KnownError<typeof EngineUnreachableE
   }
 }
 
-/** The engine answered a request with an error, or with what no engine says. */
+/** The engine returned an error or a malformed response. */
 export class EngineRefusedError extends KnownError<typeof EngineRefusedError> {
   static readonly kind = { name: 'EngineRefusedError', code: 'ERR_COMPOSE_ENGINE_REFUSED' } as const
-  /** Of HTTP, if the error came as one. */
+  /** The HTTP status, if the error was an HTTP response. */
   readonly status: number | undefined
 
   constructor(message: string, status?: number) {
@@ -71,7 +71,7 @@ export class ComposeFailedError extends KnownError<typeof ComposeFailedError> {
   static readonly kind = { name: 'ComposeFailedError', code: 'ERR_COMPOSE_FAILED' } as const
 }
 
-/** The project has no such service, or it does not run where it has to. */
+/** The project has no such service, or the operation needs it to be running and it is not. */
 export class NoServiceError extends KnownError<typeof NoServiceError> {
   static readonly kind = { name: 'NoServiceError', code: 'ERR_COMPOSE_NO_SERVICE' } as const
 }

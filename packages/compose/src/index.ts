@@ -1,5 +1,5 @@
 /**
- * Reads a Compose project, and applies it to a Docker engine that is reached by any stream.
+ * Reads a Compose project, and applies it to a Docker engine over any stream.
  *
  * @packageDocumentation
  */

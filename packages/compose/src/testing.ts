@@ -1,4 +1,4 @@
-/** For tests: the guest's engine without a guest, and cases to run on it. */
+/** Test helpers: the guest's Docker engine without a VM, and cases to run on it. */
 export { KEY_OBSERVATIONS, observeKeyCases, writeKeyCases } from './testing/key-cases.ts'
 export {
   type LocalRegistry,

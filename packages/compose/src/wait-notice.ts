@@ -1,9 +1,9 @@
 import type { Clock } from '@mycelium/interface'
 
-/** A command says within two seconds what it waits for. The rest is left for its start. */
+/** A command must report within two seconds what it waits for. This leaves time for its startup. */
 export const SILENCE_MS_MAX = 1_500
 
-/** Says what a command waits for, once for each step, when the command has been silent too long. */
+/** Reports what a command is waiting for, once per step, if it has been silent for too long. */
 export class WaitNotice implements Disposable {
   readonly #clock: Clock
   readonly #say: (line: string) => void
@@ -18,9 +18,12 @@ export class WaitNotice implements Disposable {
     this.#silentSince = clock.now()
   }
 
-  /** @param what - completes "waiting for"; undefined where silence is normal */
+  /**
+   * Names the current step.
+   * @param what - completes "waiting for"; undefined if silence is normal
+   */
   waitFor(what: string | undefined): void {
-    // The silence since a step was named is explained.
+    // Silence after a reported step is explained, so it does not count for the next.
     const isExplained = this.#said !== undefined && this.#awaited === this.#said
     if (isExplained) this.#silentSince = this.#clock.now()
     this.#awaited = what
@@ -32,7 +35,7 @@ export class WaitNotice implements Disposable {
     })
   }
 
-  /** Says a line of progress, which ends the silence. */
+  /** Prints a progress line, and restarts the silence timer. */
   say(line: string): void {
     this.#silentSince = this.#clock.now()
     this.#say(line)

@@ -1,4 +1,4 @@
-/** What clients ask about the cluster before they use it. None changes its members. */
+/** The Cluster, Maintenance and Auth calls that clients make first. Membership is read-only. */
 import { GrpcError, type Methods, unary } from '@mycelium/grpc'
 import { ETCD_VERSION } from './constants.ts'
 import { AlarmRequest, HeaderOnly, MembersResponse, Nothing, StatusResponse } from './messages.ts'
@@ -17,7 +17,7 @@ export function clusterService(
 ): Methods {
   return {
     '/etcdserverpb.Cluster/MemberList': unary(Nothing, MembersResponse, (_, { headers }) => {
-      // As this client has reached it, whatever lies between them.
+      // Report the address that this client used, which works through any proxy or NAT.
       const own = { node: self, urls: [`https://${String(headers[':authority'] ?? headers.host)}`] }
       const members = [own, ...others()].map(({ node, urls }) => {
         return { ID: idOf(node), name: node, clientURLs: urls }
@@ -40,9 +40,9 @@ export function clusterService(
       if (action === 'ACTIVATE') throw new GrpcError('UNIMPLEMENTED', 'there are no alarms here')
       return { header: store.header() }
     }),
-    // What is compacted is free at once.
+    // This is a no-op, since compaction frees space at once.
     '/etcdserverpb.Maintenance/Defragment': unary(Nothing, Nothing, () => ({})),
-    // Clients that were given a password go on without it when they hear this.
+    // On this error, clients that were given a password continue without it.
     '/etcdserverpb.Auth/Authenticate': unary(Nothing, Nothing, () => {
       throw refusal('no-auth')
     }),

@@ -1,4 +1,4 @@
-/** The same API as JSON over HTTP/1.1, which Patroni and curl use. */
+/** etcd's JSON gateway: the same API over HTTP/1.1, which Patroni and curl use. */
 import type { RequestListener } from 'node:http'
 import { answerJson, type Methods } from '@mycelium/grpc'
 import { ETCD_VERSION, REQUEST_BYTES_MAX } from './constants.ts'

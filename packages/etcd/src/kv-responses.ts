@@ -1,4 +1,4 @@
-/** What steps of a key space came to, as responses of the service KV. */
+/** Converts the results of key space steps to responses of the KV service. */
 import type { SpaceItem, StepResult } from '@mycelium/spores'
 import { isSifted } from './kv-steps.ts'
 import type {

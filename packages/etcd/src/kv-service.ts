@@ -16,6 +16,7 @@ import {
 } from './messages.ts'
 import type { Store } from './store.ts'
 
+/** Returns the methods of etcd's KV service. */
 export function kvService(store: Store): Methods {
   const alone = async (step: SpaceStep, isStale = false): Promise<StepResult> => {
     const transaction = { type: 'transact', compare: [], success: [step], failure: [] } as const

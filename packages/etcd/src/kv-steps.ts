@@ -1,4 +1,4 @@
-/** Requests of the service KV as steps of a key space. Each throws what etcd refuses it with. */
+/** Converts KV requests to key space steps. Invalid requests throw the same errors as in etcd. */
 import {
   isInSpaceRange,
   type SpaceCompare,
@@ -30,12 +30,12 @@ export function rangeOf(request: { readonly key: string; readonly range_end: str
   return { key, end: end === '' ? undefined : end === '\0' ? '' : end }
 }
 
-/** Of 0 or more, and exact. */
+/** Clamps a number to a non-negative safe integer. */
 export function countOf(number: number): number {
   return Math.min(Math.max(0, number), Number.MAX_SAFE_INTEGER)
 }
 
-/** Are its first items in order of keys not the ones that it wants? */
+/** True if a request filters or sorts, so that its limit cannot be applied in key order. */
 export function isSifted(request: RangeRequest): boolean {
   return (
     request.sort_target !== 'KEY' ||
@@ -75,7 +75,7 @@ export function transactionOf(request: TxnRequest): SpaceTransaction {
   return transaction
 }
 
-/** @param opsMax - what those around it have left */
+/** @param opsMax - the operations that the enclosing transactions leave for this one */
 function nested({ compare, success, failure }: TxnRequest, opsMax: number): SpaceTransaction {
   const left = opsMax - Math.max(compare.length, success.length, failure.length)
   if (left < 0) throw refusal('too-many')
@@ -112,7 +112,10 @@ function compareOf(compare: Compare): SpaceCompare {
 
 type Write = Extract<SpaceStep, { readonly type: 'put' | 'delete' }>
 
-/** All that it may write. No key that is put is written by another step of the same branch. */
+/**
+ * Returns all possible writes of a step. Throws if a branch puts a key that it also writes
+ * elsewhere.
+ */
 function writesOf(step: SpaceStep): readonly Write[] {
   if (step.type !== 'transact') return step.type === 'get' ? [] : [step]
   return [step.success, step.failure].flatMap((steps) => {
@@ -131,6 +134,6 @@ function writesOf(step: SpaceStep): readonly Write[] {
 function undoes(one: Write, put: Write): boolean {
   if (put.type !== 'put') return false
   if (one.type === 'put') return one.key === put.key
-  // etcd lets a delete without an end pass.
+  // etcd does not count an open-ended delete as a duplicate.
   return one.range.end !== '' && isInSpaceRange(one.range, put.key)
 }

@@ -12,6 +12,7 @@ import {
 import { refusal, rethrow } from './refusals.ts'
 import type { Store } from './store.ts'
 
+/** Returns the methods of etcd's Lease service. */
 export function leaseService(store: Store): Methods {
   const { space } = store
   return {

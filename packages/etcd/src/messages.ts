@@ -1,4 +1,4 @@
-/** The messages of etcd's `rpc.proto` and `kv.proto` that are served, with the fields that are. */
+/** The messages and fields of etcd's `rpc.proto` and `kv.proto` that this server supports. */
 import {
   bigInt64,
   bool,
@@ -189,9 +189,9 @@ export type WatchResponse = WrittenOf<typeof WatchResponse>
 // ---- leases
 
 export const GrantRequest = message({ TTL: [1, int64], ID: [2, bigInt64] })
-/** With `keys` of LeaseTimeToLive alone. */
+/** A request about one lease. Only LeaseTimeToLive has `keys`. */
 export const LeaseRequest = message({ ID: [1, bigInt64], keys: [2, bool] })
-/** With `grantedTTL` and `keys` of LeaseTimeToLive alone. */
+/** A response about one lease. Only LeaseTimeToLive has `grantedTTL` and `keys`. */
 export const LeaseResponse = message({
   header: [1, Header],
   ID: [2, bigInt64],

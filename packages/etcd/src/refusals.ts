@@ -1,4 +1,4 @@
-/** Clients of etcd tell its errors apart by these very words. */
+/** etcd's errors. Clients recognize them by their exact text, so never change it. */
 import { GrpcError, type Status } from '@mycelium/grpc'
 
 const REFUSALS = {
@@ -26,7 +26,7 @@ export function refusal(why: keyof typeof REFUSALS): GrpcError {
   return new GrpcError(status, `etcdserver: ${words}`)
 }
 
-/** Throws what the shared state has rejected with, as a client of etcd is told. */
+/** Rethrows an error of the shared state as the gRPC error that an etcd client expects. */
 export function rethrow(cause: unknown): never {
   const { code, message } = cause as NodeJS.ErrnoException
   if (code === 'ERR_KV_TOO_LARGE') throw refusal('too-large')

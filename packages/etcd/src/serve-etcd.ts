@@ -19,33 +19,45 @@ import { watchService } from './watch-service.ts'
 export interface EtcdDeps {
   readonly space: KeySpace
   readonly clock?: Clock
-  /** Of the clients that the authority has signed. @default all are admitted */
+  /**
+   * Decides whether a client with a valid certificate is admitted.
+   * @default all are admitted
+   */
   readonly admits?: (client: X509Certificate) => boolean
-  /** For clients that ask where else they can turn. @default none */
+  /**
+   * Returns the other servers, for the member list.
+   * @default none
+   */
   readonly others?: () => readonly EtcdMember[]
 }
 
 export interface EtcdInit {
-  /** Of the server. Clients need a certificate of the same authority. */
+  /** The server's credentials. Clients need a certificate from the same CA. */
   readonly credentials: Credentials
   /** @default '127.0.0.1' */
   readonly host?: string
-  /** @default 0: any */
+  /** @default 0, which picks a free port */
   readonly port?: number
-  /** This node, as the shared state names it. @default 'self' */
+  /**
+   * This node's id in the shared state.
+   * @default 'self'
+   */
   readonly self?: string
-  /** The same at all servers of the space. @default 'mycelium' */
+  /**
+   * The cluster name, which must be the same on all servers of the space.
+   * @default 'mycelium'
+   */
   readonly cluster?: string
 }
 
-/** Disposing ends all connections. */
+/** A running etcd server. Disposing of it closes all connections. */
 export interface EtcdServer extends AsyncDisposable {
   readonly port: number
-  /** Ends the connections of clients that are admitted no more. */
+  /** Closes the connections of clients that are no longer admitted. */
   review(): void
 }
 
-/** Serves a key space to clients of etcd, with TLS. Rejects as `listen` does. */
+/** Serves a key space to etcd clients over TLS. Rejects if it cannot listen. */
 export async function serveEtcd(deps: EtcdDeps, init: EtcdInit): Promise<EtcdServer> {
   const { space, clock = createSystemClock(), admits = () => true, others = () => [] } = deps
   const { credentials, host = '127.0.0.1', port = 0, self = 'self', cluster = 'mycelium' } = init
@@ -62,7 +74,7 @@ export async function serveEtcd(deps: EtcdDeps, init: EtcdInit): Promise<EtcdSer
   const server = createServer({
     ...credentials,
     requestCert: true,
-    // Clients of gRPC offer only the second. Who offers both wants JSON.
+    // gRPC clients offer only h2. A client that offers both wants JSON.
     ALPNProtocols: ['http/1.1', 'h2'],
     handshakeTimeout: HANDSHAKE_MS_MAX,
     noDelay: true,
@@ -83,7 +95,7 @@ export async function serveEtcd(deps: EtcdDeps, init: EtcdInit): Promise<EtcdSer
     else serveGrpc(socket, methods, { requestBytesMax: REQUEST_BYTES_MAX })
   })
   await once(server.listen(port, host), 'listening')
-  server.on('error', () => {}) // one connection could not be accepted: its client tries again
+  server.on('error', () => {}) // one connection could not be accepted; its client retries
   return {
     port: (server.address() as AddressInfo).port,
     review: () => {

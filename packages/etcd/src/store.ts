@@ -3,12 +3,12 @@ import type { KeySpace, SpaceReadOptions, StepResult } from '@mycelium/spores'
 import type { Header } from './messages.ts'
 import { refusal, rethrow } from './refusals.ts'
 
-/** What etcd has in place of a name: 48 bits of its hash. */
+/** Derives the numeric id that etcd uses from a name: 48 bits of its hash. */
 export function idOf(name: string): number {
   return hash('sha256', name, 'buffer').readUIntBE(0, 6)
 }
 
-/** A key space with the errors and headers of etcd. */
+/** Wraps a key space with etcd's errors and response headers. */
 export class Store {
   readonly space: KeySpace
   readonly #cluster: number

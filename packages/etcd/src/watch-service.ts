@@ -6,6 +6,7 @@ import { refusal } from './refusals.ts'
 import type { Store } from './store.ts'
 import { type WatchCall, WatchStream } from './watch-stream.ts'
 
+/** Returns the methods of etcd's Watch service. */
 export function watchService(store: Store, clock: Clock): Methods {
   const watches = new Watches(store, clock)
   return {
@@ -15,11 +16,11 @@ export function watchService(store: Store, clock: Clock): Methods {
   }
 }
 
-/** All calls of one server. Without any, it listens to nothing and has no timer. */
+/** All watch streams of one server. While there are none, it has no listener and no timer. */
 class Watches {
   readonly #store: Store
   readonly #clock: Clock
-  /** With what ends each when no leader is heard. */
+  /** Each stream, with the callback for when there is no leader. */
   readonly #streams = new Map<WatchStream, () => void>()
   #unlisten = (): void => {}
   #cancelTimer = (): void => {}
@@ -31,7 +32,7 @@ class Watches {
     this.#clock = clock
   }
 
-  /** It goes on after the last request, until the client leaves. */
+  /** Serves a stream. It continues after the last request, until the client disconnects. */
   async serve(call: WatchCall): Promise<void> {
     await this.#store.catchUp({ isStale: true })
     if (call.signal.aborted) return
@@ -63,7 +64,7 @@ class Watches {
   #begin(): void {
     this.#unlisten = this.#store.space.listen({
       changed: () => this.#flushSoon(),
-      // Who has kept pace loses nothing by a compaction of what came in the same turn.
+      // Flush before a compaction, so that an up-to-date client loses no events of the same tick.
       forgets: (revision) => {
         if (revision > this.#flushedRevision) this.#flush()
       },

@@ -1,4 +1,6 @@
-/** The watches of one call. Nothing waits in memory for a slow client: history is its queue. */
+/**
+ * The watches of one gRPC stream. Nothing is buffered for a slow client: the history is its queue.
+ */
 import type { StreamingCall } from '@mycelium/grpc'
 import { isInSpaceRange, type SpaceItem, type SpaceRange, type SpaceView } from '@mycelium/spores'
 import { WATCH_RESPONSE_BYTES } from './constants.ts'
@@ -9,25 +11,25 @@ import type { Store } from './store.ts'
 
 export type WatchCall = StreamingCall<WatchRequest, WatchResponse>
 
-/** Of a response that is about no single watch. */
+/** The watch id of a response that is not about a single watch. */
 const NO_WATCH = -1n
-/** Of an event, beside its keys and values. */
+/** The estimated size of an event, excluding its key and value. */
 const EVENT_HEAD_BYTES = 64
 
 interface Watch {
   readonly id: bigint
   readonly range: SpaceRange
   readonly request: WatchCreate
-  /** First revision that was not looked at. */
+  /** The first revision that has not been scanned. */
   next: number
-  /** It has had events since the last note of progress was due. */
+  /** True if it has had events since the last progress notification was due. */
   isHeardOf: boolean
 }
 
 export class WatchStream {
   readonly #store: Store
   readonly #call: WatchCall
-  /** Who was served last when the client fell behind stands last. */
+  /** For fairness, the watch that was being served when the client fell behind moves to the end. */
   readonly #watches = new Map<bigint, Watch>()
   #nextId = 0n
   #isProgressWanted = false
@@ -42,7 +44,10 @@ export class WatchStream {
     return this.#watches.size
   }
 
-  /** @param hasRoom - for another watch */
+  /**
+   * Handles a request.
+   * @param hasRoom - whether another watch may be created
+   */
   take(request: WatchRequest, hasRoom: boolean): void {
     const { create_request: create, cancel_request: cancel, progress_request: progress } = request
     if (create) this.#create(create, hasRoom)
@@ -70,7 +75,7 @@ export class WatchStream {
     this.#call.send({ header, watch_id: id, created: true })
   }
 
-  /** Sends what is new, as far as the client takes it. */
+  /** Sends new events, as far as the client accepts them. */
   flush(): void {
     if (this.#isWaiting) return
     const { view } = this.#store.space
@@ -78,7 +83,7 @@ export class WatchStream {
     for (const watch of this.#watches.values()) {
       while (watch.next <= view.revision && !this.#call.isFull) this.#advance(watch, view)
       if (this.#call.isFull) return this.#wait(watch)
-      // A client that was told of less than it has seen would go back there.
+      // Report progress only if all watches are current, or a client would resume from too early.
       isLevel &&= watch.next === view.revision + 1 || !this.#watches.has(watch.id)
     }
     if (!this.#isProgressWanted || !isLevel) return
@@ -124,11 +129,11 @@ export class WatchStream {
     }
     if (events.length === 0) return
     watch.isHeardOf = true
-    // Some clients resume after the revision of the header.
+    // Some clients resume after the revision in the header.
     this.#call.send({ header: this.#store.header(watch.next - 1), watch_id, events })
   }
 
-  /** Tells the quiet ones that have asked for it how far nothing has happened. */
+  /** Sends a progress notification to each idle watch that has requested them. */
   noteProgress(): void {
     const header = this.#store.header()
     for (const watch of this.#watches.values()) {

@@ -6,53 +6,70 @@ import { ANSWER_BYTES_MAX } from './constants.ts'
 import { type KubernetesObject, pathOf } from './core/objects.ts'
 import { KubernetesRefusedError, KubernetesUnreachableError, statusOf } from './errors.ts'
 
-/** An API server ends a request after 60 s by itself, and `follow` has its watches ended so. */
+/**
+ * The idle timeout. An API server ends a request after 60 s, and `follow` asks the same of watches.
+ */
 const SILENCE_MS_MAX = 70_000
 const NEWLINE = 0x0a
 
 export interface ClientInit {
-  /** As `https://127.0.0.1:6443`. */
+  /** The API server's URL, such as `https://127.0.0.1:6443`. */
   readonly server: string
-  /** PEM, as the next two. @default the authorities of the system */
+  /**
+   * The CA certificate, as PEM like `cert` and `key`.
+   * @default the system's CAs
+   */
   readonly ca?: string
   readonly cert?: string
   readonly key?: string
-  /** A bearer token, asked for at each request. */
+  /** Returns a bearer token. It is called for each request. */
   readonly token?: () => string
-  /** Owns the fields that `apply` sets. @default 'mycelium' */
+  /**
+   * The field manager, which owns the fields that `apply` sets.
+   * @default 'mycelium'
+   */
   readonly manager?: string
 }
 
 export interface RequestOptions extends AbortOptions {
-  /** Sent as JSON. */
+  /** The request body, sent as JSON. */
   readonly body?: object
-  /** @default 'application/json' */
+  /**
+   * The content type of the body.
+   * @default 'application/json'
+   */
   readonly type?: string
 }
 
 /**
- * Paths are as `/api/v1/namespaces/default/pods/web`. Calls may overlap, and none is repeated. They
- * reject `ERR_KUBERNETES_REFUSED` or `ERR_KUBERNETES_UNREACHABLE`. Answers are not checked against
- * their type. Disposing of it breaks its connections.
+ * A client of the Kubernetes API, with paths such as `/api/v1/namespaces/default/pods/web`. Calls
+ * may overlap, and none is retried. They reject with `ERR_KUBERNETES_REFUSED` or
+ * `ERR_KUBERNETES_UNREACHABLE`. Responses are not validated. Disposing of it closes its
+ * connections.
  */
 export interface KubernetesClient extends Disposable {
-  /** An answer that is no JSON, as that of `/readyz` or a log, comes as text. */
+  /**
+   * Sends a request. A response that is not JSON, such as `/readyz` or a log, is returned as text.
+   */
   request<Answer>(method: string, path: string, options?: RequestOptions): Promise<Answer>
-  /** Nothing: it is not there. */
+  /** Gets an object, or undefined if it does not exist. */
   find<Answer>(path: string, options?: AbortOptions): Promise<Answer | undefined>
-  /** In a collection, unless one of its name is there. */
+  /** Creates an object in a collection, unless one of that name exists. */
   create(path: string, object: object, options?: AbortOptions): Promise<void>
-  /** Server-side: makes it, or sets the fields that it names, whoever owned them. */
+  /** Server-side apply: creates the object or sets the given fields, whoever owned them. */
   apply<Answer>(object: KubernetesObject, options?: AbortOptions): Promise<Answer>
-  /** By a JSON Merge Patch (RFC 7386). */
+  /** Updates an object with a JSON Merge Patch (RFC 7386). */
   patch<Answer>(path: string, patch: object, options?: AbortOptions): Promise<Answer>
-  /** Unless it is gone. `body` holds its DeleteOptions. */
+  /** Deletes an object if it exists. `body` holds the DeleteOptions. */
   delete(path: string, options?: RequestOptions): Promise<void>
-  /** The lines of an answer as they come, each of them JSON: a watch. */
+  /** Streams a response of JSON lines, such as a watch. */
   stream<Line>(path: string, options?: AbortOptions): AsyncIterable<Line>
 }
 
-/** @throws {TypeError} `server` is no URL of HTTPS */
+/**
+ * Creates a client.
+ * @throws {TypeError} if `server` is not an HTTPS URL
+ */
 export function createKubernetesClient(init: ClientInit): KubernetesClient {
   if (!URL.canParse(init.server) || !init.server.startsWith('https://')) {
     throw new TypeError(`server must be as https://HOST:PORT, got ${init.server}`)
@@ -131,11 +148,11 @@ class HttpsClient implements KubernetesClient {
     const headers = {
       accept: 'application/json',
       ...(token && { authorization: `Bearer ${token()}` }),
-      // Without its length, Node would send the body of a DELETE as no server reads it.
+      // Without a length, Node would send the body of a DELETE in a form that servers do not read.
       ...(body && { 'content-type': type, 'content-length': Buffer.byteLength(text) }),
     }
     const sent = request(server + path, { method, headers, signal, agent: this.#agent })
-    sent.on('error', () => {}) // once it is answered, the answer has the error
+    sent.on('error', () => {}) // after the response has begun, it carries the error
     sent.setTimeout(SILENCE_MS_MAX, () => sent.destroy(new Error('it has fallen silent')))
     const [answer] = (await once(sent.end(text), 'response')) as [IncomingMessage]
     const { statusCode = 0 } = answer
@@ -159,13 +176,13 @@ function bounded<Read extends { readonly length: number }>(read: Read): Read {
   throw new RangeError(`its answer has more than ${ANSWER_BYTES_MAX} bytes`)
 }
 
-/** The message of a Status. A proxy or a server that starts may send any text. */
+/** Extracts the message of a Status object. A proxy or a starting server may send any text. */
 function refusalIn(text: string): string {
   try {
     const { message } = JSON.parse(text) as { readonly message?: unknown }
     if (typeof message === 'string') return message
   } catch {
-    // It is taken as it is.
+    // The body is not JSON, so use it as it is.
   }
   return text.trim().slice(0, 1_000)
 }

@@ -1,9 +1,9 @@
 import { KnownError, messageOf } from '@mycelium/interface/errors'
 
-/** The API server answered with an error. */
+/** The API server responded with an error. */
 export class KubernetesRefusedError extends KnownError<typeof KubernetesRefusedError> {
   static readonly kind = { name: 'KubernetesRefusedError', code: 'ERR_KUBERNETES_REFUSED' } as const
-  /** Of HTTP. */
+  /** The HTTP status. */
   readonly status: number
 
   constructor(status: number, message: string) {
@@ -12,7 +12,7 @@ export class KubernetesRefusedError extends KnownError<typeof KubernetesRefusedE
   }
 }
 
-/** No answer came, or no whole one. Whether a write was carried out is unknown. */
+/** No complete response arrived. It is unknown whether a write was applied. */
 export class KubernetesUnreachableError extends KnownError<typeof KubernetesUnreachableError> {
   static readonly kind = {
     name: 'KubernetesUnreachableError',
@@ -24,7 +24,7 @@ export class KubernetesUnreachableError extends KnownError<typeof KubernetesUnre
   }
 }
 
-/** Of HTTP, if the API server has refused. */
+/** Returns the HTTP status of an error, if it is an API server's refusal. */
 export function statusOf(error: unknown): number | undefined {
   return error instanceof KubernetesRefusedError ? error.status : undefined
 }

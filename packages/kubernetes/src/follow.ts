@@ -3,29 +3,34 @@ import type { KubernetesClient } from './client.ts'
 import { keyOf, type Resource } from './core/objects.ts'
 import { KubernetesRefusedError, statusOf } from './errors.ts'
 
-/** Objects of a page: with the largest of them a list is still read in pieces. */
+/** The page size of a list, small enough for the largest objects. */
 const PAGE_ITEMS = 150
-/** A watch is asked for anew so often, by which a dead connection is told from a quiet one. */
+/** A watch is renewed at this interval, which distinguishes a dead connection from an idle one. */
 const WATCH_SECONDS = 60
 const RETRY_MS_MIN = 100
-/** Longer: slower to follow the next server. Shorter: more load on one that struggles. */
+/**
+ * The longest backoff. More slows the switch to another server; less adds load to a struggling one.
+ */
 const RETRY_MS_MAX = 2_000
 
 export interface FollowInit<Item extends Resource> {
-  /** Ends it. */
+  /** Stops following. */
   readonly signal: AbortSignal
-  /** With what it is now, or was last. `items` has the change already. Must not throw. */
+  /**
+   * Called with an item's new or, if deleted, last state, after `items` is updated. Must not throw.
+   */
   readonly onChange?: (item: Item) => void
-  /** It tries again by itself. */
+  /** Called with each error. The request is retried automatically. */
   readonly onTrouble?: (error: unknown) => void
 }
 
+/** A local cache of a collection, like an informer's store. */
 export interface Followed<Item extends Resource> {
-  /** By `namespace/name`, or by name. Without `managedFields`. */
+  /** The objects by `namespace/name` or by name, without `managedFields`. */
   readonly items: ReadonlyMap<string, Item>
-  /** Whether all have been read once. */
+  /** True once the initial list is complete. */
   readonly isWhole: boolean
-  /** Resolves then, or when it has ended. */
+  /** Resolves when the initial list is complete, or when following has stopped. */
   readonly whole: Promise<void>
 }
 
@@ -39,9 +44,9 @@ type WatchEvent<Item> =
   | { readonly type: 'ERROR'; readonly object: { readonly code: number; readonly message: string } }
 
 /**
- * Keeps a collection as the server has it: lists, watches, and lists again where history is gone.
+ * Mirrors a collection: lists it, watches it, and lists again if the history has been compacted.
  *
- * @param path - as `/api/v1/pods`, with selectors if need be
+ * @param path - such as `/api/v1/pods`, optionally with selectors
  */
 export function follow<Item extends Resource>(
   client: KubernetesClient,
@@ -58,7 +63,7 @@ class Follower<Item extends Resource> implements Followed<Item> {
   readonly #client: KubernetesClient
   readonly #path: string
   readonly #init: FollowInit<Item>
-  /** Of the last change that it knows; empty: it must list. */
+  /** The last resource version seen. If empty, a new list is needed. */
   #version = ''
   #retryMs = RETRY_MS_MIN
 
@@ -123,7 +128,7 @@ class Follower<Item extends Resource> implements Followed<Item> {
   }
 }
 
-/** Who set which field is half of most objects. */
+/** Drops `managedFields`, which is half the size of most objects. */
 function lean<Item extends Resource>(item: Item): Item {
   return { ...item, metadata: { ...item.metadata, managedFields: undefined } }
 }

@@ -1,5 +1,5 @@
 /**
- * A small client of Kubernetes' API, and the operator of `EndomyceteService`.
+ * A small Kubernetes API client, and the operator of `EndomyceteService`.
  *
  * @packageDocumentation
  */

@@ -1,11 +1,11 @@
 import type { PodNetwork, RuntimeInit } from '../pod-network-types.ts'
 
-/** Comes with `needs: ['cni']`. */
+/** The API that a component receives when it declares `needs: ['cni']`. */
 export interface CniOfNode {
   readonly cni: {
-    /** Loads the code and starts the network, one at a time. Its caller stops it. */
+    /** Loads and starts the pod network. Only one may run at a time, and the caller stops it. */
     open(init: RuntimeInit): Promise<PodNetwork>
-    /** Removes what an earlier run has left on this machine, if anything, without starting. */
+    /** Removes anything that an earlier run left on this machine, without starting the network. */
     remove(init: RuntimeInit): Promise<void>
   }
 }

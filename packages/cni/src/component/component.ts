@@ -1,6 +1,6 @@
 import { type Component, defineComponent, EXIT_NOT_READY } from '@mycelium/component'
 
-/** The network of pods, in a node. It does nothing until the component that needs it opens it. */
+/** The pod network component. It is idle until a component that depends on it calls `open`. */
 export const cniComponent: Component = defineComponent({
   name: 'cni',
   needs: ['links'],

@@ -1,3 +1,3 @@
-/** This package as a part of a node. It needs the optional peer dependency. */
+/** The pod network as a node component. This entry point needs the optional peer dependency. */
 export type { CniOfNode } from './cni-of-node.ts'
 export { cniComponent } from './component.ts'

@@ -2,6 +2,7 @@ import type { Links, NodeContext, RunningComponent } from '@mycelium/component'
 import type { PodNetwork, RuntimeInit } from '../pod-network-types.ts'
 import type { CniOfNode } from './cni-of-node.ts'
 
+/** Creates the running component, which loads the pod network on demand. */
 export function createCni(context: NodeContext & Links): RunningComponent<Record<never, never>> {
   const { folder, fabric } = context
   let running: PodNetwork | undefined
@@ -17,7 +18,7 @@ export function createCni(context: NodeContext & Links): RunningComponent<Record
     },
     async remove(init) {
       const { hasKept } = await import('../kept.ts')
-      // A machine that could never start it may lack what the removal needs.
+      // Skip a machine that never started the network: it may lack the tools for the removal.
       if (hasKept(folder)) await (await create(init)).remove()
     },
   }

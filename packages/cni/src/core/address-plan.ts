@@ -3,34 +3,34 @@ import { parseIpv4Lenient } from '@mycelium/interface/ipv4'
 import type { Machine } from './cluster.ts'
 import { formatRange, isIn, overlap, parseRange, type Range } from './ipv4.ts'
 
-/** The name of the range, the machine, one pod, and broadcast. */
+/** The smallest pod range: the network address, the gateway, one pod and broadcast. */
 const RANGE_SIZE_MIN = 4
 const LOOPBACK: Range = [127 * 2 ** 24, 128 * 2 ** 24 - 1]
 
-/** Which machine has which addresses. */
+/** Maps pod and host addresses to the machines that own them. */
 export class AddressPlan {
-  /** Of this machine's pods. */
+  /** This machine's pod range. */
   readonly ownRange: Range | undefined
   /** The other machines. */
   readonly peers: readonly NodeId[]
-  /** Their own addresses, but for those that several have, as behind two routers. */
+  /** The host addresses of the peers, except those that several share, as behind two NATs. */
   readonly peerAddresses: readonly number[]
-  /** Those of them that pass packets on, in the same order on all machines. */
+  /** The peers that relay packets, in the same order on all machines. */
   readonly hubs: readonly NodeId[]
-  /** The first address of each machine's range. */
+  /** The gateway address of each machine's pod range. */
   readonly gateways: readonly number[]
-  /** What was left out, and why. */
+  /** Describes each machine that was left out of the plan, and why. */
   readonly faults: readonly string[]
   readonly #self: NodeId
   readonly #isHub: boolean
-  /** In order. */
+  /** Sorted by first address. */
   readonly #ranges: readonly { readonly range: Range; readonly node: NodeId }[]
 
   constructor(self: NodeId, clusterRange: Range, machines: readonly Machine[]) {
     const faults: string[] = []
     const ranges = new Map<NodeId, Range>()
     const owners = new Map<number, NodeId | undefined>()
-    // The same on all machines, in whatever order they were told.
+    // Sort, so that all machines compute the same plan from any input order.
     const ordered = machines.toSorted((one, other) => (one.node < other.node ? -1 : 1))
     for (const { node, podRange, addresses = [] } of ordered) {
       const range = parseRange(podRange)
@@ -73,7 +73,7 @@ export class AddressPlan {
     return undefined
   }
 
-  /** Whom a packet is for that has come `from` another machine; nothing: it is dropped. */
+  /** Returns the destination machine of a packet received from `from`, or undefined to drop it. */
   nextOf(from: NodeId, source: number, target: number): NodeId | undefined {
     const [sender, receiver] = [this.ownerOf(source), this.ownerOf(target)]
     if (sender === undefined || sender === this.#self || receiver === from) return undefined
@@ -89,10 +89,15 @@ function faultOf(range: Range, all: Range, taken: ReadonlyMap<NodeId, Range>): s
   return rival && `overlaps that of ${rival}`
 }
 
-/** What a machine is called in the network of pods. */
+/**
+ * Returns the gateway address of a pod range, which is its machine's address in the pod network.
+ */
 export const gatewayOf = ([first]: Range): number => first + 1
 
-/** The next in turn: other machines may take a moment to learn that an address has a new pod. */
+/**
+ * Returns the next free pod address after `latest`. Addresses are allocated round-robin, because
+ * other machines may take a moment to learn that an address has a new pod.
+ */
 export function nextAddress(
   range: Range,
   taken: ReadonlySet<number>,

@@ -2,7 +2,7 @@ import { CABLE_PREFIX } from '../constants.ts'
 
 export type Protocol = 'tcp' | 'udp' | 'sctp'
 
-/** As Kubernetes or a runtime names it; none: TCP. */
+/** Parses a protocol name from Kubernetes or a container runtime. The default is TCP. */
 export const protocolOf = (name = 'tcp'): Protocol | undefined =>
   (['tcp', 'udp', 'sctp'] as const).find((protocol) => protocol === name.toLowerCase())
 
@@ -12,23 +12,23 @@ export const isPort = (port: unknown): port is number =>
 /** A `hostPort` of a pod. */
 export interface HostPort {
   readonly protocol: Protocol
-  /** 0: all of this machine. */
+  /** The host address to listen on, or 0 for all addresses of this machine. */
   readonly hostAddress: number
   readonly hostPort: number
   readonly podPort: number
 }
 
-/** A sandbox that has an address here. */
+/** A pod sandbox that has an address on this machine. */
 export interface Attachment {
-  /** The runtime's id of it, and the name of its interface. */
+  /** The runtime's container id and the interface name, joined by a slash. */
   readonly id: string
   readonly address: number
-  /** Of its pod; empty if the runtime has not told. */
+  /** The pod's namespace and name, which are empty if the runtime did not pass them. */
   readonly namespace: string
   readonly name: string
   readonly hostPorts: readonly HostPort[]
 }
 
-/** This machine's end of its veth pair. */
+/** Returns the name of the host end of a sandbox's veth pair. */
 export const cableOf = ({ address }: Attachment): string =>
   CABLE_PREFIX + address.toString(16).padStart(8, '0')

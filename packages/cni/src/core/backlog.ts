@@ -1,17 +1,17 @@
 import { BACKLOG_BYTES_MAX, BACKLOG_BYTES_MIN, BACKLOG_MS_MAX } from '../constants.ts'
 
 /**
- * What is under way on a channel. A channel loses nothing, so the TCP of pods would never learn
- * that a link is full, and would fill every buffer: what does not get in here is dropped.
+ * Limits the data in flight on a channel by dropping packets. A channel is lossless, so without
+ * drops the pods' TCP would never detect congestion and would fill every buffer.
  */
 export class Backlog {
   /** Oldest first. */
   readonly #underway = new Set<{ readonly sentAt: number }>()
   #bytes = 0
-  /** The shortest: later ones include the queue. */
+  /** The shortest round trip seen. Longer ones include queueing delay. */
   #roundTripMs = Infinity
 
-  /** @returns what to call when it has arrived; nothing: drop it */
+  /** Admits a batch. Returns a callback for its arrival, or undefined if it must be dropped. */
   admit(bytes: number, now: number): ((now: number) => void) | undefined {
     const total = this.#bytes + bytes
     const [oldest] = this.#underway

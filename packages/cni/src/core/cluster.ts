@@ -1,17 +1,19 @@
-/** What the network needs to know of Kubernetes: the fields that it reads, as the API has them. */
+/** The fields of Kubernetes API objects that the pod network reads. */
 import type { NodeId } from '@mycelium/interface'
 
-/** A Node of Kubernetes. */
+/** A Kubernetes Node. */
 export interface Machine {
-  /** The member that runs it. Pods of its range are believed to be there, so vouch for it. */
+  /** The network member that runs it. The caller must verify this: it is trusted with the range. */
   readonly node: NodeId
-  /** Its `spec.podCIDR`, as `10.42.1.0/24`. */
+  /** The Node's `spec.podCIDR`, such as `10.42.1.0/24`. */
   readonly podRange: string
-  /** Its own, as `InternalIP`. Pods of other machines reach them through the links too. */
+  /**
+   * The Node's `InternalIP` addresses. Pods on other machines also reach them through the links.
+   */
   readonly addresses?: readonly string[] | undefined
   /**
-   * Passes packets on between machines that do not reach each other. It can read those, and is
-   * believed when it says whose they are.
+   * True if the machine relays packets between machines that cannot reach each other. A hub can
+   * read those packets, and is trusted about their source.
    */
   readonly isHub?: boolean | undefined
 }
@@ -69,7 +71,7 @@ export interface PolicyPort {
   readonly endPort?: number
 }
 
-/** `from` is that of ingress, `to` that of egress. */
+/** An ingress rule, which has `from`, or an egress rule, which has `to`. */
 export interface PolicyRule {
   readonly from?: readonly PolicyPeer[]
   readonly to?: readonly PolicyPeer[]
@@ -86,14 +88,14 @@ export interface NetworkPolicy {
   }
 }
 
-/** Of all machines and namespaces. */
+/** A snapshot of the whole cluster, across all machines and namespaces. */
 export interface Cluster {
-  /** Those that have a range, this one among them. */
+  /** The machines that have a pod range, including this one. */
   readonly machines: readonly Machine[]
   readonly policies: readonly NetworkPolicy[]
-  /** These two are not read while there is no policy. */
+  /** `pods` and `namespaces` are read only if there is a policy. */
   readonly pods: readonly Pod[]
   readonly namespaces: readonly Namespace[]
-  /** Its policies are not known yet: machines reach each other, and new pods wait. */
+  /** True while the policies are unknown. Machines reach each other, but new pods must wait. */
   readonly isPartial?: boolean
 }

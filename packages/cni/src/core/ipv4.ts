@@ -5,7 +5,7 @@ export type Range = readonly [first: number, last: number]
 
 export const EVERYWHERE: Range = [0, 2 ** 32 - 1]
 
-/** Of `10.42.0.0/16`. Bits beyond the prefix do not count. */
+/** Parses CIDR notation, such as `10.42.0.0/16`. Host bits are ignored. */
 export function parseRange(text: string): Range | undefined {
   const [, host = '', bits] = /^(.*)\/(\d|[12]\d|3[0-2])$/.exec(text) ?? []
   const address = parseIpv4Lenient(host)
@@ -15,7 +15,7 @@ export function parseRange(text: string): Range | undefined {
   return [first, first + size - 1]
 }
 
-/** Of what {@link parseRange} gave. */
+/** Formats a range from {@link parseRange} in CIDR notation. */
 export const formatRange = ([first, last]: Range): string =>
   `${formatIpv4(first)}/${Math.clz32(last - first)}`
 
@@ -25,7 +25,7 @@ export const isIn = ([first, last]: Range, address: number): boolean =>
 export const overlap = (one: Range, other: Range): boolean =>
   one[0] <= other[1] && other[0] <= one[1]
 
-/** The same addresses in the fewest ranges, in order. */
+/** Merges overlapping and adjacent ranges, and sorts the result. */
 export function merge(ranges: readonly Range[]): Range[] {
   const merged: [number, number][] = []
   for (const [first, last] of ranges.toSorted((one, other) => one[0] - other[0])) {
@@ -36,6 +36,7 @@ export function merge(ranges: readonly Range[]): Range[] {
   return merged
 }
 
+/** Returns the parts of `range` that no hole covers. */
 export function without(range: Range, holes: readonly Range[]): Range[] {
   const left: Range[] = []
   let from = range[0]

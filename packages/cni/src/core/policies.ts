@@ -1,4 +1,4 @@
-/** What NetworkPolicies (networking.k8s.io/v1) mean for the pods of one machine, in addresses. */
+/** Compiles NetworkPolicies (networking.k8s.io/v1) into address rules for one machine's pods. */
 import { parseIpv4Lenient } from '@mycelium/interface/ipv4'
 import { type Attachment, isPort, type Protocol, protocolOf } from './attachment.ts'
 import type {
@@ -14,14 +14,15 @@ import type {
 } from './cluster.ts'
 import { EVERYWHERE, isIn, merge, parseRange, type Range, without } from './ipv4.ts'
 
+/** Traffic that a policy allows. */
 export interface Allowance {
-  /** The other end. In order, and never none. */
+  /** The remote addresses. The list is sorted and never empty. */
   readonly ranges: readonly Range[]
-  /** None: all protocols. */
+  /** The destination protocol and ports. If absent, all protocols are allowed. */
   readonly to?: { readonly protocol: Protocol; readonly ports: Range }
 }
 
-/** A direction without a list is open; one with an empty list is shut. */
+/** The allow lists of one pod. An undefined list allows everything, and an empty one nothing. */
 export interface Isolation {
   readonly address: number
   readonly ingress: readonly Allowance[] | undefined
@@ -33,6 +34,7 @@ type Objects = Omit<Cluster, 'machines'>
 
 const ALL_PORTS: Range = [0, 65_535]
 
+/** Computes the allow lists of the local pods. The result is empty if there is no policy. */
 export function isolate(objects: Objects, attachments: readonly Attachment[]): Isolation[] {
   if (objects.policies.length === 0) return []
   const pods = new Map(objects.pods.map((pod) => [keyOf(pod.metadata), pod]))
@@ -42,7 +44,7 @@ export function isolate(objects: Objects, attachments: readonly Attachment[]): I
     const near = objects.policies.filter((one) => one.metadata.namespace === attachment.namespace)
     const allowed = (direction: Direction): Allowance[] | undefined => {
       const policies = near.filter((policy) => typesOf(policy).includes(direction))
-      // The kubelet has heard of it first: any of them may turn out to select it.
+      // The kubelet saw the pod before we did. Deny traffic, since any policy may select it.
       if (!pod) return policies.length > 0 ? [] : undefined
       const selecting = policies.filter(({ spec }) =>
         selects(spec?.podSelector, pod.metadata.labels),
@@ -74,7 +76,7 @@ function selects(selector: LabelSelector = {}, labels: Labels = {}): boolean {
   )
 }
 
-/** The numbers that a pod has under the name of a port. */
+/** Returns the port numbers that a pod declares under a port name. */
 function portsNamed({ spec }: Pod, name: string, protocol: Protocol): number[] {
   return [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])]
     .flatMap(({ ports = [] }) => ports)
@@ -86,14 +88,14 @@ function portsNamed({ spec }: Pod, name: string, protocol: Protocol): number[] {
 class RuleReader {
   readonly #podAt = new Map<number, Pod>()
   readonly #namespaces: ReadonlyMap<string | undefined, Metadata>
-  /** A rule is about the same peers for all pods that its policy selects. */
+  /** Caches the peer ranges of a rule, which are the same for all pods that its policy selects. */
   readonly #known = new Map<readonly PolicyPeer[], Map<string | undefined, readonly Range[]>>()
 
   constructor(objects: Objects, local: readonly Attachment[], pods: ReadonlyMap<string, Pod>) {
     this.#namespaces = new Map(objects.namespaces.map(({ metadata }) => [metadata.name, metadata]))
     for (const pod of objects.pods) {
       const address = parseIpv4Lenient(pod.status?.podIP ?? '')
-      // One that has ended still shows an address, which another may have by now.
+      // A finished pod still reports its address, which may have been reused.
       const hasEnded = pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed'
       if (address !== undefined && !hasEnded && !pod.spec?.hostNetwork)
         this.#podAt.set(address, pod)
@@ -115,7 +117,11 @@ class RuleReader {
     })
   }
 
-  /** @param target - none: the pods in `ranges` are, each with its own number for a name */
+  /**
+   * Resolves one port of a rule.
+   * @param target - the pod that defines named ports. If undefined, each pod in `ranges` defines
+   * its own.
+   */
   #atPort(given: PolicyPort, ranges: readonly Range[], target: Pod | undefined): Allowance[] {
     const { port, endPort = port } = given
     const protocol = protocolOf(given.protocol)

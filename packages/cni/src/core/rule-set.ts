@@ -1,4 +1,4 @@
-/** The table of nftables, as nft(8) reads it. Nothing but numbers goes into it from outside. */
+/** Renders the nftables rule sets in nft(8) syntax. Only numbers come from outside input. */
 import { formatIpv4 } from '@mycelium/interface/ipv4'
 import { CABLE_PREFIX, NETWORK_NAME } from '../constants.ts'
 import { type Attachment, cableOf } from './attachment.ts'
@@ -9,17 +9,18 @@ const TABLE = `table inet ${NETWORK_NAME}`
 const CLOSING = `${TABLE}-closed`
 const TUNNEL = `"${NETWORK_NAME}"`
 const CABLES = `"${CABLE_PREFIX}*"`
-/** The TAP interfaces of gateways, and the tunnel. */
+/** Matches the TAP interfaces of VM gateways, and the tunnel. */
 const TAPS = '"mycelium*"'
 const BOUNDARY = `${TABLE}-boundary`
-/** Above the ports that Linux gives to sockets by default, which end at 60999. */
+/** These lie above Linux's default ephemeral ports, which end at 60999. */
 const MASQUERADE_PORTS = '61000-65535'
-/** A gateway gives its own machine a guest's packets as local ones, from the published address. */
+/** Matches guest packets that a gateway injects as local traffic from the published address. */
 const FROM_PUBLISHED = 'meta nfproto ipv4 fib saddr type != local'
 const FROM_OUTSIDE = `iifname != ${CABLES} iifname != { "lo", ${TUNNEL} }`
 
-/** Whether it is there or not. */
+/** Deletes a table, whether or not it exists. */
 const deleting = (table: string): string => `${table}\ndelete ${table}\n`
+/** A rule set that removes all tables of the pod network. */
 export const NO_RULES: string = [TABLE, CLOSING, BOUNDARY].map(deleting).join('')
 
 const block = (head: string, lines: readonly string[]): string =>
@@ -31,7 +32,7 @@ const elements = (all: readonly string[]): string[] =>
 const span = ([first, last]: Range, format: (end: number) => string): string =>
   first === last ? format(first) : `${format(first)}-${format(last)}`
 
-/** One transaction, which replaces the table. */
+/** Renders the main table (anti-spoofing, policies, NAT) as one transaction that replaces it. */
 export function renderRules(
   clusterRange: Range,
   attachments: readonly Attachment[],
@@ -41,18 +42,18 @@ export function renderRules(
   const cables = attachments.map((one) => `"${cableOf(one)}" . ${formatIpv4(one.address)}`)
   return `${deleting(TABLE)}${block(TABLE, [
     block('set cables', ['type ifname . ipv4_addr', ...elements(cables)]),
-    // Policies go by addresses: nobody may use another's.
+    // Policies match on addresses, so spoofed sources must be dropped.
     hooked('sources', 'filter hook prerouting priority -300', [
       'iifname . ip saddr @cables accept',
       `iifname ${CABLES} drop`,
       `${FROM_OUTSIDE} ip saddr ${cluster} drop`,
     ]),
     ...policyParts(isolations),
-    // Services have been resolved by now, and no source is masked yet.
+    // At this hook, service DNAT is done and no source is masqueraded yet.
     hooked('forwarding', 'filter hook forward priority 0', [
       `ip saddr ${cluster} tcp flags & syn == syn tcp option maxseg size set rt mtu`,
       'ct state established,related accept',
-      // It would not be masked.
+      // An invalid packet would leave without being masqueraded.
       `ip saddr ${cluster} ct state invalid drop`,
       'ip saddr vmap @egress',
       'ip daddr vmap @ingress',
@@ -62,9 +63,10 @@ export function renderRules(
 }
 
 /**
- * The same for the table that keeps the outside from TCP ports, whether policies are known or not.
+ * Renders the table that closes TCP ports to the outside, whether or not policies are known.
  *
- * @param gateways - of all machines: a service may lead through this one to another's port
+ * @param gateways - those of all machines, since a service may route through this machine to
+ * another's port
  */
 export function renderClosing(ports: readonly number[], gateways: readonly number[]): string {
   if (ports.length === 0) return deleting(CLOSING)
@@ -80,28 +82,29 @@ export function renderClosing(ports: readonly number[], gateways: readonly numbe
   ])}\n`
 }
 
+/** The input of {@link renderBoundary}. */
 export interface Boundary {
   readonly clusterRange: Range
   readonly serviceRange: Range | undefined
-  /** The group of the processes that make connections for guests. */
+  /** The group id of the passt processes, which open connections for VM guests. */
   readonly passtGid: number
-  /** The machine did not forward before it had pods. */
+  /** True if IP forwarding was off before the pod network turned it on. */
   readonly isForwardingForPodsOnly: boolean
 }
 
-/** The same for the table that keeps the outside and guests from pods and services. */
+/** Renders the table that keeps outside hosts and VM guests away from pods and services. */
 export function renderBoundary(boundary: Boundary): string {
   const cluster = formatRange(boundary.clusterRange)
   const services = boundary.serviceRange ? [formatRange(boundary.serviceRange)] : []
   const passt = `meta skgid ${boundary.passtGid} ct direction original`
   return `${deleting(BOUNDARY)}${block(BOUNDARY, [
-    // Before services are resolved. Host ports and node ports have other addresses.
+    // This runs before service DNAT. Host ports and node ports use other addresses.
     hooked(
       'arriving',
       'filter hook prerouting priority -300',
       [cluster, ...services].map((range) => `${FROM_OUTSIDE} ip daddr ${range} drop`),
     ),
-    // After they are resolved. Policies do not judge what the machine itself sends.
+    // This runs after service DNAT. Policies do not apply to what the machine itself sends.
     hooked('guests', 'filter hook output priority 0', [
       `${passt} oifname "lo" drop`,
       ...[passt, `ct state new ${FROM_PUBLISHED}`].flatMap((guest) => [
@@ -113,12 +116,12 @@ export function renderBoundary(boundary: Boundary): string {
   ])}\n`
 }
 
-/** Pods do not make the machine a router, least of all to its VMs. */
+/** Keeps the forwarding that pods need from making the machine a router, above all to its VMs. */
 function transitChain(): string {
   return hooked('transit', 'filter hook forward priority 0', [
     'ct state established,related accept',
     ...[CABLES, TUNNEL].flatMap((name) => [`iifname ${name} accept`, `oifname ${name} accept`]),
-    // Somebody has published that port, as kube-proxy and Docker do.
+    // Another program, such as kube-proxy or Docker, has published this port.
     'ct status dnat accept',
     // Docker or libvirt may have started later, and br_netfilter shows bridged frames here.
     `meta iifkind "bridge" oifname != ${TAPS} accept`,
@@ -139,7 +142,7 @@ function policyParts(isolations: readonly Isolation[]): string[] {
     const isolated = isolations.filter((one) => one[direction] !== undefined)
     const chains = isolated.map((one) =>
       block(`chain ${direction}${one.address}`, [
-        `ip ${end} ${formatIpv4(one.address)} return`, // itself, by a service
+        `ip ${end} ${formatIpv4(one.address)} return`, // the pod reaches itself through a service
         ...(one[direction] ?? []).map((allowance) => ruleOf(end, allowance)),
         'drop',
       ]),
@@ -156,17 +159,17 @@ function natParts(cluster: string, attachments: readonly Attachment[]): string[]
   const published = attachments.filter(({ hostPorts }) => hostPorts.length > 0)
   const leaving = `ip saddr ${cluster} ip daddr != ${cluster} oifname != ${TUNNEL}`
   const masking = hooked('masking', 'nat hook postrouting priority 110', [
-    // A guest's firewall knows the sockets of its gateway by their ports: a pod must not get one.
+    // A guest's firewall identifies its gateway's sockets by port, so pods must not use those.
     `${leaving} oifname ${TAPS} meta l4proto udp masquerade to :${MASQUERADE_PORTS}`,
     `${leaving} masquerade`,
-    // The other machine takes only sources that it knows to be here.
+    // The receiving machine accepts only sources that it knows to belong to this one.
     `ip saddr != ${cluster} oifname ${TUNNEL} masquerade`,
     ...published
       .map(({ address }) => formatIpv4(address))
       .map((pod) => `ip saddr ${pod} ip daddr ${pod} masquerade`),
   ])
   if (published.length === 0) return [masking]
-  // The latest first: the sandbox before it may not have been deleted yet.
+  // The newest sandbox wins, since its predecessor may not have been deleted yet.
   const ports = published.toReversed().flatMap(({ address, hostPorts }) =>
     hostPorts.map(({ protocol, hostAddress, hostPort, podPort }) => {
       const at = hostAddress === 0 ? '!= 127.0.0.0/8' : formatIpv4(hostAddress)
@@ -183,7 +186,7 @@ function natParts(cluster: string, attachments: readonly Attachment[]): string[]
   ]
 }
 
-/** The smallest tables that need an option of the kernel, each after those that it rests on. */
+/** Minimal rule sets that each test one kernel option, in dependency order. */
 export const KERNEL_PROBES: readonly (readonly [option: string, rules: string])[] = Object.entries({
   NF_TABLES_INET: hooked('probe', 'filter hook forward priority 0', []),
   NFT_CT: hooked('probe', 'filter hook forward priority 0', ['ct state new']),

@@ -1,20 +1,20 @@
 /**
- * Which tracked UDP flows lead to the wrong place. The kernel translates a flow once, and each
- * datagram renews the entry: a client with a fixed source port would never reach a new pod.
+ * Finds stale UDP conntrack entries. The kernel translates a flow once and each datagram renews the
+ * entry, so a client with a fixed source port would never reach a new pod.
  */
 import { gatewayOf } from './address-plan.ts'
 import type { Attachment, HostPort } from './attachment.ts'
 import { isIn, type Range } from './ipv4.ts'
 
 export interface FlowOwners {
-  /** Of this machine's pods. */
+  /** This machine's pod range. */
   readonly ownRange: Range
   readonly attachments: readonly Attachment[]
-  /** Of this machine, without loopback. */
+  /** This machine's addresses, without loopback. */
   readonly addresses: readonly number[]
 }
 
-/** The UDP host ports with their pods, in the order in which the rules try them. */
+/** Returns the UDP host ports with their pod addresses, in the order that the rules match them. */
 export const udpPortsOf = (
   attachments: readonly Attachment[],
 ): (HostPort & { address: number })[] =>
@@ -24,7 +24,10 @@ export const udpPortsOf = (
       hostPorts.filter(({ protocol }) => protocol === 'udp').map((port) => ({ ...port, address })),
     )
 
-/** @param flows - lines as shim/conntrack.h describes them */
+/**
+ * Returns the flows to delete.
+ * @param flows - lines in the format of shim/conntrack.h
+ */
 export function staleFlows(flows: readonly string[], owners: FlowOwners): string[] {
   const { ownRange, attachments, addresses } = owners
   const ports = udpPortsOf(attachments)

@@ -1,4 +1,4 @@
-/** The daemon's side of commands that stream. */
+/** The daemon's side of streaming commands. */
 import type { Conversation } from '@mycelium/component'
 import type { Clock } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
@@ -6,22 +6,23 @@ import type { OpenContent } from '../core/project-source.ts'
 import { WaitNotice } from '../wait-notice.ts'
 import type { DaemonMessage } from './messages.ts'
 
-/** Lines of progress that wait for a caller who does not read; later ones are dropped. */
+/** The maximum number of progress lines queued for a slow caller. Later lines are dropped. */
 const UNREAD_LINES_MAX = 4_096
 
-/** What a command waits for while it reads or changes records. */
+/** The name under which a command reports that it waits to read or change records. */
 export const SHARED_STATE = 'the shared state'
 
-/** One command, while it runs. */
+/** A running command and its connection to the caller. */
 export interface Call {
   readonly signal: AbortSignal
   readonly onProgress: (line: string) => void
-  /** Names the step that begins, as in {@link WaitNotice.waitFor}. */
+  /** Names what the next step waits for, as in {@link WaitNotice.waitFor}. */
   readonly waitFor: (what: string | undefined) => void
   readonly send: (message: DaemonMessage | Uint8Array) => Promise<void>
   readonly receive: () => Promise<unknown>
 }
 
+/** Wraps a conversation in a {@link Call}. */
 export function callOf(
   conversation: Conversation,
   signal: AbortSignal,
@@ -32,7 +33,7 @@ export function callOf(
   const notice = new WaitNotice(clock, (line) => {
     if (unread >= UNREAD_LINES_MAX) return
     unread++
-    // If the caller has gone, the signal says so.
+    // The abort signal already reports a caller that has disconnected.
     send({ type: 'progress', line }).then(
       () => unread--,
       () => {},
@@ -48,7 +49,7 @@ export function callOf(
   }
 }
 
-/** The files of a project, piece by piece from the caller. */
+/** Returns a function that streams project files from the caller, chunk by chunk. */
 export function contentsOf({ send, receive }: Call): OpenContent {
   const questions = new Serial()
   let readings = 0

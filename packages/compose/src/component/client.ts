@@ -1,4 +1,4 @@
-/** The caller's side of commands that stream. Files are read here, with the caller's rights. */
+/** The caller's side of streaming commands. Files are read here, with the caller's permissions. */
 import type { OptionsOf, Paths } from '@mycelium/component'
 import { type Caller, converse } from '@mycelium/component/conversation'
 import type { AbortOptions } from '@mycelium/interface'
@@ -13,13 +13,13 @@ export interface ProjectCallInit extends AbortOptions {
 
 export interface Deployment {
   readonly source: ProjectSource
-  /** What they leave out stays as it is. */
+  /** Explicit settings. Those that are absent keep their current values. */
   readonly wishes?: ProjectSettings
-  /** For a new project. */
+  /** Fallback settings, which apply only to a new project. */
   readonly defaults?: ProjectSettings
 }
 
-/** Has the daemon carry out a command that streams. Rejects as that does. */
+/** Runs a streaming command in the daemon, and rejects with its error if it fails. */
 export async function callProject<Name extends Exclude<keyof Commands, 'project.list'>>(
   name: Name,
   input: OptionsOf<Commands[Name]>,
@@ -32,7 +32,7 @@ export async function callProject<Name extends Exclude<keyof Commands, 'project.
     else await onMessage?.(message, caller)
   }
   const options = { ...(signal && { signal }), onMessage: take }
-  // SAFETY: the daemon says what the specification of the command does.
+  // SAFETY: the daemon's result follows the command's specification.
   return (await converse(paths.socket, { name, input }, options)) as Result<Name>
 }
 
@@ -43,6 +43,7 @@ export async function planProject(
   return await callProject('project.plan', inputOf(deployment), init)
 }
 
+/** Deploys a project, and serves the daemon's requests for file contents. */
 export async function deployProject(
   deployment: Deployment & { readonly open: OpenContent },
   init: ProjectCallInit,
@@ -67,6 +68,6 @@ export async function deployProject(
 }
 
 function inputOf({ source, wishes, defaults }: Deployment): OptionsOf<Commands['project.deploy']> {
-  // SAFETY: the types differ in what is read-only.
+  // SAFETY: the types differ only in `readonly` modifiers.
   return { name: source.name, source: source as never, wishes, defaults }
 }

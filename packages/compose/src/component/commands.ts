@@ -1,13 +1,14 @@
+/** The input and output schemas of the project commands. */
 import { type CommandSpecs, type InputOf, nodeId, type ResultOf } from '@mycelium/component'
 import { VM_COMMANDS } from '@mycelium/vms'
 import * as z from 'zod'
 import { CONDITIONS, PROJECT_STATES } from '../core/project-health.ts'
 
-/** Of the records in the shared state. */
+/** The key prefix of project records in the shared state. */
 export const PROJECTS_PREFIX = 'placement/projects/'
 export const UPDATED_PARTS = ['images', 'system'] as const
 
-/** Its VM has the same. */
+/** A project has the same name as its VM. */
 const name = VM_COMMANDS['vm.show'].input.shape.name
 const lines = z.lazy(() => z.array(z.string()))
 const service = z.lazy(() => z.string().regex(/^[\w.][\w.-]{0,254}$/, 'is no name of a service'))
@@ -21,12 +22,12 @@ const settings = z.lazy(() => {
     diskMebibytes: vm.diskMebibytes,
     backups: vm.backups.unwrap().optional(),
     ttlMs: vm.ttlMs.unwrap().optional(),
-    /** Its ports are on the one address of the house that VMs share. */
+    /** True if the ports are published on the LAN address that VMs share. */
     isShared: z.boolean().optional(),
   })
 })
 
-/** A `ProjectSource` without its name. What only the guest acts on is left to the guest. */
+/** A `ProjectSource` without its name. Fields that only the guest uses are not validated here. */
 const source = z.lazy(() => {
   const objects = z.array(z.looseObject({}))
   return z.looseObject({
@@ -50,7 +51,7 @@ const source = z.lazy(() => {
   })
 })
 
-/** What `wishes` leave out stays as it is; a new project takes it from `defaults`. */
+/** A setting absent from `wishes` keeps its value, or comes from `defaults` for a new project. */
 const deployment = z.lazy(() =>
   z.object({ name, source, wishes: settings.default({}), defaults: settings.default({}) }),
 )
@@ -58,11 +59,11 @@ const deployment = z.lazy(() =>
 const project = z.lazy(() =>
   z.object({
     name: z.string(),
-    /** `unfinished`: its last deploy, or its removal, has not come to its end. */
+    /** The state is `unfinished` if the last deploy or the removal has not completed. */
     state: z.enum(PROJECT_STATES),
     survive: settings.unwrap().shape.survive,
     vm: VM_COMMANDS['vm.create'].output.shape.vm.optional(),
-    /** Containers. A node that cannot ask the engine has only `name` and `condition`. */
+    /** The containers. A node that cannot query the engine reports only `name` and `condition`. */
     services: z.array(
       z.object({
         name: z.string(),
@@ -77,16 +78,16 @@ const project = z.lazy(() =>
       }),
     ),
     urls: lines,
-    /** What does not work, and what to do, for people. */
+    /** Human-readable problems and advice. */
     notes: lines,
-    /** Where it runs and what it survives, for people. */
+    /** A human-readable summary of where the project runs and what it survives. */
     message: z.string(),
   }),
 )
 
 const side = z.lazy(() => z.int().min(1).max(65_535))
 export const terminalSize = z.lazy(() => z.object({ rows: side, columns: side }))
-/** No service: all. */
+/** Selects services of a project. An empty list means all. */
 const chosen = z.lazy(() => z.object({ name, services: z.array(service).max(256).default([]) }))
 const changed = z.lazy(() => z.object({ project, changes: lines }))
 
@@ -98,14 +99,14 @@ const STREAMED = {
 } as const
 const OPERATION = { ...STREAMED, authority: 'operate', input: chosen, output: changed } as const
 
-/** What a node can be asked to do about projects. `messages.ts` has what they stream. */
+/** The project commands of a node. `messages.ts` defines what they stream. */
 export const PROJECT_COMMANDS = {
   'project.list': {
     summary: 'List projects and the status of their services',
     authority: 'read',
     where: 'daemon',
     waitsFor: 'the guests of the projects to answer',
-    // An engine that does not answer is waited for.
+    // The command may be silent while it waits for an unresponsive engine.
     silenceMs: 60_000,
     input: z.lazy(() => z.object({ name: name.optional() })),
     output: z.lazy(() => z.object({ projects: z.array(project) })),
@@ -122,9 +123,9 @@ export const PROJECT_COMMANDS = {
         settings,
         hosts: z.array(nodeId),
         lacks: lines,
-        /** Why its guest runs more slowly than it could, and what to do. */
+        /** Why the guest runs more slowly than it could, and what to do. */
         warnings: lines.optional(),
-        /** As in `vm.plan`. Absent for a project that has its guest already. */
+        /** As in `vm.plan`. Absent if the project already has a guest. */
         hashPauseMs: z.int().optional(),
         /** A warning: a gateway lacks passt, which the guest needs to reach registries. */
         noWayOut: z.string().optional(),
@@ -184,9 +185,12 @@ export const PROJECT_COMMANDS = {
         ok: z.boolean(),
         /** The node that ran it. */
         from: z.string(),
-        /** The longest for an answer; where it boots again, until its ports answer. */
+        /**
+         * The longest wait for a response or, if the guest reboots, the time until its ports
+         * respond.
+         */
         waitMs: z.int(),
-        /** That answered before. */
+        /** The URLs that responded before the failover. */
         urls: lines,
         failures: lines,
         project,

@@ -5,7 +5,7 @@ import { addDeploy } from './cli/deploy.ts'
 import { addRun } from './cli/run.ts'
 import { PROJECT_COMMANDS, PROJECTS_PREFIX } from './commands.ts'
 
-/** Compose projects, each in a VM. It runs on every node of a network that has one. */
+/** Runs Compose projects, each in a VM. It starts on every node once the network has a project. */
 export const projectsComponent: Component = defineComponent({
   name: 'projects',
   needs: ['state', 'vms'],

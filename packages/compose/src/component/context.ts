@@ -8,7 +8,7 @@ type Below = typeof VM_COMMANDS & typeof HOUSE_COMMANDS
 
 export type ProjectsDeps = NodeContext & PrimaryState & VmsOfNode
 
-/** What all parts of the component work with. */
+/** The dependencies that all parts of the component share. */
 export interface Context extends Omit<ProjectsDeps, 'call'> {
   readonly records: ProjectStore
   readonly call: <Name extends keyof Below>(
@@ -20,4 +20,5 @@ export interface Context extends Omit<ProjectsDeps, 'call'> {
 
 export type Vm = ResultOf<Below['vm.show']>['vm']
 export type NewVm = OptionsOf<Below['vm.create']>
+/** The LAN's address range and published VMs. */
 export type House = ResultOf<Below['house.list']>

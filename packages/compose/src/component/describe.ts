@@ -1,4 +1,4 @@
-/** How projects are, for people and programs. */
+/** Describes the status of projects, as data and as text. */
 import { pause, within } from '@mycelium/interface/system'
 import {
   conditionOf,
@@ -17,11 +17,11 @@ import { findGuest, halfRemoved } from './guest.ts'
 import { offeredHealth } from './health-offers.ts'
 import type { ProjectRecord } from './store.ts'
 
-/** As long as `status` waits for a component. */
+/** The timeout of a summary, which matches how long `status` waits for a component. */
 const SUMMARY_MS_MAX = 2_000
-/** For an engine to list its containers; then what was published of them counts. */
+/** The timeout for an engine to list its containers. After it, the published health is used. */
 const ASK_MS_MAX = 15_000
-/** So long a command waits for health checks and for a backup. They go on without it. */
+/** How long a command waits for health checks and for a standby. Both continue afterwards. */
 const SETTLE_MS_MAX = 120_000
 const SETTLE_LOOK_MS = 2_000
 
@@ -68,8 +68,8 @@ export async function describe(
 }
 
 /**
- * When its services have started and its standby has all of it, or that has taken too long. A
- * standby that cannot be filled is not waited for.
+ * Describes a project once its services have started and its standby is in sync, or after a
+ * timeout. It does not wait for a standby that cannot be synchronized.
  */
 export async function describeSettled(
   context: Context,
@@ -114,7 +114,7 @@ function awaitedOf(
   return `the standby on ${filled.map(({ node }) => node).join(', ')} to have all of ${name}`
 }
 
-/** The standbys of a running guest if none of them is complete, each with what keeps it empty. */
+/** If a running guest has no in-sync standby, returns its standbys and what blocks each. */
 function emptyStandbysOf(
   { fabric }: Context,
   { state, node: active, hosts, backups, protectedBy, unable = [] }: Vm,
@@ -132,7 +132,7 @@ function emptyStandbysOf(
     })
 }
 
-/** Why no standby can be filled. Undefined if one can, or none is needed. */
+/** Explains why no standby can be synchronized. Undefined if one can, or none is needed. */
 function standbyTroubleOf(context: Context, vm: Vm): string | undefined {
   const standbys = emptyStandbysOf(context, vm)
   if (standbys.length === 0 || standbys.some(({ obstacle }) => !obstacle)) return undefined
@@ -150,7 +150,7 @@ async function askEngine(
     )
   } catch {
     signal.throwIfAborted()
-    return undefined // this node may not ask, or the notes say that nobody hears it
+    return undefined // this node lacks the key, or the notes report the silent engine
   }
 }
 
@@ -193,7 +193,7 @@ function noAddress({ range }: House): string {
   return `For the whole house to reach it, ${steps}`
 }
 
-/** From what is published: no engine is asked. */
+/** Summarizes all projects in one line from their published health, without querying engines. */
 export async function summarize(context: Context, signal: AbortSignal): Promise<string> {
   const parts = context.records.all.map(async (record) => {
     const { name } = record

@@ -1,4 +1,4 @@
-/** The way from a daemon to the engine of a project: TLS, by which each side knows the other. */
+/** Connects a daemon to a project's container engine over mutual TLS. */
 import { once } from 'node:events'
 import type { Duplex } from 'node:stream'
 import { connect } from 'node:tls'
@@ -13,12 +13,14 @@ import type { Context } from './context.ts'
 import { checkStarted, guestOf } from './guest.ts'
 import type { ProjectRecord } from './store.ts'
 
-/** Longer than a takeover holds packets back. */
+/** The handshake timeout, which is longer than a failover delays packets. */
 const HANDSHAKE_MS_MAX = 20_000
-/** For a host to fetch the system disk, and an emulated guest to boot on a busy machine. */
+/**
+ * The time for a host to fetch the system disk, and an emulated guest to boot on a busy machine.
+ */
 const BOOT_MS_MAX = 600_000
 const RETRY_MS = 500
-/** Of work whose guest is booted anew under it, or whose way there dies. */
+/** The maximum attempts at an operation whose guest reboots or whose connection fails. */
 const ATTEMPTS_MAX = 3
 
 export function isUnreachable(error: unknown): boolean {
@@ -26,8 +28,8 @@ export function isUnreachable(error: unknown): boolean {
 }
 
 /**
- * Its connections end with `work`, which can ask how many were begun. Rejects `ERR_NODE_NOT_READY`
- * if this node lacks the key.
+ * Runs `work` with an engine client, then closes its connections. `work` can read how many were
+ * opened. Rejects with `ERR_NODE_NOT_READY` if this node lacks the key.
  */
 export async function withEngine<Answer>(
   context: Context,
@@ -49,7 +51,7 @@ export async function withEngine<Answer>(
   }
 }
 
-/** As {@link withEngine}, once the engine answers. */
+/** Like {@link withEngine}, but first waits until the engine responds. */
 export async function withReadyEngine<Answer>(
   context: Context,
   record: ProjectRecord,
@@ -82,7 +84,10 @@ export async function withReadyEngine<Answer>(
   })
 }
 
-/** As {@link withReadyEngine}, for work that may be done twice: again if the engine goes. */
+/**
+ * Like {@link withReadyEngine}, but retries the idempotent `work` if the engine becomes
+ * unreachable.
+ */
 export async function insist<Answer>(
   context: Context,
   record: ProjectRecord,
@@ -105,7 +110,7 @@ async function connectEngine(
 ): Promise<Duplex> {
   const client = certifyClient(context, record)
   const socket = await context.connectVm(record.name, ENGINE_PORT, { signal })
-  // Its certificate is pinned, which is checked before anything is sent.
+  // The engine's certificate is pinned, and is checked below before anything is sent.
   const secure = connect({ socket, ...client, minVersion: 'TLSv1.3', rejectUnauthorized: false })
   secure.on('error', () => {}).on('close', () => socket.destroy())
   try {
@@ -120,7 +125,10 @@ async function connectEngine(
   }
 }
 
-/** Only the guest's own system writes to its console, and names its certificate there. */
+/**
+ * Pins the engine's certificate if its fingerprint is on the guest's console. Only the guest's own
+ * system can write there.
+ */
 async function pin(
   { records, call }: Context,
   record: ProjectRecord,

@@ -1,4 +1,4 @@
-/** The VM of a project. */
+/** Defines and looks up the VM (the guest) of a project. */
 import { codeOf, ConflictError, NotReadyError } from '@mycelium/component'
 import { ENGINE_PORT } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
@@ -6,9 +6,9 @@ import type { ProjectSettings } from './commands.ts'
 import type { Context, NewVm, Vm } from './context.ts'
 import type { ProjectRecord } from './store.ts'
 
-/** For a caller who has no opinion: the engine and a few small services. */
+/** The default guest memory, enough for the engine and a few small services. */
 const MEMORY_MEBIBYTES = 1_024
-/** For services to end, and the disk to be written. */
+/** The time allowed for services to stop and the disk to be flushed. */
 const SHUTDOWN_SECONDS = 60
 
 export function newVmOf(record: ProjectRecord, settings: ProjectSettings): NewVm {
@@ -26,7 +26,7 @@ export function newVmOf(record: ProjectRecord, settings: ProjectSettings): NewVm
   }
 }
 
-/** The VM of that name, whoever it belongs to. */
+/** Returns the VM of that name, whether or not it belongs to a project. */
 export async function findVm(
   { call }: Context,
   name: string,
@@ -53,7 +53,7 @@ export async function findGuest(
   return isGuestOf(record, vm) ? vm : undefined
 }
 
-/** Rejects with what to do if it has none that can be used. */
+/** Returns a project's guest. Rejects with advice if it has no usable one. */
 export async function guestOf(
   context: Context,
   record: ProjectRecord,
@@ -65,12 +65,13 @@ export async function guestOf(
   throw new NotReadyError(`${record.name} has no guest`, { fix: 'deploy it again' })
 }
 
-/** @throws {NotReadyError} it is stopped */
+/** @throws {NotReadyError} if the VM is stopped */
 export function checkStarted({ name, state }: Vm): void {
   if (state === 'stopped')
     throw new NotReadyError(`${name} is stopped`, { fix: `mycelium start ${name}` })
 }
 
+/** Returns the message for a project whose removal has not finished. */
 export function halfRemoved({ name }: ProjectRecord): string {
   return `${name} is being removed. To finish that: mycelium rm ${name} --volumes`
 }
@@ -79,7 +80,7 @@ function ownerOf({ name, id }: ProjectRecord): string {
   return `project ${name} ${id}`
 }
 
-/** For `catch`: rejects with the error, and a likely cause if the guest reaches no registry. */
+/** Returns a `catch` handler that rethrows, adding the likely cause if the guest has no egress. */
 export function explainingFailure(
   context: Context,
   record: ProjectRecord,
@@ -87,7 +88,7 @@ export function explainingFailure(
 ): (error: unknown) => Promise<never> {
   return async (error) => {
     if (error instanceof Error && codeOf(error) === 'ERR_COMPOSE_FAILED') {
-      // The gateways of a new guest open while it boots, so only its present state tells.
+      // The gateways of a new guest open while it boots, so read its current state.
       const vm = await findGuest(context, record, options).catch(() => undefined)
       if (vm?.noWayOut !== undefined) error.message += `; ${vm.noWayOut}`
     }

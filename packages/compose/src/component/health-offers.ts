@@ -1,11 +1,11 @@
-/** The health of a project in the directory of services, where every node finds it. */
+/** Publishes a project's health in the service directory, where every node can read it. */
 import type { Directory, Offer } from '@mycelium/component'
 import { CONDITIONS, type Conditions } from '../core/project-health.ts'
 
-/** Of a list in the directory. */
+/** The maximum length of a list in the service directory. */
 const NAMES_MAX = 64
 
-/** Its details list the services under their condition. */
+/** Returns a service announcement whose details list the project's services by condition. */
 export function healthOffer(project: string, conditions: Conditions): Offer {
   const details: Record<string, string[]> = {}
   for (const [name, condition] of Object.entries(conditions)) {
@@ -14,7 +14,9 @@ export function healthOffer(project: string, conditions: Conditions): Offer {
   return { service: serviceOf(project), details }
 }
 
-/** Nothing: no node that is reached hears its engine. */
+/**
+ * Returns a project's published health, or undefined if no reachable node is watching its engine.
+ */
 export function offeredHealth(directory: Directory, project: string): Conditions | undefined {
   const { details } = directory.offersOf(serviceOf(project)).find((one) => one.isReached) ?? {}
   if (details === undefined) return undefined

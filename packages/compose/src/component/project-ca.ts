@@ -1,4 +1,4 @@
-/** The CA of a project's guest. Only full nodes can open its key. */
+/** The CA that a project's guest trusts. Only full nodes can decrypt its key. */
 import { createPrivateKey, generateKeyPairSync, randomBytes } from 'node:crypto'
 import { type NodeContext, NotReadyError } from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
@@ -6,13 +6,16 @@ import { buildCertificate } from '@mycelium/identity/x509'
 import { keyHolders, openSharedKey, type SharedKey, shareKey } from '@mycelium/spores/component'
 import type { ProjectRecord } from './store.ts'
 
-/** Of a client's certificate: enough for one handshake, with a guest whose clock is ahead too. */
+/**
+ * The lifetime of a client certificate: enough for one handshake, even if the guest's clock is
+ * fast.
+ */
 const CERTIFICATE_MS = 10 * 60_000
 const KEY_FORM = { type: 'pkcs8', format: 'der' } as const
 
 type Deps = Pick<NodeContext, 'membership' | 'seed' | 'clock'>
 
-/** @throws {NotReadyError} this node is none */
+/** @throws {NotReadyError} if this is not a full node */
 export function checkFullNode({ membership }: Deps): void {
   if (membership.status().network?.isAuthority) return
   throw new NotReadyError('only full nodes may change projects, or look into them', {
@@ -20,7 +23,7 @@ export function checkFullNode({ membership }: Deps): void {
   })
 }
 
-/** With a CA of its own. */
+/** Creates the record of a new project, with its own CA. */
 export function createRecord(deps: Deps, name: string): ProjectRecord {
   const id = randomBytes(8).toString('hex')
   const { publicKey, privateKey: issuerKey } = generateKeyPairSync('ed25519')
@@ -35,7 +38,10 @@ export function createRecord(deps: Deps, name: string): ProjectRecord {
   return { ...record, keys: sealKeys(deps, record, issuerKey.export(KEY_FORM)) }
 }
 
-/** Who is to have the key. Only the removed lose it: this node may not know a new one yet. */
+/**
+ * Returns the nodes that should hold the CA key. Only revoked nodes lose it, because this node may
+ * not know of a new holder yet.
+ */
 export function holdersOf({ membership }: Deps, { keys }: ProjectRecord): string[] {
   const { authorities = [] } = membership.status().network ?? {}
   const isRevoked = (node: string): boolean =>
@@ -43,7 +49,7 @@ export function holdersOf({ membership }: Deps, { keys }: ProjectRecord): string
   return keyHolders(keys, authorities, isRevoked)
 }
 
-/** For {@link holdersOf}, and no others. */
+/** Encrypts the CA key for exactly the nodes of {@link holdersOf}. */
 export function sealKeys(
   deps: Deps,
   record: ProjectRecord,
@@ -52,7 +58,7 @@ export function sealKeys(
   return shareKey(key, sharedKeyOf(record), holdersOf(deps, record))
 }
 
-/** A new key and its certificate, as PEM, for one connection. */
+/** Issues a client key and certificate for one connection, as PEM. */
 export function certifyClient(deps: Deps, record: ProjectRecord): { key: string; cert: string } {
   const { publicKey, privateKey } = generateKeyPairSync('ed25519')
   const cert = buildCertificate({
@@ -60,13 +66,16 @@ export function certifyClient(deps: Deps, record: ProjectRecord): { key: string;
     issuer: record.id,
     publicKey,
     issuerKey: createPrivateKey({ key: Buffer.from(openKey(deps, record)), ...KEY_FORM }),
-    // A guest's clock lags by the time for which it stood still.
+    // Valid from 1970, because a guest's clock lags by the time that it was paused.
     validity: { from: 0, until: deps.clock.unixMs() + CERTIFICATE_MS },
   })
   return { cert, key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString() }
 }
 
-/** @throws {NotReadyError} it is not sealed for this node */
+/**
+ * Decrypts the CA key.
+ * @throws {NotReadyError} if it is not encrypted for this node
+ */
 export function openKey({ membership, seed }: Deps, record: ProjectRecord): Uint8Array {
   const holder = { self: membership.node, seed }
   return openSharedKey(sharedKeyOf(record), holder, `the project ${record.name}`)

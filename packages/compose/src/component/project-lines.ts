@@ -1,7 +1,7 @@
 import { inOneLine, renderTable } from '@mycelium/component/cli'
 import type { ProjectView } from './commands.ts'
 
-/** What is true of a project now, and what to do next. */
+/** Formats a project's status and the next steps, as `ps` prints them. */
 export function projectLines({
   name,
   state,

@@ -2,11 +2,11 @@ import { codeOf, NotReadyError } from '@mycelium/component'
 import { type Call, SHARED_STATE } from './call.ts'
 import type { Context } from './context.ts'
 
-/** So long the next command waits for one whose daemon has died. It outlasts an election. */
+/** How long the next command waits if the lock holder's daemon dies. It outlasts an election. */
 const TTL_MS = 15_000
 const RELEASE_MS_MAX = 3_000
 
-/** Does `work` while no other command in the network changes that project. */
+/** Runs `work` under a network-wide lease, so that only one command changes a project at a time. */
 export async function withProjectLock<Answer>(
   { leases }: Context,
   name: string,
@@ -32,7 +32,7 @@ export async function withProjectLock<Answer>(
     throw new NotReadyError(`this node lost the network while it changed ${name}`, { fix, cause })
   } finally {
     call.waitFor(SHARED_STATE)
-    // Otherwise it runs out.
+    // If the release fails, the lease expires.
     await lease.release({ signal: AbortSignal.timeout(RELEASE_MS_MAX) }).catch(() => {})
     await lease[Symbol.asyncDispose]()
   }

@@ -7,9 +7,9 @@ import { findGuest } from './guest.ts'
 import { healthOffer } from './health-offers.ts'
 import type { ProjectRecord } from './store.ts'
 
-/** Offered by each full node on which the component runs. */
+/** The service that each full node running this component announces. */
 const SERVICE = 'mycelium-projects'
-/** How late a node acts on what it has heard, and tries an engine again. */
+/** The interval for acting on changes, and for retrying an engine. */
 const POLL_INTERVAL_MS = 2_000
 
 interface Watch {
@@ -19,10 +19,10 @@ interface Watch {
   conditions?: Conditions
 }
 
-/** What a full node does for projects without a command: shares keys, and publishes health. */
+/** The background loop of a full node: shares project keys, and publishes project health. */
 export class Reconciler {
   readonly #context: Context
-  /** By the id of the project. */
+  /** The running health watches, by project id. */
   readonly #watches = new Map<string, Watch>()
 
   constructor(context: Context) {
@@ -37,7 +37,7 @@ export class Reconciler {
     return [{ service: SERVICE }, ...health]
   }
 
-  /** Until `signal` aborts. Never rejects. */
+  /** Runs until `signal` aborts. Never rejects. */
   async run(signal: AbortSignal): Promise<void> {
     const { records, membership } = this.#context
     const init = { name: 'projects', intervalMs: POLL_INTERVAL_MS, signal }
@@ -55,7 +55,10 @@ export class Reconciler {
     await context.records.change(record, (now) => ({ keys: sealKeys(context, now) }), { signal })
   }
 
-  /** The first that is reached. Two at a time do no harm. */
+  /**
+   * True if this node watches the project's health: it has the lowest id of the reachable key
+   * holders. Watchers only read, so an overlap is safe.
+   */
   #isWatcher({ keys, stage }: ProjectRecord): boolean {
     const { directory, membership } = this.#context
     const able = directory

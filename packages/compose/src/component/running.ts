@@ -17,9 +17,10 @@ import { Reconciler } from './reconciler.ts'
 
 type Work<Given, Answer> = (context: Context, input: Given, call: Call) => Promise<Answer>
 
+/** Creates the running component, with its command handlers and its reconciler. */
 export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
   const records = new ProjectStore(deps)
-  // SAFETY: a command answers as its specification says.
+  // SAFETY: a command's result follows its specification.
   const context: Context = { ...deps, records, call: deps.call as Context['call'] }
   const steward = new Reconciler(context)
   const stopped = new AbortController()

@@ -8,29 +8,29 @@ import {
 import * as z from 'zod'
 import { PROJECTS_PREFIX } from './commands.ts'
 
-/** Loose: what a later version adds outlives a change by this one. */
+/** The schema is loose, so that an update preserves the fields of later versions. */
 const schema = z.looseObject({
   version: z.literal(1),
   name: z.string(),
-  /** No later project of this name has the same. */
+  /** A random id that distinguishes projects of the same name. */
   id: z.string(),
-  /** `new`: no deploy has come as far as its engine, so it has no data. */
+  /** In stage `new`, no deploy has reached the engine, so the project has no data. */
   stage: z.enum(['new', 'deploying', 'deployed', 'removing']),
-  /** The certificate of its guest's CA, as PEM. */
+  /** The certificate of the project's CA, as PEM. */
   authority: z.string(),
-  /** The key of that CA, sealed for each full node, in base64. */
+  /** The CA's private key, encrypted for each full node, in base64. */
   keys: z.record(nodeId, z.string()),
-  /** SHA-256 of its engine's certificate, in hexadecimal. */
+  /** The SHA-256 fingerprint of the engine's certificate, in hexadecimal. */
   engine: z.string().optional(),
   isShared: z.boolean().optional(),
-  /** It has ports for the house, which had no addresses at its last deploy. */
+  /** True if the project has LAN ports, but the LAN had no address range at its last deploy. */
   lacksAddress: z.boolean().optional(),
 })
 
-/** What all nodes know of a project. Its VM has its settings, its guest all else. */
+/** A project's record in the shared state. Its VM has its settings, and its guest all the rest. */
 export type ProjectRecord = z.output<typeof schema>
 
-/** The projects of the network, as full nodes have signed them. */
+/** Stores the network's project records, signed by full nodes. */
 export class ProjectStore {
   readonly #records: SignedRecordStore<ProjectRecord>
 
@@ -38,17 +38,17 @@ export class ProjectStore {
     this.#records = new SignedRecordStore(deps, { codec: jsonCodec(schema) })
   }
 
-  /** Keeps {@link all} up to date, until it is disposed of. */
+  /** Keeps {@link all} up to date until the result is disposed of. */
   follow(): AsyncDisposable {
     return this.#records.follow({ prefix: PROJECTS_PREFIX })
   }
 
-  /** As far as this node has heard. */
+  /** The locally cached records, which may be stale. */
   get all(): readonly ProjectRecord[] {
     return this.#records.values
   }
 
-  /** As they are now, but for those that this version cannot read. */
+  /** Reads the current records, skipping those that this version cannot parse. */
   async list(options: AbortOptions): Promise<ProjectRecord[]> {
     return await this.#records.list(PROJECTS_PREFIX, options)
   }
@@ -57,12 +57,12 @@ export class ProjectStore {
     return (await this.#records.read(PROJECTS_PREFIX + name, options))?.value
   }
 
-  /** Rejects `ERR_NODE_USAGE` if there is none. */
+  /** Reads a record. Rejects with `ERR_NODE_USAGE` if it does not exist. */
   async get(name: string, options: AbortOptions): Promise<ProjectRecord> {
     return (await this.find(name, options)) ?? refuseUnknown(name)
   }
 
-  /** @returns the one that is there then */
+  /** Stores a record unless its name is taken, and returns the stored one. */
   async create(record: ProjectRecord, options: AbortOptions): Promise<ProjectRecord> {
     return await this.#replace(record.name, (now) => now ?? record, options)
   }

@@ -10,18 +10,18 @@ export interface AppliedModel {
   readonly environment: Texts
 }
 
-/** A text of a model with its key path. A list counts as one text. */
+/** A string of a model with its key path. A list of strings counts as one. */
 export interface ModelText {
   readonly path: readonly string[]
   readonly text: string
 }
 
-/** An escaped `$`, or a variable. */
+/** Matches an escaped `$` or a variable. */
 const VARIABLE = /\$\$|\$\{(\w+)\}/g
 /** Joins the items of a list. No variable can contain it. */
 const ITEM_SEPARATOR = '\0'
 
-/** Replaces the variables for which `valueOf` has a text. */
+/** Replaces the variables for which `valueOf` returns a value. */
 export function replaceVariables(
   text: string,
   valueOf: (name: string) => string | undefined,
@@ -29,7 +29,7 @@ export function replaceVariables(
   return text.replaceAll(VARIABLE, (whole, name?: string) => (name && valueOf(name)) ?? whole)
 }
 
-/** All texts of a model. A secret or config that comes from a variable counts as that variable. */
+/** Returns all strings of a model. A secret or config from a variable counts as that variable. */
 export function textsOf(model: ComposeModel): ModelText[] {
   const walk = (value: unknown, path: readonly string[]): ModelText[] => {
     const [section, , part, key] = path
@@ -37,7 +37,7 @@ export function textsOf(model: ComposeModel): ModelText[] {
       const isVariableName = section !== 'services' && part === 'environment'
       return [{ path, text: isVariableName ? `\${${value}}` : value }]
     }
-    // Compose passes the variable of the same name on.
+    // For null, Compose passes on the variable of the same name.
     if (value === null) return part === 'environment' ? [{ path, text: `\${${key}}` }] : []
     if (typeof value !== 'object') return []
     if (Array.isArray(value) && value.every((item) => typeof item === 'string'))
@@ -47,7 +47,7 @@ export function textsOf(model: ComposeModel): ModelText[] {
   return walk(model, [])
 }
 
-/** The texts as the containers get them. */
+/** Returns the strings of a model with variables resolved, as the containers see them. */
 export function resolvedTextsOf({ model, environment }: AppliedModel): ModelText[] {
   const resolve = (_: string, name?: string): string =>
     name === undefined ? '$' : (environment[name] ?? '')
@@ -58,7 +58,7 @@ export function resolvedTextsOf({ model, environment }: AppliedModel): ModelText
 }
 
 /**
- * The value that `name` must have so that `template` gives `text`. Undefined if the texts differ
+ * Returns the value of `name` for which `template` expands to `text`. Undefined if the texts differ
  * outside the variables, or if more than one value fits.
  */
 export function valueIn(
@@ -78,7 +78,7 @@ export function valueIn(
 
 const reversed = (text: string): string => text.split('').reverse().join('')
 
-/** What stands between the `parts` in `text`, if each part is taken as early as possible. */
+/** Returns the substrings between `parts` in `text`, matching each part as early as possible. */
 function earliestSplit(
   [first = '', ...parts]: readonly string[],
   text: string,

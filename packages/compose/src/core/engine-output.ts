@@ -1,4 +1,4 @@
-/** Cuts what the engine streams: into stdout and stderr, and into lines. */
+/** Splits the engine's output streams into stdout and stderr, and into lines. */
 import { EngineRefusedError } from '../errors.ts'
 
 export interface OutputPiece {
@@ -6,12 +6,12 @@ export interface OutputPiece {
   readonly bytes: Uint8Array
 }
 
-/** The stream's number, three zeros, and a length in network order. */
+/** A frame header is the stream number, three zero bytes and a big-endian length. */
 const HEADER_BYTES = 8
-/** A longer line is handed on in pieces of this size. */
+/** The maximum line length. Longer lines are split into pieces of this size. */
 export const LINE_BYTES_MAX = 65_536
 
-/** Reads the frames of a container without a terminal. Holds a header at most. */
+/** Demultiplexes the output of a container without a terminal. It buffers at most one header. */
 export class FrameReader {
   readonly #header = new Uint8Array(HEADER_BYTES)
   #headerBytes = 0
@@ -39,7 +39,7 @@ export class FrameReader {
   }
 }
 
-/** Reads lines of UTF-8, without their line feeds. */
+/** Splits UTF-8 bytes into lines, without their line feeds. */
 export class LineReader {
   readonly #line = new Uint8Array(LINE_BYTES_MAX)
   readonly #decoder = new TextDecoder()
@@ -54,7 +54,7 @@ export class LineReader {
     return lines
   }
 
-  /** A last line that has no end. */
+  /** Returns the last line if it has no line feed. */
   end(): string[] {
     return this.#bytes === 0 ? [] : [this.#take()]
   }

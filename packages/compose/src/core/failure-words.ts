@@ -1,4 +1,4 @@
-/** Turns what Compose and the engine say into a cause and a remedy. */
+/** Turns error output of Compose and the engine into a cause and a remedy. */
 
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [
@@ -53,9 +53,10 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
 const NOISE =
   /Error response from daemon: |(?:failed to create \w* ?task|OCI runtime)[\w ]*: |: unknown$/g
 const CAUSE_CHARACTERS_MAX = 1000
-/** Shorter values are words like `true`, without which no message could be read. */
+/** The shortest secret that is masked. Masking words like `true` would make messages unreadable. */
 const SECRET_CHARACTERS_MIN = 6
 
+/** Builds an error message from what failed, the program's output and a matching remedy. */
 export function failureWords(
   what: string,
   { said, remedy }: { said: string; remedy?: string },
@@ -72,13 +73,13 @@ export function failureWords(
 
 const STEP = /^ (?:Container|Network|Volume) |^#\d+ |^time="/
 
-/** Compose says why it failed after the last of its steps. */
+/** Extracts the cause of a failure, which Compose prints after its last step. */
 export function causeIn(lines: readonly string[]): string {
   const rest = lines.slice(lines.findLastIndex((line) => STEP.test(line)) + 1)
   return rest.filter((line) => !/^-*$/.test(line)).join(' ') || 'Compose ended without a word'
 }
 
-/** Whether the engine was still at work for a Compose that has been killed. */
+/** True if an error is transient: the engine was still working for a killed Compose process. */
 export function isPassing(said: string): boolean {
   return /already (?:in progress|in use by|exists)|marked for removal|No such container/.test(said)
 }

@@ -1,42 +1,48 @@
-/** Compares each file three ways: as it is here, as it was taken last, and as the guest has it. */
+/** Three-way merge of project files: the local, the last uploaded and the guest's version. */
 import type { ProjectFile } from './project-source.ts'
 
-/** What lies at a path. */
+/** The type and content of a path. */
 export type Mark = 'folder' | 'other' | `file ${string}` | `link ${string}`
 
+/** The record of an uploaded file. */
 export interface TakenFile {
   readonly path: string
   readonly mode: number
-  /** What was put there. Several while it is in doubt how far an apply came. */
+  /** What was written. There are several candidates if an apply may have been interrupted. */
   readonly marks: readonly Mark[]
   readonly isInDoubt?: true
 }
 
+/** The local (`here`) and last uploaded (`taken`) sides of a merge. */
 export interface FileSides {
   readonly here: readonly ProjectFile[]
   readonly taken: readonly TakenFile[]
-  /** Paths that services could ever write to. */
+  /** The paths that services could write to in any deploy so far. */
   readonly writable: readonly string[]
 }
 
+/** The guest's side of a merge. */
 export interface GuestFiles {
-  /** Without those that are missing. */
+  /** The state of each surveyed path. Missing paths are absent. */
   readonly marks: ReadonlyMap<string, Mark>
-  /** How much but folders lies below each folder that is none here. */
+  /**
+   * For each guest directory that is not a directory locally, the number of non-directories in it.
+   */
   readonly counts: ReadonlyMap<string, number>
 }
 
+/** The operations that apply a merge, and the upload records to store. */
 export interface FileMerge {
   readonly put: readonly ProjectFile[]
   readonly remove: readonly string[]
-  /** Each only if it is empty; inner ones first. */
+  /** Directories to remove if they are empty, innermost first. */
   readonly removeFolders: readonly string[]
   readonly modes: readonly { readonly path: string; readonly from: number; readonly to: number }[]
-  /** Changed on both sides; the guest's stay. */
+  /** Paths that changed on both sides. The guest's version is kept. */
   readonly conflicts: readonly string[]
-  /** Removed here, and left in the guest. */
+  /** Paths that were removed locally but are kept in the guest. */
   readonly left: readonly string[]
-  /** To be durable before the first file is touched. */
+  /** The records that must be durable before the first file is touched. */
   readonly during: readonly TakenFile[]
   readonly after: readonly TakenFile[]
 }
@@ -44,7 +50,7 @@ export interface FileMerge {
 export const isWithin = (path: string, folder: string): boolean =>
   folder === '.' || path === folder || path.startsWith(`${folder}/`)
 
-/** The folders above a path, from the nearest to `.`. */
+/** Returns the ancestors of a path, from its parent up to `.`. */
 export function foldersAbove(path: string): string[] {
   if (path === '.') return []
   const parts = path.split('/')
@@ -59,7 +65,7 @@ function markOf(file: ProjectFile): Mark {
 const byPath = <T extends { path: string }>(files: readonly T[]): Map<string, T> =>
   new Map(files.map((file) => [file.path, file]))
 
-/** What differs here from what was taken, with the folders above it. */
+/** Returns the local files that changed since the last upload, with their ancestors. */
 export function editedFiles({ here, taken }: FileSides): ProjectFile[] {
   const known = byPath(taken)
   const edited = here.filter((file) => {
@@ -70,19 +76,20 @@ export function editedFiles({ here, taken }: FileSides): ProjectFile[] {
   return here.filter(({ path }) => paths.has(path))
 }
 
+/** Returns the uploaded files that no longer exist locally. */
 export function vanishedFiles({ here, taken }: FileSides): TakenFile[] {
   const present = byPath(here)
   return taken.filter(({ path }) => !present.has(path))
 }
 
-/** What lies in a folder of PostgreSQL, MySQL, MariaDB, MongoDB, LevelDB or RocksDB, and Redis. */
+/** Marks a data directory of PostgreSQL, MySQL, MariaDB, MongoDB, LevelDB, RocksDB or Redis. */
 const DATABASE_SIGN = /(?:^|\/)(?:PG_VERSION|ibdata1|WiredTiger|CURRENT|[^/]*\.aof\.manifest)$/
-/** What SQLite keeps beside a database. */
+/** Matches the journal files that SQLite keeps beside a database. */
 const JOURNAL = /-(?:wal|shm|journal)$/
 
 /**
- * By each path that differs here and may be part of a database: the database, and the path by which
- * to tell that the guest has it in use.
+ * Maps each locally changed path that may be part of a database to that database, and to the marker
+ * file that shows that the guest uses it.
  */
 function databaseParts(sides: FileSides): Map<string, { database: string; sign: string }> {
   const isWritable = ({ path }: { path: string }): boolean =>
@@ -101,30 +108,33 @@ function databaseParts(sides: FileSides): Map<string, { database: string; sign: 
   )
 }
 
-/** A mix of two states of a database is none: so these paths stay. Each with its database. */
+/**
+ * Maps the paths that must stay unchanged to their database. Mixing two states would corrupt it.
+ */
 function heldPaths(sides: FileSides, guest: GuestFiles): Map<string, string> {
   const taken = byPath(sides.taken)
-  // In doubt, the sign may be the first half of what an apply has brought.
+  // A marker that is in doubt may come from an interrupted apply, not from a service.
   const held = [...databaseParts(sides)].filter(
     ([, { sign }]) => guest.marks.has(sign) && !taken.get(sign)?.isInDoubt,
   )
   return new Map(held.map(([path, { database }]) => [path, database]))
 }
 
-/** All that a merge has to know of the guest. */
+/** Returns all paths whose state in the guest a merge needs. */
 export function pathsToSurvey(sides: FileSides): string[] {
   const differing = [...editedFiles(sides), ...vanishedFiles(sides)]
   const signs = [...databaseParts(sides).values()].map(({ sign }) => sign)
   return [...new Set([...differing.flatMap(({ path }) => [path, ...foldersAbove(path)]), ...signs])]
 }
 
-/** Whether the way to a path leads over something that is no folder, as a service's link. */
+/** True if an ancestor of the path is not a directory in the guest, such as a service's symlink. */
 const isBarred = (path: string, guest: GuestFiles): boolean =>
   foldersAbove(path).some((folder) => (guest.marks.get(folder) ?? 'folder') !== 'folder')
 
 /**
- * A service may need also those of its files that it never changed. So nothing is removed from a
- * writable folder that has no files here any more, or in which the guest changed a vanished one.
+ * Decides what to remove. A service may also need files that it never changed, so a writable
+ * directory is spared if it has no local files left, or if the guest changed a file in it that was
+ * removed locally.
  */
 function removals(
   sides: FileSides,
@@ -152,6 +162,7 @@ function removals(
   return { remove, removeFolders: removeFolders.sort().reverse(), left }
 }
 
+/** Computes the three-way merge. */
 export function mergeFiles(sides: FileSides, guest: GuestFiles): FileMerge {
   const held = heldPaths(sides, guest)
   const gone = removals(sides, guest, held)
@@ -191,7 +202,7 @@ export function mergeFiles(sides: FileSides, guest: GuestFiles): FileMerge {
     }
     after.set(path, { path, mode, marks: [mark] })
   }
-  // Should one of them come back here, it must be looked for.
+  // Mark removals as in doubt, so that the guest is checked if one reappears locally.
   for (const path of [...gone.remove, ...gone.removeFolders]) {
     during.set(path, { ...during.get(path)!, isInDoubt: true })
   }
@@ -205,10 +216,10 @@ export function mergeFiles(sides: FileSides, guest: GuestFiles): FileMerge {
   }
 }
 
-/** So many paths are spelt out in one line. */
+/** The maximum number of paths that one line lists. */
 const NAMED_MAX = 20
 
-/** A merge in lines for people. */
+/** Describes a merge in human-readable lines. */
 export function mergeLines(merge: FileMerge): { changes: string[]; conflicts: string[] } {
   const line = (paths: readonly string[], what: string): string[] => {
     if (paths.length === 0) return []

@@ -1,4 +1,4 @@
-/** The model as the guest runs it, and digests that tell what of it has changed. */
+/** Derives the model that the guest runs, and the digests that detect changes to it. */
 import { isWithin, type TakenFile } from './file-merge.ts'
 import {
   type ComposeModel,
@@ -7,9 +7,9 @@ import {
   type ProjectSource,
 } from './project-source.ts'
 
-/** On every container of the project: a digest of all that it was made from, but its image. */
+/** The label of every project container: a digest of all its inputs except the image. */
 export const DEFINITION_LABEL = 'mycelium.definition'
-/** The services with which it is replaced, with spaces between. */
+/** The label that lists the services with which a container is replaced, separated by spaces. */
 export const TIES_LABEL = 'mycelium.ties'
 
 export type Digest = (value: unknown) => string
@@ -23,13 +23,13 @@ export interface WantedImage {
 
 export interface GuestModel {
   readonly model: ComposeModel
-  /** By service: of its definition. */
+  /** The digest of each service's definition. */
   readonly definitions: Readonly<Record<string, string>>
-  /** By service that is built: of what from. */
+  /** The digest of the build inputs of each service that is built. */
   readonly builds: Readonly<Record<string, string>>
 }
 
-/** A path of the guest as one of the project, if it is one. */
+/** Converts a guest path to a project-relative one. The result is empty if it lies outside. */
 function inProject(path: unknown): string[] {
   if (typeof path !== 'string' || !isWithin(path, PROJECT_FOLDER)) return []
   return [
@@ -40,6 +40,7 @@ function inProject(path: unknown): string[] {
   ]
 }
 
+/** Returns the project paths that services can write to. */
 export function writablePaths({ services, volumes = {} }: ComposeModel): string[] {
   const mounts = Object.values(services).flatMap((service) => service.volumes ?? [])
   return [
@@ -48,7 +49,7 @@ export function writablePaths({ services, volumes = {} }: ComposeModel): string[
   ].flatMap(inProject)
 }
 
-/** The image of each service; Compose names those that it builds. */
+/** Returns the image name of each service, with Compose's default name for built images. */
 export function imageNames({ name, model }: ProjectSource): Record<string, string> {
   return Object.fromEntries(
     Object.entries(model.services).map(([service, { image }]) => [
@@ -58,7 +59,7 @@ export function imageNames({ name, model }: ProjectSource): Record<string, strin
   )
 }
 
-/** Those that no service builds. */
+/** Returns the images that no service builds. */
 export function wantedImages(source: ProjectSource): WantedImage[] {
   const services = Object.entries(source.model.services)
   const names = imageNames(source)
@@ -76,10 +77,11 @@ export function wantedImages(source: ProjectSource): WantedImage[] {
   return [...wanted.values()]
 }
 
-/** Without a tag the engine would pull all that there are. */
+/** Adds `:latest` if there is no tag, since the engine would otherwise pull all tags. */
 export const withTag = (image: string): string =>
   /:[^/]+$/.test(image) ? image : `${image}:latest`
 
+/** Labels the services of a model with their digests, and computes the build digests. */
 export function guestModel(
   source: ProjectSource,
   taken: readonly TakenFile[],
@@ -99,7 +101,7 @@ export function guestModel(
     definitions[name] = digest([own, ties, variablesOf(own), givenTo(service, source, files)])
     services[name] = {
       ...service,
-      // They differ only in that the engine, at a boot, starts what was stopped.
+      // `always` differs only in that it would start stopped services at boot.
       ...(service['restart'] === 'always' && { restart: 'unless-stopped' }),
       labels: {
         ...service.labels,
@@ -125,7 +127,7 @@ export function replicasOf({ scale, deploy }: ComposeService): number {
   return Number(scale ?? (deploy as { replicas?: number } | undefined)?.replicas ?? 1)
 }
 
-/** Without what changes no container that is there. */
+/** Returns a service's definition without the keys that do not affect an existing container. */
 function containerOf(service: ComposeService): object {
   const without = (value: unknown, ...keys: string[]): unknown =>
     Object.entries(value ?? {}).filter(([key]) => !keys.includes(key))
@@ -146,7 +148,10 @@ function tiesOf(service: ComposeService): string[] {
   return [...new Set([...shared, ...lenders, ...leaders.map(([name]) => name)])]
 }
 
-/** A container holds on to a single file that is bound into it; into a folder it sees. */
+/**
+ * Returns the resources that a service is given. A bind-mounted file counts by its content, because
+ * a container keeps the old file; a mounted directory shows changes by itself.
+ */
 function givenTo(
   service: ComposeService,
   { model, environment }: ProjectSource,
@@ -173,7 +178,7 @@ function givenTo(
   ]
 }
 
-/** In a row, as Linux follows them. */
+/** The maximum length of a symlink chain, as in Linux. */
 const LINKS_MAX = 40
 
 function buildInputs({

@@ -1,29 +1,32 @@
-/** What the guest's shell is given. Every value enters it through {@link quoted}. */
+/** Generates the shell scripts that run in the guest. Every value goes through {@link quoted}. */
 import { type ComposeModel, PROJECT_FOLDER } from './project-source.ts'
 
-/** For root alone: notes, log-ins, and the two scripts. */
+/** A root-only directory for the deploy state, the credentials and the two scripts. */
 export const OWN_FOLDER = '/srv/mycelium'
-/** Empty at each boot: here the boot and an apply tell each other that they run Compose. */
+/**
+ * A directory, empty at each boot, in which the boot script and an apply flag that they run
+ * Compose.
+ */
 export const TURN_FOLDER = '/run/mycelium-turn'
 
-/** Here a job that configures the engine sees the guest's own /etc and /run. */
+/** Where a job that configures the engine sees the guest's own /etc and /run. */
 export const GUEST_ROOT = '/guest'
 
-/** What a boot has to know. */
+/** The services that the boot script must know about. */
 export interface Roster {
-  /** Each with those that it depends on. */
+  /** The dependencies of each service. */
   readonly services: Readonly<Record<string, readonly string[]>>
   readonly stopped: readonly string[]
 }
 
-/** Words that the shell takes literally. */
+/** Quotes words so that the shell takes them literally. */
 export function quoted(...words: readonly string[]): string {
   return words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ')
 }
 
 /**
- * Runs Compose with its arguments. Model and secrets lie in this one file, so that they change
- * together, and in no process's arguments.
+ * Returns a script that runs Compose with its arguments. It holds both the model and the secrets,
+ * so that they change atomically and appear in no process's arguments.
  */
 export function composeScript(
   name: string,
@@ -35,7 +38,7 @@ export function composeScript(
     DOCKER_CONFIG: OWN_FOLDER,
     DOCKER_HOST: 'unix:///run/docker.sock',
   })
-  // Compose reads JSON as YAML, which forbids these characters or takes them for ends of lines.
+  // Compose reads JSON as YAML, which forbids these characters or treats them as line breaks.
   const text = JSON.stringify(model).replace(
     /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g,
     (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
@@ -61,9 +64,11 @@ export function parseComposeScript(script: string): {
 }
 
 const AS_IT_IS = ['--no-build', '--pull=never']
-/** Compose's words for starting in its order, which makes missing containers and replaces none. */
+/**
+ * Compose arguments that start services in order, creating missing containers but replacing none.
+ */
 export const UP: readonly string[] = ['up', ...AS_IT_IS, '--detach', '--no-recreate']
-/** For replacing the services that follow, and no others, without starting them. */
+/** Compose arguments that recreate only the services that follow, without starting them. */
 export const REPLACE: readonly string[] = [
   'up',
   ...AS_IT_IS,
@@ -74,7 +79,7 @@ export const REPLACE: readonly string[] = [
   '--',
 ]
 
-/** What the guest runs after each boot. Its first line is the roster. */
+/** Returns the script that the guest runs after each boot. Its first line is the roster. */
 export function bootScript(roster: Roster): string {
   const { services, stopped } = roster
   const compose = (...words: string[]): string => quoted('sh', `${OWN_FOLDER}/compose`, ...words)
@@ -90,7 +95,7 @@ ${stopped.length === 0 ? '' : compose('stop', '--', ...stopped)}
 ${wanted.length === 0 ? '' : compose(...UP, ...only)}`
 }
 
-/** The roster in a boot script, as JSON. */
+/** Extracts the roster from a boot script, as JSON. */
 export const rosterTextOf = (script: string): string => script.slice(1, script.indexOf('\n'))
 
 export function rosterOf({ services }: ComposeModel): Roster {
@@ -100,17 +105,17 @@ export function rosterOf({ services }: ComposeModel): Roster {
   return { services: Object.fromEntries(pairs), stopped: [] }
 }
 
-/** These services, and all that they depend on. */
+/** Returns these services and their transitive dependencies. */
 export function withDependencies({ services }: Roster, names: readonly string[]): string[] {
   const all = new Set(names)
   for (const name of all) for (const other of services[name] ?? []) all.add(other)
   return [...all]
 }
 
-/** So long a boot may wait for a service's health before an apply goes ahead beside it. */
+/** How long an apply waits for the boot script, which may be waiting for a service's health. */
 const BOOT_WAIT_SECONDS_MAX = 120
 
-/** Commands that a job's shell knows beside the programs. Most start no process. */
+/** Shell functions that are available to a job. Most start no process. */
 export const JOB_FUNCTIONS: string = `umask 077
 mkdir -p ${OWN_FOLDER} && chmod 700 ${OWN_FOLDER} && mkdir -p -m 755 ${PROJECT_FOLDER}
 cd ${PROJECT_FOLDER} || exit

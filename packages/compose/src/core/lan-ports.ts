@@ -2,14 +2,15 @@ import type { ProjectPort } from './project-source.ts'
 
 const LOOPBACK = '127.0.0.1'
 
+/** True if a port is published on the LAN, and not only on loopback. */
 export function isForHouse({ address }: ProjectPort): boolean {
   return address?.startsWith('127.') !== true
 }
 
 /**
- * Ports as the house takes and lists them, neighbours in one row.
+ * Formats ports as the `lan` commands accept and list them, merging adjacent ports into ranges.
  *
- * @param hasRange - without addresses in the house, all are for the gateways' own programs
+ * @param hasRange - if the LAN has no address range, all ports go on the gateways' loopback
  */
 export function housePortsOf(ports: readonly ProjectPort[], hasRange: boolean): string[] {
   const rows: {

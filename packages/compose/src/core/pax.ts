@@ -15,7 +15,7 @@ export function projectFileHeader(file: ProjectFile, mtime: number): Uint8Array 
   })
 }
 
-/** The text of the only file in an archive, whose name is short. */
+/** Returns the text of the only file in an archive. The file's name must be short. */
 export function onlyTextOf(archive: Uint8Array): string {
   const text = (at: number, size: number): string =>
     new TextDecoder().decode(archive.subarray(at, at + size))

@@ -1,6 +1,6 @@
 import type { ServiceStatus } from './service-status.ts'
 
-/** How a service is, in one word; the worst first. `done`: it has ended well by itself. */
+/** The conditions of a service, worst first. `done` means that it exited successfully by itself. */
 export const CONDITIONS = [
   'failed',
   'restarting',
@@ -13,7 +13,7 @@ export const CONDITIONS = [
   'done',
 ] as const
 export type Condition = (typeof CONDITIONS)[number]
-/** By the name of the service. */
+/** The condition of each service, by name. */
 export type Conditions = Readonly<Record<string, Condition>>
 
 export const PROJECT_STATES = [
@@ -43,7 +43,7 @@ export function conditionOf({ state, health, exitCode, isStopped }: ServiceStatu
   }
 }
 
-/** A service is as its worst container. */
+/** Returns the condition of each service, which is that of its worst container. */
 export function conditionsOf(containers: readonly ServiceStatus[]): Conditions {
   const worst = new Map<string, Condition>()
   for (const one of containers) {
@@ -57,7 +57,10 @@ export function isTroubled(condition: Condition): boolean {
   return CONDITIONS.indexOf(condition) < CONDITIONS.indexOf('starting')
 }
 
-/** Of a project whose guest runs. @param conditions - absent: its engine does not answer */
+/**
+ * Returns the state of a project whose guest is running.
+ * @param conditions - undefined if its engine does not respond
+ */
 export function stateBy(conditions: Conditions | undefined): ProjectState {
   if (conditions === undefined) return 'starting'
   const all = Object.values(conditions)

@@ -1,12 +1,12 @@
-/** Where a project's files lie in its guest. */
+/** The directory of a project's files in its guest. */
 export const PROJECT_FOLDER = '/srv/project'
 
-/** Stands in a model for the name or address at which people reach the project. */
+/** The variable in a model for the host name or address at which clients reach the project. */
 export const HOST_VARIABLE = 'MYCELIUM_HOST'
 
 /**
- * All that an engine needs of a project but the contents of files: plain JSON. `model`,
- * `environment`, `givenPasswords`, `logins` and `registries` hold secrets.
+ * Everything that an engine needs to run a project, except file contents, as plain JSON. `model`,
+ * `environment`, `givenPasswords`, `logins` and `registries` contain secrets.
  */
 export interface ProjectSource {
   readonly name: string
@@ -15,24 +15,30 @@ export interface ProjectSource {
    * left in it are the `passwords` and {@link HOST_VARIABLE}.
    */
   readonly model: ComposeModel
-  /** For Compose's process, literally: what `secrets` and `configs` take from there. */
+  /** The literal environment of the Compose process, from which `secrets` and `configs` read. */
   readonly environment: Readonly<Record<string, string>>
   readonly passwords: readonly WantedPassword[]
   /** The passwords that the caller has set, for the guest to remember. @default none */
   readonly givenPasswords?: Readonly<Record<string, string>>
-  /** Names of passwords that are not set, and so are empty or have a default. @default none */
+  /**
+   * The names of passwords that are not set, and so are empty or have a default.
+   * @default none
+   */
   readonly unsetPasswords?: readonly string[]
-  /** What the guest publishes. The model has these ports without an address. */
+  /** The ports that the guest publishes. The model lists them without an address. */
   readonly ports: readonly ProjectPort[]
-  /** Sorted; each folder comes before what is in it. */
+  /** The files, sorted so that each directory precedes its contents. */
   readonly files: readonly ProjectFile[]
   readonly archives: readonly ImageArchive[]
   readonly logins: readonly ProjectLogin[]
-  /** The guest keeps its earlier settings for what these leave out. @default none */
+  /**
+   * Registry settings. The guest keeps its earlier values for what these omit.
+   * @default none
+   */
   readonly registries?: readonly RegistrySettings[]
 }
 
-/** As `docker compose config --format json` prints it. */
+/** A Compose model, as `docker compose config --format json` prints it. */
 export interface ComposeModel {
   readonly [key: string]: unknown
   readonly services: Readonly<Record<string, ComposeService>>
@@ -84,33 +90,33 @@ export interface ComposeResource {
   readonly environment?: string
 }
 
-/** A variable that is not set. It keeps the value that the project had, or gets a random one. */
+/** An unset password variable. It keeps the project's earlier value, or gets a random one. */
 export interface WantedPassword {
   readonly name: string
-  /** `letters`: a to z. */
+  /** The alphabet. `letters` is a to z. */
   readonly form: 'alphanumeric' | 'letters' | 'hex' | 'base64'
-  /** Characters; for `base64` the bytes that it encodes. */
+  /** The length in characters or, for `base64`, in encoded bytes. */
   readonly length: number
 }
 
 export interface ProjectPort {
   readonly service: string
-  /** The same in the guest and in the house. */
+  /** The port number, which is the same in the guest and on the LAN. */
   readonly port: number
   readonly protocol: 'tcp' | 'udp'
-  /** As `127.0.0.1`. Absent: the project's own. */
+  /** The address to publish on, such as `127.0.0.1`. The default is the project's own. */
   readonly address?: string
 }
 
-/** Bytes that stay with the caller until they are asked for. */
+/** Identifies file content, which stays with the caller until it is requested. */
 export interface ProjectContent {
-  /** In hexadecimal. */
+  /** The content's hash, in hexadecimal. */
   readonly sha256: string
   readonly size: number
 }
 
 export type ProjectFile = {
-  /** Below the project's folder, as `site/index.html`; `.` is that folder. */
+  /** The path relative to the project directory, such as `site/index.html`, or `.` for the root. */
   readonly path: string
   /** Permission bits. */
   readonly mode: number
@@ -122,20 +128,21 @@ export type ProjectFile = {
   | { readonly kind: 'link'; readonly target: string }
 )
 
-/** For `docker load`. */
+/** An image archive for `docker load`. */
 export interface ImageArchive extends ProjectContent {
-  /** Of its file, for people. */
+  /** The archive's file name, for display. */
   readonly name: string
 }
 
+/** The credentials for one registry. */
 export type ProjectLogin = {
-  /** Host, with a port or not; `docker.io` for Docker Hub. */
+  /** The host, with an optional port. Docker Hub is `docker.io`. */
   readonly registry: string
 } & ({ readonly user: string; readonly password: string } | { readonly identityToken: string })
 
 /** How the guest connects to one registry. Docker Hub takes no such settings. */
 export interface RegistrySettings {
-  /** Host, with a port or not. */
+  /** The host, with an optional port. */
   readonly registry: string
   /** True allows HTTP, and HTTPS with any certificate. */
   readonly isPlainHttp?: boolean
@@ -143,5 +150,5 @@ export interface RegistrySettings {
   readonly certificates?: Readonly<Record<string, string>>
 }
 
-/** Gives a file or archive of the source. Throws, at the end at last, if it has changed since. */
+/** Streams a file or archive of the source. Throws, at the latest at the end, if it has changed. */
 export type OpenContent = (content: ProjectContent) => AsyncIterable<Uint8Array>

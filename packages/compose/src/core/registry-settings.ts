@@ -1,7 +1,9 @@
-/** How a deploy changes the settings that a guest keeps for registries. */
+/** Merges a deploy's registry settings into those that the guest keeps. */
 import type { RegistrySettings } from './project-source.ts'
 
-/** What is given replaces what is kept, file by file. Entries that allow nothing are dropped. */
+/**
+ * Overrides kept settings with given ones, file by file. Entries that allow nothing are dropped.
+ */
 export function mergeRegistries(
   kept: readonly RegistrySettings[],
   given: readonly RegistrySettings[] = [],

@@ -6,17 +6,17 @@ export interface ServiceStatus {
   readonly containerId: string
   readonly image: string
   readonly state: 'created' | 'running' | 'paused' | 'restarting' | 'removing' | 'exited' | 'dead'
-  /** Only while it runs, and if it has a health check. */
+  /** Present only while the container runs, and if it has a health check. */
   readonly health?: 'starting' | 'healthy' | 'unhealthy'
-  /** Only when it has ended. */
+  /** Present only when the container has exited. */
   readonly exitCode?: number
-  /** By `stop`, so that a boot leaves it alone. */
+  /** True if it was stopped with `stop`, so that a boot does not start it. */
   readonly isStopped: boolean
-  /** By the guest's clock, as in RFC 3339. Another value means that it was started again. */
+  /** The start time by the guest's clock, in RFC 3339. It changes on each restart. */
   readonly startedAt: string
 }
 
-/** @throws {NoServiceError} one of `names` is not among the `known` */
+/** @throws {NoServiceError} if one of `names` is not in `known` */
 export function checkServices(
   names: readonly string[],
   { known }: { known: readonly string[] },
@@ -28,7 +28,7 @@ export function checkServices(
   throw new NoServiceError(`the project has no service ${unknown}: ${remedy}`)
 }
 
-/** What has happened between two looks, a line for each service. */
+/** Describes the differences between two snapshots, with a line for each changed service. */
 export function serviceChanges(
   looks: Record<'before' | 'after', readonly ServiceStatus[]>,
 ): string[] {
@@ -46,7 +46,7 @@ export function serviceChanges(
   })
 }
 
-/** Whether it runs, or has done its work. */
+/** True if the container is running or has completed successfully. */
 export function isUp({ state, exitCode, isStopped }: ServiceStatus): boolean {
   return state === 'running' || (exitCode === 0 && !isStopped)
 }

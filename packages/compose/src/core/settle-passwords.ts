@@ -17,30 +17,36 @@ type Texts = Readonly<Record<string, string>>
 /** What the guest knows from earlier deploys. */
 export interface PasswordHistory {
   readonly passwords: Texts
-  /** The names among them that were not generated. Absent: only generated ones were recorded. */
+  /**
+   * The names of the passwords that were not generated. Absent if only generated ones were
+   * recorded.
+   */
   readonly givenNames?: readonly string[] | undefined
-  /** The last model from before given passwords were recorded. */
+  /** The last model that was applied before given passwords were recorded. */
   readonly unrecorded?: AppliedModel | undefined
-  /** Absent before the first deploy. */
+  /** The current model, or undefined before the first deploy. */
   readonly applied: AppliedModel | undefined
 }
 
 export interface SettledPasswords {
-  /** With the given passwords that are kept, as if they were given again. */
+  /** The source with the kept passwords filled in, as if they had been given again. */
   readonly source: ProjectSource
-  /** All but those that are still to be generated. */
+  /** All passwords except those still to be generated. */
   readonly passwords: Texts
   readonly givenNames: readonly string[]
   readonly unrecorded: AppliedModel | undefined
   readonly toGenerate: readonly WantedPassword[]
-  /** Lines for people, with names and without values. */
+  /** Human-readable lines, which have names but no values. */
   readonly changes: readonly string[]
   readonly kept: readonly string[]
 }
 
 const STAYS_LOCKED = 'data that the old one protects still needs the old one'
 
-/** @throws {PasswordMissingError} a password is not set, and its earlier value cannot be kept */
+/**
+ * Decides the passwords of a deploy.
+ * @throws {PasswordMissingError} if one is not set and its earlier value cannot be kept
+ */
 export function settlePasswords(source: ProjectSource, history: PasswordHistory): SettledPasswords {
   const { givenPasswords: given = {}, unsetPasswords = [] } = source
   const { passwords: known, givenNames = [] } = history
@@ -87,7 +93,8 @@ export function settlePasswords(source: ProjectSource, history: PasswordHistory)
 }
 
 /**
- * What the services have counts before the record, which an older release does not keep up to date.
+ * Finds a password's earlier value. The services' actual value wins over the record, which an older
+ * release does not update.
  *
  * @returns undefined if the project never had the variable
  */
@@ -101,7 +108,7 @@ function earlierValueOf(
   let found = values.length > 0 ? values : ofRemoved
   if (recorded !== undefined) {
     if (values.includes(recorded) && !givenNames?.includes(name)) return recorded
-    // A known variable does not inherit the value of another one whose place it takes.
+    // A known variable does not inherit the value of another variable that it replaces.
     found = values.filter((one) => one === recorded || !Object.values(passwords).includes(one))
   }
   if (found.length > 1) throw new PasswordMissingError([name], 'the services have different values')
@@ -111,7 +118,7 @@ function earlierValueOf(
   return value
 }
 
-/** Writes values into the source as the reader would have, so that no service is replaced. */
+/** Writes values into the source as `readProject` would, so that no service is replaced. */
 function withValues(source: ProjectSource, values: Texts): ProjectSource {
   const valueOf = (name: string): string | undefined => values[name] && literal(values[name])
   const model = JSON.parse(JSON.stringify(source.model), (_, value: unknown) =>
@@ -126,11 +133,11 @@ function withValues(source: ProjectSource, values: Texts): ProjectSource {
 }
 
 interface FoundValues {
-  /** Each once. */
+  /** The distinct values that were found. */
   readonly values: readonly string[]
-  /** The same from services that this deploy removes, for a service that is renamed. */
+  /** The values in services that this deploy removes, in case a service is renamed. */
   readonly ofRemoved: readonly string[]
-  /** A text with the variable has changed too much to tell. */
+  /** True if a string that uses the variable has changed too much to recover the value. */
   readonly isUnclear: boolean
 }
 
@@ -155,9 +162,9 @@ class RunningValues {
   }
 
   /**
-   * What stood before where a variable stands now.
+   * Finds the earlier values at the positions where a variable is used now.
    *
-   * @param given - its value, if that is written into the model already
+   * @param given - the variable's value, if the model already has it substituted
    */
   find(name: string, given?: string): FoundValues {
     const use = `\${${name}}`
@@ -182,9 +189,9 @@ class RunningValues {
   }
 
   /**
-   * Passwords in the environment of a service that differ, as from an `env_file` or a default.
+   * Lists the changed passwords in service environments, such as from an `env_file` or a default.
    *
-   * @param reported - new values whose variables are named already
+   * @param reported - new values whose variables have been reported already
    */
   changedSettings(next: AppliedModel, reported: readonly string[]): string[] {
     const after = new Map(resolvedTextsOf(next).map(({ path, text }) => [keyOf(path), text]))

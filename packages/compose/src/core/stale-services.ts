@@ -1,18 +1,20 @@
 /**
- * Which services are replaced. Compose 2.26 would replace also all that depend on one of them, and
- * so end their connections.
+ * A container, for deciding which services to replace. Compose 2.26 would also replace all their
+ * dependents, and so break those services' connections.
  */
 
 export interface ExistingContainer {
   readonly service: string
   readonly createdMs: number
-  /** Its definition or its image is not the wanted one. */
+  /** True if its definition or image differs from the desired one. */
   readonly isOutdated: boolean
-  /** Services with which it has to be replaced, as one whose network it shares. */
+  /** The services with which it must be replaced, such as one whose network it shares. */
   readonly tiedTo: readonly string[]
 }
 
-/** Tells by the containers alone, so also after half a replacement. */
+/**
+ * Returns the services to replace. It uses only container state, so it works after an interruption.
+ */
 export function staleServices(containers: readonly ExistingContainer[]): string[] {
   const hasOutlived = ({ tiedTo, createdMs }: ExistingContainer): boolean =>
     tiedTo.some((name) =>

@@ -1,4 +1,4 @@
-/** Makes the guest as a source says. Each step can be repeated, and notes its intent first. */
+/** Applies a project to the guest. Each step is idempotent, and records its intent first. */
 import { createHash } from 'node:crypto'
 import {
   editedFiles,
@@ -40,10 +40,10 @@ import { makePassword } from './passwords.ts'
 import { configureRegistries } from './registries.ts'
 import { replaceStale, runCompose } from './run-compose.ts'
 
-/** Lines for people. */
+/** The outcome of an apply, in human-readable lines. */
 export interface ProjectChanges {
   readonly changes: string[]
-  /** Of files and passwords that stay as the guest has them. */
+  /** The files and passwords for which the guest's version is kept. */
   readonly conflicts: string[]
 }
 
@@ -55,7 +55,7 @@ interface Applying {
 
 const digest: Digest = (value) => createHash('sha256').update(JSON.stringify(value)).digest('hex')
 
-/** Files are compared one by one, and archives by their images. */
+/** Digests a source without its files and archives, which are compared separately. */
 const digestOf = ({ name, model, environment, logins }: ProjectSource): string =>
   digest([name, model, environment, logins])
 
@@ -67,7 +67,7 @@ function sidesOf(source: ProjectSource, notes: Notes): FileSides {
 const isEdited = (sides: FileSides): boolean =>
   editedFiles(sides).length + vanishedFiles(sides).length > 0
 
-/** A deploy from a machine without a log-in leaves the guest its own. */
+/** Merges credentials, so that a deploy from a machine without any keeps the guest's. */
 const loginsOf = (source: ProjectSource, notes: Notes): Notes['logins'] => [
   ...new Map([...notes.logins, ...source.logins].map((one) => [one.registry, one])).values(),
 ]
@@ -80,7 +80,7 @@ async function settle(
   return settlePasswords(source, { ...notes, applied: await readAppliedModel(api) })
 }
 
-/** What an apply would do to the services. */
+/** Describes what an apply would do to the services. */
 async function serviceLines(
   api: EngineApi,
   source: ProjectSource,
@@ -146,7 +146,7 @@ async function write(
   archives: Notes['archives'],
 ): Promise<ProjectChanges> {
   const { api } = job
-  const old = await readNotes(api) // only now nobody else writes them
+  const old = await readNotes(api) // read again, now that this is the only writer
   const { source, ...settled } = await settle(api, given.source, old)
   const applying = { ...given, source }
   const before = await listServices(api)
@@ -177,7 +177,7 @@ async function write(
   return { changes, conflicts: [...conflicts, ...settled.kept] }
 }
 
-/** Then Compose is left out, which would run again what has done its work. */
+/** True if nothing has changed. Compose is then skipped, as it would rerun completed services. */
 async function isApplied(api: EngineApi, source: ProjectSource, notes: Notes): Promise<boolean> {
   return notes.applied === digestOf(source) && (await serviceLines(api, source, notes)).length === 0
 }
@@ -207,7 +207,7 @@ async function bringImages(
   return archives
 }
 
-/** Also makes `notes` durable. */
+/** Uploads and merges the project's files, and makes `notes` durable. */
 async function bringFiles(
   job: Job,
   { source, open, onProgress }: Applying,
@@ -217,7 +217,7 @@ async function bringFiles(
   const { put } = mergeFiles(sides, await surveyFiles(job, sides))
   if (put.length > 0) onProgress('taking files along')
   const stage = await stageFiles(job, put, open)
-  // That can take long, and services go on writing: what is acted on must be fresh.
+  // Survey again: staging can take long, and services keep writing meanwhile.
   const guest = await surveyFiles(job, sides)
   const merge = mergeFiles(sides, guest)
   const staged = new Set(put)
@@ -246,7 +246,7 @@ async function bringUp(job: Job, { source, onProgress }: Applying, notes: Notes)
     const unknown = Object.fromEntries(stale.map((name) => [name, '']))
     await job.save({ notes: JSON.stringify({ ...notes, builds: { ...notes.builds, ...unknown } }) })
     await configureRegistries(job.api, notes.registries)
-    // From the draft: should it fail, a boot still finds a project that it can start.
+    // Build from the draft, so that a boot after a failed build still finds a working project.
     await runCompose(job, ['build', '--', ...stale], { ...reporting, script: 'compose.next' })
   }
   const built = { ...notes, builds, definitions, images: wantedImages(source) }

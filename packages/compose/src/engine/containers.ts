@@ -1,4 +1,4 @@
-/** The containers of the project, and how they are. */
+/** Lists and watches the containers of the project. */
 import { DEFINITION_LABEL, TIES_LABEL } from '../core/guest-model.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
 import { type ExistingContainer, staleServices } from '../core/stale-services.ts'
@@ -11,7 +11,7 @@ export interface Container {
   readonly Id: string
   readonly Name: string
   readonly Created: string
-  /** Its id. */
+  /** The image id. */
   readonly Image: string
   readonly Config: {
     readonly Image: string
@@ -28,13 +28,13 @@ export interface Container {
   }
 }
 
-/** Not those of `exec`, of which every health check makes three. */
+/** The events to watch. `exec` events are excluded, since every health check causes three. */
 const CHANGES = ['create', 'start', 'die', 'stop', 'pause', 'unpause', 'destroy', 'health_status']
 
 export const serviceOf = ({ Config }: Container): string =>
   Config.Labels['com.docker.compose.service'] ?? ''
 
-/** Sorted by service. */
+/** Lists the project's containers, sorted by service. */
 export async function listContainers(api: EngineApi): Promise<Container[]> {
   const query = { all: '1', filters: JSON.stringify({ label: [DEFINITION_LABEL] }) }
   const containers: Container[] = []
@@ -66,7 +66,7 @@ export async function listServices(api: EngineApi): Promise<ServiceStatus[]> {
   })
 }
 
-/** Which of the services in `definitions` have to be replaced. */
+/** Returns the services in `definitions` that must be replaced. */
 export async function findStale(
   api: EngineApi,
   definitions: Readonly<Record<string, string>>,
@@ -88,7 +88,9 @@ export async function findStale(
   return staleServices(existing)
 }
 
-/** Yields at once, and whenever containers have changed since. Between events nothing is sent. */
+/**
+ * Yields at once, and then whenever containers have changed. There is no traffic between events.
+ */
 export async function* containerChanges(api: EngineApi): AsyncGenerator<void, never> {
   const ended = new AbortController()
   try {
@@ -97,7 +99,7 @@ export async function* containerChanges(api: EngineApi): AsyncGenerator<void, ne
       label: [DEFINITION_LABEL],
       event: CHANGES,
     })
-    // The engine answers before it subscribes: its recent events close that gap.
+    // The engine responds before it subscribes. Requesting past events closes that gap.
     const events = await api
       .until(ended.signal)
       .stream('GET /events', { query: { filters, since: '1' } })
@@ -121,8 +123,9 @@ export async function* watchServices(api: EngineApi): AsyncGenerator<ServiceStat
 }
 
 /**
- * Compose makes a successor under a passing name, removes the old container, and renames the new.
- * This takes back or finishes what a killed Compose left of that. Both have the same volumes.
+ * Rolls back or completes replacements that a killed Compose left. Compose creates the new
+ * container under a temporary name, removes the old one and renames the new. Both have the same
+ * volumes.
  */
 export async function settleReplacements(api: EngineApi): Promise<void> {
   const containers = await listContainers(api)

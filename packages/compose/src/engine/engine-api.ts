@@ -1,11 +1,11 @@
-/** The Docker engine's HTTP API, over any stream. */
+/** A client for the Docker engine's HTTP API, over any stream. */
 import { setMaxListeners } from 'node:events'
 import { Agent, type ClientRequest, type IncomingMessage, request } from 'node:http'
 import { addAbortSignal, type Duplex, Readable } from 'node:stream'
 import { LineReader } from '../core/engine-output.ts'
 import { EngineRefusedError, EngineUnreachableError } from '../errors.ts'
 
-/** Opens a connection to the engine. Its sending half must be able to end alone. */
+/** Opens a connection to the engine. The stream must support half-close. */
 export type ConnectEngine = (options: { readonly signal: AbortSignal }) => Promise<Duplex>
 
 type Route = `${'GET' | 'POST' | 'PUT' | 'DELETE'} /${string}`
@@ -17,14 +17,19 @@ interface Ask {
   readonly tar?: AsyncIterable<Uint8Array>
 }
 
-/** Of Docker 25, and the oldest that Docker 29 speaks. */
+/** The API version of Docker 25, and the oldest that Docker 29 supports. */
 const VERSION = 'v1.44'
-/** Of an answer that is read whole. The largest are the notes, with some 200 bytes a file. */
+/**
+ * The maximum size of a buffered response. The largest is the deploy state, at 200 bytes a file.
+ */
 const ANSWER_BYTES_MAX = 128 * 2 ** 20
-/** A handshake costs an emulated guest more than a request does; an idle connection wakes it. */
+/**
+ * The keep-alive time. A handshake costs an emulated guest more than a request, but an idle
+ * connection wakes it.
+ */
 const IDLE_MS = 5000
 
-/** Connections, which are used again for a while. */
+/** A pool of keep-alive connections to the engine. */
 export class EngineConnections extends Agent {
   readonly #connect: ConnectEngine
   readonly #timers = new WeakMap<Duplex, NodeJS.Timeout>()
@@ -39,7 +44,7 @@ export class EngineConnections extends Agent {
     done: (error: Error | null, stream: Duplex) => void,
   ): undefined {
     const { wanted } = options as { wanted: AbortSignal }
-    // The connection outlives the request for which it is made.
+    // Use a separate signal, because the connection outlives the request that opens it.
     const connecting = new AbortController()
     const abort = (): void => {
       connecting.abort(wanted.reason)
@@ -68,7 +73,7 @@ export class EngineConnections extends Agent {
   }
 }
 
-/** The requests of one operation, which `signal` ends. */
+/** Sends the requests of one operation, all of which `signal` aborts. */
 export class EngineApi {
   readonly signal: AbortSignal
   readonly #agent: EngineConnections
@@ -76,10 +81,10 @@ export class EngineApi {
   constructor(agent: EngineConnections, signal: AbortSignal) {
     this.#agent = agent
     this.signal = signal
-    setMaxListeners(0, signal) // one for each open request, as the log of each service
+    setMaxListeners(0, signal) // each open request adds one, such as each service's log
   }
 
-  /** For requests that `signal` ends too. */
+  /** Returns a client whose requests `signal` also aborts. */
   until(signal: AbortSignal): EngineApi {
     return new EngineApi(this.#agent, AbortSignal.any([this.signal, signal]))
   }
@@ -92,12 +97,12 @@ export class EngineApi {
     return parseAnswer((await this.call(route, ask)).toString()) as T
   }
 
-  /** Resolves when the answer has begun. */
+  /** Resolves with the response body as soon as the response begins. */
   async stream(route: Route, ask: Ask): Promise<AsyncIterable<Uint8Array>> {
     return this.read((await this.#send(route, ask)).answer)
   }
 
-  /** An answer of one JSON value a line, any of which may be an error. */
+  /** Streams a response of JSON lines, and throws at a line that reports an error. */
   async *messages<T>(route: Route, ask: Ask): AsyncGenerator<T> {
     const lines = new LineReader()
     for await (const chunk of await this.stream(route, ask)) {
@@ -109,7 +114,7 @@ export class EngineApi {
     }
   }
 
-  /** Takes the connection over, for the input and output of a process. */
+  /** Upgrades the connection to a raw stream for the input and output of a process. */
   async attach(route: Route, ask: Ask): Promise<Duplex> {
     const { answer, taken } = await this.#send(route, {
       ...ask,
@@ -171,7 +176,7 @@ export class EngineApi {
         body?.destroy()
       })
       .on('error', (error) => {
-        // An idle connection may have died unseen. Each such try uses one up.
+        // An idle connection may have died unnoticed. Each retry uses one up, so this ends.
         if (asking.reusedSocket && method === 'GET' && !isAnswered && !signal.aborted)
           resolve(this.#send(route, ask))
         else reject(new EngineUnreachableError(error))
@@ -181,7 +186,7 @@ export class EngineApi {
         resolve({ answer })
       })
       .on('upgrade', (answer, taken, head) => {
-        taken.on('error', () => {}).unshift(head) // its reader is told
+        taken.on('error', () => {}).unshift(head) // the stream's reader sees errors
         resolve({ answer, taken })
       })
     let isAnswered = false
@@ -197,7 +202,7 @@ export class EngineApi {
   }
 }
 
-/** Unlike `JSON.parse`, it never quotes the text, which may hold secrets. */
+/** Parses JSON. Unlike `JSON.parse`, it never quotes the text, which may contain secrets. */
 export function parseAnswer(text: string): unknown {
   try {
     return JSON.parse(text)
@@ -206,7 +211,7 @@ export function parseAnswer(text: string): unknown {
   }
 }
 
-/** For `catch`: these answers mean that there is nothing, or nothing to do. */
+/** Returns a `catch` handler that ignores these HTTP statuses and rethrows everything else. */
 export function unless(...statuses: readonly number[]): (error: unknown) => undefined {
   return (error) => {
     if (!(error instanceof EngineRefusedError && statuses.includes(error.status ?? 0))) throw error

@@ -1,4 +1,4 @@
-/** A command in the container of a service. */
+/** Runs a command in a service's container. */
 import { Readable } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
 import { FrameReader, type OutputPiece } from '../core/engine-output.ts'
@@ -17,20 +17,20 @@ export interface ExecRequest {
   readonly command: readonly string[]
   readonly user?: string | undefined
   readonly workdir?: string | undefined
-  /** With a terminal all output is `stdout`. */
+  /** Allocates a terminal of this size. All output then goes to `stdout`. */
   readonly terminal?: TerminalSize | undefined
   readonly stdin?: AsyncIterable<Uint8Array> | undefined
 }
 
 export interface Execution {
-  /** The command waits while this is not read. */
+  /** The command's output. The command blocks while it is not read. */
   readonly output: AsyncIterable<OutputPiece>
   resize(size: TerminalSize): Promise<void>
-  /** To be asked when `output` has ended. */
+  /** Returns the exit code. Call it after `output` has ended. */
   exitCode(): Promise<number>
 }
 
-/** The engine may note the exit a moment after the output has ended. */
+/** The exit code is polled, since the engine may record it a moment after the output ends. */
 const EXIT_LOOKS_MAX = 100
 const EXIT_LOOK_MS = 100
 
@@ -55,7 +55,7 @@ export async function exec(api: EngineApi, request: ExecRequest): Promise<Execut
     const input = Readable.from(stdin, { objectMode: false }).on('error', (error) =>
       stream.destroy(error),
     )
-    // At the end of a terminal's input the engine would cut the output off.
+    // With a terminal, the engine would cut off the output at the end of the input.
     input.pipe(stream, { end: !terminal }).on('close', () => input.destroy())
   }
   async function* output(): AsyncGenerator<OutputPiece> {

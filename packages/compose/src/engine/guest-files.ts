@@ -1,4 +1,4 @@
-/** Looks at the project's files in the guest, and carries a merge out. */
+/** Inspects the project's files in the guest, and applies a merge to them. */
 import { randomUUID } from 'node:crypto'
 import { dirname } from 'node:path/posix'
 import { TAR_END_BYTES, tarPadding } from '@mycelium/interface/tar'
@@ -18,13 +18,14 @@ import { type Job, JOB_LINES_MAX } from './job.ts'
 
 const STAGES = `${OWN_FOLDER}/stages`
 
-/** No program takes this for an option. */
+/** Prefixes a path so that no program mistakes it for an option. */
 const word = (path: string): string => `./${path}`
 
 function* batches(paths: readonly string[]): Generator<string[]> {
   for (let at = 0; at < paths.length; at += JOB_LINES_MAX) yield paths.slice(at, at + JOB_LINES_MAX)
 }
 
+/** Reads the guest's state of all paths that a merge needs. */
 export async function surveyFiles(job: Job, sides: FileSides): Promise<GuestFiles> {
   const marks = new Map<string, Mark>()
   for (const batch of batches(pathsToSurvey(sides))) {
@@ -59,7 +60,7 @@ async function hashFiles(job: Job, paths: readonly string[]): Promise<Map<string
   return hashes
 }
 
-/** Brings files to where no service sees them half written. @returns that folder */
+/** Uploads files to a staging directory, so that no service sees partial files, and returns it. */
 export async function stageFiles(
   job: Job,
   files: readonly ProjectFile[],
@@ -92,6 +93,7 @@ async function* pack(files: readonly ProjectFile[], open: OpenContent): AsyncGen
   yield new Uint8Array(TAR_END_BYTES)
 }
 
+/** Applies a merge: removes files, moves the staged ones into place, and changes modes. */
 export async function placeFiles(
   job: Job,
   merge: FileMerge,
@@ -99,7 +101,7 @@ export async function placeFiles(
 ): Promise<void> {
   for (const batch of batches(merge.remove)) await job.run('rm', '-f', ...batch.map(word))
   for (const batch of batches(merge.removeFolders)) await job.attempt(['rmdir', ...batch.map(word)])
-  // A new folder is moved with all that is in it.
+  // A new directory is moved together with its contents.
   const paths = new Set(merge.put.map(({ path }) => path))
   const outermost = merge.put.filter(({ path }) => !paths.has(dirname(path)))
   for (const { path, kind } of outermost) {
@@ -119,7 +121,7 @@ export async function placeFiles(
   await job.run('rm', '-rf', STAGES)
 }
 
-/** The project's folder is always there: when it is first taken, it gets its owner and mode. */
+/** Sets the owner and mode of the project directory, which always exists, on the first upload. */
 export async function adoptFolder(job: Job, { here, taken }: FileSides): Promise<void> {
   const folder = here.find(({ path }) => path === '.')
   if (!folder || taken.some(({ path }) => path === '.')) return

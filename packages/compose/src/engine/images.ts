@@ -1,4 +1,4 @@
-/** Brings images into the engine, before anything that runs is touched. */
+/** Pulls and loads images into the engine. This happens before any running service is touched. */
 import { parseImageReference } from '@mycelium/images'
 import { failureWords } from '../core/failure-words.ts'
 import { type WantedImage, withTag } from '../core/guest-model.ts'
@@ -9,7 +9,7 @@ import type { Notes } from './notes.ts'
 
 interface Image {
   readonly Id: string
-  /** Empty unless it came from a registry. */
+  /** Empty unless the image came from a registry. */
   readonly RepoDigests: readonly string[]
 }
 
@@ -19,7 +19,7 @@ export async function findImage(api: EngineApi, name: string): Promise<Image | u
     .catch(unless(400, 404))
 }
 
-/** For `catch`: puts a refusal of the engine into words. */
+/** Returns a `catch` handler that turns an engine error into a message with a remedy. */
 export function failing(what: string, advice: { remedy?: string } = {}): (error: unknown) => never {
   return (cause) => {
     if (!(cause instanceof EngineRefusedError)) throw cause
@@ -27,7 +27,7 @@ export function failing(what: string, advice: { remedy?: string } = {}): (error:
   }
 }
 
-/** Whether all its names still mean its images. */
+/** True if all image names of an archive still refer to the images that it loaded. */
 export async function isLoaded(
   api: EngineApi,
   archive: ImageArchive,
@@ -38,7 +38,7 @@ export async function isLoaded(
   return ids.length > 0
 }
 
-/** @returns the ids of its images, by their names */
+/** Loads an archive, and returns its image ids by name. */
 export async function loadArchive(
   api: EngineApi,
   archive: ImageArchive,
@@ -73,7 +73,7 @@ export async function pull(
   }
   onProgress(`pulling ${name}`)
   const login = logins.find(({ registry }) => registry === parseImageReference(name).registry)
-  // The alphabet of URLs, but with padding.
+  // The engine expects base64url with padding.
   const auth = base64(JSON.stringify(login ? credentialsOf(login) : {}))
     .replaceAll('+', '-')
     .replaceAll('/', '_')
@@ -92,12 +92,12 @@ export async function pull(
   }
 }
 
-/** Removes the images that have lost their names and their containers. */
+/** Removes untagged images that no container uses. */
 export async function pruneImages(api: EngineApi): Promise<void> {
   await api.call('POST /images/prune').catch(unless(409))
 }
 
-/** Docker's `config.json`, by which builds pull what they begin from. */
+/** Returns Docker's `config.json`, with which builds pull their base images. */
 export function dockerConfig(logins: readonly ProjectLogin[]): string {
   const auths = logins.map(
     (login) =>

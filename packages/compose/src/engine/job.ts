@@ -1,4 +1,6 @@
-/** A shell in the guest. One container serves all steps of an operation, for starts are costly. */
+/**
+ * Runs shell commands in the guest. Starts are costly, so one container serves a whole operation.
+ */
 import { randomUUID } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { FrameReader, LineReader } from '../core/engine-output.ts'
@@ -16,7 +18,7 @@ import { type EngineApi, unless } from './engine-api.ts'
 /** An empty image that the guest has. */
 export const TOOLS_IMAGE = 'mycelium-tools'
 const WRITER = 'mycelium-job'
-/** Of one command's output, the last. */
+/** How many of the last lines of a command's output are kept. */
 export const JOB_LINES_MAX = 256
 
 interface Outcome {
@@ -25,9 +27,9 @@ interface Outcome {
 }
 
 /**
- * A job that `writes` kills the one before it, whose caller has died or given up: so there is one
- * writer, and no lock to go stale. A job that is left alone ends after its current command. One
- * that `configures` may also change the engine's files, and send it signals.
+ * Runs `work` with a shell container. A `writes` job kills the previous one, whose caller has died
+ * or given up, so there is one writer and no lock to go stale. An abandoned job ends after its
+ * current command. A `configures` job may also change the engine's files and signal it.
  */
 export async function withJob<T>(
   api: EngineApi,
@@ -50,7 +52,7 @@ export async function withJob<T>(
         ],
         ...(kind === 'configures' && { PidMode: 'host' }),
         NetworkMode: 'host',
-        // It holds the engine's socket anyway, and compiling the filter is much of a start.
+        // The job has the engine's socket anyway, and compiling the filter slows its start.
         SecurityOpt: ['seccomp=unconfined'],
         LogConfig: { Type: 'none' },
         AutoRemove: true,
@@ -79,7 +81,7 @@ async function remove(api: EngineApi, name: string): Promise<void> {
     .catch(unless(404))
 }
 
-/** Runs one command at a time, in the project's folder. */
+/** A shell that runs one command at a time in the project directory. */
 export class Job {
   readonly api: EngineApi
   readonly #id: string
@@ -98,22 +100,27 @@ export class Job {
     return await this.#send(quoted(...words), onLine)
   }
 
-  /** @throws {ComposeFailedError} */
+  /**
+   * Runs a command and returns its output.
+   * @throws {ComposeFailedError} if it fails
+   */
   async run(...words: readonly string[]): Promise<readonly string[]> {
     return linesOf(await this.attempt(words))
   }
 
-  /** Writes a file, with a line break at its end. The text is in no process's arguments. */
+  /** Writes a file with a final newline. The text appears in no process's arguments. */
   async write(path: string, text: string): Promise<void> {
     linesOf(await this.#send(`cat > ${quoted(path)} <<'${this.#mark}'\n${text}\n${this.#mark}`))
   }
 
-  /** Writes `NAME.next` in our own folder, which `commit NAME` puts in its place. */
+  /** Writes `NAME.next` in `OWN_FOLDER`. `commit NAME` later renames it to `NAME`. */
   async draft(name: string, text: string): Promise<void> {
     await this.write(`${OWN_FOLDER}/${name}.next`, text)
   }
 
-  /** Replaces files of our own folder in their order, each whole, after all else is durable. */
+  /**
+   * Replaces files in `OWN_FOLDER` in order, each atomically, after flushing all earlier writes.
+   */
   async save(texts: Readonly<Record<string, string>>): Promise<void> {
     for (const [name, text] of Object.entries(texts)) await this.draft(name, text)
     await this.run('commit', ...Object.keys(texts))
@@ -124,7 +131,7 @@ export class Job {
   }
 
   async #send(script: string, onLine?: (line: string) => void): Promise<Outcome> {
-    // In braces: the shell runs nothing of a command that a broken connection has cut short.
+    // The braces keep the shell from running a command that a broken connection has truncated.
     this.#stream.write(`{ { ${script}\n} < /dev/null 2>&1; echo "${this.#mark}$?"; }\n`)
     const lines: string[] = []
     for (;;) {

@@ -1,4 +1,4 @@
-/** Stops, starts and updates what has been applied. */
+/** Stops, starts and updates a deployed project. */
 import { bootScript, type Roster, UP, withDependencies } from '../core/guest-scripts.ts'
 import { checkServices, serviceChanges, type ServiceStatus } from '../core/service-status.ts'
 import { NoServiceError } from '../errors.ts'
@@ -18,7 +18,10 @@ async function deployedRoster(api: EngineApi): Promise<Roster> {
   throw new NoServiceError('the project has no services yet: deploy it first')
 }
 
-/** @param names - none for all */
+/**
+ * Stops, restarts or starts services.
+ * @param names - empty for all
+ */
 export async function switchServices(
   api: EngineApi,
   verb: 'stop' | 'restart' | 'start',
@@ -53,7 +56,7 @@ export async function update(
     else await pull(api, image, { logins, onProgress })
   }
   const before = await listServices(api)
-  // An update that was killed leaves such services too.
+  // An interrupted update also leaves services that are created but not started.
   const unstarted = (services: readonly ServiceStatus[]): string[] =>
     services
       .filter(({ state, isStopped }) => state === 'created' && !isStopped)

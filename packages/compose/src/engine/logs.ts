@@ -1,4 +1,4 @@
-/** What the services have printed. */
+/** Reads and follows the logs of services. */
 import { PassThrough } from 'node:stream'
 import { Serial } from '@mycelium/interface/serial'
 import { FrameReader, LineReader } from '../core/engine-output.ts'
@@ -7,11 +7,11 @@ import { type Container, containerChanges, listContainers, serviceOf } from './c
 import { type EngineApi, unless } from './engine-api.ts'
 
 export interface LogsRequest {
-  /** None for all. */
+  /** The services to read. If empty or absent, all are read. */
   readonly services?: readonly string[] | undefined
-  /** Goes on, also through restarts and replacements. */
+  /** Keeps streaming, also across restarts and replacements. */
   readonly follow?: boolean | undefined
-  /** Only so many of the lines that each container has printed so far. */
+  /** Limits the existing output to this many of each container's last lines. */
   readonly tail?: number | undefined
 }
 
@@ -23,15 +23,15 @@ export interface LogLine {
 
 /** How far the log of a container has been read. */
 interface Cursor {
-  /** What to ask for next. */
+  /** The query for the next read. */
   query: Readonly<Record<string, string>>
-  /** The last run whose reading has been begun or queued. */
+  /** The start time of the last run whose read has been started or queued. */
   startedAt?: string
   isQueued?: boolean
   readonly reads: Serial
 }
 
-/** Before each message. Long lines are several messages, with the same time. */
+/** The timestamp before each message. A long line is several messages with the same timestamp. */
 const TIME = /^(\d{4}-\d\d-\d\dT[\d:]{8})\.(\d{9})Z /
 
 export async function* logs(
@@ -50,7 +50,8 @@ export async function* logs(
   }
   if (!follow) return
   const ended = new AbortController()
-  const lines = new PassThrough({ objectMode: true }).on('error', () => {}) // its reader is told
+  // the stream's reader sees errors
+  const lines = new PassThrough({ objectMode: true }).on('error', () => {})
   followAll(api.until(ended.signal), { isWanted, cursors, lines }).catch((error: unknown) =>
     lines.destroy(error as Error),
   )
@@ -61,7 +62,9 @@ export async function* logs(
   }
 }
 
-/** The engine ends a log with the container's run: each new run is asked for from there on. */
+/**
+ * Follows all logs. The engine ends a log when its container stops, so each new run is requested.
+ */
 async function followAll(
   api: EngineApi,
   {
@@ -84,7 +87,8 @@ async function followAll(
         .run(async () => {
           cursor.isQueued = false
           if (isLater && 'tail' in cursor.query) {
-            // No line has told a time yet. The time of a start can lie after its first lines.
+            // No line has given a timestamp yet. The start time can be later than a run's first
+            // lines.
             cursor.query = {
               since: (Math.max(0, Date.parse(container.State.FinishedAt)) / 1000).toFixed(3),
             }
@@ -105,7 +109,7 @@ async function* linesOf(
   follow: boolean,
 ): AsyncGenerator<LogLine> {
   const query = { ...cursor.query, stdout: '1', stderr: '1', timestamps: '1', follow: `${follow}` }
-  // It is being removed, or keeps no log.
+  // These statuses mean that the container is being removed or keeps no log.
   const chunks = await api
     .stream(`GET /containers/${container.Id}/logs`, { query })
     .catch(unless(404, 409, 501))

@@ -1,4 +1,4 @@
-/** What the guest remembers of earlier applies. Reading it starts no program. */
+/** The deploy state ("notes") that the guest keeps. Reading it starts no process. */
 import type { AppliedModel } from '../core/applied-model.ts'
 import type { TakenFile } from '../core/file-merge.ts'
 import type { WantedImage } from '../core/guest-model.ts'
@@ -13,21 +13,23 @@ type Texts = Readonly<Record<string, string>>
 export interface Notes {
   readonly files: readonly TakenFile[]
   readonly writable: readonly string[]
-  /** Also those that are not wanted any more: a volume may still be locked with one. */
+  /** All passwords, including unused ones, since a volume may still be locked with one. */
   readonly passwords: Texts
   /** The passwords that were not generated. Older releases record only generated ones. */
   readonly givenNames?: readonly string[]
-  /** The last model of such a release. A variable that comes back may have its value there. */
+  /**
+   * The last model that such a release applied. It may hold the value of a variable that returns.
+   */
   readonly unrecorded?: AppliedModel | undefined
   readonly logins: readonly ProjectLogin[]
   readonly registries: readonly RegistrySettings[]
   readonly images: readonly WantedImage[]
-  /** By an archive's hash: the ids of its images, by their names. */
+  /** The image ids by name, for each archive's hash. */
   readonly archives: Readonly<Record<string, Texts>>
-  /** Both as in `GuestModel`. */
+  /** `definitions` and `builds` are as in `GuestModel`. */
   readonly definitions: Texts
   readonly builds: Texts
-  /** Digest of the source, once all of it is applied. */
+  /** The digest of the source, set once it is fully applied. */
   readonly applied: string
 }
 
@@ -45,7 +47,7 @@ const NO_NOTES: Notes = {
   applied: '',
 }
 
-/** A container that never runs: the engine reads files through it. */
+/** The label of a container that never runs. The engine reads the guest's files through it. */
 const READER = 'mycelium-notes'
 
 export async function readNotes(api: EngineApi): Promise<Notes> {
@@ -59,7 +61,7 @@ export async function readRoster(api: EngineApi): Promise<Roster> {
     : (parseAnswer(rosterTextOf(script)) as Roster)
 }
 
-/** What Compose was last run with. Undefined before the first apply. */
+/** Returns the model that Compose last ran with, or undefined before the first apply. */
 export async function readAppliedModel(api: EngineApi): Promise<AppliedModel | undefined> {
   const script = await readOwn(api, 'compose')
   if (script === undefined) return undefined
@@ -73,13 +75,16 @@ async function readOwn(api: EngineApi, name: string): Promise<string | undefined
       query: { path: `${OWN_FOLDER}/${name}` },
     })
     .catch((error: unknown) => {
-      // A missing container has the same status, and must not pass for a guest without passwords.
+      // A missing container also gives 404, and must not be taken for a guest without passwords.
       if (!String(error).includes('Could not find the file')) throw error
     })
   return archive ? onlyTextOf(archive) : undefined
 }
 
-/** Found by a label: a name would be taken some time before its container can be used. */
+/**
+ * Finds or creates the reader container. It uses a label, because a name is taken some time before
+ * its container is usable.
+ */
 async function readerOf(api: EngineApi): Promise<string> {
   const query = { all: '1', filters: JSON.stringify({ label: [READER] }) }
   const [found] = await api.json<{ Id: string }[]>('GET /containers/json', { query })

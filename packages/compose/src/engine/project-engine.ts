@@ -13,7 +13,7 @@ export interface ProjectEngineDeps {
 }
 
 export interface EngineOptions {
-  /** The only bound on time: a pull or a wait for health takes as long as it takes. */
+  /** Aborts the operation. There is no other timeout, even for pulls and health checks. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -22,39 +22,45 @@ export interface ProgressOptions extends EngineOptions {
 }
 
 /**
- * The one project of a guest's engine. Of `apply`, `update`, `restart`, `stop` and `start` one runs
- * at a time: the newest, from whichever process, ends the one before. The rest may run beside them.
+ * Manages the single project of a guest's Docker engine. Only one of `apply`, `update`, `restart`,
+ * `stop` and `start` runs at a time: the newest call, from any process, aborts the previous one.
+ * The other methods may run concurrently.
  */
 export interface ProjectEngine {
   ping(options?: EngineOptions): Promise<void>
-  /** What `apply` would do, as far as can be told without pulling. */
+  /** Reports what `apply` would do, as far as is known without pulling. */
   preview(source: ProjectSource, options?: EngineOptions): Promise<ProjectChanges>
   /**
-   * Resolves when all services are started, also those that were stopped, and that is durable.
-   * Wherever it is cut off, the next one finishes it.
+   * Deploys the project. Resolves when all services, including stopped ones, are started and the
+   * result is durable. If it is interrupted at any point, the next call completes it.
    */
   apply(
     source: ProjectSource,
     options: ProgressOptions & { readonly open: OpenContent },
   ): Promise<ProjectChanges>
   services(options?: EngineOptions): Promise<ServiceStatus[]>
-  /** At once and after each change; a slow reader gets the newest. Ends only by throwing. */
+  /**
+   * Yields at once and after each change. A slow reader gets the newest. It ends only by throwing.
+   */
   watch(options?: EngineOptions): AsyncIterable<ServiceStatus[]>
-  /** In order for each container. A slow reader makes the engine wait. */
+  /**
+   * Streams log lines, in order per container. A slow reader applies backpressure to the engine.
+   */
   logs(request?: LogsRequest & EngineOptions): AsyncIterable<LogLine>
   exec(request: ExecRequest & EngineOptions): Promise<Execution>
-  /** No `services` mean all, as for `stop` and `start`. */
+  /** Restarts services. An empty list means all, as for `stop` and `start`. */
   restart(services: readonly string[], options?: EngineOptions): Promise<void>
-  /** They stay stopped through boots. */
+  /** Stops services. They stay stopped across reboots. */
   stop(services: readonly string[], options?: EngineOptions): Promise<void>
-  /** With what they depend on. */
+  /** Starts services and their dependencies. */
   start(services: readonly string[], options?: EngineOptions): Promise<void>
-  /** Pulls again what came from a registry, and replaces the services whose image is new. */
+  /** Pulls the registry images again, and replaces the services whose image has changed. */
   update(options?: ProgressOptions): Promise<{ changes: string[] }>
-  /** Ends all operations and connections. The project runs on. */
+  /** Aborts all operations and closes all connections. The project keeps running. */
   close(): void
 }
 
+/** Creates a {@link ProjectEngine} for the Docker engine that `connect` reaches. */
 export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngine {
   const connections = new EngineConnections(connect)
   const closed = new AbortController()

@@ -1,6 +1,6 @@
 /**
- * Gives the engine its settings for registries. They lie in the guest's memory, so they are written
- * before each pull and build. This needs nothing of the guest's own scripts, and so works with the
+ * Writes the engine's registry settings. They are on a memory file system, so they are written
+ * before each pull and build. This uses none of the guest's own scripts, and so works with the
  * guests of earlier releases.
  *
  * The engine reads `certs.d` at each pull, and `insecure-registries` on SIGHUP, which leaves the
@@ -17,7 +17,7 @@ import { type Job, withJob } from './job.ts'
 /** The guest's /etc/docker is a link into the read-only system disk. It is pointed here instead. */
 const WRITABLE_NAME = 'docker.local'
 const WRITABLE = `${GUEST_ROOT}/etc/${WRITABLE_NAME}`
-/** The guest starts its engine with these two: `guest/compose/engine.sh` of the images package. */
+/** The guest starts its engine with these files: see `guest/compose/engine.sh` in `images`. */
 const CONFIG_FILE = `${GUEST_ROOT}/run/daemon.json`
 const PID_FILE = `${GUEST_ROOT}/run/dockerd.pid`
 

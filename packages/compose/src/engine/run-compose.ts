@@ -6,17 +6,17 @@ import { ComposeFailedError } from '../errors.ts'
 import { findStale, listContainers, serviceOf, settleReplacements } from './containers.ts'
 import type { Job } from './job.ts'
 
-/** The engine finishes a removal or a creation within seconds, also under emulation. */
+/** Retries cover a pending removal or creation, which takes seconds even under emulation. */
 const ATTEMPTS_MAX = 4
 const RETRY_MS = 1000
 
 export interface Reporting {
   readonly onProgress: (line: string) => void
-  /** Left out of progress and errors. */
+  /** Values that are masked in progress lines and errors. */
   readonly secrets: readonly string[]
 }
 
-/** Gives the services that need it new containers, which do not run yet. */
+/** Recreates the containers of outdated services, without starting them. */
 export async function replaceStale(
   job: Job,
   definitions: Readonly<Record<string, string>>,
@@ -27,7 +27,10 @@ export async function replaceStale(
   if (stale.length > 0) await runCompose(job, [...REPLACE, ...stale], reporting)
 }
 
-/** @throws {ComposeFailedError} */
+/**
+ * Runs Compose, and retries transient errors.
+ * @throws {ComposeFailedError} if it fails
+ */
 export async function runCompose(
   job: Job,
   words: readonly string[],
@@ -45,7 +48,7 @@ export async function runCompose(
     if (isDone) return
     const said = causeIn(lines)
     if (!isPassing(said) || attempt === ATTEMPTS_MAX) {
-      // The engine's error does not say of which container it speaks.
+      // The engine's error does not name the container, so find it by its recorded error.
       const failed = (await listContainers(job.api)).find(
         ({ State }) => State.Error !== '' && said.includes(State.Error),
       )

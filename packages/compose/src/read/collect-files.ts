@@ -1,4 +1,4 @@
-/** Lists what goes along with a project. No link is followed. */
+/** Lists the files to upload with a project. Symlinks are not followed. */
 import { lstat, readdir, readlink } from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
 import type { ProjectFile } from '../core/project-source.ts'
@@ -8,7 +8,7 @@ import type { Contents } from './contents.ts'
 import { isThere, pathInside, reasonOf } from './project-folder.ts'
 import type { Stage } from './stage.ts'
 
-/** Their list travels as one message, and is compared at each deploy. */
+/** The maximum number of files. Their list is sent as one message, and compared at each deploy. */
 const FILES_MAX = 100_000
 
 interface Collection {
@@ -68,7 +68,7 @@ async function rulesOf(collection: Collection, root: NamedPath): Promise<IgnoreR
   return parseDockerIgnore(await stage.read(join(stage.folder, path)))
 }
 
-/** With the folders above it. */
+/** Adds a path and its ancestors to the collection. */
 async function add(
   collection: Collection,
   path: string,

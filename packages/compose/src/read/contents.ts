@@ -3,9 +3,12 @@ import { constants, open, readlink } from 'node:fs/promises'
 import type { OpenContent, ProjectContent } from '../core/project-source.ts'
 import { ProjectRefusedError } from '../errors.ts'
 
-/** The files of this machine that a source names by their hashes. No other can be asked for. */
+/** The local files that a source refers to by hash. No other file can be requested. */
 export interface Contents {
-  /** @param path - absolute, without links */
+  /**
+   * Hashes a file and makes it available.
+   * @param path - absolute, with symlinks resolved
+   */
   readonly add: (path: string) => Promise<ProjectContent>
   readonly open: OpenContent
 }
@@ -29,7 +32,8 @@ export function createContents(signal: AbortSignal | undefined): Contents {
       const path = paths.get(sha256)
       if (path === undefined) throw new RangeError(`content must be of the project, got ${sha256}`)
       const hash = createHash('sha256')
-      // The last is held back, so that whoever counts bytes never has a whole file that is wrong.
+      // Hold back the last chunk, so that a receiver that counts bytes never gets a whole wrong
+      // file.
       let last: Uint8Array | undefined
       for await (const chunk of chunksOf(path)) {
         if (last) yield last
@@ -43,7 +47,7 @@ export function createContents(signal: AbortSignal | undefined): Contents {
 }
 
 async function* chunksOf(path: string): AsyncGenerator<Uint8Array> {
-  // Since it was looked at, it may have become a pipe, or a folder above it a link.
+  // Since it was listed, the file may have become a pipe, or one of its ancestors a symlink.
   await using file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK)
   const found = await file.stat()
   if (!found.isFile() || (await readlink(`/proc/self/fd/${file.fd}`)) !== path) throw changed(path)

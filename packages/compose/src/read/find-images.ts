@@ -1,4 +1,4 @@
-/** Where a project's images come from: archives, or registries with their log-ins. */
+/** Finds the sources of a project's images: archives, or registries and their credentials. */
 import { realpath } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { type ImageReference, listArchivedImages, parseImageReference } from '@mycelium/images'
@@ -41,7 +41,7 @@ export async function findImages(
       remarksOn({ file: '' }, stage.findings).refuse((error as Error).message)
     }
   }
-  // A line would disturb a prompt for a password.
+  // A progress line would disturb a password prompt.
   notice.waitFor(undefined)
   const pulled: string[] = []
   const recipes: string[] = []
@@ -57,7 +57,7 @@ export async function findImages(
     return service
   })
   init.signal?.throwIfAborted()
-  // Before anybody is asked to unlock a key ring.
+  // Fail before the user is asked to unlock a keyring.
   stage.check()
   for (const { dockerfile } of named)
     if (dockerfile) recipes.push(await stage.read(join(stage.folder, dockerfile)))
@@ -82,7 +82,7 @@ export async function findImages(
   }
 }
 
-/** Nothing: this is no name of an image. */
+/** Parses an image name, or returns undefined if it is invalid. */
 export function referenceOf(image: string): ImageReference | undefined {
   try {
     return image.includes('://') ? undefined : parseImageReference(image)
@@ -91,7 +91,7 @@ export function referenceOf(image: string): ImageReference | undefined {
   }
 }
 
-/** One for all ways to write it. */
+/** Returns a key that is the same for all spellings of an image name. */
 function keyOf(image: string): string {
   return JSON.stringify(referenceOf(image) ?? image)
 }

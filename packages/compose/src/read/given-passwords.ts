@@ -5,7 +5,7 @@ import { type FilledTemplate, isPasswordName, withVariables } from '../core/read
 import { assignmentsIn, settingsIn, usesIn } from '../core/read/variables.ts'
 import type { Stage } from './stage.ts'
 
-/** Separates the values in one answer of Compose. */
+/** Separates the values that one Compose run evaluates. */
 const SEPARATOR = '-mycelium-next-value-'
 
 export async function findGivenPasswords(
@@ -32,7 +32,7 @@ export async function findGivenPasswords(
   }
 }
 
-/** Services whose profile is off do not count. */
+/** Returns the password variables that are used, ignoring services of inactive profiles. */
 function passwordsUsedBy({ outline }: Stage, { services, secrets = {} }: ComposeModel): string[] {
   const off = entriesAt(outline, 'services.*.profiles')
     .map(({ path }) => path[1] ?? '')

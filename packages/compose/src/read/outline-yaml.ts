@@ -12,14 +12,19 @@ import {
 import type { KeyPath, OutlineEntry, TextRange } from '../core/read/outline.ts'
 import { ProjectRefusedError } from '../errors.ts'
 
-/** A few bytes of aliases can stand for gigabytes. A file of 70 services has some 5,000. */
+/**
+ * Limits alias expansion, which can turn a few bytes into gigabytes. 70 services take about 5,000.
+ */
 const STEPS_MAX = 100_000
 const DEPTH_MAX = 64
-/** For Compose's parser and not for ours, which would miss the keys behind one. */
+/** Line breaks that Compose's parser accepts and ours does not, so they could hide keys from us. */
 const OTHER_LINE_END = /\r(?!\n)|[\u0085\u2028\u2029]/
 const MERGE_TAG = 'tag:yaml.org,2002:merge'
 
-/** @throws {ProjectRefusedError} it is no YAML, or has no end */
+/**
+ * Flattens YAML into entries with line numbers.
+ * @throws {ProjectRefusedError} if it is invalid or too large
+ */
 export function outlineYaml(text: string, file: string): OutlineEntry[] {
   const lineCounter = new LineCounter()
   const entries: OutlineEntry[] = []
@@ -70,9 +75,9 @@ export function outlineYaml(text: string, file: string): OutlineEntry[] {
     }
   }
   for (const document of parseAllDocuments(text, { lineCounter, prettyErrors: false })) {
-    // Compose takes a comment right behind a quote.
+    // Compose accepts a comment directly after a quote.
     const error = document.errors.find(({ message }) => !message.startsWith('Comments must'))
-    // What follows a colon is quoted from the file.
+    // Drop what follows a colon in the message, because it quotes the file.
     if (error) refuse(error.pos[0], `this is no YAML: ${error.message.replace(/\b: .*/s, '')}`)
     visit(document.contents, document, [])
   }

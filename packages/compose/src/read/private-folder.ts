@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { ReadProjectInit } from './read-init.ts'
 
-/** Waits for the end of its input, which the kernel closes when this process dies. */
+/**
+ * A shell command that waits for end of input, which comes when this process dies, then cleans up.
+ */
 const CLEANER = 'read -r _; command -p rm -rf -- "$1"'
 
 export interface PrivateFolder {
@@ -14,8 +16,8 @@ export interface PrivateFolder {
 }
 
 /**
- * Makes a folder for secrets, in memory where that is possible. A shell removes it if this process
- * is killed. The shell has a session of its own, so a signal to the process group spares it.
+ * Creates a directory for secrets, in memory if possible. A shell removes it if this process is
+ * killed. The shell has its own session, so a signal to the process group does not reach it.
  */
 export async function makePrivateFolder(
   make: ReadProjectInit['makeFolder'] = (parent) => mkdtemp(join(parent, 'mycelium-project-')),
@@ -27,7 +29,7 @@ export async function makePrivateFolder(
     cwd: '/',
     env: {},
   })
-  // Without a shell the folder is still removed below.
+  // If there is no shell, `remove` still deletes the directory.
   const ended = new Promise((resolve) => cleaner.on('error', resolve).on('close', resolve))
   return {
     path,

@@ -1,23 +1,23 @@
-/** The folder of a project: which files Compose would read in it, and what lies inside. */
+/** Finds the files that Compose would read in a project directory, and confines paths to it. */
 import { lstatSync, readdirSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 
-/** In the order in which Compose prefers them. */
+/** The default file names, in Compose's order of preference. */
 const USUAL_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml']
 
-/** Of the files with usual names, the one that counts is the first. */
+/** Returns the existing files with default names. Compose uses the first. */
 export function usualFilesIn(folder: string): string[] {
   return USUAL_NAMES.map((name) => join(folder, name)).filter(isThere)
 }
 
-/** A name that Compose passes over for its letter case, or for what an editor has added. */
+/** Finds a file that Compose ignores because of its letter case or an added `.txt`. */
 export function misnamedFileIn(folder: string): string | undefined {
   try {
     return readdirSync(folder).find((name) =>
       USUAL_NAMES.includes(name.toLowerCase().replace(/\.txt$/, '')),
     )
   } catch {
-    return undefined // it is only for a hint
+    return undefined // the result is only a hint
   }
 }
 
@@ -28,8 +28,8 @@ export function overrideFilesIn(folder: string): string[] {
 }
 
 /**
- * Where a path leads, which need not exist, relative to a folder whose own path has no links.
- * Nothing: out of it, to the whole system, or through a link that leads nowhere.
+ * Resolves a path, which need not exist, relative to a directory whose own path has no symlinks.
+ * Returns undefined if it leads outside, to `/`, or through a dangling symlink.
  */
 export function pathInside(folder: string, path: string): string | undefined {
   const real = realPathOf(resolve(folder, path))
@@ -47,7 +47,7 @@ function realPathOf(path: string): string | undefined {
   }
 }
 
-/** A link too, wherever it leads. */
+/** True if the path exists, even as a dangling symlink. */
 export function isThere(path: string): boolean {
   try {
     lstatSync(path)
@@ -57,7 +57,7 @@ export function isThere(path: string): boolean {
   }
 }
 
-/** As `permission denied`. */
+/** Extracts the reason from a file system error, such as `permission denied`. */
 export function reasonOf(error: unknown): string {
   return (error as Error).message.replace(/^E[A-Z]+: ([^,]*),.*/s, '$1')
 }

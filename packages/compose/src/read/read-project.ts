@@ -31,16 +31,16 @@ import { stageProject } from './stage-files.ts'
 
 export interface ReadProject {
   readonly source: ProjectSource
-  /** Warnings, by file and line. */
+  /** Warnings, sorted by file and line. */
   readonly findings: readonly Finding[]
   readonly open: OpenContent
 }
 
 /**
- * Reads a project as Compose understands it, with the rights of this process. Of the files that
- * the project names, none outside its folder is read.
+ * Reads a project as Compose interprets it, with the permissions of this process. No file that the
+ * project refers to is read if it lies outside the project directory.
  *
- * Rejects with `ERR_COMPOSE_PROJECT_REFUSED` if something in it cannot work.
+ * Rejects with `ERR_COMPOSE_PROJECT_REFUSED` if something in the project cannot work.
  */
 export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   const found = await stat(init.path).catch((error: unknown) => {
@@ -53,7 +53,7 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   const { files: merged, text } = await stageProject(stage, init, found.isDirectory())
   const { outline, findings } = stage
   const at: RemarksAt = (path, hint) => {
-    // Most places are never remarked on, and so never looked for.
+    // Locate lazily, since most paths never get a finding.
     const remarks = (): Remarks =>
       remarksOn(locate(outline, path, hint) ?? { file: stage.firstFile }, findings)
     return {
@@ -70,7 +70,7 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
     )
   const first = await configure(init.name)
   const name = projectNameOf(String(first['name']))
-  // Volumes and networks are named after it.
+  // Run Compose again if the name changed, because volumes and networks are named after it.
   const model = name === first['name'] ? first : await configure(name)
   remarkOnChoices(stage, model, at)
   judgeModel(model, hostArchitecture(), at)
@@ -78,7 +78,7 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   const { model: moved, named } = movePaths(published, (path) => pathInside(folder, path), at)
   const environment = await secretValuesOf(stage, model, template, at)
   const given = await findGivenPasswords(stage, model, template)
-  // Hashing a large folder takes minutes, and the copies hold secrets.
+  // Remove the copies now: they contain secrets, and hashing a large directory takes minutes.
   await stage.removeCopies()
   const contents = createContents(init.signal)
   using notice = new WaitNotice(createSystemClock(), init.onProgress ?? (() => {}))
@@ -93,7 +93,7 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   return { source, findings: inReadingOrder(findings), open: contents.open }
 }
 
-/** What the same files would give otherwise in another shell, or with other options. */
+/** Warns where the same files would give another result in another shell or with other options. */
 function remarkOnChoices(
   { outline, environment, findings }: Stage,
   { services }: ComposeModel,

@@ -1,4 +1,6 @@
-/** Finds what Compose will read, by `include`, `extends` and `env_file` too, and stages it. */
+/**
+ * Finds and stages all files that Compose will read, following `include`, `extends` and `env_file`.
+ */
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { outsideMessage } from '../core/read/move-paths.ts'
 import {
@@ -23,12 +25,12 @@ import type { ReadProjectInit } from './read-init.ts'
 import type { Stage } from './stage.ts'
 
 const ENV_FILES = ['env_file', 'env_file.*', 'env_file.*.path', 'label_file', 'label_file.*']
-/** Of Coolify's templates. Compose refuses them, and nothing is lost without them. */
+/** Keys of Coolify's templates. Compose rejects them, and dropping them is harmless. */
 const FOREIGN_KEYS = ['exclude_from_hc', 'volumes.*.is_directory', 'volumes.*.isDirectory']
 
 const ofServices = (keys: readonly string[]): string[] => keys.map((key) => `services.*.${key}`)
 
-/** @returns the files to merge, and the text of the first */
+/** Stages a project. Returns the Compose files to merge, and the text of the first. */
 export async function stageProject(
   stage: Stage,
   init: ReadProjectInit,
@@ -95,7 +97,7 @@ async function findFiles(stage: Stage, { environment = {} }: ReadProjectInit): P
 
 function dotEnvOf(stage: Stage, folder: string, remedy?: string): string[] {
   const path = join(folder, '.env')
-  // A folder of this name is Python's.
+  // A directory named `.env` is a Python virtual environment.
   if (!isThere(path) || isThere(`${path}/.`)) return []
   if (pathInside(stage.folder, path) === undefined)
     stage.refuse({ file: '' }, outsideMessage(path, remedy))
@@ -105,13 +107,15 @@ function dotEnvOf(stage: Stage, folder: string, remedy?: string): string[] {
 interface Walk {
   readonly stage: Stage
   readonly seen: Set<string>
-  /** Relative paths begin here. */
+  /** The directory against which relative paths are resolved. */
   readonly base: string
-  /** Set the variables in paths. */
+  /** The env files that set the variables used in paths. */
   readonly envFiles: readonly string[]
 }
 
-/** The path that an entry names, to whose copy it is made to lead. Nothing: it is refused. */
+/**
+ * Resolves the path in an entry, and redirects the entry to its copy. Undefined if it is refused.
+ */
 type Follow = (entry: OutlineEntry) => Promise<string | undefined>
 
 async function stageFile(walk: Walk, path: string, spot?: Spot): Promise<void> {
@@ -160,11 +164,11 @@ async function stageText(
     return named
   }
   for (const entry of entriesAt(outline, ...ofServices(ENV_FILES))) {
-    // In a merge Compose would take its keys for paths.
+    // In a merge, Compose would treat the keys of a mapping as paths.
     if (entry.path.length === 4 && entry.keyRange)
       stage.refuse(entry, `${entry.path[2]} is a path, or a list of paths`)
     const named = await follow(entry)
-    // Compose knows whether it may be missing.
+    // Compose decides whether a missing file is an error.
     if (named && isThere(named)) await stage.addEnvFile(named, 'env_file', entry)
   }
   for (const entry of entriesAt(outline, 'services.*.extends.file')) {
@@ -181,7 +185,7 @@ async function stageText(
   const edited = [...edits]
     .sort(([one], [other]) => other - one)
     .reduce((rest, [start, [end, value]]) => rest.slice(0, start) + value + rest.slice(end), text)
-  // Compose refuses an empty document, which a last `---` begins too.
+  // Compose rejects an empty document, which a trailing `---` also starts.
   await stage.write(path, outline.length > 1 ? edited.replace(/\n---\s*$/, '\n') : 'services: {}')
 }
 
@@ -201,7 +205,7 @@ async function stageIncludes(walk: Walk, outline: Outline, follow: Follow): Prom
     for (const path of own) await stage.addEnvFile(path, '.env', item)
     stage.includedEnvFiles.unshift(...own)
     const envFiles = [...own, ...walk.envFiles]
-    // Compose tells a folder from a file by looking at it.
+    // The directory must exist in the stage, because Compose checks whether it is one.
     await stage.write(join(base, '.mycelium-folder'), '')
     for (const path of files) await stageFile({ ...walk, base, envFiles }, path, item)
   }

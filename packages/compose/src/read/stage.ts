@@ -1,4 +1,4 @@
-/** A private folder with checked copies of all that Compose reads. See ADR 0042. */
+/** A private directory with checked copies of every file that Compose reads. See ADR 0042. */
 import { execFile } from 'node:child_process'
 import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
@@ -12,22 +12,22 @@ import { makePrivateFolder, type PrivateFolder } from './private-folder.ts'
 import { reasonOf } from './project-folder.ts'
 import type { ReadProjectInit } from './read-init.ts'
 
-/** Of a Compose file or an env file. Large ones have 50 KB. */
+/** The maximum size of a Compose file or an env file. Large ones are about 50 KB. */
 export const TEXT_BYTES_MAX = 1_048_576
 const TEXTS_MAX = 1_024
 const MODEL_BYTES_MAX = 16_777_216
-/** It takes a tenth of a second. */
+/** The timeout of `compose config`, which normally takes a tenth of a second. */
 const CONFIG_TIMEOUT_MS = 120_000
 
 export class Stage {
   readonly folder: string
   readonly findings: Finding[] = []
   outline: readonly OutlineEntry[] = []
-  /** For what has no nearer place. */
+  /** The file to report for findings that have no more precise location. */
   firstFile = ''
-  /** Set variables; of this machine. */
+  /** The local paths of the env files that set variables. */
   envFiles: readonly string[] = []
-  /** Those of included files, which count only where `envFiles` do not set a variable. */
+  /** The env files of included files. They apply only to variables that `envFiles` do not set. */
   readonly includedEnvFiles: string[] = []
   readonly #root: PrivateFolder
   readonly #init: ReadProjectInit
@@ -46,7 +46,7 @@ export class Stage {
     return new Stage(await makePrivateFolder(init.makeFolder), folder, init)
   }
 
-  /** Compose cannot be asked after this. Files can still be read. */
+  /** Deletes the copies. After this, files can still be read, but Compose cannot be run. */
   async removeCopies(): Promise<void> {
     await this.#root.remove()
   }
@@ -62,12 +62,14 @@ export class Stage {
     return { HOME: homedir(), ...Object.fromEntries(mentioned), PWD: this.folder }
   }
 
-  /** The copy has the whole path, so that `..` means in it what it means here. */
+  /**
+   * Returns the path of a file's copy. It keeps the full path, so that `..` resolves the same way.
+   */
   copyOf(path: string): string {
     return join(this.#root.path, path)
   }
 
-  /** @throws {ProjectRefusedError} if anything was refused so far */
+  /** @throws {ProjectRefusedError} if anything has been refused so far */
   check(): void {
     if (this.findings.some(({ severity }) => severity === 'refusal'))
       throw new ProjectRefusedError(this.findings)
@@ -78,7 +80,10 @@ export class Stage {
     throw new ProjectRefusedError(this.findings)
   }
 
-  /** @param spot - names it */
+  /**
+   * Reads a text file.
+   * @param spot - where the file is referred to, for errors
+   */
   async read(path: string, spot: Spot = { file: '' }): Promise<string> {
     const { decode = (bytes) => new TextDecoder().decode(bytes).replaceAll('\r\n', '\n') } =
       this.#init
@@ -97,7 +102,7 @@ export class Stage {
     return text
   }
 
-  /** A copy whose paths were checked is never replaced by one whose were not. */
+  /** Writes a copy. A copy whose paths were checked is never replaced by an unchecked one. */
   async write(path: string, text: string): Promise<void> {
     if ((this.#copies.get(path) ?? text) !== text) {
       const file = relative(this.folder, path)
@@ -124,7 +129,7 @@ export class Stage {
     await this.write(path, text)
   }
 
-  /** A text with its variables replaced, as Compose does it. */
+  /** Interpolates the variables in a text, using Compose itself. */
   async evaluate(
     text: string,
     from: Pick<ConfigInit, 'values' | 'envFiles'> = {},
@@ -135,7 +140,7 @@ export class Stage {
     return unescaped((JSON.parse(said) as typeof additions)['x-value'])
   }
 
-  /** @returns JSON, with the paths of this machine */
+  /** Runs `compose config`, and returns its JSON with the original local paths. */
   async config({
     name,
     files,
@@ -189,12 +194,15 @@ export class Stage {
 interface ConfigInit {
   readonly name: string | undefined
   readonly files: readonly string[]
-  /** One more file. */
+  /** An additional Compose file to merge last. */
   readonly additions: object
-  /** Of variables, beside the caller's. */
+  /** Variables in addition to the caller's. */
   readonly values?: Readonly<Record<string, string>>
-  /** Later ones win. @default the project's */
+  /**
+   * The env files, of which later ones win.
+   * @default the project's
+   */
   readonly envFiles?: readonly string[]
-  /** Its warnings are dropped. */
+  /** Drops Compose's warnings. */
   readonly isQuiet?: boolean
 }

@@ -112,12 +112,12 @@ networks:
 
 const get = (host: string): string => `wget -qO- http://${host}/index.html`
 const ARGUMENTS = 'printf "<%s>" "$@"'
-/** Of control groups in version 2, or else 1. */
+/** Returns a command that reads a cgroup v2 limit, falling back to v1. */
 const limit = (two: string, one: string): string =>
   `cd /sys/fs/cgroup; cat ${two} 2> /dev/null || cat ${one}`
 const MEMORY = limit('memory.max', 'memory/memory.limit_in_bytes')
 
-/** By service: key and form, what the container runs, and what that prints under Docker. */
+/** The cases of each service: a name, the command that it runs, and the output under Docker. */
 const CASES: Readonly<Record<string, readonly (readonly [string, string, string])[]>> = {
   once: [
     ['image: with a tag, by an anchor', 'readlink /usr/bin/sh', 'busybox'],
@@ -177,7 +177,7 @@ const CASES: Readonly<Record<string, readonly (readonly [string, string, string]
   ],
 }
 
-/** What plain `docker compose up` shows of the cases. A test holds it to that. */
+/** The results of the cases under plain `docker compose up`. A test verifies them. */
 export const KEY_OBSERVATIONS: Readonly<Record<string, string>> = Object.fromEntries(
   Object.values(CASES).flatMap((cases) => cases.map(([name, , seen]) => [name, seen])),
 )
@@ -186,7 +186,7 @@ const AWAIT = `await() {
   for _ in $(seq 600); do [ -e /tmp/$1 ] && return; sleep 0.3; done
 }`
 
-/** Each container writes what it sees into a volume that all share. */
+/** Returns the script with which each container writes its results to a shared volume. */
 function lookScript(): string {
   const branches = Object.entries(CASES).map(([service, cases]) => {
     const looks = cases.map(([name, probe]) => `echo '${name}' = $( (${probe}) 2>&1)`)
@@ -233,7 +233,7 @@ PGID=100
   await chmod(join(folder, 'site'), 0o755)
 }
 
-/** Waits until all containers have looked. To be compared with {@link KEY_OBSERVATIONS}. */
+/** Waits for the results of all containers, to be compared with {@link KEY_OBSERVATIONS}. */
 export async function observeKeyCases(
   exec: (service: string, command: readonly string[]) => Promise<{ readonly stdout: string }>,
 ): Promise<Record<string, string>> {

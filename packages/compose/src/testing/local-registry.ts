@@ -1,4 +1,4 @@
-/** Debian's docker-registry for tests, in a network namespace that the test has made. */
+/** Runs Debian's docker-registry for tests, in a network namespace that the test has created. */
 import { execFile, spawn, spawnSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
@@ -12,7 +12,7 @@ export interface LocalRegistryInit {
   readonly prefix: readonly string[]
   /** The IPv4 address to listen on, at a free port. */
   readonly address: string
-  /** Registries with the same directory have the same images. */
+  /** The storage directory. Registries that share it have the same images. */
   readonly directory: string
   /** Serves HTTPS, with a new self-signed certificate. @default plain HTTP */
   readonly hasTls?: boolean
@@ -21,19 +21,19 @@ export interface LocalRegistryInit {
 }
 
 export interface LocalRegistry extends AsyncDisposable {
-  /** Address and port. */
+  /** The registry's address and port. */
   readonly host: string
   /** With `hasTls`, the file of the certificate that clients must trust. */
   readonly certificatePath: string
 }
 
-/** For the name of a test that is skipped; empty where a registry can run. */
+/** Returns a suffix for the name of a skipped test, or an empty string if a registry can run. */
 export function localRegistryLack(): string {
   const missing = ['docker-registry', 'openssl'].find((name) => spawnSync(name, ['help']).error)
   return missing === undefined ? '' : ` (skipped without ${missing})`
 }
 
-/** Resolves when it listens. It ends with this process at the latest. */
+/** Starts a registry, and resolves when it listens. It ends with this process at the latest. */
 export async function startLocalRegistry(init: LocalRegistryInit): Promise<LocalRegistry> {
   const { prefix, address, directory, hasTls, users } = init
   const stem = join(directory, randomUUID())

@@ -1,4 +1,6 @@
-/** The guest's very engine on this machine's kernel, in namespaces that end with this process. */
+/**
+ * Runs the guest's own engine on this machine's kernel, in namespaces that end with this process.
+ */
 import { execFile, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { createReadStream } from 'node:fs'
@@ -14,10 +16,10 @@ import { EngineApi, EngineConnections } from '../engine/engine-api.ts'
 
 export interface NativeEngine {
   readonly socketPath: string
-  /** Of its first process: `/proc/PID/root` is its root, and its network leads nowhere. */
+  /** The id of its init process. `/proc/PID/root` is its root, and its network is isolated. */
   readonly pid: number
   readonly connect: () => Promise<Duplex>
-  /** Runs a program beside the engine. @returns its output */
+  /** Runs a program in the engine's namespaces, and returns its output. */
   run(...words: readonly string[]): Promise<string>
   load(archivePath: string): Promise<void>
   /** Kills all its processes, starts it with the same files, and runs the project's boot script. */
@@ -26,8 +28,9 @@ export interface NativeEngine {
 }
 
 /**
- * Holds the files, in memory, and the control groups, and removes both. In version 1 the groups lie
- * below the caller's, whose limits hold on; version 2 gives no controllers to a group there.
+ * The outer script creates the in-memory files and the cgroups, and removes both. Under cgroup v1
+ * the groups are below the caller's, whose limits still apply; v2 gives no controllers to a group
+ * there.
  */
 const OUTER = `set -eu
 folder=$1 tree=$2 enter=$3 inner=$4 groups=
@@ -44,7 +47,7 @@ else
 fi
 while unshare --mount --pid --net --uts --ipc --fork sh -c "$enter" sh "$inner" $groups; do :; done`
 
-/** Makes the control groups the roots of what the engine sees. */
+/** Enters the cgroups, and makes them the roots of the engine's cgroup namespace. */
 const ENTER = `set -eu
 inner=$1; shift
 for group; do
@@ -57,7 +60,7 @@ for group; do
 done
 exec unshare --cgroup sh -c "$inner"`
 
-/** One boot. A line of input ends it for the next, the end of the input for good. */
+/** Runs one boot. A line of input causes a reboot, and the end of input a shutdown. */
 const INNER = `set -eu
 read -r pid _ < /proc/self/stat
 cd root; mkdir -p proc sys dev kit old var/lib/docker
@@ -93,7 +96,7 @@ wait $! # which takes in orphans`
 
 const ENV = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root' }
 
-/** For the name of a test that is skipped; empty where the engine can run. */
+/** Returns a suffix for the name of a skipped test, or an empty string if the engine can run. */
 export function nativeEngineLack(): string {
   const words = [
     '--mount',
@@ -116,7 +119,7 @@ export function nativeEngineLack(): string {
 export async function startNativeEngine(): Promise<NativeEngine> {
   const { treePath } = await prepareComposeTree()
   const folder = await mkdtemp(join(tmpdir(), 'mycelium-engine-'))
-  // Detached: a signal to the caller's group must not keep it from cleaning up.
+  // Detach it, so that a signal to the caller's process group does not prevent its cleanup.
   const child = spawn(
     'unshare',
     ['--mount', 'sh', '-c', OUTER, 'sh', folder, treePath, ENTER, INNER],

@@ -53,7 +53,7 @@ const status: Verb = async (options, context) => {
   ])
 }
 
-/** The folder first: nobody is admitted whose key cannot be written. */
+/** Creates the directory first, so that no client is admitted whose key cannot be written. */
 const admit: Verb = async (options, context, [name = '', given = '']) => {
   const folder = resolve(given)
   await mkdir(folder, { mode: 0o700 }).catch((cause: Error) => {

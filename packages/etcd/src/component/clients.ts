@@ -1,4 +1,4 @@
-/** Who may use the etcd API of a network: its authority, and the certificates that count. */
+/** Stores who may use the network's etcd API: its CA, and the valid client certificates. */
 import { X509Certificate } from 'node:crypto'
 import { ConflictError, UsageError } from '@mycelium/component'
 import type { KeySpace, SpaceReadOptions } from '@mycelium/spores'
@@ -15,7 +15,7 @@ export class Clients {
     this.#secrets = new Secrets(space)
   }
 
-  /** Made by whoever needs it first. */
+  /** Returns the CA, and creates it on first use. */
   async authority(): Promise<Authority> {
     const [found] = await this.#secrets.read({ key: AUTHORITY_KEY })
     const bytes = found?.value ?? Buffer.from(JSON.stringify(createAuthority()))
@@ -23,7 +23,7 @@ export class Clients {
     return JSON.parse(new TextDecoder().decode(other ?? bytes)) as Authority
   }
 
-  /** Names by the fingerprints of their certificates. */
+  /** Returns the client names by certificate fingerprint. */
   async list(options?: SpaceReadOptions): Promise<ReadonlyMap<string, string>> {
     const items = await this.#secrets.read(CLIENTS, options)
     const decoder = new TextDecoder()

@@ -7,7 +7,7 @@ const client = z.lazy(() =>
   }),
 )
 
-/** What a node can be asked about the etcd API. */
+/** The etcd commands of a node. */
 export const ETCD_COMMANDS = {
   'etcd.status': {
     summary: "Show the etcd API's addresses, storage use and clients",
@@ -19,7 +19,7 @@ export const ETCD_COMMANDS = {
         servers: z.array(z.object({ node: nodeId, urls: z.array(z.string()) })),
         revision: z.int(),
         compactRevision: z.int(),
-        /** With its history. */
+        /** The size of the key space, including its history. */
         bytes: z.int(),
         clients: z.array(z.string()),
       }),
@@ -33,7 +33,7 @@ export const ETCD_COMMANDS = {
     auditedFields: ['name'],
     silenceMs: 60_000,
     input: client,
-    /** As PEM. Nobody keeps `key`. */
+    /** The credentials as PEM. The node keeps no copy of `key`. */
     output: z.lazy(() => z.object({ ca: z.string(), cert: z.string(), key: z.string() })),
   },
   'etcd.revoke': {

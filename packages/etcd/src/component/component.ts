@@ -3,7 +3,7 @@ import { addEtcd } from './cli.ts'
 import { ETCD_COMMANDS } from './commands.ts'
 import { ETCD_SHAPE } from './settings.ts'
 
-/** The etcd API in a node: one key space for its users, and one for Kubernetes. */
+/** The etcd API of a node, with one key space for users and one for Kubernetes. */
 export const etcdComponent: Component = defineComponent({
   name: 'etcd',
   needs: ['state'],

@@ -5,7 +5,7 @@ import { keepsState, type PrimaryState } from '@mycelium/spores/component'
 
 export type EtcdContext = NodeContext & PrimaryState & WithKeySpaces
 
-/** Names of key spaces. They are stored: never change one. */
+/** The names of the key spaces. They are stored, so never change one. */
 export const SPACES = {
   users: 'etcd',
   clients: 'etcd-clients',
@@ -13,7 +13,7 @@ export const SPACES = {
   kubernetesSecrets: 'kubernetes-secrets',
 } as const
 
-/** @throws {KeyValueDeniedError} this node has no copy of the state, and never gets one */
+/** @throws {KeyValueDeniedError} if this type of node never replicates the shared state */
 export function checkFullNode({ membership }: NodeContext): void {
   const type = membership.status().network?.certificate.nodeType
   if (type !== undefined && keepsState(type)) return

@@ -1,37 +1,40 @@
-/** What the component `kubernetes` gets: a key space that no other client reaches. */
+/** The API for the `kubernetes` component: a key space that no other client can reach. */
 import type { AbortOptions } from '@mycelium/interface'
 
-/** For `--etcd-servers`, `--etcd-cafile`, `--etcd-certfile` and `--etcd-keyfile`. */
+/** The values for `--etcd-servers`, `--etcd-cafile`, `--etcd-certfile` and `--etcd-keyfile`. */
 export interface Datastore {
-  /** `https://127.0.0.1:PORT`, the same after a restart of the daemon. */
+  /** The URL, `https://127.0.0.1:PORT`. It stays the same when the daemon restarts. */
   readonly url: string
-  /** PEM files that only the daemon's user reads; their paths stay the same too. */
+  /** This and the next two are PEM files at stable paths, readable only by the daemon's user. */
   readonly caFile: string
   readonly certFile: string
   readonly keyFile: string
 }
 
 /**
- * Only full nodes use it; on others each call rejects `ERR_KV_DENIED`. While the shared state does
- * not answer, calls reject as those of `KeyValueState` do.
+ * The datastore of Kubernetes. On a node that is not a full node, calls reject with
+ * `ERR_KV_DENIED`. While the shared state is unavailable, they reject as those of `KeyValueState`
+ * do.
  */
 export interface KubernetesStore {
   /**
-   * Serves the key space of Kubernetes on this node, until `close` or the end of the component.
-   * Call it at each start; a second call gives the same. It does not wait for the shared state.
+   * Serves the Kubernetes key space on this node until `close` or the component's end. Call it at
+   * each start; it is idempotent. It does not wait for the shared state.
    */
   serve(options?: AbortOptions): Promise<Datastore>
-  /** Serves it no longer. The data stays. */
+  /** Stops serving. The data is kept. */
   close(): Promise<void>
-  /** A secret of the cluster. No client of `kv` or of the etcd API reads it, nor the API server. */
+  /**
+   * Reads a cluster secret. Neither `kv` clients, etcd clients nor the API server can read these.
+   */
   secret(name: string, options?: AbortOptions): Promise<Uint8Array | undefined>
-  /** Keeps `value`, of at most 1 MiB, unless there is one. Resolves with the one that stands. */
+  /** Stores a secret of at most 1 MiB unless it exists, and resolves with the stored value. */
   secretOnce(name: string, value: Uint8Array, options?: AbortOptions): Promise<Uint8Array>
   /** Deletes all keys of Kubernetes, and the secrets, for the whole network. */
   erase(options?: AbortOptions): Promise<void>
 }
 
-/** Comes with `needs: ['etcd']`. */
+/** The API that a component receives when it declares `needs: ['etcd']`. */
 export interface EtcdOfNode {
   readonly kubernetesStore: KubernetesStore
 }

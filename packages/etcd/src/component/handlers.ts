@@ -5,7 +5,7 @@ import { checkFullNode, type EtcdContext } from './context.ts'
 import { describeEtcd } from './describe.ts'
 import type { UsersServer } from './users-server.ts'
 
-/** Returns the handlers of the etcd commands, which only full nodes answer. */
+/** Returns the handlers of the etcd commands, which work only on full nodes. */
 export function etcdHandlers(
   context: EtcdContext,
   clients: Clients,

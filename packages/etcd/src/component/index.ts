@@ -1,4 +1,4 @@
-/** This package as a part of a node. It needs the optional peer dependencies. */
+/** The etcd API as a node component. This entry point needs the optional peer dependencies. */
 export { ETCD_COMMANDS } from './commands.ts'
 export { etcdComponent } from './component.ts'
 export type { Datastore, EtcdOfNode, KubernetesStore } from './for-kubernetes.ts'

@@ -1,6 +1,6 @@
 /**
- * The key space of Kubernetes has a server of its own, on the loopback, with an authority that has
- * signed one client and was thrown away.
+ * Serves the Kubernetes key space on its own loopback server. Its CA signs one client certificate
+ * and is then discarded.
  */
 import { join } from 'node:path'
 import { codeOf, PortError, readStateFile, writeStateFile } from '@mycelium/component'
@@ -12,7 +12,9 @@ import type { Datastore, KubernetesStore } from './for-kubernetes.ts'
 import { Secrets } from './secrets.ts'
 
 const HOST = '127.0.0.1'
-/** Below those that Linux gives to connections, and Kubernetes to services: it stays free. */
+/**
+ * These are below Linux's ephemeral ports and Kubernetes' node ports, so the chosen one stays free.
+ */
 const PORTS = { first: 20_000, count: 10_000 } as const
 const PORT_TRIES_MAX = 32
 const EVERYTHING = { key: '', end: '' } as const
@@ -101,7 +103,7 @@ export class NodeKubernetesStore implements KubernetesStore {
   async close(): Promise<void> {
     const starting = this.#server
     this.#server = undefined
-    // Its failure is for who has called `serve`.
+    // A failed start is reported to the caller of `serve`.
     const server = await starting?.catch(() => undefined)
     await server?.[Symbol.asyncDispose]()
   }
@@ -117,12 +119,12 @@ export class NodeKubernetesStore implements KubernetesStore {
 
   async erase(options?: AbortOptions): Promise<void> {
     const keys = new Secrets(this.#context.keySpace(SPACES.kubernetes))
-    // In this order no key is ever there without what decrypts it.
+    // Erase the keys first, so that no data outlives the secrets that decrypt it.
     for (const space of [keys, this.#secrets])
       await this.#ask(options, () => space.erase(EVERYTHING))
   }
 
-  /** An abort ends the waiting; what was asked goes on. */
+  /** Runs an operation on a full node. An abort ends the wait, but not the operation. */
   async #ask<T>(options: AbortOptions | undefined, ask: () => Promise<T>): Promise<T> {
     const signal = options?.signal
     signal?.throwIfAborted()

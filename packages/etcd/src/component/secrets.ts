@@ -9,7 +9,7 @@ import type {
   StepResult,
 } from '@mycelium/spores'
 
-/** Values that are written once, in a key space that is served to nobody. */
+/** Stores write-once values in a key space that is not served to any client. */
 export class Secrets {
   readonly #space: KeySpace
 
@@ -21,7 +21,7 @@ export class Secrets {
     return (await this.#run({ success: [{ type: 'get', range, revision: 0 }] }, options)).items
   }
 
-  /** @returns what stood there, and stays; `undefined`: `value` stands there now */
+  /** Writes a value unless the key exists. Returns the existing value, or undefined if it wrote. */
   async create(key: string, value: Uint8Array): Promise<Uint8Array | undefined> {
     const { items } = await this.#run({
       compare: [{ range: { key }, of: 'version', is: 'equal', to: 0n }],
@@ -31,7 +31,7 @@ export class Secrets {
     return items[0]?.value
   }
 
-  /** With all history of the space. @returns how many there were */
+  /** Deletes a range, compacts the whole history of the space, and returns the number of keys. */
   async erase(range: SpaceRange): Promise<number> {
     const { count, revision } = await this.#run({ success: [{ type: 'delete', range }] })
     await this.#space.execute({ type: 'compact', revision })
@@ -44,7 +44,7 @@ export class Secrets {
   ): Promise<StepResult> {
     const transaction = { type: 'transact', compare: [], failure: [], ...parts } as const
     const outcome = await this.#space.execute(transaction, options)
-    // Nothing else refuses these steps.
+    // A full key space is the only reason for which these steps are refused.
     if (typeof outcome === 'string') throw new KeyValueFullError('its key spaces have no room')
     return outcome.steps[0] as StepResult
   }

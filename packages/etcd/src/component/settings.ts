@@ -2,7 +2,9 @@ import { isIP } from 'node:net'
 import { type ConfigOf, textList } from '@mycelium/component'
 import * as z from 'zod'
 
-/** `undefined`: it is not as `127.0.0.1:2379` or `[::]:2379`. */
+/**
+ * Parses an address such as `127.0.0.1:2379` or `[::]:2379`. Returns undefined if it is invalid.
+ */
 export function addressOf(text: string): { host: string; port: number } | undefined {
   const [, inBrackets, plain, digits] =
     /^(?:\[([\da-f:.]+)\]|([\d.]+)):(\d{1,5})$/i.exec(text) ?? []
@@ -14,12 +16,12 @@ const isHost = (text: string): boolean =>
   (isIP(text) !== 0 && !text.includes('%')) || /^[a-z\d][a-z\d.-]{0,252}$/i.test(text)
 
 export const ETCD_SHAPE = {
-  /** Where this node serves the etcd API; empty: it does not. Port 0: any. */
+  /** The address on which this node serves the etcd API, or empty for none. Port 0 picks any. */
   etcdListen: z
     .string()
     .refine((text) => text === '' || addressOf(text), 'must be as 127.0.0.1:2379 or [::]:2379')
     .default(''),
-  /** Further names and addresses by which its clients reach it. */
+  /** Additional names and addresses by which clients reach this node. */
   etcdNames: textList(z.string().refine(isHost, 'must be a host name or an address'), 32).default(
     [],
   ),

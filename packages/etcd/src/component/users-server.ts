@@ -1,4 +1,6 @@
-/** The server that `etcdListen` asks for. It needs the shared state to begin, so it tries on. */
+/**
+ * The server that `etcdListen` enables. It needs the shared state to start, so it keeps retrying.
+ */
 import { isIPv6 } from 'node:net'
 import { hostname, networkInterfaces } from 'node:os'
 import type { Check, Offer } from '@mycelium/component'
@@ -11,7 +13,7 @@ import { checkFullNode, type EtcdContext, SPACES } from './context.ts'
 
 const SERVICE = 'mycelium-etcd'
 const RETRY_MS = 1_000
-/** Addresses of a machine that others are told of. */
+/** The maximum number of this machine's addresses that are announced to other nodes. */
 const URLS_MAX = 16
 
 export interface UsersServerInit {
@@ -20,7 +22,7 @@ export interface UsersServerInit {
   readonly names: readonly string[]
 }
 
-/** Other nodes that serve the same. */
+/** Returns the other nodes that serve the etcd API. */
 export function othersOf({ directory, membership }: EtcdContext): EtcdMember[] {
   const offers = directory.offersOf(SERVICE).filter(({ node }) => node !== membership.node)
   return offers.map(({ node, details }) => ({ node, urls: details?.['urls'] ?? [] }))
@@ -45,7 +47,8 @@ export class UsersServer implements AsyncDisposable {
 
   start(): void {
     const changed = (): void => {
-      // It has no copy just now. The next one tells of a change when it has come.
+      // This fails while the node has no replica. The next replica reports a change when it
+      // arrives.
       this.#readClients().catch(() => {})
     }
     this.#unlisten = this.#context.keySpace(SPACES.clients).listen({ changed, forgets: () => {} })
@@ -117,7 +120,7 @@ export class UsersServer implements AsyncDisposable {
   }
 }
 
-/** Where other machines reach what listens on `host`. */
+/** Returns the addresses at which other machines reach a server that listens on `host`. */
 function addressesOf(host: string): string[] {
   if (host !== '0.0.0.0' && host !== '::') return [host]
   const found = Object.values(networkInterfaces())

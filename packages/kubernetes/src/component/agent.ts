@@ -11,10 +11,10 @@ import type { Ticket } from './peer-rpc.ts'
 import { findPrograms, maySpare } from './host.ts'
 import { API_CHANNELS, type NodeRole, type NodeRoleDeps, TOKEN_SECONDS } from './node-role.ts'
 
-/** How late it hears of servers that come and go. */
+/** The interval at which the set of reachable servers is refreshed. */
 const POLL_INTERVAL_MS = 500
 
-/** A machine that runs pods, and reaches the API of any server through the links. */
+/** The agent role: a machine that runs pods, and reaches any server's API through the links. */
 export class Agent implements NodeRole {
   readonly #deps: NodeRoleDeps
   #token = ''

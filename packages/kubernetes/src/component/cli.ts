@@ -38,7 +38,7 @@ const DESCRIPTIONS: Readonly<Record<keyof Commands, string>> = {
   'kubernetes.kubeconfig': 'Print a kubeconfig for a cluster administrator',
 }
 
-/** Adds `mycelium kubernetes`, and the role of the process that watches over its programs. */
+/** Adds `mycelium kubernetes`, and the internal command of the supervisor process. */
 export const addKubernetes: AddCommand = (program, act) => {
   const group = program
     .command('kubernetes')

@@ -1,7 +1,10 @@
-/** Changes come in bursts, and each look goes over all objects. */
+/** The debounce delay. Changes come in bursts, and each update goes over all objects. */
 const GATHER_MS = 50
 
-/** What it returns has `look` called soon: once for all calls until then, never after an abort. */
+/**
+ * Returns a function that schedules `look`. Calls made until it runs are merged. It never runs
+ * after an abort.
+ */
 export function coalesce(signal: AbortSignal, look: () => void): () => void {
   let timer: NodeJS.Timeout | undefined
   return () => {

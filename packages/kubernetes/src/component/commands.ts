@@ -7,10 +7,10 @@ import {
 } from '@mycelium/component'
 import * as z from 'zod'
 
-/** In the folder of the component, while this machine is one of the cluster. */
+/** The file in the component's directory that exists while this machine is in the cluster. */
 export const ENABLED_FILE = 'machine.json'
 
-/** A certificate has it after `system:node:`, in 64 bytes. */
+/** A Node name. With the prefix `system:node:`, it must fit a certificate's 64-byte subject. */
 export const machineName = z.lazy(() =>
   z
     .string()
@@ -21,9 +21,9 @@ export const distribution = z.lazy(() => z.enum(['k3s', 'stock']))
 
 const status = z.lazy(() =>
   z.object({
-    /** Of this machine. `fenced`: it has no lease, and runs no pods. */
+    /** This machine's state. `fenced` means that it has no lease and runs no pods. */
     state: z.enum(['disabled', 'starting', 'running', 'fenced']),
-    /** What does not work, for people. */
+    /** Human-readable problems. */
     troubles: z.array(z.string()),
     distribution: distribution.optional(),
     machines: z.array(
@@ -36,15 +36,15 @@ const status = z.lazy(() =>
         isReached: z.boolean(),
       }),
     ),
-    /** Members that may become agents, and until when in milliseconds since 1970. */
+    /** The members that may become agents, each with an expiry in Unix milliseconds. */
     admissions: z.array(z.object({ node: nodeId, until: z.number() })),
     programs: z.array(z.object({ name: z.string(), isRunning: z.boolean(), ends: z.int() })),
-    /** The folder of what these print. */
+    /** The directory of the programs' logs. */
     logs: z.string(),
   }),
 )
 
-/** What a node can be asked about Kubernetes. */
+/** The Kubernetes commands of a node. */
 export const KUBERNETES_COMMANDS = {
   'kubernetes.enable': {
     summary: "Add this machine to the network's Kubernetes cluster",

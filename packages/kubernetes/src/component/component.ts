@@ -4,7 +4,7 @@ import { type Component, defineComponent } from '@mycelium/component'
 import { addKubernetes } from './cli.ts'
 import { ENABLED_FILE, KUBERNETES_COMMANDS } from './commands.ts'
 
-/** Kubernetes on this machine. It runs where it was enabled. */
+/** Runs Kubernetes on this machine. It starts with the daemon if Kubernetes is enabled here. */
 export const kubernetesComponent: Component = defineComponent({
   name: 'kubernetes',
   needs: ['links', 'state', 'etcd', 'cni', 'csi'],

@@ -7,10 +7,10 @@ import type { Machine } from '../core/roster.ts'
 
 export type Context = NodeContext & Links & PrimaryState & EtcdOfNode & CniOfNode & CsiOfNode
 
-/** What `enable` has settled for this machine. */
+/** The settings with which `enable` has added this machine. */
 export interface Enabled extends Machine {
-  /** The folder of the stock programs; absent: K3s. */
+  /** The directory of the upstream Kubernetes binaries. If absent, K3s is used. */
   readonly binaries?: string | undefined
-  /** Of a server: all that reach the machine reach its API. */
+  /** True if this server's API is open to every host that can reach the machine. */
   readonly isExposed?: boolean | undefined
 }

@@ -5,7 +5,7 @@ import type { Status } from './commands.ts'
 import type { MachineManager } from './machine-manager.ts'
 import { supervisorPaths } from './supervisor-wire.ts'
 
-/** How long the roster is waited for. A machine that is cut off then shows the last known one. */
+/** The timeout for reading the roster. A partitioned machine then shows the last known one. */
 const ROSTER_MS_MAX = 1_000
 
 export async function describeCluster(local: MachineManager, signal: AbortSignal): Promise<Status> {

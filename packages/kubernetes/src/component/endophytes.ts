@@ -1,4 +1,6 @@
-/** An `EndophyteVM` is a request to the network's own manager of VMs, and no pod. */
+/**
+ * The controller of `EndophyteVM`, which creates a VM through the network's VM manager, not a pod.
+ */
 import { codeOf, type NodeContext, type OptionsOf, type ResultOf } from '@mycelium/component'
 import { messageOf } from '@mycelium/interface/errors'
 import type { VM_COMMANDS } from '@mycelium/vms'
@@ -10,9 +12,9 @@ import { type OperatorDeps, Reconciler, tell } from '../operator/reconciler.ts'
 
 /** Keeps the object until its VM is gone. */
 const FINALIZER = `${GROUP}/vm`
-/** Kubernetes hears nothing of VMs, images or free memory. */
+/** The polling interval, since Kubernetes has no events for VMs, images or free memory. */
 const AGAIN_MS = 10_000
-/** What a person can mend. */
+/** Errors that a user can fix, and that are therefore reported in the object's status. */
 const REFUSALS = ['ERR_NODE_USAGE', 'ERR_NODE_NOT_READY', 'ERR_NODE_CONFLICT']
 
 type Commands = typeof VM_COMMANDS
@@ -20,7 +22,7 @@ type Vm = ResultOf<Commands['vm.show']>['vm']
 
 export interface EndophyteDeps extends OperatorDeps, Pick<NodeContext, 'call'> {}
 
-/** Until `signal` aborts. Never rejects. */
+/** Reconciles all `EndophyteVM` objects until `signal` aborts. Never rejects. */
 export async function tendEndophytes(deps: EndophyteDeps, signal: AbortSignal): Promise<void> {
   const reconciler = new Reconciler(deps, signal)
   const path = `/apis/${GROUP}/v1/endophytevms`
@@ -80,7 +82,7 @@ class Endophyte {
       const { lacks } = await this.#call('vm.plan', wanted)
       if (lacks.length > 0) return verdict('Unschedulable', ...lacks)
     }
-    // Also where `kubectl replace` has taken it away.
+    // This also restores a finalizer that `kubectl replace` has removed.
     await this.#setFinalizer(true)
     const vm =
       found ?? (await this.#call('vm.create', { ...wanted, belongsTo: this.#belongsTo })).vm
@@ -103,7 +105,7 @@ class Endophyte {
   }
 
   #call<Name extends keyof Commands>(name: Name, input: OptionsOf<Commands[Name]>) {
-    // SAFETY: a command answers as its specification says.
+    // SAFETY: a command's result follows its specification.
     const answer = this.#deps.call(name, input, { signal: this.#signal })
     return answer as Promise<ResultOf<Commands[Name]>>
   }

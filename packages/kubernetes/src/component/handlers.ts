@@ -75,7 +75,7 @@ class KubernetesCommands {
     await this.#local.peers.admit(node, signal)
   }
 
-  /** Whatever cuts it short, it can be repeated. */
+  /** Removes this machine from the cluster. It can be repeated after any interruption. */
   async #disable({ isErasing }: Input<'kubernetes.disable'>, signal: AbortSignal): Promise<void> {
     const { membership, kubernetesStore } = this.#context
     const { node } = membership

@@ -1,4 +1,4 @@
-/** What Kubernetes needs of the machine, and what it leaves on it. */
+/** Checks what Kubernetes needs of the host, and cleans up what it leaves behind. */
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { accessSync, constants, readFileSync } from 'node:fs'
@@ -18,7 +18,7 @@ import { k3sLeftovers } from './k3s-files.ts'
 
 const KUBELET_FOLDER = '/var/lib/kubelet'
 const CAP_SYS_RESOURCE = 24n
-/** By program: its package in Debian. */
+/** The Debian package of each required tool. */
 const TOOLS = { unshare: 'util-linux', nsenter: 'util-linux', ip: 'iproute2', nft: 'nftables' }
 const RUNTIME = { containerd: 'containerd', runc: 'runc' }
 
@@ -41,9 +41,9 @@ function mayAccess(path: string, mode: number): boolean {
 }
 
 /**
- * The paths of all that a machine runs, by name.
+ * Returns the paths of all programs that a machine runs, by name.
  *
- * @throws {NotReadyError} one is missing
+ * @throws {NotReadyError} if one is missing
  */
 export function findPrograms(role: Role, binaries: string | undefined): Record<string, string> {
   const packages: Record<string, string> = { ...TOOLS, ...(binaries && RUNTIME) }
@@ -61,7 +61,7 @@ export function findPrograms(role: Role, binaries: string | undefined): Record<s
   return paths
 }
 
-/** @throws {NotReadyError} Kubernetes could not run here, or would harm what does */
+/** @throws {NotReadyError} if Kubernetes cannot run here, or would harm what already does */
 export async function checkHost(): Promise<void> {
   if (process.geteuid?.() !== 0) {
     throw new NotReadyError('Kubernetes needs root', { fix: 'run the daemon as root' })
@@ -92,14 +92,17 @@ async function checkPort(port: number): Promise<void> {
   await once(server.close(), 'close')
 }
 
-/** @throws {UsageError} that of the host is none for a Node */
+/**
+ * Returns the default Node name.
+ * @throws {UsageError} if the host name is not a valid one
+ */
 export function nameOfHost(): string {
   const [name = ''] = hostname().toLowerCase().split('.')
   if (machineName.safeParse(name).success) return name
   throw new UsageError(`${hostname()} is no name for a Node: choose one with --name`)
 }
 
-/** Addresses and names by which people may reach this machine. */
+/** Returns the addresses and names by which clients may reach this machine. */
 export function ownHosts(): string[] {
   const names = [hostname().toLowerCase(), 'localhost'].filter((one) => /^[a-z0-9.-]+$/.test(one))
   const addresses = ownAddresses().map(({ address }) => address)
@@ -112,7 +115,7 @@ function ownAddresses(): OwnAddress[] {
   )
 }
 
-/** Whether processes may be spared when memory lacks. */
+/** True if this process may protect processes from the OOM killer (CAP_SYS_RESOURCE). */
 export function maySpare(): boolean {
   return ((BigInt(`0x${statusField('CapEff') ?? 0}`) >> CAP_SYS_RESOURCE) & 1n) === 1n
 }
@@ -124,7 +127,10 @@ function statusField(name: string): string | undefined {
 
 const mounts = (): Mount[] => readMounts(readFileSync('/proc/self/mountinfo', 'utf8'))
 
-/** Once its pods are gone. Nothing is removed before all is unmounted: it may be a volume. */
+/**
+ * Removes what Kubernetes left, once its pods are gone. It unmounts everything first, so that no
+ * volume's data is deleted.
+ */
 export async function clearHost(folder: string, binaries: string | undefined): Promise<void> {
   const own = binaries === undefined ? k3sLeftovers() : [RUNTIME_FOLDER]
   const folders = [...own, join(KUBELET_FOLDER, 'pods'), folder]

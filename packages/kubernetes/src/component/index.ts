@@ -1,3 +1,3 @@
-/** This package as a part of a node. It needs the optional peer dependencies. */
+/** Kubernetes as a node component. This entry point needs the optional peer dependencies. */
 export { KUBERNETES_COMMANDS } from './commands.ts'
 export { kubernetesComponent } from './component.ts'

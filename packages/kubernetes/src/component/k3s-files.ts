@@ -23,10 +23,10 @@ function clusterFilesIn(folder: string, root: string): string[] {
 }
 
 /**
- * A first server would keep the authority that it finds, so the kubeconfigs of the other cluster
- * would be valid in this one.
+ * Checks for another cluster's files. A first server would keep the CA that it finds, so that
+ * cluster's kubeconfigs would be valid in this one.
  *
- * @throws {NotReadyError} K3s has the keys of a server that is not of this network
+ * @throws {NotReadyError} if K3s has server keys that do not belong to this network
  */
 export function checkK3sFiles(network: string, root = '/'): void {
   const note = join(root, K3S_NETWORK_NOTE)
@@ -36,8 +36,9 @@ export function checkK3sFiles(network: string, root = '/'): void {
 }
 
 /**
- * What goes when the machine leaves its cluster, in this order. `/etc/rancher/node/password` stays:
- * the cluster may still have its hash, and K3s would then refuse this name with a new password.
+ * Returns the paths to remove, in order, when the machine leaves its cluster.
+ * `/etc/rancher/node/password` stays: the cluster may still have its hash, and K3s would then
+ * refuse this name with a new password.
  */
 export function k3sLeftovers(root = '/'): string[] {
   return [

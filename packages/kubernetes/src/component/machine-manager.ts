@@ -32,7 +32,7 @@ export class MachineManager implements AsyncDisposable {
   async start(): Promise<void> {
     const bytes = await readStateFile(this.#file)
     const enabled = bytes && (JSON.parse(Buffer.from(bytes).toString()) as Enabled)
-    // With a new key it is another member, which has no place in the cluster yet.
+    // A node with a new key is a different member, which is not in the cluster yet.
     if (enabled?.node === this.context.membership.node) this.#begin(enabled)
   }
 

@@ -13,19 +13,19 @@ export interface NodeRoleDeps {
   readonly duties: Retries
 }
 
-/** What a server does otherwise than an agent. Each rejects only when its signal aborts. */
+/** What differs between a server and an agent. Each method rejects only when its signal aborts. */
 export interface NodeRole {
-  /** What must be there before any program, and whether the machine has its lease or not. */
+  /** Sets up what must exist before any program starts, with or without the machine's lease. */
   open(signal: AbortSignal): Promise<AsyncDisposable>
-  /** For a start of the programs. It may also reject if one of them is missing. */
+  /** Returns the files and programs to start. It may also reject if a program is missing. */
   plan(signal: AbortSignal): Promise<Setup>
-  /** Once the API answers. */
+  /** Resolves with a client once the API server responds. */
   connect(signal: AbortSignal): Promise<KubernetesClient>
-  /** From then on. */
+  /** Does the role's ongoing work while the API is available. */
   serve(client: KubernetesClient, signal: AbortSignal): Promise<void>
 }
 
-/** By which agents reach the API of a server. */
+/** The channels by which agents reach a server's API. */
 export const API_CHANNELS = { purposePrefix: 'kubernetes/', service: 'api' } as const
-/** The life of an agent's token. It asks for a new one every hour. */
+/** The lifetime of an agent's token. The agent renews it every hour. */
 export const TOKEN_SECONDS = 86_400

@@ -1,4 +1,4 @@
-/** What agents ask of servers, which alone may write the roster and have the secrets. */
+/** The requests from agents to servers, which alone write the roster and hold the secrets. */
 import { ConflictError, NotReadyError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
@@ -22,11 +22,11 @@ const ANSWER_MS_MAX = 10_000
 
 const keyPair = z.object({ cert: z.string(), key: z.string() })
 const ticket = z.object({
-  /** Of the API server, as PEM. */
+  /** The API server's CA certificate, as PEM. */
   ca: z.string(),
-  /** Of the reader's account. */
+  /** A token of the read-only service account. */
   token: z.string(),
-  /** The one for K3s, the other for stock programs. */
+  /** `agentToken` is for K3s, and `keys` for upstream binaries. */
   agentToken: z.string().optional(),
   keys: z
     .object({ kubelet: keyPair, kubeletServing: keyPair, proxy: keyPair, dns: keyPair })
@@ -38,18 +38,19 @@ const question = z.discriminatedUnion('type', [
   z.object({ type: z.literal('ticket') }),
 ])
 const answer = z.object({
-  /** No other server would say otherwise. */
+  /** A final refusal, which every other server would repeat. */
   refusal: z.string().optional(),
-  /** Another may do better. */
+  /** A failure of this server. Another server may succeed. */
   trouble: z.string().optional(),
   index: z.int().optional(),
   ticket: ticket.optional(),
 })
 
-/** What an agent needs to run. */
+/** The credentials that an agent needs to run. */
 export type Ticket = z.output<typeof ticket>
 type Question = z.output<typeof question>
 type Answer = z.output<typeof answer>
+/** Issues the credentials of an agent. */
 export type Issue = (machine: Machine, signal: AbortSignal) => Promise<Ticket>
 
 const encode = (message: Question | Answer): Buffer => Buffer.from(JSON.stringify(message))
@@ -64,7 +65,7 @@ export class PeerRpc {
     this.#roster = roster
   }
 
-  /** On a server, until it is disposed of. */
+  /** Serves the requests of agents on a server, until the result is disposed of. */
   open(issue: Issue): Disposable {
     const close = this.#context.transport(TRANSPORT).handle(async (from, bytes, { signal }) => {
       try {
@@ -78,7 +79,10 @@ export class PeerRpc {
     return { [Symbol.dispose]: close }
   }
 
-  /** One server after the other. Rejects `ERR_NODE_CONFLICT` or `ERR_NODE_NOT_READY`. */
+  /**
+   * Sends a request to each server in turn. Rejects with `ERR_NODE_CONFLICT` or
+   * `ERR_NODE_NOT_READY`.
+   */
   async ask(asked: Question, signal: AbortSignal): Promise<Answer> {
     const transport = this.#context.transport(TRANSPORT)
     const { machines = [] } = (await this.#roster.read({ signal })) ?? {}
@@ -97,18 +101,18 @@ export class PeerRpc {
     })
   }
 
-  /** On a full node. @returns the index of the machine */
+  /** Adds a machine to the roster, and returns its index. Only a full node can do this. */
   async enter(applicant: Applicant, signal: AbortSignal): Promise<number> {
     return await this.#list(applicant.node, (now) => withMachine(now, applicant), signal)
   }
 
-  /** On a full node. */
+  /** Allows a member to join as an agent. Only a full node can do this. */
   async admit(node: string, signal: AbortSignal): Promise<void> {
     this.#checkType(node)
     await this.#roster.change((now) => withAdmission(now, node, Date.now()), { signal })
   }
 
-  /** On a full node. */
+  /** Removes a machine from the roster. Only a full node can do this. */
   async strike(node: string, signal: AbortSignal): Promise<void> {
     await this.#roster.change((now) => now && withoutMachine(now, node), { signal })
   }

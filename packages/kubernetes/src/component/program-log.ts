@@ -1,11 +1,11 @@
 import { appendFileSync, renameSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** Of a file; the one before it is kept too. */
+/** The size at which a log file is rotated. One older file is kept. */
 export const LOG_BYTES_MAX: number = 8 * 2 ** 20
 const LINE_LENGTH_MAX = 300
 
-/** What a program prints. A disk that takes nothing does not stop it. */
+/** The log file of one program. Write errors, such as a full disk, do not stop the program. */
 export class ProgramLog {
   lastLine = ''
   readonly #path: string

@@ -3,10 +3,12 @@ import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 
 const RETRY_MS_MIN = 250
-/** A machine that starts waits so for its API server, and should not be much later than that. */
+/**
+ * The longest backoff. It is short because a starting machine waits for its API server this way.
+ */
 const RETRY_MS_MAX = 1_000
 
-/** Work that is tried until it is done, and what has kept it from that. */
+/** Retries operations until they succeed, and keeps the latest error of each for the status. */
 export class Retries {
   readonly #logger: Logger
   readonly #troubles = new Map<string, string>()
@@ -19,7 +21,7 @@ export class Retries {
     return [...this.#troubles].map(([duty, trouble]) => `${duty}: ${trouble}`)
   }
 
-  /** Rejects only when `signal` aborts. */
+  /** Retries `work` with exponential backoff. Rejects only when `signal` aborts. */
   async insist<Result>(
     duty: string,
     signal: AbortSignal,

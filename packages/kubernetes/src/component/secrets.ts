@@ -1,4 +1,4 @@
-/** What the servers of a cluster share, and the certificates that they make with it. */
+/** The secrets that a cluster's servers share, and the certificates issued from them. */
 import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes } from 'node:crypto'
 import { buildCertificate, type CertificateInit } from '@mycelium/identity/x509'
 import { SERVICE_RANGE } from '../constants.ts'
@@ -9,12 +9,12 @@ import type { ControlPlane, MachineKeys } from '../core/stock.ts'
 
 const ISSUER = 'mycelium-kubernetes'
 const DAY_MS = 86_400_000
-/** As with K3s and kubeadm. A machine gets new ones whenever its programs start. */
+/** Certificates last a year, as with K3s and kubeadm. They are reissued at each program start. */
 const VALID_MS = 365 * DAY_MS
 const ADMINISTRATORS = 'system:masters'
 
 export interface Secrets {
-  /** Of the webhook; with stock programs, of everything. K3s makes its own. */
+  /** The CA of the webhook and, with upstream binaries, of everything. K3s creates its own. */
   readonly authority: KeyPair
   readonly serviceAccountKey: string
   readonly secretsKey: string
@@ -37,7 +37,10 @@ export function createSecrets(): Secrets {
   }
 }
 
-/** A server's with `hosts`. Else a client's: `subject` is its user, `organization` its group. */
+/**
+ * Issues a server certificate if `hosts` is given. Otherwise issues a client certificate, in which
+ * `subject` is the user and `organization` the group.
+ */
 export function certify(
   { authority }: Secrets,
   subject: string,
@@ -45,7 +48,7 @@ export function certify(
 ): KeyPair {
   const { publicKey, privateKey } = createKeys()
   const issuerKey = createPrivateKey(authority.key)
-  // From yesterday, for machines whose clocks lag.
+  // Backdate it by a day, for machines whose clocks lag.
   const validity = { from: Date.now() - DAY_MS, until: Date.now() + VALID_MS }
   const init = { ...more, subject, issuer: ISSUER, publicKey, issuerKey, validity }
   const usage = more.hosts ? 'server' : 'client'
@@ -65,7 +68,10 @@ export function certifyMachine(secrets: Secrets, machine: Machine): MachineKeys 
   }
 }
 
-/** @param own - addresses and names of the machine */
+/**
+ * Issues the control plane's certificates.
+ * @param own - the machine's addresses and names
+ */
 export function certifyControl(
   secrets: Secrets,
   own: readonly string[],

@@ -27,11 +27,11 @@ import {
 } from './secrets.ts'
 import { API_CHANNELS, type NodeRole, type NodeRoleDeps, TOKEN_SECONDS } from './node-role.ts'
 
-/** A machine with a control plane, on the state of its own node. */
+/** The server role: a machine with a control plane, which uses its own node's shared state. */
 export class Server implements NodeRole {
   readonly #deps: NodeRoleDeps
   #secrets: Secrets | undefined
-  /** While the API answers. */
+  /** Set while the API server responds. */
   #api: { readonly client: KubernetesClient; readonly ca: string } | undefined
 
   constructor(deps: NodeRoleDeps) {
@@ -65,7 +65,7 @@ export class Server implements NodeRole {
     return planStock({ machine, folder, paths, ...keys, maySpare: maySpare(), server })
   }
 
-  /** Rejects while K3s has not made them. */
+  /** Returns the administrator's credentials. Rejects until K3s has created them. */
   async administrator(signal: AbortSignal): Promise<KeyPair & { readonly ca: string }> {
     if (this.#deps.machine.binaries !== undefined) {
       const secrets = await this.#readSecrets(signal)
@@ -114,7 +114,7 @@ export class Server implements NodeRole {
     for (const object of [...READER_OBJECTS, ...DEFINITIONS, admission]) {
       await client.apply(object, { signal })
     }
-    // What an administrator has changed of them stays.
+    // Create and do not apply these, so that an administrator's changes are kept.
     for (const one of DRIVER_OBJECTS) await client.create(collectionOf(one), one, { signal })
   }
 
@@ -136,7 +136,7 @@ export class Server implements NodeRole {
     return this.#deps.duties.insist('the secrets', signal, () => this.#readSecrets(signal))
   }
 
-  /** The first server to ask makes them. */
+  /** Reads the cluster's secrets. The first server to ask creates them. */
   async #readSecrets(signal: AbortSignal): Promise<Secrets> {
     if (this.#secrets) return this.#secrets
     const made = Buffer.from(JSON.stringify(createSecrets()))
@@ -145,7 +145,7 @@ export class Server implements NodeRole {
   }
 }
 
-/** A server that is not ready lists some forty checks, and marks those that fail. */
+/** Shortens a `/readyz` error, which lists about forty checks, to those that fail. */
 function briefly(cause: unknown): never {
   const failed = messageOf(cause).match(/(?<=^\[-\])\S+/gm)
   throw failed ? new Error(`it waits for ${failed.join(', ')}`, { cause }) : cause

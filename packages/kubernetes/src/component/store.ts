@@ -8,19 +8,19 @@ import { distribution, role } from './commands.ts'
 import type { Context } from './context.ts'
 
 const KEY = `${CONFIG_PREFIX}kubernetes`
-/** Machines that are enabled together change the same record: each attempt sees what they did. */
+/** Many attempts are allowed, because machines that are enabled together contend for one record. */
 const ATTEMPTS_MAX = 64
 
-/** Loose: what a later version adds outlives a change by this one. */
+/** The schema is loose, so that an update preserves the fields of later versions. */
 const schema = z.looseObject({
   distribution,
   machines: z.array(z.looseObject({ node: nodeId, name: z.string(), role, index: z.int() })),
   admissions: z.array(z.looseObject({ node: nodeId, until: z.number() })).optional(),
 })
 
-/** The roster in the shared state, as a full node has signed it. */
+/** Stores the roster in the shared state, signed by a full node. */
 export class RosterStore implements AsyncDisposable {
-  /** As far as this node has heard. */
+  /** The locally cached roster, which may be stale. */
   known: Roster | undefined
   readonly changes = new EventTarget()
   readonly #records: SignedRecordStore<Roster>
@@ -41,12 +41,16 @@ export class RosterStore implements AsyncDisposable {
     return this.known?.machines ?? []
   }
 
-  /** As it is now. */
+  /** Reads the current roster from the shared state. */
   async read(options: AbortOptions): Promise<Roster | undefined> {
     return (await this.#records.read(KEY, options))?.value
   }
 
-  /** On a full node. @param by - a text refuses, as `ERR_NODE_CONFLICT`; nothing deletes */
+  /**
+   * Updates the roster, on a full node.
+   * @param by - returns the new roster, a string to refuse with `ERR_NODE_CONFLICT`, or undefined
+   * to delete it
+   */
   async change<After extends Roster | undefined>(
     by: (now: Roster | undefined) => After | string,
     options: AbortOptions,

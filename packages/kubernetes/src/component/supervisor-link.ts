@@ -12,11 +12,13 @@ import { type Order, type ProgramState, talk, supervisorPaths } from './supervis
 const POLL_INTERVAL_MS = 100
 const END_MS_MAX = 30_000
 
-/** A daemon's end. Disposing of it leaves the warden running, until its deadline. */
+/**
+ * The daemon's connection to the supervisor, which keeps running until its deadline if this closes.
+ */
 export class SupervisorLink implements Disposable {
   programs: readonly ProgramState[] = []
   readonly order: (order: Order) => void
-  /** Aborts when the warden has gone, and all that it kept. */
+  /** Aborts when the supervisor and all its programs have ended. */
   readonly gone: AbortSignal
   readonly #socket: Socket
 
@@ -28,7 +30,7 @@ export class SupervisorLink implements Disposable {
     this.order = talk<readonly ProgramState[], Order>(socket, (states) => (this.programs = states))
   }
 
-  /** Nothing: none runs. */
+  /** Connects to a running supervisor, or returns undefined if there is none. */
   static async find(folder: string): Promise<SupervisorLink | undefined> {
     const socket = connect({ path: supervisorPaths(folder).socket })
     return await once(socket, 'connect').then(
@@ -37,7 +39,10 @@ export class SupervisorLink implements Disposable {
     )
   }
 
-  /** @param until - asked at the last moment; the warden ends by then at the latest */
+  /**
+   * Starts a supervisor.
+   * @param until - returns its first deadline, and is called just before the spawn
+   */
   static async start(
     { folder, binaries }: { readonly folder: string; readonly binaries: string | undefined },
     { files, programs }: Setup,
@@ -56,7 +61,7 @@ export class SupervisorLink implements Disposable {
       cwd: '/',
       detached: true,
       stdio: ['ignore', log.fd, log.fd],
-      // By the variable K3s would take itself for a unit of systemd, and use its control groups.
+      // With INVOCATION_ID, K3s would assume that it is a systemd unit and use the unit's cgroups.
       env: { ...process.env, INVOCATION_ID: undefined, PATH: searchPath(binaries).join(':') },
     })
     await once(child, 'spawn')

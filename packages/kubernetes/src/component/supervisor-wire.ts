@@ -1,22 +1,23 @@
-/** Between a daemon and its warden: lines of JSON. Each ignores fields that it does not know. */
+/** The JSON lines protocol between a daemon and its supervisor. Both ignore unknown fields. */
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 
+/** A message from the daemon to the supervisor. */
 export interface Order {
-  /** All may run until then: milliseconds since the boot. */
+  /** The deadline until which the programs may run, in milliseconds since boot. */
   readonly until?: number
   readonly isApiReady?: boolean
   readonly isEnd?: boolean
 }
 
-/** The warden answers each order with those of all programs. */
+/** The state of one program. The supervisor replies to each order with those of all programs. */
 export interface ProgramState {
   readonly name: string
   readonly isRunning: boolean
-  /** How often it has ended. */
+  /** How many times it has exited. */
   readonly ends: number
-  /** What it printed before its last end, unless it has run well since. */
+  /** Its last output line before it exited, unless it has run stably since. */
   readonly lastWords?: string | undefined
 }
 
@@ -25,7 +26,7 @@ export function supervisorPaths(folder: string): Record<'socket' | 'programs' | 
   return { socket, programs, logs: join(folder, 'logs') }
 }
 
-/** Only root reaches the socket. @returns what sends */
+/** Exchanges messages over the socket, which only root can reach. Returns the send function. */
 export function talk<Heard, Said>(
   socket: Socket,
   hear: (message: Heard) => void,
@@ -36,12 +37,12 @@ export function talk<Heard, Said>(
       try {
         hear(JSON.parse(line) as Heard)
       } catch {
-        socket.destroy() // the other died within a line
+        socket.destroy() // the peer died in the middle of a line
       }
     })
   socket.on('error', () => {})
   return (message) => {
-    // For one that stands still nothing piles up: the next message says it all again.
+    // Drop messages while the peer is not reading. The next one repeats the whole state.
     if (socket.writable && !socket.writableNeedDrain) socket.write(`${JSON.stringify(message)}\n`)
   }
 }

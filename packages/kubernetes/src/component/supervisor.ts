@@ -1,7 +1,7 @@
 /**
- * The process that keeps the programs of Kubernetes running, and outlives a restart of its daemon.
- * They and all pods are in one PID namespace, whose first process hangs on a guard: when the lease
- * of the machine runs out, or the warden dies, the kernel ends them all.
+ * The supervisor process (`kubernetes-warden`), which keeps the Kubernetes programs running and
+ * outlives a daemon restart. They and all pods share one PID namespace, whose init process runs
+ * under a guard. When the machine's lease expires or the supervisor dies, the kernel ends them all.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -13,26 +13,26 @@ import type { Program } from '../core/setup.ts'
 import { ProgramLog } from './program-log.ts'
 import { type Order, type ProgramState, talk, supervisorPaths } from './supervisor-wire.ts'
 
-/** Mounts stay shared with the daemon, which mounts volumes, and enters the networks of pods. */
+/** Mounts stay shared with the daemon, which mounts volumes and enters pod network namespaces. */
 const NAMESPACE = ['--pid', '--fork', '--kill-child', '--mount-proc', '--propagation', 'unchanged']
-/** Says that it is there, and then waits for all that lose their parent. */
+/** The init process prints a line when it is ready, and then reaps orphans. */
 const INIT = ['sh', '-c', 'echo; sleep infinity; exit']
 
 const RESTART_MS_MIN = 500
 const RESTART_MS_MAX = 10_000
-/** One that has run so long is well. */
+/** A program that has run this long counts as stable. */
 const WELL_MS = 15_000
-/** For programs that were killed: one may hang in a volume until the daemon takes that down. */
+/** How long to wait for killed programs. One may block on a volume until the daemon detaches it. */
 const END_MS_MAX = 3_000
 
-/** Resolves when all has ended: by the deadline, an order, or `ended`. */
+/** Runs the supervisor. Resolves when the deadline, an order or `ended` has ended everything. */
 export async function runSupervisor(
   { folder, until }: { readonly folder: string; readonly until: number },
   ended: AbortSignal,
 ): Promise<void> {
   const paths = supervisorPaths(folder)
   const programs = JSON.parse(await readFile(paths.programs, 'utf8')) as readonly Program[]
-  process.umask(0o022) // what pods are given is not for root alone
+  process.umask(0o022) // files given to pods must not be readable only by root
   const { fd, buffer } = createDeadlineRegion()
   const fence = await spawnGuarded({
     command: 'unshare',
@@ -74,7 +74,7 @@ class KeptProgram {
   #ends = 0
   #lastWords: string | undefined
 
-  /** @param pid - of the process that has made the namespaces */
+  /** @param pid - the process that created the namespaces */
   constructor(program: Program, pid: number, logs: string, signal: AbortSignal) {
     this.program = program
     this.#namespaces = `/proc/${pid}/ns`
@@ -107,7 +107,10 @@ class KeptProgram {
     }
   }
 
-  /** Not as a child of the guard, whose children may never gain rights: pods would inherit that. */
+  /**
+   * Runs the program once. It is not a child of the guard, because pods would then inherit the
+   * guard's ban on gaining privileges.
+   */
   async #run(): Promise<void> {
     const into = [`--pid=${this.#namespaces}/pid_for_children`, `--mount=${this.#namespaces}/mnt`]
     const { command, args } = this.program
@@ -117,7 +120,7 @@ class KeptProgram {
     const write = (bytes: Buffer): void => this.#log.write(bytes)
     for (const stream of [child.stdout, child.stderr]) stream.on('data', write)
     await once(child, 'exit').catch((error: unknown) => write(Buffer.from(`${String(error)}\n`)))
-    // Its last words may be under way, and what it has started may keep its pipes for ever.
+    // Wait briefly for its last output, but not forever: its children may keep the pipes open.
     const closed = new AbortController()
     child.once('close', () => closed.abort())
     if (!child.stderr.closed) await pause(RESTART_MS_MIN, closed.signal)

@@ -1,4 +1,6 @@
-/** What each machine reads of the cluster for itself. */
+/**
+ * Watches the cluster for what each machine needs locally: network policies and service endpoints.
+ */
 import type { Cluster, Namespace, NetworkPolicy, Pod, PodNetwork } from '@mycelium/cni'
 import type { Offer } from '@mycelium/component'
 import { serveInstances } from '@mycelium/endpoints'
@@ -14,19 +16,21 @@ import { followLogged } from '../operator/reconciler.ts'
 import { coalesce } from './coalesce.ts'
 import type { NodeRoleDeps } from './node-role.ts'
 
-/** One for each service and member that uses it. */
+/** The maximum number of channels. Each pair of service and client member uses one. */
 const SPORE_CHANNELS_MAX = 4_096
 
-/** Before the API answers: the ranges alone, by which machines reach each other. */
+/** Returns a cluster with only the pod ranges, which connect machines before the API responds. */
 export function bareCluster(machines: readonly Machine[]): Cluster {
   const ranges = machines.map((one) => {
-    const isHub = one.role === 'server' // it has all keys of the cluster anyway
+    const isHub = one.role === 'server' // a server has all the cluster's keys anyway
     return { node: one.node as NodeId, podRange: `${prefixOf(one)}0/24`, isHub }
   })
   return { machines: ranges, policies: [], pods: [], namespaces: [] }
 }
 
-/** Also while no API answers: a server is a hub all the same, and who has left is no peer. */
+/**
+ * Passes roster changes to the pod network, so that hubs and peers stay current without the API.
+ */
 export function feedMachines(
   { roster }: NodeRoleDeps,
   network: PodNetwork,
@@ -39,7 +43,10 @@ export function feedMachines(
   tell()
 }
 
-/** Tells the network of machines and policies until `signal` aborts. Resolves when it knows all. */
+/**
+ * Passes machines and policies to the pod network until `signal` aborts. Resolves after the first
+ * complete update.
+ */
 export async function feedNetwork(
   { context: { logger }, roster }: NodeRoleDeps,
   { client, network }: { readonly client: KubernetesClient; readonly network: PodNetwork },
@@ -51,7 +58,10 @@ export async function feedNetwork(
     void followed.whole.then(update)
     return followed
   }
-  /** Followed from the first policy on: all pods are much, and most clusters have none. */
+  /**
+   * These are watched only once there is a policy: watching all pods is costly, and most clusters
+   * have no policy.
+   */
   let subjects: readonly [Followed<Pod>, Followed<Namespace>] | undefined
   const update = coalesce(signal, () => {
     if (!policies.isWhole || !roster.known) return
@@ -70,7 +80,10 @@ export async function feedNetwork(
   await Promise.race([told.promise, pause(Infinity, signal)])
 }
 
-/** Offers the ready pods of this machine, and leads endpoints to them, until `signal` aborts. */
+/**
+ * Announces this machine's ready pods, and forwards endpoint traffic to them, until `signal`
+ * aborts.
+ */
 export async function publishSpores(
   { context, machine }: NodeRoleDeps,
   client: KubernetesClient,

@@ -1,4 +1,4 @@
-/** StatefulSets and Deployments whose annotation says that they are endomycetes. */
+/** Handles StatefulSets and Deployments that are annotated as endomycetes. */
 import { GROUP, SERVICE_TYPE } from '../constants.ts'
 import { peerService } from './endomycete.ts'
 import type { KubernetesObject, Labels } from './objects.ts'
@@ -21,15 +21,15 @@ export interface Annotated extends KubernetesObject {
 
 const serviceNameOf = (name: string): string => `${name}-spore`
 
-/** A JSON Patch (RFC 6902) with what Kubernetes insists on, and the label for the operator. */
+/** Returns a JSON Patch (RFC 6902) that adds the required fields and the operator's label. */
 export function defaultsOf({ kind, metadata, spec }: Annotated): object[] {
   if (metadata.annotations?.[SERVICE_TYPE] !== 'endomycete' || !spec?.template) return []
   const add = (path: string, value: unknown) => ({ op: 'add', path, value })
   const patch = [add('/metadata/labels', { ...metadata.labels, [SERVICE_TYPE]: 'endomycete' })]
-  // With `generateName` it has no name yet.
+  // An object with `generateName` has no name yet.
   if (!metadata.name) return patch
   if (!spec.selector) {
-    // Not the template's labels: they may change, and a selector may not.
+    // Do not use the template's labels: they may change, and a selector is immutable.
     const matchLabels = { [`${GROUP}/${kind.toLowerCase()}`]: metadata.name }
     const pod = spec.template.metadata
     patch.push(
@@ -43,7 +43,7 @@ export function defaultsOf({ kind, metadata, spec }: Annotated): object[] {
   return patch
 }
 
-/** The Service by which its pods are published; none if only expressions select them. */
+/** Returns the Service that publishes a workload's pods, unless only expressions select them. */
 export function sporeOf(workload: Annotated): KubernetesObject | undefined {
   const { metadata, spec } = workload
   const selector = spec?.selector?.matchLabels

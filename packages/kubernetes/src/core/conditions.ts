@@ -1,8 +1,8 @@
-/** The condition `Ready` of a custom resource. */
+/** Computes the `Ready` condition of a custom resource. */
 import type { KubernetesObject } from './objects.ts'
 
 export interface Verdict {
-  /** `Available` alone means ready. */
+  /** The condition's reason. Only `Available` means ready. */
   readonly reason: string
   readonly message: string
 }
@@ -13,6 +13,7 @@ interface Condition extends Verdict {
   readonly lastTransitionTime: string
 }
 
+/** An object whose status has conditions. */
 export interface Judged extends KubernetesObject {
   readonly status?: {
     readonly observedGeneration?: number
@@ -20,7 +21,7 @@ export interface Judged extends KubernetesObject {
   }
 }
 
-/** The status to write; nothing where it says so already. */
+/** Returns the status to write, or undefined if it is up to date. */
 export function statusAfter(
   { metadata, status: before }: Judged,
   { reason, message }: Verdict,

@@ -1,4 +1,4 @@
-/** The custom resources. */
+/** The custom resource definitions. */
 import { GROUP } from '../constants.ts'
 import type { KubernetesObject } from './objects.ts'
 
@@ -9,7 +9,7 @@ const oneOf = (...values: readonly string[]) => ({ type: 'string', enum: values 
 const fields = (properties: object, ...required: readonly string[]) => {
   return { type: 'object', properties, required }
 }
-/** Fields that it does not name are kept. */
+/** Returns an object schema that preserves unknown fields. */
 const open = (properties: object = {}, ...required: readonly string[]) => {
   return { ...fields(properties, ...required), 'x-kubernetes-preserve-unknown-fields': true }
 }
@@ -54,7 +54,7 @@ const ENDOMYCETE = fields(
   'deployments',
 )
 
-/** The manager of VMs judges the rest, as for `mycelium deploy`. */
+/** The VM manager validates the other fields, as for `mycelium deploy`. */
 const ENDOPHYTE = open(
   { vmSpec: open({ cpuCores: whole(1), memorySize: quantity, diskSize: quantity }) },
   'vmSpec',
@@ -86,7 +86,7 @@ function define(kind: string, shortName: string, spec: object): KubernetesObject
   }
 }
 
-/** Of `EndomyceteService` and `EndophyteVM`. */
+/** The CustomResourceDefinitions of `EndomyceteService` and `EndophyteVM`. */
 export const DEFINITIONS: readonly KubernetesObject[] = [
   define('EndomyceteService', 'endomycete', ENDOMYCETE),
   define('EndophyteVM', 'endophyte', ENDOPHYTE),

@@ -1,9 +1,9 @@
-/** What an `EndomyceteService` is in Kubernetes' own objects. */
+/** Translates an `EndomyceteService` into standard Kubernetes objects. */
 import { GROUP, SERVICE_TYPE, SPORE_LABEL } from '../constants.ts'
 import type { Judged, Verdict } from './conditions.ts'
 import { type KubernetesObject, type Labels, ownedBy, type Resource } from './objects.ts'
 
-/** A label of its pods holds the name of a StatefulSet and 11 more characters, in 63. */
+/** A pod label of at most 63 characters holds the StatefulSet's name plus 11 more. */
 const NAME_LENGTH_MAX = 52
 
 interface Container {
@@ -36,7 +36,7 @@ export interface Endomycete extends Judged {
   }
 }
 
-/** A StatefulSet or a Deployment, as it runs. */
+/** The observed state of a StatefulSet or a Deployment. */
 export interface Workload extends Resource {
   readonly spec?: { readonly replicas?: number }
   readonly status?: {
@@ -46,7 +46,7 @@ export interface Workload extends Resource {
   }
 }
 
-/** Why nothing can be made of it. */
+/** Returns why the resource is invalid, or undefined if it is valid. */
 export function faultOf(owner: Endomycete): Verdict | undefined {
   const { image, deployments, distributionStrategy } = owner.spec
   const bare = deployments.filter(
@@ -69,7 +69,7 @@ export function faultOf(owner: Endomycete): Verdict | undefined {
   return undefined
 }
 
-/** A Service and a workload for each of its deployments. */
+/** Returns a Service and a workload for each of the resource's deployments. */
 export function planEndomycete(owner: Endomycete): KubernetesObject[] {
   const { serviceSpore, distributionStrategy } = owner.spec
   const ports = (serviceSpore?.discoveryPorts ?? []).map((port) => ({ name: `tcp-${port}`, port }))
@@ -97,7 +97,9 @@ export function planEndomycete(owner: Endomycete): KubernetesObject[] {
   })
 }
 
-/** Its name leads to all pods, ready or not: peers must find each other to become ready. */
+/**
+ * Returns a headless Service that includes unready pods: peers must find each other to get ready.
+ */
 export function peerService(
   owner: KubernetesObject,
   name: string,
@@ -129,7 +131,7 @@ export function readinessOf(workloads: readonly Workload[]): Verdict {
 const isTooLong = (name: string): boolean => name.length > NAME_LENGTH_MAX
 const nameOf = ({ metadata }: Endomycete, { name }: Part): string => `${metadata.name}-${name}`
 
-/** What the user's template says goes before what is derived. */
+/** Returns a pod template. The user's fields override the derived ones. */
 function templateOf(owner: Endomycete, part: Part, selector: Labels): object {
   const { distributionStrategy = {}, serviceSpore, image } = owner.spec
   const { discoveryPorts = [], healthEndpoint: path } = serviceSpore ?? {}

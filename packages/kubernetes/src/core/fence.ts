@@ -1,4 +1,4 @@
-/** What becomes of the Node and the pods of a machine that has surely stopped. */
+/** Decides what happens to the Node and the pods of a machine that is known to have stopped. */
 import type { Resource } from './objects.ts'
 
 interface Taint {
@@ -21,18 +21,19 @@ export interface BoundPod extends Resource {
   readonly status?: { readonly phase?: string }
 }
 
-/** Kubernetes' own for a node that is shut down. The value tells ours from an administrator's. */
+/** Kubernetes' taint for a node that is shut down. The value tells ours from an administrator's. */
 const FENCED = { key: 'node.kubernetes.io/out-of-service', value: 'fenced', effect: 'NoExecute' }
 
 /**
- * A machine may run pods while it holds one of these; who holds both knows that it runs none. There
- * are two so that a daemon that starts again need not wait until its earlier lease has run out.
+ * Returns a machine's two lease names. It may run pods while it holds either, so whoever holds both
+ * knows that it runs none. With two, a restarted daemon need not wait for its earlier lease to
+ * expire.
  */
 export function leasesOf(node: string): readonly string[] {
   return ['a', 'b'].map((which) => `kubernetes/machine/${node}/${which}`)
 }
 
-/** The taints that it is to have; nothing where it has them. */
+/** Returns the taints that a Node should have, or undefined if it has them already. */
 export function taintsAfter({ spec }: Node, isFenced: boolean): readonly Taint[] | undefined {
   const { taints = [] } = spec ?? {}
   const there = taints.find(({ key, effect }) => key === FENCED.key && effect === FENCED.effect)
@@ -40,7 +41,10 @@ export function taintsAfter({ spec }: Node, isFenced: boolean): readonly Taint[]
   return there?.value === FENCED.value ? taints.filter((one) => one !== there) : undefined
 }
 
-/** As Kubernetes would find a minute later: all that do not tolerate the taint, or are ending. */
+/**
+ * True if a pod is terminating or does not tolerate the taint. Kubernetes would evict it a minute
+ * later.
+ */
 export function isToMove({ metadata, spec, status }: BoundPod): boolean {
   if (metadata.deletionTimestamp !== undefined) return true
   if (status?.phase === 'Succeeded' || status?.phase === 'Failed') return false

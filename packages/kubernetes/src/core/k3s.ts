@@ -1,32 +1,34 @@
-/** A stock K3s. Each key of its configuration is the flag of that name (`k3s server --help`). */
+/** Configures an unmodified K3s. Each key is the flag of that name (`k3s server --help`). */
 import { POD_RANGE, SERVICE_RANGE } from '../constants.ts'
 import { addressOf, type Machine } from './roster.ts'
 import { API_URL, type DatastoreFiles, jsonOf, nodeLabelOf, type Setup } from './setup.ts'
 
-/** Read after the administrator's `config.yaml`; a key with `+` adds to a list of that. */
+/**
+ * Our config file, read after the administrator's `config.yaml`. A key with `+` appends to a list.
+ */
 export const K3S_CONFIG = '/etc/rancher/k3s/config.yaml.d/50-mycelium.yaml'
-/** Has the id of the network whose cluster the files of K3s belong to. K3s reads only YAML. */
+/** Records which network's cluster the K3s files belong to. K3s ignores it, as it is not YAML. */
 export const K3S_NETWORK_NOTE = '/etc/rancher/k3s/config.yaml.d/50-mycelium.network'
-/** The keys of the kubelet, and the images and containers of containerd. */
+/** The directory of the kubelet's keys, and of containerd's images and containers. */
 export const K3S_AGENT_FOLDER = '/var/lib/rancher/k3s/agent'
-/** K3s keeps its certificates here, and gets them from the datastore on further servers. */
+/** The directory of K3s' certificates. Additional servers get them from the datastore. */
 export const K3S_SERVER_FOLDER = '/var/lib/rancher/k3s/server'
-/** A server writes it, with the keys of the administrator. */
+/** The kubeconfig with the administrator's keys, which a K3s server writes. */
 export const K3S_KUBECONFIG = '/etc/rancher/k3s/k3s.yaml'
 
 export interface K3sInit {
   readonly machine: Machine
   /** The id of the network. */
   readonly network: string
-  /** The program. */
+  /** The path of the `k3s` binary. */
   readonly k3s: string
   readonly folder: string
-  /** It admits agents, and no servers. */
+  /** A token that admits agents, but not servers. */
   readonly agentToken: string
   readonly server?: {
     readonly token: string
     readonly datastore: DatastoreFiles
-    /** By which people reach the machine. */
+    /** The names and addresses by which clients reach the machine. */
     readonly hosts: readonly string[]
   }
 }
@@ -37,8 +39,9 @@ export function planK3s({ machine, network, k3s, folder, agentToken, server }: K
     'node-name': machine.name,
     'node-ip': addressOf(machine),
     'node-label+': [nodeLabelOf(machine)],
-    // The rules of the pod network are tested beside this mode, and K3s' own choice, iptables, sets
-    // `route_localnet`. In this mode node ports would be open at `node-ip` alone, inside the links.
+    // The pod network's rules are tested with nftables mode, and K3s' default, iptables, sets
+    // `route_localnet`. In nftables mode, node ports would by default be open only at `node-ip`,
+    // inside the links.
     'kube-proxy-arg+': ['proxy-mode=nftables', 'nodeport-addresses=0.0.0.0/0'],
   }
   const config = server
@@ -50,7 +53,8 @@ export function planK3s({ machine, network, k3s, folder, agentToken, server }: K
         'datastore-cafile': server.datastore.caFile,
         'datastore-certfile': server.datastore.certFile,
         'datastore-keyfile': server.datastore.keyFile,
-        // Or it would be an external address of the administrator's, whose port is closed.
+        // Otherwise it would be an external address set by the administrator, where the port is
+        // closed.
         'advertise-address': addressOf(machine),
         'tls-san+': server.hosts,
         'secrets-encryption': true,
@@ -67,8 +71,8 @@ export function planK3s({ machine, network, k3s, folder, agentToken, server }: K
     : {
         ...own,
         server: API_URL,
-        // K3s' balancer would leave that address for those of the servers, and find a dead one
-        // only by timeouts. The daemon knows at once that its link has ended.
+        // K3s' load balancer would switch to the servers' addresses, and detect a failed one only
+        // by timeouts. The daemon knows at once that a link has closed.
         'disable-apiserver-lb': true,
         'token-file': agentTokenFile,
       }

@@ -1,12 +1,12 @@
-/** The mounts of a process, as `/proc/self/mountinfo` has them (proc_pid_mountinfo(5)). */
+/** A mount from `/proc/self/mountinfo`: see proc_pid_mountinfo(5). */
 
 export interface Mount {
   readonly path: string
-  /** What is mounted below it in one namespace appears in its copies too. */
+  /** True if mounts below it propagate to its copies in other namespaces. */
   readonly isShared: boolean
 }
 
-/** In the order in which they were made. */
+/** Parses mountinfo, and returns the mounts in the order of their creation. */
 export function readMounts(mountinfo: string): Mount[] {
   return mountinfo.split('\n').flatMap((line) => {
     const [, , , , escaped, , ...optional] = (line.split(' - ')[0] ?? '').split(' ')
@@ -22,7 +22,7 @@ export function isBelow(path: string, folder: string): boolean {
   return `${path}/`.startsWith(folder === '/' ? folder : `${folder}/`)
 }
 
-/** The one in which a path lies. */
+/** Returns the mount that contains a path. */
 export function mountOf(mounts: readonly Mount[], path: string): Mount | undefined {
   return mounts
     .filter((mount) => isBelow(path, mount.path))

@@ -1,4 +1,4 @@
-/** What all objects of Kubernetes have, and where they lie in its API. */
+/** The common fields of Kubernetes objects, and their API paths. */
 
 export type Labels = Readonly<Record<string, string>>
 
@@ -23,7 +23,7 @@ export interface Metadata {
   readonly ownerReferences?: readonly OwnerReference[] | undefined
 }
 
-/** As in a list, whose items need not name their kind. */
+/** An object as it appears in a list, where items may omit their kind. */
 export interface Resource {
   readonly metadata: Metadata
 }
@@ -34,12 +34,12 @@ export interface KubernetesObject extends Resource {
   readonly [field: string]: unknown
 }
 
-/** `namespace/name`, or the name of what is in none. */
+/** Returns `namespace/name`, or only the name for a cluster-scoped object. */
 export function keyOf({ namespace, name }: Pick<Metadata, 'name' | 'namespace'>): string {
   return namespace === undefined ? name : `${namespace}/${name}`
 }
 
-/** Where objects of its kind and namespace are. The plural is guessed, by the rules of English. */
+/** Returns the API path of an object's collection. The plural is guessed by English rules. */
 export function collectionOf({ apiVersion, kind, metadata }: KubernetesObject): string {
   const root = apiVersion.includes('/') ? '/apis' : '/api'
   const { namespace } = metadata
@@ -60,7 +60,7 @@ export function controllerOf({ metadata }: Resource): OwnerReference | undefined
   return metadata.ownerReferences?.find(({ controller }) => controller)
 }
 
-/** Of an object that Kubernetes deletes with its owner. */
+/** Returns the metadata for an object that Kubernetes deletes with its owner. */
 export function ownedBy(owner: KubernetesObject, name: string, labels: Labels): Metadata {
   const { apiVersion, kind, metadata } = owner
   const reference = { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? '' }

@@ -1,13 +1,13 @@
-/** Whether a machine already uses an address that Kubernetes needs. */
+/** Detects whether a machine already uses an address in the pod or service range. */
 import { POD_RANGE, SERVICE_RANGE } from '../constants.ts'
 
-/** The bridge and the tunnels that K3s makes with its own network, Flannel. */
+/** Matches the bridge and tunnels of Flannel, the default network of K3s. */
 const OF_K3S = /^(?:cni0$|flannel)/
 const STOP_K3S = 'stop the K3s that was installed here: systemctl disable k3s; k3s-killall.sh'
 
 export interface OwnAddress {
   readonly interfaceName: string
-  /** IPv4. */
+  /** An IPv4 address. */
   readonly address: string
 }
 

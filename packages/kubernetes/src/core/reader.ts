@@ -1,7 +1,7 @@
-/** What an agent's daemon and CoreDNS may ask of the API: no secrets, and no writes. */
+/** The read-only RBAC role of agent daemons and CoreDNS. It has no access to secrets. */
 import type { KubernetesObject } from './objects.ts'
 
-/** The name in a certificate. */
+/** The role's name, which is also the user name in client certificates. */
 export const READER = 'mycelium:reader'
 
 export const READER_ACCOUNT: KubernetesObject = {

@@ -1,34 +1,34 @@
-/** Which members are machines of the cluster. */
+/** The roster: the list of network members that are machines of the cluster. */
 import { MACHINES_MAX, POD_RANGE } from '../constants.ts'
 
 export type Role = 'server' | 'agent'
-/** `stock`: the programs of Kubernetes itself. */
+/** The Kubernetes distribution. `stock` means the upstream binaries. */
 export type Distribution = 'k3s' | 'stock'
 
 export interface Machine {
   readonly node: string
-  /** Of its Node. */
+  /** The name of the machine's Node. */
   readonly name: string
   readonly role: Role
-  /** 1 to 254: its part of the pods' range. */
+  /** The number of the machine's /24 in the pod range, from 1 to 254. */
   readonly index: number
 }
 
 export interface Roster {
-  /** They keep different things in the state, so a cluster stays with one. */
+  /** A cluster cannot change its distribution, because they store different data. */
   readonly distribution: Distribution
   readonly machines: readonly Machine[]
   readonly admissions?: readonly Admission[] | undefined
 }
 
-/** Lets a member that is no full node become an agent, once. */
+/** A one-time permission for a member that is not a full node to become an agent. */
 export interface Admission {
   readonly node: string
-  /** In milliseconds since 1970. */
+  /** The expiry, in Unix milliseconds. */
   readonly until: number
 }
 
-/** Time to walk over to the machine and install its programs. */
+/** The lifetime of an admission, long enough to get to the machine and install its programs. */
 export const ADMISSION_MS = 86_400_000
 const NO_SERVER = 'the cluster has no server: mycelium kubernetes enable on a full node first'
 
@@ -36,17 +36,19 @@ export interface Applicant extends Omit<Machine, 'index'> {
   readonly distribution: Distribution
 }
 
-/** Begins the addresses of a machine and its pods, as `10.42.7.`. */
+/** Returns the address prefix of a machine and its pods, such as `10.42.7.`. */
 export function prefixOf({ index }: Pick<Machine, 'index'>): string {
   return POD_RANGE.replace(/0\.0\/16$/, `${index}.`)
 }
 
-/** Its own among the pods': all others reach it there through the links, whatever lies between. */
+/** Returns a machine's own address in the pod network, which all others reach through the links. */
 export function addressOf(machine: Pick<Machine, 'index'>): string {
   return `${prefixOf(machine)}1`
 }
 
-/** The roster with it, or why it cannot have it. One that is there keeps its addresses. */
+/**
+ * Returns the roster with the machine added, or a refusal. A listed machine keeps its addresses.
+ */
 export function withMachine(roster: Roster | undefined, applicant: Applicant): Roster | string {
   const { distribution, node, name, role } = applicant
   if (roster && roster.distribution !== distribution) {
@@ -68,7 +70,9 @@ export function withMachine(roster: Roster | undefined, applicant: Applicant): R
   return { ...roster, distribution, admissions, machines: [...others, { node, name, role, index }] }
 }
 
-/** The same for one that asks to be an agent. It may ask again while it is listed. */
+/**
+ * Like {@link withMachine}, for a member that asks to join as an agent. It may repeat the request.
+ */
 export function withAdmitted(
   roster: Roster | undefined,
   applicant: Omit<Applicant, 'role'>,
@@ -79,12 +83,15 @@ export function withAdmitted(
   if (listed === undefined && !admissionsAt(roster, now).some((one) => one.node === node)) {
     return `a full node must admit this machine first: mycelium kubernetes admit ${node}`
   }
-  // It would get the keys of each name that it takes.
+  // Refuse a rename, since the member would get the keys of each name that it takes.
   if (listed && listed.name !== name) return `this machine has joined as ${listed.name}: use --name`
   return withMachine(roster, { ...applicant, role: 'agent' })
 }
 
-/** One that is a machine already needs none, and would keep it beyond its leaving. */
+/**
+ * Returns the roster with an admission added, or a refusal. A listed machine gets none, since it
+ * could use it to rejoin after leaving.
+ */
 export function withAdmission(
   roster: Roster | undefined,
   node: string,
@@ -105,7 +112,7 @@ export function withoutMachine(roster: Roster, node: string): Roster {
   return { ...roster, machines: roster.machines.filter((one) => one.node !== node) }
 }
 
-/** Why it cannot go now. */
+/** Returns why a machine cannot leave the cluster now, or undefined if it can. */
 export function refusalToLeave(
   { machines }: Roster,
   node: string,

@@ -1,9 +1,9 @@
-/** Which services a machine publishes to the network, by the EndpointSlices of Kubernetes. */
+/** Derives from EndpointSlices the services that a machine announces to the network. */
 import type { Resource } from './objects.ts'
 
-/** Begins the name of each. */
+/** The name prefix of each announced service. */
 export const SPORE_PREFIX = 'k8s.'
-/** Of a name, and of a list, in the registry. */
+/** The service directory's limits on the length of a name and of a list. */
 const NAME_LENGTH_MAX = 63
 const ENDPOINTS_MAX = 64
 
@@ -19,18 +19,19 @@ export interface EndpointSlice extends Resource {
     | null
 }
 
+/** The announcement of one service (a service spore), with its local targets. */
 export interface Spore {
-  /** Multiaddrs of its pods here, one for each port. */
+  /** The multiaddrs of its local pods, one for each port. */
   readonly endpoints: readonly string[]
-  /** Each of these pods with its first TCP port. */
+  /** Each local pod with its first TCP port. */
   readonly targets: readonly { readonly host: string; readonly port: number }[]
 }
 
 /**
- * By name, `k8s.SERVICE.NAMESPACE`, for those with a ready pod on this machine.
+ * Returns the services with a ready pod on this machine, by the name `k8s.SERVICE.NAMESPACE`.
  *
- * @param machine - `prefix` begins the addresses of its pods: a slice that somebody wrote by hand
- * must not lead members anywhere else
+ * @param machine - `prefix` is that of its pod addresses. Others are ignored, so that a
+ * hand-written slice cannot send members elsewhere.
  */
 export function sporesOf(
   slices: Iterable<EndpointSlice>,
@@ -47,7 +48,7 @@ export function sporesOf(
     const port = open.find(({ protocol }) => protocol === 'tcp')?.port
     for (const { addresses, nodeName, conditions } of endpoints ?? []) {
       const [host = ''] = addresses
-      // Not `ready`: that is true of all pods where a Service publishes those that are not.
+      // Do not use `ready`, which is always true if a Service publishes unready pods.
       if (conditions?.serving === false || conditions?.terminating) continue
       if (nodeName !== machine.name || !isPod(host, machine.prefix)) continue
       const tails = open.length > 0 ? open.map((one) => `/${one.protocol}/${one.port}`) : ['']
@@ -62,7 +63,7 @@ export function sporesOf(
   return spores
 }
 
-/** The first address of its range is the machine's own. */
+/** True for a pod address. The first address of the range is the machine's own. */
 function isPod(host: string, prefix: string): boolean {
   return host.startsWith(prefix) && Number(host.slice(prefix.length)) > 1
 }

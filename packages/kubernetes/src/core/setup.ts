@@ -1,20 +1,20 @@
-/** What a machine runs. */
+/** The files and programs that a machine needs to run Kubernetes. */
 import { API_PORT, NODE_LABEL } from '../constants.ts'
 import type { Machine } from './roster.ts'
 
-/** On every machine. */
+/** The API's URL, which is the same on every machine. */
 export const API_URL: string = `https://127.0.0.1:${API_PORT}`
 
 export interface Program {
   readonly name: string
   readonly command: string
   readonly args: readonly string[]
-  /** It starts once the API answers: sooner, it would wait longer and longer between its tries. */
+  /** Delays the start until the API responds. Started sooner, it would build up a long backoff. */
   readonly needsApi?: boolean
 }
 
 export interface Setup {
-  /** Texts by path, for root alone. */
+  /** File contents by path, readable only by root. */
   readonly files: Readonly<Record<string, string>>
   readonly programs: readonly Program[]
 }
@@ -27,7 +27,7 @@ export interface DatastoreFiles {
   readonly keyFile: string
 }
 
-/** PEM. */
+/** A certificate and its private key, as PEM. */
 export interface KeyPair {
   readonly cert: string
   readonly key: string
@@ -50,7 +50,7 @@ export function kubeconfigOf(server: string, ca: string, { cert, key }: KeyPair)
   }
 }
 
-/** It is YAML too. */
+/** Formats a value as JSON, which is also valid YAML. */
 export function jsonOf(value: object): string {
   return `${JSON.stringify(value, undefined, 2)}\n`
 }

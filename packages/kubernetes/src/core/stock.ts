@@ -1,4 +1,4 @@
-/** The programs that K3s holds, each by itself. */
+/** Configures the upstream binaries, which run separately what K3s bundles. */
 import { API_PORT, POD_RANGE, SERVICE_RANGE } from '../constants.ts'
 import { addressOf, type Machine, type Role } from './roster.ts'
 import {
@@ -12,7 +12,9 @@ import {
   type Setup,
 } from './setup.ts'
 
-/** What containerd must forget at a boot. Short, for sockets lie in it. */
+/**
+ * containerd's state directory, which a reboot must clear. The path is short, as it holds sockets.
+ */
 export const RUNTIME_FOLDER = '/run/mycelium-containerd'
 const DOMAIN = 'cluster.local'
 const ON_ALL = ['containerd', 'kubelet', 'kube-proxy', 'coredns']
@@ -22,7 +24,7 @@ export function stockProgramsOf(role: Role): readonly string[] {
   return role === 'server' ? [...control, ...ON_ALL] : ON_ALL
 }
 
-/** Those of every machine. */
+/** The credentials that every machine needs. */
 export interface MachineKeys {
   readonly kubelet: KeyPair
   readonly kubeletServing: KeyPair
@@ -36,20 +38,20 @@ export interface ControlPlane {
   readonly towardsKubelets: KeyPair
   readonly controllers: KeyPair
   readonly scheduler: KeyPair
-  /** PEM. */
+  /** The key that signs service account tokens, as PEM. */
   readonly serviceAccountKey: string
-  /** 32 bytes, in base64. */
+  /** The key that encrypts Secrets: 32 bytes, in base64. */
   readonly secretsKey: string
 }
 
 export interface StockInit {
   readonly machine: Machine
   readonly folder: string
-  /** Where each program is. */
+  /** The path of each program, by name. */
   readonly paths: Readonly<Record<string, string>>
   readonly ca: string
   readonly keys: MachineKeys
-  /** Without CAP_SYS_RESOURCE, as in some containers, nothing may be spared when memory lacks. */
+  /** True if OOM scores may be lowered. That needs CAP_SYS_RESOURCE, which some containers lack. */
   readonly maySpare: boolean
   readonly server?: ControlPlane
 }
@@ -77,7 +79,7 @@ class Plan {
     this.caFile = this.file('ca.crt', init.ca)
   }
 
-  /** @returns its path */
+  /** Adds a configuration file, and returns its path. */
   file(name: string, content: string | object): string {
     const path = `${this.init.folder}/config/${name}`
     this.files[path] = typeof content === 'string' ? content : jsonOf(content)
@@ -135,7 +137,7 @@ function planControl(plan: Plan, server: ControlPlane): void {
     'service-account-private-key-file': accounts,
     'root-ca-file': plan.caFile,
     'flex-volume-plugin-dir': `${plan.init.folder}/flex-volumes`,
-    // At the 20 a second of its default, its own start takes a quarter of a minute.
+    // At the default of 20 requests a second, its startup takes 15 s.
     'kube-api-qps': 200,
     'kube-api-burst': 400,
   })
@@ -176,7 +178,7 @@ function planRuntime(plan: Plan, { machine, folder, keys, maySpare }: StockInit)
       tlsCertFile: plan.file('kubelet.crt', keys.kubeletServing.cert),
       tlsPrivateKeyFile: plan.file('kubelet.key', keys.kubeletServing.key),
       containerRuntimeEndpoint: `unix://${socket}`,
-      // systemd could not be told of processes by the ids that they have in their namespace.
+      // The systemd driver cannot work, because process ids differ inside the PID namespace.
       cgroupDriver: 'cgroupfs',
       failCgroupV1: false,
       failSwapOn: false,
@@ -187,7 +189,7 @@ function planRuntime(plan: Plan, { machine, folder, keys, maySpare }: StockInit)
   })
 }
 
-/** Each machine answers the questions of its own pods for names. */
+/** Adds kube-proxy and CoreDNS. Each machine serves DNS for its own pods. */
 function planServices(plan: Plan, { machine, keys }: StockInit): void {
   plan.run('kube-proxy', {
     config: plan.file('proxy.yaml', {
@@ -199,7 +201,7 @@ function planServices(plan: Plan, { machine, keys }: StockInit): void {
       clusterCIDR: POD_RANGE,
       nodePortAddresses: ['0.0.0.0/0'],
       healthzBindAddress: '127.0.0.1:10256',
-      // Zero leaves what the machine has.
+      // Zero keeps the machine's current settings.
       conntrack: { maxPerCore: 0, tcpEstablishedTimeout: '0s', tcpCloseWaitTimeout: '0s' },
     }),
   })

@@ -8,7 +8,7 @@ import { GROUP, SERVICE_TYPE } from '../constants.ts'
 import { type Annotated, defaultsOf } from '../core/annotated.ts'
 import type { KubernetesObject } from '../core/objects.ts'
 
-/** A review holds an object twice, and an API server takes 3 MiB of one. */
+/** The maximum size of a review. It contains an object twice, and objects have up to 3 MiB. */
 const REVIEW_BYTES_MAX = 8 * 2 ** 20
 const CONNECTIONS_MAX = 256
 
@@ -16,7 +16,7 @@ export interface Admission extends AsyncDisposable {
   readonly port: number
 }
 
-/** Listens on loopback. It changes nothing itself, and so asks for no certificate. */
+/** Serves the webhook on loopback. It has no side effects, so it requires no client certificate. */
 export async function serveAdmission(init: {
   readonly port: number
   readonly cert: string
@@ -50,7 +50,10 @@ async function review(request: IncomingMessage, response: ServerResponse): Promi
   response.setHeader('content-type', 'application/json').end(JSON.stringify(answer))
 }
 
-/** Each API server asks its own machine, and only about annotated workloads. */
+/**
+ * Returns the webhook's registration. Each API server calls its own machine, for annotated
+ * workloads only.
+ */
 export function admissionConfiguration(port: number, authority: string): KubernetesObject {
   const annotation = `object.metadata.?annotations[?'${SERVICE_TYPE}']`
   const expression = `${annotation}.orValue('') == 'endomycete'`

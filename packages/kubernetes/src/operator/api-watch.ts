@@ -10,7 +10,7 @@ async function isReady(client: KubernetesClient, ms: number, end: AbortSignal): 
   )
 }
 
-/** Resolves when the API server says within `ms` that it is ready, or when `signal` aborts. */
+/** Resolves when the API server reports ready within `ms`, or when `signal` aborts. */
 export async function untilReady(
   client: KubernetesClient,
   ms: number,

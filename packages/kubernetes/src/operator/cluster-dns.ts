@@ -1,6 +1,7 @@
 /**
- * Gives each machine of a K3s cluster a pod of CoreDNS; K3s starts one for all. Its manifest names
- * no number of replicas, so it leaves ours alone, and it spreads the pods evenly over the Nodes.
+ * Scales CoreDNS to one pod per machine in a K3s cluster, which starts with a single one. K3s'
+ * manifest sets no replica count, so it leaves ours alone, and it spreads the pods evenly over the
+ * Nodes.
  */
 import type { Resource } from '../core/objects.ts'
 import { statusOf } from '../errors.ts'
@@ -9,9 +10,9 @@ import { type OperatorDeps, Reconciler } from './reconciler.ts'
 const DEPLOYMENTS = '/apis/apps/v1/namespaces/kube-system/deployments'
 const SERVICES = '/api/v1/namespaces/kube-system/services'
 const OF_DNS = `labelSelector=${encodeURIComponent('k8s-app=kube-dns')}`
-/** K3s notes here from which of its manifests an object comes. */
+/** The annotation in which K3s records the manifest that an object comes from. */
 const MANIFEST = 'objectset.rio.cattle.io/owner-name'
-/** Otherwise some queries go to a failed machine until it is fenced. */
+/** Prefer the local DNS pod, or some queries would go to a failed machine until it is fenced. */
 const TRAFFIC = 'PreferSameNode'
 const UNPROCESSABLE = 422
 
@@ -19,7 +20,10 @@ interface DnsObject extends Resource {
   readonly spec?: { readonly replicas?: number; readonly trafficDistribution?: string }
 }
 
-/** Until `signal` aborts. It leaves a DNS server alone that is not K3s' own. Never rejects. */
+/**
+ * Scales CoreDNS until `signal` aborts. It ignores a DNS server that is not K3s' own. Never
+ * rejects.
+ */
 export async function spreadClusterDns(deps: OperatorDeps, signal: AbortSignal): Promise<void> {
   const reconciler = new Reconciler(deps, signal)
   const follow = (path: string) => reconciler.follow<DnsObject>(path, () => 'cluster DNS').items

@@ -20,9 +20,11 @@ import { statusOf } from '../errors.ts'
 import type { Followed } from '../follow.ts'
 import { type OperatorDeps, Reconciler, tell } from './reconciler.ts'
 
-/** After a refusal: a quota, or the object that is in the way, may go without a word. */
+/**
+ * The retry delay after a refusal, since a quota or a conflicting object may go without an event.
+ */
 const AGAIN_MS = 10_000
-/** The server will not have the object as it is. Server-side apply says 500 of a wrong type. */
+/** Statuses that mean the object is rejected. Server-side apply returns 500 for a wrong type. */
 const REFUSALS = [400, 403, 422, 500]
 
 const OURS = `labelSelector=${encodeURIComponent(`${SERVICE_TYPE}=endomycete`)}`
@@ -33,8 +35,8 @@ const KINDS = [
 ]
 
 /**
- * Makes workloads and Services of each `EndomyceteService`, and a Service for each annotated
- * workload, until `signal` aborts. Never rejects. One should run at a time.
+ * Reconciles each `EndomyceteService` into workloads and Services, and each annotated workload into
+ * a Service, until `signal` aborts. Never rejects. Only one should run at a time.
  */
 export async function tendEndomycetes(
   deps: OperatorDeps,
@@ -48,7 +50,7 @@ class Endomycetes {
   readonly #signal: AbortSignal
   readonly #reconciler: Reconciler
   readonly #owners: Followed<Endomycete>
-  /** By kind. */
+  /** The managed objects, by kind. */
   readonly #objects: ReadonlyMap<string, Followed<Resource>>
 
   constructor(deps: OperatorDeps, signal: AbortSignal) {
@@ -89,7 +91,7 @@ class Endomycetes {
     return undefined
   }
 
-  /** Afterwards the owner has these objects, and no others. */
+  /** Applies the wanted objects of an owner, and deletes its other objects. */
   async #make(owner: Resource, wanted: readonly KubernetesObject[]): Promise<Verdict> {
     const { client } = this.#deps
     const options = { signal: this.#signal }
@@ -116,7 +118,7 @@ class Endomycetes {
     return readinessOf(workloads)
   }
 
-  /** Their ids, by their paths. */
+  /** Returns the UIDs of an owner's objects, by API path. */
   #ownedBy(owner: Resource): Map<string, string | undefined> {
     const owned = new Map<string, string | undefined>()
     for (const { apiVersion, kind } of KINDS) {

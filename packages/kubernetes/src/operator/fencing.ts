@@ -7,17 +7,19 @@ import { pathOf } from '../core/objects.ts'
 import { followLogged, type OperatorDeps } from './reconciler.ts'
 
 const POLL_INTERVAL_MS = 1_000
-/** If the operator dies while it fences a machine, that waits so long for its return. */
+/**
+ * The TTL of a fence. If the operator dies while fencing, the machine waits this long to return.
+ */
 const HOLD_MS = 10_000
 
 export interface FencingDeps extends OperatorDeps {
   readonly leases: FencingLeases
-  /** Whether this member still belongs to the cluster, under that name. */
+  /** True if this member still belongs to the cluster under that name. */
   readonly isListed: (node: string, name: string) => Promise<boolean>
 }
 
 /**
- * Moves the pods of each machine whose lease has run out, and takes machines back that have one
+ * Evicts the pods of each machine whose lease has expired, and restores machines that hold one
  * again, until `signal` aborts. Never rejects.
  */
 export async function fenceMachines(deps: FencingDeps, signal: AbortSignal): Promise<void> {
@@ -35,7 +37,10 @@ export async function fenceMachines(deps: FencingDeps, signal: AbortSignal): Pro
 
 const memberOf = ({ metadata }: Node): string => metadata.labels?.[NODE_LABEL] ?? ''
 
-/** @param hasTwin - its member has another Node, so its lease may be for that */
+/**
+ * Fences or restores one Node.
+ * @param hasTwin - its member has another Node, which the lease may be for
+ */
 async function tend(
   deps: FencingDeps,
   machine: Node,
@@ -47,7 +52,7 @@ async function tend(
   const node = memberOf(machine)
   for (const lease of leasesOf(node)) {
     if ((await leases.read(lease, { signal })).holder !== node) continue
-    // It has ended its pods before it took another name.
+    // The member ended this Node's pods before it took another name.
     if (hasTwin && !(await deps.isListed(node, name))) await clear(deps, machine, false, signal)
     else if (await taint(deps, machine, false, signal)) {
       logger.log('info', 'machine is back', { name })
@@ -60,7 +65,7 @@ async function tend(
   await whileStopped(leases, node, signal, (signal) => clear(deps, machine, isListed, signal))
 }
 
-/** Of a Node on which no pod runs. */
+/** Taints a stopped Node and deletes its pods, and deletes the Node if it is no longer listed. */
 async function clear(
   deps: FencingDeps,
   machine: Node,
@@ -71,17 +76,20 @@ async function clear(
   const { name, uid } = machine.metadata
   if (await taint(deps, machine, true, signal)) logger.log('warn', 'machine is fenced', { name })
   for (const { metadata } of await podsToMove(deps, name, signal)) {
-    // A request that comes late finds the pod changed by a kubelet that has started it again.
+    // The preconditions make a late request fail if a kubelet has restarted the pod meanwhile.
     const preconditions = { uid: metadata.uid, resourceVersion: metadata.resourceVersion }
     const body = { gracePeriodSeconds: 0, preconditions }
     const path = pathOf({ apiVersion: 'v1', kind: 'Pod', metadata })
-    await client.delete(path, { signal, body }).catch(() => {}) // the next look has it
+    await client.delete(path, { signal, body }).catch(() => {}) // the next poll retries
   }
   if (isListed) return
   await client.delete(pathOfNode(machine), { signal, body: { preconditions: { uid } } })
 }
 
-/** Meanwhile the machine runs no pod, and cannot begin to. Rejects if it holds a lease. */
+/**
+ * Runs `work` while holding both of a machine's leases, so that it cannot run pods. Rejects if the
+ * machine holds one.
+ */
 async function whileStopped(
   leases: FencingLeases,
   node: string,
@@ -99,7 +107,7 @@ async function whileStopped(
   }
 }
 
-/** @returns whether that was a change */
+/** Adds or removes the taint, and returns whether that changed the Node. */
 async function taint(
   { client }: FencingDeps,
   machine: Node,

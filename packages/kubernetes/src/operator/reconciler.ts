@@ -7,7 +7,7 @@ import { type Judged, statusAfter, type Verdict } from '../core/conditions.ts'
 import { pathOf, type Resource } from '../core/objects.ts'
 import { follow, type Followed } from '../follow.ts'
 
-/** Objects at a time: enough to fill the round trips of a commit. */
+/** The number of objects reconciled at once, enough to overlap the round trips of commits. */
 const WORKERS = 8
 const RETRY_MS_MIN = 200
 const RETRY_MS_MAX = 30_000
@@ -17,10 +17,10 @@ export interface OperatorDeps {
   readonly logger: Logger
 }
 
-/** Brings one object to what it is to be. Resolves with the milliseconds until the next look. */
+/** Reconciles one object. Resolves with the delay until it is reconciled again, if any, in ms. */
 type Reconcile = (key: string) => Promise<number | undefined>
 
-/** Works on the objects that it is told of: never twice on one at a time, again after a failure. */
+/** A work queue that reconciles each key at most once at a time, and retries with backoff. */
 export class Reconciler {
   readonly #deps: OperatorDeps
   readonly #signal: AbortSignal
@@ -37,7 +37,7 @@ export class Reconciler {
     setMaxListeners(0, signal)
   }
 
-  /** A change of one of these makes the object due that `keyOf` names. */
+  /** Follows a collection. A change to an item queues the key that `keyOf` returns. */
   follow<Item extends Resource>(
     path: string,
     keyOf: (item: Item) => string | undefined,
@@ -49,7 +49,9 @@ export class Reconciler {
     return followed
   }
 
-  /** From when all that it follows is read, until its signal aborts and its work has ended. */
+  /**
+   * Waits for the initial lists, then reconciles until the signal aborts and all work has ended.
+   */
   async run(reconcile: Reconcile): Promise<void> {
     await Promise.all(this.#read)
     this.#reconcile = reconcile
@@ -109,7 +111,9 @@ export function followLogged<Item extends Resource>(
   return follow(client, path, { signal, onChange, onTrouble })
 }
 
-/** Writes the condition `Ready`, unless it stands, or the object has changed since it was read. */
+/**
+ * Writes the `Ready` condition, unless it is current or the object has changed since it was read.
+ */
 export async function tell(
   client: KubernetesClient,
   object: Judged,

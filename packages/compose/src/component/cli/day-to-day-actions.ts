@@ -1,3 +1,4 @@
+/** Implements the commands that day-to-day.ts declares. */
 import { clientOf, EXIT_FAILED, EXIT_OK } from '@mycelium/component'
 import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
 import { callProject, type ProjectCallInit } from '../client.ts'
@@ -82,7 +83,7 @@ const rm: Action = async ([name = ''], options, context) => {
   return EXIT_OK
 }
 
-/** By the word that people type. */
+/** The actions, by command name. */
 export const ACTIONS = {
   ps,
   logs,

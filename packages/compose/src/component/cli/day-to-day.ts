@@ -17,7 +17,7 @@ const DESCRIPTIONS = {
   rm: 'Remove a project and all its data',
 }
 
-/** Adds the commands for projects that there are. */
+/** Adds the commands that operate on existing projects. */
 export const addDayToDay: AddCommand = (program, act) => {
   const add = (word: keyof typeof ACTIONS): Command => {
     const command = program.command(word).description(DESCRIPTIONS[word])
@@ -45,7 +45,7 @@ export const addDayToDay: AddCommand = (program, act) => {
     .option('-T, --no-terminal', 'do not allocate a terminal')
     .option('-u, --user <user>', 'run as this user')
     .option('-w, --workdir <dir>', 'run in this working directory')
-    // Fingers type Docker's -it, which is what happens anyway.
+    // Accept Docker's habitual -it, which is the default here.
     .addOption(new Option('-i').hideHelp())
     .addOption(new Option('-t').hideHelp())
   for (const word of ['restart', 'stop', 'start'] as const)

@@ -1,4 +1,4 @@
-/** Tells what `deploy` was given, and hands it to who reads that. */
+/** Detects the kind of input that `deploy` was given, and dispatches on it. */
 import { stat } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { EXIT_OK, UsageError } from '@mycelium/component'
@@ -43,6 +43,7 @@ const OF_PROJECTS = [
   'envFile',
 ] as const
 
+/** Runs `mycelium deploy`, and returns the exit code. */
 export async function deployPath(
   given: string | undefined,
   options: DeployOptions,
@@ -62,7 +63,7 @@ export async function deployPath(
   const file = path === '-' ? 'standard input' : path
   switch (kindOfText(text)) {
     case 'compose': {
-      // A pipe is read once, and has no folder.
+      // A pipe can be read only once, and has no directory.
       const place =
         found?.isFile() && !path.startsWith('/dev/stdin')
           ? { path }

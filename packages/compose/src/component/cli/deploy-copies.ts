@@ -1,17 +1,21 @@
-/** The folders in which commands keep their copies of Compose files and env files. */
+/** Manages the temporary directories in which commands copy Compose files and env files. */
 import { lstat, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { makeOwnFolder, sweepOwnFolders } from '@mycelium/component'
 
 const PREFIX = 'mycelium-compose-'
-/** {@link makeOwnFolder} names the process in this file. */
+/** {@link makeOwnFolder} records the owning process in this file. */
 const OWNER_FILE = 'owner'
-/** Older releases name no owner. They need their copies for about a second. */
+/**
+ * The maximum age of a directory without an owner. Older releases use theirs for about a second.
+ */
 export const OWNERLESS_MS_MAX = 60_000
-/** An owner in another container or from an earlier boot cannot be checked. */
+/**
+ * The maximum age with an owner, which cannot be checked in another container or after a reboot.
+ */
 export const OWNED_MS_MAX = 3_600_000
 
-/** Removes what killed commands of this user have left in `parent`, and makes a new folder. */
+/** Removes what this user's killed commands left in `parent`, and creates a new directory. */
 export async function makeCopiesFolder(parent: string): Promise<string> {
   await sweepOwnFolders(PREFIX, parent)
   const names = await readdir(parent).catch(() => [])

@@ -1,4 +1,4 @@
-/** What the selector needs of a Kubernetes manifest. */
+/** Extracts the workloads of a Kubernetes manifest for `selectModel`. */
 import { UsageError } from '@mycelium/component'
 import { bytesOfQuantity } from '@mycelium/vms/cli'
 import {
@@ -53,7 +53,7 @@ function workloadsIn(object: Outline, findings: Finding[]): Workload[] {
     return {
       name: textAt(container, 'name') ?? 'a container',
       image: textAt(container, 'image') ?? '',
-      // Kubernetes keeps nothing else of a pod either.
+      // Kubernetes also persists nothing of a pod outside such volumes.
       data: kind === 'StatefulSet' || stores.length > 0 ? 'kept' : 'none',
       replicas,
       memoryMebibytes: mebibytes('limits'),

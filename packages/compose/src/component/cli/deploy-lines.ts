@@ -1,4 +1,6 @@
-/** A plan, for programs and in words. It has names and sizes, and no value of a project. */
+/**
+ * Formats a deployment plan as data and as text. It shows names and sizes, never project values.
+ */
 import { inOneLine } from '@mycelium/component/cli'
 import { memoryFor } from '@mycelium/vms/cli'
 import type { ProjectSource } from '../../core/project-source.ts'
@@ -16,13 +18,13 @@ export interface Summary {
     readonly isBuilt: boolean
   }[]
   readonly ports: ProjectSource['ports']
-  /** What is at the top of the project's folder, of all that goes along. */
+  /** The top-level entries of the project directory that are uploaded. */
   readonly paths: readonly string[]
   readonly fileCount: number
   readonly archives: readonly string[]
   readonly contentBytes: number
   readonly passwords: readonly string[]
-  /** Those for which credentials go along. */
+  /** The registries whose credentials are uploaded. */
   readonly registries: readonly string[]
   readonly registriesWithCertificates: readonly string[]
   readonly registriesWithPlainHttp: readonly string[]
@@ -103,7 +105,10 @@ export function summaryLines(summary: Summary): string[] {
   ]
 }
 
-/** @param shown - `all`: the other choices too */
+/**
+ * Describes the guest and its failover mode.
+ * @param shown - `all` adds the other modes
+ */
 export function choiceLines(
   selection: Selection,
   settings: Settings,
@@ -136,6 +141,7 @@ export function choiceLines(
   ]
 }
 
+/** Formats settings as command-line options. */
 export function optionsOf(
   { survive, memoryMebibytes, cpus, diskMebibytes }: GuestSettings,
   memoryFlag: string,
@@ -144,6 +150,7 @@ export function optionsOf(
   return `--survive ${survive} ${memory} --cpus ${cpus} --disk ${diskMebibytes}`
 }
 
+/** Formats lines as table rows, with the label on the first. */
 export function rows(label: string, lines: readonly string[]): string[] {
   return lines.map((line, at) => inOneLine(`${(at === 0 ? label : '').padEnd(12)}${line}`))
 }

@@ -1,3 +1,4 @@
+/** Finds the registry credentials for a deploy. */
 import { UsageError } from '@mycelium/component'
 import { type CommandContext, readPassword } from '@mycelium/component/cli'
 import { findSavedLogin } from '@mycelium/vms/cli'
@@ -5,7 +6,7 @@ import { referenceOf } from '../../read/find-images.ts'
 import type { ReadProjectInit } from '../../read/read-init.ts'
 import type { ProjectOptions } from './deploy-options.ts'
 
-/** What `--login` says. A user's name may be an e-mail address. */
+/** Parses `--login`. The user name may be an email address. */
 export function namedLogin({
   login,
   passwordFile,
@@ -20,6 +21,7 @@ export function namedLogin({
   throw new UsageError('--login must be USER@REGISTRY, as ann@docker.io, without a password')
 }
 
+/** Returns a function that finds an image's credentials: from `--login`, or else the saved ones. */
 export function loginFinder(
   options: ProjectOptions,
   { signal, note }: CommandContext,

@@ -1,4 +1,4 @@
-/** What `deploy` and `run` share. */
+/** The options that `deploy` and `run` share. */
 import { addNodeOptions, integer, type NodeOptions, RenamedOption } from '@mycelium/component/cli'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { type Survival, SURVIVALS } from '../../core/read/survival-costs.ts'
@@ -69,11 +69,12 @@ export function addProjectOptions(command: Command): Command {
   )
 }
 
+/** An option parser that collects the values of a repeatable option. */
 export function repeated(value: string, earlier: readonly string[] = []): readonly string[] {
   return [...earlier, value]
 }
 
-/** A parser of sizes with Docker's units. A bare number counts MiB. */
+/** Returns a parser for sizes with Docker's units. A bare number is in MiB. */
 export function mebibytes(min: number, max: number): (text: string) => number {
   return (text) => {
     const [, digits, unit = 'm'] =

@@ -1,4 +1,4 @@
-/** The one way of `deploy` and `run`: read, plan, ask, deploy. */
+/** The flow that `deploy` and `run` share: read, plan, confirm, deploy. */
 import { availableParallelism } from 'node:os'
 import { createInterface } from 'node:readline'
 import { ConflictError, EXIT_FAILED, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
@@ -29,7 +29,7 @@ export const DEPLOY_SCHEMA = 'mycelium.deploy/1'
 
 interface Order {
   readonly reading: ReadProjectInit
-  /** `if-new`: a project of this name that differs is left alone. */
+  /** Whether to ask before deploying. With `if-new`, an existing project is never changed. */
   readonly consent: 'ask' | 'given' | 'if-new'
 }
 
@@ -104,6 +104,7 @@ export async function planAndDeploy(
 
 type Given = { [Key in keyof ProjectSettings]?: NonNullable<ProjectSettings[Key]> }
 
+/** Returns the settings that the user gave explicitly. */
 export function wishesOf({
   survive,
   memory,
@@ -165,13 +166,13 @@ async function read(
   return project
 }
 
-/** @returns warnings */
+/** Checks the workloads against the guest's size and failover mode, and returns warnings. */
 function judgeSize(
   workloads: readonly Workload[],
   { cpus, memoryMebibytes, survive }: GuestSettings,
 ): string[] {
   return workloads.flatMap(({ name, data, ...wanted }) => {
-    // The engine would refuse its container.
+    // The engine would refuse to create this container.
     if (wanted.cpus > cpus) {
       throw new UsageError(
         `${name} wants more than the guest's ${counted(cpus, 'processor')}. ` +

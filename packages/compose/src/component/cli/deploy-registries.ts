@@ -11,7 +11,7 @@ import type { ProjectOptions } from './deploy-options.ts'
 
 /** Where Docker keeps certificates, in a directory for each registry. */
 export const CERTS_DIRECTORY = '/etc/docker/certs.d'
-/** Of one file. Debian's bundle of all public CAs has about 220 kB. */
+/** The maximum size of a certificate file. Debian's bundle of all public CAs is about 220 kB. */
 export const CERTIFICATE_BYTES_MAX = 1_048_576
 
 const DOCKER_HUB = 'docker.io'
@@ -23,17 +23,18 @@ type Options = Pick<ProjectOptions, 'plainHttp' | 'insecureRegistry'>
 type Certificates = Record<string, string>
 
 export interface CertificateSearch {
-  /** Laid out as {@link CERTS_DIRECTORY}. */
+  /** A directory with the layout of {@link CERTS_DIRECTORY}. */
   readonly directory: string
-  /** CAs for all registries, as NODE_EXTRA_CA_CERTS names them. */
+  /** A file of CAs for all registries, as named by NODE_EXTRA_CA_CERTS. */
   readonly extraFile: string | undefined
-  /** Hears of settings that have no effect. They are no errors: the pull may not need them. */
+  /** Reports settings that have no effect. They are not errors: the pull may not need them. */
   readonly warn: (line: string) => void
 }
 
 /**
+ * Returns the TLS settings of the project's registries.
  * @param hosts - the registries that the project pulls from
- * @throws {UsageError} the options do not say which registry may use plain HTTP, or mean Docker Hub
+ * @throws {UsageError} if the options allow plain HTTP for no single registry, or for Docker Hub
  */
 export async function findRegistrySettings(
   hosts: readonly string[],
@@ -84,7 +85,7 @@ function parseInsecureRegistry(host: string): string {
   )
 }
 
-/** Takes only certificates from the file, and not the public CAs, which the guest has. */
+/** Reads the certificates of the extra CA file, except the public CAs, which the guest has. */
 async function readExtraAuthorities({ extraFile, warn }: CertificateSearch): Promise<Certificates> {
   if (!extraFile) return {}
   try {
@@ -118,7 +119,7 @@ async function readCertsDirectory(
   })
   const certificates: Certificates = {}
   for (const name of names.toSorted().filter((one) => /\.(?:crt|cert)$/.test(one))) {
-    // The engine refuses a client certificate without its key, so both go along or neither.
+    // The engine rejects a client certificate without its key, so send both or neither.
     const files = name.endsWith('.crt') ? [name] : [name, name.replace(/cert$/, 'key')]
     try {
       const read = files.map(async (file) => [file, await readPem(join(path, file))] as const)

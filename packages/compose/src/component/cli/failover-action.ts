@@ -4,6 +4,7 @@ import { callProject } from '../client.ts'
 import type { Result } from '../commands.ts'
 import { projectLines } from '../project-lines.ts'
 
+/** Runs the failover drill on a project, prints the result and returns the exit code. */
 export async function failOver(
   name: string,
   options: NodeOptions,

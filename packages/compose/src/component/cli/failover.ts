@@ -1,6 +1,9 @@
 import type { CommandContext, NodeOptions } from '@mycelium/component/cli'
 
-/** Carries out `mycelium drill failover NAME`, and prints its verdict. @returns the exit code */
+/**
+ * Runs `mycelium drill failover NAME` and prints the result.
+ * @returns the exit code
+ */
 export async function failOverProject(
   name: string,
   options: NodeOptions,

@@ -11,14 +11,14 @@ import type { Result } from '../commands.ts'
 interface HostedPlan {
   readonly selection: Selection
   readonly defaults: GuestSettings
-  /** Absent: no node runs here. */
+  /** The node's plan. Absent if no node runs here. */
   readonly found?: Result<'project.plan'>
 }
 
 /**
- * The node applies defaults only to a new project, and only where no option says otherwise.
+ * Requests a plan. The node applies defaults only to a new project, and options override them.
  *
- * @param needsNode - false: where no node runs, the plan is made without one
+ * @param needsNode - if false and no node runs, the plan is made without one
  */
 export async function planOnHosts(
   selection: Selection,

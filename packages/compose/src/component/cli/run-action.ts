@@ -8,9 +8,10 @@ import { planAndDeploy } from './deploy-project.ts'
 import { imageIn, isArchiveName } from './run-archive.ts'
 import { composeFileOf, type RunOptions } from './run-service.ts'
 
-/** Behind the image they would go to the container, and the project would be made without them. */
+/** Our own options. After the image, they would go to the container and not affect the project. */
 const OURS = /^--(?:plan|survive|guest-memory)(?:=|$)/
 
+/** Runs `mycelium run`, and returns the exit code. */
 export async function runImage(
   [given = '', ...command]: readonly string[],
   options: RunOptions,
@@ -42,7 +43,7 @@ export async function runImage(
   return await planAndDeploy({ reading, consent }, { ...options, ...guest, name, archive }, context)
 }
 
-/** As `docker run` reads them: no quotes, no variables. */
+/** Reads `--env` and `--env-file` as `docker run` does: without quoting or interpolation. */
 async function environmentOf(
   { env = [], envFile = [] }: RunOptions,
   warn: (line: string) => void,

@@ -6,7 +6,7 @@ export function isArchiveName(name: string): boolean {
   return /\.(?:tgz|tar(?:\.(?:gz|xz|zst|bz2))?)$/.test(name)
 }
 
-/** The name of the one image in an archive. */
+/** Returns the name of the only image in an archive. */
 export async function imageIn(path: string, options: AbortOptions): Promise<string> {
   const names = await listArchivedImages(path, options).catch((cause: unknown) => {
     options.signal?.throwIfAborted()

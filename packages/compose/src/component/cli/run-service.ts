@@ -1,4 +1,4 @@
-/** The Compose file that says what options of `docker run` say. */
+/** Translates the options of `docker run` into a Compose file. */
 import { UsageError } from '@mycelium/component'
 import { Option } from 'commander'
 import type { ComposeMount } from '../../core/project-source.ts'
@@ -47,7 +47,7 @@ export function composeFileOf({ name, command, ...rest }: Container, options: Ru
     services: { [name]: service },
     volumes: Object.fromEntries(named.map((one) => [one, {}])),
   }
-  // The shell has replaced variables already.
+  // Escape all strings, since the shell has already expanded variables.
   return JSON.stringify(file, (_, value: unknown) =>
     typeof value === 'string' ? literal(value) : value,
   )

@@ -1,4 +1,4 @@
-/** Joins the standard streams of this process to a command in a service. */
+/** Connects the standard streams of this process to a command in a service. */
 import { once } from 'node:events'
 import type { Writable } from 'node:stream'
 import type { Caller } from '@mycelium/component/conversation'
@@ -7,7 +7,7 @@ import { callProject, type ProjectCallInit } from '../client.ts'
 import type { Input } from '../commands.ts'
 import type { CallerMessage, OutputStream } from '../messages.ts'
 
-/** @returns the exit code of the command */
+/** Runs a command in a service and returns its exit code. */
 export async function execute(
   input: Input<'project.exec'>,
   init: ProjectCallInit & { readonly mayHaveTerminal: boolean },
@@ -36,7 +36,7 @@ export async function execute(
           output.write(message)
           await drained(output, init)
         } else if (message.type === 'output') {
-          // Not sooner: while the engine is waited for, Ctrl-C is for this process.
+          // Attach only now, so that Ctrl-C ends this process while it waits for the engine.
           if (stream === undefined) join(caller)
           stream = message.stream
         }
@@ -49,7 +49,7 @@ export async function execute(
   }
 }
 
-/** Resolves when it takes more. */
+/** Resolves when the stream can accept more data. */
 export async function drained(output: Writable, { signal }: AbortOptions): Promise<void> {
   if (!output.writableNeedDrain) return
   await once(output, 'drain', { signal }).finally(() => signal?.throwIfAborted())
@@ -60,7 +60,7 @@ async function sendInput(caller: Caller): Promise<void> {
   await caller.send({ type: 'end' } satisfies CallerMessage)
 }
 
-/** A terminal that does not know its size says 0. */
+/** Returns the terminal size, or 80x24 if the terminal reports 0. */
 function size(): { readonly rows: number; readonly columns: number } {
   return { rows: process.stdout.rows || 24, columns: process.stdout.columns || 80 }
 }

@@ -1,4 +1,7 @@
-/** Each step of a deploy looks at what there is, so the next deploy finishes one that was cut. */
+/**
+ * Deploys a project. Each step checks the current state, so a new deploy completes an interrupted
+ * one.
+ */
 import { NotReadyError } from '@mycelium/component'
 import { type Call, contentsOf, SHARED_STATE } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
@@ -20,7 +23,7 @@ export async function deploy(
   if (found.lacks.length > 0) throw new NotReadyError(found.lacks.join('; '))
   let record = await records.create(found.record, call)
   await prepareGuest(context, { ...found, record }, call)
-  // Ports change when the services have, unless those must be told an address still to come.
+  // Ports are published after the services change, unless these need an address not yet assigned.
   const host = found.host ?? (await publish(context, record, found, call))
   const open = contentsOf(call)
   const { changes, conflicts } = await insist(context, record, call, async (engine) => {
@@ -61,7 +64,7 @@ async function prepareGuest(
   if (vm.state === 'stopped') await context.call('vm.start', { name }, call)
 }
 
-/** @returns what people reach it by */
+/** Publishes the project's ports, and returns the host name or address that clients use. */
 async function publish(
   context: Context,
   record: ProjectRecord,

@@ -1,4 +1,4 @@
-/** A drill on a project that people use: the host of its guest is killed, and nothing else. */
+/** The failover drill for a live project. It kills only the active host process of the guest. */
 import { NotReadyError, UsageError } from '@mycelium/component'
 import { pause, within } from '@mycelium/interface/system'
 import { takesConnections } from '@mycelium/vms'
@@ -10,11 +10,11 @@ import { withEngine, withReadyEngine } from '../engine-access.ts'
 import { checkStarted, guestOf } from '../guest.ts'
 import type { ProjectRecord } from '../store.ts'
 
-/** Between two questions: how exact the wait is. */
+/** The interval between pings, which is the resolution of the measured wait. */
 const PULSE_MS = 50
-/** For an answer: far longer than any takeover. */
+/** The timeout of a ping, far longer than any failover. */
 const ANSWER_MS_MAX = 60_000
-/** For a port that answered before; its service may still read its data. */
+/** How long to wait for a port that responded before. Its service may still be loading data. */
 const PORT_MS_MAX = 120_000
 const PORT_LOOK_MS = 250
 
@@ -61,7 +61,7 @@ function checkHarmless(vm: Vm): Vm {
   )
 }
 
-/** @returns who runs it */
+/** Checks that the project has an in-sync standby, and returns the node that runs it. */
 function checkProtected({ name, state, vm, message }: ProjectView): string {
   const fix = `see what it lacks: mycelium ps ${name}`
   if (state !== 'running' && state !== 'degraded')
@@ -71,7 +71,9 @@ function checkProtected({ name, state, vm, message }: ProjectView): string {
   return vm.node
 }
 
-/** Asks its engine again and again over one connection, from before `kill` until after it. */
+/**
+ * Pings the engine over one connection from before `kill` until after it, and measures the delay.
+ */
 async function underPulse(
   context: Context,
   record: ProjectRecord,
@@ -100,13 +102,15 @@ async function underPulse(
   })
 }
 
-/** Those with an address and one TCP port, at which a server takes connections of this machine. */
+/**
+ * Returns the URLs that have an IP address and one TCP port, and accept this machine's connections.
+ */
 async function answering(urls: readonly string[]): Promise<string[]> {
   const tries = urls.map(async (url) => {
     const [, scheme, host, port] = /^(\w+):\/\/([\d.]+)(?::(\d+))?$/.exec(url) ?? []
     if (host === undefined || scheme === 'udp') return []
     const endpoint = `${host}:${port ?? (scheme === 'https' ? 443 : 80)}`
-    // Gateways without root and the engine take connections for a service that does not.
+    // Rootless gateways and the engine accept connections even if the service does not.
     return (await takesConnections(endpoint, true)) ? [url] : []
   })
   return (await Promise.all(tries)).flat()
@@ -127,7 +131,7 @@ async function stillSilent(
   }
 }
 
-/** Of the containers that were well, those that are no more. */
+/** Describes the containers that were healthy before the failover and are now down or restarted. */
 function harmed(
   before: ProjectView,
   after: ProjectView,

@@ -1,4 +1,4 @@
-/** What looks into the services of a project. */
+/** Handles the `logs` and `exec` commands. */
 import type { Call } from '../call.ts'
 import { type Input, type Result, terminalSize } from '../commands.ts'
 import type { Context } from '../context.ts'

@@ -1,4 +1,4 @@
-/** What changes a project between deploys. */
+/** Handles the commands that change a project between deploys. */
 import { codeOf, ConflictError } from '@mycelium/component'
 import { type Call, SHARED_STATE } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
@@ -34,7 +34,7 @@ export async function start(
   return { project: await describeSettled(context, record, call), changes: [] }
 }
 
-/** Without services, its guest too. */
+/** Stops the given services or, if none is given, all services and the guest. */
 export async function stop(
   context: Context,
   { name, services }: Chosen,
@@ -46,7 +46,8 @@ export async function stop(
   else {
     if (state === 'running') {
       call.waitFor(`the services of ${name} to stop`)
-      // In their order, and each with its time. A broken engine must not keep the guest running.
+      // Stop services in order, with their grace periods. A broken engine must not block the
+      // shutdown.
       await withEngine(context, record, (engine) => engine.stop([], call)).catch(
         (error: unknown) => {
           call.signal.throwIfAborted()
@@ -99,7 +100,10 @@ export async function update(
   return { project: await describeSettled(context, record, call), changes }
 }
 
-/** Needs neither its engine nor its key. The record goes last, so that it can be finished. */
+/**
+ * Removes a project, without needing its engine or key. The record is deleted last, so an
+ * interrupted removal can be repeated.
+ */
 export async function remove(
   context: Context,
   { name, volumes }: Input<'project.remove'>,

@@ -1,4 +1,4 @@
-/** What a deploy would do. Nothing is changed here. */
+/** Computes what a deploy would do, without changing anything. */
 import { housePortsOf, isForHouse } from '../../core/lan-ports.ts'
 import { HOST_VARIABLE, type ProjectSource } from '../../core/project-source.ts'
 import { createRecord } from '../project-ca.ts'
@@ -9,23 +9,23 @@ import { isUnreachable, withEngine } from '../engine-access.ts'
 import { findVm, halfRemoved, isGuestOf, newVmOf } from '../guest.ts'
 import type { ProjectRecord } from '../store.ts'
 
-/** What people reach a project by that has no address in the house. */
+/** The host name of a project that has no LAN address. */
 export const LOCAL_HOST = 'localhost'
 
 type Deployment = Input<'project.deploy'>
 
 interface PortsSurvey {
   readonly ports: string[]
-  /** The house has just these. */
+  /** True if exactly these ports are already published. */
   readonly isPublished: boolean
   readonly lacksAddress: boolean
-  /** What people reach it by. Absent: known once its ports are published. */
+  /** The host that clients use. Undefined if it is known only once the ports are published. */
   readonly host: string | undefined
 }
 
-/** All that is known without its engine. */
+/** Everything about a deploy that is known without querying the engine. */
 export interface Survey extends PortsSurvey, Omit<Result<'project.plan'>, 'isNew'> {
-  /** Of a new project it is not written yet. */
+  /** The project's record. For a new project, it is not stored yet. */
   readonly record: ProjectRecord
   readonly vm: Vm | undefined
 }
@@ -87,7 +87,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
 
 export function sourceOf({ name, source }: Deployment, host: string): ProjectSource {
   const environment = { ...source.environment, [HOST_VARIABLE]: host }
-  // SAFETY: what the schema leaves unchecked can harm only the caller's own guest.
+  // SAFETY: fields that the schema does not check can harm only the caller's own guest.
   return { ...source, name, environment } as unknown as ProjectSource
 }
 

@@ -1,14 +1,14 @@
-/** What Compose writes to standard error, with the lines that it does not tell. */
+/** Turns Compose's standard error into findings, and adds the line numbers that it omits. */
 import { type Finding, locate, type Outline, remarksOn, type Spot } from './outline.ts'
 import { usesIn, withoutSecrets } from './variables.ts'
 
 export interface Complaints {
-  /** With paths relative to the project's folder. */
+  /** The error output, with paths relative to the project directory. */
   readonly text: string
   readonly hasFailed: boolean
   readonly outline: Outline
   readonly environment: Readonly<Record<string, string>>
-  /** Is named where nothing nearer is known. */
+  /** The file to report if no more precise location is known. */
   readonly file: string
 }
 
@@ -46,7 +46,7 @@ export function explainComplaints(complaints: Complaints, findings: Finding[]): 
     }
   }
   if (!hasFailed) return
-  // Lines behind the one that names the fault quote values.
+  // Use only the first error line, because later lines quote values.
   const said = lines.find((line) => !LOGGED.test(line) && !line.endsWith(':')) ?? 'Compose fails'
   const [, envFile, line] = /^failed to (?:read|load) (.*?): line (\d+):/.exec(said) ?? []
   if (envFile !== undefined) {

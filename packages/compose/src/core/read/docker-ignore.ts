@@ -1,9 +1,9 @@
-/** `.dockerignore`: the last pattern decides that fits a path, or a folder above it. */
+/** `.dockerignore` rules. The last pattern that matches a path or one of its ancestors decides. */
 
 export interface IgnoreRules {
-  /** @param path - below the context */
+  /** @param path - relative to the build context */
   isIgnored(path: string): boolean
-  /** Whether an exception may fit something in this folder. */
+  /** True if an exception may match something in this directory. */
   mayKeepBelow(path: string): boolean
 }
 
@@ -15,7 +15,10 @@ const WILDCARDS: Readonly<Record<string, string>> = {
   '?': '[^/]',
 }
 
-/** @throws {SyntaxError} a range of characters runs backwards */
+/**
+ * Parses a `.dockerignore` file.
+ * @throws {SyntaxError} if a character range is reversed
+ */
 export function parseDockerIgnore(text: string): IgnoreRules {
   const rules = text
     .split('\n')

@@ -1,13 +1,13 @@
-/** `manifest`: of a VM. */
+/** The kinds of file that `deploy` accepts. `manifest` is a VM manifest. */
 export type FileKind = 'compose' | 'kubernetes' | 'manifest'
 
-/** By its text, so that one with a fault in its YAML still gets the right reader's message. */
+/** Detects a file's kind without parsing it, so that invalid YAML gets the right parser's error. */
 export function kindOfText(text: string): FileKind | undefined {
   const bare = text.replaceAll(/^[ \t]*#.*$/gm, '')
   const has = (key: string): boolean =>
     new RegExp(`(?:^|[\\s{,])["']?(?:${key})["']?\\s*:`).test(bare)
   if (/\bkind["']?\s*:\s*\W?Endophyte/.test(bare)) return 'manifest'
-  // Each may have files of the other inside.
+  // Check top-level keys first: Compose and Kubernetes files may embed each other.
   if (/^(?:services|include) *:/m.test(bare)) return 'compose'
   if (has('apiVersion') && has('kind'))
     return /mycelium\.network\/v|Endophyte/i.test(bare) ? 'manifest' : 'kubernetes'

@@ -1,11 +1,11 @@
-/** Gives each published port one number, which the house can lead to. */
+/** Assigns each published port one fixed number, which the LAN can forward to. */
 import type { ComposeModel, ComposePort, ProjectPort } from '../project-source.ts'
 import { replicasOf } from './judge-model.ts'
 import type { RemarksAt } from './outline.ts'
 
-/** Where Docker looks for a free one. */
+/** The range in which Docker looks for a free port. */
 const ANY_PORT = [32_768, 60_999] as const
-/** Of one VM in the house. */
+/** The maximum number of ports that one VM can publish on the LAN. */
 const PORTS_MAX = 1_024
 
 interface Wish extends ComposePort {
@@ -14,7 +14,10 @@ interface Wish extends ComposePort {
 
 type Fixed = ProjectPort & { readonly target: number }
 
-/** @param enginePort - is taken in the guest */
+/**
+ * Returns the model with fixed ports, and those ports.
+ * @param enginePort - reserved in the guest
+ */
 export function fixPorts(
   model: ComposeModel,
   enginePort: number,
@@ -74,7 +77,7 @@ export function fixPorts(
 
 const isExact = ({ published = '0' }: Wish): boolean => !/^0?$|-/.test(published)
 
-/** Those that have no choice first. */
+/** Returns the requested ports, those with an exact number first. */
 function wishesOf({ services }: ComposeModel, at: RemarksAt): Wish[] {
   const wishes = Object.entries(services).flatMap(([name, service]) => {
     const { ports = [] } = service

@@ -1,4 +1,6 @@
-/** What of a project cannot work in one guest that moves between machines, or works otherwise. */
+/**
+ * Finds the settings that fail or behave differently in a single guest that moves between hosts.
+ */
 import type { ComposeModel, ComposeService } from '../project-source.ts'
 import { type RemarksAt, valueAt } from './outline.ts'
 
@@ -8,7 +10,7 @@ const FOREIGN = 'belongs to another project, and each project has an engine of i
 const TOO_NEW = "the guest's Compose would not run it. To do: move it into the entrypoint"
 const SWARM = 'only Swarm heeds it'
 
-/** By key of a service. */
+/** The service keys that are refused, each with the reason. */
 const REFUSED: Readonly<Record<string, string>> = {
   gpus: DEVICE,
   device_cgroup_rules: DEVICE,
@@ -35,7 +37,7 @@ const WARNED: Readonly<Record<string, string>> = {
   'deploy.endpoint_mode': SWARM,
   'deploy.labels': SWARM,
 }
-/** No hardware is behind these. */
+/** Matches devices that have no hardware behind them. */
 const VIRTUAL_DEVICE = /^\/dev\/(?:net\/tun|fuse|null|zero|u?random)$/
 const LOG_DRIVERS = ['json-file', 'local', 'none', 'syslog', 'gelf', 'fluentd', 'splunk', 'awslogs']
 const PLATFORMS = { x86_64: /amd64|x86.64|386/, aarch64: /arm|aarch64/ }

@@ -1,4 +1,4 @@
-/** Turns the paths of this machine into the guest's, and tells which files have to go along. */
+/** Rewrites local paths to guest paths, and collects the files that must be uploaded. */
 import {
   type ComposeModel,
   type ComposeMount,
@@ -9,26 +9,28 @@ import {
 import type { Remarks, RemarksAt } from './outline.ts'
 import { literal, unescaped } from './variables.ts'
 
-/** A file or folder that the project names. */
+/** A file or directory that the project refers to. */
 export interface NamedPath {
-  /** Below the project's folder, without links. */
+  /** The path relative to the project directory, with symlinks resolved. */
   readonly path: string
-  /** The engine makes it, if it is not here. */
+  /** True if the engine creates the path when it is missing locally. */
   readonly isOptional?: boolean
-  /** It is the context of a build. */
+  /** True if the path is a build context. */
   readonly isContext?: boolean
-  /** Of that build, below the project's folder. */
+  /** That build's Dockerfile, relative to the project directory. */
   readonly dockerfile?: string | undefined
   readonly remarks: Remarks
 }
 
-/** Where a path leads, relative to the project's folder; nothing: out of it. */
+/** Resolves a path relative to the project directory. Returns undefined if it lies outside. */
 export type Inside = (path: string) => string | undefined
 
 type Take = (path: string, how: Omit<NamedPath, 'path'>, remedy?: string) => string
 type Build = NonNullable<ComposeService['build']>
 
-/** Bound out of habit: the guest has its own. With what differs then. */
+/**
+ * Commonly mounted host paths for which the guest has its own, each with a note on the difference.
+ */
 const GUESTS_OWN: readonly (readonly [RegExp, string])[] = [
   [/^\/etc\/(?:localtime|timezone)$/, ', which says UTC: set TZ for another zone'],
   [/^(?:\/var)?\/run\/docker\.sock$/, ": it shows this project's containers alone"],

@@ -1,15 +1,15 @@
-/** Where things stand in a project's files. Compose's own result has no lines. */
+/** A location in a project's files. Compose's own output has no line numbers. */
 
 export interface Spot {
-  /** Relative to the project's folder. */
+  /** The path relative to the project directory. */
   readonly file: string
-  /** From 1. */
+  /** The line number, counted from 1. */
   readonly line?: number
 }
 
-/** Something that is not done as it is written. It holds no secret. */
+/** A warning or error about something that will not run as written. It contains no secrets. */
 export interface Finding extends Spot {
-  /** `refusal`: the project cannot run. */
+  /** A `refusal` means that the project cannot run. */
   readonly severity: 'refusal' | 'warning'
   readonly message: string
 }
@@ -17,25 +17,28 @@ export interface Finding extends Spot {
 export type KeyPath = readonly string[]
 export type TextRange = readonly [start: number, end: number]
 
-/** A key or an item of YAML, with aliases and merges written out, or a line of an env file. */
+/** A YAML key or item, with aliases and merges expanded, or a line of an env file. */
 export interface OutlineEntry extends Spot {
   readonly path: KeyPath
-  /** Of a scalar. */
+  /** The value, if the entry is a scalar. */
   readonly value?: string
   readonly valueRange?: TextRange
   readonly keyRange?: TextRange
 }
 
-/** Later files come later. */
+/** The entries of a project's files, in file order. */
 export type Outline = readonly OutlineEntry[]
 
-/** Says something of one place. */
+/** Reports findings for one location. */
 export interface Remarks {
   refuse(message: string): void
   warn(message: string): void
 }
 
-/** @param hint - a part of the value, which tells the items of a list apart */
+/**
+ * Returns the reporter for a key path.
+ * @param hint - part of the value, to pick a list item
+ */
 export type RemarksAt = (path: KeyPath, hint?: string) => Remarks
 
 export function remarksOn({ file, line }: Spot, findings: Finding[]): Remarks {
@@ -45,13 +48,13 @@ export function remarksOn({ file, line }: Spot, findings: Finding[]): Remarks {
   return { refuse: add('refusal'), warn: add('warning') }
 }
 
-/** As compilers write it, and safe for a terminal. */
+/** Formats a finding as `file:line: message`, with control characters replaced. */
 export function findingLine({ file, line, message }: Finding): string {
   const spot = file === '' ? '' : `${file}${line === undefined ? '' : `:${line}`}: `
   return `${spot}${message}`.replaceAll(/\p{Cc}/gu, '?')
 }
 
-/** The entry that gave the model this path, or else the nearest above it. */
+/** Finds the entry that defines a path of the model, or else its nearest ancestor. */
 export function locate(outline: Outline, path: KeyPath, hint?: string): Spot | undefined {
   const below = lineageOf(outline, path).map((start) =>
     outline.filter((entry) => start.every((key, at) => entry.path[at] === key)),
@@ -66,7 +69,7 @@ export function locate(outline: Outline, path: KeyPath, hint?: string): Spot | u
   return found ?? (path.length > 1 ? locate(outline, path.slice(0, -1)) : undefined)
 }
 
-/** The path, and the same in each service that its service extends. */
+/** Returns the path, and the same path in each service that its service extends. */
 function lineageOf(outline: Outline, path: KeyPath): KeyPath[] {
   const [section, service, ...rest] = path
   if (section !== 'services' || service === undefined) return [path]
@@ -81,7 +84,7 @@ function lineageOf(outline: Outline, path: KeyPath): KeyPath[] {
   return [...names].map((name) => [section, name, ...rest])
 }
 
-/** Entries whose path fits, as `services.*.image`. */
+/** Returns the entries whose path matches a pattern, such as `services.*.image`. */
 export function entriesAt(outline: Outline, ...patterns: readonly string[]): OutlineEntry[] {
   const wanted = patterns.map((pattern) => pattern.split('.').filter(Boolean))
   return outline.filter(({ path }) =>
@@ -92,21 +95,21 @@ export function entriesAt(outline: Outline, ...patterns: readonly string[]): Out
   )
 }
 
-/** What lies at this path of parsed JSON or YAML. */
+/** Returns the value at a dotted path of parsed JSON or YAML. */
 export function valueAt(value: unknown, path: string): unknown {
   const inner = (outer: unknown, key: string): unknown =>
     (outer as Readonly<Record<string, unknown>> | null | undefined)?.[key]
   return path.split('.').reduce(inner, value)
 }
 
-/** By file and line, each once. */
+/** Deduplicates findings, and sorts them by file and line. */
 export function inReadingOrder(findings: readonly Finding[]): Finding[] {
   return [...new Map(findings.map((one) => [findingLine(one), one])).values()].sort((one, other) =>
     one.file === other.file ? (one.line ?? 0) - (other.line ?? 0) : one.file < other.file ? -1 : 1,
   )
 }
 
-/** An outline of its own for each entry whose path fits: that, and what is in it. */
+/** Returns the subtree of each entry whose path matches, as an outline of its own. */
 export function partsAt(outline: Outline, ...patterns: readonly string[]): Outline[] {
   return entriesAt(outline, ...patterns).map((top) => {
     const [start, depth] = [outline.indexOf(top), top.path.length]

@@ -1,20 +1,22 @@
-/** The selector: what a workload should survive, and how large its guest should be. */
+/** Chooses the failover mode of a workload, and the size of its guest. */
 import type { ProjectSource } from '../project-source.ts'
 import { replicasOf } from './judge-model.ts'
 import { valueAt } from './outline.ts'
 import type { Survival } from './survival-costs.ts'
 
-/** A service of Compose, or a container of Kubernetes. */
+/** A Compose service or a Kubernetes container. */
 export interface Workload {
   readonly name: string
   readonly image: string
-  /** `unknown`: it names no volume, but its image may have one. */
+  /**
+   * Whether it persists data. `unknown` means no volume is declared, but the image may have one.
+   */
   readonly data: 'kept' | 'none' | 'unknown'
   readonly replicas: number
-  /** Its limit; 0: it has none. */
+  /** The memory limit, or 0 if there is none. */
   readonly memoryMebibytes: number
   readonly reservedMebibytes: number
-  /** 0: it does not say. */
+  /** The CPU limit, or 0 if there is none. */
   readonly cpus: number
 }
 
@@ -26,28 +28,30 @@ export interface GuestSettings {
 }
 
 export interface Selection extends GuestSettings {
-  /** Of `survive`. */
+  /** The reason for the choice of `survive`. */
   readonly why: string
 }
 
 const MEBIBYTE = 2 ** 20
-/** Kernel, engine, and Compose while it deploys. */
+/** The memory for the kernel, the engine, and Compose during a deploy. */
 const GUEST_MEBIBYTES = 384
-/** For a service without a limit. These are guesses that leave room, by what the image is. */
+/**
+ * The memory for a service without a limit. This and the sizes by image below are generous guesses.
+ */
 const SERVICE_MEBIBYTES = 256
 const HUNGRY: readonly (readonly [RegExp, number])[] = [
   [/^gitlab-[ce]e$|^ollama$/, 4_096],
   [/^(?:elasticsearch|opensearch|cassandra|clickhouse-server|immich-.*|minecraft-server)$/, 1_536],
   [/^(?:mysql|mongo|keycloak|jenkins|kafka|paperless-ngx|home-assistant|jellyfin)$/, 768],
 ]
-/** Where some service has no limit. */
+/** The minimum guest memory if any service has no limit. */
 const GUESSED_MEBIBYTES_MIN = 1_024
 const MEMORY_STEP_MEBIBYTES = 128
-/** Its host needs twice that and 1 GiB, which a machine of 8 GB just has. */
+/** The most memory that is replicated. A host needs twice this plus 1 GiB, which just fits 8 GB. */
 const MIRRORED_MEBIBYTES_MAX = 3_072
-/** It takes room only as it fills. */
+/** The base disk size. The disk is sparse, so it uses space only as it fills. */
 const DISK_MEBIBYTES = 16_384
-/** An archive is unpacked, and its next version lies beside it for a while. */
+/** Disk space per uploaded byte. Archives are unpacked, and two versions coexist for a while. */
 const DISK_PER_CONTENT = 6
 const DATABASE =
   /postg|pgvect|timescale|mysql|mariadb|mongo|redis|valkey|memcached|rabbitmq|mosquitto|influxdb/
@@ -56,8 +60,9 @@ const STATELESS = /^(?:nginx(?:-unprivileged)?|httpd|haproxy|whoami|cloudflared)
 const programOf = ({ image }: Workload): string => image.replaceAll(/^.*\/|[:@].*$/g, '')
 
 /**
- * @param known - `cpus`: no more are chosen unasked. `contentBytes`: of files and archives.
- *   `memory`: MiB that were asked for
+ * Selects the failover mode and guest size.
+ * @param known - `cpus` caps the default CPU count, `contentBytes` is the size of files and
+ * archives, and `memory` is the requested MiB
  */
 export function selectModel(
   workloads: readonly Workload[],
@@ -81,15 +86,18 @@ export function selectModel(
   }
 }
 
-/** For a new project. Only its owner may choose to lose volumes: a later version may have some. */
+/**
+ * Returns the defaults of a new project. `restart` is never the default: it loses volumes, which a
+ * later version of the project may have.
+ */
 export function defaultsOf({ why: _, survive, ...sizes }: Selection): GuestSettings {
   return { ...sizes, survive: survive === 'restart' ? 'memory' : survive }
 }
 
 /**
- * The selection and defaults of a new project whose hosts find changed pages only by hashing.
+ * Returns the selection and defaults of a new project whose hosts find dirty pages only by hashing.
  *
- * @param pauseMs - of each checkpoint, if its memory were mirrored
+ * @param pauseMs - the pause of each checkpoint if its memory were replicated
  */
 export function preferDisk(
   selection: Selection,

@@ -2,13 +2,15 @@ export const SURVIVALS = ['memory', 'disk', 'restart'] as const
 export type Survival = (typeof SURVIVALS)[number]
 
 interface SurvivalWords {
-  /** When its machine dies. */
+  /** What happens when the host fails. */
   readonly outcome: string
   readonly traffic: string
   readonly waiting: string
 }
 
-/** What plans say of each choice. `npm run bench -- compose` measures it, under emulation. */
+/**
+ * How plans describe each mode. `npm run bench -- compose` measures the figures under emulation.
+ */
 export const SURVIVAL_COSTS: Readonly<Record<Survival, SurvivalWords>> = {
   memory: {
     outcome: 'goes on elsewhere with its memory and open connections',

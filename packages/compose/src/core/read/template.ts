@@ -1,16 +1,19 @@
 /**
- * What templates leave to whoever installs them: passwords and addresses. `SERVICE_*` are the
- * names of Coolify's collection, `APP_*` and `DEVICE_*` those of Umbrel's and Runtipi's.
+ * Fills in what templates leave to the installer: passwords and addresses. `SERVICE_*` variables
+ * come from Coolify's templates, `APP_*` and `DEVICE_*` from Umbrel's and Runtipi's.
  */
 import { HOST_VARIABLE, type WantedPassword } from '../project-source.ts'
 import { entriesAt, type Finding, type Outline, remarksOn } from './outline.ts'
 import { assignmentsIn, type Setting, settingsIn, usesIn } from './variables.ts'
 
 export interface FilledTemplate {
-  /** For Compose. What only the guest will know is a mark: see {@link withVariables}. */
+  /**
+   * Variables for Compose. Values that only the guest knows are placeholders: see
+   * {@link withVariables}.
+   */
   readonly values: Readonly<Record<string, string>>
   readonly passwords: readonly WantedPassword[]
-  /** One more Compose file. */
+  /** An additional Compose file to merge. */
   readonly additions: object
 }
 
@@ -18,34 +21,34 @@ const GENERATED =
   /^SERVICE_(PASSWORD(?:WITHSYMBOLS)?|(?:REAL)?BASE64|HEX|(?:LOWERCASE)?USER)_(?:(32|64|128)_)?./
 const PASSWORD =
   /(?:PASSW(?:OR)?D|_PASS|_PWD?|SECRET|KEY_BASE|SALT|(?:SECRET|ENCRYPTION|MASTER)_KEY|APP_SEED)$/i
-/** Somebody else has issued these, so one by chance is of no use. */
+/** Matches credentials that a third party issues, for which a random value is useless. */
 const ISSUED =
   /SMTP|IMAP|MAIL|CLIENT|OAUTH|OIDC|LDAP|VPN|PROXY|AWS|S3_|STRIPE|GITHUB|GOOGLE|CAPTCHA|API_/i
 const SWITCH = /(?:^|_)(?:ALLOW|ENABLE|DISABLE|USE|REQUIRE|RANDOM|HASHED)_/i
 const ADDRESS = /^SERVICE_(URL|FQDN)_(\w+?)(?:_(\d{2,5}))?$/
 const HOST_NAMES = [HOST_VARIABLE, 'APP_DOMAIN', 'DEVICE_DOMAIN_NAME', 'DEVICE_HOSTNAME']
 const HTTP_PORT = 80
-/** For the second service that wants a port. */
+/** The first port to try if another service already publishes the requested one. */
 const SPARE_PORT_FIRST = 8_080
 
 const markOf = (name: string): string => `mycelium-made-${name}-end`
 
-/** Turns the marks in what Compose printed into variables again. */
+/** Turns the placeholders in Compose's output back into variables. */
 export function withVariables(text: string): string {
   return text.replaceAll(/mycelium-made-(\w+)-end/g, (_, name: string) => `\${${name}}`)
 }
 
 /**
- * Gives values only to variables that nobody has set.
+ * Assigns values to the template variables that are not set.
  *
- * @param text - of the first file, whose comment `# port: 3000` names the port of its address
+ * @param text - the first file, whose comment `# port: 3000` names the port of its address
  */
 export function fillTemplate(
   { outline, text }: { readonly outline: Outline; readonly text: string },
   environment: Readonly<Record<string, string>>,
   findings: Finding[],
 ): FilledTemplate {
-  // A second value for what a container is given under this name would lock it out.
+  // If a container already gets a value under this name, a second value would lock it out.
   const elsewhere = [
     ...assignmentsIn(outline, 'env_file'),
     ...settingsIn(outline).map(({ name, value = '' }) => [name, value] as const),
@@ -92,7 +95,7 @@ export function fillTemplate(
 
 const isCoolifys = (name: string): boolean => GENERATED.test(name) || ADDRESS.test(name)
 
-/** Whether a variable holds a secret, also one that is never generated. */
+/** True if a variable holds a secret, including kinds that are never generated. */
 export function isPasswordName(name: string): boolean {
   const isSecret = PASSWORD.test(name) || /(?:_KEY|TOKEN)$/i.test(name)
   return GENERATED.test(name) || (isSecret && !SWITCH.test(name))
@@ -102,18 +105,18 @@ function passwordFor(name: string): WantedPassword | undefined {
   const [, kind, digits = '32'] = GENERATED.exec(name) ?? []
   const length = Number(digits)
   if (kind === 'REALBASE64') return { name, form: 'base64', length }
-  // The number counts bytes there.
+  // For HEX, the number in the name counts bytes.
   if (kind === 'HEX') return { name, form: 'hex', length: 2 * length }
   if (kind?.endsWith('USER')) return { name, form: 'letters', length: 16 }
   if (kind) return { name, form: 'alphanumeric', length }
   if (!PASSWORD.test(name) || ISSUED.test(name) || SWITCH.test(name)) return undefined
-  // Frameworks refuse a key for sessions with fewer than 50 or 64 characters.
+  // Frameworks reject session keys shorter than 50 or 64 characters.
   return /SECRET|SEED/i.test(name)
     ? { name, form: 'hex', length: 64 }
     : { name, form: 'alphanumeric', length }
 }
 
-/** A port that a collection's proxy would lead to. */
+/** A port that the template platform's reverse proxy would route to. */
 interface Entrance {
   readonly id: string
   readonly service: string
@@ -156,7 +159,7 @@ function placeFor(name: string, entrances: readonly Entrance[]): string | undefi
   return kind === 'URL' ? `http://${authority}${path}` : authority
 }
 
-/** That collection declares none. */
+/** Declares the named volumes that services use, which Coolify's templates omit. */
 function volumesNamedIn(outline: Outline): object {
   const names = entriesAt(outline, 'services.*.volumes.*', 'services.*.volumes.*.source').flatMap(
     ({ value = '' }) => /^(\w[\w.-]*)(?::|$)/.exec(value)?.[1] ?? [],

@@ -1,11 +1,11 @@
 import type { ComposeModel } from '../project-source.ts'
 import { mapValues } from './move-paths.ts'
 
-/** They have done their work, and name files or choices that the guest does not have. */
+/** Keys that Compose has already resolved. They name files or choices that the guest lacks. */
 const SPENT_KEYS = ['profiles', 'develop', 'env_file', 'label_file', 'extends']
 const NAME_LENGTH_MAX = 32
 
-/** Makes what Compose printed a file that it reads again, with the same meaning. */
+/** Turns Compose's output into a file that Compose accepts again, with the same meaning. */
 export function tidyModel(model: ComposeModel): ComposeModel {
   const without = (object: object, isLeft: (key: string, value: unknown) => boolean): object =>
     Object.fromEntries(Object.entries(object).filter(([key, value]) => !isLeft(key, value)))
@@ -14,13 +14,13 @@ export function tidyModel(model: ComposeModel): ComposeModel {
     const limits = service['ulimits'] as Readonly<Record<string, number | object>> | undefined
     return {
       ...without(service, (key, value) => value === null || SPENT_KEYS.includes(key)),
-      // Its JSON leaves zeros out, which its schema asks for.
+      // Compose's JSON omits zeros that its schema requires.
       ...(limits && {
         ulimits: mapValues(limits, (one) =>
           typeof one === 'object' ? { soft: 0, hard: 0, ...one } : one,
         ),
       }),
-      // One that is not required may be of a profile that is off.
+      // An optional dependency may belong to an inactive profile.
       ...(needs && {
         depends_on: without(needs, (key) => !(key in model.services)) as typeof needs,
       }),
@@ -29,7 +29,7 @@ export function tidyModel(model: ComposeModel): ComposeModel {
   return { ...without(model, (key) => key.startsWith('x-')), services }
 }
 
-/** The nearest name that a VM may have. */
+/** Returns the closest valid VM name. */
 export function projectNameOf(wanted: string): string {
   return wanted
     .toLowerCase()

@@ -1,21 +1,21 @@
-/** Which variables a project's files use and set. Their values are Compose's business. */
+/** Finds the variables that a project's files use and set. Compose itself interpolates them. */
 import type { Outline, OutlineEntry, Spot } from './outline.ts'
 
 export interface VariableUse extends Spot {
   readonly name: string
-  /** `default`: it says what holds without a value. `needed`: as `${NAME:?}`. */
+  /** `default` has a fallback value, and `needed` is written `${NAME:?}`. */
   readonly form: 'plain' | 'default' | 'needed'
-  /** As in `pa$sword`: what looks like its name may be a part of a secret. */
+  /** True for cases like `pa$sword`, where the apparent name may be part of a secret. */
   readonly isAccident: boolean
 }
 
-/** First key of the entries of an env file: whether it sets variables, or a container's. */
+/** The first path key of an env file's entries: it sets Compose's variables or a container's. */
 export type EnvRole = '.env' | 'env_file'
 
 const USE = /\$(?:\$|\{([A-Za-z_]\w*)(:?[-+?])?|([A-Za-z_]\w*))/g
 const ASSIGNMENT = /^\s*(?:export\s+)?([\w.-]+)\s*[=:](.*)$/
 const SECRET_NAME = /pass|pwd?$|secret|key|token|salt|credential|auth|dsn/i
-/** Anything shorter is found in every sentence. */
+/** The shortest secret that is masked. Shorter strings occur in any sentence. */
 const SECRET_LENGTH_MIN = 4
 
 export function outlineEnvFile(text: string, file: string, role: EnvRole): OutlineEntry[] {
@@ -29,7 +29,7 @@ export function outlineEnvFile(text: string, file: string, role: EnvRole): Outli
   })
 }
 
-/** So that Compose sees no variable in it. */
+/** Escapes `$`, so that Compose sees no variable in the text. */
 export function literal(text: string): string {
   return text.split('$').join('$$')
 }
@@ -59,11 +59,11 @@ export function usesIn(outline: Outline): VariableUse[] {
 export interface Setting extends Spot {
   readonly service: string
   readonly name: string
-  /** Absent: it is that of the variable with this name. */
+  /** The value. If undefined, it comes from the variable of the same name. */
   readonly value: string | undefined
 }
 
-/** What services have under `environment`, as a list or as a mapping. */
+/** Returns the `environment` entries of all services, in list or mapping form. */
 export function settingsIn(outline: Outline): Setting[] {
   return outline.flatMap(({ path, value, keyRange, ...spot }) => {
     const [section, service = '', part, key] = path
@@ -79,7 +79,7 @@ export function assignmentsIn(outline: Outline, role: EnvRole): [string, string]
     .map(({ path, value = '' }) => [path[1] ?? '', unescaped(value)])
 }
 
-/** For what Compose says, which quotes values. */
+/** Masks secrets in Compose's output, which quotes values. */
 export function withoutSecrets(
   text: string,
   outline: Outline,

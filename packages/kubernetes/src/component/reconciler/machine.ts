@@ -18,15 +18,16 @@ import type { NodeRoleDeps } from '../node-role.ts'
 import { SupervisorLink } from '../supervisor-link.ts'
 
 /**
- * Of the machine's lease. Longer: pods of a dead machine run elsewhere later. Shorter: they end
- * sooner when the daemon or the majority is away, which they outlive by 10 s at least.
+ * The TTL of the machine's lease. If it is longer, the pods of a failed machine move later. If it
+ * is shorter, pods end sooner when the daemon or the quorum is unavailable, which they now outlive
+ * by at least 10 s.
  */
 const TTL_MS = 20_000
-/** For the kernel to end all pods, once the guard has killed the first process. */
+/** The time for the kernel to end all pods after the guard has killed their init process. */
 const STOP_MS = 1_000
 const ORDER_MS = 250
 const RETRY_MS_MIN = 500
-/** Above the lease's time: the pods of a machine that cannot start are moved meanwhile. */
+/** This exceeds the lease TTL, so that the pods of a machine that cannot start move meanwhile. */
 const RETRY_MS_MAX = 32_000
 
 interface Parts {
@@ -34,7 +35,7 @@ interface Parts {
   readonly plugin: NodePlugin
 }
 
-/** Kubernetes on this machine. Its programs run while it holds its lease, and only then. */
+/** Runs Kubernetes on this machine. Its programs run only while it holds its lease. */
 export class RunningMachine {
   readonly side: Server | Agent
   state: Status['state'] = 'starting'
@@ -43,7 +44,7 @@ export class RunningMachine {
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
   #parts: Parts | undefined
-  /** There before the other parts, which may never be. */
+  /** The volume plugin starts before the other parts, which may never start. */
   #plugin: NodePlugin | undefined
   #warden: SupervisorLink | undefined
   #failure: string | undefined
@@ -77,19 +78,22 @@ export class RunningMachine {
     ].flatMap((trouble) => trouble || [])
   }
 
-  /** Kubernetes revokes no certificate. So only the links lead to it, which end with a member. */
+  /**
+   * Opens or closes the API port. Kubernetes cannot revoke certificates, so by default the API is
+   * reached only through the links, which close when a member is revoked.
+   */
   async expose(isExposed: boolean): Promise<void> {
     this.#isExposed = isExposed
     await this.#parts?.network.closePorts(isExposed ? [KUBELET_PORT] : [KUBELET_PORT, API_PORT])
   }
 
-  /** The programs go on until the lease runs out, or the next daemon takes them over. */
+  /** Detaches. The programs keep running until the lease expires or the next daemon adopts them. */
   async stop(): Promise<void> {
     this.#stopped.abort(new Error('Kubernetes stops on this machine'))
     await this.#running
   }
 
-  /** Ends the programs and the pods, and gives up what they had. */
+  /** Ends the programs and pods, and releases their volumes and network. */
   async remove(): Promise<void> {
     this.#isLeaving = true
     await this.stop()
@@ -137,7 +141,10 @@ export class RunningMachine {
     }
   }
 
-  /** While the machine cannot start its pods end, and their successors need the volumes. */
+  /**
+   * Releases the volumes if the pods end while the machine cannot start, since their replacements
+   * need them.
+   */
   async #freeVolumes(plugin: NodePlugin, opened: AbortSignal): Promise<void> {
     const { context, duties } = this.#deps
     using warden = await SupervisorLink.find(context.folder)
@@ -145,7 +152,9 @@ export class RunningMachine {
     await duties.insist('freeing volumes', opened, () => plugin.releaseAll()).catch(() => {})
   }
 
-  /** Resolves when the programs have ended; rejects if they could not start. */
+  /**
+   * Runs the programs under one lease. Resolves when they end, and rejects if they cannot start.
+   */
   async #runUnderLease(parts: Parts, stopped: AbortSignal): Promise<void> {
     const { context } = this.#deps
     await using lease = await this.#takeLease(stopped)
@@ -171,7 +180,7 @@ export class RunningMachine {
     }
     if (this.#isLeaving) {
       await warden.end()
-      await lease.release() // its pods move at once
+      await lease.release() // lets its pods move at once
     }
     if (stopped.aborted) return
     this.state = 'fenced'
@@ -194,7 +203,7 @@ export class RunningMachine {
     const { context, machine, roster } = this.#deps
     await parts.plugin.releaseAll()
     const setup = await this.side.plan(signal)
-    // No pod runs, so no policy is lifted; and the programs need the machine's address.
+    // The programs need the machine's address. No pod runs yet, so omitting policies is safe.
     const { machines = [] } = (await roster.read({ signal })) ?? {}
     await parts.network.update({ ...bareCluster(machines), isPartial: true })
     const { trouble, fault } = parts.network.status()

@@ -1,4 +1,4 @@
-/** The operator: all that one server at a time does for the whole cluster. */
+/** The operator: the cluster-wide controllers, which run on one server at a time. */
 import { ReconcileLoop } from '@mycelium/component'
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '@mycelium/csi'
 import { publicKeyOf } from '@mycelium/identity'
@@ -16,14 +16,14 @@ import { tendEndophytes } from '../endophytes.ts'
 import type { NodeRoleDeps } from '../node-role.ts'
 
 const LEASE = 'kubernetes/operator'
-/** Shorter than a machine's, so that another server has it when that runs out. */
+/** This is shorter than a machine's lease, so that a new operator exists when that one expires. */
 const TTL_MS = 10_000
 const RELEASE_MS_MAX = 1_000
-/** A server whose own API server is down for so long leaves the work to another. */
+/** A server hands over the operator role if its own API server is down for this long. */
 const DOWN_MS = 10_000
 const REVOKED_LOOK_MS = 2_000
 
-/** Whenever this server gets the lease. Rejects when `signal` aborts. */
+/** Runs the operator whenever this server gets the lease. Rejects when `signal` aborts. */
 export async function operate(
   deps: NodeRoleDeps,
   client: KubernetesClient,
@@ -61,17 +61,17 @@ async function takeTurn(
     ...(machine.binaries === undefined ? [spreadClusterDns({ client, logger }, signal)] : []),
   ])
   if (lease.lost.aborted) return
-  // Otherwise it runs out.
+  // If the release fails, the lease expires.
   await within(RELEASE_MS_MAX, lease.lost, (signal) => lease.release({ signal })).catch(() => {})
 }
 
-/** Also those that have no Node. */
+/** Removes revoked members from the roster, including those that have no Node. */
 async function strikeRevoked({ context, desk, roster }: NodeRoleDeps, signal: AbortSignal) {
   const init = { name: 'revoked machines', intervalMs: REVOKED_LOOK_MS, signal }
   await new ReconcileLoop(context, init).run(async () => {
     for (const { node } of roster.machines) {
       if (!context.membership.state?.isNodeRevoked(publicKeyOf(node))) continue
-      await desk.strike(node, signal).catch(() => {}) // the next look has it
+      await desk.strike(node, signal).catch(() => {}) // the next poll retries
     }
   })
 }
