@@ -28,7 +28,7 @@ export async function readKept(folder: string): Promise<Kept> {
   if (bytes === undefined) return NOTHING_KEPT
   try {
     const kept = JSON.parse(Buffer.from(bytes).toString()) as Kept & { readonly version: unknown }
-    if (kept.version !== VERSION) throw new Error('it is of another version')
+    if (kept.version !== VERSION) throw new Error('it has an unsupported version')
     return { machines: [...kept.machines], attachments: [...kept.attachments], latest: kept.latest }
   } catch (cause) {
     const fix = 'delete it, and the pods of this machine'

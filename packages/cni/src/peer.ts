@@ -51,12 +51,12 @@ export class Peer {
     } catch (error) {
       this.#tell(error)
     }
-    channel.abort(new Error('the channel of pods has ended'))
+    channel.abort(new Error('the pod channel has ended'))
     this.#lines = this.#lines.filter((line) => line.channel !== channel)
   }
 
   stop(): void {
-    const reason = new Error('this machine takes no more packets of yours')
+    const reason = new Error('this machine no longer accepts pod traffic from this peer')
     this.#end.abort(reason)
     for (const { channel } of this.#lines) channel.abort(reason)
   }

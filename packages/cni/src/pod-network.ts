@@ -159,7 +159,7 @@ export class KernelPodNetwork implements PodNetwork {
 
   async #lock(): Promise<AsyncDisposable> {
     const unlock = await lockFolder(await openPrivateFolder(this.#folder), 'mycelium-cni')
-    if (!unlock) throw new CniSystemError(`another network of pods runs in ${this.#folder}`)
+    if (!unlock) throw new CniSystemError(`another pod network runs in ${this.#folder}`)
     return { [Symbol.asyncDispose]: unlock }
   }
 
@@ -304,7 +304,7 @@ export class KernelPodNetwork implements PodNetwork {
   }
 
   async #answer(request: ShimRequest): Promise<Plugged | undefined> {
-    if (this.#phase !== 'running') throw new Refusal('later', 'the network of pods is stopped')
+    if (this.#phase !== 'running') throw new Refusal('later', 'the pod network is stopped')
     if (request.isLoopback) {
       if (request.command !== 'ADD') return undefined
       await kernel.raiseLoopback(request)
@@ -327,7 +327,7 @@ export class KernelPodNetwork implements PodNetwork {
 
   async #attach(id: string, request: ShimRequest): Promise<Plugged> {
     const range = this.#applied.isInstalled && this.#applied.plan?.ownRange
-    if (!range) throw new Refusal('later', `the network takes no pods: ${this.#trouble ?? UNTOLD}`)
+    if (!range) throw new Refusal('later', `the network cannot accept pods: ${this.#trouble ?? UNTOLD}`)
     if (this.#cluster?.isPartial) throw new Refusal('later', 'the policies are not known yet')
     const { attachments, latest } = this.#kept
     const address = nextAddress(range, new Set(attachments.map((one) => one.address)), latest)

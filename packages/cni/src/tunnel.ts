@@ -82,7 +82,7 @@ export class Tunnel {
       for await (const channel of channels.accept(PURPOSE, { signal })) {
         const peer = this.#peers.get(channel.remote)
         if (peer) void peer.use(channel)
-        else channel.abort(new Error('that node is no machine of this cluster'))
+        else channel.abort(new Error('that node is not a machine of this cluster'))
       }
     } catch (error) {
       if (!signal.aborted) logger?.log('warn', 'cni:deaf', { error: messageOf(error) })

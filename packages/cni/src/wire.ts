@@ -78,7 +78,7 @@ function parseConfig(json: string): Config {
   try {
     return (JSON.parse(json) ?? {}) as Config
   } catch (error) {
-    throw new Refusal('json', `the configuration is no JSON: ${messageOf(error)}`)
+    throw new Refusal('json', `the configuration is not JSON: ${messageOf(error)}`)
   }
 }
 
@@ -96,7 +96,7 @@ function hostPortsOf(mapping: unknown): HostPort[] {
   if (host.includes(':')) return [] // IPv6 mappings are ignored
   const [protocol, hostAddress] = [protocolOf(textOf('protocol', 'tcp')), parseIpv4Lenient(host)]
   if (!protocol || hostAddress === undefined || !isPort(hostPort) || !isPort(podPort))
-    throw new Refusal('config', `${JSON.stringify(mapping)} is no port mapping`)
+    throw new Refusal('config', `${JSON.stringify(mapping)} is not a port mapping`)
   return [{ protocol, hostAddress, hostPort, podPort }]
 }
 

@@ -66,7 +66,7 @@ export class WatchStream {
     if (request.watch_id !== 0n && this.#watches.has(request.watch_id)) {
       return refuse('mvcc: duplicate watch ID provided on the WatchStream')
     }
-    if (!hasRoom) return refuse('this server has as many watches as it may')
+    if (!hasRoom) return refuse('this server has reached its limit of watches')
     while (this.#watches.has(this.#nextId)) this.#nextId++
     const id = request.watch_id === 0n ? this.#nextId++ : request.watch_id
     const { start_revision: start } = request

@@ -72,7 +72,7 @@ export interface KubernetesClient extends Disposable {
  */
 export function createKubernetesClient(init: ClientInit): KubernetesClient {
   if (!URL.canParse(init.server) || !init.server.startsWith('https://')) {
-    throw new TypeError(`server must be as https://HOST:PORT, got ${init.server}`)
+    throw new TypeError(`server must be like https://HOST:PORT, got ${init.server}`)
   }
   return new HttpsClient(init)
 }
@@ -153,7 +153,7 @@ class HttpsClient implements KubernetesClient {
     }
     const sent = request(server + path, { method, headers, signal, agent: this.#agent })
     sent.on('error', () => {}) // after the response has begun, it carries the error
-    sent.setTimeout(SILENCE_MS_MAX, () => sent.destroy(new Error('it has fallen silent')))
+    sent.setTimeout(SILENCE_MS_MAX, () => sent.destroy(new Error('the connection timed out')))
     const [answer] = (await once(sent.end(text), 'response')) as [IncomingMessage]
     const { statusCode = 0 } = answer
     if (statusCode < 300) return answer
@@ -173,7 +173,7 @@ async function readWhole(answer: IncomingMessage): Promise<string> {
 
 function bounded<Read extends { readonly length: number }>(read: Read): Read {
   if (read.length <= ANSWER_BYTES_MAX) return read
-  throw new RangeError(`its answer has more than ${ANSWER_BYTES_MAX} bytes`)
+  throw new RangeError(`its response has more than ${ANSWER_BYTES_MAX} bytes`)
 }
 
 /** Extracts the message of a Status object. A proxy or a starting server may send any text. */

@@ -34,9 +34,9 @@ export class AddressPlan {
     const ordered = machines.toSorted((one, other) => (one.node < other.node ? -1 : 1))
     for (const { node, podRange, addresses = [] } of ordered) {
       const range = parseRange(podRange)
-      const fault = range ? faultOf(range, clusterRange, ranges) : 'is no range of IPv4'
+      const fault = range ? faultOf(range, clusterRange, ranges) : 'is not an IPv4 range'
       if (!range || fault !== undefined || ranges.has(node)) {
-        faults.push(`the pod range ${podRange} of ${node} ${fault ?? 'is its second'}`)
+        faults.push(`the pod range ${podRange} of ${node} ${fault ?? 'is its second range'}`)
         continue
       }
       ranges.set(node, range)

@@ -27,8 +27,8 @@ const SETTLE_LOOK_MS = 2_000
 
 const SURVIVES = {
   memory: 'with memory and open connections',
-  disk: 'by starting again with all that was flushed',
-  restart: 'by starting again with empty volumes',
+  disk: 'by rebooting with all flushed data',
+  restart: 'by rebooting with empty volumes',
 } as const
 
 const NO_STANDBY = 'It is protected again when that machine can run it, or when another one joins.'
@@ -111,7 +111,7 @@ function awaitedOf(
   if (state !== 'running' || vm === undefined) return undefined
   const filled = emptyStandbysOf(context, vm).filter(({ obstacle }) => obstacle === undefined)
   if (filled.length === 0) return undefined
-  return `the standby on ${filled.map(({ node }) => node).join(', ')} to have all of ${name}`
+  return `the standby on ${filled.map(({ node }) => node).join(', ')} to finish syncing ${name}`
 }
 
 /** If a running guest has no in-sync standby, returns its standbys and what blocks each. */
@@ -156,15 +156,15 @@ async function askEngine(
 
 function guestStatusMessage(context: Context, vm: Vm): string {
   const { state, node, backups, hosts, survive = 'memory', message } = vm
-  if (state === 'stopped') return 'its data stays'
+  if (state === 'stopped') return 'its data is kept'
   if (state !== 'running') return `its guest: ${message}`
   const where = `on ${node === context.fabric.nodeId ? 'this machine' : node}`
-  if (vm.isProtected) return `${where}; survives its death ${SURVIVES[survive]}`
-  if (backups === 0) return `${where}, without a backup: nothing survives its death`
+  if (vm.isProtected) return `${where}; survives a host failure ${SURVIVES[survive]}`
+  if (backups === 0) return `${where}, without a standby: it does not survive a host failure`
   const trouble = standbyTroubleOf(context, vm)
   if (trouble) return `${where}; not protected: ${trouble}`
   if (hosts.length > 1) return `${where}; ${message}`
-  return `${where}. Nothing survives its death yet: it gets a backup when a machine with room joins`
+  return `${where}. Not protected yet: it gets a standby when a machine with capacity joins`
 }
 
 function notesOf(
@@ -178,19 +178,19 @@ function notesOf(
     .filter(([, condition]) => isTroubled(condition))
     .map(([service]) => `To see what is wrong with ${service}: mycelium logs ${name} ${service}`)
   if (stage !== 'deployed' || vm === undefined)
-    notes.push('Its last deploy is not finished. Unless that still runs, deploy it again.')
+    notes.push('Its last deploy is not finished. If it is not still running, deploy again.')
   else if (vm.state === 'stopped') notes.push(`To start it: mycelium start ${name}`)
   else if (vm.state === 'running' && conditions === undefined)
-    notes.push(`Its engine does not answer yet. If that lasts: mycelium vm console ${name}`)
+    notes.push(`Its engine does not answer yet. If this persists: mycelium vm console ${name}`)
   return notes
 }
 
 function noAddress({ range }: House): string {
   const steps =
     range === undefined
-      ? 'set addresses aside and deploy again: mycelium lan range 192.168.1.240-249'
+      ? 'reserve LAN addresses and deploy again: mycelium lan range 192.168.1.240-249'
       : 'deploy it again.'
-  return `For the whole house to reach it, ${steps}`
+  return `For the whole LAN to reach it, ${steps}`
 }
 
 /** Summarizes all projects in one line from their published health, without querying engines. */

@@ -74,7 +74,7 @@ export async function withReadyEngine<Answer>(
         break
       } catch (cause) {
         if (!isUnreachable(cause)) throw cause
-        const fix = `see what its guest says: mycelium vm console ${name}`
+        const fix = `check its guest's console: mycelium vm console ${name}`
         if (clock.now() >= until)
           throw new NotReadyError(`${name}: ${(cause as Error).message}`, { fix, cause })
       }
@@ -139,6 +139,6 @@ async function pin(
   if (now.id === record.id && now.engine === shown) return
   const { lines } = await call('vm.console', { name: record.name }, options)
   if (engineFingerprint(lines) !== shown)
-    throw new Error('it shows a certificate that its guest has not named')
+    throw new Error("the engine's certificate is not the one that its guest announced")
   await records.change(record, () => ({ engine: shown }), options)
 }

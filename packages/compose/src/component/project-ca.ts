@@ -18,8 +18,8 @@ type Deps = Pick<NodeContext, 'membership' | 'seed' | 'clock'>
 /** @throws {NotReadyError} if this is not a full node */
 export function checkFullNode({ membership }: Deps): void {
   if (membership.status().network?.isAuthority) return
-  throw new NotReadyError('only full nodes may change projects, or look into them', {
-    fix: 'type this on a full node; mycelium nodes lists them',
+  throw new NotReadyError('only full nodes may change or inspect projects', {
+    fix: 'run this on a full node; mycelium nodes lists them',
   })
 }
 

@@ -28,7 +28,7 @@ export async function withProjectLock<Answer>(
     return await work({ ...call, signal: AbortSignal.any([signal, lease.lost]) })
   } catch (cause) {
     if (!lease.lost.aborted) throw cause
-    const fix = 'give the command again when mycelium status says that the node is ready'
+    const fix = 'repeat the command when mycelium status says that the node is ready'
     throw new NotReadyError(`this node lost the network while it changed ${name}`, { fix, cause })
   } finally {
     call.waitFor(SHARED_STATE)

@@ -94,7 +94,7 @@ export class Reconciler {
 
   #noteOf({ name: project }: ProjectRecord): (error: unknown) => void {
     return (error) =>
-      this.#context.logger.log('debug', 'a project is looked at again', {
+      this.#context.logger.log('debug', 'reconciling a project failed and will be retried', {
         project,
         error: String(error),
       })

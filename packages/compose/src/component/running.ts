@@ -65,7 +65,7 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
     status: () => ({ fields: summary === '' ? {} : { projects: summary } }),
     irreplaceable: async () => keysOnlyHere(context),
     [Symbol.asyncDispose]: async () => {
-      stopped.abort(new NotReadyError('the node stops'))
+      stopped.abort(new NotReadyError('the node is stopping'))
       await ends.disposeAsync()
     },
   }

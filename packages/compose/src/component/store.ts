@@ -95,5 +95,5 @@ export class ProjectStore {
 }
 
 function refuseUnknown(name: string): never {
-  throw new UsageError(`there is no project ${name}: mycelium ps lists those that there are`)
+  throw new UsageError(`there is no project ${name}: mycelium ps lists all projects`)
 }

@@ -9,11 +9,11 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
     /cannot allocate memory|out of memory|exit(?:ed| code:)? \(?137/i,
     'It was killed, as when memory runs out: give it more',
   ],
-  [/range of CPUs is from/i, 'Lower its limit of cpus, or give the project more processors'],
+  [/range of CPUs is from/i, 'Lower its limit of cpus, or give the project more CPUs'],
   [/toomanyrequests/i, 'The registry limits pulls: log in to it with docker login, or wait'],
   [
     /no matching manifest|exec format error/i,
-    "Choose an image that is made for the hosts' processor",
+    "Choose an image that is built for the hosts' CPU architecture",
   ],
   [
     /unauthorized|no basic auth|access denied|denied: /i,
@@ -25,7 +25,7 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /HTTP response to HTTPS/,
-    'The registry has no TLS: give --plain-http, if you trust the network on the way',
+    'The registry has no TLS: give --plain-http, if you trust the network path',
   ],
   [
     /x509:/,
@@ -34,7 +34,7 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /dial (?:tcp|udp)|Client\.Timeout|handshake timeout|Get "http.*deadline exceeded/,
-    'The guest does not reach the registry: check its way out, or bring the image as an archive',
+    'The guest cannot reach the registry: check its Internet access, or use an image archive',
   ],
   [/port is already allocated|address already in use/i, 'Give each service a port of its own'],
   [
@@ -44,11 +44,11 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/unable to find (?:user|group)/i, 'Give user as a number, or as a name that the image knows'],
   [
     /bind source path does not exist|not a directory/i,
-    'Put the file or folder that it mounts beside the Compose file',
+    'Put the file or directory that it mounts beside the Compose file',
   ],
   [/is unhealthy|no healthcheck configured/, 'Read its logs, and check its healthcheck'],
   [/exited \(\d+\)|didn't complete successfully/, 'Its logs say why'],
-  [/failed to solve/, 'Mend the Dockerfile, and deploy again'],
+  [/failed to solve/, 'Fix the Dockerfile, and deploy again'],
 ]
 const NOISE =
   /Error response from daemon: |(?:failed to create \w* ?task|OCI runtime)[\w ]*: |: unknown$/g
@@ -76,7 +76,7 @@ const STEP = /^ (?:Container|Network|Volume) |^#\d+ |^time="/
 /** Extracts the cause of a failure, which Compose prints after its last step. */
 export function causeIn(lines: readonly string[]): string {
   const rest = lines.slice(lines.findLastIndex((line) => STEP.test(line)) + 1)
-  return rest.filter((line) => !/^-*$/.test(line)).join(' ') || 'Compose ended without a word'
+  return rest.filter((line) => !/^-*$/.test(line)).join(' ') || 'Compose exited without a message'
 }
 
 /** True if an error is transient: the engine was still working for a killed Compose process. */

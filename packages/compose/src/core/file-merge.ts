@@ -232,17 +232,17 @@ export function mergeLines(merge: FileMerge): { changes: string[]; conflicts: st
     changes: [
       ...line(
         taken.map(({ path }) => path),
-        'taken along',
+        'uploaded',
       ),
       ...line(merge.remove, 'removed'),
     ],
     conflicts: [
       ...line(
         merge.conflicts,
-        'changed here and in the guest, whose version stays. ' +
+        'changed here and in the guest, whose version is kept. ' +
           "For yours, remove the guest's with exec and deploy again",
       ),
-      ...line(merge.left, 'gone here, but left in the guest as data of a service'),
+      ...line(merge.left, 'removed here, but kept in the guest as service data'),
     ],
   }
 }

@@ -39,7 +39,7 @@ export function serviceChanges(
     const isNew = (key: keyof ServiceStatus) => (one: ServiceStatus) =>
       before.every((old) => old[key] !== one[key])
     if (before.length === 0) return `service ${name}: added`
-    if (after.length === 0) return `service ${name}: removed, its volumes stay`
+    if (after.length === 0) return `service ${name}: removed, its volumes are kept`
     if (after.length !== before.length) return `service ${name}: scaled to ${after.length}`
     if (after.some(isNew('containerId'))) return `service ${name}: replaced`
     return after.some(isNew('startedAt')) ? `service ${name}: started` : []

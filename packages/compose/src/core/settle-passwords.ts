@@ -82,7 +82,7 @@ export function settlePasswords(source: ProjectSource, history: PasswordHistory)
     unrecorded: history.givenNames ? history.unrecorded : history.applied,
     toGenerate,
     changes: [
-      ...toGenerate.map(({ name }) => `password ${name}: made, and kept in the guest`),
+      ...toGenerate.map(({ name }) => `password ${name}: generated, and kept in the guest`),
       ...changed.map(([name]) => `password ${name}: changed; ${STAYS_LOCKED}`),
       ...settings.map((setting) => `password ${setting}; ${STAYS_LOCKED}`),
     ],

@@ -92,7 +92,7 @@ async function serviceLines(
   const names = new Set([...Object.keys(definitions), ...before.map(({ name }) => name)])
   return [...names].flatMap((name) => {
     const own = before.filter((one) => one.name === name)
-    if (!Object.hasOwn(definitions, name)) return `service ${name}: removed, its volumes stay`
+    if (!Object.hasOwn(definitions, name)) return `service ${name}: removed, its volumes are kept`
     const count = replicasOf(source.model.services[name]!)
     if (own.length !== count)
       return `service ${name}: ${own.length === 0 ? 'added' : `scaled to ${count}`}`
@@ -215,7 +215,7 @@ async function bringFiles(
 ): Promise<FileMerge> {
   const sides = sidesOf(source, notes)
   const { put } = mergeFiles(sides, await surveyFiles(job, sides))
-  if (put.length > 0) onProgress('taking files along')
+  if (put.length > 0) onProgress('uploading files')
   const stage = await stageFiles(job, put, open)
   // Survey again: staging can take long, and services keep writing meanwhile.
   const guest = await surveyFiles(job, sides)

@@ -122,7 +122,7 @@ export class EngineApi {
     })
     if (taken) return addAbortSignal(this.signal, taken)
     answer.destroy()
-    throw new EngineRefusedError('the engine does not hand its connection over')
+    throw new EngineRefusedError('the engine did not upgrade the connection')
   }
 
   async *read(stream: Readable): AsyncGenerator<Uint8Array> {
@@ -139,7 +139,7 @@ export class EngineApi {
     let bytes = 0
     for await (const chunk of this.read(answer)) {
       bytes += chunk.length
-      if (bytes > ANSWER_BYTES_MAX) throw new EngineRefusedError("the engine's answer is too long")
+      if (bytes > ANSWER_BYTES_MAX) throw new EngineRefusedError("the engine's response is too long")
       chunks.push(chunk)
     }
     return Buffer.concat(chunks)
@@ -207,7 +207,7 @@ export function parseAnswer(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {
-    throw new EngineRefusedError("the engine's answer is no JSON")
+    throw new EngineRefusedError("the engine's response is not JSON")
   }
 }
 

@@ -42,7 +42,7 @@ export async function exec(api: EngineApi, request: ExecRequest): Promise<Execut
     (one) => serviceOf(one) === service && one.State.Status === 'running',
   )
   if (!container)
-    throw new NoServiceError(`service ${service} does not run: read its logs, or start it`)
+    throw new NoServiceError(`service ${service} is not running: read its logs, or start it`)
   const screen = terminal ? { Tty: true, ConsoleSize: [terminal.rows, terminal.columns] } : {}
   const { Id } = await api.json<{ Id: string }>(`POST /containers/${container.Id}/exec`, {
     json: {

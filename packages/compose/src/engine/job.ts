@@ -157,6 +157,6 @@ export class Job {
 function linesOf({ isDone, lines }: Outcome): readonly string[] {
   if (isDone) return lines
   throw new ComposeFailedError(
-    failureWords("the guest cannot keep the project's files", { said: causeIn(lines) }),
+    failureWords("the guest cannot store the project's files", { said: causeIn(lines) }),
   )
 }

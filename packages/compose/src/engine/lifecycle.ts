@@ -52,7 +52,7 @@ export async function update(
   for (const image of images) {
     const isLocal = (await findImage(api, image.name))?.RepoDigests.length === 0
     if (isLocal || image.policy === 'never')
-      onProgress(`${image.name} is from no registry, and stays`)
+      onProgress(`${image.name} is not from a registry, so it is not updated`)
     else await pull(api, image, { logins, onProgress })
   }
   const before = await listServices(api)

@@ -30,8 +30,8 @@ export async function collectFiles(
       const { code, path } = error as NodeJS.ErrnoException
       const file = path === undefined ? root.path : relative(stage.folder, path)
       if (code === 'ENOENT' && root.isOptional && file === root.path) {
-        root.remarks.warn(`${file} is not here: it begins as an empty folder in the guest`)
-      } else root.remarks.refuse(`${file} cannot be taken along: ${reasonOf(error)}`)
+        root.remarks.warn(`${file} is not here: it starts as an empty directory in the guest`)
+      } else root.remarks.refuse(`${file} cannot be uploaded: ${reasonOf(error)}`)
     }
   }
   const keyOf = ({ path }: ProjectFile): string => (path === '.' ? '' : path)
@@ -63,7 +63,7 @@ async function rulesOf(collection: Collection, root: NamedPath): Promise<IgnoreR
   const name = names.find((one) => isThere(join(stage.folder, one)))
   if (name === undefined) return undefined
   const path = pathInside(stage.folder, name)
-  if (path === undefined) throw new Error(`${name} leads out of the project's folder`)
+  if (path === undefined) throw new Error(`${name} is outside the project directory`)
   for (const one of [name, path]) await add(collection, one, root)
   return parseDockerIgnore(await stage.read(join(stage.folder, path)))
 }
@@ -81,7 +81,7 @@ async function add(
   if (dirname(path) !== '.') await add(collection, dirname(path), root)
   if (files.size >= FILES_MAX) {
     throw new Error(
-      `a project has at most ${FILES_MAX} files. To do: name less, or write a .dockerignore`,
+      `a project has at most ${FILES_MAX} files. To do: mount fewer, or write a .dockerignore`,
     )
   }
   const common = { path, mode: found.mode & 0o7777, uid: found.uid, gid: found.gid }
@@ -93,10 +93,10 @@ async function add(
     files.set(path, { ...common, kind: 'link', target })
     if (pathInside(stage.folder, resolve(dirname(whole), target)) === undefined) {
       root.remarks.warn(
-        `the link ${path} leads out of the project's folder: what it leads to stays here`,
+        `the link ${path} points outside the project directory: its target is not uploaded`,
       )
     }
   } else if (path === root.path) throw new Error('it is a socket, pipe or device')
-  else root.remarks.warn(`${path} is a socket, pipe or device, and stays here`)
+  else root.remarks.warn(`${path} is a socket, pipe or device, and is not uploaded`)
   return files.get(path)
 }

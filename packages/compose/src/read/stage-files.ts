@@ -51,7 +51,7 @@ export async function stageProject(
   if (!isFolder && usualFilesIn(folder).includes(first)) {
     for (const left of overrideFilesIn(folder).filter((one) => !files.includes(one))) {
       remarksOn({ file: basename(left) }, stage.findings).warn(
-        'is not read, since a file is named. To do: name the folder',
+        'is not read, since a file is named. To do: name the directory',
       )
     }
   }
@@ -78,7 +78,7 @@ async function findFiles(stage: Stage, { environment = {} }: ReadProjectInit): P
     const misnamed = misnamedFileIn(folder)
     const remedy = misnamed
       ? `rename ${misnamed}, or give it by -f`
-      : 'name a file or another folder'
+      : 'name a file or another directory'
     stage.refuse(
       { file: '' },
       `${folder} has no compose.yaml or docker-compose.yml. To do: ${remedy}`,
@@ -90,7 +90,7 @@ async function findFiles(stage: Stage, { environment = {} }: ReadProjectInit): P
   const outside = files.find((one) => pathInside(folder, one) === undefined)
   if (outside) stage.refuse({ file: '' }, outsideMessage(outside, 'name it by -f'))
   if (dirname(files[0] ?? '') !== folder) {
-    stage.refuse({ file: '' }, 'COMPOSE_FILE begins in another folder. To do: name its files by -f')
+    stage.refuse({ file: '' }, 'the first file of COMPOSE_FILE is in another directory. To do: name its files by -f')
   }
   return files
 }
@@ -139,7 +139,7 @@ async function stageText(
   const odd = outline.find(({ path, value, keyRange }) =>
     path.length === 0 ? value : path.length === 1 && !keyRange,
   )
-  if (odd) stage.refuse(odd, 'a Compose file has keys at its top, as services')
+  if (odd) stage.refuse(odd, 'a Compose file must have top-level keys, such as services')
   const edits = new Map<number, readonly [end: number, text: string]>()
   const replace = ([start, end]: TextRange, value: string): void => {
     edits.set(start, [start + text.slice(start, end).trimEnd().length, JSON.stringify(value)])
@@ -179,7 +179,7 @@ async function stageText(
   for (const entry of entriesAt(outline, ...ofServices(FOREIGN_KEYS))) {
     if (entry.keyRange) replace(entry.keyRange, `x-${entry.path.at(-1)}`)
     remarksOn(entry, stage.findings).warn(
-      `${entry.path.at(-1)} is no key of Compose, and is left out`,
+      `${entry.path.at(-1)} is not a Compose key, and is ignored`,
     )
   }
   const edited = [...edits]

@@ -93,7 +93,7 @@ export class Stage {
       if (++this.#textCount > TEXTS_MAX)
         throw new Error(`a project has at most ${TEXTS_MAX} such files`)
       const found = await stat(path)
-      if (!found.isFile() && path !== '/dev/null') throw new Error('it is no file')
+      if (!found.isFile() && path !== '/dev/null') throw new Error('it is not a regular file')
       if (found.size > TEXT_BYTES_MAX) throw new Error(`it has more than ${TEXT_BYTES_MAX} bytes`)
       text = decode(await readFile(path))
     } catch (error) {
@@ -117,7 +117,7 @@ export class Stage {
   addOutline(entries: readonly OutlineEntry[]): void {
     this.outline = [...this.outline, ...entries]
     const garbled = entries.find(({ value }) => value?.includes('\ufffd'))
-    if (garbled) this.refuse(garbled, 'this is not UTF-8. To do: save the file as that')
+    if (garbled) this.refuse(garbled, 'this is not UTF-8. To do: save the file as UTF-8')
     for (const entry of entries.filter(({ value = '' }) => /^[“„‘].*[”“’]$/.test(value))) {
       remarksOn(entry, this.findings).warn('curly quotes are part of the value. To do: write "')
     }

@@ -70,5 +70,5 @@ it('brings the second half of a database', () => {
 
 it('names 20 files in a line', () => {
   const state = Array.from({ length: 21 }, (_, index) => `f${index}=1`).join(' ')
-  expect(mergeLines(first(state)).changes.join()).toMatch(/f19 and 1 more: taken along$/)
+  expect(mergeLines(first(state)).changes.join()).toMatch(/f19 and 1 more: uploaded$/)
 })

@@ -71,7 +71,7 @@ describe('a password that is not set', () => {
   ])('is generated for %s', (_, history) => {
     expect(settlePasswords(wanting(db({ P: 'x://${B_PW}@h' }), 'B_PW'), history)).toMatchObject({
       toGenerate: [{ name: 'B_PW' }],
-      changes: ['password B_PW: made, and kept in the guest'],
+      changes: ['password B_PW: generated, and kept in the guest'],
     })
   })
 

@@ -106,7 +106,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     expect((await foreseen(project(changed))).changes).toEqual([
       'service db: replaced',
       'service side: replaced',
-      'service job: removed, its volumes stay',
+      'service job: removed, its volumes are kept',
     ])
     const more = project({ ...changed, side: { ...side, user: '1' }, web: { ...web, scale: 2 } })
     expect((await foreseen(more)).changes).toEqual([
@@ -153,7 +153,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     ])
     expect(conflicts).toEqual([
       expect.stringMatching(/^files site.both, site.away: changed here and in the guest/),
-      'file data/version: gone here, but left in the guest as data of a service',
+      'file data/version: removed here, but kept in the guest as service data',
     ])
     expect(await sh('web', 'cd /site; cat ./-* x/z y both theirs old/*; readlink link')).toBe(
       '222ggg2\n',
@@ -401,7 +401,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     await apply(built('echo a$VERSION'))
     expect(await apply(built('echo a$VERSION'))).toEqual(NOTHING)
     await expect(apply(built('echo lacks a tool >&2; false'))).rejects.toThrow(
-      /lacks a tool.*Mend the Dockerfile/,
+      /lacks a tool.*Fix the Dockerfile/,
     )
     expect(await sh('web', 'cat /made')).toBe('a3\n')
     await apply(built('echo b$VERSION'))

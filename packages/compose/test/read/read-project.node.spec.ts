@@ -81,7 +81,7 @@ secrets: {key: {file: key.txt}, token: {environment: TOKEN}}`,
       'key.txt',
     ])
     expect(findings.map(findingLine)).toEqual([
-      'db/db.yaml:1: db/d is not here: it begins as an empty folder in the guest',
+      'db/db.yaml:1: db/d is not here: it starts as an empty directory in the guest',
       'docker-compose.override.yml:4: FROM_SHELL is taken from your shell',
       'docker-compose.yml:8: debug does not run without --profile debug',
     ])
@@ -204,7 +204,7 @@ secrets:
     [web('volumes: [data:/d]'), /^compose.yaml:4: .*undefined volume data. To do/],
     [web('user: ${WHO:?}'), /^compose.yaml:4: .*WHO is missing.*To do: set it in .env/],
     [web('env_file: no.env'), /^compose.yaml:4: env file no.env not found/],
-    [`${web()}\tuser: a`, /^compose.yaml:4: this is no YAML: Tabs/],
+    [`${web()}\tuser: a`, /^compose.yaml:4: this is not valid YAML: Tabs/],
     ['services: &a {web: *a}', /^compose.yaml:1: with its aliases it is too large/],
     [web('profiles: [a]'), /^compose.yaml:1: there is no service/],
     [
@@ -212,18 +212,18 @@ secrets:
       /^b.yml:3: gpus/,
       { 'b.yml': 'services:\n b:\n  gpus: all' },
     ],
-    ['include: [../out.yaml]', /^compose.yaml:1: ..\/out.yaml leads out/, OUTSIDE],
-    ['include: [oci://example.invalid/a]', /^compose.yaml:1: this URL leads out/],
+    ['include: [../out.yaml]', /^compose.yaml:1: ..\/out.yaml is outside/, OUTSIDE],
+    ['include: [oci://example.invalid/a]', /^compose.yaml:1: this URL is outside/],
     [
       web('extends: {file: in, service: web}'),
-      /^compose.yaml:4: in leads out/,
+      /^compose.yaml:4: in is outside/,
       { ...OUTSIDE, in: '-> ../out.yaml' },
     ],
-    [web('env_file: ${UP:-..}/out.env'), /^compose.yaml:4: .* leads out/, OUTSIDE],
-    [web(), /\.env leads out.*--env-file/, { ...OUTSIDE, '.env': '-> ../out.env' }],
+    [web('env_file: ${UP:-..}/out.env'), /^compose.yaml:4: .* is outside/, OUTSIDE],
+    [web(), /\.env is outside.*--env-file/, { ...OUTSIDE, '.env': '-> ../out.env' }],
     [web('# \u2028    env_file: ../out.env'), /^compose.yaml:4: .*invisible/, OUTSIDE],
     [web('!!merge "<<": {user: a}'), /^compose.yaml:4: write <</],
-    [web('<<: {env_file: ../out.env}', 'env_file: !reset []'), /:4: .* leads out/, OUTSIDE],
+    [web('<<: {env_file: ../out.env}', 'env_file: !reset []'), /:4: .* is outside/, OUTSIDE],
     [
       'include: [a.yml, b.yml]',
       /a.yml is named as a Compose file and as an env file/,
@@ -358,7 +358,7 @@ describe('what goes along', () => {
     })
     expect(source.logins).toEqual([{ registry: 'example.invalid', identityToken: 't' }])
     expect(findings.map(findingLine)).toEqual([
-      expect.stringMatching(/:4: the link src\/out leads out/),
+      expect.stringMatching(/:4: the link src\/out points outside/),
     ])
   })
 

@@ -58,7 +58,7 @@ const admit: Verb = async (options, context, [name = '', given = '']) => {
   const folder = resolve(given)
   await mkdir(folder, { mode: 0o700 }).catch((cause: Error) => {
     if (codeOf(cause) === 'EEXIST') throw new ExistsError(folder, { cause })
-    throw new UsageError(`the folder cannot be made: ${cause.message}`, { cause })
+    throw new UsageError(`the directory cannot be created: ${cause.message}`, { cause })
   })
   const files = {
     ca: join(folder, 'ca.crt'),
@@ -82,5 +82,5 @@ const admit: Verb = async (options, context, [name = '', given = '']) => {
 
 const revoke: Verb = async (options, context, [name = '']) => {
   await carryOut('etcd.revoke', { name }, { paths: pathsOf(options), signal: context.signal })
-  context.result('mycelium.etcd.revoke/1', { name }, () => [`${name} is shut out.`])
+  context.result('mycelium.etcd.revoke/1', { name }, () => [`${name} is revoked.`])
 }

@@ -19,7 +19,7 @@ export const ETCD_SHAPE = {
   /** The address on which this node serves the etcd API, or empty for none. Port 0 picks any. */
   etcdListen: z
     .string()
-    .refine((text) => text === '' || addressOf(text), 'must be as 127.0.0.1:2379 or [::]:2379')
+    .refine((text) => text === '' || addressOf(text), 'must be like 127.0.0.1:2379 or [::]:2379')
     .default(''),
   /** Additional names and addresses by which clients reach this node. */
   etcdNames: textList(z.string().refine(isHost, 'must be a host name or an address'), 32).default(

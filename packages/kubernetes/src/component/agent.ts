@@ -25,7 +25,7 @@ export class Agent implements NodeRole {
 
   async open(signal: AbortSignal): Promise<AsyncDisposable> {
     const { context, roster, duties } = this.#deps
-    const endpoint = await duties.insist('the way to the API', signal, async () => {
+    const endpoint = await duties.insist('the API proxy', signal, async () => {
       const listen = { host: '127.0.0.1', port: API_PORT }
       const made = createEndpoint(context, { ...API_CHANNELS, listen })
       await made.start()
@@ -74,7 +74,7 @@ export class Agent implements NodeRole {
 
   async #ticket(signal: AbortSignal): Promise<Ticket> {
     const { desk, duties } = this.#deps
-    return await duties.insist('asking a server', signal, async () => {
+    return await duties.insist('requesting credentials', signal, async () => {
       const { ticket } = await desk.ask({ type: 'ticket' }, signal)
       if (ticket === undefined) throw new Error('it gave no credentials')
       this.#token = ticket.token

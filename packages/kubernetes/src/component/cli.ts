@@ -25,9 +25,9 @@ interface Options extends NodeOptions {
 
 const STATES = {
   disabled: 'Kubernetes is not enabled on this machine: mycelium kubernetes enable',
-  starting: 'Kubernetes starts on this machine. See how far it is: mycelium kubernetes status',
+  starting: 'Kubernetes is starting on this machine. To see its progress: mycelium kubernetes status',
   running: 'Kubernetes runs on this machine.',
-  fenced: 'This machine is fenced: it runs no pods until the network gives it its lease again.',
+  fenced: 'This machine is fenced: it runs no pods until it regains its lease.',
 }
 
 const DESCRIPTIONS: Readonly<Record<keyof Commands, string>> = {
@@ -129,7 +129,7 @@ const addWarden: AddCommand = (program, act) => {
 function linesOf(status: Status, typed: (text: string) => string): string[] {
   const { state, troubles, machines, admissions, programs, logs } = status
   const rows = machines.map(({ name, role, address, node, isSelf, isReached }) => {
-    return [name, role, address, isSelf ? 'this one' : isReached ? 'reached' : 'away', node]
+    return [name, role, address, isSelf ? 'this one' : isReached ? 'reachable' : 'unreachable', node]
   })
   const own = programs.map(({ name, isRunning }) => (isRunning ? name : `${name} (not running)`))
   return [

@@ -98,7 +98,7 @@ export const KUBERNETES_COMMANDS = {
     isAudited: true,
     input: z.lazy(() =>
       z.object({
-        server: z.url({ protocol: /^https$/, error: 'must be as https://HOST:6443' }).optional(),
+        server: z.url({ protocol: /^https$/, error: 'must be like https://HOST:6443' }).optional(),
       }),
     ),
     output: z.lazy(() => z.object({ kubeconfig: z.string() })),

@@ -87,7 +87,7 @@ class Endophyte {
     const vm =
       found ?? (await this.#call('vm.create', { ...wanted, belongsTo: this.#belongsTo })).vm
     const changes = differencesOf(vm, wanted).join(', ')
-    if (changes !== '') return verdict('Refused', `a VM is not changed: ${name} has ${changes}`)
+    if (changes !== '') return verdict('Refused', `an existing VM cannot be changed: ${name} has ${changes}`)
     const where = vm.address === undefined ? '' : ` at ${vm.address}`
     const reason = vm.state === 'running' ? 'Available' : 'Progressing'
     return verdict(reason, `the VM ${name} is ${vm.state}${where}`)

@@ -71,7 +71,7 @@ class KubernetesCommands {
   }
 
   async #admit(node: string, signal: AbortSignal): Promise<void> {
-    if (!this.#isFullNode()) throw new ConflictError('only a full node admits')
+    if (!this.#isFullNode()) throw new ConflictError('only a full node can admit agents')
     await this.#local.peers.admit(node, signal)
   }
 
@@ -79,7 +79,7 @@ class KubernetesCommands {
   async #disable({ isErasing }: Input<'kubernetes.disable'>, signal: AbortSignal): Promise<void> {
     const { membership, kubernetesStore } = this.#context
     const { node } = membership
-    if (isErasing && !this.#isFullNode()) throw new ConflictError('only a full node erases')
+    if (isErasing && !this.#isFullNode()) throw new ConflictError('only a full node can erase the cluster')
     const roster = await this.#local.roster.read({ signal })
     const refusal = roster && refusalToLeave(roster, node, isErasing)
     if (refusal !== undefined) throw new ConflictError(refusal)
@@ -96,12 +96,12 @@ class KubernetesCommands {
   async #kubeconfig({ server = API_URL }: Input<'kubernetes.kubeconfig'>, signal: AbortSignal) {
     const { side } = this.#local.machine ?? {}
     if (!(side instanceof Server)) {
-      throw new NotReadyError('only a server of the cluster has the keys of its administrator', {
-        fix: 'type this on one; mycelium kubernetes status lists them',
+      throw new NotReadyError("only a server of the cluster has the administrator's credentials", {
+        fix: 'run this on a server; mycelium kubernetes status lists them',
       })
     }
     if (!this.#local.enabled?.isExposed && !LOOPBACK.has(new URL(server).hostname)) {
-      throw new NotReadyError('other computers do not reach the API of this server', {
+      throw new NotReadyError('other computers cannot reach the API of this server', {
         fix: 'repeat its mycelium kubernetes enable with --expose',
       })
     }

@@ -24,7 +24,7 @@ const RUNTIME = { containerd: 'containerd', runc: 'runc' }
 
 const GET_K3S =
   'put the program k3s into /usr/local/bin (https://docs.k3s.io/installation; with its ' +
-  'installer, set INSTALL_K3S_SKIP_ENABLE=true), or name a folder of stock programs with --binaries'
+  'installer, set INSTALL_K3S_SKIP_ENABLE=true), or name a directory of upstream binaries with --binaries'
 
 export function searchPath(binaries: string | undefined): string[] {
   const own = (process.env['PATH'] ?? '').split(':').filter((folder) => folder.startsWith('/'))
@@ -67,8 +67,8 @@ export async function checkHost(): Promise<void> {
     throw new NotReadyError('Kubernetes needs root', { fix: 'run the daemon as root' })
   }
   if (statusField('NoNewPrivs') === '1' || !mayAccess('/var/lib', constants.W_OK)) {
-    throw new NotReadyError('the daemon runs in a sandbox, in which no pod could', {
-      fix: 'open its unit, as the page on Kubernetes of the documentation shows',
+    throw new NotReadyError('the daemon runs in a sandbox, in which pods cannot run', {
+      fix: 'relax its systemd unit, as the Kubernetes guide in the documentation shows',
     })
   }
   for (const path of ['/run', KUBELET_FOLDER]) {
@@ -99,7 +99,7 @@ async function checkPort(port: number): Promise<void> {
 export function nameOfHost(): string {
   const [name = ''] = hostname().toLowerCase().split('.')
   if (machineName.safeParse(name).success) return name
-  throw new UsageError(`${hostname()} is no name for a Node: choose one with --name`)
+  throw new UsageError(`${hostname()} is not a valid Node name: choose one with --name`)
 }
 
 /** Returns the addresses and names by which clients may reach this machine. */

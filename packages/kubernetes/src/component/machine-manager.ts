@@ -59,7 +59,7 @@ export class MachineManager implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#stop.abort(new NotReadyError('the node stops'))
+    this.#stop.abort(new NotReadyError('the node is stopping'))
     await this.machine?.stop()
     await this.roster[Symbol.asyncDispose]()
   }

@@ -95,7 +95,7 @@ export class PeerRpc {
       if (said.trouble === undefined) return said
       troubles.push(`${name}: ${said.trouble}`)
     }
-    if (troubles.length > 0) throw new NotReadyError(`no server helps (${troubles.join('; ')})`)
+    if (troubles.length > 0) throw new NotReadyError(`no server could handle the request (${troubles.join('; ')})`)
     throw new NotReadyError('the cluster has no server', {
       fix: 'mycelium kubernetes enable on a full node first',
     })
@@ -128,8 +128,8 @@ export class PeerRpc {
 
   #checkType(node: string): void {
     const { nodeType } = this.#context.members().find((one) => one.node === node) ?? {}
-    if (nodeType === undefined) throw new ConflictError(`${node} is no member: see mycelium nodes`)
-    if (nodeType === 'hypha') throw new ConflictError('a node of the type hypha runs no pods')
+    if (nodeType === undefined) throw new ConflictError(`${node} is not a member: see mycelium nodes`)
+    if (nodeType === 'hypha') throw new ConflictError('a client node (hypha) cannot run pods')
   }
 
   async #answer(node: NodeId, asked: Question, issue: Issue, signal: AbortSignal): Promise<Answer> {
@@ -145,7 +145,7 @@ export class PeerRpc {
       case 'ticket': {
         const { machines = [] } = (await this.#roster.read({ signal })) ?? {}
         const machine = machines.find((one) => one.node === node)
-        if (machine === undefined) throw new ConflictError('this machine is none of the cluster')
+        if (machine === undefined) throw new ConflictError('this machine is not in the cluster')
         return { ticket: await issue(machine, signal) }
       }
     }

@@ -54,7 +54,7 @@ export function withMachine(roster: Roster | undefined, applicant: Applicant): R
   if (roster && roster.distribution !== distribution) {
     return roster.distribution === 'k3s'
       ? 'this cluster runs on K3s: leave --binaries out'
-      : 'this cluster runs on stock programs: name their folder with --binaries'
+      : 'this cluster runs on upstream binaries: name their directory with --binaries'
   }
   const { machines = [] } = roster ?? {}
   const others = machines.filter((one) => one.node !== node)

@@ -25,7 +25,7 @@ export interface FencingDeps extends OperatorDeps {
 export async function fenceMachines(deps: FencingDeps, signal: AbortSignal): Promise<void> {
   const nodes = followLogged<Node>(deps, `/api/v1/nodes?labelSelector=${NODE_LABEL}`, signal)
   const note = (error: unknown): void =>
-    deps.logger.log('debug', 'a machine is looked at again', { error: messageOf(error) })
+    deps.logger.log('debug', 'reconciling a machine failed and will be retried', { error: messageOf(error) })
   for (await nodes.whole; !signal.aborted; await pause(POLL_INTERVAL_MS, signal)) {
     const members = Map.groupBy(nodes.items.values(), memberOf)
     const tending = [...members.values()].flatMap((own) =>

@@ -92,7 +92,7 @@ export class Reconciler {
       againMs = this.#retryMs.get(key) ?? RETRY_MS_MIN
       this.#retryMs.set(key, Math.min(2 * againMs, RETRY_MS_MAX))
       const level = againMs === RETRY_MS_MAX ? 'warn' : 'debug'
-      this.#deps.logger.log(level, 'an object is tried again', { key, error: messageOf(error) })
+      this.#deps.logger.log(level, 'reconciling an object failed and will be retried', { key, error: messageOf(error) })
     }
     if (againMs === undefined) return
     const timer = setTimeout(() => this.#add(key), againMs)
@@ -107,7 +107,7 @@ export function followLogged<Item extends Resource>(
   onChange: (item: Item) => void = () => {},
 ): Followed<Item> {
   const onTrouble = (error: unknown): void =>
-    logger.log('debug', 'a list is asked for again', { path, error: messageOf(error) })
+    logger.log('debug', 'a list or watch failed and will be retried', { path, error: messageOf(error) })
   return follow(client, path, { signal, onChange, onTrouble })
 }
 

@@ -27,9 +27,9 @@ function machineWith(...paths: string[]): string {
 it("takes over a server's keys only from the same network", () => {
   const root = machineWith(AUTHORITY, k3s.K3S_CONFIG, k3s.K3S_NETWORK_NOTE)
   checkK3sFiles('garden', root)
-  expect(() => checkK3sFiles('office', root)).toThrow('is of another cluster')
+  expect(() => checkK3sFiles('office', root)).toThrow('belongs to another cluster')
   const unnoted = machineWith(AUTHORITY, k3s.K3S_CONFIG)
-  expect(() => checkK3sFiles('garden', unnoted)).toThrow('is of another cluster')
+  expect(() => checkK3sFiles('garden', unnoted)).toThrow('belongs to another cluster')
 })
 
 it("removes the cluster's keys and containers, and leaves what an administrator has put", () => {

@@ -66,7 +66,7 @@ it('goes on after a restart, and tells what keeps it from starting', async () =>
   await vi.waitFor(async () => {
     expect(await status()).toMatchObject({
       state: 'starting',
-      troubles: ['the driver of volumes: no kubelet here'],
+      troubles: ['the volume driver: no kubelet here'],
       machines: [{ name: 'ann', address: '10.42.1.1', isSelf: true, isReached: true }],
     })
   }, 60_000)
@@ -88,12 +88,12 @@ it.for([{ name: 'bob', binaries: '/stock' }, { isAgent: true, binaries: '/stock'
 it('gives a kubeconfig for other computers only while it is exposed', async () => {
   const { enable, kubeconfig, note } = await fullNode({})
   const server = 'https://192.168.1.5:6443'
-  await expect(kubeconfig(server)).rejects.toThrow('other computers do not reach')
+  await expect(kubeconfig(server)).rejects.toThrow('other computers cannot reach')
   await enable({ binaries: '/stock', isExposed: true })
   expect(JSON.parse(readFileSync(note, 'utf8'))).toMatchObject({ isExposed: true })
   expect((await kubeconfig(server)).kubeconfig).toContain(server)
   await enable({ binaries: '/stock' })
-  await expect(kubeconfig(server)).rejects.toThrow('other computers do not reach')
+  await expect(kubeconfig(server)).rejects.toThrow('other computers cannot reach')
 })
 
 it.for([false, true])('finishes a disable that was cut short; erasing: %s', async (isErasing) => {

@@ -21,7 +21,7 @@ type Action = (
   context: CommandContext,
 ) => Promise<number>
 
-const NONE = 'There are no projects. In a folder with a Compose file: mycelium deploy'
+const NONE = 'There are no projects. In a directory with a Compose file, run: mycelium deploy'
 
 function initOf(options: Options, { signal, note }: CommandContext): ProjectCallInit {
   return { paths: pathsOf(options), signal, onProgress: note }
@@ -69,7 +69,7 @@ function change(word: 'restart' | 'stop' | 'start' | 'update'): Action {
       initOf(options, context),
     )
     const { project, changes } = result
-    const done = word === 'update' && changes.length === 0 ? ['There is nothing newer.'] : changes
+    const done = word === 'update' && changes.length === 0 ? ['Everything is up to date.'] : changes
     context.result(`mycelium.project.${word}/1`, result, () =>
       [...done, ...projectLines(project)].map((line) => context.typed(line)),
     )
@@ -79,7 +79,7 @@ function change(word: 'restart' | 'stop' | 'start' | 'update'): Action {
 
 const rm: Action = async ([name = ''], options, context) => {
   const result = await callProject('project.remove', { ...options, name }, initOf(options, context))
-  context.result('mycelium.project.remove/1', result, () => [`${name} is gone, with its data.`])
+  context.result('mycelium.project.remove/1', result, () => [`${name} and its data are removed.`])
   return EXIT_OK
 }
 

@@ -72,7 +72,7 @@ export async function deployPath(
     }
     case 'manifest': {
       if (overrides.length > 0) {
-        context.note(warningLine(`${file} is left out: of manifests the last one counts`))
+        context.note(warningLine(`${file} is ignored: only the last manifest is used`))
         return await deployPath(undefined, { ...options, file: overrides }, context)
       }
       const odd = OF_PROJECTS.find((key) => options[key] !== undefined)?.replace(
@@ -87,7 +87,7 @@ export async function deployPath(
       if (!options.plan || overrides.length > 0) {
         throw new UsageError(
           `${file} is for Kubernetes. To do: give it to kubectl, after mycelium kubernetes ` +
-            `enable; or give it alone with --plan, which tells what else fits`,
+            `enable; or give it alone with --plan to see the alternatives`,
         )
       }
       const next = (flags: string): string =>
@@ -127,7 +127,7 @@ async function adviseOnImage(
   context: CommandContext,
 ): Promise<number> {
   const isArchive = isArchiveName(path)
-  const what = `${path} is ${isArchive ? 'an archive' : 'no file or folder here'}`
+  const what = `${path} is ${isArchive ? 'an archive' : 'not a file or directory'}`
   if (!options.plan)
     throw new UsageError(
       `${what}. To do: name a Compose file, or for an image: mycelium run ${path}`,
@@ -135,7 +135,7 @@ async function adviseOnImage(
   const image = isArchive ? await imageIn(path, context) : path
   const workloads = workloadsOf({ services: { [image]: { image } } })
   const findings = [
-    { file: '', severity: 'warning', message: `${what}: it is judged as an image, by its name` },
+    { file: '', severity: 'warning', message: `${what}: it is treated as an image name` },
   ] as const
   const next = (flags: string): string => `run it: mycelium run ${flags} ${path}`
   return advise({ kind: 'image', workloads, findings, next }, options, context)

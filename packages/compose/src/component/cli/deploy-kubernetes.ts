@@ -33,14 +33,14 @@ function workloadsIn(object: Outline, findings: Finding[]): Workload[] {
   const kind = textAt(object, 'kind')
   const pod = partsAt(object, ...PODS).find((one) => entriesAt(one, 'containers').length > 0)
   if (!pod) {
-    warn(entriesAt(object, 'kind'), `a ${kind} runs no container, and is not weighed`)
+    warn(entriesAt(object, 'kind'), `a ${kind} runs no container, so it is ignored`)
     return []
   }
   const replicas = Number(textAt(object, 'spec.replicas')) || 1
-  const spread = 'copies on several machines need Kubernetes: a project runs on one at a time'
+  const spread = 'replicas on several machines need Kubernetes: a project runs on one machine'
   if (replicas > 1) warn(entriesAt(object, 'spec.replicas'), spread)
   if (kind === 'DaemonSet') warn(entriesAt(object, 'kind'), spread)
-  warn(entriesAt(pod, 'volumes.*.hostPath'), 'a folder of one machine cannot move to another')
+  warn(entriesAt(pod, 'volumes.*.hostPath'), 'a directory of one machine cannot move to another')
   const stores = entriesAt(
     pod,
     ...['persistentVolumeClaim', 'hostPath', 'nfs'].map((key) => `volumes.*.${key}`),

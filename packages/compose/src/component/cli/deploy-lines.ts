@@ -82,25 +82,25 @@ export function summaryLines(summary: Summary): string[] {
     ...rows('project', [summary.name]),
     ...rows('services', described),
     ...row(
-      'takes',
+      'uploads',
       [...paths, ...archives],
       `${counted(fileCount + archives.length, 'file')}, ${size}`,
     ),
     ...row(
       'passwords',
       passwords,
-      'made once unless the project has a value, and kept in the guest',
+      'generated once unless the project has a value, and kept in the guest',
     ),
     ...rows(
       '',
       passwords.length > 0 ? [`see them: mycelium exec ${summary.name} SERVICE env`] : [],
     ),
-    ...row('log-ins', registries, 'kept in the guest'),
-    ...row('TLS', summary.registriesWithCertificates, 'certificates of this machine go along'),
+    ...row('credentials', registries, 'kept in the guest'),
+    ...row('TLS', summary.registriesWithCertificates, "this machine's certificates are uploaded"),
     ...row(
       'plain HTTP',
       summary.registriesWithPlainHttp,
-      'others on the way can read and change all of it',
+      'anyone on the network path can read and change the traffic',
     ),
   ]
 }
@@ -120,21 +120,21 @@ export function choiceLines(
     const guest = { memoryMebibytes, survive: one }
     return [
       `--survive ${one}: ${outcome}`,
-      `  memory:  up to ${memoryFor(guest, 'active')} MiB on its machine, ` +
-        `${memoryFor(guest, 'backup')} MiB set aside on another`,
+      `  memory:  up to ${memoryFor(guest, 'active')} MiB on the active host, ` +
+        `${memoryFor(guest, 'backup')} MiB reserved on a standby`,
       `  traffic: ${traffic}`,
-      `  waiting: ${waiting}`,
+      `  latency: ${waiting}`,
     ]
   }
   const others = shown === 'all' ? SURVIVALS.filter((one) => one !== survive) : []
   return [
     ...rows('guest', [
-      `${memoryMebibytes} MiB of memory, ${counted(cpus, 'processor')}, ` +
+      `${memoryMebibytes} MiB of memory, ${counted(cpus, 'CPU')}, ` +
         `a disk of up to ${diskMebibytes} MiB`,
     ]),
     ...rows(
-      'at a death',
-      backups === 0 ? ['--standbys 0: no other machine can go on with it'] : describe(survive),
+      'on failure',
+      backups === 0 ? ['--standbys 0: no other machine can take over'] : describe(survive),
     ),
     ...others.flatMap((one) => rows('or', describe(one))),
     ...rows('best fit', [`--survive ${selection.survive}: ${selection.why}`]),

@@ -33,7 +33,7 @@ interface Order {
   readonly consent: 'ask' | 'given' | 'if-new'
 }
 
-const NO_NODE = 'whether machines have room for it is not known, because no node runs here'
+const NO_NODE = 'no node runs here, so the capacity of the hosts was not checked'
 
 export async function planAndDeploy(
   { reading, consent }: Order,
@@ -70,13 +70,13 @@ export async function planAndDeploy(
   const lines = [
     ...summaryLines(summary),
     ...choiceLines(selection, settings, options.plan ? 'all' : 'chosen'),
-    ...rows('will', isNew === false && changes.length === 0 ? ['change nothing'] : changes),
+    ...rows('changes', isNew === false && changes.length === 0 ? ['none'] : changes),
     ...warnings.map(warningLine),
   ]
   if (options.plan) {
     const plan = { kind: 'compose', ...summary, ...settings, selection, isNew, hosts, changes }
     const first = found ? '' : 'mycelium up, then '
-    const next = `Nothing was done. To do it: ${first}the same without --plan`
+    const next = `Nothing was done. To deploy, run ${first}the same command without --plan`
     context.result(DEPLOY_SCHEMA, { outcome: 'planned', plan, warnings }, () =>
       [...lines, next].map((line) => context.typed(line)),
     )
@@ -157,7 +157,7 @@ async function read(
     if (refusals.length === 1 || !context.isForPeople)
       throw new UsageError(cause.message, { cause })
     for (const one of refusals) context.note(findingLine(one))
-    throw new UsageError(`${refusals.length} things cannot work, so nothing was done`, { cause })
+    throw new UsageError(`${refusals.length} errors were found, so nothing was done`, { cause })
   })
   const { registry } = namedLogin(options) ?? {}
   if (registry && !project.source.logins.some((login) => login.registry === registry)) {
@@ -175,7 +175,7 @@ function judgeSize(
     // The engine would refuse to create this container.
     if (wanted.cpus > cpus) {
       throw new UsageError(
-        `${name} wants more than the guest's ${counted(cpus, 'processor')}. ` +
+        `${name} wants more than the guest's ${counted(cpus, 'CPU')}. ` +
           `To do: give --cpus ${Math.ceil(wanted.cpus)}`,
       )
     }
@@ -184,14 +184,14 @@ function judgeSize(
         ? [`${name} may take more memory than the guest's ${memoryMebibytes} MiB`]
         : []),
       ...(survive === 'restart' && data === 'kept'
-        ? [`what ${name} keeps in volumes is lost when its machine dies`]
+        ? [`the volumes of ${name} are lost when its host fails`]
         : []),
     ]
   })
 }
 
 async function agrees({ signal }: CommandContext): Promise<boolean> {
-  process.stderr.write('Go on? [Y/n] ')
+  process.stderr.write('Continue? [Y/n] ')
   const answers = createInterface({ input: process.stdin, terminal: false, signal })
   const answer = await answers[Symbol.asyncIterator]().next()
   answers.close()

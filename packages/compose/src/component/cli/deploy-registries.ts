@@ -45,7 +45,7 @@ export async function findRegistrySettings(
   const plain = choosePlainHttp(own, options)
   for (const host of plain.filter((one) => !own.includes(one))) {
     const used = own.length > 0 ? `; its images come from ${own.join(', ')}` : ''
-    search.warn(`--insecure-registry ${host} is the registry of no image of the project${used}`)
+    search.warn(`--insecure-registry ${host} matches no image of the project${used}`)
   }
   const all = [...new Set([...own, ...plain])]
   const extra = all.length > 0 ? await readExtraAuthorities(search) : {}

@@ -23,11 +23,11 @@ function verdictOf({ ok, waitMs, urls, failures, project }: Result<'project.fail
   const wait = `${(waitMs / 1_000).toFixed(1)} s`
   return [
     project.survive === 'memory'
-      ? `ok: a client waited ${wait}, its connection went on, and no service started again.`
+      ? `ok: a client waited ${wait}, its connection survived, and no service restarted.`
       : `ok: it booted on another machine, and was back after ${wait}. Connections ended.`,
     urls.length > 0
-      ? `Answering as before: ${urls.join(', ')}`
-      : 'No port was tried: none answers this machine.',
-    'A pulled plug takes some seconds longer, since the lease must run out. Now pull one.',
+      ? `Responding as before: ${urls.join(', ')}`
+      : 'No port was tested, because none is reachable from this machine.',
+    'A power failure takes a few seconds longer, since the lease must expire. Test one next.',
   ]
 }

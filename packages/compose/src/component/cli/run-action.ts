@@ -20,9 +20,9 @@ export async function runImage(
   const warn = (line: string): void => context.note(warningLine(line))
   const [first = ''] = command
   const misplaced = first.startsWith('-') && command.find((word) => OURS.test(word))
-  if (misplaced) throw new UsageError(`${misplaced} must stand before the image`)
+  if (misplaced) throw new UsageError(`${misplaced} must come before the image`)
   if (/^(?:-[pevmo]|--name|--data-dir)$/.test(first))
-    warn(`${first} stands behind the image, so it goes to the container`)
+    warn(`${first} comes after the image, so it is passed to the container`)
   if (options.rm) warn('--rm: a project stays until mycelium rm removes it')
   if (options['interactive'] && !options['detach'])
     warn('it runs in the background: mycelium exec gives a terminal')
@@ -54,7 +54,7 @@ async function environmentOf(
     if (!/^\S+$/.test(name)) throw new UsageError(`${where}: must be NAME=VALUE, or NAME`)
     if (entry.includes('\ufffd')) throw new UsageError(`${where}: this is not UTF-8`)
     if (value === undefined)
-      warn(`${where}: a name without a value is left out, since your shell has none either`)
+      warn(`${where}: a variable without a value is ignored, since your shell does not set it`)
     else values.set(name, value)
   }
   for (const file of envFile) {

@@ -49,7 +49,7 @@ async function prepareGuest(
 ): Promise<void> {
   const { name } = record
   if (vm === undefined) {
-    call.onProgress(`making the guest of ${name}; the first on a machine takes some minutes`)
+    call.onProgress(`creating the guest of ${name}; the first on a machine takes a few minutes`)
     call.waitFor(`the system and the disk of ${name} to be ready`)
     await context.call('vm.create', newVmOf(record, settings), call)
     return

@@ -33,7 +33,7 @@ export async function failover(
   call.waitFor(`the ports of ${name} to answer`)
   const urls = await answering(before.urls)
   const kill = async (): Promise<void> => {
-    call.onProgress(`killing the copy of ${name} on ${from}`)
+    call.onProgress(`killing the active instance of ${name} on ${from}`)
     call.waitFor(`another machine to take ${name} over`)
     await context.call('vm.failover', { name }, call)
   }
@@ -46,7 +46,7 @@ export async function failover(
   const failures = [
     ...(pulse?.hasSurvived === false ? ['the connection to it ended'] : []),
     ...harmed(before, project, { mayRestart: pulse === undefined }),
-    ...silent.map((url) => `${url} answers no more`),
+    ...silent.map((url) => `${url} no longer responds`),
   ]
   return { ok: failures.length === 0, from, waitMs, urls, failures, project }
 }
@@ -57,7 +57,7 @@ function checkHarmless(vm: Vm): Vm {
   if (survive !== 'restart') return vm
   throw new UsageError(
     `${name} was made with --survive restart, so this would empty its volumes. ` +
-      `To do it all the same: mycelium vm failover ${name}`,
+      `To do it anyway: mycelium vm failover ${name}`,
   )
 }
 
@@ -142,6 +142,6 @@ function harmed(
   return before.services.filter(isWell).flatMap(({ name, containerId, startedAt }) => {
     const now = after.services.find((one) => one.containerId === containerId && one.name === name)
     if (now === undefined || !isWell(now)) return `${name} is ${now?.condition ?? 'gone'}`
-    return mayRestart || now.startedAt === startedAt ? [] : `${name} was started again`
+    return mayRestart || now.startedAt === startedAt ? [] : `${name} was restarted`
   })
 }

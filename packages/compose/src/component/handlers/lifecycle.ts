@@ -51,7 +51,7 @@ export async function stop(
       await withEngine(context, record, (engine) => engine.stop([], call)).catch(
         (error: unknown) => {
           call.signal.throwIfAborted()
-          call.onProgress(`its services end with its guest: ${(error as Error).message}`)
+          call.onProgress(`its services will stop with its guest: ${(error as Error).message}`)
         },
       )
     }
@@ -88,7 +88,7 @@ export async function update(
       .call('vm.change', { name, renewSystem: true }, call)
       .catch((error: unknown) => {
         if (error instanceof Error && codeOf(error) === 'ERR_IMAGES_GUEST')
-          error.message += `; for its images alone: mycelium update ${name} --only images`
+          error.message += `; to update only its images: mycelium update ${name} --only images`
         throw error
       })
     if (isRestarted) changes.push('the guest has a newer system')
@@ -114,7 +114,7 @@ export async function remove(
   if (await findGuest(context, record, call)) {
     if (!volumes && record.stage !== 'new') {
       throw new ConflictError(
-        `the volumes, files and passwords of ${name} would go with it, for ever. ` +
+        `the volumes, files and passwords of ${name} would be deleted permanently. ` +
           `To keep them: mycelium stop ${name}. To delete them: mycelium rm ${name} --volumes`,
       )
     }

@@ -65,7 +65,7 @@ export async function plan(
       if (!isUnreachable(error)) throw error
     }
   }
-  return { ...known, changes: [...changes, 'change what differs, once its engine answers'] }
+  return { ...known, changes: [...changes, 'unknown until its engine responds'] }
 }
 
 export async function survey(context: Context, input: Deployment, call: Call): Promise<Survey> {
@@ -103,7 +103,7 @@ function unchangeable(now: ProjectSettings, { name, wishes }: Deployment): strin
   }
   return (['survive', 'diskMebibytes'] as const)
     .filter((key) => wishes[key] !== undefined && wishes[key] !== now[key])
-    .map((key) => `${name} was made with ${made[key]}, which stays: deploy it under another --name`)
+    .map((key) => `${name} was made with ${made[key]}, which cannot change: deploy it under another --name`)
 }
 
 function surveyPorts(
@@ -137,8 +137,8 @@ function changesOf(
   return [
     vm.state === 'stopped' && 'start its guest',
     memoryMebibytes !== vm.memoryMebibytes && `memory: ${memoryMebibytes} MiB, ${restarts}`,
-    cpus !== vm.cpus && `processors: ${cpus}, ${restarts}`,
-    backups !== vm.backups && `backups: ${backups}`,
+    cpus !== vm.cpus && `CPUs: ${cpus}, ${restarts}`,
+    backups !== vm.backups && `standbys: ${backups}`,
     !isPublished && `ports: ${ports.join(', ') || 'none'}`,
   ].filter((line) => line !== false)
 }

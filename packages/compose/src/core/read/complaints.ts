@@ -22,7 +22,7 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/"app_proxy" has neither/, "it stands for Umbrel's proxy: remove it, and give the app ports"],
   [/property content/, 'save the content as the file that source names'],
   [/Additional property/, 'check its spelling and its indentation'],
-  [/env file .* not found/, 'make it; projects often have an example beside it'],
+  [/env file .* not found/, 'create it; projects often have an example beside it'],
 ]
 
 export function explainComplaints(complaints: Complaints, findings: Finding[]): void {

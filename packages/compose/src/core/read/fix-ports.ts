@@ -50,12 +50,12 @@ export function fixPorts(
       break
     } else if (other) {
       if (other.address !== (address || undefined))
-        remarks.warn(`port ${key} is published on its first address alone`)
+        remarks.warn(`port ${key} is published only on its first address`)
     } else {
       if (!isExact(wish))
-        remarks.warn(`port ${target} is published as ${port}, where Docker chooses any`)
+        remarks.warn(`port ${target} is published as ${port}, where Docker would choose a random port`)
       if (address && !address.startsWith('127.')) {
-        remarks.warn(`${address} must be in the house's range, and no machine's own address`)
+        remarks.warn(`${address} must be in the LAN's address range, and not a machine's own address`)
       }
       fixed.set(key, { service, port, protocol, target, ...(address && { address }) })
     }
@@ -83,7 +83,7 @@ function wishesOf({ services }: ComposeModel, at: RemarksAt): Wish[] {
     const { ports = [] } = service
     if (ports.length > 0 && replicasOf(service) > 1) {
       at(['services', name, 'ports']).refuse(
-        'replicas cannot share a port. To do: keep one, or publish a proxy before them',
+        'replicas cannot share a port. To do: keep one, or publish a proxy in front of them',
       )
     }
     const isBare = service['network_mode'] === 'host'

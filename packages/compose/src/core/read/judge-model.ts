@@ -8,7 +8,7 @@ const DEVICE = 'a device of one machine cannot move to another. To do: remove it
 const SPREAD = 'all containers of a project run together on one machine. To do: remove it'
 const FOREIGN = 'belongs to another project, and each project has an engine of its own'
 const TOO_NEW = "the guest's Compose would not run it. To do: move it into the entrypoint"
-const SWARM = 'only Swarm heeds it'
+const SWARM = 'only Swarm uses it'
 
 /** The service keys that are refused, each with the reason. */
 const REFUSED: Readonly<Record<string, string>> = {
@@ -124,7 +124,7 @@ function judgeSharing(
     at(['pid']).warn("pid: it sees the guest's processes, not the machine's")
   if (service['network_mode'] === 'host') {
     at(['network_mode']).warn(
-      "network_mode: the host is the project's guest. The house reaches only what ports names, " +
+      "network_mode: the host is the project's guest. The LAN reaches only the listed ports, " +
         'and no broadcast passes',
     )
   }

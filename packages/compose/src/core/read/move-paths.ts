@@ -41,7 +41,7 @@ const GUESTS_OWN: readonly (readonly [RegExp, string])[] = [
 ]
 
 export function outsideMessage(path: string, remedy = 'copy it there'): string {
-  return `${path} leads out of the project's folder, and is not taken. To do: ${remedy}`
+  return `${path} is outside the project directory, and is not uploaded. To do: ${remedy}`
 }
 
 export function movePaths(
@@ -94,7 +94,7 @@ function moveMount(mount: ComposeMount, take: Take, remarks: Remarks): ComposeMo
   const { type, source = '', target, bind } = mount
   if ([source, target].some((path) => /^[a-z]:[/\\]|\\/i.test(path)) || type === 'npipe') {
     remarks.refuse(
-      'this is read as a path of Windows. To do: write ./FOLDER, or a name of two letters or more',
+      'this is read as a Windows path. To do: write ./DIR, or a name of two letters or more',
     )
     return mount
   }
@@ -116,7 +116,7 @@ function moveMount(mount: ComposeMount, take: Take, remarks: Remarks): ComposeMo
 function moveBuild(build: Build, take: Take, inside: Inside, at: RemarksAt): Build {
   const remarks = at(['build', 'context'])
   if (!build.context.startsWith('/')) {
-    remarks.refuse("the guest fetches no sources. To do: clone them into the project's folder")
+    remarks.refuse("the guest fetches no sources. To do: clone them into the project directory")
     return build
   }
   const file = build.dockerfile?.replace(/^(?!\/)/, () => `${build.context}/`)

@@ -104,7 +104,7 @@ export function preferDisk(
   pauseMs: number,
 ): { readonly selection: Selection; readonly defaults: GuestSettings } {
   const cost =
-    `mirroring its memory would pause it for up to ${pauseMs} ms at each checkpoint, ` +
+    `replicating its memory would pause it for up to ${pauseMs} ms at each checkpoint, ` +
     'because a host has to hash all of it'
   const changed: Selection =
     selection.survive === 'restart'
@@ -134,9 +134,9 @@ function survivalOf(
   return mebibytes > MIRRORED_MEBIBYTES_MAX
     ? {
         survive: 'disk',
-        why: `${reason}, and ${mebibytes} MiB are too much to mirror on machines of 8 GB`,
+        why: `${reason}, and ${mebibytes} MiB is too much to replicate on machines of 8 GB`,
       }
-    : { survive: 'memory', why: `${reason}, and ${mebibytes} MiB are few enough to mirror` }
+    : { survive: 'memory', why: `${reason}, and ${mebibytes} MiB is small enough to replicate` }
 }
 
 export function workloadsOf({ services }: ProjectSource['model']): Workload[] {

@@ -13,18 +13,18 @@ interface SurvivalWords {
  */
 export const SURVIVAL_COSTS: Readonly<Record<Survival, SurvivalWords>> = {
   memory: {
-    outcome: 'goes on elsewhere with its memory and open connections',
+    outcome: 'continues on a standby with its memory and open connections',
     traffic: 'all changes of memory and disk; measured when idle: 130 kB/s',
-    waiting: 'measured: 20 ms more for each answer; 1 to 10 s at a death',
+    waiting: 'measured: 20 ms more for each response; 1 to 10 s for a failover',
   },
   disk: {
-    outcome: 'boots elsewhere with all that was flushed',
+    outcome: 'reboots on a standby with all flushed data',
     traffic: 'all that it writes; measured when idle: 30 kB/s',
-    waiting: 'each flush waits for the copy; a boot at a death, measured: 20 to 30 s',
+    waiting: 'each flush waits for the replica; a failover needs a reboot, measured: 20 to 30 s',
   },
   restart: {
-    outcome: 'boots elsewhere with its files and images, and EMPTY volumes',
+    outcome: 'reboots on a standby with its files and images, and EMPTY volumes',
     traffic: 'what it writes outside volumes; measured when idle: 30 kB/s',
-    waiting: 'a boot at a death',
+    waiting: 'a failover needs a reboot',
   },
 }

@@ -22,7 +22,7 @@ describe('a new project', () => {
     expect(project).toMatchObject({
       state: 'running',
       vm: { cpus: 2, memoryMebibytes: 1_024 },
-      message: 'on this machine; survives its death with memory and open connections',
+      message: 'on this machine; survives a host failure with memory and open connections',
     })
     expect(await kit.plan()).toMatchObject({ isNew: false, changes: [], settings: { cpus: 2 } })
     expect((await kit.deploy()).changes).toEqual([])
@@ -60,12 +60,12 @@ describe('a later deploy', () => {
     const expected = [
       'start its guest',
       'memory: 2048 MiB, which restarts all services',
-      'processors: 3, which restarts all services',
-      'backups: 2',
+      'CPUs: 3, which restarts all services',
+      'standbys: 2',
     ]
     expect((await kit.plan(SHOP, wishes)).changes).toEqual([
       ...expected,
-      'change what differs, once its engine answers',
+      'unknown until its engine responds',
     ])
     expect((await kit.deploy(SHOP, wishes)).changes).toEqual(expected)
     expect(kit.vm).toMatchObject({ ...wishes, state: 'running' })
@@ -74,8 +74,8 @@ describe('a later deploy', () => {
   it('cannot change what the project survives, or its disk', async () => {
     const kit = await deployed(SHOP, { diskMebibytes: 512 })
     expect((await kit.plan(SHOP, { survive: 'disk', diskMebibytes: 1_024 })).lacks).toEqual([
-      expect.stringContaining('made with --survive memory, which stays'),
-      expect.stringContaining('made with a disk of 512 MiB, which stays'),
+      expect.stringContaining('made with --survive memory, which cannot change'),
+      expect.stringContaining('made with a disk of 512 MiB, which cannot change'),
     ])
   })
 
@@ -93,7 +93,7 @@ describe('a later deploy', () => {
     const next = sourceOf({ db: {}, web: {}, cache: {} })
     kit.changeVm({ noWayOut: 'install passt' })
     kit.engine.onCompose = () => 'dial tcp: no route'
-    await expect(kit.deploy(next)).rejects.toThrow(/does not reach the registry.*; install passt$/)
+    await expect(kit.deploy(next)).rejects.toThrow(/cannot reach the registry.*; install passt$/)
     expect(await kit.view()).toMatchObject({
       state: 'unfinished',
       notes: [expect.stringContaining('deploy it again'), 'install passt'],
@@ -120,13 +120,13 @@ describe('a later deploy', () => {
     expect((await kit.deploy(next)).project.services).toMatchObject([{ name: 'cache' }])
   })
 
-  it('trusts no engine whose certificate the guest has not named', async () => {
+  it('trusts no engine whose certificate the guest its guest announced', async () => {
     const kit = new ProjectsKit()
     kit.namedCertificate = '0'.repeat(64)
     const refused = kit.deploy()
     await kit.until(() => expect(kit.lines).toContain('waiting for the engine of shop'))
     kit.clock.advance(600_000)
-    await expect(kit.finish(refused)).rejects.toThrow(/has not named.*vm console shop$/)
+    await expect(kit.finish(refused)).rejects.toThrow(/its guest announced.*vm console shop$/)
     expect(kit.engine.files.size).toBe(0)
   })
 })
@@ -230,9 +230,9 @@ describe('the end of a deploy', () => {
     const kit = await deployed()
     kit.changeVm(UNPROTECTED)
     const done = kit.deploy()
-    await kit.untilSaid(`waiting for the standby on ${OTHER} to have all of shop`)
+    await kit.untilSaid(`waiting for the standby on ${OTHER} to finish syncing shop`)
     kit.changeVm({ protectedBy: [OTHER], isProtected: true })
-    expect((await kit.finish(done)).project.message).toContain('survives its death')
+    expect((await kit.finish(done)).project.message).toContain('survives a host failure')
   })
 
   // No time passes in these two, so a command that waited would never end.

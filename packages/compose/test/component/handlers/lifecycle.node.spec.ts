@@ -41,7 +41,7 @@ describe('stop, start and restart', () => {
     const kit = await deployed()
     kit.isEngineReached = false
     expect((await kit.run('project.stop', { name })).project.state).toBe('stopped')
-    expect(kit.lines).toEqual([expect.stringContaining('its services end with its guest')])
+    expect(kit.lines).toEqual([expect.stringContaining('its services will stop with its guest')])
   })
 })
 
@@ -148,7 +148,7 @@ describe('the failover drill', () => {
   it.each<[Partial<Vm>, string]>([
     [{ survive: 'restart' }, 'this would empty its volumes'],
     [{ state: 'lost' }, 'nothing was killed, because shop is lost'],
-    [{ backups: 0, protectedBy: [], isProtected: false }, 'without a backup'],
+    [{ backups: 0, protectedBy: [], isProtected: false }, 'without a standby'],
   ])('kills nothing of a project with %j', async (change, message) => {
     const kit = await deployed()
     kit.changeVm(change)
@@ -172,7 +172,7 @@ describe('the failover drill', () => {
     }
     expect(await kit.finish(kit.run('project.failover', { name }))).toMatchObject({
       ok: false,
-      failures: ['the connection to it ended', 'db was started again', 'web is failed'],
+      failures: ['the connection to it ended', 'db was restarted', 'web is failed'],
     })
   })
 
@@ -194,7 +194,7 @@ describe('the failover drill', () => {
     }
     const { urls, failures } = await kit.finish(done, skipWait)
     // On a very busy machine the port may be too slow to count as answering before.
-    expect(failures).toEqual(urls.map(() => `${url} answers no more`))
+    expect(failures).toEqual(urls.map(() => `${url} no longer responds`))
   })
 })
 

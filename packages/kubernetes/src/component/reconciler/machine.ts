@@ -113,14 +113,14 @@ export class RunningMachine {
     const { context, machine, duties } = this.#deps
     await using ends = new AsyncDisposableStack()
     const serve = () => context.csi.serve({ nodeName: machine.name })
-    const plugin = ends.use(await duties.insist('the driver of volumes', signal, serve))
+    const plugin = ends.use(await duties.insist('the volume driver', signal, serve))
     this.#plugin = plugin
     const opened = new AbortController()
     const freeing = this.#freeVolumes(plugin, opened.signal)
     try {
       ends.use(await this.side.open(signal))
       const open = () => context.cni.open(this.#runtime)
-      const network = ends.use(await duties.insist('the network of pods', signal, open))
+      const network = ends.use(await duties.insist('the pod network', signal, open))
       this.#parts = { network, plugin }
       await this.expose(this.#isExposed)
       feedMachines(this.#deps, network, signal)
@@ -207,7 +207,7 @@ export class RunningMachine {
     const { machines = [] } = (await roster.read({ signal })) ?? {}
     await parts.network.update({ ...bareCluster(machines), isPartial: true })
     const { trouble, fault } = parts.network.status()
-    if (trouble !== undefined && !fault) throw new Error(`the network of pods: ${trouble}`)
+    if (trouble !== undefined && !fault) throw new Error(`the pod network: ${trouble}`)
     const place = { folder: context.folder, binaries: machine.binaries }
     return await SupervisorLink.start(place, setup, until, signal)
   }
