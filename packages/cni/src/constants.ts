@@ -1,7 +1,7 @@
 /** The name of the tunnel interface to the other machines, and of the nftables table. */
 export const NETWORK_NAME = 'mycelium-pods'
 /** The name prefix of the host end of each pod's veth pair. */
-export const CABLE_PREFIX = 'mycp'
+export const VETH_PREFIX = 'mycp'
 /** The MAC address of every tunnel and host-side veth, so no ARP or frame rewriting is needed. */
 export const MAC = '02:6d:79:63:65:6c'
 

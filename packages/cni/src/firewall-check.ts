@@ -1,6 +1,6 @@
 import { batchOf, framesIn, sealFrame } from '@mycelium/gateway'
 import type { Clock } from '@mycelium/interface'
-import { CABLE_PREFIX, MAC, NETWORK_NAME } from './constants.ts'
+import { VETH_PREFIX, MAC, NETWORK_NAME } from './constants.ts'
 import { gatewayOf } from './core/address-plan.ts'
 import type { Range } from './core/ipv4.ts'
 import type { PodNetworkFault } from './pod-network-types.ts'
@@ -54,7 +54,7 @@ export class FirewallCheck implements Disposable {
     const lost = [...this.#lost].filter(([, count]) => count > LOST_MIN).map(([port]) => port)
     if (lost.length === 0) return undefined
     const ports = lost.filter((port) => port !== DISCARD)
-    const both = [`${CABLE_PREFIX}+`, NETWORK_NAME]
+    const both = [`${VETH_PREFIX}+`, NETWORK_NAME]
     const what = [
       ...(lost.includes(DISCARD) ? ['the forwarded packets of pods'] : []),
       ...(ports.length > 0 ? [`the cluster's packets to port ${ports.join(' and ')}`] : []),

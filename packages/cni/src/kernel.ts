@@ -1,9 +1,9 @@
 /** Manages this machine's interfaces, routes and rules. All but the tunnel outlive the process. */
 import { messageOf } from '@mycelium/interface/errors'
 import { formatIpv4, parseIpv4Lenient } from '@mycelium/interface/ipv4'
-import { CABLE_PREFIX, MAC, MTU, NETWORK_NAME } from './constants.ts'
+import { VETH_PREFIX, MAC, MTU, NETWORK_NAME } from './constants.ts'
 import { type AddressPlan, gatewayOf } from './core/address-plan.ts'
-import { type Attachment, cableOf } from './core/attachment.ts'
+import { type Attachment, vethOf } from './core/attachment.ts'
 import { formatRange, isIn, type Range } from './core/ipv4.ts'
 import { KERNEL_PROBES, NO_RULES } from './core/rule-set.ts'
 import { type FlowOwners, staleFlows } from './core/udp-flows.ts'
@@ -43,8 +43,8 @@ export async function checkMachine(clusterRange: Range): Promise<void> {
   }
   await run('nft', ['--version'])
   await run('nsenter', ['--version'])
-  const probe = `${CABLE_PREFIX}-probe`
-  await removeCable(probe)
+  const probe = `${VETH_PREFIX}-probe`
+  await removeVeth(probe)
   await batch([`link add ${probe} type veth peer name ${probe}2`, `link del ${probe}`]).catch(
     lacking('CONFIG_VETH'),
   )
@@ -104,19 +104,19 @@ const hasRule = async (): Promise<boolean> =>
   (await list<{ table: string }>('-4 rule list')).some(({ table }) => table === `${TABLE}`)
 
 /** Lists the host ends of the pods' veth pairs. */
-export async function listCables(): Promise<string[]> {
+export async function listVeths(): Promise<string[]> {
   const links = await list<{ ifname: string }>('-brief link list')
-  return links.map(({ ifname = '' }) => ifname).filter((name) => name.startsWith(CABLE_PREFIX))
+  return links.map(({ ifname = '' }) => ifname).filter((name) => name.startsWith(VETH_PREFIX))
 }
 
 /** Connects a sandbox with a veth pair, and sets up its address and routes. */
-export async function addCable(
+export async function addVeth(
   attachment: Attachment,
   { sandbox, device }: Sandbox,
   gateway: string,
 ): Promise<void> {
-  const [cable, address] = [cableOf(attachment), formatIpv4(attachment.address)]
-  const pair = `link add ${cable} address ${MAC} mtu ${MTU} up type veth peer mtu ${MTU}`
+  const [veth, address] = [vethOf(attachment), formatIpv4(attachment.address)]
+  const pair = `link add ${veth} address ${MAC} mtu ${MTU} up type veth peer mtu ${MTU}`
   await run('ip', [...pair.split(' '), 'name', device, 'netns', sandbox])
   await batchIn(sandbox, [
     'link set lo up',
@@ -125,15 +125,15 @@ export async function addCable(
     `neigh add ${gateway} lladdr ${MAC} dev ${device} nud permanent`,
     `route add default via ${gateway} dev ${device} onlink`,
   ])
-  await batch([`route replace ${address} dev ${cable}`])
+  await batch([`route replace ${address} dev ${veth}`])
 }
 
-/** Checks that both ends still have the configuration from {@link addCable}. */
-export async function isPlugged(attachment: Attachment, at: Sandbox): Promise<boolean> {
+/** Checks that both ends still have the configuration from {@link addVeth}. */
+export async function isConnected(attachment: Attachment, at: Sandbox): Promise<boolean> {
   const address = formatIpv4(attachment.address)
   const routes = await list<{ dev: string }>(`-4 route list exact ${address}`)
   return (
-    routes.some(({ dev }) => dev === cableOf(attachment)) &&
+    routes.some(({ dev }) => dev === vethOf(attachment)) &&
     (await batchIn(at.sandbox, [`addr list dev ${at.device} up`])).includes(` ${address}/32 `)
   )
 }
@@ -143,9 +143,9 @@ export async function raiseLoopback({ sandbox }: Sandbox): Promise<void> {
 }
 
 /** Deletes a veth pair. It is no error if the pair has gone with its sandbox. */
-export async function removeCable(cable: string): Promise<void> {
-  await batch([`link del ${cable}`]).catch(async (error: unknown) => {
-    if ((await listCables()).includes(cable)) throw error
+export async function removeVeth(veth: string): Promise<void> {
+  await batch([`link del ${veth}`]).catch(async (error: unknown) => {
+    if ((await listVeths()).includes(veth)) throw error
   })
 }
 
@@ -161,7 +161,7 @@ export async function deleteStaleFlows(owners: Omit<FlowOwners, 'addresses'>): P
 
 /** Removes the veth pairs, routes and nftables tables of the pod network. */
 export async function removeAll(): Promise<void> {
-  for (const cable of await listCables()) await removeCable(cable)
+  for (const veth of await listVeths()) await removeVeth(veth)
   await batch([
     `route flush table all proto ${PROTOCOL}`,
     ...((await hasRule()) ? [`rule del table ${TABLE}`] : []),

@@ -49,7 +49,7 @@ export class Peer {
       this.#end.signal.throwIfAborted()
       for await (const { bytes } of channel.receive()) this.#deliver(bytes)
     } catch (error) {
-      this.#tell(error)
+      this.#logError(error)
     }
     channel.abort(new Error('the pod channel has ended'))
     this.#lines = this.#lines.filter((line) => line.channel !== channel)
@@ -67,12 +67,12 @@ export class Peer {
       if (this.#lines.length > 0) continue
       await channels.open(this.#node, PURPOSE, { signal }).then(
         (channel) => this.use(channel),
-        (error: unknown) => this.#tell(error),
+        (error: unknown) => this.#logError(error),
       )
     }
   }
 
-  #tell(error: unknown): void {
+  #logError(error: unknown): void {
     this.#deps.logger?.log('debug', 'cni:channel', { node: this.#node, error: messageOf(error) })
   }
 }

@@ -8,7 +8,7 @@ import { formatIpv4 } from '@mycelium/interface/ipv4'
 import { Serial } from '@mycelium/interface/serial'
 import { REPAIR_MS, RETRY_MS } from './constants.ts'
 import { AddressPlan, gatewayOf, nextAddress } from './core/address-plan.ts'
-import { type Attachment, cableOf } from './core/attachment.ts'
+import { type Attachment, vethOf } from './core/attachment.ts'
 import type { Cluster, Machine } from './core/cluster.ts'
 import { formatRange, parseRange, type Range } from './core/ipv4.ts'
 import { isolate } from './core/policies.ts'
@@ -17,7 +17,7 @@ import { udpPortsOf } from './core/udp-flows.ts'
 import { CniSystemError, Refusal } from './errors.ts'
 import { FirewallCheck } from './firewall-check.ts'
 import { enableForwarding, restoreForwarding } from './forwarding.ts'
-import { type Kept, NOTHING_KEPT, readKept, removeKept, writeKept } from './kept.ts'
+import { type SavedState, EMPTY_STATE, readState, removeState, writeState } from './saved-state.ts'
 import * as kernel from './kernel.ts'
 import type {
   PodNetwork,
@@ -29,11 +29,11 @@ import type {
 import { install, type RuntimeFolders, uninstall } from './runtime-files.ts'
 import { serveShim } from './shim-server.ts'
 import { Tunnel } from './tunnel.ts'
-import type { Plugged, ShimRequest } from './wire.ts'
+import type { InterfaceConfig, ShimRequest } from './wire.ts'
 
 /** The maximum length of a Unix socket path. */
 const SOCKET_BYTES_MAX = 107
-const UNTOLD = 'it has not heard from Kubernetes yet'
+const NOT_SYNCED = 'it has not heard from Kubernetes yet'
 
 /** Caches what has been applied to the kernel. An unset field must be applied again. */
 interface Applied {
@@ -66,7 +66,7 @@ export class KernelPodNetwork implements PodNetwork {
   readonly #serial = new Serial()
   readonly #running = new AsyncDisposableStack()
   #phase: 'new' | 'running' | 'stopped' = 'new'
-  #kept = NOTHING_KEPT
+  #saved = EMPTY_STATE
   #cluster: Cluster | undefined
   #machines: readonly Machine[] | undefined
   #closedPorts: readonly number[] | undefined
@@ -74,7 +74,7 @@ export class KernelPodNetwork implements PodNetwork {
   #flowsFault: PodNetworkFault | undefined
   #waiting: Promise<void> | undefined
   #cancelRepair: (() => void) | undefined
-  #trouble: string | undefined = UNTOLD
+  #trouble: string | undefined = NOT_SYNCED
 
   constructor(deps: PodNetworkDeps, init: PodNetworkInit) {
     const { pluginFolder = '/opt/cni/bin', configFolder = '/etc/cni/net.d' } = init
@@ -115,19 +115,19 @@ export class KernelPodNetwork implements PodNetwork {
 
   setMachines(machines: readonly Machine[]): Promise<void> {
     this.#machines = machines
-    return this.#soon()
+    return this.#scheduleReconcile()
   }
 
   closePorts(ports: readonly number[]): Promise<void> {
     if (!ports.every((port) => Number.isInteger(port) && port > 0 && port < 2 ** 16))
       throw new RangeError(`ports must be 1 to 65535, got ${ports.join()}`)
     this.#closedPorts = [...ports]
-    return this.#soon()
+    return this.#scheduleReconcile()
   }
 
   status(): PodNetworkStatus {
     const { machines } = this.#tunnel
-    const status = { trouble: this.#trouble, pods: this.#kept.attachments.length, machines }
+    const status = { trouble: this.#trouble, pods: this.#saved.attachments.length, machines }
     const fault = this.#firewall.fault ?? this.#flowsFault
     if (this.#trouble !== undefined || !fault) return status
     return { ...status, trouble: `${fault.message}. To do: ${fault.fix}`, fault }
@@ -149,8 +149,8 @@ export class KernelPodNetwork implements PodNetwork {
     await uninstall(this.#runtime)
     await restoreForwarding(this.#folder) // before removing the rules that restrict it
     await kernel.removeAll()
-    await removeKept(this.#folder)
-    this.#kept = NOTHING_KEPT
+    await removeState(this.#folder)
+    this.#saved = EMPTY_STATE
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -165,25 +165,25 @@ export class KernelPodNetwork implements PodNetwork {
 
   async #begin(): Promise<void> {
     this.#running.use(await this.#lock())
-    this.#kept = await readKept(this.#folder)
+    this.#saved = await readState(this.#folder)
     await kernel.checkMachine(this.#clusterRange)
-    await this.#keep({}) // tells a later run that there is something to remove
+    await this.#save({}) // tells a later run that there is something to remove
     await this.#forgetGone()
-    await this.#bound()
+    await this.#applyBoundary()
     await this.#route()
-    const handle = (request: ShimRequest): Promise<Plugged | undefined> =>
+    const handle = (request: ShimRequest): Promise<InterfaceConfig | undefined> =>
       this.#serial.run(() => this.#answer(request))
     this.#running.use(await serveShim(this.#socket, handle))
     this.#running.use(this.#firewall).start()
     this.#phase = 'running'
-    await this.#follow()
+    await this.#reconcile()
   }
 
   /** Schedules a reconciliation. Calls made while one is queued share it. */
-  #soon(): Promise<void> {
+  #scheduleReconcile(): Promise<void> {
     return (this.#waiting ??= this.#serial.run(() => {
       this.#waiting = undefined
-      return this.#phase === 'running' ? this.#follow() : undefined
+      return this.#phase === 'running' ? this.#reconcile() : undefined
     }))
   }
 
@@ -192,16 +192,16 @@ export class KernelPodNetwork implements PodNetwork {
       this.#cancelRepair?.()
       this.#cancelRepair = undefined
       this.#applied = {}
-      if (this.#phase === 'running') await this.#follow()
+      if (this.#phase === 'running') await this.#reconcile()
     })
   }
 
-  async #follow(): Promise<void> {
+  async #reconcile(): Promise<void> {
     const { clock, logger } = this.#deps
     let trouble: string | undefined
     try {
       if (!this.#applied.plan) await this.#forgetGone()
-      await this.#bound()
+      await this.#applyBoundary()
       await this.#filter()
       const plan = await this.#route()
       await this.#close(plan)
@@ -211,7 +211,7 @@ export class KernelPodNetwork implements PodNetwork {
         this.#applied.isInstalled = true
       }
       const lack = plan.ownRange ? undefined : 'this machine has no pod range yet'
-      trouble = this.#cluster ? (plan.faults[0] ?? lack) : UNTOLD
+      trouble = this.#cluster ? (plan.faults[0] ?? lack) : NOT_SYNCED
       this.#cancelRepair ??= clock.schedule(clock.now() + REPAIR_MS, () => this.#repair())
     } catch (error) {
       trouble = messageOf(error)
@@ -226,7 +226,7 @@ export class KernelPodNetwork implements PodNetwork {
    * Applies the boundary rules and enables forwarding. This runs first, so that no pod, address or
    * forwarding exists unguarded.
    */
-  async #bound(): Promise<void> {
+  async #applyBoundary(): Promise<void> {
     if (this.#applied.isBounded) return
     const [clusterRange, serviceRange] = [this.#clusterRange, this.#serviceRange]
     await enableForwarding(this.#folder, (isForwardingForPodsOnly) =>
@@ -244,7 +244,7 @@ export class KernelPodNetwork implements PodNetwork {
 
   /** Redirects the clients of UDP host ports to the ports' current pods. Never rejects. */
   async #redirectFlows(): Promise<void> {
-    const { attachments } = this.#kept
+    const { attachments } = this.#saved
     const { plan, udpPorts: before = '[]' } = this.#applied
     const udpPorts = JSON.stringify(udpPortsOf(attachments))
     if (udpPorts === '[]') this.#flowsFault = undefined
@@ -265,7 +265,7 @@ export class KernelPodNetwork implements PodNetwork {
   /** Applies the main rule set. Until the cluster is known, the previous run's rules stay. */
   async #filter(): Promise<void> {
     if (!this.#cluster) return
-    const { attachments } = this.#kept
+    const { attachments } = this.#saved
     const rules = renderRules(this.#clusterRange, attachments, isolate(this.#cluster, attachments))
     if (rules !== this.#applied.rules) await kernel.applyRules(rules)
     this.#applied.rules = rules
@@ -279,31 +279,31 @@ export class KernelPodNetwork implements PodNetwork {
   }
 
   async #route(): Promise<AddressPlan> {
-    const machines = this.#machines ?? this.#kept.machines
-    const isNews = JSON.stringify(machines) !== JSON.stringify(this.#kept.machines)
-    if (this.#applied.plan && !isNews) return this.#applied.plan
+    const machines = this.#machines ?? this.#saved.machines
+    const hasChanged = JSON.stringify(machines) !== JSON.stringify(this.#saved.machines)
+    if (this.#applied.plan && !hasChanged) return this.#applied.plan
     const plan = new AddressPlan(this.#self, this.#clusterRange, machines)
     this.#tunnel.open(() => this.#repair())
     await kernel.applyRoutes(this.#clusterRange, plan)
     this.#tunnel.follow(plan)
-    if (isNews) await this.#keep({ machines })
+    if (hasChanged) await this.#save({ machines })
     return (this.#applied.plan = plan)
   }
 
-  async #keep(change: Partial<Kept>): Promise<void> {
-    const kept = { ...this.#kept, ...change }
-    await writeKept(this.#folder, kept)
-    this.#kept = kept
+  async #save(change: Partial<SavedState>): Promise<void> {
+    const saved = { ...this.#saved, ...change }
+    await writeState(this.#folder, saved)
+    this.#saved = saved
   }
 
   /** Forgets sandboxes that ended without a DEL, as in a reboot. Their veth pairs are gone. */
   async #forgetGone(): Promise<void> {
-    const cables = await kernel.listCables()
-    const attachments = this.#kept.attachments.filter((one) => cables.includes(cableOf(one)))
-    if (attachments.length < this.#kept.attachments.length) await this.#keep({ attachments })
+    const veths = await kernel.listVeths()
+    const attachments = this.#saved.attachments.filter((one) => veths.includes(vethOf(one)))
+    if (attachments.length < this.#saved.attachments.length) await this.#save({ attachments })
   }
 
-  async #answer(request: ShimRequest): Promise<Plugged | undefined> {
+  async #answer(request: ShimRequest): Promise<InterfaceConfig | undefined> {
     if (this.#phase !== 'running') throw new Refusal('later', 'the pod network is stopped')
     if (request.isLoopback) {
       if (request.command !== 'ADD') return undefined
@@ -311,7 +311,7 @@ export class KernelPodNetwork implements PodNetwork {
       return { address: '127.0.0.1/8' }
     }
     const id = `${request.container}/${request.device}`
-    const known = this.#kept.attachments.find((one) => one.id === id)
+    const known = this.#saved.attachments.find((one) => one.id === id)
     switch (request.command) {
       case 'ADD':
         if (known) await this.#detach(known) // a crash interrupted the first attempt
@@ -320,16 +320,17 @@ export class KernelPodNetwork implements PodNetwork {
         if (known) await this.#detach(known)
         return undefined
       case 'CHECK':
-        if (known && (await kernel.isPlugged(known, request))) return undefined
+        if (known && (await kernel.isConnected(known, request))) return undefined
         throw new Refusal('container', `${id} is not in the network`)
     }
   }
 
-  async #attach(id: string, request: ShimRequest): Promise<Plugged> {
+  async #attach(id: string, request: ShimRequest): Promise<InterfaceConfig> {
     const range = this.#applied.isInstalled && this.#applied.plan?.ownRange
-    if (!range) throw new Refusal('later', `the network cannot accept pods: ${this.#trouble ?? UNTOLD}`)
+    if (!range)
+      throw new Refusal('later', `the network cannot accept pods: ${this.#trouble ?? NOT_SYNCED}`)
     if (this.#cluster?.isPartial) throw new Refusal('later', 'the policies are not known yet')
-    const { attachments, latest } = this.#kept
+    const { attachments, latest } = this.#saved
     const address = nextAddress(range, new Set(attachments.map((one) => one.address)), latest)
     if (address === undefined)
       throw new Refusal('later', `all addresses of ${formatRange(range)} are in use`)
@@ -338,10 +339,10 @@ export class KernelPodNetwork implements PodNetwork {
     const gateway = formatIpv4(gatewayOf(range))
     // Persist, filter, then connect: a crash never allocates an address twice, and no packet
     // precedes its policy.
-    await this.#keep({ attachments: [...attachments, attachment], latest: address })
+    await this.#save({ attachments: [...attachments, attachment], latest: address })
     try {
       await this.#filter()
-      await kernel.addCable(attachment, request, gateway)
+      await kernel.addVeth(attachment, request, gateway)
     } catch (error) {
       await this.#detach(attachment)
       throw error
@@ -351,8 +352,8 @@ export class KernelPodNetwork implements PodNetwork {
   }
 
   async #detach(attachment: Attachment): Promise<void> {
-    await kernel.removeCable(cableOf(attachment))
-    await this.#keep({ attachments: this.#kept.attachments.filter((one) => one !== attachment) })
-    await this.#follow()
+    await kernel.removeVeth(vethOf(attachment))
+    await this.#save({ attachments: this.#saved.attachments.filter((one) => one !== attachment) })
+    await this.#reconcile()
   }
 }

@@ -7,11 +7,11 @@ import {
   decodeRequest,
   encodeFailure,
   encodeSuccess,
-  type Plugged,
+  type InterfaceConfig,
   type ShimRequest,
 } from './wire.ts'
 
-type Handler = (request: ShimRequest) => Promise<Plugged | undefined>
+type Handler = (request: ShimRequest) => Promise<InterfaceConfig | undefined>
 
 /** Serves shim requests on a Unix socket. Its directory must be private to this user. */
 export async function serveShim(path: string, handle: Handler): Promise<AsyncDisposable> {

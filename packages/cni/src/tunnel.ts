@@ -8,7 +8,7 @@ import type { PodNetworkDeps, PodNetworkStatus } from './pod-network-types.ts'
 
 /** The offsets of the EtherType and the IPv4 addresses in a frame. */
 const AT = { type: 12, source: 26, target: 30 }
-const HEADS_BYTES = 34
+const HEADER_BYTES = 34
 
 /** Carries packets between an interface of this machine and the channels to the others. */
 export class Tunnel {
@@ -91,9 +91,9 @@ export class Tunnel {
 
   #send(bytes: Uint8Array): void {
     const ownerOf = (frame: Uint8Array) => this.#plan?.ownerOf(addressAt(frame, AT.target))
-    for (const [node, frames] of sortOut(bytes, ownerOf)) {
+    for (const [node, frames] of splitByMachine(bytes, ownerOf)) {
       if (node === this.#self) this.#unclaimed(frames)
-      else this.#wayTo(node)?.send(frames)
+      else this.#nextHop(node)?.send(frames)
     }
   }
 
@@ -103,14 +103,14 @@ export class Tunnel {
   #take(from: NodeId, bytes: Uint8Array): void {
     const nextOf = (frame: Uint8Array): NodeId | undefined =>
       this.#plan?.nextOf(from, addressAt(frame, AT.source), addressAt(frame, AT.target))
-    for (const [node, frames] of sortOut(readBatch(bytes).bytes, nextOf)) {
+    for (const [node, frames] of splitByMachine(readBatch(bytes).bytes, nextOf)) {
       if (node === this.#self) this.deliver(frames)
       else if (this.#plan?.hubs.includes(from)) this.#peers.get(node)?.send(frames)
-      else this.#wayTo(node)?.send(frames)
+      else this.#nextHop(node)?.send(frames)
     }
   }
 
-  #wayTo(node: NodeId): Peer | undefined {
+  #nextHop(node: NodeId): Peer | undefined {
     const direct = this.#peers.get(node)
     if (direct?.isReached !== false) return direct
     const hubs = this.#plan?.hubs.map((hub) => this.#peers.get(hub))
@@ -119,7 +119,7 @@ export class Tunnel {
 }
 
 /** Splits a batch by destination machine. Frames that are not IPv4 or have none are dropped. */
-function* sortOut(
+function* splitByMachine(
   bytes: Uint8Array,
   machineOf: (frame: Uint8Array) => NodeId | undefined,
 ): Generator<readonly [NodeId, Uint8Array]> {
@@ -135,7 +135,7 @@ function* sortOut(
 }
 
 const isIpv4 = (frame: Uint8Array): boolean =>
-  frame.length >= HEADS_BYTES && frame[AT.type] === 8 && frame[AT.type + 1] === 0
+  frame.length >= HEADER_BYTES && frame[AT.type] === 8 && frame[AT.type + 1] === 0
 
 function addressAt(frame: Uint8Array, at: number): number {
   let address = 0

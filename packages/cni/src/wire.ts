@@ -26,7 +26,7 @@ export interface ShimRequest {
 }
 
 /** The address configuration of a sandbox's interface. */
-export interface Plugged {
+export interface InterfaceConfig {
   /** The address with its prefix length. */
   readonly address: string
   readonly gateway?: string
@@ -100,14 +100,14 @@ function hostPortsOf(mapping: unknown): HostPort[] {
   return [{ protocol, hostAddress, hostPort, podPort }]
 }
 
-export function encodeSuccess(request: ShimRequest, plugged: Plugged | undefined): string {
-  if (!plugged) return '0'
+export function encodeSuccess(request: ShimRequest, config: InterfaceConfig | undefined): string {
+  if (!config) return '0'
   const { version, device, sandbox } = request
   return `0${JSON.stringify({
     cniVersion: version,
     interfaces: [{ name: device, sandbox }],
-    ips: [{ ...(version.startsWith('0.') && { version: '4' }), ...plugged, interface: 0 }],
-    routes: plugged.gateway === undefined ? [] : [{ dst: '0.0.0.0/0', gw: plugged.gateway }],
+    ips: [{ ...(version.startsWith('0.') && { version: '4' }), ...config, interface: 0 }],
+    routes: config.gateway === undefined ? [] : [{ dst: '0.0.0.0/0', gw: config.gateway }],
   })}`
 }
 

@@ -1,6 +1,6 @@
 /** Converts the results of key space steps to responses of the KV service. */
 import type { SpaceItem, StepResult } from '@mycelium/spores'
-import { isSifted } from './kv-steps.ts'
+import { needsFilterOrSort } from './kv-steps.ts'
 import type {
   DeleteRequest,
   DeleteResponse,
@@ -35,7 +35,7 @@ export function rangeResponse(
   header: Header,
 ): RangeResponse {
   if (request.count_only) return { header, count }
-  const all = isSifted(request) ? sift(request, read) : undefined
+  const all = needsFilterOrSort(request) ? filterAndSort(request, read) : undefined
   const items = all?.slice(0, request.limit > 0 ? request.limit : undefined) ?? read
   const kvs = items.map((item) =>
     request.keys_only ? { ...keyValueOf(item), value: undefined } : keyValueOf(item),
@@ -43,7 +43,7 @@ export function rangeResponse(
   return { header, kvs, more: items.length < (all?.length ?? count), count }
 }
 
-function sift(request: RangeRequest, items: readonly SpaceItem[]): readonly SpaceItem[] {
+function filterAndSort(request: RangeRequest, items: readonly SpaceItem[]): readonly SpaceItem[] {
   const isWithin = (revision: number, min: number, max: number): boolean =>
     revision >= min && (max === 0 || revision <= max)
   const order = ORDERS[request.sort_target]

@@ -18,21 +18,21 @@ import type { Store } from './store.ts'
 
 /** Returns the methods of etcd's KV service. */
 export function kvService(store: Store): Methods {
-  const alone = async (step: SpaceStep, isStale = false): Promise<StepResult> => {
+  const executeStep = async (step: SpaceStep, isStale = false): Promise<StepResult> => {
     const transaction = { type: 'transact', compare: [], success: [step], failure: [] } as const
     return (await store.execute(transaction, { isStale })).steps[0] as StepResult
   }
   return {
     '/etcdserverpb.KV/Range': unary(RangeRequest, RangeResponse, async (request) => {
-      const result = await alone(getOf(request), request.serializable)
+      const result = await executeStep(getOf(request), request.serializable)
       return rangeResponse(request, result, store.header(result.revision))
     }),
     '/etcdserverpb.KV/Put': unary(PutRequest, PutResponse, async (request) => {
-      const result = await alone(putOf(request))
+      const result = await executeStep(putOf(request))
       return putResponse(request, result, store.header(result.revision))
     }),
     '/etcdserverpb.KV/DeleteRange': unary(DeleteRequest, DeleteResponse, async (request) => {
-      const result = await alone(deleteOf(request))
+      const result = await executeStep(deleteOf(request))
       return deleteResponse(request, result, store.header(result.revision))
     }),
     '/etcdserverpb.KV/Txn': unary(TxnRequest, TxnResponse, async (request) => {

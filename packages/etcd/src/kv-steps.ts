@@ -36,7 +36,7 @@ export function countOf(number: number): number {
 }
 
 /** True if a request filters or sorts, so that its limit cannot be applied in key order. */
-export function isSifted(request: RangeRequest): boolean {
+export function needsFilterOrSort(request: RangeRequest): boolean {
   return (
     request.sort_target !== 'KEY' ||
     request.sort_order === 'DESCEND' ||
@@ -48,7 +48,8 @@ export function isSifted(request: RangeRequest): boolean {
 }
 
 export function getOf(request: RangeRequest): SpaceStep {
-  const wanted = isSifted(request) || request.limit <= 0 ? undefined : countOf(request.limit)
+  const wanted =
+    needsFilterOrSort(request) || request.limit <= 0 ? undefined : countOf(request.limit)
   const limit = request.count_only ? 0 : wanted
   return { type: 'get', range: rangeOf(request), revision: countOf(request.revision), limit }
 }
@@ -123,7 +124,7 @@ function writesOf(step: SpaceStep): readonly Write[] {
     for (const writes of steps.map(writesOf)) {
       if (before.length + writes.length > TXN_WRITES_MAX) throw refusal('too-many')
       const isTwice = (one: Write): boolean =>
-        before.some((other) => undoes(one, other) || undoes(other, one))
+        before.some((other) => overlapsPut(one, other) || overlapsPut(other, one))
       if (writes.some(isTwice)) throw refusal('duplicate')
       before.push(...writes)
     }
@@ -131,7 +132,7 @@ function writesOf(step: SpaceStep): readonly Write[] {
   })
 }
 
-function undoes(one: Write, put: Write): boolean {
+function overlapsPut(one: Write, put: Write): boolean {
   if (put.type !== 'put') return false
   if (one.type === 'put') return one.key === put.key
   // etcd does not count an open-ended delete as a duplicate.

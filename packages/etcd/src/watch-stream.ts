@@ -14,7 +14,7 @@ export type WatchCall = StreamingCall<WatchRequest, WatchResponse>
 /** The watch id of a response that is not about a single watch. */
 const NO_WATCH = -1n
 /** The estimated size of an event, excluding its key and value. */
-const EVENT_HEAD_BYTES = 64
+const EVENT_HEADER_BYTES = 64
 
 interface Watch {
   readonly id: bigint
@@ -23,7 +23,7 @@ interface Watch {
   /** The first revision that has not been scanned. */
   next: number
   /** True if it has had events since the last progress notification was due. */
-  isHeardOf: boolean
+  hadEvents: boolean
 }
 
 export class WatchStream {
@@ -71,7 +71,7 @@ export class WatchStream {
     const id = request.watch_id === 0n ? this.#nextId++ : request.watch_id
     const { start_revision: start } = request
     const next = start > 0 ? start : this.#store.space.view.revision + 1
-    this.#watches.set(id, { id, range, request, next, isHeardOf: false })
+    this.#watches.set(id, { id, range, request, next, hadEvents: false })
     this.#call.send({ header, watch_id: id, created: true })
   }
 
@@ -128,7 +128,7 @@ export class WatchStream {
       }
     }
     if (events.length === 0) return
-    watch.isHeardOf = true
+    watch.hadEvents = true
     // Some clients resume after the revision in the header.
     this.#call.send({ header: this.#store.header(watch.next - 1), watch_id, events })
   }
@@ -137,8 +137,8 @@ export class WatchStream {
   noteProgress(): void {
     const header = this.#store.header()
     for (const watch of this.#watches.values()) {
-      const isDue = watch.request.progress_notify && !watch.isHeardOf && !this.#call.isFull
-      watch.isHeardOf = false
+      const isDue = watch.request.progress_notify && !watch.hadEvents && !this.#call.isFull
+      watch.hadEvents = false
       if (isDue && watch.next - 1 === header.revision) {
         this.#call.send({ header, watch_id: watch.id })
       }
@@ -147,5 +147,5 @@ export class WatchStream {
 }
 
 function bytesOf({ key, value }: SpaceItem): number {
-  return EVENT_HEAD_BYTES + key.length + value.length
+  return EVENT_HEADER_BYTES + key.length + value.length
 }

@@ -15,8 +15,8 @@ import { jsonOf, kubeconfigOf } from '../src/core/setup.ts'
 import { planStock } from '../src/core/stock.ts'
 import { createKubernetesClient } from '../src/index.ts'
 
-export const eventually = <Result>(look: () => Promise<Result> | Result): Promise<Result> =>
-  vi.waitFor(look, { timeout: 100_000, interval: 100 })
+export const eventually = <Result>(callback: () => Promise<Result> | Result): Promise<Result> =>
+  vi.waitFor(callback, { timeout: 100_000, interval: 100 })
 
 async function freePort(): Promise<number> {
   const server = createServer()
@@ -43,7 +43,7 @@ export async function startApiServer(ends: AsyncDisposableStack) {
   const machine = { node: 'self', name: 'self', role: 'server', index: 1 } as const
   const datastore = { url, caFile: '', certFile: '', keyFile: '' }
   const { files, programs } = planStock({
-    ...{ machine, folder, ca, paths: {}, maySpare: false },
+    ...{ machine, folder, ca, paths: {}, canLowerOomScore: false },
     keys: keys.certifyMachine(secrets, machine),
     server: { ...keys.certifyControl(secrets, ['127.0.0.1']), datastore },
   })

@@ -8,10 +8,10 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createLeaseClient, createLeaseServer } from '@mycelium/lease'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { NO_STOCK_PROGRAMS } from '@mycelium/test-support/stock-programs'
-import { tendEndophytes } from '../src/component/endophytes.ts'
+import { reconcileEndophytes } from '../src/component/endophytes.ts'
 import { certify } from '../src/component/secrets.ts'
 import { NODE_LABEL, SPORE_LABEL } from '../src/constants.ts'
-import type { Judged } from '../src/core/conditions.ts'
+import type { WithConditions } from '../src/core/conditions.ts'
 import { leasesOf, type Node } from '../src/core/fence.ts'
 import { collectionOf, pathOf } from '../src/core/objects.ts'
 import { READER_ACCOUNT, READER_OBJECTS } from '../src/core/reader.ts'
@@ -46,7 +46,7 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
   let api: Awaited<ReturnType<typeof startApiServer>>
 
   const ready = async (object: KubernetesObject) =>
-    (await api.client.find<Judged>(pathOf(object)))?.status?.conditions?.[0]
+    (await api.client.find<WithConditions>(pathOf(object)))?.status?.conditions?.[0]
   const becomes = (object: KubernetesObject, condition: object) =>
     eventually(async () => expect(await ready(object)).toMatchObject(condition))
   const namesIn = async (path: string): Promise<string[]> => {
@@ -61,8 +61,8 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
     const { port } = ends.use(await serveAdmission({ port: 0, ...keys }))
     const admission = admissionConfiguration(port, secrets.authority.cert)
     for (const object of [admission, ...DEFINITIONS, ...READER_OBJECTS]) await client.apply(object)
-    const tending = tendEndomycetes({ client, logger }, stopped)
-    ends.defer(() => tending)
+    const reconciling = tendEndomycetes({ client, logger }, stopped)
+    ends.defer(() => reconciling)
     await api.kubectl('wait', '--for=condition=Established', 'crd', '--all', '--timeout=90s')
   })
   afterAll(async () => {
@@ -263,7 +263,7 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
       becomes(vmOf(name), { reason, message: expect.stringContaining(words) })
     vms.rows.set('taken', { name: 'taken', state: 'running' })
     for (const name of ['cache', 'taken', 'large', 'refused']) await client.apply(vmOf(name))
-    during((signal) => tendEndophytes({ client, logger, call: vms.call }, signal))
+    during((signal) => reconcileEndophytes({ client, logger, call: vms.call }, signal))
     await says('cache', 'Available', 'the VM cache is running at 10.77.0.2')
     await says('taken', 'Refused', 'there is another VM with the name taken')
     await says('large', 'Unschedulable', 'no node has the memory')

@@ -17,9 +17,9 @@ export function createCni(context: NodeContext & Links): RunningComponent<Record
       return (running = network)
     },
     async remove(init) {
-      const { hasKept } = await import('../kept.ts')
+      const { hasState } = await import('../saved-state.ts')
       // Skip a machine that never started the network: it may lack the tools for the removal.
-      if (hasKept(folder)) await (await create(init)).remove()
+      if (hasState(folder)) await (await create(init)).remove()
     },
   }
   return {

@@ -77,8 +77,8 @@ export class AddressPlan {
   nextOf(from: NodeId, source: number, target: number): NodeId | undefined {
     const [sender, receiver] = [this.ownerOf(source), this.ownerOf(target)]
     if (sender === undefined || sender === this.#self || receiver === from) return undefined
-    const isBelieved = sender === from || this.hubs.includes(from)
-    return isBelieved && (receiver === this.#self || this.#isHub) ? receiver : undefined
+    const isTrusted = sender === from || this.hubs.includes(from)
+    return isTrusted && (receiver === this.#self || this.#isHub) ? receiver : undefined
   }
 }
 

@@ -1,4 +1,4 @@
-import { CABLE_PREFIX } from '../constants.ts'
+import { VETH_PREFIX } from '../constants.ts'
 
 export type Protocol = 'tcp' | 'udp' | 'sctp'
 
@@ -30,5 +30,5 @@ export interface Attachment {
 }
 
 /** Returns the name of the host end of a sandbox's veth pair. */
-export const cableOf = ({ address }: Attachment): string =>
-  CABLE_PREFIX + address.toString(16).padStart(8, '0')
+export const vethOf = ({ address }: Attachment): string =>
+  VETH_PREFIX + address.toString(16).padStart(8, '0')

@@ -6,7 +6,7 @@ import { BACKLOG_BYTES_MAX, BACKLOG_BYTES_MIN, BACKLOG_MS_MAX } from '../constan
  */
 export class Backlog {
   /** Oldest first. */
-  readonly #underway = new Set<{ readonly sentAt: number }>()
+  readonly #inFlight = new Set<{ readonly sentAt: number }>()
   #bytes = 0
   /** The shortest round trip seen. Longer ones include queueing delay. */
   #roundTripMs = Infinity
@@ -14,14 +14,14 @@ export class Backlog {
   /** Admits a batch. Returns a callback for its arrival, or undefined if it must be dropped. */
   admit(bytes: number, now: number): ((now: number) => void) | undefined {
     const total = this.#bytes + bytes
-    const [oldest] = this.#underway
+    const [oldest] = this.#inFlight
     const isLate = oldest !== undefined && now - oldest.sentAt > this.#roundTripMs + BACKLOG_MS_MAX
     if (total > (isLate ? BACKLOG_BYTES_MIN : BACKLOG_BYTES_MAX)) return undefined
     const entry = { sentAt: now }
-    this.#underway.add(entry)
+    this.#inFlight.add(entry)
     this.#bytes = total
     return (arrivedAt) => {
-      this.#underway.delete(entry)
+      this.#inFlight.delete(entry)
       this.#bytes -= bytes
       this.#roundTripMs = Math.min(this.#roundTripMs, arrivedAt - now)
     }

@@ -1,14 +1,14 @@
 /** Renders the nftables rule sets in nft(8) syntax. Only numbers come from outside input. */
 import { formatIpv4 } from '@mycelium/interface/ipv4'
-import { CABLE_PREFIX, NETWORK_NAME } from '../constants.ts'
-import { type Attachment, cableOf } from './attachment.ts'
+import { VETH_PREFIX, NETWORK_NAME } from '../constants.ts'
+import { type Attachment, vethOf } from './attachment.ts'
 import { formatRange, type Range } from './ipv4.ts'
 import type { Allowance, Isolation } from './policies.ts'
 
 const TABLE = `table inet ${NETWORK_NAME}`
 const CLOSING = `${TABLE}-closed`
 const TUNNEL = `"${NETWORK_NAME}"`
-const CABLES = `"${CABLE_PREFIX}*"`
+const VETHS = `"${VETH_PREFIX}*"`
 /** Matches the TAP interfaces of VM gateways, and the tunnel. */
 const TAPS = '"mycelium*"'
 const BOUNDARY = `${TABLE}-boundary`
@@ -16,7 +16,7 @@ const BOUNDARY = `${TABLE}-boundary`
 const MASQUERADE_PORTS = '61000-65535'
 /** Matches guest packets that a gateway injects as local traffic from the published address. */
 const FROM_PUBLISHED = 'meta nfproto ipv4 fib saddr type != local'
-const FROM_OUTSIDE = `iifname != ${CABLES} iifname != { "lo", ${TUNNEL} }`
+const FROM_OUTSIDE = `iifname != ${VETHS} iifname != { "lo", ${TUNNEL} }`
 
 /** Deletes a table, whether or not it exists. */
 const deleting = (table: string): string => `${table}\ndelete ${table}\n`
@@ -39,13 +39,13 @@ export function renderRules(
   isolations: readonly Isolation[],
 ): string {
   const cluster = formatRange(clusterRange)
-  const cables = attachments.map((one) => `"${cableOf(one)}" . ${formatIpv4(one.address)}`)
+  const veths = attachments.map((one) => `"${vethOf(one)}" . ${formatIpv4(one.address)}`)
   return `${deleting(TABLE)}${block(TABLE, [
-    block('set cables', ['type ifname . ipv4_addr', ...elements(cables)]),
+    block('set cables', ['type ifname . ipv4_addr', ...elements(veths)]),
     // Policies match on addresses, so spoofed sources must be dropped.
     hooked('sources', 'filter hook prerouting priority -300', [
       'iifname . ip saddr @cables accept',
-      `iifname ${CABLES} drop`,
+      `iifname ${VETHS} drop`,
       `${FROM_OUTSIDE} ip saddr ${cluster} drop`,
     ]),
     ...policyParts(isolations),
@@ -120,7 +120,7 @@ export function renderBoundary(boundary: Boundary): string {
 function transitChain(): string {
   return hooked('transit', 'filter hook forward priority 0', [
     'ct state established,related accept',
-    ...[CABLES, TUNNEL].flatMap((name) => [`iifname ${name} accept`, `oifname ${name} accept`]),
+    ...[VETHS, TUNNEL].flatMap((name) => [`iifname ${name} accept`, `oifname ${name} accept`]),
     // Another program, such as kube-proxy or Docker, has published this port.
     'ct status dnat accept',
     // Docker or libvirt may have started later, and br_netfilter shows bridged frames here.

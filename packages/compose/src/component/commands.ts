@@ -11,7 +11,9 @@ export const UPDATED_PARTS = ['images', 'system'] as const
 /** A project has the same name as its VM. */
 const name = VM_COMMANDS['vm.show'].input.shape.name
 const lines = z.lazy(() => z.array(z.string()))
-const service = z.lazy(() => z.string().regex(/^[\w.][\w.-]{0,254}$/, 'is not a valid service name'))
+const service = z.lazy(() =>
+  z.string().regex(/^[\w.][\w.-]{0,254}$/, 'is not a valid service name'),
+)
 
 const settings = z.lazy(() => {
   const vm = VM_COMMANDS['vm.create'].input.unwrap().shape

@@ -1,6 +1,6 @@
 import { type Component, defineComponent, EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
 import * as z from 'zod'
-import { addDayToDay } from './cli/day-to-day.ts'
+import { addProjectCommands } from './cli/project-commands.ts'
 import { addDeploy } from './cli/deploy.ts'
 import { addRun } from './cli/run.ts'
 import { PROJECT_COMMANDS, PROJECTS_PREFIX } from './commands.ts'
@@ -12,7 +12,7 @@ export const projectsComponent: Component = defineComponent({
   records: PROJECTS_PREFIX,
   commands: PROJECT_COMMANDS,
   cli: (program, act) => {
-    for (const add of [addRun, addDeploy, addDayToDay]) add(program, act)
+    for (const add of [addRun, addDeploy, addProjectCommands]) add(program, act)
   },
   status: {
     fields: { projects: z.string().optional() },

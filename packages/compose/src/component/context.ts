@@ -21,4 +21,4 @@ export interface Context extends Omit<ProjectsDeps, 'call'> {
 export type Vm = ResultOf<Below['vm.show']>['vm']
 export type NewVm = OptionsOf<Below['vm.create']>
 /** The LAN's address range and published VMs. */
-export type House = ResultOf<Below['house.list']>
+export type Lan = ResultOf<Below['house.list']>

@@ -11,7 +11,7 @@ import {
 import type { ServiceStatus } from '../core/service-status.ts'
 import type { Call } from './call.ts'
 import type { ProjectView } from './commands.ts'
-import type { Context, House, Vm } from './context.ts'
+import type { Context, Lan, Vm } from './context.ts'
 import { withEngine } from './engine-access.ts'
 import { findGuest, halfRemoved } from './guest.ts'
 import { offeredHealth } from './health-offers.ts'
@@ -23,7 +23,7 @@ const SUMMARY_MS_MAX = 2_000
 const ASK_MS_MAX = 15_000
 /** How long a command waits for health checks and for a standby. Both continue afterwards. */
 const SETTLE_MS_MAX = 120_000
-const SETTLE_LOOK_MS = 2_000
+const SETTLE_POLL_INTERVAL_MS = 2_000
 
 const SURVIVES = {
   memory: 'with memory and open connections',
@@ -38,7 +38,7 @@ type Options = Pick<Call, 'signal'>
 export async function describe(
   context: Context,
   record: ProjectRecord,
-  house: House,
+  lan: Lan,
   options: Options,
 ): Promise<ProjectView> {
   const { name } = record
@@ -47,7 +47,7 @@ export async function describe(
   const containers = runs ? await askEngine(context, record, options) : undefined
   const offered = runs ? offeredHealth(context.directory, name) : undefined
   const conditions = containers ? conditionsOf(containers) : offered
-  const published = runs ? house.vms.find((one) => one.vm === name) : undefined
+  const published = runs ? lan.vms.find((one) => one.vm === name) : undefined
   return {
     name,
     state: stateOf(record, vm, conditions),
@@ -61,7 +61,7 @@ export async function describe(
       ...(vm && standbyTroubleOf(context, vm) ? [NO_STANDBY] : []),
       ...(vm?.noWayOut ? [vm.noWayOut] : []),
       ...(published?.notes ?? []),
-      ...(runs && record.lacksAddress ? [noAddress(house)] : []),
+      ...(runs && record.lacksAddress ? [noAddressNote(lan)] : []),
     ],
     message: vm ? guestStatusMessage(context, vm) : 'it has no guest',
   }
@@ -79,7 +79,7 @@ export async function describeSettled(
   const { clock, call } = context
   const until = clock.now() + SETTLE_MS_MAX
   waitFor(`the state of ${record.name}`)
-  for (; ; await pause(SETTLE_LOOK_MS, signal, clock)) {
+  for (; ; await pause(SETTLE_POLL_INTERVAL_MS, signal, clock)) {
     signal.throwIfAborted()
     const view = await describe(context, record, await call('house.list', {}, { signal }), {
       signal,
@@ -185,7 +185,7 @@ function notesOf(
   return notes
 }
 
-function noAddress({ range }: House): string {
+function noAddressNote({ range }: Lan): string {
   const steps =
     range === undefined
       ? 'reserve LAN addresses and deploy again: mycelium lan range 192.168.1.240-249'

@@ -88,7 +88,7 @@ export async function withReadyEngine<Answer>(
  * Like {@link withReadyEngine}, but retries the idempotent `work` if the engine becomes
  * unreachable.
  */
-export async function insist<Answer>(
+export async function withEngineRetries<Answer>(
   context: Context,
   record: ProjectRecord,
   call: Call,

@@ -22,7 +22,7 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
   const records = new ProjectStore(deps)
   // SAFETY: a command's result follows its specification.
   const context: Context = { ...deps, records, call: deps.call as Context['call'] }
-  const steward = new Reconciler(context)
+  const reconciler = new Reconciler(context)
   const stopped = new AbortController()
   const ends = new AsyncDisposableStack()
   let summary = ''
@@ -41,8 +41,8 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
   return {
     start: () => {
       ends.use(records.follow())
-      const tending = steward.run(stopped.signal)
-      ends.defer(() => tending)
+      const reconciling = reconciler.run(stopped.signal)
+      ends.defer(() => reconciling)
     },
     handlers: {
       'project.list': (input, { signal = stopped.signal }) =>
@@ -58,7 +58,7 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
       'project.failover': changing(failover),
       'project.remove': changing(remove),
     },
-    offers: () => steward.offers,
+    offers: () => reconciler.offers,
     refresh: async () => {
       summary = await summarize(context, stopped.signal)
     },

@@ -3,7 +3,7 @@ import type { ProjectPort } from './project-source.ts'
 const LOOPBACK = '127.0.0.1'
 
 /** True if a port is published on the LAN, and not only on loopback. */
-export function isForHouse({ address }: ProjectPort): boolean {
+export function isForLan({ address }: ProjectPort): boolean {
   return address?.startsWith('127.') !== true
 }
 
@@ -12,7 +12,7 @@ export function isForHouse({ address }: ProjectPort): boolean {
  *
  * @param hasRange - if the LAN has no address range, all ports go on the gateways' loopback
  */
-export function housePortsOf(ports: readonly ProjectPort[], hasRange: boolean): string[] {
+export function lanPortsOf(ports: readonly ProjectPort[], hasRange: boolean): string[] {
   const rows: {
     readonly before: string
     readonly protocol: string
@@ -21,7 +21,7 @@ export function housePortsOf(ports: readonly ProjectPort[], hasRange: boolean): 
   }[] = []
   for (const one of ports.toSorted((a, b) => a.port - b.port)) {
     const { port, protocol } = one
-    const address = hasRange || !isForHouse(one) ? one.address : LOOPBACK
+    const address = hasRange || !isForLan(one) ? one.address : LOOPBACK
     const before = address === undefined ? '' : `${address}:`
     const row = rows.findLast((row) => row.before === before && row.protocol === protocol)
     if (row !== undefined && port <= row.last + 1) row.last = port

@@ -30,12 +30,12 @@ export function checkServices(
 
 /** Describes the differences between two snapshots, with a line for each changed service. */
 export function serviceChanges(
-  looks: Record<'before' | 'after', readonly ServiceStatus[]>,
+  snapshots: Record<'before' | 'after', readonly ServiceStatus[]>,
 ): string[] {
-  const names = new Set([...looks.after, ...looks.before].map(({ name }) => name))
+  const names = new Set([...snapshots.after, ...snapshots.before].map(({ name }) => name))
   return [...names].flatMap((name) => {
-    const before = looks.before.filter((one) => one.name === name)
-    const after = looks.after.filter((one) => one.name === name)
+    const before = snapshots.before.filter((one) => one.name === name)
+    const after = snapshots.after.filter((one) => one.name === name)
     const isNew = (key: keyof ServiceStatus) => (one: ServiceStatus) =>
       before.every((old) => old[key] !== one[key])
     if (before.length === 0) return `service ${name}: added`

@@ -127,7 +127,7 @@ export async function preview(api: EngineApi, given: ProjectSource): Promise<Pro
 export async function apply(api: EngineApi, applying: Applying): Promise<ProjectChanges> {
   const seen = await readNotes(api)
   const { source, passwords, kept } = await settle(api, applying.source, seen)
-  const archives = await bringImages(api, { ...applying, source }, seen)
+  const archives = await fetchImages(api, { ...applying, source }, seen)
   const isKnown =
     digest(passwords) === digest(seen.passwords) &&
     Object.keys(archives).every((hash) => hash in seen.archives) &&
@@ -162,7 +162,7 @@ async function write(
     registries: mergeRegistries(old.registries, source.registries),
     applied: '',
   }
-  const merge = await bringFiles(job, applying, begun)
+  const merge = await uploadFiles(job, applying, begun)
   let notes: Notes = { ...begun, files: merge.after }
   if (!(await isApplied(api, source, { ...notes, applied: old.applied }))) {
     notes = await bringUp(job, applying, notes)
@@ -182,7 +182,7 @@ async function isApplied(api: EngineApi, source: ProjectSource, notes: Notes): P
   return notes.applied === digestOf(source) && (await serviceLines(api, source, notes)).length === 0
 }
 
-async function bringImages(
+async function fetchImages(
   api: EngineApi,
   { source, open, onProgress }: Applying,
   notes: Notes,
@@ -208,7 +208,7 @@ async function bringImages(
 }
 
 /** Uploads and merges the project's files, and makes `notes` durable. */
-async function bringFiles(
+async function uploadFiles(
   job: Job,
   { source, open, onProgress }: Applying,
   notes: Notes,

@@ -10,7 +10,7 @@ export type ConnectEngine = (options: { readonly signal: AbortSignal }) => Promi
 
 type Route = `${'GET' | 'POST' | 'PUT' | 'DELETE'} /${string}`
 
-interface Ask {
+interface EngineRequest {
   readonly query?: Readonly<Record<string, string>>
   readonly headers?: Readonly<Record<string, string>>
   readonly json?: object
@@ -89,21 +89,21 @@ export class EngineApi {
     return new EngineApi(this.#agent, AbortSignal.any([this.signal, signal]))
   }
 
-  async call(route: Route, ask: Ask = {}): Promise<Buffer> {
+  async call(route: Route, ask: EngineRequest = {}): Promise<Buffer> {
     return await this.#whole((await this.#send(route, ask)).answer)
   }
 
-  async json<T>(route: Route, ask: Ask = {}): Promise<T> {
+  async json<T>(route: Route, ask: EngineRequest = {}): Promise<T> {
     return parseAnswer((await this.call(route, ask)).toString()) as T
   }
 
   /** Resolves with the response body as soon as the response begins. */
-  async stream(route: Route, ask: Ask): Promise<AsyncIterable<Uint8Array>> {
+  async stream(route: Route, ask: EngineRequest): Promise<AsyncIterable<Uint8Array>> {
     return this.read((await this.#send(route, ask)).answer)
   }
 
   /** Streams a response of JSON lines, and throws at a line that reports an error. */
-  async *messages<T>(route: Route, ask: Ask): AsyncGenerator<T> {
+  async *messages<T>(route: Route, ask: EngineRequest): AsyncGenerator<T> {
     const lines = new LineReader()
     for await (const chunk of await this.stream(route, ask)) {
       for (const line of lines.push(chunk)) {
@@ -115,7 +115,7 @@ export class EngineApi {
   }
 
   /** Upgrades the connection to a raw stream for the input and output of a process. */
-  async attach(route: Route, ask: Ask): Promise<Duplex> {
+  async attach(route: Route, ask: EngineRequest): Promise<Duplex> {
     const { answer, taken } = await this.#send(route, {
       ...ask,
       headers: { connection: 'Upgrade', upgrade: 'tcp' },
@@ -139,13 +139,17 @@ export class EngineApi {
     let bytes = 0
     for await (const chunk of this.read(answer)) {
       bytes += chunk.length
-      if (bytes > ANSWER_BYTES_MAX) throw new EngineRefusedError("the engine's response is too long")
+      if (bytes > ANSWER_BYTES_MAX)
+        throw new EngineRefusedError("the engine's response is too long")
       chunks.push(chunk)
     }
     return Buffer.concat(chunks)
   }
 
-  async #send(route: Route, ask: Ask): Promise<{ answer: IncomingMessage; taken?: Duplex }> {
+  async #send(
+    route: Route,
+    ask: EngineRequest,
+  ): Promise<{ answer: IncomingMessage; taken?: Duplex }> {
     const { signal } = this
     signal.throwIfAborted()
     const [method, path] = route.split(' ')

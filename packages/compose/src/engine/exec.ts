@@ -31,8 +31,8 @@ export interface Execution {
 }
 
 /** The exit code is polled, since the engine may record it a moment after the output ends. */
-const EXIT_LOOKS_MAX = 100
-const EXIT_LOOK_MS = 100
+const EXIT_POLLS_MAX = 100
+const EXIT_POLL_INTERVAL_MS = 100
 
 export async function exec(api: EngineApi, request: ExecRequest): Promise<Execution> {
   const { service, terminal, stdin } = request
@@ -78,10 +78,10 @@ export async function exec(api: EngineApi, request: ExecRequest): Promise<Execut
         .catch(unless(400, 404, 409, 500))
     },
     async exitCode() {
-      for (let look = 0; look < EXIT_LOOKS_MAX; look++) {
+      for (let poll = 0; poll < EXIT_POLLS_MAX; poll++) {
         const code = await codeOf(api, Id)
         if (code !== null) return code
-        await setTimeout(EXIT_LOOK_MS)
+        await setTimeout(EXIT_POLL_INTERVAL_MS)
       }
       throw new EngineUnreachableError('the connection ended while the command ran')
     },

@@ -1,6 +1,6 @@
 /** Pulls and loads images into the engine. This happens before any running service is touched. */
 import { parseImageReference } from '@mycelium/images'
-import { failureWords } from '../core/failure-words.ts'
+import { failureMessage } from '../core/failure-message.ts'
 import { type WantedImage, withTag } from '../core/guest-model.ts'
 import type { ImageArchive, OpenContent, ProjectLogin } from '../core/project-source.ts'
 import { ComposeFailedError, EngineRefusedError } from '../errors.ts'
@@ -23,7 +23,9 @@ export async function findImage(api: EngineApi, name: string): Promise<Image | u
 export function failing(what: string, advice: { remedy?: string } = {}): (error: unknown) => never {
   return (cause) => {
     if (!(cause instanceof EngineRefusedError)) throw cause
-    throw new ComposeFailedError(failureWords(what, { said: cause.message, ...advice }), { cause })
+    throw new ComposeFailedError(failureMessage(what, { said: cause.message, ...advice }), {
+      cause,
+    })
   }
 }
 

@@ -4,7 +4,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { FrameReader, LineReader } from '../core/engine-output.ts'
-import { causeIn, failureWords } from '../core/failure-words.ts'
+import { causeIn, failureMessage } from '../core/failure-message.ts'
 import {
   GUEST_ROOT,
   JOB_FUNCTIONS,
@@ -157,6 +157,6 @@ export class Job {
 function linesOf({ isDone, lines }: Outcome): readonly string[] {
   if (isDone) return lines
   throw new ComposeFailedError(
-    failureWords("the guest cannot store the project's files", { said: causeIn(lines) }),
+    failureMessage("the guest cannot store the project's files", { said: causeIn(lines) }),
   )
 }

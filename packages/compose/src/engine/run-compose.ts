@@ -1,6 +1,6 @@
 /** Runs Compose in the guest. */
 import { setTimeout } from 'node:timers/promises'
-import { causeIn, failureWords, isPassing, withoutSecrets } from '../core/failure-words.ts'
+import { causeIn, failureMessage, isTransient, withoutSecrets } from '../core/failure-message.ts'
 import { OWN_FOLDER, REPLACE } from '../core/guest-scripts.ts'
 import { ComposeFailedError } from '../errors.ts'
 import { findStale, listContainers, serviceOf, settleReplacements } from './containers.ts'
@@ -47,7 +47,7 @@ export async function runCompose(
     )
     if (isDone) return
     const said = causeIn(lines)
-    if (!isPassing(said) || attempt === ATTEMPTS_MAX) {
+    if (!isTransient(said) || attempt === ATTEMPTS_MAX) {
       // The engine's error does not name the container, so find it by its recorded error.
       const failed = (await listContainers(job.api)).find(
         ({ State }) => State.Error !== '' && said.includes(State.Error),
@@ -55,7 +55,7 @@ export async function runCompose(
       const what = failed
         ? `service ${serviceOf(failed)} cannot start`
         : `compose ${words[0]} failed`
-      throw new ComposeFailedError(failureWords(what, { said: withoutSecrets(said, secrets) }))
+      throw new ComposeFailedError(failureMessage(what, { said: withoutSecrets(said, secrets) }))
     }
     await setTimeout(attempt * RETRY_MS)
   }

@@ -78,11 +78,13 @@ export function outlineYaml(text: string, file: string): OutlineEntry[] {
     // Compose accepts a comment directly after a quote.
     const error = document.errors.find(({ message }) => !message.startsWith('Comments must'))
     // Drop what follows a colon in the message, because it quotes the file.
-    if (error) refuse(error.pos[0], `this is not valid YAML: ${error.message.replace(/\b: .*/s, '')}`)
+    if (error)
+      refuse(error.pos[0], `this is not valid YAML: ${error.message.replace(/\b: .*/s, '')}`)
     visit(document.contents, document, [])
   }
   const hidden = text.search(OTHER_LINE_END)
-  if (hidden >= 0) refuse(hidden, 'this line has an invisible line break. To do: type the line again')
+  if (hidden >= 0)
+    refuse(hidden, 'this line has an invisible line break. To do: type the line again')
   return entries
 }
 

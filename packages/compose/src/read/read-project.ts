@@ -4,7 +4,7 @@ import { ENGINE_PORT, hostArchitecture } from '@mycelium/images'
 import { createSystemClock } from '@mycelium/interface/system'
 import type { ComposeModel, OpenContent, ProjectSource } from '../core/project-source.ts'
 import { fixPorts } from '../core/read/fix-ports.ts'
-import { judgeModel } from '../core/read/judge-model.ts'
+import { checkModel } from '../core/read/check-model.ts'
 import { movePaths } from '../core/read/move-paths.ts'
 import {
   entriesAt,
@@ -73,7 +73,7 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   // Run Compose again if the name changed, because volumes and networks are named after it.
   const model = name === first['name'] ? first : await configure(name)
   remarkOnChoices(stage, model, at)
-  judgeModel(model, hostArchitecture(), at)
+  checkModel(model, hostArchitecture(), at)
   const { model: published, ports } = fixPorts(model, ENGINE_PORT, at)
   const { model: moved, named } = movePaths(published, (path) => pathInside(folder, path), at)
   const environment = await secretValuesOf(stage, model, template, at)

@@ -90,7 +90,10 @@ async function findFiles(stage: Stage, { environment = {} }: ReadProjectInit): P
   const outside = files.find((one) => pathInside(folder, one) === undefined)
   if (outside) stage.refuse({ file: '' }, outsideMessage(outside, 'name it by -f'))
   if (dirname(files[0] ?? '') !== folder) {
-    stage.refuse({ file: '' }, 'the first file of COMPOSE_FILE is in another directory. To do: name its files by -f')
+    stage.refuse(
+      { file: '' },
+      'the first file of COMPOSE_FILE is in another directory. To do: name its files by -f',
+    )
   }
   return files
 }

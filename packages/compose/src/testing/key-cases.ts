@@ -187,10 +187,10 @@ const AWAIT = `await() {
 }`
 
 /** Returns the script with which each container writes its results to a shared volume. */
-function lookScript(): string {
+function probeScript(): string {
   const branches = Object.entries(CASES).map(([service, cases]) => {
-    const looks = cases.map(([name, probe]) => `echo '${name}' = $( (${probe}) 2>&1)`)
-    return `${service})\n${looks.join('\n')};;`
+    const probes = cases.map(([name, probe]) => `echo '${name}' = $( (${probe}) 2>&1)`)
+    return `${service})\n${probes.join('\n')};;`
   })
   return `#!/bin/sh
 ${AWAIT}
@@ -222,7 +222,7 @@ PGID=100
     'web.conf': 'setting\n',
     'with space/.hidden': 'hidden\n',
     'site/index.html': 'page\n',
-    'site/look.sh': lookScript(),
+    'site/look.sh': probeScript(),
   }
   for (const [name, text] of Object.entries(files)) {
     const path = join(folder, name)

@@ -23,7 +23,7 @@ import {
   type ProjectView,
   type Result,
 } from '../../src/component/commands.ts'
-import type { House, ProjectsDeps, Vm } from '../../src/component/context.ts'
+import type { Lan, ProjectsDeps, Vm } from '../../src/component/context.ts'
 import type { DaemonMessage } from '../../src/component/messages.ts'
 import { createProjects } from '../../src/component/running.ts'
 import type { ProjectSource } from '../../src/core/project-source.ts'
@@ -66,7 +66,7 @@ export class ProjectsKit {
   readonly self = shared.membership.node
   readonly state = shared.primary.state
   readonly clock = new ManualClock()
-  readonly house: House = { vms: [] }
+  readonly house: Lan = { vms: [] }
   /** What a new guest is like, beside its settings. */
   newGuest: Partial<Vm> = {}
   vm: Vm | undefined
@@ -219,7 +219,7 @@ export class ProjectsKit {
     if (command === 'house.publish') {
       const host = input['isShared'] ? 'shared.local' : 'shop.local'
       const published = { vm: name, host, ports: input['ports'], urls: [], names: [], standbys: [] }
-      this.house.vms = [published as unknown as House['vms'][number]]
+      this.house.vms = [published as unknown as Lan['vms'][number]]
       return published
     }
     return { isRestarted: input['renewSystem'] }

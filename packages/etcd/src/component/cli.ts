@@ -10,7 +10,7 @@ import {
 } from '@mycelium/component/cli'
 import { ETCD_COMMANDS } from './commands.ts'
 
-const carryOut = clientOf(ETCD_COMMANDS)
+const execute = clientOf(ETCD_COMMANDS)
 
 type Verb = (options: NodeOptions, context: CommandContext, args: string[]) => Promise<void>
 
@@ -43,7 +43,7 @@ export const addEtcd: AddCommand = (program, act) => {
 
 const status: Verb = async (options, context) => {
   const init = { paths: pathsOf(options), signal: context.signal }
-  const found = await carryOut('etcd.status', {}, init)
+  const found = await execute('etcd.status', {}, init)
   const urls = found.servers.flatMap((server) => server.urls)
   context.result('mycelium.etcd.status/1', found, () => [
     `served   ${urls.join(',') || 'nowhere: set etcdListen on a full node'}`,
@@ -67,7 +67,7 @@ const admit: Verb = async (options, context, [name = '', given = '']) => {
   }
   try {
     const init = { paths: pathsOf(options), signal: context.signal }
-    const credentials = await carryOut('etcd.admit', { name }, init)
+    const credentials = await execute('etcd.admit', { name }, init)
     for (const part of ['ca', 'cert', 'key'] as const) {
       await writeFile(files[part], credentials[part], { mode: 0o600, flush: true })
     }
@@ -81,6 +81,6 @@ const admit: Verb = async (options, context, [name = '', given = '']) => {
 }
 
 const revoke: Verb = async (options, context, [name = '']) => {
-  await carryOut('etcd.revoke', { name }, { paths: pathsOf(options), signal: context.signal })
+  await execute('etcd.revoke', { name }, { paths: pathsOf(options), signal: context.signal })
   context.result('mycelium.etcd.revoke/1', { name }, () => [`${name} is revoked.`])
 }

@@ -19,7 +19,7 @@ const PORTS = { first: 20_000, count: 10_000 } as const
 const PORT_TRIES_MAX = 32
 const EVERYTHING = { key: '', end: '' } as const
 
-interface Kept {
+interface SavedServer {
   readonly port: number
   readonly credentials: Credentials
 }
@@ -28,7 +28,7 @@ export class NodeKubernetesStore implements KubernetesStore {
   readonly #context: EtcdContext
   readonly #secrets: Secrets
   readonly #files: Omit<Datastore, 'url'>
-  readonly #keptFile: string
+  readonly #savedFile: string
   #server: Promise<EtcdServer> | undefined
 
   constructor(context: EtcdContext) {
@@ -40,7 +40,7 @@ export class NodeKubernetesStore implements KubernetesStore {
       certFile: path('client.crt'),
       keyFile: path('client.key'),
     }
-    this.#keptFile = path('server.json')
+    this.#savedFile = path('server.json')
   }
 
   get isServed(): boolean {
@@ -58,11 +58,11 @@ export class NodeKubernetesStore implements KubernetesStore {
   }
 
   async #serve(): Promise<EtcdServer> {
-    const bytes = await readStateFile(this.#keptFile)
+    const bytes = await readStateFile(this.#savedFile)
     if (bytes === undefined) return await this.#serveFirst()
-    const kept = JSON.parse(new TextDecoder().decode(bytes)) as Kept
-    return await this.#listen(kept).catch((error: Error) => {
-      throw new PortError(`the port in ${this.#keptFile}`, error)
+    const saved = JSON.parse(new TextDecoder().decode(bytes)) as SavedServer
+    return await this.#listen(saved).catch((error: Error) => {
+      throw new PortError(`the port in ${this.#savedFile}`, error)
     })
   }
 
@@ -75,7 +75,7 @@ export class NodeKubernetesStore implements KubernetesStore {
     const credentials = certifyServer(authority, [HOST])
     const server = await this.#listenAnywhere(credentials)
     try {
-      await writeStateFile(this.#keptFile, JSON.stringify({ port: server.port, credentials }))
+      await writeStateFile(this.#savedFile, JSON.stringify({ port: server.port, credentials }))
     } catch (error) {
       await server[Symbol.asyncDispose]()
       throw error
@@ -94,9 +94,9 @@ export class NodeKubernetesStore implements KubernetesStore {
     }
   }
 
-  #listen(kept: Kept): Promise<EtcdServer> {
+  #listen(saved: SavedServer): Promise<EtcdServer> {
     const { clock, keySpace, membership, network } = this.#context
-    const init = { ...kept, host: HOST, self: membership.node, cluster: `${network}/kubernetes` }
+    const init = { ...saved, host: HOST, self: membership.node, cluster: `${network}/kubernetes` }
     return serveEtcd({ clock, space: keySpace(SPACES.kubernetes) }, init)
   }
 

@@ -52,10 +52,10 @@ export class UsersServer implements AsyncDisposable {
       this.#readClients().catch(() => {})
     }
     this.#unlisten = this.#context.keySpace(SPACES.clients).listen({ changed, forgets: () => {} })
-    void this.#tryOn()
+    void this.#serveWithRetries()
   }
 
-  async #tryOn(): Promise<void> {
+  async #serveWithRetries(): Promise<void> {
     const { signal } = this.#ended
     while (!signal.aborted && this.#server === undefined) {
       try {

@@ -8,7 +8,7 @@ import { planK3s } from '../core/k3s.ts'
 import { API_URL, type Setup } from '../core/setup.ts'
 import { planStock } from '../core/stock.ts'
 import type { Ticket } from './peer-rpc.ts'
-import { findPrograms, maySpare } from './host.ts'
+import { findPrograms, canLowerOomScore } from './host.ts'
 import { API_CHANNELS, type NodeRole, type NodeRoleDeps, TOKEN_SECONDS } from './node-role.ts'
 
 /** The interval at which the set of reachable servers is refreshed. */
@@ -24,8 +24,8 @@ export class Agent implements NodeRole {
   }
 
   async open(signal: AbortSignal): Promise<AsyncDisposable> {
-    const { context, roster, duties } = this.#deps
-    const endpoint = await duties.insist('the API proxy', signal, async () => {
+    const { context, roster, retries } = this.#deps
+    const endpoint = await retries.retry('the API proxy', signal, async () => {
       const listen = { host: '127.0.0.1', port: API_PORT }
       const made = createEndpoint(context, { ...API_CHANNELS, listen })
       await made.start()
@@ -56,7 +56,7 @@ export class Agent implements NodeRole {
     const paths = findPrograms(machine.role, machine.binaries)
     const { ca, keys, agentToken = '' } = await this.#ticket(signal)
     return keys
-      ? planStock({ machine, folder, paths, ca, keys, maySpare: maySpare() })
+      ? planStock({ machine, folder, paths, ca, keys, canLowerOomScore: canLowerOomScore() })
       : planK3s({ machine, network, folder, k3s: paths['k3s'] ?? '', agentToken })
   }
 
@@ -73,9 +73,9 @@ export class Agent implements NodeRole {
   }
 
   async #ticket(signal: AbortSignal): Promise<Ticket> {
-    const { desk, duties } = this.#deps
-    return await duties.insist('requesting credentials', signal, async () => {
-      const { ticket } = await desk.ask({ type: 'ticket' }, signal)
+    const { peers, retries } = this.#deps
+    return await retries.retry('requesting credentials', signal, async () => {
+      const { ticket } = await peers.ask({ type: 'ticket' }, signal)
       if (ticket === undefined) throw new Error('it gave no credentials')
       this.#token = ticket.token
       return ticket

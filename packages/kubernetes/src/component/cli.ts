@@ -25,7 +25,8 @@ interface Options extends NodeOptions {
 
 const STATES = {
   disabled: 'Kubernetes is not enabled on this machine: mycelium kubernetes enable',
-  starting: 'Kubernetes is starting on this machine. To see its progress: mycelium kubernetes status',
+  starting:
+    'Kubernetes is starting on this machine. To see its progress: mycelium kubernetes status',
   running: 'Kubernetes runs on this machine.',
   fenced: 'This machine is fenced: it runs no pods until it regains its lease.',
 }
@@ -104,10 +105,10 @@ export const addKubernetes: AddCommand = (program, act) => {
     ({ server }) => ({ server }),
     ({ kubeconfig }) => kubeconfig.trimEnd().split('\n'),
   )
-  addWarden(program, act)
+  addSupervisor(program, act)
 }
 
-const addWarden: AddCommand = (program, act) => {
+const addSupervisor: AddCommand = (program, act) => {
   internalOf(program)
     .command('kubernetes-warden')
     .exitOverride()
@@ -129,7 +130,13 @@ const addWarden: AddCommand = (program, act) => {
 function linesOf(status: Status, typed: (text: string) => string): string[] {
   const { state, troubles, machines, admissions, programs, logs } = status
   const rows = machines.map(({ name, role, address, node, isSelf, isReached }) => {
-    return [name, role, address, isSelf ? 'this one' : isReached ? 'reachable' : 'unreachable', node]
+    return [
+      name,
+      role,
+      address,
+      isSelf ? 'this one' : isReached ? 'reachable' : 'unreachable',
+      node,
+    ]
   })
   const own = programs.map(({ name, isRunning }) => (isRunning ? name : `${name} (not running)`))
   return [

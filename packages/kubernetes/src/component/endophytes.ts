@@ -6,9 +6,9 @@ import { messageOf } from '@mycelium/interface/errors'
 import type { VM_COMMANDS } from '@mycelium/vms'
 import { differencesOf, planDeployment } from '@mycelium/vms/cli'
 import { GROUP } from '../constants.ts'
-import type { Judged, Verdict } from '../core/conditions.ts'
+import type { WithConditions, Verdict } from '../core/conditions.ts'
 import { keyOf, pathOf } from '../core/objects.ts'
-import { type OperatorDeps, Reconciler, tell } from '../operator/reconciler.ts'
+import { type OperatorDeps, Reconciler, writeCondition } from '../operator/reconciler.ts'
 
 /** Keeps the object until its VM is gone. */
 const FINALIZER = `${GROUP}/vm`
@@ -23,13 +23,13 @@ type Vm = ResultOf<Commands['vm.show']>['vm']
 export interface EndophyteDeps extends OperatorDeps, Pick<NodeContext, 'call'> {}
 
 /** Reconciles all `EndophyteVM` objects until `signal` aborts. Never rejects. */
-export async function tendEndophytes(deps: EndophyteDeps, signal: AbortSignal): Promise<void> {
+export async function reconcileEndophytes(deps: EndophyteDeps, signal: AbortSignal): Promise<void> {
   const reconciler = new Reconciler(deps, signal)
   const path = `/apis/${GROUP}/v1/endophytevms`
-  const { items } = reconciler.follow<Judged>(path, ({ metadata }) => keyOf(metadata))
+  const { items } = reconciler.follow<WithConditions>(path, ({ metadata }) => keyOf(metadata))
   await reconciler.run(async (key) => {
     const object = items.get(key)
-    return object && (await new Endophyte(deps, object, signal).tend())
+    return object && (await new Endophyte(deps, object, signal).reconcile())
   })
 }
 
@@ -38,9 +38,9 @@ class Endophyte {
   readonly #signal: AbortSignal
   readonly #name: string
   readonly #belongsTo: string
-  #object: Judged
+  #object: WithConditions
 
-  constructor(deps: EndophyteDeps, object: Judged, signal: AbortSignal) {
+  constructor(deps: EndophyteDeps, object: WithConditions, signal: AbortSignal) {
     const { name, namespace, uid } = object.metadata
     this.#deps = deps
     this.#signal = signal
@@ -49,7 +49,7 @@ class Endophyte {
     this.#belongsTo = `EndophyteVM ${uid}`
   }
 
-  async tend(): Promise<number | undefined> {
+  async reconcile(): Promise<number | undefined> {
     const { vms } = await this.#call('vm.list', {})
     const vm = vms.find(({ name }) => name === this.#name)
     if (this.#object.metadata.deletionTimestamp) {
@@ -60,15 +60,15 @@ class Endophyte {
       await this.#setFinalizer(false)
       return undefined
     }
-    const verdict = await this.#bringAbout(vm).catch((error: unknown): Verdict => {
+    const verdict = await this.#ensureVm(vm).catch((error: unknown): Verdict => {
       if (!REFUSALS.includes(codeOf(error))) throw error
       return { reason: 'Refused', message: messageOf(error) }
     })
-    await tell(this.#deps.client, this.#object, verdict, this.#signal)
+    await writeCondition(this.#deps.client, this.#object, verdict, this.#signal)
     return AGAIN_MS
   }
 
-  async #bringAbout(found: Vm | undefined): Promise<Verdict> {
+  async #ensureVm(found: Vm | undefined): Promise<Verdict> {
     const { apiVersion, kind, spec } = this.#object
     const name = this.#name
     const { vm: wanted, warnings } = planDeployment({ apiVersion, kind, metadata: { name }, spec })
@@ -87,7 +87,8 @@ class Endophyte {
     const vm =
       found ?? (await this.#call('vm.create', { ...wanted, belongsTo: this.#belongsTo })).vm
     const changes = differencesOf(vm, wanted).join(', ')
-    if (changes !== '') return verdict('Refused', `an existing VM cannot be changed: ${name} has ${changes}`)
+    if (changes !== '')
+      return verdict('Refused', `an existing VM cannot be changed: ${name} has ${changes}`)
     const where = vm.address === undefined ? '' : ` at ${vm.address}`
     const reason = vm.state === 'running' ? 'Available' : 'Progressing'
     return verdict(reason, `the VM ${name} is ${vm.state}${where}`)
@@ -97,7 +98,7 @@ class Endophyte {
     const { finalizers: before = [], resourceVersion } = this.#object.metadata
     if (before.includes(FINALIZER) === isWanted) return
     const finalizers = isWanted ? [...before, FINALIZER] : before.filter((one) => one !== FINALIZER)
-    this.#object = await this.#deps.client.patch<Judged>(
+    this.#object = await this.#deps.client.patch<WithConditions>(
       pathOf(this.#object),
       { metadata: { resourceVersion, finalizers } },
       { signal: this.#signal },

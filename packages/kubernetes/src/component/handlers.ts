@@ -79,7 +79,8 @@ class KubernetesCommands {
   async #disable({ isErasing }: Input<'kubernetes.disable'>, signal: AbortSignal): Promise<void> {
     const { membership, kubernetesStore } = this.#context
     const { node } = membership
-    if (isErasing && !this.#isFullNode()) throw new ConflictError('only a full node can erase the cluster')
+    if (isErasing && !this.#isFullNode())
+      throw new ConflictError('only a full node can erase the cluster')
     const roster = await this.#local.roster.read({ signal })
     const refusal = roster && refusalToLeave(roster, node, isErasing)
     if (refusal !== undefined) throw new ConflictError(refusal)
@@ -88,14 +89,14 @@ class KubernetesCommands {
       await kubernetesStore.erase({ signal })
       await this.#local.roster.change(() => undefined, { signal })
     } else if (roster?.machines.some((one) => one.node === node)) {
-      if (this.#isFullNode()) await this.#local.peers.strike(node, signal)
+      if (this.#isFullNode()) await this.#local.peers.removeMachine(node, signal)
       else await this.#local.peers.ask({ type: 'leave' }, signal)
     }
   }
 
   async #kubeconfig({ server = API_URL }: Input<'kubernetes.kubeconfig'>, signal: AbortSignal) {
-    const { side } = this.#local.machine ?? {}
-    if (!(side instanceof Server)) {
+    const { nodeRole } = this.#local.machine ?? {}
+    if (!(nodeRole instanceof Server)) {
       throw new NotReadyError("only a server of the cluster has the administrator's credentials", {
         fix: 'run this on a server; mycelium kubernetes status lists them',
       })
@@ -105,7 +106,7 @@ class KubernetesCommands {
         fix: 'repeat its mycelium kubernetes enable with --expose',
       })
     }
-    const keys = await side.administrator(signal).catch((cause: NodeJS.ErrnoException) => {
+    const keys = await nodeRole.administrator(signal).catch((cause: NodeJS.ErrnoException) => {
       if (cause.code !== 'ENOENT') throw cause
       throw new NotReadyError('K3s has not made its keys yet', { fix: 'try again', cause })
     })

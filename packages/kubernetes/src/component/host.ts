@@ -116,7 +116,7 @@ function ownAddresses(): OwnAddress[] {
 }
 
 /** True if this process may protect processes from the OOM killer (CAP_SYS_RESOURCE). */
-export function maySpare(): boolean {
+export function canLowerOomScore(): boolean {
   return ((BigInt(`0x${statusField('CapEff') ?? 0}`) >> CAP_SYS_RESOURCE) & 1n) === 1n
 }
 

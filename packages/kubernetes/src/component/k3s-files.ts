@@ -32,7 +32,9 @@ export function checkK3sFiles(network: string, root = '/'): void {
   const note = join(root, K3S_NETWORK_NOTE)
   if (existsSync(note) && readFileSync(note, 'utf8') === network) return
   if (clusterFilesIn(K3S_SERVER_FOLDER, root).length === 0) return
-  throw new NotReadyError(`${K3S_SERVER_FOLDER} belongs to another cluster`, { fix: 'move it away' })
+  throw new NotReadyError(`${K3S_SERVER_FOLDER} belongs to another cluster`, {
+    fix: 'move it away',
+  })
 }
 
 /**

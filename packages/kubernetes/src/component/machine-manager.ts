@@ -65,8 +65,8 @@ export class MachineManager implements AsyncDisposable {
   }
 
   #begin(machine: Enabled): void {
-    const { context, roster, peers: desk } = this
+    const { context, roster, peers } = this
     this.enabled = machine
-    this.machine = new RunningMachine({ context, roster, desk, machine })
+    this.machine = new RunningMachine({ context, roster, peers, machine })
   }
 }

@@ -9,8 +9,8 @@ export interface NodeRoleDeps {
   readonly context: Context
   readonly machine: Enabled
   readonly roster: RosterStore
-  readonly desk: PeerRpc
-  readonly duties: Retries
+  readonly peers: PeerRpc
+  readonly retries: Retries
 }
 
 /** What differs between a server and an agent. Each method rejects only when its signal aborts. */

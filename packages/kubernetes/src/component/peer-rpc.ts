@@ -32,7 +32,7 @@ const ticket = z.object({
     .object({ kubelet: keyPair, kubeletServing: keyPair, proxy: keyPair, dns: keyPair })
     .optional(),
 })
-const question = z.discriminatedUnion('type', [
+const peerRequest = z.discriminatedUnion('type', [
   z.object({ type: z.literal('join'), name: machineName, distribution }),
   z.object({ type: z.literal('leave') }),
   z.object({ type: z.literal('ticket') }),
@@ -48,12 +48,12 @@ const answer = z.object({
 
 /** The credentials that an agent needs to run. */
 export type Ticket = z.output<typeof ticket>
-type Question = z.output<typeof question>
+type PeerRequest = z.output<typeof peerRequest>
 type Answer = z.output<typeof answer>
 /** Issues the credentials of an agent. */
 export type Issue = (machine: Machine, signal: AbortSignal) => Promise<Ticket>
 
-const encode = (message: Question | Answer): Buffer => Buffer.from(JSON.stringify(message))
+const encode = (message: PeerRequest | Answer): Buffer => Buffer.from(JSON.stringify(message))
 const decode = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString())
 
 export class PeerRpc {
@@ -69,7 +69,7 @@ export class PeerRpc {
   open(issue: Issue): Disposable {
     const close = this.#context.transport(TRANSPORT).handle(async (from, bytes, { signal }) => {
       try {
-        return encode(await this.#answer(from, question.parse(decode(bytes)), issue, signal))
+        return encode(await this.#answer(from, peerRequest.parse(decode(bytes)), issue, signal))
       } catch (error) {
         return encode({
           [error instanceof ConflictError ? 'refusal' : 'trouble']: messageOf(error),
@@ -83,7 +83,7 @@ export class PeerRpc {
    * Sends a request to each server in turn. Rejects with `ERR_NODE_CONFLICT` or
    * `ERR_NODE_NOT_READY`.
    */
-  async ask(asked: Question, signal: AbortSignal): Promise<Answer> {
+  async ask(asked: PeerRequest, signal: AbortSignal): Promise<Answer> {
     const transport = this.#context.transport(TRANSPORT)
     const { machines = [] } = (await this.#roster.read({ signal })) ?? {}
     const troubles: string[] = []
@@ -95,7 +95,8 @@ export class PeerRpc {
       if (said.trouble === undefined) return said
       troubles.push(`${name}: ${said.trouble}`)
     }
-    if (troubles.length > 0) throw new NotReadyError(`no server could handle the request (${troubles.join('; ')})`)
+    if (troubles.length > 0)
+      throw new NotReadyError(`no server could handle the request (${troubles.join('; ')})`)
     throw new NotReadyError('the cluster has no server', {
       fix: 'mycelium kubernetes enable on a full node first',
     })
@@ -113,7 +114,7 @@ export class PeerRpc {
   }
 
   /** Removes a machine from the roster. Only a full node can do this. */
-  async strike(node: string, signal: AbortSignal): Promise<void> {
+  async removeMachine(node: string, signal: AbortSignal): Promise<void> {
     await this.#roster.change((now) => now && withoutMachine(now, node), { signal })
   }
 
@@ -128,11 +129,17 @@ export class PeerRpc {
 
   #checkType(node: string): void {
     const { nodeType } = this.#context.members().find((one) => one.node === node) ?? {}
-    if (nodeType === undefined) throw new ConflictError(`${node} is not a member: see mycelium nodes`)
+    if (nodeType === undefined)
+      throw new ConflictError(`${node} is not a member: see mycelium nodes`)
     if (nodeType === 'hypha') throw new ConflictError('a client node (hypha) cannot run pods')
   }
 
-  async #answer(node: NodeId, asked: Question, issue: Issue, signal: AbortSignal): Promise<Answer> {
+  async #answer(
+    node: NodeId,
+    asked: PeerRequest,
+    issue: Issue,
+    signal: AbortSignal,
+  ): Promise<Answer> {
     switch (asked.type) {
       case 'join': {
         this.#checkType(node)
@@ -140,7 +147,7 @@ export class PeerRpc {
         return { index: await this.#list(node, admitted, signal) }
       }
       case 'leave':
-        await this.strike(node, signal)
+        await this.removeMachine(node, signal)
         return {}
       case 'ticket': {
         const { machines = [] } = (await this.#roster.read({ signal })) ?? {}

@@ -18,12 +18,12 @@ export class Retries {
   }
 
   get troubles(): string[] {
-    return [...this.#troubles].map(([duty, trouble]) => `${duty}: ${trouble}`)
+    return [...this.#troubles].map(([operation, trouble]) => `${operation}: ${trouble}`)
   }
 
   /** Retries `work` with exponential backoff. Rejects only when `signal` aborts. */
-  async insist<Result>(
-    duty: string,
+  async retry<Result>(
+    operation: string,
     signal: AbortSignal,
     work: () => Promise<Result>,
   ): Promise<Result> {
@@ -34,13 +34,14 @@ export class Retries {
           return await work()
         } catch (error) {
           const trouble = messageOf(error)
-          if (trouble !== this.#troubles.get(duty)) this.#logger.log('debug', duty, { trouble })
-          this.#troubles.set(duty, trouble)
+          if (trouble !== this.#troubles.get(operation))
+            this.#logger.log('debug', operation, { trouble })
+          this.#troubles.set(operation, trouble)
         }
         await pause(ms, signal)
       }
     } finally {
-      this.#troubles.delete(duty)
+      this.#troubles.delete(operation)
     }
   }
 }

@@ -15,7 +15,7 @@ import { API_URL, type KeyPair, type Setup } from '../core/setup.ts'
 import { planStock } from '../core/stock.ts'
 import { admissionConfiguration, serveAdmission } from '../operator/admission.ts'
 import type { Ticket } from './peer-rpc.ts'
-import { findPrograms, maySpare, ownHosts } from './host.ts'
+import { findPrograms, canLowerOomScore, ownHosts } from './host.ts'
 import { operate } from './reconciler/operator.ts'
 import {
   certify,
@@ -39,11 +39,11 @@ export class Server implements NodeRole {
   }
 
   async open(signal: AbortSignal): Promise<AsyncDisposable> {
-    const { context, desk, duties } = this.#deps
+    const { context, peers, retries } = this.#deps
     const store = context.kubernetesStore
     await using ends = new AsyncDisposableStack()
-    ends.use(desk.open((machine, signal) => this.#issue(machine, signal)))
-    await duties.insist('the datastore', signal, () => store.serve({ signal }))
+    ends.use(peers.open((machine, signal) => this.#issue(machine, signal)))
+    await retries.retry('the datastore', signal, () => store.serve({ signal }))
     ends.defer(() => store.close())
     return ends.move()
   }
@@ -52,7 +52,7 @@ export class Server implements NodeRole {
     const { machine, context } = this.#deps
     const { folder, network } = context
     const paths = findPrograms(machine.role, machine.binaries)
-    const secrets = await this.#insistOnSecrets(signal)
+    const secrets = await this.#awaitSecrets(signal)
     const datastore = await context.kubernetesStore.serve({ signal })
     const hosts = [...new Set([addressOf(machine), ...ownHosts()])]
     if (machine.binaries === undefined) {
@@ -62,7 +62,14 @@ export class Server implements NodeRole {
     }
     const keys = { ca: secrets.authority.cert, keys: certifyMachine(secrets, machine) }
     const server = { ...certifyControl(secrets, hosts), datastore }
-    return planStock({ machine, folder, paths, ...keys, maySpare: maySpare(), server })
+    return planStock({
+      machine,
+      folder,
+      paths,
+      ...keys,
+      canLowerOomScore: canLowerOomScore(),
+      server,
+    })
   }
 
   /** Returns the administrator's credentials. Rejects until K3s has created them. */
@@ -77,7 +84,7 @@ export class Server implements NodeRole {
   }
 
   async connect(signal: AbortSignal): Promise<KubernetesClient> {
-    return await this.#deps.duties.insist('the API server', signal, async () => {
+    return await this.#deps.retries.retry('the API server', signal, async () => {
       const keys = await this.administrator(signal)
       const client = createKubernetesClient({ server: API_URL, ...keys })
       try {
@@ -93,7 +100,7 @@ export class Server implements NodeRole {
   }
 
   async serve(client: KubernetesClient, signal: AbortSignal): Promise<void> {
-    const { context, roster, duties } = this.#deps
+    const { context, roster, retries } = this.#deps
     await using ends = new AsyncDisposableStack()
     ends.defer(() => void (this.#api = undefined))
     const { purposePrefix, service } = API_CHANNELS
@@ -101,9 +108,9 @@ export class Server implements NodeRole {
     const mayUse = (node: string): boolean => roster.machines.some((one) => one.node === node)
     const init = { purposePrefix, services, mayUse, rights: roster.changes }
     await ends.use(serveInstances(context, init)).start()
-    const keys = certify(await this.#insistOnSecrets(signal), 'admission', { hosts: ['127.0.0.1'] })
+    const keys = certify(await this.#awaitSecrets(signal), 'admission', { hosts: ['127.0.0.1'] })
     const admit = () => serveAdmission({ port: ADMISSION_PORT, ...keys })
-    const admitting = duties.insist('admission', signal, admit).catch(() => undefined)
+    const admitting = retries.retry('admission', signal, admit).catch(() => undefined)
     ends.defer(async () => await (await admitting)?.[Symbol.asyncDispose]())
     await operate(this.#deps, client, signal)
   }
@@ -132,8 +139,8 @@ export class Server implements NodeRole {
       : { ca, token: status.token, keys: certifyMachine(secrets, machine) }
   }
 
-  #insistOnSecrets(signal: AbortSignal): Promise<Secrets> {
-    return this.#deps.duties.insist('the secrets', signal, () => this.#readSecrets(signal))
+  #awaitSecrets(signal: AbortSignal): Promise<Secrets> {
+    return this.#deps.retries.retry('the secrets', signal, () => this.#readSecrets(signal))
   }
 
   /** Reads the cluster's secrets. The first server to ask creates them. */

@@ -80,7 +80,8 @@ export class SupervisorLink implements Disposable {
   async end(): Promise<void> {
     this.order({ isEnd: true })
     await pause(END_MS_MAX, this.gone)
-    if (!this.gone.aborted) throw new Error('the supervisor of the Kubernetes programs did not exit')
+    if (!this.gone.aborted)
+      throw new Error('the supervisor of the Kubernetes programs did not exit')
   }
 
   [Symbol.dispose](): void {

@@ -21,7 +21,7 @@ const INIT = ['sh', '-c', 'echo; sleep infinity; exit']
 const RESTART_MS_MIN = 500
 const RESTART_MS_MAX = 10_000
 /** A program that has run this long counts as stable. */
-const WELL_MS = 15_000
+const STABLE_MS = 15_000
 /** How long to wait for killed programs. One may block on a volume until the daemon detaches it. */
 const END_MS_MAX = 3_000
 
@@ -45,7 +45,7 @@ export async function runSupervisor(
   const exited = fence.exited.then(() => over.abort())
   void pause(Infinity, AbortSignal.any([ended, over.signal])).then(() => fence.kill())
   await Promise.race([once(fence.guard.stdout ?? fence.guard, 'data'), exited])
-  const kept = programs.map((one) => new KeptProgram(one, fence.pid, paths.logs, over.signal))
+  const kept = programs.map((one) => new SupervisedProgram(one, fence.pid, paths.logs, over.signal))
   const server = createServer((socket) => {
     const say = talk<Order, readonly ProgramState[]>(socket.unref(), (order) => {
       if (order.until !== undefined) fence.setDeadline(order.until)
@@ -64,7 +64,7 @@ export async function runSupervisor(
   server.close()
 }
 
-class KeptProgram {
+class SupervisedProgram {
   readonly program: Program
   ended: Promise<void> | undefined
   readonly #namespaces: string
@@ -84,7 +84,7 @@ class KeptProgram {
 
   get state(): ProgramState {
     const isRunning = this.#startedAt !== undefined
-    const lastWords = this.#isWell() ? undefined : this.#lastWords
+    const lastWords = this.#isStable() ? undefined : this.#lastWords
     return { name: this.program.name, isRunning, ends: this.#ends, lastWords }
   }
 
@@ -92,15 +92,15 @@ class KeptProgram {
     this.ended ??= this.#keep()
   }
 
-  #isWell(): boolean {
-    return performance.now() - (this.#startedAt ?? Infinity) > WELL_MS
+  #isStable(): boolean {
+    return performance.now() - (this.#startedAt ?? Infinity) > STABLE_MS
   }
 
   async #keep(): Promise<void> {
     for (let ms = RESTART_MS_MIN; !this.#signal.aborted; await pause(ms, this.#signal)) {
       this.#startedAt = performance.now()
       await this.#run()
-      ms = this.#isWell() ? RESTART_MS_MIN : Math.min(2 * ms, RESTART_MS_MAX)
+      ms = this.#isStable() ? RESTART_MS_MIN : Math.min(2 * ms, RESTART_MS_MAX)
       this.#startedAt = undefined
       this.#ends++
       this.#lastWords = this.#log.lastLine

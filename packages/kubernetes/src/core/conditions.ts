@@ -14,7 +14,7 @@ interface Condition extends Verdict {
 }
 
 /** An object whose status has conditions. */
-export interface Judged extends KubernetesObject {
+export interface WithConditions extends KubernetesObject {
   readonly status?: {
     readonly observedGeneration?: number
     readonly conditions?: readonly Condition[]
@@ -23,10 +23,10 @@ export interface Judged extends KubernetesObject {
 
 /** Returns the status to write, or undefined if it is up to date. */
 export function statusAfter(
-  { metadata, status: before }: Judged,
+  { metadata, status: before }: WithConditions,
   { reason, message }: Verdict,
   unixMs: number,
-): Judged['status'] {
+): WithConditions['status'] {
   const { generation: observedGeneration = 0 } = metadata
   const was = before?.conditions?.find(({ type }) => type === 'Ready')
   const isSaid = was?.reason === reason && was.message === message

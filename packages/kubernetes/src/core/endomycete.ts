@@ -1,6 +1,6 @@
 /** Translates an `EndomyceteService` into standard Kubernetes objects. */
 import { GROUP, SERVICE_TYPE, SPORE_LABEL } from '../constants.ts'
-import type { Judged, Verdict } from './conditions.ts'
+import type { WithConditions, Verdict } from './conditions.ts'
 import { type KubernetesObject, type Labels, ownedBy, type Resource } from './objects.ts'
 
 /** A pod label of at most 63 characters holds the StatefulSet's name plus 11 more. */
@@ -23,7 +23,7 @@ interface Part {
   readonly volumeClaimTemplates?: readonly object[]
 }
 
-export interface Endomycete extends Judged {
+export interface Endomycete extends WithConditions {
   readonly spec: {
     readonly image?: string
     readonly distributionStrategy?: { readonly type: string }

@@ -52,7 +52,7 @@ export interface StockInit {
   readonly ca: string
   readonly keys: MachineKeys
   /** True if OOM scores may be lowered. That needs CAP_SYS_RESOURCE, which some containers lack. */
-  readonly maySpare: boolean
+  readonly canLowerOomScore: boolean
   readonly server?: ControlPlane
 }
 
@@ -147,7 +147,7 @@ function planControl(plan: Plan, server: ControlPlane): void {
   })
 }
 
-function planRuntime(plan: Plan, { machine, folder, keys, maySpare }: StockInit): void {
+function planRuntime(plan: Plan, { machine, folder, keys, canLowerOomScore }: StockInit): void {
   const socket = `${RUNTIME_FOLDER}/containerd.sock`
   const { pluginFolder, configFolder } = cniFoldersOf(folder)
   const toml = [
@@ -159,7 +159,7 @@ function planRuntime(plan: Plan, { machine, folder, keys, maySpare }: StockInit)
     `address = "${socket}"`,
     '[plugins."io.containerd.grpc.v1.cri"]',
     'netns_mounts_under_state_dir = true',
-    `restrict_oom_score_adj = ${!maySpare}`,
+    `restrict_oom_score_adj = ${!canLowerOomScore}`,
     '[plugins."io.containerd.grpc.v1.cri".cni]',
     `bin_dir = ${JSON.stringify(pluginFolder)}`,
     `conf_dir = ${JSON.stringify(configFolder)}`,

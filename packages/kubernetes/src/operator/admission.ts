@@ -23,7 +23,9 @@ export async function serveAdmission(init: {
   readonly key: string
 }): Promise<Admission> {
   const server = createServer({ cert: init.cert, key: init.key }, (request, response) => {
-    review(request, response).catch(() => response.writeHead(400).end('the body is not an AdmissionReview'))
+    review(request, response).catch(() =>
+      response.writeHead(400).end('the body is not an AdmissionReview'),
+    )
   })
   server.maxConnections = CONNECTIONS_MAX
   await once(server.listen(init.port, '127.0.0.1'), 'listening')

@@ -18,7 +18,7 @@ import {
 } from '../core/objects.ts'
 import { statusOf } from '../errors.ts'
 import type { Followed } from '../follow.ts'
-import { type OperatorDeps, Reconciler, tell } from './reconciler.ts'
+import { type OperatorDeps, Reconciler, writeCondition } from './reconciler.ts'
 
 /**
  * The retry delay after a refusal, since a quota or a conflicting object may go without an event.
@@ -69,15 +69,15 @@ class Endomycetes {
   async run(): Promise<void> {
     await this.#reconciler.run(async (due) => {
       const [kind = '', key = ''] = due.split(' ')
-      return await (kind === 'EndomyceteService' ? this.#tend(key) : this.#publish(kind, key))
+      return await (kind === 'EndomyceteService' ? this.#reconcile(key) : this.#publish(kind, key))
     })
   }
 
-  async #tend(key: string): Promise<number | undefined> {
+  async #reconcile(key: string): Promise<number | undefined> {
     const owner = this.#owners.items.get(key)
     if (!owner || owner.metadata.deletionTimestamp) return undefined
     const verdict = faultOf(owner) ?? (await this.#make(owner, planEndomycete(owner)))
-    await tell(this.#deps.client, owner, verdict, this.#signal)
+    await writeCondition(this.#deps.client, owner, verdict, this.#signal)
     return verdict.reason === 'Refused' ? AGAIN_MS : undefined
   }
 

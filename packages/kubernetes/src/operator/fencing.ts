@@ -25,13 +25,15 @@ export interface FencingDeps extends OperatorDeps {
 export async function fenceMachines(deps: FencingDeps, signal: AbortSignal): Promise<void> {
   const nodes = followLogged<Node>(deps, `/api/v1/nodes?labelSelector=${NODE_LABEL}`, signal)
   const note = (error: unknown): void =>
-    deps.logger.log('debug', 'reconciling a machine failed and will be retried', { error: messageOf(error) })
+    deps.logger.log('debug', 'reconciling a machine failed and will be retried', {
+      error: messageOf(error),
+    })
   for (await nodes.whole; !signal.aborted; await pause(POLL_INTERVAL_MS, signal)) {
     const members = Map.groupBy(nodes.items.values(), memberOf)
-    const tending = [...members.values()].flatMap((own) =>
-      own.map((one) => tend(deps, one, own.length > 1, signal).catch(note)),
+    const reconciling = [...members.values()].flatMap((own) =>
+      own.map((one) => reconcile(deps, one, own.length > 1, signal).catch(note)),
     )
-    await Promise.all(tending)
+    await Promise.all(reconciling)
   }
 }
 
@@ -41,10 +43,10 @@ const memberOf = ({ metadata }: Node): string => metadata.labels?.[NODE_LABEL] ?
  * Fences or restores one Node.
  * @param hasTwin - its member has another Node, which the lease may be for
  */
-async function tend(
+async function reconcile(
   deps: FencingDeps,
   machine: Node,
-  hasTwin: boolean,
+  hasOtherNode: boolean,
   signal: AbortSignal,
 ): Promise<void> {
   const { leases, logger } = deps
@@ -53,7 +55,8 @@ async function tend(
   for (const lease of leasesOf(node)) {
     if ((await leases.read(lease, { signal })).holder !== node) continue
     // The member ended this Node's pods before it took another name.
-    if (hasTwin && !(await deps.isListed(node, name))) await clear(deps, machine, false, signal)
+    if (hasOtherNode && !(await deps.isListed(node, name)))
+      await clear(deps, machine, false, signal)
     else if (await taint(deps, machine, false, signal)) {
       logger.log('info', 'machine is back', { name })
     }

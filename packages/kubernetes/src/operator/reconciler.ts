@@ -3,7 +3,7 @@ import type { Logger } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import type { KubernetesClient } from '../client.ts'
-import { type Judged, statusAfter, type Verdict } from '../core/conditions.ts'
+import { type WithConditions, statusAfter, type Verdict } from '../core/conditions.ts'
 import { pathOf, type Resource } from '../core/objects.ts'
 import { follow, type Followed } from '../follow.ts'
 
@@ -92,7 +92,10 @@ export class Reconciler {
       againMs = this.#retryMs.get(key) ?? RETRY_MS_MIN
       this.#retryMs.set(key, Math.min(2 * againMs, RETRY_MS_MAX))
       const level = againMs === RETRY_MS_MAX ? 'warn' : 'debug'
-      this.#deps.logger.log(level, 'reconciling an object failed and will be retried', { key, error: messageOf(error) })
+      this.#deps.logger.log(level, 'reconciling an object failed and will be retried', {
+        key,
+        error: messageOf(error),
+      })
     }
     if (againMs === undefined) return
     const timer = setTimeout(() => this.#add(key), againMs)
@@ -107,16 +110,19 @@ export function followLogged<Item extends Resource>(
   onChange: (item: Item) => void = () => {},
 ): Followed<Item> {
   const onTrouble = (error: unknown): void =>
-    logger.log('debug', 'a list or watch failed and will be retried', { path, error: messageOf(error) })
+    logger.log('debug', 'a list or watch failed and will be retried', {
+      path,
+      error: messageOf(error),
+    })
   return follow(client, path, { signal, onChange, onTrouble })
 }
 
 /**
  * Writes the `Ready` condition, unless it is current or the object has changed since it was read.
  */
-export async function tell(
+export async function writeCondition(
   client: KubernetesClient,
-  object: Judged,
+  object: WithConditions,
   verdict: Verdict,
   signal: AbortSignal,
 ): Promise<void> {

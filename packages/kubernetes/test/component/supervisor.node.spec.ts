@@ -21,7 +21,7 @@ function makeFolder(): string {
 }
 
 /** Its first program leaves a process behind, as containerd does pods. That one holds a lock. */
-async function startWarden(leaseMs = 100_000) {
+async function startSupervisor(leaseMs = 100_000) {
   const folder = makeFolder()
   const [paths, lock] = [supervisorPaths(folder), join(folder, 'lock')]
   const script = 'setsid flock "$0" sleep infinity >/dev/null 2>&1 & echo no such file; exit 1'
@@ -37,18 +37,18 @@ async function startWarden(leaseMs = 100_000) {
   mkdirSync(paths.logs)
   writeFileSync(paths.programs, JSON.stringify(programs))
   const line = [process.execPath, '--conditions=@mycelium/source', PROGRAM, folder, `${leaseMs}`]
-  const warden = spawn('unshare', ['--mount', ...line], { stdio: 'inherit' })
-  const exited = once(warden, 'exit')
-  onTestFinished(async () => void (warden.kill('SIGKILL'), await exited))
+  const supervisor = spawn('unshare', ['--mount', ...line], { stdio: 'inherit' })
+  const exited = once(supervisor, 'exit')
+  onTestFinished(async () => void (supervisor.kill('SIGKILL'), await exited))
   const link = await eventually(async () => (await SupervisorLink.find(folder)) ?? expect.fail())
   const isPodAlive = (): boolean => spawnSync('flock', ['--nonblock', lock, 'true']).status !== 0
   await eventually(() => expect(isPodAlive()).toBe(true))
-  return { warden, exited, link, isPodAlive }
+  return { supervisor, exited, link, isPodAlive }
 }
 
-describe.skipIf(NOT_TRIED)(`the warden${NOT_TRIED}`, () => {
+describe.skipIf(NOT_TRIED)(`the supervisor${NOT_TRIED}`, () => {
   it('starts programs in their turn and again, with all their rights, until told', async () => {
-    const { link, exited, isPodAlive } = await startWarden()
+    const { link, exited, isPodAlive } = await startSupervisor()
     const hears = (isApiReady: boolean, ...states: object[]) =>
       eventually(() => {
         link.order({ isApiReady })
@@ -65,8 +65,8 @@ describe.skipIf(NOT_TRIED)(`the warden${NOT_TRIED}`, () => {
     ['its death', 'SIGKILL', 119_000],
     ['the deadline, while it stands still', 'SIGSTOP', 4_000],
   ] as const)('no pod outlives %s', async ([, sent, leaseMs]) => {
-    const { warden, isPodAlive } = await startWarden(leaseMs)
-    warden.kill(sent)
+    const { supervisor, isPodAlive } = await startSupervisor(leaseMs)
+    supervisor.kill(sent)
     await eventually(() => expect(isPodAlive()).toBe(false))
   })
 })

@@ -59,7 +59,7 @@ export async function planAndDeploy(
     !options.memory && changes.length > 0 && selection.memoryMebibytes > settings.memoryMebibytes
   const warnings = [
     ...findings.map(findingLine),
-    ...judgeSize(workloads, settings),
+    ...checkSize(workloads, settings),
     ...(found?.warnings ?? []),
     ...(isOutgrown
       ? [`its guest keeps its size; a new one would get ${selection.memoryMebibytes} MiB`]
@@ -90,7 +90,7 @@ export async function planAndDeploy(
         `To do: give --replace, or another --name`,
     )
   }
-  if (consent === 'ask' && (isNew || changes.length > 0) && !(await agrees(context))) {
+  if (consent === 'ask' && (isNew || changes.length > 0) && !(await confirm(context))) {
     context.print('Nothing was done.')
     return EXIT_FAILED
   }
@@ -167,7 +167,7 @@ async function read(
 }
 
 /** Checks the workloads against the guest's size and failover mode, and returns warnings. */
-function judgeSize(
+function checkSize(
   workloads: readonly Workload[],
   { cpus, memoryMebibytes, survive }: GuestSettings,
 ): string[] {
@@ -190,7 +190,7 @@ function judgeSize(
   })
 }
 
-async function agrees({ signal }: CommandContext): Promise<boolean> {
+async function confirm({ signal }: CommandContext): Promise<boolean> {
   process.stderr.write('Continue? [Y/n] ')
   const answers = createInterface({ input: process.stdin, terminal: false, signal })
   const answer = await answers[Symbol.asyncIterator]().next()

@@ -4,7 +4,7 @@ import { Option } from 'commander'
 import type { ComposeMount } from '../../core/project-source.ts'
 import { literal } from '../../core/read/variables.ts'
 import type { ProjectOptions } from './deploy-options.ts'
-import { LETTERS } from './run-letters.ts'
+import { DOCKER_OPTIONS } from './run-docker-options.ts'
 
 export interface RunOptions extends ProjectOptions {
   readonly [letter: string]: unknown
@@ -31,7 +31,7 @@ export function composeFileOf({ name, command, ...rest }: Container, options: Ru
   const { memory, cpus, volume = [], mount = [], ulimit = [] } = options
   const mounts = mount.map(mountOf)
   const service = {
-    ...lettersOf(options),
+    ...serviceKeysOf(options),
     ...rest,
     ...(command.length > 0 && { command }),
     ...(memory && { mem_limit: `${memory}m` }),
@@ -53,9 +53,9 @@ export function composeFileOf({ name, command, ...rest }: Container, options: Ru
   )
 }
 
-function lettersOf(options: RunOptions): object {
+function serviceKeysOf(options: RunOptions): object {
   const service: Record<string, unknown> = {}
-  for (const [flags, path] of LETTERS) {
+  for (const [flags, path] of DOCKER_OPTIONS) {
     const given = options[new Option(flags).attributeName()]
     if (given === undefined) continue
     const value = Array.isArray(given) ? [...new Set(given)].filter(Boolean) : given

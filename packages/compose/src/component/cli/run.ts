@@ -1,7 +1,7 @@
 import type { AddCommand } from '@mycelium/component/cli'
 import { InvalidArgumentError, Option } from 'commander'
 import { addProjectOptions, mebibytes, repeated } from './deploy-options.ts'
-import { LETTERS } from './run-letters.ts'
+import { DOCKER_OPTIONS } from './run-docker-options.ts'
 import type { RunOptions } from './run-service.ts'
 
 /** Adds `mycelium run`. */
@@ -28,7 +28,7 @@ export const addRun: AddCommand = (program, act) => {
       'container CPU limit, such as 1.5; the guest is sized to fit',
       processors,
     )
-  for (const [flags, key, help] of LETTERS) {
+  for (const [flags, key, help] of DOCKER_OPTIONS) {
     const option = new Option(flags, help).hideHelp(help === undefined)
     run.addOption(key.endsWith('[]') ? option.argParser(repeated) : option)
   }

@@ -7,7 +7,7 @@ import { type Call, contentsOf, SHARED_STATE } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { describeSettled } from '../describe.ts'
-import { insist } from '../engine-access.ts'
+import { withEngineRetries } from '../engine-access.ts'
 import { explainingFailure, newVmOf } from '../guest.ts'
 import { LOCAL_HOST, sourceOf, type Survey, survey } from './plan.ts'
 import type { ProjectRecord } from '../store.ts'
@@ -26,7 +26,7 @@ export async function deploy(
   // Ports are published after the services change, unless these need an address not yet assigned.
   const host = found.host ?? (await publish(context, record, found, call))
   const open = contentsOf(call)
-  const { changes, conflicts } = await insist(context, record, call, async (engine) => {
+  const { changes, conflicts } = await withEngineRetries(context, record, call, async (engine) => {
     record = await records.change(record, () => ({ stage: 'deploying' }), call)
     call.waitFor(`the engine of ${record.name} to apply the project`)
     return await engine.apply(sourceOf(input, host), { open, onProgress, signal })

@@ -11,12 +11,12 @@ import { checkStarted, guestOf } from '../guest.ts'
 import type { ProjectRecord } from '../store.ts'
 
 /** The interval between pings, which is the resolution of the measured wait. */
-const PULSE_MS = 50
+const PING_INTERVAL_MS = 50
 /** The timeout of a ping, far longer than any failover. */
 const ANSWER_MS_MAX = 60_000
 /** How long to wait for a port that responded before. Its service may still be loading data. */
 const PORT_MS_MAX = 120_000
-const PORT_LOOK_MS = 250
+const PORT_POLL_INTERVAL_MS = 250
 
 type Report = Result<'project.failover'>
 
@@ -38,14 +38,14 @@ export async function failover(
     await context.call('vm.failover', { name }, call)
   }
   const killedAt = clock.now()
-  const pulse = survive === 'memory' ? await underPulse(context, record, call, kill) : await kill()
+  const pings = survive === 'memory' ? await pingDuring(context, record, call, kill) : await kill()
   await withReadyEngine(context, record, call, () => Promise.resolve())
   const silent = await stillSilent(context, urls, call)
-  const waitMs = Math.round(pulse?.waitMs ?? clock.now() - killedAt)
+  const waitMs = Math.round(pings?.waitMs ?? clock.now() - killedAt)
   const project = await describeSettled(context, record, call)
   const failures = [
-    ...(pulse?.hasSurvived === false ? ['the connection to it ended'] : []),
-    ...harmed(before, project, { mayRestart: pulse === undefined }),
+    ...(pings?.hasSurvived === false ? ['the connection to it ended'] : []),
+    ...describeHarm(before, project, { mayRestart: pings === undefined }),
     ...silent.map((url) => `${url} no longer responds`),
   ]
   return { ok: failures.length === 0, from, waitMs, urls, failures, project }
@@ -74,7 +74,7 @@ function checkProtected({ name, state, vm, message }: ProjectView): string {
 /**
  * Pings the engine over one connection from before `kill` until after it, and measures the delay.
  */
-async function underPulse(
+async function pingDuring(
   context: Context,
   record: ProjectRecord,
   { signal }: Call,
@@ -88,7 +88,7 @@ async function underPulse(
     let [waitMs, hasFailed, isKilling] = [0, false, true as boolean]
     const killed = kill().finally(() => (isKilling = false))
     killed.catch(() => {}) // it is awaited below
-    for (let isLast = false; !isLast && !hasFailed; await pause(PULSE_MS, signal, clock)) {
+    for (let isLast = false; !isLast && !hasFailed; await pause(PING_INTERVAL_MS, signal, clock)) {
       isLast = !isKilling
       const askedAt = clock.now()
       await ping().catch(() => {
@@ -122,7 +122,7 @@ async function stillSilent(
   { signal, waitFor }: Call,
 ): Promise<readonly string[]> {
   const until = clock.now() + PORT_MS_MAX
-  for (let silent = urls; ; await pause(PORT_LOOK_MS, signal, clock)) {
+  for (let silent = urls; ; await pause(PORT_POLL_INTERVAL_MS, signal, clock)) {
     signal.throwIfAborted()
     if (silent.length > 0) waitFor(`${silent.join(', ')} to answer again`)
     const heard = await answering(silent)
@@ -132,7 +132,7 @@ async function stillSilent(
 }
 
 /** Describes the containers that were healthy before the failover and are now down or restarted. */
-function harmed(
+function describeHarm(
   before: ProjectView,
   after: ProjectView,
   { mayRestart }: { readonly mayRestart: boolean },

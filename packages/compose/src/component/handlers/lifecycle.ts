@@ -4,7 +4,7 @@ import { type Call, SHARED_STATE } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { describeSettled } from '../describe.ts'
-import { insist, withEngine } from '../engine-access.ts'
+import { withEngineRetries, withEngine } from '../engine-access.ts'
 import { checkStarted, explainingFailure, findGuest, guestOf } from '../guest.ts'
 import type { ProjectRecord } from '../store.ts'
 
@@ -67,7 +67,7 @@ async function switchServices(
   { verb, services }: { readonly verb: 'start' | 'stop' | 'restart' } & Pick<Chosen, 'services'>,
   call: Call,
 ): Promise<void> {
-  await insist(context, record, call, (engine) => {
+  await withEngineRetries(context, record, call, (engine) => {
     call.waitFor(`${services.join(', ') || `the services of ${record.name}`} to ${verb}`)
     return engine[verb](services, call)
   })
@@ -93,7 +93,7 @@ export async function update(
       })
     if (isRestarted) changes.push('the guest has a newer system')
   }
-  await insist(context, record, call, async (engine) => {
+  await withEngineRetries(context, record, call, async (engine) => {
     call.waitFor(`the engine of ${name} to update the images`)
     if (only !== 'system') changes.push(...(await engine.update(call)).changes)
   }).catch(explainingFailure(context, record, call))

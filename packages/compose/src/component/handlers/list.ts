@@ -11,8 +11,8 @@ export async function list(
   const { records, call } = context
   const all =
     name === undefined ? await records.list({ signal }) : [await records.get(name, { signal })]
-  const house = await call('house.list', {}, { signal })
+  const lan = await call('house.list', {}, { signal })
   return {
-    projects: await Promise.all(all.map((one) => describe(context, one, house, { signal }))),
+    projects: await Promise.all(all.map((one) => describe(context, one, lan, { signal }))),
   }
 }

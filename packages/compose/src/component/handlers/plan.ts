@@ -1,10 +1,10 @@
 /** Computes what a deploy would do, without changing anything. */
-import { housePortsOf, isForHouse } from '../../core/lan-ports.ts'
+import { lanPortsOf, isForLan } from '../../core/lan-ports.ts'
 import { HOST_VARIABLE, type ProjectSource } from '../../core/project-source.ts'
 import { createRecord } from '../project-ca.ts'
 import type { Call } from '../call.ts'
 import type { Input, ProjectSettings, Result } from '../commands.ts'
-import type { Context, House, Vm } from '../context.ts'
+import type { Context, Lan, Vm } from '../context.ts'
 import { isUnreachable, withEngine } from '../engine-access.ts'
 import { findVm, halfRemoved, isGuestOf, newVmOf } from '../guest.ts'
 import type { ProjectRecord } from '../store.ts'
@@ -103,23 +103,26 @@ function unchangeable(now: ProjectSettings, { name, wishes }: Deployment): strin
   }
   return (['survive', 'diskMebibytes'] as const)
     .filter((key) => wishes[key] !== undefined && wishes[key] !== now[key])
-    .map((key) => `${name} was made with ${made[key]}, which cannot change: deploy it under another --name`)
+    .map(
+      (key) =>
+        `${name} was made with ${made[key]}, which cannot change: deploy it under another --name`,
+    )
 }
 
 function surveyPorts(
   { name, source, wishes }: Deployment,
   record: ProjectRecord,
-  { range, vms }: House,
+  { range, vms }: Lan,
 ): PortsSurvey {
-  const ports = housePortsOf(source.ports, range !== undefined)
+  const ports = lanPortsOf(source.ports, range !== undefined)
   const now = vms.find(({ vm }) => vm === name)
   const isMoved = ports.length > 0 && wishes.isShared === !record.isShared
   const isPublished = !isMoved && ports.toSorted().join() === (now?.ports ?? []).toSorted().join()
-  const forHouse = source.ports.filter(isForHouse)
-  if (forHouse.length === 0 || range === undefined) {
-    return { ports, isPublished, lacksAddress: forHouse.length > 0, host: LOCAL_HOST }
+  const forLan = source.ports.filter(isForLan)
+  if (forLan.length === 0 || range === undefined) {
+    return { ports, isPublished, lacksAddress: forLan.length > 0, host: LOCAL_HOST }
   }
-  const named = forHouse.find(({ address }) => address !== undefined)?.address
+  const named = forLan.find(({ address }) => address !== undefined)?.address
   return {
     ports,
     isPublished,

@@ -1,6 +1,6 @@
 /** Assigns each published port one fixed number, which the LAN can forward to. */
 import type { ComposeModel, ComposePort, ProjectPort } from '../project-source.ts'
-import { replicasOf } from './judge-model.ts'
+import { replicasOf } from './check-model.ts'
 import type { RemarksAt } from './outline.ts'
 
 /** The range in which Docker looks for a free port. */
@@ -53,9 +53,13 @@ export function fixPorts(
         remarks.warn(`port ${key} is published only on its first address`)
     } else {
       if (!isExact(wish))
-        remarks.warn(`port ${target} is published as ${port}, where Docker would choose a random port`)
+        remarks.warn(
+          `port ${target} is published as ${port}, where Docker would choose a random port`,
+        )
       if (address && !address.startsWith('127.')) {
-        remarks.warn(`${address} must be in the LAN's address range, and not a machine's own address`)
+        remarks.warn(
+          `${address} must be in the LAN's address range, and not a machine's own address`,
+        )
       }
       fixed.set(key, { service, port, protocol, target, ...(address && { address }) })
     }

@@ -116,7 +116,7 @@ function moveMount(mount: ComposeMount, take: Take, remarks: Remarks): ComposeMo
 function moveBuild(build: Build, take: Take, inside: Inside, at: RemarksAt): Build {
   const remarks = at(['build', 'context'])
   if (!build.context.startsWith('/')) {
-    remarks.refuse("the guest fetches no sources. To do: clone them into the project directory")
+    remarks.refuse('the guest fetches no sources. To do: clone them into the project directory')
     return build
   }
   const file = build.dockerfile?.replace(/^(?!\/)/, () => `${build.context}/`)

@@ -1,6 +1,6 @@
 /** Chooses the failover mode of a workload, and the size of its guest. */
 import type { ProjectSource } from '../project-source.ts'
-import { replicasOf } from './judge-model.ts'
+import { replicasOf } from './check-model.ts'
 import { valueAt } from './outline.ts'
 import type { Survival } from './survival-costs.ts'
 
@@ -39,7 +39,7 @@ const GUEST_MEBIBYTES = 384
  * The memory for a service without a limit. This and the sizes by image below are generous guesses.
  */
 const SERVICE_MEBIBYTES = 256
-const HUNGRY: readonly (readonly [RegExp, number])[] = [
+const MEMORY_BY_IMAGE: readonly (readonly [RegExp, number])[] = [
   [/^gitlab-[ce]e$|^ollama$/, 4_096],
   [/^(?:elasticsearch|opensearch|cassandra|clickhouse-server|immich-.*|minecraft-server)$/, 1_536],
   [/^(?:mysql|mongo|keycloak|jenkins|kafka|paperless-ngx|home-assistant|jellyfin)$/, 768],
@@ -115,7 +115,7 @@ export function preferDisk(
 
 function memoryOf(workload: Workload): number {
   const [, guess = SERVICE_MEBIBYTES] =
-    HUNGRY.find(([name]) => name.test(programOf(workload))) ?? []
+    MEMORY_BY_IMAGE.find(([name]) => name.test(programOf(workload))) ?? []
   return workload.memoryMebibytes || Math.max(guess, workload.reservedMebibytes)
 }
 
@@ -124,11 +124,11 @@ function survivalOf(
   mebibytes: number,
 ): Pick<Selection, 'survive' | 'why'> {
   const database = workloads.find((one) => DATABASE.test(programOf(one)))
-  const keeper = workloads.find(({ data }) => data === 'kept')
+  const stateful = workloads.find(({ data }) => data === 'kept')
   const unknown = workloads.find((one) => one.data === 'unknown' && !STATELESS.test(programOf(one)))
   const reason =
     (database && `${database.name} holds data and long connections`) ??
-    (keeper && `${keeper.name} keeps data`) ??
+    (stateful && `${stateful.name} keeps data`) ??
     (unknown && `${unknown.name} may keep data or sessions`)
   if (reason === undefined) return { survive: 'restart', why: 'nothing in it keeps data' }
   return mebibytes > MIRRORED_MEBIBYTES_MAX

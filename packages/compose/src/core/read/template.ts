@@ -64,14 +64,14 @@ export function fillTemplate(
     ...declared.filter(({ name }) => isCoolifys(name)).map((one) => ({ ...one, form: 'plain' })),
   ]
   const port = Number(/^# port: *(\d{1,5})\b/m.exec(text)?.[1] ?? HTTP_PORT)
-  const entrances = entrancesOf(declared, port, findings)
+  const proxiedPorts = proxiedPortsOf(declared, port, findings)
   const values = new Map<string, string>()
   const passwords: WantedPassword[] = []
   for (const use of uses) {
     const { name, form } = use
     const isOpen = !given.has(name) || (given.get(name) === '' && form === 'needed')
     if (!isOpen || values.has(name) || (form === 'default' && name !== HOST_VARIABLE)) continue
-    const place = placeFor(name, entrances)
+    const place = addressFor(name, proxiedPorts)
     const password = passwordFor(name)
     if (place !== undefined) {
       values.set(name, place)
@@ -84,7 +84,7 @@ export function fillTemplate(
     }
   }
   const services: Record<string, { ports: string[] }> = {}
-  for (const { service, published, target } of entrances) {
+  for (const { service, published, target } of proxiedPorts) {
     services[service] = {
       ports: [...new Set(services[service]?.ports).add(`${published}:${target}`)],
     }
@@ -117,7 +117,7 @@ function passwordFor(name: string): WantedPassword | undefined {
 }
 
 /** A port that the template platform's reverse proxy would route to. */
-interface Entrance {
+interface ProxiedPort {
   readonly id: string
   readonly service: string
   readonly target: number
@@ -125,8 +125,12 @@ interface Entrance {
   readonly path: string
 }
 
-function entrancesOf(declared: readonly Setting[], port: number, findings: Finding[]): Entrance[] {
-  const entrances: Entrance[] = []
+function proxiedPortsOf(
+  declared: readonly Setting[],
+  port: number,
+  findings: Finding[],
+): ProxiedPort[] {
+  const proxiedPorts: ProxiedPort[] = []
   const wishes = declared.flatMap((setting) => {
     const [, , id, digits] = ADDRESS.exec(setting.name) ?? []
     return id === undefined ? [] : { ...setting, id, digits }
@@ -135,26 +139,26 @@ function entrancesOf(declared: readonly Setting[], port: number, findings: Findi
     const { id, digits, service, name, value: path = '' } = wish
     if (!digits && wishes.some((one) => one.id === id && one.digits)) continue
     const target = Number(digits ?? port)
-    const same = entrances.find((one) => one.service === service && one.target === target)
+    const same = proxiedPorts.find((one) => one.service === service && one.target === target)
     let published = same?.published ?? target
-    while (!same && entrances.some((one) => one.published === published)) {
+    while (!same && proxiedPorts.some((one) => one.published === published)) {
       published = Math.max(published + 1, SPARE_PORT_FIRST)
     }
-    entrances.push({ id, service, target, published, path })
+    proxiedPorts.push({ id, service, target, published, path })
     if (!same)
       remarksOn(wish, findings).warn(`${name} publishes ${published}:${target}, without HTTPS`)
   }
-  return entrances
+  return proxiedPorts
 }
 
-function placeFor(name: string, entrances: readonly Entrance[]): string | undefined {
+function addressFor(name: string, proxiedPorts: readonly ProxiedPort[]): string | undefined {
   const host = markOf(HOST_VARIABLE)
   if (HOST_NAMES.includes(name)) return host
   if (name === 'APP_DATA_DIR') return './'
   const [, kind, id, digits] = ADDRESS.exec(name) ?? []
   if (kind === undefined) return undefined
   const { published = HTTP_PORT, path = '' } =
-    entrances.find((one) => one.id === id && (!digits || one.target === Number(digits))) ?? {}
+    proxiedPorts.find((one) => one.id === id && (!digits || one.target === Number(digits))) ?? {}
   const authority = published === HTTP_PORT ? host : `${host}:${published}`
   return kind === 'URL' ? `http://${authority}${path}` : authority
 }

@@ -37,7 +37,7 @@ interface Parts {
 
 /** Runs Kubernetes on this machine. Its programs run only while it holds its lease. */
 export class RunningMachine {
-  readonly side: Server | Agent
+  readonly nodeRole: Server | Agent
   state: Status['state'] = 'starting'
   offers: readonly Offer[] = []
   readonly #deps: NodeRoleDeps
@@ -46,22 +46,22 @@ export class RunningMachine {
   #parts: Parts | undefined
   /** The volume plugin starts before the other parts, which may never start. */
   #plugin: NodePlugin | undefined
-  #warden: SupervisorLink | undefined
+  #supervisor: SupervisorLink | undefined
   #failure: string | undefined
   #isLeaving = false
   #isExposed: boolean
 
-  constructor(deps: Omit<NodeRoleDeps, 'duties'>) {
-    this.#deps = { ...deps, duties: new Retries(deps.context.logger) }
+  constructor(deps: Omit<NodeRoleDeps, 'retries'>) {
+    this.#deps = { ...deps, retries: new Retries(deps.context.logger) }
     this.#isExposed = deps.machine.isExposed ?? false
-    this.side = deps.machine.role === 'server' ? new Server(this.#deps) : new Agent(this.#deps)
+    this.nodeRole = deps.machine.role === 'server' ? new Server(this.#deps) : new Agent(this.#deps)
     this.#running = this.#run(this.#stopped.signal).catch((error: unknown) => {
       if (!this.#stopped.signal.aborted) this.#failure = messageOf(error)
     })
   }
 
   get programs(): Status['programs'] {
-    const all = this.#warden?.programs ?? []
+    const all = this.#supervisor?.programs ?? []
     return all.map(({ name, isRunning, ends }) => ({ name, isRunning, ends }))
   }
 
@@ -69,8 +69,8 @@ export class RunningMachine {
     const { network, plugin } = (this.state === 'running' && this.#parts) || {}
     return [
       this.#failure,
-      ...this.#deps.duties.troubles,
-      ...(this.#warden?.programs ?? []).map(
+      ...this.#deps.retries.troubles,
+      ...(this.#supervisor?.programs ?? []).map(
         ({ name, lastWords }) => lastWords && `${name} has ended: ${lastWords}`,
       ),
       network?.status().trouble,
@@ -97,8 +97,8 @@ export class RunningMachine {
   async remove(): Promise<void> {
     this.#isLeaving = true
     await this.stop()
-    using warden = await SupervisorLink.find(this.#deps.context.folder)
-    await warden?.end()
+    using supervisor = await SupervisorLink.find(this.#deps.context.folder)
+    await supervisor?.end()
     await this.#plugin?.releaseAll({ isOrderly: true })
     await (this.#parts?.network.remove() ?? this.#deps.context.cni.remove(this.#runtime))
   }
@@ -110,17 +110,17 @@ export class RunningMachine {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    const { context, machine, duties } = this.#deps
+    const { context, machine, retries } = this.#deps
     await using ends = new AsyncDisposableStack()
     const serve = () => context.csi.serve({ nodeName: machine.name })
-    const plugin = ends.use(await duties.insist('the volume driver', signal, serve))
+    const plugin = ends.use(await retries.retry('the volume driver', signal, serve))
     this.#plugin = plugin
     const opened = new AbortController()
     const freeing = this.#freeVolumes(plugin, opened.signal)
     try {
-      ends.use(await this.side.open(signal))
+      ends.use(await this.nodeRole.open(signal))
       const open = () => context.cni.open(this.#runtime)
-      const network = ends.use(await duties.insist('the pod network', signal, open))
+      const network = ends.use(await retries.retry('the pod network', signal, open))
       this.#parts = { network, plugin }
       await this.expose(this.#isExposed)
       feedMachines(this.#deps, network, signal)
@@ -146,10 +146,10 @@ export class RunningMachine {
    * need them.
    */
   async #freeVolumes(plugin: NodePlugin, opened: AbortSignal): Promise<void> {
-    const { context, duties } = this.#deps
-    using warden = await SupervisorLink.find(context.folder)
-    if (warden) await pause(Infinity, AbortSignal.any([warden.gone, opened]))
-    await duties.insist('freeing volumes', opened, () => plugin.releaseAll()).catch(() => {})
+    const { context, retries } = this.#deps
+    using supervisor = await SupervisorLink.find(context.folder)
+    if (supervisor) await pause(Infinity, AbortSignal.any([supervisor.gone, opened]))
+    await retries.retry('freeing volumes', opened, () => plugin.releaseAll()).catch(() => {})
   }
 
   /**
@@ -161,13 +161,14 @@ export class RunningMachine {
     const until = (): number => Math.floor(lease.validUntil - STOP_MS)
     const leased = AbortSignal.any([stopped, lease.lost])
     this.state = 'starting'
-    using warden =
+    using supervisor =
       (await SupervisorLink.find(context.folder)) ?? (await this.#start(parts, until, leased))
-    this.#warden = warden
+    this.#supervisor = supervisor
     this.#failure = undefined
-    const order = (): void => warden.order({ until: until(), isApiReady: this.state === 'running' })
+    const order = (): void =>
+      supervisor.order({ until: until(), isApiReady: this.state === 'running' })
     const timer = setInterval(order, ORDER_MS)
-    const signal = AbortSignal.any([leased, warden.gone])
+    const signal = AbortSignal.any([leased, supervisor.gone])
     setMaxListeners(0, signal)
     try {
       order()
@@ -176,25 +177,25 @@ export class RunningMachine {
       if (!signal.aborted) throw error
     } finally {
       clearInterval(timer)
-      this.#warden = undefined
+      this.#supervisor = undefined
     }
     if (this.#isLeaving) {
-      await warden.end()
+      await supervisor.end()
       await lease.release() // lets its pods move at once
     }
     if (stopped.aborted) return
     this.state = 'fenced'
     context.logger.log('warn', 'this machine is fenced: its pods have ended')
-    await warden.end()
+    await supervisor.end()
     await parts.plugin.releaseAll()
   }
 
   async #takeLease(signal: AbortSignal): Promise<FencingLease> {
-    const { context, machine, duties } = this.#deps
+    const { context, machine, retries } = this.#deps
     const init = { ttlMs: TTL_MS, record: new Uint8Array(), wait: false }
     const [one = '', other = ''] = leasesOf(machine.node)
     const take = (name: string) => context.leases.acquire(name, init, { signal })
-    return await duties.insist("the machine's lease", signal, () =>
+    return await retries.retry("the machine's lease", signal, () =>
       context.askState(() => take(one).catch(() => take(other))),
     )
   }
@@ -202,7 +203,7 @@ export class RunningMachine {
   async #start(parts: Parts, until: () => number, signal: AbortSignal): Promise<SupervisorLink> {
     const { context, machine, roster } = this.#deps
     await parts.plugin.releaseAll()
-    const setup = await this.side.plan(signal)
+    const setup = await this.nodeRole.plan(signal)
     // The programs need the machine's address. No pod runs yet, so omitting policies is safe.
     const { machines = [] } = (await roster.read({ signal })) ?? {}
     await parts.network.update({ ...bareCluster(machines), isPartial: true })
@@ -213,10 +214,10 @@ export class RunningMachine {
   }
 
   async #serve({ network }: Parts, signal: AbortSignal): Promise<void> {
-    using client = await this.side.connect(signal)
+    using client = await this.nodeRole.connect(signal)
     const offer = (offers: readonly Offer[]): void => void (this.offers = offers)
-    const duties = [
-      this.side.serve(client, signal),
+    const tasks = [
+      this.nodeRole.serve(client, signal),
       publishSpores(this.#deps, client, offer, signal),
       feedNetwork(this.#deps, { client, network }, signal).then(() => {
         if (!signal.aborted) this.state = 'running'
@@ -225,6 +226,6 @@ export class RunningMachine {
     const note = (error: unknown): void => {
       if (!signal.aborted) this.#failure = messageOf(error)
     }
-    await Promise.all(duties.map((duty) => duty.catch(note)))
+    await Promise.all(tasks.map((task) => task.catch(note)))
   }
 }

@@ -12,7 +12,7 @@ import { spreadClusterDns } from '../../operator/cluster-dns.ts'
 import { fenceMachines } from '../../operator/fencing.ts'
 import { followLogged } from '../../operator/reconciler.ts'
 import { coalesce } from '../coalesce.ts'
-import { tendEndophytes } from '../endophytes.ts'
+import { reconcileEndophytes } from '../endophytes.ts'
 import type { NodeRoleDeps } from '../node-role.ts'
 
 const LEASE = 'kubernetes/operator'
@@ -21,7 +21,7 @@ const TTL_MS = 10_000
 const RELEASE_MS_MAX = 1_000
 /** A server hands over the operator role if its own API server is down for this long. */
 const DOWN_MS = 10_000
-const REVOKED_LOOK_MS = 2_000
+const REVOKED_POLL_INTERVAL_MS = 2_000
 
 /** Runs the operator whenever this server gets the lease. Rejects when `signal` aborts. */
 export async function operate(
@@ -29,19 +29,19 @@ export async function operate(
   client: KubernetesClient,
   signal: AbortSignal,
 ): Promise<never> {
-  for (;;) await takeTurn(deps, client, signal)
+  for (;;) await operateUnderLease(deps, client, signal)
 }
 
-async function takeTurn(
+async function operateUnderLease(
   deps: NodeRoleDeps,
   client: KubernetesClient,
   end: AbortSignal,
 ): Promise<void> {
-  const { context, duties, machine, roster } = deps
+  const { context, retries, machine, roster } = deps
   const { leases, logger } = context
   const init = { ttlMs: TTL_MS, record: new Uint8Array() }
   await untilReady(client, DOWN_MS, end)
-  await using lease = await duties.insist("the operator's lease", end, () =>
+  await using lease = await retries.retry("the operator's lease", end, () =>
     leases.acquire(LEASE, init, { signal: end }),
   )
   logger.log('info', 'this server is the operator of Kubernetes')
@@ -53,10 +53,10 @@ async function takeTurn(
   }
   await Promise.allSettled([
     untilDown(client, DOWN_MS, signal).then(() => down.abort(new Error('its API server is down'))),
-    strikeRevoked(deps, signal),
+    removeRevoked(deps, signal),
     fenceMachines({ client, logger, leases, isListed }, signal),
     tendEndomycetes({ client, logger }, { signal }),
-    tendEndophytes({ client, logger, call: context.call }, signal),
+    reconcileEndophytes({ client, logger, call: context.call }, signal),
     provision(deps, client, signal),
     ...(machine.binaries === undefined ? [spreadClusterDns({ client, logger }, signal)] : []),
   ])
@@ -66,23 +66,23 @@ async function takeTurn(
 }
 
 /** Removes revoked members from the roster, including those that have no Node. */
-async function strikeRevoked({ context, desk, roster }: NodeRoleDeps, signal: AbortSignal) {
-  const init = { name: 'revoked machines', intervalMs: REVOKED_LOOK_MS, signal }
+async function removeRevoked({ context, peers, roster }: NodeRoleDeps, signal: AbortSignal) {
+  const init = { name: 'revoked machines', intervalMs: REVOKED_POLL_INTERVAL_MS, signal }
   await new ReconcileLoop(context, init).run(async () => {
     for (const { node } of roster.machines) {
       if (!context.membership.state?.isNodeRevoked(publicKeyOf(node))) continue
-      await desk.strike(node, signal).catch(() => {}) // the next poll retries
+      await peers.removeMachine(node, signal).catch(() => {}) // the next poll retries
     }
   })
 }
 
 async function provision(
-  { context, duties, roster }: NodeRoleDeps,
+  { context, retries, roster }: NodeRoleDeps,
   client: KubernetesClient,
   signal: AbortSignal,
 ): Promise<void> {
   const deps = { client, logger: context.logger }
-  await using provisioner = await duties.insist('volumes', signal, () =>
+  await using provisioner = await retries.retry('volumes', signal, () =>
     context.csi.provision(client),
   )
   const update = coalesce(signal, () => {

@@ -1,4 +1,4 @@
-/** Implements the commands that day-to-day.ts declares. */
+/** Implements the commands that project-commands.ts declares. */
 import { clientOf, EXIT_FAILED, EXIT_OK } from '@mycelium/component'
 import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
 import { callProject, type ProjectCallInit } from '../client.ts'

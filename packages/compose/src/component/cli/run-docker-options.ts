@@ -1,5 +1,5 @@
 /** The `docker run` options that map to one Compose service key. Those without help are hidden. */
-export const LETTERS: readonly (readonly [flags: string, key: string, help?: string])[] = [
+export const DOCKER_OPTIONS: readonly (readonly [flags: string, key: string, help?: string])[] = [
   ['-p, --publish <ports>', 'ports[]', 'publish a port, such as 8080:80 (repeatable)'],
   ['-v, --volume <mount>', 'volumes[]', 'mount NAME:/PATH or ./DIR:/PATH[:ro] (repeatable)'],
   [

@@ -42,7 +42,7 @@ const VIRTUAL_DEVICE = /^\/dev\/(?:net\/tun|fuse|null|zero|u?random)$/
 const LOG_DRIVERS = ['json-file', 'local', 'none', 'syslog', 'gelf', 'fluentd', 'splunk', 'awslogs']
 const PLATFORMS = { x86_64: /amd64|x86.64|386/, aarch64: /arm|aarch64/ }
 
-export function judgeModel(
+export function checkModel(
   model: ComposeModel,
   architecture: 'x86_64' | 'aarch64',
   at: RemarksAt,
@@ -50,8 +50,8 @@ export function judgeModel(
   const containers = Object.values(model.services).map((service) => service['container_name'])
   for (const [name, service] of Object.entries(model.services)) {
     const within: RemarksAt = (path, hint) => at(['services', name, ...path], hint)
-    judgeKeys(service, within)
-    judgeSharing(service, containers, within)
+    checkKeys(service, within)
+    checkSharing(service, containers, within)
     const [platform] = textsAt(service, 'platform')
     if (platform?.includes('/') && !PLATFORMS[architecture].test(platform)) {
       within(['platform']).refuse(`${platform} does not run on ${architecture}. To do: remove it`)
@@ -77,7 +77,7 @@ export function replicasOf(service: ComposeService): number {
   return Number(service['scale'] ?? valueAt(service, 'deploy.replicas') ?? 1)
 }
 
-function judgeKeys(service: ComposeService, at: RemarksAt): void {
+function checkKeys(service: ComposeService, at: RemarksAt): void {
   const has = ([key]: readonly [string, string]): boolean => {
     const value = valueAt(service, key) ?? false
     return value === true || Object.keys(value).length > 0
@@ -105,7 +105,7 @@ function judgeKeys(service: ComposeService, at: RemarksAt): void {
   }
 }
 
-function judgeSharing(
+function checkSharing(
   service: ComposeService,
   containers: readonly unknown[],
   at: RemarksAt,

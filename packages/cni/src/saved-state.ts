@@ -12,7 +12,7 @@ const VERSION = 1
 /** The maximum file size. Each pod and machine takes about 200 bytes. */
 const BYTES_MAX = 64 * 2 ** 20
 
-export interface Kept {
+export interface SavedState {
   /** The last known machines, so that pods reach each other while no API server responds. */
   readonly machines: readonly Machine[]
   readonly attachments: readonly Attachment[]
@@ -20,16 +20,22 @@ export interface Kept {
   readonly latest: number
 }
 
-export const NOTHING_KEPT: Kept = { machines: [], attachments: [], latest: 0 }
+export const EMPTY_STATE: SavedState = { machines: [], attachments: [], latest: 0 }
 
-export async function readKept(folder: string): Promise<Kept> {
+export async function readState(folder: string): Promise<SavedState> {
   const path = join(folder, FILE)
   const bytes = await readPrivateFile(path, BYTES_MAX)
-  if (bytes === undefined) return NOTHING_KEPT
+  if (bytes === undefined) return EMPTY_STATE
   try {
-    const kept = JSON.parse(Buffer.from(bytes).toString()) as Kept & { readonly version: unknown }
-    if (kept.version !== VERSION) throw new Error('it has an unsupported version')
-    return { machines: [...kept.machines], attachments: [...kept.attachments], latest: kept.latest }
+    const saved = JSON.parse(Buffer.from(bytes).toString()) as SavedState & {
+      readonly version: unknown
+    }
+    if (saved.version !== VERSION) throw new Error('it has an unsupported version')
+    return {
+      machines: [...saved.machines],
+      attachments: [...saved.attachments],
+      latest: saved.latest,
+    }
   } catch (cause) {
     const fix = 'delete it, and the pods of this machine'
     throw new CniSystemError(`${path} cannot be read: ${messageOf(cause)}. To do: ${fix}`, {
@@ -38,9 +44,9 @@ export async function readKept(folder: string): Promise<Kept> {
   }
 }
 
-export const hasKept = (folder: string): boolean => existsSync(join(folder, FILE))
+export const hasState = (folder: string): boolean => existsSync(join(folder, FILE))
 
-export const writeKept = (folder: string, kept: Kept): Promise<void> =>
-  replaceFile(join(folder, FILE), Buffer.from(JSON.stringify({ version: VERSION, ...kept })))
+export const writeState = (folder: string, saved: SavedState): Promise<void> =>
+  replaceFile(join(folder, FILE), Buffer.from(JSON.stringify({ version: VERSION, ...saved })))
 
-export const removeKept = (folder: string): Promise<void> => removeFile(join(folder, FILE))
+export const removeState = (folder: string): Promise<void> => removeFile(join(folder, FILE))

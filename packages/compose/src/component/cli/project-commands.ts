@@ -1,7 +1,7 @@
 import { type AddCommand, addNodeOptions, integer } from '@mycelium/component/cli'
 import { type Command, Option } from 'commander'
 import { UPDATED_PARTS } from '../commands.ts'
-import type { ACTIONS, Options } from './day-to-day-actions.ts'
+import type { ACTIONS, Options } from './project-actions.ts'
 
 const PROJECT = ['<project>', 'project name'] as const
 const SERVICES = ['[services...]', 'limit the command to these services'] as const
@@ -18,12 +18,12 @@ const DESCRIPTIONS = {
 }
 
 /** Adds the commands that operate on existing projects. */
-export const addDayToDay: AddCommand = (program, act) => {
+export const addProjectCommands: AddCommand = (program, act) => {
   const add = (word: keyof typeof ACTIONS): Command => {
     const command = program.command(word).description(DESCRIPTIONS[word])
     return addNodeOptions(command).action(
       act(async (options: Options, context) => {
-        const { ACTIONS } = await import('./day-to-day-actions.ts')
+        const { ACTIONS } = await import('./project-actions.ts')
         return await ACTIONS[word](command.args, options, context)
       }),
     )

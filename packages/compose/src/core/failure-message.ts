@@ -57,7 +57,7 @@ const CAUSE_CHARACTERS_MAX = 1000
 const SECRET_CHARACTERS_MIN = 6
 
 /** Builds an error message from what failed, the program's output and a matching remedy. */
-export function failureWords(
+export function failureMessage(
   what: string,
   { said, remedy }: { said: string; remedy?: string },
 ): string {
@@ -80,7 +80,7 @@ export function causeIn(lines: readonly string[]): string {
 }
 
 /** True if an error is transient: the engine was still working for a killed Compose process. */
-export function isPassing(said: string): boolean {
+export function isTransient(said: string): boolean {
   return /already (?:in progress|in use by|exists)|marked for removal|No such container/.test(said)
 }
 
