@@ -13,7 +13,7 @@ describe.skipIf(NOT_TRIED !== '')(`machines that do not reach each other${NOT_TR
     await Promise.all(all.map((machine) => machine.start()))
     await Promise.all([ann, bob].map(({ host }) => host.ask('listen', 80)))
     const machines = all.map(({ facts }, index) => ({ ...facts, isHub: index > 1 }))
-    /** Each is told of the others, but has no channel to those that it is cut from. */
+    /** Tells each machine of the others, but blocks the channels between the pairs in `cuts`. */
     const connect = async (...cuts: string[]): Promise<void> => {
       for (const { daemon, facts } of all) {
         const isCut = (node: string): boolean =>

@@ -1,4 +1,6 @@
-/** The pod network beside the rest of a machine: clients, other firewalls, bridges and reboots. */
+/**
+ * Tests the pod network with the rest of a machine: clients, other firewalls, bridges and reboots.
+ */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'

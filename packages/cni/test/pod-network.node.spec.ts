@@ -6,7 +6,7 @@ import type { Cluster, NetworkPolicy } from '../src/index.ts'
 import { type Host, Machine, NOT_TRIED, type Pod, Site } from './site-kit.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 50 }
-/** For calls that are to fail: one that gets through takes a few milliseconds. */
+/** The timeout for calls that should fail. One that gets through takes a few milliseconds. */
 const BRIEFLY = { ms: 300 }
 const OUTSIDE = '203.0.113.1'
 const NO_OBJECTS = { policies: [], pods: [], namespaces: [] }
@@ -144,7 +144,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     expect(await Promise.all(refused)).toEqual(['nobody', 'nobody'])
   })
 
-  /** How many packets have arrived there. */
+  /** Returns the number of packets that a pod has received. */
   const arrivals = async ({ host }: Pod): Promise<string | undefined> =>
     /^Ip:(?: \d+){2} (\d+)/m.exec(await host.run('cat /proc/net/snmp'))?.[1]
 

@@ -1,4 +1,4 @@
-/** Machines and pods as processes, each in a network namespace that goes with it. */
+/** Runs machines and pods as processes, each in a network namespace that ends with it. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -13,7 +13,7 @@ import type { Verbs } from './programs/host.ts'
 
 const PROGRAM = fileURLToPath(new URL('programs/host.ts', import.meta.url))
 const mayRun = spawnSync('unshare', ['--net', 'nft', 'list', 'ruleset']).status === 0
-/** For the name of a test; empty: it can run. */
+/** A suffix for the name of a skipped test, or an empty string if it can run. */
 export const NOT_TRIED: string = mayRun ? '' : ' (not tried: needs root and nftables)'
 
 /** A process of programs/host.ts in a network namespace. */
@@ -75,7 +75,7 @@ export class Machine {
     await this.daemon.ask(verb, { ...init, self: facts.node }, join(this.#site.folder, 'links'))
   }
 
-  /** As a runtime calls a plugin. */
+  /** Calls the shim as a container runtime would. */
   async shim(variables: Record<string, string>, config: object | string = {}): Promise<ShimAnswer> {
     const all = typeof config === 'string' ? {} : config
     const whole = { cniVersion: '1.0.0', name: 'mycelium', type: 'mycelium', ...all }
@@ -99,7 +99,7 @@ export class Machine {
     return this.shim({ CNI_COMMAND: command, ...variables }, config)
   }
 
-  /** It listens on ports 80 and 81. */
+  /** Adds a pod that listens on ports 80 and 81. */
   async addPod(name: string, config?: object): Promise<Pod> {
     const host = this.#site.host()
     await Promise.all([host.ask('listen', 80), host.ask('listen', 81)])

@@ -1,4 +1,4 @@
-/** One table of calls, in the order in which they are made. Each gives what its client has seen. */
+/** A table of calls, in execution order. Each returns what its client has observed. */
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { vi } from 'vitest'
@@ -53,7 +53,7 @@ function ctl(line: string, input?: string): Call {
   ]
 }
 
-/** @param lines - of the answer, that are waited for */
+/** @param lines - the number of response lines to wait for */
 function json(path: string, body: object, lines = 1): Call {
   return [
     `JSON ${path} ${JSON.stringify(body)}`,
@@ -271,7 +271,7 @@ const RECIPES: readonly Call[] = [
   ],
 ]
 
-/** As Patroni makes them. */
+/** The calls that Patroni makes. */
 const BY_JSON: readonly Call[] = [
   json('lease/grant', { TTL: 30, ID: '9', retry: null }),
   json('lease/keepalive', { ID: '9' }),

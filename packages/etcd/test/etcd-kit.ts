@@ -1,4 +1,4 @@
-/** Keepers in this process with a server each, etcd itself, and clients of both. */
+/** Starts in-process replicas with a server each, a real etcd, and clients of both. */
 import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { type IncomingMessage, request as plainRequest } from 'node:http'
@@ -112,7 +112,7 @@ export class Kit implements AsyncDisposable {
     return join(this.folder, name)
   }
 
-  /** @returns how each keeper has a key space; the first leads */
+  /** Starts replicas, and returns a key space accessor for each. The first is the leader. */
   async keepers(count: number): Promise<((name: string) => KeySpace)[]> {
     const names = Array.from({ length: count }, (_, at) => `keeper-${at}` as NodeId)
     const network = () => createMemoryTransports({}, names, { messageBytesMax: 2 ** 21 }).transports
@@ -135,7 +135,7 @@ export class Kit implements AsyncDisposable {
     return this.#target(`https://127.0.0.1:${port}`)
   }
 
-  /** One member, as it comes. */
+  /** Starts an unmodified etcd with one member. */
   async etcd(): Promise<Target> {
     const [url = '', peer = ''] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`)
     const member = this.run('etcd', [

@@ -1,4 +1,4 @@
-/** The API server of Kubernetes, as it comes. */
+/** Tests against an unmodified kube-apiserver. */
 import { generateKeyPairSync } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'

@@ -1,4 +1,6 @@
-/** etcd and a keeper that does not lead get the same calls, and give the same answers. */
+/**
+ * A differential test: etcd and a follower get the same calls, and must give the same responses.
+ */
 import { hash } from 'node:crypto'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -6,7 +8,7 @@ import { NO_STOCK_PROGRAMS } from '@mycelium/test-support/stock-programs'
 import { type Call, CALLS, rpc } from './calls.ts'
 import { Kit, openWatch, type Target } from './etcd-kit.ts'
 
-/** They differ between any two clusters. */
+/** These fields differ between any two clusters. */
 const OWN = new Set(['cluster_id', 'member_id', 'raft_term'])
 
 function comparable(value: unknown): unknown {
@@ -27,7 +29,7 @@ const range = { key, range_end: fc.oneof(key, fc.constantFrom(undefined, Buffer.
 const seldom = fc.nat(9).map((number) => number === 0)
 const lease = fc.constantFrom(0, 0, 0, 0, 1, 2)
 
-/** Calls about few keys, with revisions about `newest`. */
+/** Generates calls on a few keys, with revisions near `newest`. */
 function randomCalls(newest: number): fc.Arbitrary<Call> {
   const some = fc.integer({ min: Math.max(1, newest - 8), max: newest + 8 })
   const revision = fc.oneof({ arbitrary: fc.constant(0), weight: 4 }, some)

@@ -1,4 +1,4 @@
-/** What etcd does otherwise, or what takes it too long to be compared. */
+/** Tests behavior that differs from etcd's, or that is too slow in etcd to compare. */
 import { once } from 'node:events'
 import { connect } from 'node:http2'
 import { createInterface } from 'node:readline'
@@ -28,7 +28,7 @@ function put(space: KeySpace, keys: readonly string[], bytes = 1): Promise<unkno
   return space.execute({ type: 'transact', compare: [], success, failure: [] })
 }
 
-/** Its timers come when the test says so. */
+/** Returns a clock whose timers fire when the test says so. */
 function handClock() {
   const due = new Set<() => void>()
   const schedule = (_: number, run: () => void) => (due.add(run), () => void due.delete(run))
@@ -71,7 +71,7 @@ it('gives a slow reader every event in order, or tells it what was compacted', a
     await target.http('/v3/watch', body),
     await target.http('/v3/watch', body),
   ]
-  // More than sockets hold.
+  // Write more than the socket buffers hold.
   for (let count = 0; count < 40; count++) await put(space, ['a'], MIB)
   const read = async (response: typeof first): Promise<number[]> => {
     const seen: number[] = []

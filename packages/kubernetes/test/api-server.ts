@@ -1,4 +1,4 @@
-/** A real API server on a real etcd, on loopback, with the flags that a server of ours gives it. */
+/** Starts a real API server and etcd on loopback, with the flags that our servers use. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'

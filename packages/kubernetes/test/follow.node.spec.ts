@@ -1,4 +1,4 @@
-/** What a real server does seldom, a scripted one does at once. */
+/** A scripted server produces at once what a real one rarely does. */
 import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { createServer } from 'node:https'

@@ -66,7 +66,7 @@ it('only a hub passes packets on, or speaks for others', () => {
     const plan = new AddressPlan(self as NodeId, parseRange('10.42.0.0/16')!, machines)
     return plan.nextOf(from as NodeId, addressOf(source), addressOf(target))
   }
-  // At whom, from whom: whose packet, for whom.
+  // Each key is `receiver, sending peer: source, destination`, and its value the next hop.
   const ways = {
     'ann, bob: bob, ann': 'ann',
     'hub, bob: bob, ann': 'ann',

@@ -20,7 +20,7 @@ const pod = (path: string, host: number, http: number, more: Partial<Pod> = {}):
   }
 }
 const pods = [
-  pod('shop/db', 1, 80, { status: {} }), // its kubelet has not told yet
+  pod('shop/db', 1, 80, { status: {} }), // its kubelet has not reported an address yet
   pod('shop/web', 2, 8080),
   pod('lab/web', 4, 80),
   pod('lab/probe', 6, 80),

@@ -1,4 +1,4 @@
-/** A machine, a pod or the outside, in a network namespace of its own: does what the test asks. */
+/** Plays a machine, a pod or the outside in its own network namespace, on the test's commands. */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createHash, randomBytes } from 'node:crypto'
@@ -61,7 +61,7 @@ const verbs = {
   },
   update: (cluster: Cluster) => network.update(cluster),
   setMachines: (machines: Cluster['machines']) => network.setMachines(machines),
-  /** It opens no channel to these, as if a router were in the way. */
+  /** The nodes to which no channel is opened, as if a NAT were in the way. */
   async cut(nodes: readonly NodeId[]) {
     cut = nodes
     endCut()
@@ -69,7 +69,7 @@ const verbs = {
   status: async () => network.status(),
   remove: () => network.remove(),
 
-  /** Tells each caller its address, and the hash of what it has sent. */
+  /** Replies to each client with its address and the hash of what it has sent. */
   async listen(port: number, host = '0.0.0.0') {
     const server = createServer({ allowHalfOpen: true }, (socket) => {
       const hash = createHash('sha256')
@@ -79,7 +79,7 @@ const verbs = {
     await once(server.listen(port, host), 'listening')
   },
 
-  /** @returns as whom the other end has seen this one, or `nobody` */
+  /** Connects, and returns the source address that the other end saw, or `nobody`. */
   async call(host: string, port: number, how: { ms?: number; bytes?: number; from?: string } = {}) {
     const sent = randomBytes(how.bytes ?? 1)
     const signal = AbortSignal.timeout(how.ms ?? 30_000)
@@ -92,7 +92,7 @@ const verbs = {
     const socket = createSocket('udp4', (_, from) => senders.push(`${from.address}:${from.port}`))
     await once(socket.bind(port), 'listening')
   },
-  /** Of the datagrams since the last call. */
+  /** Returns the senders of the datagrams received since the last call. */
   takeSenders: async () => senders.splice(0),
   /** Sends datagrams without end, all from one port. */
   async stream(host: string, port: number, fromPort: number) {

@@ -1,4 +1,4 @@
-/** Answers as a guest's Docker engine, with the shell of a job and Compose, and runs nothing. */
+/** A fake of a guest's Docker engine, including the job shell and Compose. It runs nothing. */
 import { createHash, generateKeyPairSync, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'

@@ -1,6 +1,6 @@
 /**
- * The component on one node, with a real identity, shared state and leases. VMs and the LAN are
- * records in memory, and time passes only when a test says so.
+ * Runs the component on one node, with a real identity, shared state and leases. VMs and the LAN
+ * are records in memory, and time passes only when a test advances it.
  */
 import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -236,7 +236,7 @@ export class ProjectsKit {
   }
 }
 
-/** With {@link SHOP} or another source deployed, and nothing recorded of that. */
+/** Returns a kit with {@link SHOP} or another source deployed, and its recordings cleared. */
 export async function deployed(source = SHOP, wishes: ProjectSettings = {}): Promise<ProjectsKit> {
   const kit = new ProjectsKit()
   await kit.deploy(source, wishes)

@@ -8,7 +8,7 @@ import {
 } from '../../src/core/file-merge.ts'
 import { filesOf } from '../engine/engine-kit.ts'
 
-/** `d/a=1 d/b=2` */
+/** Parses a state such as `d/a=1 d/b=2`. */
 const parse = (state: string) =>
   filesOf(Object.fromEntries(state.split(' ').map((one) => one.split('=') as [string, string])))
 const first = (state: string): FileMerge =>

@@ -10,7 +10,7 @@ const db = (environment: Record<string, string>): Services => ({ db: { environme
 const wanting = (services: Services, ...names: string[]): ProjectSource =>
   sourceOf(services, { passwords: names.map((name) => ({ name, form: 'hex', length: 8 })) })
 
-/** By default as an older release leaves it, which records no given password. */
+/** By default, the history is that of an older release, which records no given password. */
 function after(services: Services, rest: Partial<PasswordHistory> = {}): PasswordHistory {
   const { passwords = {} } = rest
   const applied = { model: sourceOf(services).model, environment: passwords }

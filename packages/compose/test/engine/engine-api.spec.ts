@@ -2,7 +2,7 @@ import { Duplex } from 'node:stream'
 import { expect, it } from 'vitest'
 import { createProjectEngine } from '../../src/index.ts'
 
-/** Gives each request the next answer, and then breaks. */
+/** Replies to each request with the next response, and then breaks the connection. */
 const answering = (...answers: string[]): Promise<Duplex> =>
   Promise.resolve(
     new Duplex({

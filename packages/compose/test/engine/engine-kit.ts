@@ -28,7 +28,7 @@ export async function busyboxArchive(): Promise<ImageArchive> {
   return { name: 'busybox.tar', ...contentOf(await readFile(archivePath)) }
 }
 
-/** With their folders. A text that begins with `-> ` makes a link. */
+/** Builds project files with their directories. A text that begins with `-> ` makes a symlink. */
 export function filesOf(texts: Readonly<Record<string, string>>): ProjectFile[] {
   const paths = new Set(
     Object.keys(texts).flatMap((path) => [path, ...foldersAbove(path)].reverse()),

@@ -49,7 +49,7 @@ it.skipIf(lack)(
     expect(
       await observeKeyCases((service, command) => execute(engine, { service, command })),
     ).toEqual(plain)
-    // Here it differs: the gateway comes from outside, and is the one that keeps the house out.
+    // This differs from Compose: the gateway connects from outside, and it keeps the LAN out.
     expect(await native.run('wget', '-qO-', 'http://172.29.7.1:81')).toBe('page\n')
     const again = await readProject({ path, environment: {} })
     expect(await engine.apply(again.source, again)).toEqual({ changes: [], conflicts: [] })

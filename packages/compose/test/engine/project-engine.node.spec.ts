@@ -1,4 +1,4 @@
-/** Against the guest's engine, natively. Each test applies its project over that of the last. */
+/** Tests against the guest's engine, run natively. Each test applies its project over the last. */
 import { Duplex, PassThrough, Readable } from 'node:stream'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type {
@@ -39,7 +39,7 @@ const bind = (path: string): ComposeMount => ({
 const states = async (): Promise<string[]> =>
   (await engine.services()).map((one) => `${one.name} ${one.isStopped ? 'stopped' : one.state}`)
 
-/** The preview must have told. */
+/** Applies a project, and checks that the preview predicted the changes. */
 async function foreseen(source: ProjectSource): Promise<ProjectChanges> {
   const previewed = await engine.preview(source)
   const done = await apply(source)

@@ -47,7 +47,7 @@ async function killAfter(source: string, code: string): Promise<void> {
 it('the copies are gone before the files of a project are read', async () => {
   const path = temporaryFolder()
   writeFileSync(join(path, '.env'), 'DB_PASSWORD=given')
-  // The copies lie in a bound folder, so any that were still there would be taken along.
+  // The copies are in a mounted directory, so any that were left would be uploaded.
   writeFileSync(join(path, 'compose.yaml'), 'services: {web: {image: web, volumes: [./c:/c]}}')
   mkdirSync(join(path, 'c'))
   let made = path

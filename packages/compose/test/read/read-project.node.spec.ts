@@ -10,7 +10,7 @@ import { ProjectRefusedError } from '../../src/errors.ts'
 import type { ReadProjectInit } from '../../src/read/read-init.ts'
 import { type ReadProject, readProject } from '../../src/read/read-project.ts'
 
-/** By path; `-> TARGET` is a link. */
+/** File contents by path. `-> TARGET` is a symlink. */
 type Files = Readonly<Record<string, string | Buffer>>
 
 const root = mkdtempSync(join(tmpdir(), 'read-project-'))

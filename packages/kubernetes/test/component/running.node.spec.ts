@@ -1,4 +1,4 @@
-/** What the commands decide from the roster, on a machine whose programs never start. */
+/** Tests what the commands decide from the roster, on a machine whose programs never start. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,7 +15,10 @@ import { createKubernetes } from '../../src/component/running.ts'
 const STOCK = { name: 'ann', role: 'server', index: 1, binaries: '/stock' } as const
 const PLAIN = { isAgent: false, isExposed: false }
 
-/** A full node that the roster lists as the only server. @param enabled - its own note of that */
+/**
+ * Starts a full node that the roster lists as the only server.
+ * @param enabled - its saved settings
+ */
 async function fullNode(enabled?: Partial<Enabled>) {
   const membership = await createMembership({ store: createMemoryStore() })
   await membership.createNetwork({ name: 'garden' })

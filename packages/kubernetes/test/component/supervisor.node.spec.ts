@@ -20,7 +20,7 @@ function makeFolder(): string {
   return folder
 }
 
-/** Its first program leaves a process behind, as containerd does pods. That one holds a lock. */
+/** Starts a supervisor. Its first program leaves a process that holds a lock, like a pod. */
 async function startSupervisor(leaseMs = 100_000) {
   const folder = makeFolder()
   const [paths, lock] = [supervisorPaths(folder), join(folder, 'lock')]

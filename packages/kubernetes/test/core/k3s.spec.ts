@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { K3S_CONFIG, K3S_NETWORK_NOTE, type K3sInit, planK3s } from '../../src/core/k3s.ts'
 
-/** As the documentation of K3s has them, on its pages of `k3s agent` and `k3s server`. */
+/** The flags that K3s documents for `k3s agent` and `k3s server`. */
 const FLAGS = ['kube-proxy-arg', 'node-ip', 'node-label', 'node-name', 'token-file']
 const AGENT_FLAGS = ['disable-apiserver-lb', 'server']
 const SERVER_FLAGS = `advertise-address agent-token-file cluster-cidr datastore-cafile
