@@ -47,7 +47,7 @@ it('a machine whose range cannot be is left out, and named', () => {
   )
   expect(plan.peers).toEqual([])
   expect(plan.faults).toEqual([
-    'the pod range 10.42.9.0/24 of ann is its second',
+    'the pod range 10.42.9.0/24 of ann is its second range',
     'the pod range 10.42.0.128/25 of bob overlaps that of ann',
     'the pod range 10.0.0.0/8 of cat is not within 10.42.0.0/16',
     'the pod range fd00::/64 of dan is not an IPv4 range',

@@ -178,7 +178,7 @@ function notesOf(
     .filter(([, condition]) => isTroubled(condition))
     .map(([service]) => `To see what is wrong with ${service}: mycelium logs ${name} ${service}`)
   if (stage !== 'deployed' || vm === undefined)
-    notes.push('Its last deploy is not finished. If it is not still running, deploy again.')
+    notes.push('Its last deploy is not finished. If none is running, deploy it again.')
   else if (vm.state === 'stopped') notes.push(`To start it: mycelium start ${name}`)
   else if (vm.state === 'running' && conditions === undefined)
     notes.push(`Its engine does not answer yet. If this persists: mycelium vm console ${name}`)

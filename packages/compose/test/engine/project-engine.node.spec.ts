@@ -338,7 +338,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     await engine.stop(['db'])
     await native.reboot()
     expect(await states()).toEqual(['db stopped', 'web running'])
-    await expect(sh('db', '')).rejects.toThrow('service db does not run')
+    await expect(sh('db', '')).rejects.toThrow('service db is not running')
     await engine.start(['web'])
     expect(await states()).toEqual(['db running', 'web running'])
   })

@@ -24,7 +24,8 @@ const RUNTIME = { containerd: 'containerd', runc: 'runc' }
 
 const GET_K3S =
   'put the program k3s into /usr/local/bin (https://docs.k3s.io/installation; with its ' +
-  'installer, set INSTALL_K3S_SKIP_ENABLE=true), or name a directory of upstream binaries with --binaries'
+  'installer, set INSTALL_K3S_SKIP_ENABLE=true), or name a directory of upstream binaries ' +
+  'with --binaries'
 
 export function searchPath(binaries: string | undefined): string[] {
   const own = (process.env['PATH'] ?? '').split(':').filter((folder) => folder.startsWith('/'))
