@@ -1,9 +1,9 @@
-/** Interfaces, routes and rules of this machine. All of it but the tunnel outlives the process. */
+/** Manages this machine's interfaces, routes and rules. All but the tunnel outlive the process. */
 import { messageOf } from '@mycelium/interface/errors'
 import { formatIpv4, parseIpv4Lenient } from '@mycelium/interface/ipv4'
-import { CABLE_PREFIX, MAC, MTU, NETWORK_NAME } from './constants.ts'
+import { VETH_PREFIX, MAC, MTU, NETWORK_NAME } from './constants.ts'
 import { type AddressPlan, gatewayOf } from './core/address-plan.ts'
-import { type Attachment, cableOf } from './core/attachment.ts'
+import { type Attachment, vethOf } from './core/attachment.ts'
 import { formatRange, isIn, type Range } from './core/ipv4.ts'
 import { KERNEL_PROBES, NO_RULES } from './core/rule-set.ts'
 import { type FlowOwners, staleFlows } from './core/udp-flows.ts'
@@ -11,9 +11,9 @@ import { CniSystemError } from './errors.ts'
 import { run } from './programs.ts'
 import type { ShimRequest } from './wire.ts'
 
-/** Marks our routes; free in iproute2's rt_protos. */
+/** The routing protocol number that marks our routes. It is unassigned in iproute2's rt_protos. */
 const PROTOCOL = 109
-/** The table of routes from pods to other machines' own addresses, and the place of its rule. */
+/** The routing table from pods to other machines' host addresses, and the priority of its rule. */
 const TABLE = 28_025
 
 type Sandbox = Pick<ShimRequest, 'sandbox' | 'device'>
@@ -28,12 +28,12 @@ const batch = (lines: readonly string[]): Promise<string> =>
 const batchIn = (sandbox: string, lines: readonly string[]): Promise<string> =>
   run('nsenter', [`--net=${sandbox}`, 'ip', '-batch', '-'], `${lines.join('\n')}\n`)
 
-/** Older versions of `ip` print an empty object for each that they leave out. */
+/** Runs an `ip` query. Older versions print an empty object for each entry that they filter out. */
 async function list<Entry>(words: string): Promise<Partial<Entry>[]> {
   return JSON.parse((await run('ip', ['-json', '-N', ...words.split(' ')])) || '[]') as Entry[]
 }
 
-/** Rejects with what this machine lacks for pods. */
+/** Checks that this machine can run pods, and rejects with what it lacks. */
 export async function checkMachine(clusterRange: Range): Promise<void> {
   for (const { ifname, addr_info: addresses = [] } of await list<Interface>('-4 addr list')) {
     const clash = addresses.find(({ local }) => isIn(clusterRange, parseIpv4Lenient(local) ?? -1))
@@ -43,8 +43,8 @@ export async function checkMachine(clusterRange: Range): Promise<void> {
   }
   await run('nft', ['--version'])
   await run('nsenter', ['--version'])
-  const probe = `${CABLE_PREFIX}-probe`
-  await removeCable(probe)
+  const probe = `${VETH_PREFIX}-probe`
+  await removeVeth(probe)
   await batch([`link add ${probe} type veth peer name ${probe}2`, `link del ${probe}`]).catch(
     lacking('CONFIG_VETH'),
   )
@@ -59,7 +59,7 @@ const lacking =
     throw new CniSystemError(`${why} (${message})`, { cause })
   }
 
-/** All of them, or none and those from before stay. */
+/** Applies an nftables rule set atomically: on failure, the previous rules stay. */
 export async function applyRules(rules: string): Promise<void> {
   try {
     await run('nft', ['-f', '-'], rules)
@@ -70,6 +70,7 @@ export async function applyRules(rules: string): Promise<void> {
   }
 }
 
+/** Configures the tunnel interface, and routes the other machines' addresses through it. */
 export async function applyRoutes(clusterRange: Range, plan: AddressPlan): Promise<void> {
   const cluster = formatRange(clusterRange)
   const gateway = plan.ownRange && formatIpv4(gatewayOf(plan.ownRange))
@@ -82,7 +83,7 @@ export async function applyRoutes(clusterRange: Range, plan: AddressPlan): Promi
     ({ dst = '', table }) => table === `${TABLE}` && !machines.includes(dst),
   )
   const lead = (to: string, more: string): string[] => [
-    // Without the tunnel, packets would leave by the default route, in the clear.
+    // If the tunnel is gone, packets must not leave unencrypted by the default route.
     `route replace blackhole ${to} proto ${PROTOCOL} metric 2 ${more}`,
     `route replace ${to} dev ${NETWORK_NAME} proto ${PROTOCOL} metric 1 ${more}`,
   ]
@@ -102,18 +103,20 @@ export async function applyRoutes(clusterRange: Range, plan: AddressPlan): Promi
 const hasRule = async (): Promise<boolean> =>
   (await list<{ table: string }>('-4 rule list')).some(({ table }) => table === `${TABLE}`)
 
-export async function listCables(): Promise<string[]> {
+/** Lists the host ends of the pods' veth pairs. */
+export async function listVeths(): Promise<string[]> {
   const links = await list<{ ifname: string }>('-brief link list')
-  return links.map(({ ifname = '' }) => ifname).filter((name) => name.startsWith(CABLE_PREFIX))
+  return links.map(({ ifname = '' }) => ifname).filter((name) => name.startsWith(VETH_PREFIX))
 }
 
-export async function addCable(
+/** Connects a sandbox with a veth pair, and sets up its address and routes. */
+export async function addVeth(
   attachment: Attachment,
   { sandbox, device }: Sandbox,
   gateway: string,
 ): Promise<void> {
-  const [cable, address] = [cableOf(attachment), formatIpv4(attachment.address)]
-  const pair = `link add ${cable} address ${MAC} mtu ${MTU} up type veth peer mtu ${MTU}`
+  const [veth, address] = [vethOf(attachment), formatIpv4(attachment.address)]
+  const pair = `link add ${veth} address ${MAC} mtu ${MTU} up type veth peer mtu ${MTU}`
   await run('ip', [...pair.split(' '), 'name', device, 'netns', sandbox])
   await batchIn(sandbox, [
     'link set lo up',
@@ -122,15 +125,15 @@ export async function addCable(
     `neigh add ${gateway} lladdr ${MAC} dev ${device} nud permanent`,
     `route add default via ${gateway} dev ${device} onlink`,
   ])
-  await batch([`route replace ${address} dev ${cable}`])
+  await batch([`route replace ${address} dev ${veth}`])
 }
 
-/** Whether both ends have what {@link addCable} gave them. */
-export async function isPlugged(attachment: Attachment, at: Sandbox): Promise<boolean> {
+/** Checks that both ends still have the configuration from {@link addVeth}. */
+export async function isConnected(attachment: Attachment, at: Sandbox): Promise<boolean> {
   const address = formatIpv4(attachment.address)
   const routes = await list<{ dev: string }>(`-4 route list exact ${address}`)
   return (
-    routes.some(({ dev }) => dev === cableOf(attachment)) &&
+    routes.some(({ dev }) => dev === vethOf(attachment)) &&
     (await batchIn(at.sandbox, [`addr list dev ${at.device} up`])).includes(` ${address}/32 `)
   )
 }
@@ -139,13 +142,14 @@ export async function raiseLoopback({ sandbox }: Sandbox): Promise<void> {
   await batchIn(sandbox, ['link set lo up'])
 }
 
-/** Also one that has gone with its sandbox. */
-export async function removeCable(cable: string): Promise<void> {
-  await batch([`link del ${cable}`]).catch(async (error: unknown) => {
-    if ((await listCables()).includes(cable)) throw error
+/** Deletes a veth pair. It is no error if the pair has gone with its sandbox. */
+export async function removeVeth(veth: string): Promise<void> {
+  await batch([`link del ${veth}`]).catch(async (error: unknown) => {
+    if ((await listVeths()).includes(veth)) throw error
   })
 }
 
+/** Deletes the UDP conntrack entries that lead to the wrong pod. */
 export async function deleteStaleFlows(owners: Omit<FlowOwners, 'addresses'>): Promise<void> {
   const addresses = (await list<Interface>('-4 addr list'))
     .flatMap(({ addr_info: all = [] }) => all)
@@ -155,8 +159,9 @@ export async function deleteStaleFlows(owners: Omit<FlowOwners, 'addresses'>): P
   if (stale.length > 0) await run('shim', ['delete-flows'], `${stale.join('\n')}\n`)
 }
 
+/** Removes the veth pairs, routes and nftables tables of the pod network. */
 export async function removeAll(): Promise<void> {
-  for (const cable of await listCables()) await removeCable(cable)
+  for (const veth of await listVeths()) await removeVeth(veth)
   await batch([
     `route flush table all proto ${PROTOCOL}`,
     ...((await hasRule()) ? [`rule del table ${TABLE}`] : []),

@@ -6,9 +6,9 @@ import type { AddressPlan } from './core/address-plan.ts'
 import { Peer, PURPOSE } from './peer.ts'
 import type { PodNetworkDeps, PodNetworkStatus } from './pod-network-types.ts'
 
-/** Where a frame has its type, and the addresses of IPv4. */
+/** The offsets of the EtherType and the IPv4 addresses in a frame. */
 const AT = { type: 12, source: 26, target: 30 }
-const HEADS_BYTES = 34
+const HEADER_BYTES = 34
 
 /** Carries packets between an interface of this machine and the channels to the others. */
 export class Tunnel {
@@ -21,7 +21,7 @@ export class Tunnel {
   #tap: Tap | undefined
   #accepting: Promise<void> | undefined
 
-  /** @param unclaimed - gets the frames for addresses of this machine's range that no pod has */
+  /** @param unclaimed - receives the frames for unassigned addresses of this machine's range */
   constructor(deps: PodNetworkDeps, self: NodeId, unclaimed: (frames: Uint8Array) => void) {
     this.#unclaimed = unclaimed
     this.#deps = deps
@@ -32,7 +32,10 @@ export class Tunnel {
     return [...this.#peers].map(([node, { isReached }]) => ({ node, isReached }))
   }
 
-  /** Makes the interface if it is not there. @param onLost - somebody has deleted it */
+  /**
+   * Creates the TAP interface unless it is open.
+   * @param onLost - called if it is deleted
+   */
   open(onLost: () => void): void {
     if (this.#tap) return
     const tap = (this.#tap = openTap({ name: NETWORK_NAME, mtu: MTU }))
@@ -59,7 +62,7 @@ export class Tunnel {
     this.#accepting ??= this.#accept()
   }
 
-  /** Gives frames to the kernel. */
+  /** Injects frames into the kernel. */
   deliver(frames: Uint8Array): void {
     this.#tap?.send(frames)
   }
@@ -79,7 +82,7 @@ export class Tunnel {
       for await (const channel of channels.accept(PURPOSE, { signal })) {
         const peer = this.#peers.get(channel.remote)
         if (peer) void peer.use(channel)
-        else channel.abort(new Error('that node is no machine of this cluster'))
+        else channel.abort(new Error('that node is not a machine of this cluster'))
       }
     } catch (error) {
       if (!signal.aborted) logger?.log('warn', 'cni:deaf', { error: messageOf(error) })
@@ -88,24 +91,26 @@ export class Tunnel {
 
   #send(bytes: Uint8Array): void {
     const ownerOf = (frame: Uint8Array) => this.#plan?.ownerOf(addressAt(frame, AT.target))
-    for (const [node, frames] of sortOut(bytes, ownerOf)) {
+    for (const [node, frames] of splitByMachine(bytes, ownerOf)) {
       if (node === this.#self) this.#unclaimed(frames)
-      else this.#wayTo(node)?.send(frames)
+      else this.#nextHop(node)?.send(frames)
     }
   }
 
-  /** A hub that has a packet from a hub asks no third: none goes round for ever. */
+  /**
+   * Delivers or relays a peer's frames. Those from a hub go to no further hub, to prevent loops.
+   */
   #take(from: NodeId, bytes: Uint8Array): void {
     const nextOf = (frame: Uint8Array): NodeId | undefined =>
       this.#plan?.nextOf(from, addressAt(frame, AT.source), addressAt(frame, AT.target))
-    for (const [node, frames] of sortOut(readBatch(bytes).bytes, nextOf)) {
+    for (const [node, frames] of splitByMachine(readBatch(bytes).bytes, nextOf)) {
       if (node === this.#self) this.deliver(frames)
       else if (this.#plan?.hubs.includes(from)) this.#peers.get(node)?.send(frames)
-      else this.#wayTo(node)?.send(frames)
+      else this.#nextHop(node)?.send(frames)
     }
   }
 
-  #wayTo(node: NodeId): Peer | undefined {
+  #nextHop(node: NodeId): Peer | undefined {
     const direct = this.#peers.get(node)
     if (direct?.isReached !== false) return direct
     const hubs = this.#plan?.hubs.map((hub) => this.#peers.get(hub))
@@ -113,8 +118,8 @@ export class Tunnel {
   }
 }
 
-/** A batch for each machine. Frames that are not IPv4, or for nobody, are left out. */
-function* sortOut(
+/** Splits a batch by destination machine. Frames that are not IPv4 or have none are dropped. */
+function* splitByMachine(
   bytes: Uint8Array,
   machineOf: (frame: Uint8Array) => NodeId | undefined,
 ): Generator<readonly [NodeId, Uint8Array]> {
@@ -130,7 +135,7 @@ function* sortOut(
 }
 
 const isIpv4 = (frame: Uint8Array): boolean =>
-  frame.length >= HEADS_BYTES && frame[AT.type] === 8 && frame[AT.type + 1] === 0
+  frame.length >= HEADER_BYTES && frame[AT.type] === 8 && frame[AT.type + 1] === 0
 
 function addressAt(frame: Uint8Array, at: number): number {
   let address = 0

@@ -1,4 +1,4 @@
-/** Requests of the service KV as steps of a key space. Each throws what etcd refuses it with. */
+/** Converts KV requests to key space steps. Invalid requests throw the same errors as in etcd. */
 import {
   isInSpaceRange,
   type SpaceCompare,
@@ -30,13 +30,13 @@ export function rangeOf(request: { readonly key: string; readonly range_end: str
   return { key, end: end === '' ? undefined : end === '\0' ? '' : end }
 }
 
-/** Of 0 or more, and exact. */
+/** Clamps a number to a non-negative safe integer. */
 export function countOf(number: number): number {
   return Math.min(Math.max(0, number), Number.MAX_SAFE_INTEGER)
 }
 
-/** Are its first items in order of keys not the ones that it wants? */
-export function isSifted(request: RangeRequest): boolean {
+/** True if a request filters or sorts, so that its limit cannot be applied in key order. */
+export function needsFilterOrSort(request: RangeRequest): boolean {
   return (
     request.sort_target !== 'KEY' ||
     request.sort_order === 'DESCEND' ||
@@ -48,7 +48,8 @@ export function isSifted(request: RangeRequest): boolean {
 }
 
 export function getOf(request: RangeRequest): SpaceStep {
-  const wanted = isSifted(request) || request.limit <= 0 ? undefined : countOf(request.limit)
+  const wanted =
+    needsFilterOrSort(request) || request.limit <= 0 ? undefined : countOf(request.limit)
   const limit = request.count_only ? 0 : wanted
   return { type: 'get', range: rangeOf(request), revision: countOf(request.revision), limit }
 }
@@ -75,7 +76,7 @@ export function transactionOf(request: TxnRequest): SpaceTransaction {
   return transaction
 }
 
-/** @param opsMax - what those around it have left */
+/** @param opsMax - the operations that the enclosing transactions leave for this one */
 function nested({ compare, success, failure }: TxnRequest, opsMax: number): SpaceTransaction {
   const left = opsMax - Math.max(compare.length, success.length, failure.length)
   if (left < 0) throw refusal('too-many')
@@ -112,7 +113,10 @@ function compareOf(compare: Compare): SpaceCompare {
 
 type Write = Extract<SpaceStep, { readonly type: 'put' | 'delete' }>
 
-/** All that it may write. No key that is put is written by another step of the same branch. */
+/**
+ * Returns all possible writes of a step. Throws if a branch puts a key that it also writes
+ * elsewhere.
+ */
 function writesOf(step: SpaceStep): readonly Write[] {
   if (step.type !== 'transact') return step.type === 'get' ? [] : [step]
   return [step.success, step.failure].flatMap((steps) => {
@@ -120,7 +124,7 @@ function writesOf(step: SpaceStep): readonly Write[] {
     for (const writes of steps.map(writesOf)) {
       if (before.length + writes.length > TXN_WRITES_MAX) throw refusal('too-many')
       const isTwice = (one: Write): boolean =>
-        before.some((other) => undoes(one, other) || undoes(other, one))
+        before.some((other) => overlapsPut(one, other) || overlapsPut(other, one))
       if (writes.some(isTwice)) throw refusal('duplicate')
       before.push(...writes)
     }
@@ -128,9 +132,9 @@ function writesOf(step: SpaceStep): readonly Write[] {
   })
 }
 
-function undoes(one: Write, put: Write): boolean {
+function overlapsPut(one: Write, put: Write): boolean {
   if (put.type !== 'put') return false
   if (one.type === 'put') return one.key === put.key
-  // etcd lets a delete without an end pass.
+  // etcd does not count an open-ended delete as a duplicate.
   return one.range.end !== '' && isInSpaceRange(one.range, put.key)
 }

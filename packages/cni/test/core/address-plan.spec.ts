@@ -47,10 +47,10 @@ it('a machine whose range cannot be is left out, and named', () => {
   )
   expect(plan.peers).toEqual([])
   expect(plan.faults).toEqual([
-    'the pod range 10.42.9.0/24 of ann is its second',
+    'the pod range 10.42.9.0/24 of ann is its second range',
     'the pod range 10.42.0.128/25 of bob overlaps that of ann',
     'the pod range 10.0.0.0/8 of cat is not within 10.42.0.0/16',
-    'the pod range fd00::/64 of dan is no range of IPv4',
+    'the pod range fd00::/64 of dan is not an IPv4 range',
     'the pod range 10.42.5.0/31 of eve has no room for a pod',
   ])
 })
@@ -66,7 +66,7 @@ it('only a hub passes packets on, or speaks for others', () => {
     const plan = new AddressPlan(self as NodeId, parseRange('10.42.0.0/16')!, machines)
     return plan.nextOf(from as NodeId, addressOf(source), addressOf(target))
   }
-  // At whom, from whom: whose packet, for whom.
+  // Each key is `receiver, sending peer: source, destination`, and its value the next hop.
   const ways = {
     'ann, bob: bob, ann': 'ann',
     'hub, bob: bob, ann': 'ann',

@@ -1,4 +1,4 @@
-/** How projects are, for people and programs. */
+/** Describes the status of projects, as data and as text. */
 import { pause, within } from '@mycelium/interface/system'
 import {
   conditionOf,
@@ -11,24 +11,24 @@ import {
 import type { ServiceStatus } from '../core/service-status.ts'
 import type { Call } from './call.ts'
 import type { ProjectView } from './commands.ts'
-import type { Context, House, Vm } from './context.ts'
+import type { Context, Lan, Vm } from './context.ts'
 import { withEngine } from './engine-access.ts'
 import { findGuest, halfRemoved } from './guest.ts'
 import { offeredHealth } from './health-offers.ts'
 import type { ProjectRecord } from './store.ts'
 
-/** As long as `status` waits for a component. */
+/** The timeout of a summary, which matches how long `status` waits for a component. */
 const SUMMARY_MS_MAX = 2_000
-/** For an engine to list its containers; then what was published of them counts. */
+/** The timeout for an engine to list its containers. After it, the published health is used. */
 const ASK_MS_MAX = 15_000
-/** So long a command waits for health checks and for a backup. They go on without it. */
+/** How long a command waits for health checks and for a standby. Both continue afterwards. */
 const SETTLE_MS_MAX = 120_000
-const SETTLE_LOOK_MS = 2_000
+const SETTLE_POLL_INTERVAL_MS = 2_000
 
 const SURVIVES = {
   memory: 'with memory and open connections',
-  disk: 'by starting again with all that was flushed',
-  restart: 'by starting again with empty volumes',
+  disk: 'by rebooting with all flushed data',
+  restart: 'by rebooting with empty volumes',
 } as const
 
 const NO_STANDBY = 'It is protected again when that machine can run it, or when another one joins.'
@@ -38,7 +38,7 @@ type Options = Pick<Call, 'signal'>
 export async function describe(
   context: Context,
   record: ProjectRecord,
-  house: House,
+  lan: Lan,
   options: Options,
 ): Promise<ProjectView> {
   const { name } = record
@@ -47,7 +47,7 @@ export async function describe(
   const containers = runs ? await askEngine(context, record, options) : undefined
   const offered = runs ? offeredHealth(context.directory, name) : undefined
   const conditions = containers ? conditionsOf(containers) : offered
-  const published = runs ? house.vms.find((one) => one.vm === name) : undefined
+  const published = runs ? lan.vms.find((one) => one.vm === name) : undefined
   return {
     name,
     state: stateOf(record, vm, conditions),
@@ -61,15 +61,15 @@ export async function describe(
       ...(vm && standbyTroubleOf(context, vm) ? [NO_STANDBY] : []),
       ...(vm?.noWayOut ? [vm.noWayOut] : []),
       ...(published?.notes ?? []),
-      ...(runs && record.lacksAddress ? [noAddress(house)] : []),
+      ...(runs && record.lacksAddress ? [noAddressNote(lan)] : []),
     ],
     message: vm ? guestStatusMessage(context, vm) : 'it has no guest',
   }
 }
 
 /**
- * When its services have started and its standby has all of it, or that has taken too long. A
- * standby that cannot be filled is not waited for.
+ * Describes a project once its services have started and its standby is in sync, or after a
+ * timeout. It does not wait for a standby that cannot be synchronized.
  */
 export async function describeSettled(
   context: Context,
@@ -79,7 +79,7 @@ export async function describeSettled(
   const { clock, call } = context
   const until = clock.now() + SETTLE_MS_MAX
   waitFor(`the state of ${record.name}`)
-  for (; ; await pause(SETTLE_LOOK_MS, signal, clock)) {
+  for (; ; await pause(SETTLE_POLL_INTERVAL_MS, signal, clock)) {
     signal.throwIfAborted()
     const view = await describe(context, record, await call('house.list', {}, { signal }), {
       signal,
@@ -111,10 +111,10 @@ function awaitedOf(
   if (state !== 'running' || vm === undefined) return undefined
   const filled = emptyStandbysOf(context, vm).filter(({ obstacle }) => obstacle === undefined)
   if (filled.length === 0) return undefined
-  return `the standby on ${filled.map(({ node }) => node).join(', ')} to have all of ${name}`
+  return `the standby on ${filled.map(({ node }) => node).join(', ')} to finish syncing ${name}`
 }
 
-/** The standbys of a running guest if none of them is complete, each with what keeps it empty. */
+/** If a running guest has no in-sync standby, returns its standbys and what blocks each. */
 function emptyStandbysOf(
   { fabric }: Context,
   { state, node: active, hosts, backups, protectedBy, unable = [] }: Vm,
@@ -132,7 +132,7 @@ function emptyStandbysOf(
     })
 }
 
-/** Why no standby can be filled. Undefined if one can, or none is needed. */
+/** Explains why no standby can be synchronized. Undefined if one can, or none is needed. */
 function standbyTroubleOf(context: Context, vm: Vm): string | undefined {
   const standbys = emptyStandbysOf(context, vm)
   if (standbys.length === 0 || standbys.some(({ obstacle }) => !obstacle)) return undefined
@@ -150,21 +150,21 @@ async function askEngine(
     )
   } catch {
     signal.throwIfAborted()
-    return undefined // this node may not ask, or the notes say that nobody hears it
+    return undefined // this node lacks the key, or the notes report the silent engine
   }
 }
 
 function guestStatusMessage(context: Context, vm: Vm): string {
   const { state, node, backups, hosts, survive = 'memory', message } = vm
-  if (state === 'stopped') return 'its data stays'
+  if (state === 'stopped') return 'its data is kept'
   if (state !== 'running') return `its guest: ${message}`
   const where = `on ${node === context.fabric.nodeId ? 'this machine' : node}`
-  if (vm.isProtected) return `${where}; survives its death ${SURVIVES[survive]}`
-  if (backups === 0) return `${where}, without a backup: nothing survives its death`
+  if (vm.isProtected) return `${where}; survives a host failure ${SURVIVES[survive]}`
+  if (backups === 0) return `${where}, without a standby: it does not survive a host failure`
   const trouble = standbyTroubleOf(context, vm)
   if (trouble) return `${where}; not protected: ${trouble}`
   if (hosts.length > 1) return `${where}; ${message}`
-  return `${where}. Nothing survives its death yet: it gets a backup when a machine with room joins`
+  return `${where}. Not protected yet: it gets a standby when a machine with capacity joins`
 }
 
 function notesOf(
@@ -178,22 +178,22 @@ function notesOf(
     .filter(([, condition]) => isTroubled(condition))
     .map(([service]) => `To see what is wrong with ${service}: mycelium logs ${name} ${service}`)
   if (stage !== 'deployed' || vm === undefined)
-    notes.push('Its last deploy is not finished. Unless that still runs, deploy it again.')
+    notes.push('Its last deploy is not finished. If none is running, deploy it again.')
   else if (vm.state === 'stopped') notes.push(`To start it: mycelium start ${name}`)
   else if (vm.state === 'running' && conditions === undefined)
-    notes.push(`Its engine does not answer yet. If that lasts: mycelium vm console ${name}`)
+    notes.push(`Its engine does not answer yet. If this persists: mycelium vm console ${name}`)
   return notes
 }
 
-function noAddress({ range }: House): string {
+function noAddressNote({ range }: Lan): string {
   const steps =
     range === undefined
-      ? 'set addresses aside and deploy again: mycelium lan range 192.168.1.240-249'
+      ? 'reserve LAN addresses and deploy again: mycelium lan range 192.168.1.240-249'
       : 'deploy it again.'
-  return `For the whole house to reach it, ${steps}`
+  return `For the whole LAN to reach it, ${steps}`
 }
 
-/** From what is published: no engine is asked. */
+/** Summarizes all projects in one line from their published health, without querying engines. */
 export async function summarize(context: Context, signal: AbortSignal): Promise<string> {
   const parts = context.records.all.map(async (record) => {
     const { name } = record

@@ -17,11 +17,12 @@ import { Reconciler } from './reconciler.ts'
 
 type Work<Given, Answer> = (context: Context, input: Given, call: Call) => Promise<Answer>
 
+/** Creates the running component, with its command handlers and its reconciler. */
 export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
   const records = new ProjectStore(deps)
-  // SAFETY: a command answers as its specification says.
+  // SAFETY: a command's result follows its specification.
   const context: Context = { ...deps, records, call: deps.call as Context['call'] }
-  const steward = new Reconciler(context)
+  const reconciler = new Reconciler(context)
   const stopped = new AbortController()
   const ends = new AsyncDisposableStack()
   let summary = ''
@@ -40,8 +41,8 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
   return {
     start: () => {
       ends.use(records.follow())
-      const tending = steward.run(stopped.signal)
-      ends.defer(() => tending)
+      const reconciling = reconciler.run(stopped.signal)
+      ends.defer(() => reconciling)
     },
     handlers: {
       'project.list': (input, { signal = stopped.signal }) =>
@@ -57,14 +58,14 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
       'project.failover': changing(failover),
       'project.remove': changing(remove),
     },
-    offers: () => steward.offers,
+    offers: () => reconciler.offers,
     refresh: async () => {
       summary = await summarize(context, stopped.signal)
     },
     status: () => ({ fields: summary === '' ? {} : { projects: summary } }),
     irreplaceable: async () => keysOnlyHere(context),
     [Symbol.asyncDispose]: async () => {
-      stopped.abort(new NotReadyError('the node stops'))
+      stopped.abort(new NotReadyError('the node is stopping'))
       await ends.disposeAsync()
     },
   }

@@ -6,17 +6,17 @@ export interface ServiceStatus {
   readonly containerId: string
   readonly image: string
   readonly state: 'created' | 'running' | 'paused' | 'restarting' | 'removing' | 'exited' | 'dead'
-  /** Only while it runs, and if it has a health check. */
+  /** Present only while the container runs, and if it has a health check. */
   readonly health?: 'starting' | 'healthy' | 'unhealthy'
-  /** Only when it has ended. */
+  /** Present only when the container has exited. */
   readonly exitCode?: number
-  /** By `stop`, so that a boot leaves it alone. */
+  /** True if it was stopped with `stop`, so that a boot does not start it. */
   readonly isStopped: boolean
-  /** By the guest's clock, as in RFC 3339. Another value means that it was started again. */
+  /** The start time by the guest's clock, in RFC 3339. It changes on each restart. */
   readonly startedAt: string
 }
 
-/** @throws {NoServiceError} one of `names` is not among the `known` */
+/** @throws {NoServiceError} if one of `names` is not in `known` */
 export function checkServices(
   names: readonly string[],
   { known }: { known: readonly string[] },
@@ -28,25 +28,25 @@ export function checkServices(
   throw new NoServiceError(`the project has no service ${unknown}: ${remedy}`)
 }
 
-/** What has happened between two looks, a line for each service. */
+/** Describes the differences between two snapshots, with a line for each changed service. */
 export function serviceChanges(
-  looks: Record<'before' | 'after', readonly ServiceStatus[]>,
+  snapshots: Record<'before' | 'after', readonly ServiceStatus[]>,
 ): string[] {
-  const names = new Set([...looks.after, ...looks.before].map(({ name }) => name))
+  const names = new Set([...snapshots.after, ...snapshots.before].map(({ name }) => name))
   return [...names].flatMap((name) => {
-    const before = looks.before.filter((one) => one.name === name)
-    const after = looks.after.filter((one) => one.name === name)
+    const before = snapshots.before.filter((one) => one.name === name)
+    const after = snapshots.after.filter((one) => one.name === name)
     const isNew = (key: keyof ServiceStatus) => (one: ServiceStatus) =>
       before.every((old) => old[key] !== one[key])
     if (before.length === 0) return `service ${name}: added`
-    if (after.length === 0) return `service ${name}: removed, its volumes stay`
+    if (after.length === 0) return `service ${name}: removed, its volumes are kept`
     if (after.length !== before.length) return `service ${name}: scaled to ${after.length}`
     if (after.some(isNew('containerId'))) return `service ${name}: replaced`
     return after.some(isNew('startedAt')) ? `service ${name}: started` : []
   })
 }
 
-/** Whether it runs, or has done its work. */
+/** True if the container is running or has completed successfully. */
 export function isUp({ state, exitCode, isStopped }: ServiceStatus): boolean {
   return state === 'running' || (exitCode === 0 && !isStopped)
 }

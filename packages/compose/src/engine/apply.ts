@@ -1,4 +1,4 @@
-/** Makes the guest as a source says. Each step can be repeated, and notes its intent first. */
+/** Applies a project to the guest. Each step is idempotent, and records its intent first. */
 import { createHash } from 'node:crypto'
 import {
   editedFiles,
@@ -40,10 +40,10 @@ import { makePassword } from './passwords.ts'
 import { configureRegistries } from './registries.ts'
 import { replaceStale, runCompose } from './run-compose.ts'
 
-/** Lines for people. */
+/** The outcome of an apply, in human-readable lines. */
 export interface ProjectChanges {
   readonly changes: string[]
-  /** Of files and passwords that stay as the guest has them. */
+  /** The files and passwords for which the guest's version is kept. */
   readonly conflicts: string[]
 }
 
@@ -55,7 +55,7 @@ interface Applying {
 
 const digest: Digest = (value) => createHash('sha256').update(JSON.stringify(value)).digest('hex')
 
-/** Files are compared one by one, and archives by their images. */
+/** Digests a source without its files and archives, which are compared separately. */
 const digestOf = ({ name, model, environment, logins }: ProjectSource): string =>
   digest([name, model, environment, logins])
 
@@ -67,7 +67,7 @@ function sidesOf(source: ProjectSource, notes: Notes): FileSides {
 const isEdited = (sides: FileSides): boolean =>
   editedFiles(sides).length + vanishedFiles(sides).length > 0
 
-/** A deploy from a machine without a log-in leaves the guest its own. */
+/** Merges credentials, so that a deploy from a machine without any keeps the guest's. */
 const loginsOf = (source: ProjectSource, notes: Notes): Notes['logins'] => [
   ...new Map([...notes.logins, ...source.logins].map((one) => [one.registry, one])).values(),
 ]
@@ -80,7 +80,7 @@ async function settle(
   return settlePasswords(source, { ...notes, applied: await readAppliedModel(api) })
 }
 
-/** What an apply would do to the services. */
+/** Describes what an apply would do to the services. */
 async function serviceLines(
   api: EngineApi,
   source: ProjectSource,
@@ -92,7 +92,7 @@ async function serviceLines(
   const names = new Set([...Object.keys(definitions), ...before.map(({ name }) => name)])
   return [...names].flatMap((name) => {
     const own = before.filter((one) => one.name === name)
-    if (!Object.hasOwn(definitions, name)) return `service ${name}: removed, its volumes stay`
+    if (!Object.hasOwn(definitions, name)) return `service ${name}: removed, its volumes are kept`
     const count = replicasOf(source.model.services[name]!)
     if (own.length !== count)
       return `service ${name}: ${own.length === 0 ? 'added' : `scaled to ${count}`}`
@@ -127,7 +127,7 @@ export async function preview(api: EngineApi, given: ProjectSource): Promise<Pro
 export async function apply(api: EngineApi, applying: Applying): Promise<ProjectChanges> {
   const seen = await readNotes(api)
   const { source, passwords, kept } = await settle(api, applying.source, seen)
-  const archives = await bringImages(api, { ...applying, source }, seen)
+  const archives = await fetchImages(api, { ...applying, source }, seen)
   const isKnown =
     digest(passwords) === digest(seen.passwords) &&
     Object.keys(archives).every((hash) => hash in seen.archives) &&
@@ -146,7 +146,7 @@ async function write(
   archives: Notes['archives'],
 ): Promise<ProjectChanges> {
   const { api } = job
-  const old = await readNotes(api) // only now nobody else writes them
+  const old = await readNotes(api) // read again, now that this is the only writer
   const { source, ...settled } = await settle(api, given.source, old)
   const applying = { ...given, source }
   const before = await listServices(api)
@@ -162,7 +162,7 @@ async function write(
     registries: mergeRegistries(old.registries, source.registries),
     applied: '',
   }
-  const merge = await bringFiles(job, applying, begun)
+  const merge = await uploadFiles(job, applying, begun)
   let notes: Notes = { ...begun, files: merge.after }
   if (!(await isApplied(api, source, { ...notes, applied: old.applied }))) {
     notes = await bringUp(job, applying, notes)
@@ -177,12 +177,12 @@ async function write(
   return { changes, conflicts: [...conflicts, ...settled.kept] }
 }
 
-/** Then Compose is left out, which would run again what has done its work. */
+/** True if nothing has changed. Compose is then skipped, as it would rerun completed services. */
 async function isApplied(api: EngineApi, source: ProjectSource, notes: Notes): Promise<boolean> {
   return notes.applied === digestOf(source) && (await serviceLines(api, source, notes)).length === 0
 }
 
-async function bringImages(
+async function fetchImages(
   api: EngineApi,
   { source, open, onProgress }: Applying,
   notes: Notes,
@@ -207,17 +207,17 @@ async function bringImages(
   return archives
 }
 
-/** Also makes `notes` durable. */
-async function bringFiles(
+/** Uploads and merges the project's files, and makes `notes` durable. */
+async function uploadFiles(
   job: Job,
   { source, open, onProgress }: Applying,
   notes: Notes,
 ): Promise<FileMerge> {
   const sides = sidesOf(source, notes)
   const { put } = mergeFiles(sides, await surveyFiles(job, sides))
-  if (put.length > 0) onProgress('taking files along')
+  if (put.length > 0) onProgress('uploading files')
   const stage = await stageFiles(job, put, open)
-  // That can take long, and services go on writing: what is acted on must be fresh.
+  // Survey again: staging can take long, and services keep writing meanwhile.
   const guest = await surveyFiles(job, sides)
   const merge = mergeFiles(sides, guest)
   const staged = new Set(put)
@@ -246,7 +246,7 @@ async function bringUp(job: Job, { source, onProgress }: Applying, notes: Notes)
     const unknown = Object.fromEntries(stale.map((name) => [name, '']))
     await job.save({ notes: JSON.stringify({ ...notes, builds: { ...notes.builds, ...unknown } }) })
     await configureRegistries(job.api, notes.registries)
-    // From the draft: should it fail, a boot still finds a project that it can start.
+    // Build from the draft, so that a boot after a failed build still finds a working project.
     await runCompose(job, ['build', '--', ...stale], { ...reporting, script: 'compose.next' })
   }
   const built = { ...notes, builds, definitions, images: wantedImages(source) }

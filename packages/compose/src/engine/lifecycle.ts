@@ -1,4 +1,4 @@
-/** Stops, starts and updates what has been applied. */
+/** Stops, starts and updates a deployed project. */
 import { bootScript, type Roster, UP, withDependencies } from '../core/guest-scripts.ts'
 import { checkServices, serviceChanges, type ServiceStatus } from '../core/service-status.ts'
 import { NoServiceError } from '../errors.ts'
@@ -18,7 +18,10 @@ async function deployedRoster(api: EngineApi): Promise<Roster> {
   throw new NoServiceError('the project has no services yet: deploy it first')
 }
 
-/** @param names - none for all */
+/**
+ * Stops, restarts or starts services.
+ * @param names - empty for all
+ */
 export async function switchServices(
   api: EngineApi,
   verb: 'stop' | 'restart' | 'start',
@@ -49,11 +52,11 @@ export async function update(
   for (const image of images) {
     const isLocal = (await findImage(api, image.name))?.RepoDigests.length === 0
     if (isLocal || image.policy === 'never')
-      onProgress(`${image.name} is from no registry, and stays`)
+      onProgress(`${image.name} is not from a registry, so it is not updated`)
     else await pull(api, image, { logins, onProgress })
   }
   const before = await listServices(api)
-  // An update that was killed leaves such services too.
+  // An interrupted update also leaves services that are created but not started.
   const unstarted = (services: readonly ServiceStatus[]): string[] =>
     services
       .filter(({ state, isStopped }) => state === 'created' && !isStopped)

@@ -1,22 +1,22 @@
 /** Runs Compose in the guest. */
 import { setTimeout } from 'node:timers/promises'
-import { causeIn, failureWords, isPassing, withoutSecrets } from '../core/failure-words.ts'
+import { causeIn, failureMessage, isTransient, withoutSecrets } from '../core/failure-message.ts'
 import { OWN_FOLDER, REPLACE } from '../core/guest-scripts.ts'
 import { ComposeFailedError } from '../errors.ts'
 import { findStale, listContainers, serviceOf, settleReplacements } from './containers.ts'
 import type { Job } from './job.ts'
 
-/** The engine finishes a removal or a creation within seconds, also under emulation. */
+/** Retries cover a pending removal or creation, which takes seconds even under emulation. */
 const ATTEMPTS_MAX = 4
 const RETRY_MS = 1000
 
 export interface Reporting {
   readonly onProgress: (line: string) => void
-  /** Left out of progress and errors. */
+  /** Values that are masked in progress lines and errors. */
   readonly secrets: readonly string[]
 }
 
-/** Gives the services that need it new containers, which do not run yet. */
+/** Recreates the containers of outdated services, without starting them. */
 export async function replaceStale(
   job: Job,
   definitions: Readonly<Record<string, string>>,
@@ -27,7 +27,10 @@ export async function replaceStale(
   if (stale.length > 0) await runCompose(job, [...REPLACE, ...stale], reporting)
 }
 
-/** @throws {ComposeFailedError} */
+/**
+ * Runs Compose, and retries transient errors.
+ * @throws {ComposeFailedError} if it fails
+ */
 export async function runCompose(
   job: Job,
   words: readonly string[],
@@ -44,15 +47,15 @@ export async function runCompose(
     )
     if (isDone) return
     const said = causeIn(lines)
-    if (!isPassing(said) || attempt === ATTEMPTS_MAX) {
-      // The engine's error does not say of which container it speaks.
+    if (!isTransient(said) || attempt === ATTEMPTS_MAX) {
+      // The engine's error does not name the container, so find it by its recorded error.
       const failed = (await listContainers(job.api)).find(
         ({ State }) => State.Error !== '' && said.includes(State.Error),
       )
       const what = failed
         ? `service ${serviceOf(failed)} cannot start`
         : `compose ${words[0]} failed`
-      throw new ComposeFailedError(failureWords(what, { said: withoutSecrets(said, secrets) }))
+      throw new ComposeFailedError(failureMessage(what, { said: withoutSecrets(said, secrets) }))
     }
     await setTimeout(attempt * RETRY_MS)
   }

@@ -1,6 +1,6 @@
 /**
- * The component on one node, with a real identity, shared state and leases. VMs and the LAN are
- * records in memory, and time passes only when a test says so.
+ * Runs the component on one node, with a real identity, shared state and leases. VMs and the LAN
+ * are records in memory, and time passes only when a test advances it.
  */
 import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -23,7 +23,7 @@ import {
   type ProjectView,
   type Result,
 } from '../../src/component/commands.ts'
-import type { House, ProjectsDeps, Vm } from '../../src/component/context.ts'
+import type { Lan, ProjectsDeps, Vm } from '../../src/component/context.ts'
 import type { DaemonMessage } from '../../src/component/messages.ts'
 import { createProjects } from '../../src/component/running.ts'
 import type { ProjectSource } from '../../src/core/project-source.ts'
@@ -66,7 +66,7 @@ export class ProjectsKit {
   readonly self = shared.membership.node
   readonly state = shared.primary.state
   readonly clock = new ManualClock()
-  readonly house: House = { vms: [] }
+  readonly house: Lan = { vms: [] }
   /** What a new guest is like, beside its settings. */
   newGuest: Partial<Vm> = {}
   vm: Vm | undefined
@@ -219,7 +219,7 @@ export class ProjectsKit {
     if (command === 'house.publish') {
       const host = input['isShared'] ? 'shared.local' : 'shop.local'
       const published = { vm: name, host, ports: input['ports'], urls: [], names: [], standbys: [] }
-      this.house.vms = [published as unknown as House['vms'][number]]
+      this.house.vms = [published as unknown as Lan['vms'][number]]
       return published
     }
     return { isRestarted: input['renewSystem'] }
@@ -236,7 +236,7 @@ export class ProjectsKit {
   }
 }
 
-/** With {@link SHOP} or another source deployed, and nothing recorded of that. */
+/** Returns a kit with {@link SHOP} or another source deployed, and its recordings cleared. */
 export async function deployed(source = SHOP, wishes: ProjectSettings = {}): Promise<ProjectsKit> {
   const kit = new ProjectsKit()
   await kit.deploy(source, wishes)

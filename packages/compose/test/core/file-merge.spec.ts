@@ -8,7 +8,7 @@ import {
 } from '../../src/core/file-merge.ts'
 import { filesOf } from '../engine/engine-kit.ts'
 
-/** `d/a=1 d/b=2` */
+/** Parses a state such as `d/a=1 d/b=2`. */
 const parse = (state: string) =>
   filesOf(Object.fromEntries(state.split(' ').map((one) => one.split('=') as [string, string])))
 const first = (state: string): FileMerge =>
@@ -70,5 +70,5 @@ it('brings the second half of a database', () => {
 
 it('names 20 files in a line', () => {
   const state = Array.from({ length: 21 }, (_, index) => `f${index}=1`).join(' ')
-  expect(mergeLines(first(state)).changes.join()).toMatch(/f19 and 1 more: taken along$/)
+  expect(mergeLines(first(state)).changes.join()).toMatch(/f19 and 1 more: uploaded$/)
 })

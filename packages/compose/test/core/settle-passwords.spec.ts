@@ -10,7 +10,7 @@ const db = (environment: Record<string, string>): Services => ({ db: { environme
 const wanting = (services: Services, ...names: string[]): ProjectSource =>
   sourceOf(services, { passwords: names.map((name) => ({ name, form: 'hex', length: 8 })) })
 
-/** By default as an older release leaves it, which records no given password. */
+/** By default, the history is that of an older release, which records no given password. */
 function after(services: Services, rest: Partial<PasswordHistory> = {}): PasswordHistory {
   const { passwords = {} } = rest
   const applied = { model: sourceOf(services).model, environment: passwords }
@@ -71,7 +71,7 @@ describe('a password that is not set', () => {
   ])('is generated for %s', (_, history) => {
     expect(settlePasswords(wanting(db({ P: 'x://${B_PW}@h' }), 'B_PW'), history)).toMatchObject({
       toGenerate: [{ name: 'B_PW' }],
-      changes: ['password B_PW: made, and kept in the guest'],
+      changes: ['password B_PW: generated, and kept in the guest'],
     })
   })
 

@@ -1,4 +1,4 @@
-/** Against the guest's engine, natively. Each test applies its project over that of the last. */
+/** Tests against the guest's engine, run natively. Each test applies its project over the last. */
 import { Duplex, PassThrough, Readable } from 'node:stream'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type {
@@ -39,7 +39,7 @@ const bind = (path: string): ComposeMount => ({
 const states = async (): Promise<string[]> =>
   (await engine.services()).map((one) => `${one.name} ${one.isStopped ? 'stopped' : one.state}`)
 
-/** The preview must have told. */
+/** Applies a project, and checks that the preview predicted the changes. */
 async function foreseen(source: ProjectSource): Promise<ProjectChanges> {
   const previewed = await engine.preview(source)
   const done = await apply(source)
@@ -106,7 +106,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     expect((await foreseen(project(changed))).changes).toEqual([
       'service db: replaced',
       'service side: replaced',
-      'service job: removed, its volumes stay',
+      'service job: removed, its volumes are kept',
     ])
     const more = project({ ...changed, side: { ...side, user: '1' }, web: { ...web, scale: 2 } })
     expect((await foreseen(more)).changes).toEqual([
@@ -153,7 +153,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     ])
     expect(conflicts).toEqual([
       expect.stringMatching(/^files site.both, site.away: changed here and in the guest/),
-      'file data/version: gone here, but left in the guest as data of a service',
+      'file data/version: removed here, but kept in the guest as service data',
     ])
     expect(await sh('web', 'cd /site; cat ./-* x/z y both theirs old/*; readlink link')).toBe(
       '222ggg2\n',
@@ -338,7 +338,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     await engine.stop(['db'])
     await native.reboot()
     expect(await states()).toEqual(['db stopped', 'web running'])
-    await expect(sh('db', '')).rejects.toThrow('service db does not run')
+    await expect(sh('db', '')).rejects.toThrow('service db is not running')
     await engine.start(['web'])
     expect(await states()).toEqual(['db running', 'web running'])
   })
@@ -401,7 +401,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     await apply(built('echo a$VERSION'))
     expect(await apply(built('echo a$VERSION'))).toEqual(NOTHING)
     await expect(apply(built('echo lacks a tool >&2; false'))).rejects.toThrow(
-      /lacks a tool.*Mend the Dockerfile/,
+      /lacks a tool.*Fix the Dockerfile/,
     )
     expect(await sh('web', 'cat /made')).toBe('a3\n')
     await apply(built('echo b$VERSION'))

@@ -1,6 +1,6 @@
 /**
- * The key space of Kubernetes has a server of its own, on the loopback, with an authority that has
- * signed one client and was thrown away.
+ * Serves the Kubernetes key space on its own loopback server. Its CA signs one client certificate
+ * and is then discarded.
  */
 import { join } from 'node:path'
 import { codeOf, PortError, readStateFile, writeStateFile } from '@mycelium/component'
@@ -12,12 +12,14 @@ import type { Datastore, KubernetesStore } from './for-kubernetes.ts'
 import { Secrets } from './secrets.ts'
 
 const HOST = '127.0.0.1'
-/** Below those that Linux gives to connections, and Kubernetes to services: it stays free. */
+/**
+ * These are below Linux's ephemeral ports and Kubernetes' node ports, so the chosen one stays free.
+ */
 const PORTS = { first: 20_000, count: 10_000 } as const
 const PORT_TRIES_MAX = 32
 const EVERYTHING = { key: '', end: '' } as const
 
-interface Kept {
+interface SavedServer {
   readonly port: number
   readonly credentials: Credentials
 }
@@ -26,7 +28,7 @@ export class NodeKubernetesStore implements KubernetesStore {
   readonly #context: EtcdContext
   readonly #secrets: Secrets
   readonly #files: Omit<Datastore, 'url'>
-  readonly #keptFile: string
+  readonly #savedFile: string
   #server: Promise<EtcdServer> | undefined
 
   constructor(context: EtcdContext) {
@@ -38,7 +40,7 @@ export class NodeKubernetesStore implements KubernetesStore {
       certFile: path('client.crt'),
       keyFile: path('client.key'),
     }
-    this.#keptFile = path('server.json')
+    this.#savedFile = path('server.json')
   }
 
   get isServed(): boolean {
@@ -56,11 +58,11 @@ export class NodeKubernetesStore implements KubernetesStore {
   }
 
   async #serve(): Promise<EtcdServer> {
-    const bytes = await readStateFile(this.#keptFile)
+    const bytes = await readStateFile(this.#savedFile)
     if (bytes === undefined) return await this.#serveFirst()
-    const kept = JSON.parse(new TextDecoder().decode(bytes)) as Kept
-    return await this.#listen(kept).catch((error: Error) => {
-      throw new PortError(`the port in ${this.#keptFile}`, error)
+    const saved = JSON.parse(new TextDecoder().decode(bytes)) as SavedServer
+    return await this.#listen(saved).catch((error: Error) => {
+      throw new PortError(`the port in ${this.#savedFile}`, error)
     })
   }
 
@@ -73,7 +75,7 @@ export class NodeKubernetesStore implements KubernetesStore {
     const credentials = certifyServer(authority, [HOST])
     const server = await this.#listenAnywhere(credentials)
     try {
-      await writeStateFile(this.#keptFile, JSON.stringify({ port: server.port, credentials }))
+      await writeStateFile(this.#savedFile, JSON.stringify({ port: server.port, credentials }))
     } catch (error) {
       await server[Symbol.asyncDispose]()
       throw error
@@ -92,16 +94,16 @@ export class NodeKubernetesStore implements KubernetesStore {
     }
   }
 
-  #listen(kept: Kept): Promise<EtcdServer> {
+  #listen(saved: SavedServer): Promise<EtcdServer> {
     const { clock, keySpace, membership, network } = this.#context
-    const init = { ...kept, host: HOST, self: membership.node, cluster: `${network}/kubernetes` }
+    const init = { ...saved, host: HOST, self: membership.node, cluster: `${network}/kubernetes` }
     return serveEtcd({ clock, space: keySpace(SPACES.kubernetes) }, init)
   }
 
   async close(): Promise<void> {
     const starting = this.#server
     this.#server = undefined
-    // Its failure is for who has called `serve`.
+    // A failed start is reported to the caller of `serve`.
     const server = await starting?.catch(() => undefined)
     await server?.[Symbol.asyncDispose]()
   }
@@ -117,12 +119,12 @@ export class NodeKubernetesStore implements KubernetesStore {
 
   async erase(options?: AbortOptions): Promise<void> {
     const keys = new Secrets(this.#context.keySpace(SPACES.kubernetes))
-    // In this order no key is ever there without what decrypts it.
+    // Erase the keys first, so that no data outlives the secrets that decrypt it.
     for (const space of [keys, this.#secrets])
       await this.#ask(options, () => space.erase(EVERYTHING))
   }
 
-  /** An abort ends the waiting; what was asked goes on. */
+  /** Runs an operation on a full node. An abort ends the wait, but not the operation. */
   async #ask<T>(options: AbortOptions | undefined, ask: () => Promise<T>): Promise<T> {
     const signal = options?.signal
     signal?.throwIfAborted()

@@ -1,18 +1,20 @@
-/** An `EndophyteVM` is a request to the network's own manager of VMs, and no pod. */
+/**
+ * The controller of `EndophyteVM`, which creates a VM through the network's VM manager, not a pod.
+ */
 import { codeOf, type NodeContext, type OptionsOf, type ResultOf } from '@mycelium/component'
 import { messageOf } from '@mycelium/interface/errors'
 import type { VM_COMMANDS } from '@mycelium/vms'
 import { differencesOf, planDeployment } from '@mycelium/vms/cli'
 import { GROUP } from '../constants.ts'
-import type { Judged, Verdict } from '../core/conditions.ts'
+import type { WithConditions, Verdict } from '../core/conditions.ts'
 import { keyOf, pathOf } from '../core/objects.ts'
-import { type OperatorDeps, Reconciler, tell } from '../operator/reconciler.ts'
+import { type OperatorDeps, Reconciler, writeCondition } from '../operator/reconciler.ts'
 
 /** Keeps the object until its VM is gone. */
 const FINALIZER = `${GROUP}/vm`
-/** Kubernetes hears nothing of VMs, images or free memory. */
+/** The polling interval, since Kubernetes has no events for VMs, images or free memory. */
 const AGAIN_MS = 10_000
-/** What a person can mend. */
+/** Errors that a user can fix, and that are therefore reported in the object's status. */
 const REFUSALS = ['ERR_NODE_USAGE', 'ERR_NODE_NOT_READY', 'ERR_NODE_CONFLICT']
 
 type Commands = typeof VM_COMMANDS
@@ -20,14 +22,14 @@ type Vm = ResultOf<Commands['vm.show']>['vm']
 
 export interface EndophyteDeps extends OperatorDeps, Pick<NodeContext, 'call'> {}
 
-/** Until `signal` aborts. Never rejects. */
-export async function tendEndophytes(deps: EndophyteDeps, signal: AbortSignal): Promise<void> {
+/** Reconciles all `EndophyteVM` objects until `signal` aborts. Never rejects. */
+export async function reconcileEndophytes(deps: EndophyteDeps, signal: AbortSignal): Promise<void> {
   const reconciler = new Reconciler(deps, signal)
   const path = `/apis/${GROUP}/v1/endophytevms`
-  const { items } = reconciler.follow<Judged>(path, ({ metadata }) => keyOf(metadata))
+  const { items } = reconciler.follow<WithConditions>(path, ({ metadata }) => keyOf(metadata))
   await reconciler.run(async (key) => {
     const object = items.get(key)
-    return object && (await new Endophyte(deps, object, signal).tend())
+    return object && (await new Endophyte(deps, object, signal).reconcile())
   })
 }
 
@@ -36,9 +38,9 @@ class Endophyte {
   readonly #signal: AbortSignal
   readonly #name: string
   readonly #belongsTo: string
-  #object: Judged
+  #object: WithConditions
 
-  constructor(deps: EndophyteDeps, object: Judged, signal: AbortSignal) {
+  constructor(deps: EndophyteDeps, object: WithConditions, signal: AbortSignal) {
     const { name, namespace, uid } = object.metadata
     this.#deps = deps
     this.#signal = signal
@@ -47,7 +49,7 @@ class Endophyte {
     this.#belongsTo = `EndophyteVM ${uid}`
   }
 
-  async tend(): Promise<number | undefined> {
+  async reconcile(): Promise<number | undefined> {
     const { vms } = await this.#call('vm.list', {})
     const vm = vms.find(({ name }) => name === this.#name)
     if (this.#object.metadata.deletionTimestamp) {
@@ -58,15 +60,15 @@ class Endophyte {
       await this.#setFinalizer(false)
       return undefined
     }
-    const verdict = await this.#bringAbout(vm).catch((error: unknown): Verdict => {
+    const verdict = await this.#ensureVm(vm).catch((error: unknown): Verdict => {
       if (!REFUSALS.includes(codeOf(error))) throw error
       return { reason: 'Refused', message: messageOf(error) }
     })
-    await tell(this.#deps.client, this.#object, verdict, this.#signal)
+    await writeCondition(this.#deps.client, this.#object, verdict, this.#signal)
     return AGAIN_MS
   }
 
-  async #bringAbout(found: Vm | undefined): Promise<Verdict> {
+  async #ensureVm(found: Vm | undefined): Promise<Verdict> {
     const { apiVersion, kind, spec } = this.#object
     const name = this.#name
     const { vm: wanted, warnings } = planDeployment({ apiVersion, kind, metadata: { name }, spec })
@@ -80,12 +82,13 @@ class Endophyte {
       const { lacks } = await this.#call('vm.plan', wanted)
       if (lacks.length > 0) return verdict('Unschedulable', ...lacks)
     }
-    // Also where `kubectl replace` has taken it away.
+    // This also restores a finalizer that `kubectl replace` has removed.
     await this.#setFinalizer(true)
     const vm =
       found ?? (await this.#call('vm.create', { ...wanted, belongsTo: this.#belongsTo })).vm
     const changes = differencesOf(vm, wanted).join(', ')
-    if (changes !== '') return verdict('Refused', `a VM is not changed: ${name} has ${changes}`)
+    if (changes !== '')
+      return verdict('Refused', `an existing VM cannot be changed: ${name} has ${changes}`)
     const where = vm.address === undefined ? '' : ` at ${vm.address}`
     const reason = vm.state === 'running' ? 'Available' : 'Progressing'
     return verdict(reason, `the VM ${name} is ${vm.state}${where}`)
@@ -95,7 +98,7 @@ class Endophyte {
     const { finalizers: before = [], resourceVersion } = this.#object.metadata
     if (before.includes(FINALIZER) === isWanted) return
     const finalizers = isWanted ? [...before, FINALIZER] : before.filter((one) => one !== FINALIZER)
-    this.#object = await this.#deps.client.patch<Judged>(
+    this.#object = await this.#deps.client.patch<WithConditions>(
       pathOf(this.#object),
       { metadata: { resourceVersion, finalizers } },
       { signal: this.#signal },
@@ -103,7 +106,7 @@ class Endophyte {
   }
 
   #call<Name extends keyof Commands>(name: Name, input: OptionsOf<Commands[Name]>) {
-    // SAFETY: a command answers as its specification says.
+    // SAFETY: a command's result follows its specification.
     const answer = this.#deps.call(name, input, { signal: this.#signal })
     return answer as Promise<ResultOf<Commands[Name]>>
   }

@@ -1,4 +1,4 @@
-/** What agents ask of servers, which alone may write the roster and have the secrets. */
+/** The requests from agents to servers, which alone write the roster and hold the secrets. */
 import { ConflictError, NotReadyError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
@@ -22,37 +22,38 @@ const ANSWER_MS_MAX = 10_000
 
 const keyPair = z.object({ cert: z.string(), key: z.string() })
 const ticket = z.object({
-  /** Of the API server, as PEM. */
+  /** The API server's CA certificate, as PEM. */
   ca: z.string(),
-  /** Of the reader's account. */
+  /** A token of the read-only service account. */
   token: z.string(),
-  /** The one for K3s, the other for stock programs. */
+  /** `agentToken` is for K3s, and `keys` for upstream binaries. */
   agentToken: z.string().optional(),
   keys: z
     .object({ kubelet: keyPair, kubeletServing: keyPair, proxy: keyPair, dns: keyPair })
     .optional(),
 })
-const question = z.discriminatedUnion('type', [
+const peerRequest = z.discriminatedUnion('type', [
   z.object({ type: z.literal('join'), name: machineName, distribution }),
   z.object({ type: z.literal('leave') }),
   z.object({ type: z.literal('ticket') }),
 ])
 const answer = z.object({
-  /** No other server would say otherwise. */
+  /** A final refusal, which every other server would repeat. */
   refusal: z.string().optional(),
-  /** Another may do better. */
+  /** A failure of this server. Another server may succeed. */
   trouble: z.string().optional(),
   index: z.int().optional(),
   ticket: ticket.optional(),
 })
 
-/** What an agent needs to run. */
+/** The credentials that an agent needs to run. */
 export type Ticket = z.output<typeof ticket>
-type Question = z.output<typeof question>
+type PeerRequest = z.output<typeof peerRequest>
 type Answer = z.output<typeof answer>
+/** Issues the credentials of an agent. */
 export type Issue = (machine: Machine, signal: AbortSignal) => Promise<Ticket>
 
-const encode = (message: Question | Answer): Buffer => Buffer.from(JSON.stringify(message))
+const encode = (message: PeerRequest | Answer): Buffer => Buffer.from(JSON.stringify(message))
 const decode = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString())
 
 export class PeerRpc {
@@ -64,11 +65,11 @@ export class PeerRpc {
     this.#roster = roster
   }
 
-  /** On a server, until it is disposed of. */
+  /** Serves the requests of agents on a server, until the result is disposed of. */
   open(issue: Issue): Disposable {
     const close = this.#context.transport(TRANSPORT).handle(async (from, bytes, { signal }) => {
       try {
-        return encode(await this.#answer(from, question.parse(decode(bytes)), issue, signal))
+        return encode(await this.#answer(from, peerRequest.parse(decode(bytes)), issue, signal))
       } catch (error) {
         return encode({
           [error instanceof ConflictError ? 'refusal' : 'trouble']: messageOf(error),
@@ -78,8 +79,11 @@ export class PeerRpc {
     return { [Symbol.dispose]: close }
   }
 
-  /** One server after the other. Rejects `ERR_NODE_CONFLICT` or `ERR_NODE_NOT_READY`. */
-  async ask(asked: Question, signal: AbortSignal): Promise<Answer> {
+  /**
+   * Sends a request to each server in turn. Rejects with `ERR_NODE_CONFLICT` or
+   * `ERR_NODE_NOT_READY`.
+   */
+  async ask(asked: PeerRequest, signal: AbortSignal): Promise<Answer> {
     const transport = this.#context.transport(TRANSPORT)
     const { machines = [] } = (await this.#roster.read({ signal })) ?? {}
     const troubles: string[] = []
@@ -91,25 +95,26 @@ export class PeerRpc {
       if (said.trouble === undefined) return said
       troubles.push(`${name}: ${said.trouble}`)
     }
-    if (troubles.length > 0) throw new NotReadyError(`no server helps (${troubles.join('; ')})`)
+    if (troubles.length > 0)
+      throw new NotReadyError(`no server could handle the request (${troubles.join('; ')})`)
     throw new NotReadyError('the cluster has no server', {
       fix: 'mycelium kubernetes enable on a full node first',
     })
   }
 
-  /** On a full node. @returns the index of the machine */
+  /** Adds a machine to the roster, and returns its index. Only a full node can do this. */
   async enter(applicant: Applicant, signal: AbortSignal): Promise<number> {
     return await this.#list(applicant.node, (now) => withMachine(now, applicant), signal)
   }
 
-  /** On a full node. */
+  /** Allows a member to join as an agent. Only a full node can do this. */
   async admit(node: string, signal: AbortSignal): Promise<void> {
     this.#checkType(node)
     await this.#roster.change((now) => withAdmission(now, node, Date.now()), { signal })
   }
 
-  /** On a full node. */
-  async strike(node: string, signal: AbortSignal): Promise<void> {
+  /** Removes a machine from the roster. Only a full node can do this. */
+  async removeMachine(node: string, signal: AbortSignal): Promise<void> {
     await this.#roster.change((now) => now && withoutMachine(now, node), { signal })
   }
 
@@ -124,11 +129,17 @@ export class PeerRpc {
 
   #checkType(node: string): void {
     const { nodeType } = this.#context.members().find((one) => one.node === node) ?? {}
-    if (nodeType === undefined) throw new ConflictError(`${node} is no member: see mycelium nodes`)
-    if (nodeType === 'hypha') throw new ConflictError('a node of the type hypha runs no pods')
+    if (nodeType === undefined)
+      throw new ConflictError(`${node} is not a member: see mycelium nodes`)
+    if (nodeType === 'hypha') throw new ConflictError('a client node (hypha) cannot run pods')
   }
 
-  async #answer(node: NodeId, asked: Question, issue: Issue, signal: AbortSignal): Promise<Answer> {
+  async #answer(
+    node: NodeId,
+    asked: PeerRequest,
+    issue: Issue,
+    signal: AbortSignal,
+  ): Promise<Answer> {
     switch (asked.type) {
       case 'join': {
         this.#checkType(node)
@@ -136,12 +147,12 @@ export class PeerRpc {
         return { index: await this.#list(node, admitted, signal) }
       }
       case 'leave':
-        await this.strike(node, signal)
+        await this.removeMachine(node, signal)
         return {}
       case 'ticket': {
         const { machines = [] } = (await this.#roster.read({ signal })) ?? {}
         const machine = machines.find((one) => one.node === node)
-        if (machine === undefined) throw new ConflictError('this machine is none of the cluster')
+        if (machine === undefined) throw new ConflictError('this machine is not in the cluster')
         return { ticket: await issue(machine, signal) }
       }
     }

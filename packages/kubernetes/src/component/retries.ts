@@ -3,10 +3,12 @@ import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 
 const RETRY_MS_MIN = 250
-/** A machine that starts waits so for its API server, and should not be much later than that. */
+/**
+ * The longest backoff. It is short because a starting machine waits for its API server this way.
+ */
 const RETRY_MS_MAX = 1_000
 
-/** Work that is tried until it is done, and what has kept it from that. */
+/** Retries operations until they succeed, and keeps the latest error of each for the status. */
 export class Retries {
   readonly #logger: Logger
   readonly #troubles = new Map<string, string>()
@@ -16,12 +18,12 @@ export class Retries {
   }
 
   get troubles(): string[] {
-    return [...this.#troubles].map(([duty, trouble]) => `${duty}: ${trouble}`)
+    return [...this.#troubles].map(([operation, trouble]) => `${operation}: ${trouble}`)
   }
 
-  /** Rejects only when `signal` aborts. */
-  async insist<Result>(
-    duty: string,
+  /** Retries `work` with exponential backoff. Rejects only when `signal` aborts. */
+  async retry<Result>(
+    operation: string,
     signal: AbortSignal,
     work: () => Promise<Result>,
   ): Promise<Result> {
@@ -32,13 +34,14 @@ export class Retries {
           return await work()
         } catch (error) {
           const trouble = messageOf(error)
-          if (trouble !== this.#troubles.get(duty)) this.#logger.log('debug', duty, { trouble })
-          this.#troubles.set(duty, trouble)
+          if (trouble !== this.#troubles.get(operation))
+            this.#logger.log('debug', operation, { trouble })
+          this.#troubles.set(operation, trouble)
         }
         await pause(ms, signal)
       }
     } finally {
-      this.#troubles.delete(duty)
+      this.#troubles.delete(operation)
     }
   }
 }

@@ -15,7 +15,7 @@ import { API_URL, type KeyPair, type Setup } from '../core/setup.ts'
 import { planStock } from '../core/stock.ts'
 import { admissionConfiguration, serveAdmission } from '../operator/admission.ts'
 import type { Ticket } from './peer-rpc.ts'
-import { findPrograms, maySpare, ownHosts } from './host.ts'
+import { findPrograms, canLowerOomScore, ownHosts } from './host.ts'
 import { operate } from './reconciler/operator.ts'
 import {
   certify,
@@ -27,11 +27,11 @@ import {
 } from './secrets.ts'
 import { API_CHANNELS, type NodeRole, type NodeRoleDeps, TOKEN_SECONDS } from './node-role.ts'
 
-/** A machine with a control plane, on the state of its own node. */
+/** The server role: a machine with a control plane, which uses its own node's shared state. */
 export class Server implements NodeRole {
   readonly #deps: NodeRoleDeps
   #secrets: Secrets | undefined
-  /** While the API answers. */
+  /** Set while the API server responds. */
   #api: { readonly client: KubernetesClient; readonly ca: string } | undefined
 
   constructor(deps: NodeRoleDeps) {
@@ -39,11 +39,11 @@ export class Server implements NodeRole {
   }
 
   async open(signal: AbortSignal): Promise<AsyncDisposable> {
-    const { context, desk, duties } = this.#deps
+    const { context, peers, retries } = this.#deps
     const store = context.kubernetesStore
     await using ends = new AsyncDisposableStack()
-    ends.use(desk.open((machine, signal) => this.#issue(machine, signal)))
-    await duties.insist('the datastore', signal, () => store.serve({ signal }))
+    ends.use(peers.open((machine, signal) => this.#issue(machine, signal)))
+    await retries.retry('the datastore', signal, () => store.serve({ signal }))
     ends.defer(() => store.close())
     return ends.move()
   }
@@ -52,7 +52,7 @@ export class Server implements NodeRole {
     const { machine, context } = this.#deps
     const { folder, network } = context
     const paths = findPrograms(machine.role, machine.binaries)
-    const secrets = await this.#insistOnSecrets(signal)
+    const secrets = await this.#awaitSecrets(signal)
     const datastore = await context.kubernetesStore.serve({ signal })
     const hosts = [...new Set([addressOf(machine), ...ownHosts()])]
     if (machine.binaries === undefined) {
@@ -62,10 +62,17 @@ export class Server implements NodeRole {
     }
     const keys = { ca: secrets.authority.cert, keys: certifyMachine(secrets, machine) }
     const server = { ...certifyControl(secrets, hosts), datastore }
-    return planStock({ machine, folder, paths, ...keys, maySpare: maySpare(), server })
+    return planStock({
+      machine,
+      folder,
+      paths,
+      ...keys,
+      canLowerOomScore: canLowerOomScore(),
+      server,
+    })
   }
 
-  /** Rejects while K3s has not made them. */
+  /** Returns the administrator's credentials. Rejects until K3s has created them. */
   async administrator(signal: AbortSignal): Promise<KeyPair & { readonly ca: string }> {
     if (this.#deps.machine.binaries !== undefined) {
       const secrets = await this.#readSecrets(signal)
@@ -77,7 +84,7 @@ export class Server implements NodeRole {
   }
 
   async connect(signal: AbortSignal): Promise<KubernetesClient> {
-    return await this.#deps.duties.insist('the API server', signal, async () => {
+    return await this.#deps.retries.retry('the API server', signal, async () => {
       const keys = await this.administrator(signal)
       const client = createKubernetesClient({ server: API_URL, ...keys })
       try {
@@ -93,7 +100,7 @@ export class Server implements NodeRole {
   }
 
   async serve(client: KubernetesClient, signal: AbortSignal): Promise<void> {
-    const { context, roster, duties } = this.#deps
+    const { context, roster, retries } = this.#deps
     await using ends = new AsyncDisposableStack()
     ends.defer(() => void (this.#api = undefined))
     const { purposePrefix, service } = API_CHANNELS
@@ -101,9 +108,9 @@ export class Server implements NodeRole {
     const mayUse = (node: string): boolean => roster.machines.some((one) => one.node === node)
     const init = { purposePrefix, services, mayUse, rights: roster.changes }
     await ends.use(serveInstances(context, init)).start()
-    const keys = certify(await this.#insistOnSecrets(signal), 'admission', { hosts: ['127.0.0.1'] })
+    const keys = certify(await this.#awaitSecrets(signal), 'admission', { hosts: ['127.0.0.1'] })
     const admit = () => serveAdmission({ port: ADMISSION_PORT, ...keys })
-    const admitting = duties.insist('admission', signal, admit).catch(() => undefined)
+    const admitting = retries.retry('admission', signal, admit).catch(() => undefined)
     ends.defer(async () => await (await admitting)?.[Symbol.asyncDispose]())
     await operate(this.#deps, client, signal)
   }
@@ -114,7 +121,7 @@ export class Server implements NodeRole {
     for (const object of [...READER_OBJECTS, ...DEFINITIONS, admission]) {
       await client.apply(object, { signal })
     }
-    // What an administrator has changed of them stays.
+    // Create and do not apply these, so that an administrator's changes are kept.
     for (const one of DRIVER_OBJECTS) await client.create(collectionOf(one), one, { signal })
   }
 
@@ -132,11 +139,11 @@ export class Server implements NodeRole {
       : { ca, token: status.token, keys: certifyMachine(secrets, machine) }
   }
 
-  #insistOnSecrets(signal: AbortSignal): Promise<Secrets> {
-    return this.#deps.duties.insist('the secrets', signal, () => this.#readSecrets(signal))
+  #awaitSecrets(signal: AbortSignal): Promise<Secrets> {
+    return this.#deps.retries.retry('the secrets', signal, () => this.#readSecrets(signal))
   }
 
-  /** The first server to ask makes them. */
+  /** Reads the cluster's secrets. The first server to ask creates them. */
   async #readSecrets(signal: AbortSignal): Promise<Secrets> {
     if (this.#secrets) return this.#secrets
     const made = Buffer.from(JSON.stringify(createSecrets()))
@@ -145,7 +152,7 @@ export class Server implements NodeRole {
   }
 }
 
-/** A server that is not ready lists some forty checks, and marks those that fail. */
+/** Shortens a `/readyz` error, which lists about forty checks, to those that fail. */
 function briefly(cause: unknown): never {
   const failed = messageOf(cause).match(/(?<=^\[-\])\S+/gm)
   throw failed ? new Error(`it waits for ${failed.join(', ')}`, { cause }) : cause

@@ -1,8 +1,8 @@
-/** The condition `Ready` of a custom resource. */
+/** Computes the `Ready` condition of a custom resource. */
 import type { KubernetesObject } from './objects.ts'
 
 export interface Verdict {
-  /** `Available` alone means ready. */
+  /** The condition's reason. Only `Available` means ready. */
   readonly reason: string
   readonly message: string
 }
@@ -13,19 +13,20 @@ interface Condition extends Verdict {
   readonly lastTransitionTime: string
 }
 
-export interface Judged extends KubernetesObject {
+/** An object whose status has conditions. */
+export interface WithConditions extends KubernetesObject {
   readonly status?: {
     readonly observedGeneration?: number
     readonly conditions?: readonly Condition[]
   }
 }
 
-/** The status to write; nothing where it says so already. */
+/** Returns the status to write, or undefined if it is up to date. */
 export function statusAfter(
-  { metadata, status: before }: Judged,
+  { metadata, status: before }: WithConditions,
   { reason, message }: Verdict,
   unixMs: number,
-): Judged['status'] {
+): WithConditions['status'] {
   const { generation: observedGeneration = 0 } = metadata
   const was = before?.conditions?.find(({ type }) => type === 'Ready')
   const isSaid = was?.reason === reason && was.message === message

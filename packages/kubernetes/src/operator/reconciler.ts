@@ -3,11 +3,11 @@ import type { Logger } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import type { KubernetesClient } from '../client.ts'
-import { type Judged, statusAfter, type Verdict } from '../core/conditions.ts'
+import { type WithConditions, statusAfter, type Verdict } from '../core/conditions.ts'
 import { pathOf, type Resource } from '../core/objects.ts'
 import { follow, type Followed } from '../follow.ts'
 
-/** Objects at a time: enough to fill the round trips of a commit. */
+/** The number of objects reconciled at once, enough to overlap the round trips of commits. */
 const WORKERS = 8
 const RETRY_MS_MIN = 200
 const RETRY_MS_MAX = 30_000
@@ -17,10 +17,10 @@ export interface OperatorDeps {
   readonly logger: Logger
 }
 
-/** Brings one object to what it is to be. Resolves with the milliseconds until the next look. */
+/** Reconciles one object. Resolves with the delay until it is reconciled again, if any, in ms. */
 type Reconcile = (key: string) => Promise<number | undefined>
 
-/** Works on the objects that it is told of: never twice on one at a time, again after a failure. */
+/** A work queue that reconciles each key at most once at a time, and retries with backoff. */
 export class Reconciler {
   readonly #deps: OperatorDeps
   readonly #signal: AbortSignal
@@ -37,7 +37,7 @@ export class Reconciler {
     setMaxListeners(0, signal)
   }
 
-  /** A change of one of these makes the object due that `keyOf` names. */
+  /** Follows a collection. A change to an item queues the key that `keyOf` returns. */
   follow<Item extends Resource>(
     path: string,
     keyOf: (item: Item) => string | undefined,
@@ -49,7 +49,9 @@ export class Reconciler {
     return followed
   }
 
-  /** From when all that it follows is read, until its signal aborts and its work has ended. */
+  /**
+   * Waits for the initial lists, then reconciles until the signal aborts and all work has ended.
+   */
   async run(reconcile: Reconcile): Promise<void> {
     await Promise.all(this.#read)
     this.#reconcile = reconcile
@@ -90,7 +92,10 @@ export class Reconciler {
       againMs = this.#retryMs.get(key) ?? RETRY_MS_MIN
       this.#retryMs.set(key, Math.min(2 * againMs, RETRY_MS_MAX))
       const level = againMs === RETRY_MS_MAX ? 'warn' : 'debug'
-      this.#deps.logger.log(level, 'an object is tried again', { key, error: messageOf(error) })
+      this.#deps.logger.log(level, 'reconciling an object failed and will be retried', {
+        key,
+        error: messageOf(error),
+      })
     }
     if (againMs === undefined) return
     const timer = setTimeout(() => this.#add(key), againMs)
@@ -105,14 +110,19 @@ export function followLogged<Item extends Resource>(
   onChange: (item: Item) => void = () => {},
 ): Followed<Item> {
   const onTrouble = (error: unknown): void =>
-    logger.log('debug', 'a list is asked for again', { path, error: messageOf(error) })
+    logger.log('debug', 'a list or watch failed and will be retried', {
+      path,
+      error: messageOf(error),
+    })
   return follow(client, path, { signal, onChange, onTrouble })
 }
 
-/** Writes the condition `Ready`, unless it stands, or the object has changed since it was read. */
-export async function tell(
+/**
+ * Writes the `Ready` condition, unless it is current or the object has changed since it was read.
+ */
+export async function writeCondition(
   client: KubernetesClient,
-  object: Judged,
+  object: WithConditions,
   verdict: Verdict,
   signal: AbortSignal,
 ): Promise<void> {

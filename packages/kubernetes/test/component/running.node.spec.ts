@@ -1,4 +1,4 @@
-/** What the commands decide from the roster, on a machine whose programs never start. */
+/** Tests what the commands decide from the roster, on a machine whose programs never start. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,7 +15,10 @@ import { createKubernetes } from '../../src/component/running.ts'
 const STOCK = { name: 'ann', role: 'server', index: 1, binaries: '/stock' } as const
 const PLAIN = { isAgent: false, isExposed: false }
 
-/** A full node that the roster lists as the only server. @param enabled - its own note of that */
+/**
+ * Starts a full node that the roster lists as the only server.
+ * @param enabled - its saved settings
+ */
 async function fullNode(enabled?: Partial<Enabled>) {
   const membership = await createMembership({ store: createMemoryStore() })
   await membership.createNetwork({ name: 'garden' })
@@ -66,7 +69,7 @@ it('goes on after a restart, and tells what keeps it from starting', async () =>
   await vi.waitFor(async () => {
     expect(await status()).toMatchObject({
       state: 'starting',
-      troubles: ['the driver of volumes: no kubelet here'],
+      troubles: ['the volume driver: no kubelet here'],
       machines: [{ name: 'ann', address: '10.42.1.1', isSelf: true, isReached: true }],
     })
   }, 60_000)
@@ -88,12 +91,12 @@ it.for([{ name: 'bob', binaries: '/stock' }, { isAgent: true, binaries: '/stock'
 it('gives a kubeconfig for other computers only while it is exposed', async () => {
   const { enable, kubeconfig, note } = await fullNode({})
   const server = 'https://192.168.1.5:6443'
-  await expect(kubeconfig(server)).rejects.toThrow('other computers do not reach')
+  await expect(kubeconfig(server)).rejects.toThrow('other computers cannot reach')
   await enable({ binaries: '/stock', isExposed: true })
   expect(JSON.parse(readFileSync(note, 'utf8'))).toMatchObject({ isExposed: true })
   expect((await kubeconfig(server)).kubeconfig).toContain(server)
   await enable({ binaries: '/stock' })
-  await expect(kubeconfig(server)).rejects.toThrow('other computers do not reach')
+  await expect(kubeconfig(server)).rejects.toThrow('other computers cannot reach')
 })
 
 it.for([false, true])('finishes a disable that was cut short; erasing: %s', async (isErasing) => {

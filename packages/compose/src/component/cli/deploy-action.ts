@@ -1,4 +1,4 @@
-/** Tells what `deploy` was given, and hands it to who reads that. */
+/** Detects the kind of input that `deploy` was given, and dispatches on it. */
 import { stat } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { EXIT_OK, UsageError } from '@mycelium/component'
@@ -43,6 +43,7 @@ const OF_PROJECTS = [
   'envFile',
 ] as const
 
+/** Runs `mycelium deploy`, and returns the exit code. */
 export async function deployPath(
   given: string | undefined,
   options: DeployOptions,
@@ -62,7 +63,7 @@ export async function deployPath(
   const file = path === '-' ? 'standard input' : path
   switch (kindOfText(text)) {
     case 'compose': {
-      // A pipe is read once, and has no folder.
+      // A pipe can be read only once, and has no directory.
       const place =
         found?.isFile() && !path.startsWith('/dev/stdin')
           ? { path }
@@ -71,7 +72,7 @@ export async function deployPath(
     }
     case 'manifest': {
       if (overrides.length > 0) {
-        context.note(warningLine(`${file} is left out: of manifests the last one counts`))
+        context.note(warningLine(`${file} is ignored: only the last manifest is used`))
         return await deployPath(undefined, { ...options, file: overrides }, context)
       }
       const odd = OF_PROJECTS.find((key) => options[key] !== undefined)?.replace(
@@ -86,7 +87,7 @@ export async function deployPath(
       if (!options.plan || overrides.length > 0) {
         throw new UsageError(
           `${file} is for Kubernetes. To do: give it to kubectl, after mycelium kubernetes ` +
-            `enable; or give it alone with --plan, which tells what else fits`,
+            `enable; or give it alone with --plan to see the alternatives`,
         )
       }
       const next = (flags: string): string =>
@@ -126,7 +127,7 @@ async function adviseOnImage(
   context: CommandContext,
 ): Promise<number> {
   const isArchive = isArchiveName(path)
-  const what = `${path} is ${isArchive ? 'an archive' : 'no file or folder here'}`
+  const what = `${path} is ${isArchive ? 'an archive' : 'not a file or directory'}`
   if (!options.plan)
     throw new UsageError(
       `${what}. To do: name a Compose file, or for an image: mycelium run ${path}`,
@@ -134,7 +135,7 @@ async function adviseOnImage(
   const image = isArchive ? await imageIn(path, context) : path
   const workloads = workloadsOf({ services: { [image]: { image } } })
   const findings = [
-    { file: '', severity: 'warning', message: `${what}: it is judged as an image, by its name` },
+    { file: '', severity: 'warning', message: `${what}: it is treated as an image name` },
   ] as const
   const next = (flags: string): string => `run it: mycelium run ${flags} ${path}`
   return advise({ kind: 'image', workloads, findings, next }, options, context)

@@ -1,4 +1,6 @@
-/** A plan, for programs and in words. It has names and sizes, and no value of a project. */
+/**
+ * Formats a deployment plan as data and as text. It shows names and sizes, never project values.
+ */
 import { inOneLine } from '@mycelium/component/cli'
 import { memoryFor } from '@mycelium/vms/cli'
 import type { ProjectSource } from '../../core/project-source.ts'
@@ -16,13 +18,13 @@ export interface Summary {
     readonly isBuilt: boolean
   }[]
   readonly ports: ProjectSource['ports']
-  /** What is at the top of the project's folder, of all that goes along. */
+  /** The top-level entries of the project directory that are uploaded. */
   readonly paths: readonly string[]
   readonly fileCount: number
   readonly archives: readonly string[]
   readonly contentBytes: number
   readonly passwords: readonly string[]
-  /** Those for which credentials go along. */
+  /** The registries whose credentials are uploaded. */
   readonly registries: readonly string[]
   readonly registriesWithCertificates: readonly string[]
   readonly registriesWithPlainHttp: readonly string[]
@@ -80,30 +82,33 @@ export function summaryLines(summary: Summary): string[] {
     ...rows('project', [summary.name]),
     ...rows('services', described),
     ...row(
-      'takes',
+      'uploads',
       [...paths, ...archives],
       `${counted(fileCount + archives.length, 'file')}, ${size}`,
     ),
     ...row(
       'passwords',
       passwords,
-      'made once unless the project has a value, and kept in the guest',
+      'generated once unless the project has a value, and kept in the guest',
     ),
     ...rows(
       '',
       passwords.length > 0 ? [`see them: mycelium exec ${summary.name} SERVICE env`] : [],
     ),
-    ...row('log-ins', registries, 'kept in the guest'),
-    ...row('TLS', summary.registriesWithCertificates, 'certificates of this machine go along'),
+    ...row('credentials', registries, 'kept in the guest'),
+    ...row('TLS', summary.registriesWithCertificates, "this machine's certificates are uploaded"),
     ...row(
       'plain HTTP',
       summary.registriesWithPlainHttp,
-      'others on the way can read and change all of it',
+      'anyone on the network path can read and change the traffic',
     ),
   ]
 }
 
-/** @param shown - `all`: the other choices too */
+/**
+ * Describes the guest and its failover mode.
+ * @param shown - `all` adds the other modes
+ */
 export function choiceLines(
   selection: Selection,
   settings: Settings,
@@ -115,27 +120,28 @@ export function choiceLines(
     const guest = { memoryMebibytes, survive: one }
     return [
       `--survive ${one}: ${outcome}`,
-      `  memory:  up to ${memoryFor(guest, 'active')} MiB on its machine, ` +
-        `${memoryFor(guest, 'backup')} MiB set aside on another`,
+      `  memory:  up to ${memoryFor(guest, 'active')} MiB on the active host, ` +
+        `${memoryFor(guest, 'backup')} MiB reserved on a standby`,
       `  traffic: ${traffic}`,
-      `  waiting: ${waiting}`,
+      `  latency: ${waiting}`,
     ]
   }
   const others = shown === 'all' ? SURVIVALS.filter((one) => one !== survive) : []
   return [
     ...rows('guest', [
-      `${memoryMebibytes} MiB of memory, ${counted(cpus, 'processor')}, ` +
+      `${memoryMebibytes} MiB of memory, ${counted(cpus, 'CPU')}, ` +
         `a disk of up to ${diskMebibytes} MiB`,
     ]),
     ...rows(
-      'at a death',
-      backups === 0 ? ['--standbys 0: no other machine can go on with it'] : describe(survive),
+      'on failure',
+      backups === 0 ? ['--standbys 0: no other machine can take over'] : describe(survive),
     ),
     ...others.flatMap((one) => rows('or', describe(one))),
     ...rows('best fit', [`--survive ${selection.survive}: ${selection.why}`]),
   ]
 }
 
+/** Formats settings as command-line options. */
 export function optionsOf(
   { survive, memoryMebibytes, cpus, diskMebibytes }: GuestSettings,
   memoryFlag: string,
@@ -144,6 +150,7 @@ export function optionsOf(
   return `--survive ${survive} ${memory} --cpus ${cpus} --disk ${diskMebibytes}`
 }
 
+/** Formats lines as table rows, with the label on the first. */
 export function rows(label: string, lines: readonly string[]): string[] {
   return lines.map((line, at) => inOneLine(`${(at === 0 ? label : '').padEnd(12)}${line}`))
 }

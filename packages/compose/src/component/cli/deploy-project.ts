@@ -1,4 +1,4 @@
-/** The one way of `deploy` and `run`: read, plan, ask, deploy. */
+/** The flow that `deploy` and `run` share: read, plan, confirm, deploy. */
 import { availableParallelism } from 'node:os'
 import { createInterface } from 'node:readline'
 import { ConflictError, EXIT_FAILED, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
@@ -29,11 +29,11 @@ export const DEPLOY_SCHEMA = 'mycelium.deploy/1'
 
 interface Order {
   readonly reading: ReadProjectInit
-  /** `if-new`: a project of this name that differs is left alone. */
+  /** Whether to ask before deploying. With `if-new`, an existing project is never changed. */
   readonly consent: 'ask' | 'given' | 'if-new'
 }
 
-const NO_NODE = 'whether machines have room for it is not known, because no node runs here'
+const NO_NODE = 'no node runs here, so the capacity of the hosts was not checked'
 
 export async function planAndDeploy(
   { reading, consent }: Order,
@@ -59,7 +59,7 @@ export async function planAndDeploy(
     !options.memory && changes.length > 0 && selection.memoryMebibytes > settings.memoryMebibytes
   const warnings = [
     ...findings.map(findingLine),
-    ...judgeSize(workloads, settings),
+    ...checkSize(workloads, settings),
     ...(found?.warnings ?? []),
     ...(isOutgrown
       ? [`its guest keeps its size; a new one would get ${selection.memoryMebibytes} MiB`]
@@ -70,13 +70,13 @@ export async function planAndDeploy(
   const lines = [
     ...summaryLines(summary),
     ...choiceLines(selection, settings, options.plan ? 'all' : 'chosen'),
-    ...rows('will', isNew === false && changes.length === 0 ? ['change nothing'] : changes),
+    ...rows('changes', isNew === false && changes.length === 0 ? ['none'] : changes),
     ...warnings.map(warningLine),
   ]
   if (options.plan) {
     const plan = { kind: 'compose', ...summary, ...settings, selection, isNew, hosts, changes }
     const first = found ? '' : 'mycelium up, then '
-    const next = `Nothing was done. To do it: ${first}the same without --plan`
+    const next = `Nothing was done. To deploy, run ${first}the same command without --plan`
     context.result(DEPLOY_SCHEMA, { outcome: 'planned', plan, warnings }, () =>
       [...lines, next].map((line) => context.typed(line)),
     )
@@ -90,7 +90,7 @@ export async function planAndDeploy(
         `To do: give --replace, or another --name`,
     )
   }
-  if (consent === 'ask' && (isNew || changes.length > 0) && !(await agrees(context))) {
+  if (consent === 'ask' && (isNew || changes.length > 0) && !(await confirm(context))) {
     context.print('Nothing was done.')
     return EXIT_FAILED
   }
@@ -104,6 +104,7 @@ export async function planAndDeploy(
 
 type Given = { [Key in keyof ProjectSettings]?: NonNullable<ProjectSettings[Key]> }
 
+/** Returns the settings that the user gave explicitly. */
 export function wishesOf({
   survive,
   memory,
@@ -156,7 +157,7 @@ async function read(
     if (refusals.length === 1 || !context.isForPeople)
       throw new UsageError(cause.message, { cause })
     for (const one of refusals) context.note(findingLine(one))
-    throw new UsageError(`${refusals.length} things cannot work, so nothing was done`, { cause })
+    throw new UsageError(`${refusals.length} errors were found, so nothing was done`, { cause })
   })
   const { registry } = namedLogin(options) ?? {}
   if (registry && !project.source.logins.some((login) => login.registry === registry)) {
@@ -165,16 +166,16 @@ async function read(
   return project
 }
 
-/** @returns warnings */
-function judgeSize(
+/** Checks the workloads against the guest's size and failover mode, and returns warnings. */
+function checkSize(
   workloads: readonly Workload[],
   { cpus, memoryMebibytes, survive }: GuestSettings,
 ): string[] {
   return workloads.flatMap(({ name, data, ...wanted }) => {
-    // The engine would refuse its container.
+    // The engine would refuse to create this container.
     if (wanted.cpus > cpus) {
       throw new UsageError(
-        `${name} wants more than the guest's ${counted(cpus, 'processor')}. ` +
+        `${name} wants more than the guest's ${counted(cpus, 'CPU')}. ` +
           `To do: give --cpus ${Math.ceil(wanted.cpus)}`,
       )
     }
@@ -183,14 +184,14 @@ function judgeSize(
         ? [`${name} may take more memory than the guest's ${memoryMebibytes} MiB`]
         : []),
       ...(survive === 'restart' && data === 'kept'
-        ? [`what ${name} keeps in volumes is lost when its machine dies`]
+        ? [`the volumes of ${name} are lost when its host fails`]
         : []),
     ]
   })
 }
 
-async function agrees({ signal }: CommandContext): Promise<boolean> {
-  process.stderr.write('Go on? [Y/n] ')
+async function confirm({ signal }: CommandContext): Promise<boolean> {
+  process.stderr.write('Continue? [Y/n] ')
   const answers = createInterface({ input: process.stdin, terminal: false, signal })
   const answer = await answers[Symbol.asyncIterator]().next()
   answers.close()

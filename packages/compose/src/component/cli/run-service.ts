@@ -1,10 +1,10 @@
-/** The Compose file that says what options of `docker run` say. */
+/** Translates the options of `docker run` into a Compose file. */
 import { UsageError } from '@mycelium/component'
 import { Option } from 'commander'
 import type { ComposeMount } from '../../core/project-source.ts'
 import { literal } from '../../core/read/variables.ts'
 import type { ProjectOptions } from './deploy-options.ts'
-import { LETTERS } from './run-letters.ts'
+import { DOCKER_OPTIONS } from './run-docker-options.ts'
 
 export interface RunOptions extends ProjectOptions {
   readonly [letter: string]: unknown
@@ -31,7 +31,7 @@ export function composeFileOf({ name, command, ...rest }: Container, options: Ru
   const { memory, cpus, volume = [], mount = [], ulimit = [] } = options
   const mounts = mount.map(mountOf)
   const service = {
-    ...lettersOf(options),
+    ...serviceKeysOf(options),
     ...rest,
     ...(command.length > 0 && { command }),
     ...(memory && { mem_limit: `${memory}m` }),
@@ -47,15 +47,15 @@ export function composeFileOf({ name, command, ...rest }: Container, options: Ru
     services: { [name]: service },
     volumes: Object.fromEntries(named.map((one) => [one, {}])),
   }
-  // The shell has replaced variables already.
+  // Escape all strings, since the shell has already expanded variables.
   return JSON.stringify(file, (_, value: unknown) =>
     typeof value === 'string' ? literal(value) : value,
   )
 }
 
-function lettersOf(options: RunOptions): object {
+function serviceKeysOf(options: RunOptions): object {
   const service: Record<string, unknown> = {}
-  for (const [flags, path] of LETTERS) {
+  for (const [flags, path] of DOCKER_OPTIONS) {
     const given = options[new Option(flags).attributeName()]
     if (given === undefined) continue
     const value = Array.isArray(given) ? [...new Set(given)].filter(Boolean) : given

@@ -1,10 +1,13 @@
-/** Each step of a deploy looks at what there is, so the next deploy finishes one that was cut. */
+/**
+ * Deploys a project. Each step checks the current state, so a new deploy completes an interrupted
+ * one.
+ */
 import { NotReadyError } from '@mycelium/component'
 import { type Call, contentsOf, SHARED_STATE } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { describeSettled } from '../describe.ts'
-import { insist } from '../engine-access.ts'
+import { withEngineRetries } from '../engine-access.ts'
 import { explainingFailure, newVmOf } from '../guest.ts'
 import { LOCAL_HOST, sourceOf, type Survey, survey } from './plan.ts'
 import type { ProjectRecord } from '../store.ts'
@@ -20,10 +23,10 @@ export async function deploy(
   if (found.lacks.length > 0) throw new NotReadyError(found.lacks.join('; '))
   let record = await records.create(found.record, call)
   await prepareGuest(context, { ...found, record }, call)
-  // Ports change when the services have, unless those must be told an address still to come.
+  // Ports are published after the services change, unless these need an address not yet assigned.
   const host = found.host ?? (await publish(context, record, found, call))
   const open = contentsOf(call)
-  const { changes, conflicts } = await insist(context, record, call, async (engine) => {
+  const { changes, conflicts } = await withEngineRetries(context, record, call, async (engine) => {
     record = await records.change(record, () => ({ stage: 'deploying' }), call)
     call.waitFor(`the engine of ${record.name} to apply the project`)
     return await engine.apply(sourceOf(input, host), { open, onProgress, signal })
@@ -46,7 +49,7 @@ async function prepareGuest(
 ): Promise<void> {
   const { name } = record
   if (vm === undefined) {
-    call.onProgress(`making the guest of ${name}; the first on a machine takes some minutes`)
+    call.onProgress(`creating the guest of ${name}; the first on a machine takes a few minutes`)
     call.waitFor(`the system and the disk of ${name} to be ready`)
     await context.call('vm.create', newVmOf(record, settings), call)
     return
@@ -61,7 +64,7 @@ async function prepareGuest(
   if (vm.state === 'stopped') await context.call('vm.start', { name }, call)
 }
 
-/** @returns what people reach it by */
+/** Publishes the project's ports, and returns the host name or address that clients use. */
 async function publish(
   context: Context,
   record: ProjectRecord,

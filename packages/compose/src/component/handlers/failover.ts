@@ -1,4 +1,4 @@
-/** A drill on a project that people use: the host of its guest is killed, and nothing else. */
+/** The failover drill for a live project. It kills only the active host process of the guest. */
 import { NotReadyError, UsageError } from '@mycelium/component'
 import { pause, within } from '@mycelium/interface/system'
 import { takesConnections } from '@mycelium/vms'
@@ -10,13 +10,13 @@ import { withEngine, withReadyEngine } from '../engine-access.ts'
 import { checkStarted, guestOf } from '../guest.ts'
 import type { ProjectRecord } from '../store.ts'
 
-/** Between two questions: how exact the wait is. */
-const PULSE_MS = 50
-/** For an answer: far longer than any takeover. */
+/** The interval between pings, which is the resolution of the measured wait. */
+const PING_INTERVAL_MS = 50
+/** The timeout of a ping, far longer than any failover. */
 const ANSWER_MS_MAX = 60_000
-/** For a port that answered before; its service may still read its data. */
+/** How long to wait for a port that responded before. Its service may still be loading data. */
 const PORT_MS_MAX = 120_000
-const PORT_LOOK_MS = 250
+const PORT_POLL_INTERVAL_MS = 250
 
 type Report = Result<'project.failover'>
 
@@ -33,20 +33,20 @@ export async function failover(
   call.waitFor(`the ports of ${name} to answer`)
   const urls = await answering(before.urls)
   const kill = async (): Promise<void> => {
-    call.onProgress(`killing the copy of ${name} on ${from}`)
+    call.onProgress(`killing the active instance of ${name} on ${from}`)
     call.waitFor(`another machine to take ${name} over`)
     await context.call('vm.failover', { name }, call)
   }
   const killedAt = clock.now()
-  const pulse = survive === 'memory' ? await underPulse(context, record, call, kill) : await kill()
+  const pings = survive === 'memory' ? await pingDuring(context, record, call, kill) : await kill()
   await withReadyEngine(context, record, call, () => Promise.resolve())
   const silent = await stillSilent(context, urls, call)
-  const waitMs = Math.round(pulse?.waitMs ?? clock.now() - killedAt)
+  const waitMs = Math.round(pings?.waitMs ?? clock.now() - killedAt)
   const project = await describeSettled(context, record, call)
   const failures = [
-    ...(pulse?.hasSurvived === false ? ['the connection to it ended'] : []),
-    ...harmed(before, project, { mayRestart: pulse === undefined }),
-    ...silent.map((url) => `${url} answers no more`),
+    ...(pings?.hasSurvived === false ? ['the connection to it ended'] : []),
+    ...describeHarm(before, project, { mayRestart: pings === undefined }),
+    ...silent.map((url) => `${url} no longer responds`),
   ]
   return { ok: failures.length === 0, from, waitMs, urls, failures, project }
 }
@@ -57,11 +57,11 @@ function checkHarmless(vm: Vm): Vm {
   if (survive !== 'restart') return vm
   throw new UsageError(
     `${name} was made with --survive restart, so this would empty its volumes. ` +
-      `To do it all the same: mycelium vm failover ${name}`,
+      `To do it anyway: mycelium vm failover ${name}`,
   )
 }
 
-/** @returns who runs it */
+/** Checks that the project has an in-sync standby, and returns the node that runs it. */
 function checkProtected({ name, state, vm, message }: ProjectView): string {
   const fix = `see what it lacks: mycelium ps ${name}`
   if (state !== 'running' && state !== 'degraded')
@@ -71,8 +71,10 @@ function checkProtected({ name, state, vm, message }: ProjectView): string {
   return vm.node
 }
 
-/** Asks its engine again and again over one connection, from before `kill` until after it. */
-async function underPulse(
+/**
+ * Pings the engine over one connection from before `kill` until after it, and measures the delay.
+ */
+async function pingDuring(
   context: Context,
   record: ProjectRecord,
   { signal }: Call,
@@ -86,7 +88,7 @@ async function underPulse(
     let [waitMs, hasFailed, isKilling] = [0, false, true as boolean]
     const killed = kill().finally(() => (isKilling = false))
     killed.catch(() => {}) // it is awaited below
-    for (let isLast = false; !isLast && !hasFailed; await pause(PULSE_MS, signal, clock)) {
+    for (let isLast = false; !isLast && !hasFailed; await pause(PING_INTERVAL_MS, signal, clock)) {
       isLast = !isKilling
       const askedAt = clock.now()
       await ping().catch(() => {
@@ -100,13 +102,15 @@ async function underPulse(
   })
 }
 
-/** Those with an address and one TCP port, at which a server takes connections of this machine. */
+/**
+ * Returns the URLs that have an IP address and one TCP port, and accept this machine's connections.
+ */
 async function answering(urls: readonly string[]): Promise<string[]> {
   const tries = urls.map(async (url) => {
     const [, scheme, host, port] = /^(\w+):\/\/([\d.]+)(?::(\d+))?$/.exec(url) ?? []
     if (host === undefined || scheme === 'udp') return []
     const endpoint = `${host}:${port ?? (scheme === 'https' ? 443 : 80)}`
-    // Gateways without root and the engine take connections for a service that does not.
+    // Rootless gateways and the engine accept connections even if the service does not.
     return (await takesConnections(endpoint, true)) ? [url] : []
   })
   return (await Promise.all(tries)).flat()
@@ -118,7 +122,7 @@ async function stillSilent(
   { signal, waitFor }: Call,
 ): Promise<readonly string[]> {
   const until = clock.now() + PORT_MS_MAX
-  for (let silent = urls; ; await pause(PORT_LOOK_MS, signal, clock)) {
+  for (let silent = urls; ; await pause(PORT_POLL_INTERVAL_MS, signal, clock)) {
     signal.throwIfAborted()
     if (silent.length > 0) waitFor(`${silent.join(', ')} to answer again`)
     const heard = await answering(silent)
@@ -127,8 +131,8 @@ async function stillSilent(
   }
 }
 
-/** Of the containers that were well, those that are no more. */
-function harmed(
+/** Describes the containers that were healthy before the failover and are now down or restarted. */
+function describeHarm(
   before: ProjectView,
   after: ProjectView,
   { mayRestart }: { readonly mayRestart: boolean },
@@ -138,6 +142,6 @@ function harmed(
   return before.services.filter(isWell).flatMap(({ name, containerId, startedAt }) => {
     const now = after.services.find((one) => one.containerId === containerId && one.name === name)
     if (now === undefined || !isWell(now)) return `${name} is ${now?.condition ?? 'gone'}`
-    return mayRestart || now.startedAt === startedAt ? [] : `${name} was started again`
+    return mayRestart || now.startedAt === startedAt ? [] : `${name} was restarted`
   })
 }

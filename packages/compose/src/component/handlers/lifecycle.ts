@@ -1,10 +1,10 @@
-/** What changes a project between deploys. */
+/** Handles the commands that change a project between deploys. */
 import { codeOf, ConflictError } from '@mycelium/component'
 import { type Call, SHARED_STATE } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { describeSettled } from '../describe.ts'
-import { insist, withEngine } from '../engine-access.ts'
+import { withEngineRetries, withEngine } from '../engine-access.ts'
 import { checkStarted, explainingFailure, findGuest, guestOf } from '../guest.ts'
 import type { ProjectRecord } from '../store.ts'
 
@@ -34,7 +34,7 @@ export async function start(
   return { project: await describeSettled(context, record, call), changes: [] }
 }
 
-/** Without services, its guest too. */
+/** Stops the given services or, if none is given, all services and the guest. */
 export async function stop(
   context: Context,
   { name, services }: Chosen,
@@ -46,11 +46,12 @@ export async function stop(
   else {
     if (state === 'running') {
       call.waitFor(`the services of ${name} to stop`)
-      // In their order, and each with its time. A broken engine must not keep the guest running.
+      // Stop services in order, with their grace periods. A broken engine must not block the
+      // shutdown.
       await withEngine(context, record, (engine) => engine.stop([], call)).catch(
         (error: unknown) => {
           call.signal.throwIfAborted()
-          call.onProgress(`its services end with its guest: ${(error as Error).message}`)
+          call.onProgress(`its services will stop with its guest: ${(error as Error).message}`)
         },
       )
     }
@@ -66,7 +67,7 @@ async function switchServices(
   { verb, services }: { readonly verb: 'start' | 'stop' | 'restart' } & Pick<Chosen, 'services'>,
   call: Call,
 ): Promise<void> {
-  await insist(context, record, call, (engine) => {
+  await withEngineRetries(context, record, call, (engine) => {
     call.waitFor(`${services.join(', ') || `the services of ${record.name}`} to ${verb}`)
     return engine[verb](services, call)
   })
@@ -87,19 +88,22 @@ export async function update(
       .call('vm.change', { name, renewSystem: true }, call)
       .catch((error: unknown) => {
         if (error instanceof Error && codeOf(error) === 'ERR_IMAGES_GUEST')
-          error.message += `; for its images alone: mycelium update ${name} --only images`
+          error.message += `; to update only its images: mycelium update ${name} --only images`
         throw error
       })
     if (isRestarted) changes.push('the guest has a newer system')
   }
-  await insist(context, record, call, async (engine) => {
+  await withEngineRetries(context, record, call, async (engine) => {
     call.waitFor(`the engine of ${name} to update the images`)
     if (only !== 'system') changes.push(...(await engine.update(call)).changes)
   }).catch(explainingFailure(context, record, call))
   return { project: await describeSettled(context, record, call), changes }
 }
 
-/** Needs neither its engine nor its key. The record goes last, so that it can be finished. */
+/**
+ * Removes a project, without needing its engine or key. The record is deleted last, so an
+ * interrupted removal can be repeated.
+ */
 export async function remove(
   context: Context,
   { name, volumes }: Input<'project.remove'>,
@@ -110,7 +114,7 @@ export async function remove(
   if (await findGuest(context, record, call)) {
     if (!volumes && record.stage !== 'new') {
       throw new ConflictError(
-        `the volumes, files and passwords of ${name} would go with it, for ever. ` +
+        `the volumes, files and passwords of ${name} would be deleted permanently. ` +
           `To keep them: mycelium stop ${name}. To delete them: mycelium rm ${name} --volumes`,
       )
     }

@@ -1,31 +1,31 @@
-/** What a deploy would do. Nothing is changed here. */
-import { housePortsOf, isForHouse } from '../../core/lan-ports.ts'
+/** Computes what a deploy would do, without changing anything. */
+import { lanPortsOf, isForLan } from '../../core/lan-ports.ts'
 import { HOST_VARIABLE, type ProjectSource } from '../../core/project-source.ts'
 import { createRecord } from '../project-ca.ts'
 import type { Call } from '../call.ts'
 import type { Input, ProjectSettings, Result } from '../commands.ts'
-import type { Context, House, Vm } from '../context.ts'
+import type { Context, Lan, Vm } from '../context.ts'
 import { isUnreachable, withEngine } from '../engine-access.ts'
 import { findVm, halfRemoved, isGuestOf, newVmOf } from '../guest.ts'
 import type { ProjectRecord } from '../store.ts'
 
-/** What people reach a project by that has no address in the house. */
+/** The host name of a project that has no LAN address. */
 export const LOCAL_HOST = 'localhost'
 
 type Deployment = Input<'project.deploy'>
 
 interface PortsSurvey {
   readonly ports: string[]
-  /** The house has just these. */
+  /** True if exactly these ports are already published. */
   readonly isPublished: boolean
   readonly lacksAddress: boolean
-  /** What people reach it by. Absent: known once its ports are published. */
+  /** The host that clients use. Undefined if it is known only once the ports are published. */
   readonly host: string | undefined
 }
 
-/** All that is known without its engine. */
+/** Everything about a deploy that is known without querying the engine. */
 export interface Survey extends PortsSurvey, Omit<Result<'project.plan'>, 'isNew'> {
-  /** Of a new project it is not written yet. */
+  /** The project's record. For a new project, it is not stored yet. */
   readonly record: ProjectRecord
   readonly vm: Vm | undefined
 }
@@ -65,7 +65,7 @@ export async function plan(
       if (!isUnreachable(error)) throw error
     }
   }
-  return { ...known, changes: [...changes, 'change what differs, once its engine answers'] }
+  return { ...known, changes: [...changes, 'unknown until its engine responds'] }
 }
 
 export async function survey(context: Context, input: Deployment, call: Call): Promise<Survey> {
@@ -87,7 +87,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
 
 export function sourceOf({ name, source }: Deployment, host: string): ProjectSource {
   const environment = { ...source.environment, [HOST_VARIABLE]: host }
-  // SAFETY: what the schema leaves unchecked can harm only the caller's own guest.
+  // SAFETY: fields that the schema does not check can harm only the caller's own guest.
   return { ...source, name, environment } as unknown as ProjectSource
 }
 
@@ -103,23 +103,26 @@ function unchangeable(now: ProjectSettings, { name, wishes }: Deployment): strin
   }
   return (['survive', 'diskMebibytes'] as const)
     .filter((key) => wishes[key] !== undefined && wishes[key] !== now[key])
-    .map((key) => `${name} was made with ${made[key]}, which stays: deploy it under another --name`)
+    .map(
+      (key) =>
+        `${name} was made with ${made[key]}, which cannot change: deploy it under another --name`,
+    )
 }
 
 function surveyPorts(
   { name, source, wishes }: Deployment,
   record: ProjectRecord,
-  { range, vms }: House,
+  { range, vms }: Lan,
 ): PortsSurvey {
-  const ports = housePortsOf(source.ports, range !== undefined)
+  const ports = lanPortsOf(source.ports, range !== undefined)
   const now = vms.find(({ vm }) => vm === name)
   const isMoved = ports.length > 0 && wishes.isShared === !record.isShared
   const isPublished = !isMoved && ports.toSorted().join() === (now?.ports ?? []).toSorted().join()
-  const forHouse = source.ports.filter(isForHouse)
-  if (forHouse.length === 0 || range === undefined) {
-    return { ports, isPublished, lacksAddress: forHouse.length > 0, host: LOCAL_HOST }
+  const forLan = source.ports.filter(isForLan)
+  if (forLan.length === 0 || range === undefined) {
+    return { ports, isPublished, lacksAddress: forLan.length > 0, host: LOCAL_HOST }
   }
-  const named = forHouse.find(({ address }) => address !== undefined)?.address
+  const named = forLan.find(({ address }) => address !== undefined)?.address
   return {
     ports,
     isPublished,
@@ -137,8 +140,8 @@ function changesOf(
   return [
     vm.state === 'stopped' && 'start its guest',
     memoryMebibytes !== vm.memoryMebibytes && `memory: ${memoryMebibytes} MiB, ${restarts}`,
-    cpus !== vm.cpus && `processors: ${cpus}, ${restarts}`,
-    backups !== vm.backups && `backups: ${backups}`,
+    cpus !== vm.cpus && `CPUs: ${cpus}, ${restarts}`,
+    backups !== vm.backups && `standbys: ${backups}`,
     !isPublished && `ports: ${ports.join(', ') || 'none'}`,
   ].filter((line) => line !== false)
 }

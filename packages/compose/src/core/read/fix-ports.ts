@@ -1,11 +1,11 @@
-/** Gives each published port one number, which the house can lead to. */
+/** Assigns each published port one fixed number, which the LAN can forward to. */
 import type { ComposeModel, ComposePort, ProjectPort } from '../project-source.ts'
-import { replicasOf } from './judge-model.ts'
+import { replicasOf } from './check-model.ts'
 import type { RemarksAt } from './outline.ts'
 
-/** Where Docker looks for a free one. */
+/** The range in which Docker looks for a free port. */
 const ANY_PORT = [32_768, 60_999] as const
-/** Of one VM in the house. */
+/** The maximum number of ports that one VM can publish on the LAN. */
 const PORTS_MAX = 1_024
 
 interface Wish extends ComposePort {
@@ -14,7 +14,10 @@ interface Wish extends ComposePort {
 
 type Fixed = ProjectPort & { readonly target: number }
 
-/** @param enginePort - is taken in the guest */
+/**
+ * Returns the model with fixed ports, and those ports.
+ * @param enginePort - reserved in the guest
+ */
 export function fixPorts(
   model: ComposeModel,
   enginePort: number,
@@ -47,12 +50,16 @@ export function fixPorts(
       break
     } else if (other) {
       if (other.address !== (address || undefined))
-        remarks.warn(`port ${key} is published on its first address alone`)
+        remarks.warn(`port ${key} is published only on its first address`)
     } else {
       if (!isExact(wish))
-        remarks.warn(`port ${target} is published as ${port}, where Docker chooses any`)
+        remarks.warn(
+          `port ${target} is published as ${port}, where Docker would choose a random port`,
+        )
       if (address && !address.startsWith('127.')) {
-        remarks.warn(`${address} must be in the house's range, and no machine's own address`)
+        remarks.warn(
+          `${address} must be in the LAN's address range, and not a machine's own address`,
+        )
       }
       fixed.set(key, { service, port, protocol, target, ...(address && { address }) })
     }
@@ -74,13 +81,13 @@ export function fixPorts(
 
 const isExact = ({ published = '0' }: Wish): boolean => !/^0?$|-/.test(published)
 
-/** Those that have no choice first. */
+/** Returns the requested ports, those with an exact number first. */
 function wishesOf({ services }: ComposeModel, at: RemarksAt): Wish[] {
   const wishes = Object.entries(services).flatMap(([name, service]) => {
     const { ports = [] } = service
     if (ports.length > 0 && replicasOf(service) > 1) {
       at(['services', name, 'ports']).refuse(
-        'replicas cannot share a port. To do: keep one, or publish a proxy before them',
+        'replicas cannot share a port. To do: keep one, or publish a proxy in front of them',
       )
     }
     const isBare = service['network_mode'] === 'host'

@@ -1,4 +1,4 @@
-/** Turns the paths of this machine into the guest's, and tells which files have to go along. */
+/** Rewrites local paths to guest paths, and collects the files that must be uploaded. */
 import {
   type ComposeModel,
   type ComposeMount,
@@ -9,26 +9,28 @@ import {
 import type { Remarks, RemarksAt } from './outline.ts'
 import { literal, unescaped } from './variables.ts'
 
-/** A file or folder that the project names. */
+/** A file or directory that the project refers to. */
 export interface NamedPath {
-  /** Below the project's folder, without links. */
+  /** The path relative to the project directory, with symlinks resolved. */
   readonly path: string
-  /** The engine makes it, if it is not here. */
+  /** True if the engine creates the path when it is missing locally. */
   readonly isOptional?: boolean
-  /** It is the context of a build. */
+  /** True if the path is a build context. */
   readonly isContext?: boolean
-  /** Of that build, below the project's folder. */
+  /** That build's Dockerfile, relative to the project directory. */
   readonly dockerfile?: string | undefined
   readonly remarks: Remarks
 }
 
-/** Where a path leads, relative to the project's folder; nothing: out of it. */
+/** Resolves a path relative to the project directory. Returns undefined if it lies outside. */
 export type Inside = (path: string) => string | undefined
 
 type Take = (path: string, how: Omit<NamedPath, 'path'>, remedy?: string) => string
 type Build = NonNullable<ComposeService['build']>
 
-/** Bound out of habit: the guest has its own. With what differs then. */
+/**
+ * Commonly mounted host paths for which the guest has its own, each with a note on the difference.
+ */
 const GUESTS_OWN: readonly (readonly [RegExp, string])[] = [
   [/^\/etc\/(?:localtime|timezone)$/, ', which says UTC: set TZ for another zone'],
   [/^(?:\/var)?\/run\/docker\.sock$/, ": it shows this project's containers alone"],
@@ -39,7 +41,7 @@ const GUESTS_OWN: readonly (readonly [RegExp, string])[] = [
 ]
 
 export function outsideMessage(path: string, remedy = 'copy it there'): string {
-  return `${path} leads out of the project's folder, and is not taken. To do: ${remedy}`
+  return `${path} is outside the project directory, and is not uploaded. To do: ${remedy}`
 }
 
 export function movePaths(
@@ -92,7 +94,7 @@ function moveMount(mount: ComposeMount, take: Take, remarks: Remarks): ComposeMo
   const { type, source = '', target, bind } = mount
   if ([source, target].some((path) => /^[a-z]:[/\\]|\\/i.test(path)) || type === 'npipe') {
     remarks.refuse(
-      'this is read as a path of Windows. To do: write ./FOLDER, or a name of two letters or more',
+      'this is read as a Windows path. To do: write ./DIR, or a name of two letters or more',
     )
     return mount
   }
@@ -114,7 +116,7 @@ function moveMount(mount: ComposeMount, take: Take, remarks: Remarks): ComposeMo
 function moveBuild(build: Build, take: Take, inside: Inside, at: RemarksAt): Build {
   const remarks = at(['build', 'context'])
   if (!build.context.startsWith('/')) {
-    remarks.refuse("the guest fetches no sources. To do: clone them into the project's folder")
+    remarks.refuse('the guest fetches no sources. To do: clone them into the project directory')
     return build
   }
   const file = build.dockerfile?.replace(/^(?!\/)/, () => `${build.context}/`)

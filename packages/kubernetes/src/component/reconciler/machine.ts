@@ -18,15 +18,16 @@ import type { NodeRoleDeps } from '../node-role.ts'
 import { SupervisorLink } from '../supervisor-link.ts'
 
 /**
- * Of the machine's lease. Longer: pods of a dead machine run elsewhere later. Shorter: they end
- * sooner when the daemon or the majority is away, which they outlive by 10 s at least.
+ * The TTL of the machine's lease. If it is longer, the pods of a failed machine move later. If it
+ * is shorter, pods end sooner when the daemon or the quorum is unavailable, which they now outlive
+ * by at least 10 s.
  */
 const TTL_MS = 20_000
-/** For the kernel to end all pods, once the guard has killed the first process. */
+/** The time for the kernel to end all pods after the guard has killed their init process. */
 const STOP_MS = 1_000
 const ORDER_MS = 250
 const RETRY_MS_MIN = 500
-/** Above the lease's time: the pods of a machine that cannot start are moved meanwhile. */
+/** This exceeds the lease TTL, so that the pods of a machine that cannot start move meanwhile. */
 const RETRY_MS_MAX = 32_000
 
 interface Parts {
@@ -34,33 +35,33 @@ interface Parts {
   readonly plugin: NodePlugin
 }
 
-/** Kubernetes on this machine. Its programs run while it holds its lease, and only then. */
+/** Runs Kubernetes on this machine. Its programs run only while it holds its lease. */
 export class RunningMachine {
-  readonly side: Server | Agent
+  readonly nodeRole: Server | Agent
   state: Status['state'] = 'starting'
   offers: readonly Offer[] = []
   readonly #deps: NodeRoleDeps
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
   #parts: Parts | undefined
-  /** There before the other parts, which may never be. */
+  /** The volume plugin starts before the other parts, which may never start. */
   #plugin: NodePlugin | undefined
-  #warden: SupervisorLink | undefined
+  #supervisor: SupervisorLink | undefined
   #failure: string | undefined
   #isLeaving = false
   #isExposed: boolean
 
-  constructor(deps: Omit<NodeRoleDeps, 'duties'>) {
-    this.#deps = { ...deps, duties: new Retries(deps.context.logger) }
+  constructor(deps: Omit<NodeRoleDeps, 'retries'>) {
+    this.#deps = { ...deps, retries: new Retries(deps.context.logger) }
     this.#isExposed = deps.machine.isExposed ?? false
-    this.side = deps.machine.role === 'server' ? new Server(this.#deps) : new Agent(this.#deps)
+    this.nodeRole = deps.machine.role === 'server' ? new Server(this.#deps) : new Agent(this.#deps)
     this.#running = this.#run(this.#stopped.signal).catch((error: unknown) => {
       if (!this.#stopped.signal.aborted) this.#failure = messageOf(error)
     })
   }
 
   get programs(): Status['programs'] {
-    const all = this.#warden?.programs ?? []
+    const all = this.#supervisor?.programs ?? []
     return all.map(({ name, isRunning, ends }) => ({ name, isRunning, ends }))
   }
 
@@ -68,8 +69,8 @@ export class RunningMachine {
     const { network, plugin } = (this.state === 'running' && this.#parts) || {}
     return [
       this.#failure,
-      ...this.#deps.duties.troubles,
-      ...(this.#warden?.programs ?? []).map(
+      ...this.#deps.retries.troubles,
+      ...(this.#supervisor?.programs ?? []).map(
         ({ name, lastWords }) => lastWords && `${name} has ended: ${lastWords}`,
       ),
       network?.status().trouble,
@@ -77,24 +78,27 @@ export class RunningMachine {
     ].flatMap((trouble) => trouble || [])
   }
 
-  /** Kubernetes revokes no certificate. So only the links lead to it, which end with a member. */
+  /**
+   * Opens or closes the API port. Kubernetes cannot revoke certificates, so by default the API is
+   * reached only through the links, which close when a member is revoked.
+   */
   async expose(isExposed: boolean): Promise<void> {
     this.#isExposed = isExposed
     await this.#parts?.network.closePorts(isExposed ? [KUBELET_PORT] : [KUBELET_PORT, API_PORT])
   }
 
-  /** The programs go on until the lease runs out, or the next daemon takes them over. */
+  /** Detaches. The programs keep running until the lease expires or the next daemon adopts them. */
   async stop(): Promise<void> {
     this.#stopped.abort(new Error('Kubernetes stops on this machine'))
     await this.#running
   }
 
-  /** Ends the programs and the pods, and gives up what they had. */
+  /** Ends the programs and pods, and releases their volumes and network. */
   async remove(): Promise<void> {
     this.#isLeaving = true
     await this.stop()
-    using warden = await SupervisorLink.find(this.#deps.context.folder)
-    await warden?.end()
+    using supervisor = await SupervisorLink.find(this.#deps.context.folder)
+    await supervisor?.end()
     await this.#plugin?.releaseAll({ isOrderly: true })
     await (this.#parts?.network.remove() ?? this.#deps.context.cni.remove(this.#runtime))
   }
@@ -106,17 +110,17 @@ export class RunningMachine {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    const { context, machine, duties } = this.#deps
+    const { context, machine, retries } = this.#deps
     await using ends = new AsyncDisposableStack()
     const serve = () => context.csi.serve({ nodeName: machine.name })
-    const plugin = ends.use(await duties.insist('the driver of volumes', signal, serve))
+    const plugin = ends.use(await retries.retry('the volume driver', signal, serve))
     this.#plugin = plugin
     const opened = new AbortController()
     const freeing = this.#freeVolumes(plugin, opened.signal)
     try {
-      ends.use(await this.side.open(signal))
+      ends.use(await this.nodeRole.open(signal))
       const open = () => context.cni.open(this.#runtime)
-      const network = ends.use(await duties.insist('the network of pods', signal, open))
+      const network = ends.use(await retries.retry('the pod network', signal, open))
       this.#parts = { network, plugin }
       await this.expose(this.#isExposed)
       feedMachines(this.#deps, network, signal)
@@ -137,28 +141,34 @@ export class RunningMachine {
     }
   }
 
-  /** While the machine cannot start its pods end, and their successors need the volumes. */
+  /**
+   * Releases the volumes if the pods end while the machine cannot start, since their replacements
+   * need them.
+   */
   async #freeVolumes(plugin: NodePlugin, opened: AbortSignal): Promise<void> {
-    const { context, duties } = this.#deps
-    using warden = await SupervisorLink.find(context.folder)
-    if (warden) await pause(Infinity, AbortSignal.any([warden.gone, opened]))
-    await duties.insist('freeing volumes', opened, () => plugin.releaseAll()).catch(() => {})
+    const { context, retries } = this.#deps
+    using supervisor = await SupervisorLink.find(context.folder)
+    if (supervisor) await pause(Infinity, AbortSignal.any([supervisor.gone, opened]))
+    await retries.retry('freeing volumes', opened, () => plugin.releaseAll()).catch(() => {})
   }
 
-  /** Resolves when the programs have ended; rejects if they could not start. */
+  /**
+   * Runs the programs under one lease. Resolves when they end, and rejects if they cannot start.
+   */
   async #runUnderLease(parts: Parts, stopped: AbortSignal): Promise<void> {
     const { context } = this.#deps
     await using lease = await this.#takeLease(stopped)
     const until = (): number => Math.floor(lease.validUntil - STOP_MS)
     const leased = AbortSignal.any([stopped, lease.lost])
     this.state = 'starting'
-    using warden =
+    using supervisor =
       (await SupervisorLink.find(context.folder)) ?? (await this.#start(parts, until, leased))
-    this.#warden = warden
+    this.#supervisor = supervisor
     this.#failure = undefined
-    const order = (): void => warden.order({ until: until(), isApiReady: this.state === 'running' })
+    const order = (): void =>
+      supervisor.order({ until: until(), isApiReady: this.state === 'running' })
     const timer = setInterval(order, ORDER_MS)
-    const signal = AbortSignal.any([leased, warden.gone])
+    const signal = AbortSignal.any([leased, supervisor.gone])
     setMaxListeners(0, signal)
     try {
       order()
@@ -167,25 +177,25 @@ export class RunningMachine {
       if (!signal.aborted) throw error
     } finally {
       clearInterval(timer)
-      this.#warden = undefined
+      this.#supervisor = undefined
     }
     if (this.#isLeaving) {
-      await warden.end()
-      await lease.release() // its pods move at once
+      await supervisor.end()
+      await lease.release() // lets its pods move at once
     }
     if (stopped.aborted) return
     this.state = 'fenced'
     context.logger.log('warn', 'this machine is fenced: its pods have ended')
-    await warden.end()
+    await supervisor.end()
     await parts.plugin.releaseAll()
   }
 
   async #takeLease(signal: AbortSignal): Promise<FencingLease> {
-    const { context, machine, duties } = this.#deps
+    const { context, machine, retries } = this.#deps
     const init = { ttlMs: TTL_MS, record: new Uint8Array(), wait: false }
     const [one = '', other = ''] = leasesOf(machine.node)
     const take = (name: string) => context.leases.acquire(name, init, { signal })
-    return await duties.insist("the machine's lease", signal, () =>
+    return await retries.retry("the machine's lease", signal, () =>
       context.askState(() => take(one).catch(() => take(other))),
     )
   }
@@ -193,21 +203,21 @@ export class RunningMachine {
   async #start(parts: Parts, until: () => number, signal: AbortSignal): Promise<SupervisorLink> {
     const { context, machine, roster } = this.#deps
     await parts.plugin.releaseAll()
-    const setup = await this.side.plan(signal)
-    // No pod runs, so no policy is lifted; and the programs need the machine's address.
+    const setup = await this.nodeRole.plan(signal)
+    // The programs need the machine's address. No pod runs yet, so omitting policies is safe.
     const { machines = [] } = (await roster.read({ signal })) ?? {}
     await parts.network.update({ ...bareCluster(machines), isPartial: true })
     const { trouble, fault } = parts.network.status()
-    if (trouble !== undefined && !fault) throw new Error(`the network of pods: ${trouble}`)
+    if (trouble !== undefined && !fault) throw new Error(`the pod network: ${trouble}`)
     const place = { folder: context.folder, binaries: machine.binaries }
     return await SupervisorLink.start(place, setup, until, signal)
   }
 
   async #serve({ network }: Parts, signal: AbortSignal): Promise<void> {
-    using client = await this.side.connect(signal)
+    using client = await this.nodeRole.connect(signal)
     const offer = (offers: readonly Offer[]): void => void (this.offers = offers)
-    const duties = [
-      this.side.serve(client, signal),
+    const tasks = [
+      this.nodeRole.serve(client, signal),
       publishSpores(this.#deps, client, offer, signal),
       feedNetwork(this.#deps, { client, network }, signal).then(() => {
         if (!signal.aborted) this.state = 'running'
@@ -216,6 +226,6 @@ export class RunningMachine {
     const note = (error: unknown): void => {
       if (!signal.aborted) this.#failure = messageOf(error)
     }
-    await Promise.all(duties.map((duty) => duty.catch(note)))
+    await Promise.all(tasks.map((task) => task.catch(note)))
   }
 }

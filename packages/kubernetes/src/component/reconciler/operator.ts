@@ -1,4 +1,4 @@
-/** The operator: all that one server at a time does for the whole cluster. */
+/** The operator: the cluster-wide controllers, which run on one server at a time. */
 import { ReconcileLoop } from '@mycelium/component'
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '@mycelium/csi'
 import { publicKeyOf } from '@mycelium/identity'
@@ -12,36 +12,36 @@ import { spreadClusterDns } from '../../operator/cluster-dns.ts'
 import { fenceMachines } from '../../operator/fencing.ts'
 import { followLogged } from '../../operator/reconciler.ts'
 import { coalesce } from '../coalesce.ts'
-import { tendEndophytes } from '../endophytes.ts'
+import { reconcileEndophytes } from '../endophytes.ts'
 import type { NodeRoleDeps } from '../node-role.ts'
 
 const LEASE = 'kubernetes/operator'
-/** Shorter than a machine's, so that another server has it when that runs out. */
+/** This is shorter than a machine's lease, so that a new operator exists when that one expires. */
 const TTL_MS = 10_000
 const RELEASE_MS_MAX = 1_000
-/** A server whose own API server is down for so long leaves the work to another. */
+/** A server hands over the operator role if its own API server is down for this long. */
 const DOWN_MS = 10_000
-const REVOKED_LOOK_MS = 2_000
+const REVOKED_POLL_INTERVAL_MS = 2_000
 
-/** Whenever this server gets the lease. Rejects when `signal` aborts. */
+/** Runs the operator whenever this server gets the lease. Rejects when `signal` aborts. */
 export async function operate(
   deps: NodeRoleDeps,
   client: KubernetesClient,
   signal: AbortSignal,
 ): Promise<never> {
-  for (;;) await takeTurn(deps, client, signal)
+  for (;;) await operateUnderLease(deps, client, signal)
 }
 
-async function takeTurn(
+async function operateUnderLease(
   deps: NodeRoleDeps,
   client: KubernetesClient,
   end: AbortSignal,
 ): Promise<void> {
-  const { context, duties, machine, roster } = deps
+  const { context, retries, machine, roster } = deps
   const { leases, logger } = context
   const init = { ttlMs: TTL_MS, record: new Uint8Array() }
   await untilReady(client, DOWN_MS, end)
-  await using lease = await duties.insist("the operator's lease", end, () =>
+  await using lease = await retries.retry("the operator's lease", end, () =>
     leases.acquire(LEASE, init, { signal: end }),
   )
   logger.log('info', 'this server is the operator of Kubernetes')
@@ -53,36 +53,36 @@ async function takeTurn(
   }
   await Promise.allSettled([
     untilDown(client, DOWN_MS, signal).then(() => down.abort(new Error('its API server is down'))),
-    strikeRevoked(deps, signal),
+    removeRevoked(deps, signal),
     fenceMachines({ client, logger, leases, isListed }, signal),
     tendEndomycetes({ client, logger }, { signal }),
-    tendEndophytes({ client, logger, call: context.call }, signal),
+    reconcileEndophytes({ client, logger, call: context.call }, signal),
     provision(deps, client, signal),
     ...(machine.binaries === undefined ? [spreadClusterDns({ client, logger }, signal)] : []),
   ])
   if (lease.lost.aborted) return
-  // Otherwise it runs out.
+  // If the release fails, the lease expires.
   await within(RELEASE_MS_MAX, lease.lost, (signal) => lease.release({ signal })).catch(() => {})
 }
 
-/** Also those that have no Node. */
-async function strikeRevoked({ context, desk, roster }: NodeRoleDeps, signal: AbortSignal) {
-  const init = { name: 'revoked machines', intervalMs: REVOKED_LOOK_MS, signal }
+/** Removes revoked members from the roster, including those that have no Node. */
+async function removeRevoked({ context, peers, roster }: NodeRoleDeps, signal: AbortSignal) {
+  const init = { name: 'revoked machines', intervalMs: REVOKED_POLL_INTERVAL_MS, signal }
   await new ReconcileLoop(context, init).run(async () => {
     for (const { node } of roster.machines) {
       if (!context.membership.state?.isNodeRevoked(publicKeyOf(node))) continue
-      await desk.strike(node, signal).catch(() => {}) // the next look has it
+      await peers.removeMachine(node, signal).catch(() => {}) // the next poll retries
     }
   })
 }
 
 async function provision(
-  { context, duties, roster }: NodeRoleDeps,
+  { context, retries, roster }: NodeRoleDeps,
   client: KubernetesClient,
   signal: AbortSignal,
 ): Promise<void> {
   const deps = { client, logger: context.logger }
-  await using provisioner = await duties.insist('volumes', signal, () =>
+  await using provisioner = await retries.retry('volumes', signal, () =>
     context.csi.provision(client),
   )
   const update = coalesce(signal, () => {

@@ -1,4 +1,6 @@
-/** What of a project cannot work in one guest that moves between machines, or works otherwise. */
+/**
+ * Finds the settings that fail or behave differently in a single guest that moves between hosts.
+ */
 import type { ComposeModel, ComposeService } from '../project-source.ts'
 import { type RemarksAt, valueAt } from './outline.ts'
 
@@ -6,9 +8,9 @@ const DEVICE = 'a device of one machine cannot move to another. To do: remove it
 const SPREAD = 'all containers of a project run together on one machine. To do: remove it'
 const FOREIGN = 'belongs to another project, and each project has an engine of its own'
 const TOO_NEW = "the guest's Compose would not run it. To do: move it into the entrypoint"
-const SWARM = 'only Swarm heeds it'
+const SWARM = 'only Swarm uses it'
 
-/** By key of a service. */
+/** The service keys that are refused, each with the reason. */
 const REFUSED: Readonly<Record<string, string>> = {
   gpus: DEVICE,
   device_cgroup_rules: DEVICE,
@@ -35,12 +37,12 @@ const WARNED: Readonly<Record<string, string>> = {
   'deploy.endpoint_mode': SWARM,
   'deploy.labels': SWARM,
 }
-/** No hardware is behind these. */
+/** Matches devices that have no hardware behind them. */
 const VIRTUAL_DEVICE = /^\/dev\/(?:net\/tun|fuse|null|zero|u?random)$/
 const LOG_DRIVERS = ['json-file', 'local', 'none', 'syslog', 'gelf', 'fluentd', 'splunk', 'awslogs']
 const PLATFORMS = { x86_64: /amd64|x86.64|386/, aarch64: /arm|aarch64/ }
 
-export function judgeModel(
+export function checkModel(
   model: ComposeModel,
   architecture: 'x86_64' | 'aarch64',
   at: RemarksAt,
@@ -48,8 +50,8 @@ export function judgeModel(
   const containers = Object.values(model.services).map((service) => service['container_name'])
   for (const [name, service] of Object.entries(model.services)) {
     const within: RemarksAt = (path, hint) => at(['services', name, ...path], hint)
-    judgeKeys(service, within)
-    judgeSharing(service, containers, within)
+    checkKeys(service, within)
+    checkSharing(service, containers, within)
     const [platform] = textsAt(service, 'platform')
     if (platform?.includes('/') && !PLATFORMS[architecture].test(platform)) {
       within(['platform']).refuse(`${platform} does not run on ${architecture}. To do: remove it`)
@@ -75,7 +77,7 @@ export function replicasOf(service: ComposeService): number {
   return Number(service['scale'] ?? valueAt(service, 'deploy.replicas') ?? 1)
 }
 
-function judgeKeys(service: ComposeService, at: RemarksAt): void {
+function checkKeys(service: ComposeService, at: RemarksAt): void {
   const has = ([key]: readonly [string, string]): boolean => {
     const value = valueAt(service, key) ?? false
     return value === true || Object.keys(value).length > 0
@@ -103,7 +105,7 @@ function judgeKeys(service: ComposeService, at: RemarksAt): void {
   }
 }
 
-function judgeSharing(
+function checkSharing(
   service: ComposeService,
   containers: readonly unknown[],
   at: RemarksAt,
@@ -122,7 +124,7 @@ function judgeSharing(
     at(['pid']).warn("pid: it sees the guest's processes, not the machine's")
   if (service['network_mode'] === 'host') {
     at(['network_mode']).warn(
-      "network_mode: the host is the project's guest. The house reaches only what ports names, " +
+      "network_mode: the host is the project's guest. The LAN reaches only the listed ports, " +
         'and no broadcast passes',
     )
   }

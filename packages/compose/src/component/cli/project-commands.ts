@@ -1,7 +1,7 @@
 import { type AddCommand, addNodeOptions, integer } from '@mycelium/component/cli'
 import { type Command, Option } from 'commander'
 import { UPDATED_PARTS } from '../commands.ts'
-import type { ACTIONS, Options } from './day-to-day-actions.ts'
+import type { ACTIONS, Options } from './project-actions.ts'
 
 const PROJECT = ['<project>', 'project name'] as const
 const SERVICES = ['[services...]', 'limit the command to these services'] as const
@@ -17,13 +17,13 @@ const DESCRIPTIONS = {
   rm: 'Remove a project and all its data',
 }
 
-/** Adds the commands for projects that there are. */
-export const addDayToDay: AddCommand = (program, act) => {
+/** Adds the commands that operate on existing projects. */
+export const addProjectCommands: AddCommand = (program, act) => {
   const add = (word: keyof typeof ACTIONS): Command => {
     const command = program.command(word).description(DESCRIPTIONS[word])
     return addNodeOptions(command).action(
       act(async (options: Options, context) => {
-        const { ACTIONS } = await import('./day-to-day-actions.ts')
+        const { ACTIONS } = await import('./project-actions.ts')
         return await ACTIONS[word](command.args, options, context)
       }),
     )
@@ -45,7 +45,7 @@ export const addDayToDay: AddCommand = (program, act) => {
     .option('-T, --no-terminal', 'do not allocate a terminal')
     .option('-u, --user <user>', 'run as this user')
     .option('-w, --workdir <dir>', 'run in this working directory')
-    // Fingers type Docker's -it, which is what happens anyway.
+    // Accept Docker's habitual -it, which is the default here.
     .addOption(new Option('-i').hideHelp())
     .addOption(new Option('-t').hideHelp())
   for (const word of ['restart', 'stop', 'start'] as const)

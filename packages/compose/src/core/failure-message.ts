@@ -1,4 +1,4 @@
-/** Turns what Compose and the engine say into a cause and a remedy. */
+/** Turns error output of Compose and the engine into a cause and a remedy. */
 
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [
@@ -9,11 +9,11 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
     /cannot allocate memory|out of memory|exit(?:ed| code:)? \(?137/i,
     'It was killed, as when memory runs out: give it more',
   ],
-  [/range of CPUs is from/i, 'Lower its limit of cpus, or give the project more processors'],
+  [/range of CPUs is from/i, 'Lower its limit of cpus, or give the project more CPUs'],
   [/toomanyrequests/i, 'The registry limits pulls: log in to it with docker login, or wait'],
   [
     /no matching manifest|exec format error/i,
-    "Choose an image that is made for the hosts' processor",
+    "Choose an image that is built for the hosts' CPU architecture",
   ],
   [
     /unauthorized|no basic auth|access denied|denied: /i,
@@ -25,7 +25,7 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /HTTP response to HTTPS/,
-    'The registry has no TLS: give --plain-http, if you trust the network on the way',
+    'The registry has no TLS: give --plain-http, if you trust the network path',
   ],
   [
     /x509:/,
@@ -34,7 +34,7 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /dial (?:tcp|udp)|Client\.Timeout|handshake timeout|Get "http.*deadline exceeded/,
-    'The guest does not reach the registry: check its way out, or bring the image as an archive',
+    'The guest cannot reach the registry: check its Internet access, or use an image archive',
   ],
   [/port is already allocated|address already in use/i, 'Give each service a port of its own'],
   [
@@ -44,19 +44,20 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/unable to find (?:user|group)/i, 'Give user as a number, or as a name that the image knows'],
   [
     /bind source path does not exist|not a directory/i,
-    'Put the file or folder that it mounts beside the Compose file',
+    'Put the file or directory that it mounts beside the Compose file',
   ],
   [/is unhealthy|no healthcheck configured/, 'Read its logs, and check its healthcheck'],
   [/exited \(\d+\)|didn't complete successfully/, 'Its logs say why'],
-  [/failed to solve/, 'Mend the Dockerfile, and deploy again'],
+  [/failed to solve/, 'Fix the Dockerfile, and deploy again'],
 ]
 const NOISE =
   /Error response from daemon: |(?:failed to create \w* ?task|OCI runtime)[\w ]*: |: unknown$/g
 const CAUSE_CHARACTERS_MAX = 1000
-/** Shorter values are words like `true`, without which no message could be read. */
+/** The shortest secret that is masked. Masking words like `true` would make messages unreadable. */
 const SECRET_CHARACTERS_MIN = 6
 
-export function failureWords(
+/** Builds an error message from what failed, the program's output and a matching remedy. */
+export function failureMessage(
   what: string,
   { said, remedy }: { said: string; remedy?: string },
 ): string {
@@ -72,14 +73,14 @@ export function failureWords(
 
 const STEP = /^ (?:Container|Network|Volume) |^#\d+ |^time="/
 
-/** Compose says why it failed after the last of its steps. */
+/** Extracts the cause of a failure, which Compose prints after its last step. */
 export function causeIn(lines: readonly string[]): string {
   const rest = lines.slice(lines.findLastIndex((line) => STEP.test(line)) + 1)
-  return rest.filter((line) => !/^-*$/.test(line)).join(' ') || 'Compose ended without a word'
+  return rest.filter((line) => !/^-*$/.test(line)).join(' ') || 'Compose exited without a message'
 }
 
-/** Whether the engine was still at work for a Compose that has been killed. */
-export function isPassing(said: string): boolean {
+/** True if an error is transient: the engine was still working for a killed Compose process. */
+export function isTransient(said: string): boolean {
   return /already (?:in progress|in use by|exists)|marked for removal|No such container/.test(said)
 }
 
