@@ -66,11 +66,11 @@ describe('deploy --plan', () => {
     for (const line of [
       'db: example.invalid/postgres:17, on 5433/tcp',
       'init: 1 file',
-      'DB_PASSWORD: made once',
-      'log-ins     example.invalid: kept',
+      'DB_PASSWORD: generated once',
+      'credentials example.invalid: kept',
       '1408 MiB of memory',
-      'at a death  --survive memory',
-      'up to 2714 MiB on its machine, 2432 MiB set aside',
+      'on failure  --survive memory',
+      'up to 2714 MiB on the active host, 2432 MiB reserved',
       'best fit    --survive memory: db holds data',
     ]) {
       expect(stdout).toContain(line)
@@ -91,7 +91,7 @@ describe('deploy --plan', () => {
       memoryMebibytes: 4096,
       cpus: 3,
       selection: { survive: 'disk' },
-      warnings: expect.arrayContaining([expect.stringMatching(/db keeps in volumes is lost/)]),
+      warnings: expect.arrayContaining([expect.stringMatching(/volumes of db are lost/)]),
     })
   })
 
@@ -107,7 +107,7 @@ describe('deploy --plan', () => {
   it('names the registry that may use plain HTTP', async () => {
     expect(await planOf('run', 'a.invalid/app')).toMatchObject({ registriesWithPlainHttp: [] })
     const { stdout } = await call('run', '--plan', '--plain-http', 'a.invalid:5000/app')
-    expect(stdout).toMatch(/^plain HTTP +a.invalid:5000: others on the way/m)
+    expect(stdout).toMatch(/^plain HTTP +a.invalid:5000: anyone on the network/m)
   })
 
   it('judges a Kubernetes manifest', async () => {
@@ -115,7 +115,7 @@ describe('deploy --plan', () => {
       survive: 'restart',
       memoryMebibytes: 4480,
       cpus: 3,
-      warnings: [expect.stringMatching(/:2: a Service/), expect.stringMatching(/:7: copies/)],
+      warnings: [expect.stringMatching(/:2: a Service/), expect.stringMatching(/:7: replicas/)],
     })
     const spec = { containers: [{ image: 'a' }], volumes: [{ persistentVolumeClaim: {} }] }
     const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [{ kind: 'Pod', spec }] })
@@ -152,14 +152,14 @@ it.each<[string, string, RegExp]>([
   [
     'deploy FILE',
     'services:\n a:\n  image: A\n  gpus: all',
-    /:3: an image.*\n.*:4: gpus.*\n.*2 things/,
+    /:3: an image.*\n.*:4: gpus.*\n.*2 errors/,
   ],
   ['deploy FILE --plan --cpus 1', 'services: {a: {image: a, cpus: 1.5}}', /give --cpus 2/],
   ['deploy FILE --no-network', SHOP, /for the manifest of a VM/],
   ['deploy FILE --survive disk', 'kind: EndophyteVM', /--survive is for Compose projects/],
-  ['deploy nextcloud', '', /no file or folder here.*run nextcloud/],
-  ['run nginx --plan', '', /--plan must stand before the image/],
-  ['run -v /mnt/media:/media nginx', '', /^mycelium: \/mnt\/media leads out/],
+  ['deploy nextcloud', '', /not a file or directory.*run nextcloud/],
+  ['run nginx --plan', '', /--plan must come before the image/],
+  ['run -v /mnt/media:/media nginx', '', /^mycelium: \/mnt\/media is outside/],
   ['run --env-file FILE nginx', '# a\nexport A=hunter2', /:2: must be NAME=VALUE/],
   ['run --login a:hunter2@docker.io nginx', '', /must be USER@REGISTRY/],
   ['run --login a@b.invalid nginx', '', /no image of the project comes from b.invalid/],

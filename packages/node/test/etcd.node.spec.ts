@@ -75,7 +75,7 @@ it('a client is admitted once for all nodes, and shut out of all', async () => {
 
   const etcd = (...words: string[]) => mycelium('etcd', ...words, ...garden.at('one'))
   const closed = new Promise((resolve) => open.session.on('close', resolve))
-  expect((await etcd('revoke', 'app')).stdout).toBe('app is shut out.\n')
+  expect((await etcd('revoke', 'app')).stdout).toBe('app is revoked.\n')
   await closed
   await expect(connect(first, app).get('/a')).rejects.toThrow()
   expect(await spared.get('/a')).toEqual(value)
@@ -87,7 +87,7 @@ it('a client is admitted once for all nodes, and shut out of all', async () => {
     [['admit', 'other', fresh], 4, 'other is admitted already'],
     [['admit', 'a b', fresh], 2, 'must be 1 to 64 letters'],
     [['admit', 'new', garden.folder], 4, 'exists already'],
-    [['admit', 'new', join(fresh, 'below')], 2, 'the folder cannot be made'],
+    [['admit', 'new', join(fresh, 'below')], 2, 'the directory cannot be created'],
   ] as const) {
     expect(await etcd(...words)).toMatchObject({ exitCode, stderr: expect.stringContaining(why) })
   }
@@ -134,7 +134,7 @@ it('says why it does not serve: a wrong address, a port in use, a light node', a
   await using garden = new Garden()
   await must('init', '--name', 'garden', ...garden.at('one'))
   const { stderr } = await mycelium('up', '--etcd-listen', '2379', ...garden.at('one'))
-  expect(stderr).toContain('must be as 127.0.0.1:2379')
+  expect(stderr).toContain('must be like 127.0.0.1:2379')
   const taken = createServer()
   await once(taken.listen(0, '127.0.0.1'), 'listening')
   const etcdListen = `127.0.0.1:${(taken.address() as AddressInfo).port}`

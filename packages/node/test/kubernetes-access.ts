@@ -42,7 +42,7 @@ export async function admitAndRevoke(cluster: Cluster): Promise<void> {
   const enable = ['kubernetes', 'enable', '--binaries', outsider.binaries]
   const admit = ['kubernetes', 'admit', id]
   await assert.rejects(outsider.node.type(enable), new RegExp(`kubernetes admit ${id}`))
-  await assert.rejects(outsider.node.type(admit), /only a full node admits/)
+  await assert.rejects(outsider.node.type(admit), /only a full node can admit/)
   assert.match(await two.node.type(admit), new RegExp(`admitted until .*: ${id}`))
   await outsider.node.type(enable)
   await cluster.until('an admitted rhizomorph is a Node', async () => {

@@ -32,7 +32,7 @@ it.for([
   ['enable --name a --agent --expose', 4, /only a server has an API to expose/],
   ['admit my-pc', 2, /node/],
   ['kubeconfig', 3, /only a server of the cluster/],
-  ['kubeconfig --server http://a', 2, /must be as https:/],
+  ['kubeconfig --server http://a', 2, /must be like https:/],
 ] as const)('%s is refused with its cause', async ([line, exitCode, cause]) => {
   vi.stubEnv('PATH', place.path('bin'))
   const words = line.split(' ').map((word) => (word === 'BIN' ? place.path('bin') : word))

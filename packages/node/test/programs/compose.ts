@@ -93,7 +93,7 @@ for (const path of [
 
 assert.match(
   await mycelium(other, 'drill', 'failover', SHOP),
-  /ok: a client waited .*, its connection went on.*\nAnswering as before: http:.*redis:/,
+  /ok: a client waited .*, its connection survived.*\nResponding as before: http:.*redis:/,
 )
 await mycelium(one, 'stop', SHOP, 'web')
 assert.deepEqual(await conditions(), { db: 'healthy', web: 'stopped' })
