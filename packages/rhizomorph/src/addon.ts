@@ -1,7 +1,8 @@
+/** The types and the loader of the native TLS addon. */
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** PEM of a certificate and its key; the one protocol; cipher suites, separated by colons. */
+/** A PEM certificate and key, the only ALPN protocol, and colon-separated cipher suites. */
 export interface NativeContextInit {
   readonly certificate: string
   readonly privateKey: string
@@ -11,62 +12,67 @@ export interface NativeContextInit {
 
 export interface NativeTlsInit {
   readonly context: object
-  /** A connected socket; duplicated: the caller keeps its own. */
+  /** A connected socket. The addon duplicates it, so the caller keeps its own descriptor. */
   readonly fd: number
   readonly isServer: boolean
-  /** Of what the ends of this very connection know, see {@link NativeReport.exported}. */
+  /** The TLS exporter label for {@link NativeReport.exported}. */
   readonly exporterLabel: string
-  /** What is read goes into so many blocks of so many bytes. */
+  /** The number of receive buffers, each of `blockBytes` bytes. */
   readonly blocks: number
   readonly blockBytes: number
 }
 
 /** What has happened since the last report. */
 export interface NativeReport {
-  /** After the handshake, once: the peer's certificate (DER), whose key it has proven. */
+  /** The peer's certificate (DER), whose key it has proven. Reported once, after the handshake. */
   readonly certificate?: Uint8Array
-  /** With it: 32 bytes of RFC 8446, section 7.5. */
+  /**
+   * 32 bytes of exported keying material (RFC 8446, section 7.5), reported with the certificate.
+   */
   readonly exported?: Uint8Array
-  /** Number and filled bytes of blocks in turn, in the order in which they were filled. */
+  /** Pairs of block number and byte count, in the order in which the blocks were filled. */
   readonly filled: readonly number[]
-  /** Parts whose memory is not read any more. */
+  /** The number of written parts whose memory the addon has released. */
   readonly written: number
   /** The peer sends nothing after `filled`. */
   readonly hasEnded: boolean
-  /** The last report: why it ended, empty if it was asked to. No memory is touched any more. */
+  /**
+   * Set in the last report: why the connection ended, or empty if on request. The addon accesses no
+   * memory afterwards.
+   */
   readonly closed?: string
 }
 
-/** One connection of TLS 1.3 on a thread of its own kind. No method blocks. */
+/** A TLS 1.3 connection that runs on an addon thread. No method blocks. */
 export interface NativeTls {
-  /** All blocks. */
+  /** The memory of all receive blocks. */
   readonly memory: ArrayBuffer
   take(): NativeReport
   /** Parts are read in place until they are reported as written, or until the last report. */
   write(parts: readonly Uint8Array[]): void
-  /** A block may be filled again. */
+  /** Returns a block to the addon for reuse. */
   free(block: number): void
-  /** Once all is written: the peer is told that nothing follows. */
+  /** Closes the sending half after all pending writes. */
   end(): void
-  /** At once. */
+  /** Closes the connection immediately. */
   close(): void
 }
 
-/** What `native/src/links` gives to JavaScript. Errors carry `code`. */
+/** The exports of `native/src/links`. Errors carry a `code`. */
 export interface LinksAddon {
   createContext(init: NativeContextInit): object
-  /** `onChange`: there is a report to take. */
+  /** `onChange` is called when a report is ready for `take`. */
   readonly NativeTls: new (init: NativeTlsInit, onChange: () => void) => NativeTls
 }
 
-/** The folder that holds `prebuilds/`: right from src/, from dist/ and from a bundle's dist/. */
+/** The directory that holds `prebuilds/`, whether this runs from src/, dist/ or a bundle. */
 const root = fileURLToPath(new URL('..', import.meta.url))
 
 let addon: LinksAddon | false | undefined
 
 /**
- * Loads on first use. `undefined`: it is not built for this machine, or this Node was built without
- * the parts of OpenSSL that it uses; `node:tls` does the same, slower.
+ * Loads the addon on first use. Returns `undefined` if it is not built for this machine or Node
+ * lacks the OpenSSL functions that it uses. The slower `node:tls` is then used instead.
  */
 export function loadLinksAddon(): LinksAddon | undefined {
   if (addon === undefined) {

@@ -7,19 +7,19 @@ import type { RefusalReason } from './core/session-types.ts'
 import { DuplexChannel } from './duplex-channel.ts'
 import type { LinkedChannel } from './linked-channel.ts'
 
-/** Channels that a listener has not taken yet; stated by the contract of BulkChannelProvider. */
+/** The accept backlog of one listener, as specified by BulkChannelProvider. */
 export const UNACCEPTED_MAX = 16
-/** Connections that have not greeted yet. More are closed at once. */
+/** The maximum number of connections that have not sent a hello. More are closed at once. */
 export const GREETING_MAX = 64
-/** Sessions that ended and are remembered. */
+/** How many ended sessions are remembered. */
 const ENDED_MAX = 1_024
-/** Sessions at a time. Each may hold two buffers of memory. */
+/** The maximum number of concurrent sessions. Each may hold two buffers. */
 export const SESSIONS_MAX = 256
 
-/** Who is surely at the other end of a connection, and what it may be used for. */
+/** The authenticated peer of a connection, and what the connection may be used for. */
 export interface Authenticated {
   readonly node: NodeId
-  /** Only for this session, and with this purpose. Absent: for any. */
+  /** Restricts the connection to one session and purpose. If absent, any is allowed. */
   readonly session?: { readonly key: string; readonly purpose: string }
 }
 
@@ -28,7 +28,7 @@ interface Listener {
   offer(channel: DuplexChannel): boolean
 }
 
-/** The accepting side of a provider: greets connections and finds or makes their sessions. */
+/** The accepting side of a provider. It reads each hello and finds or creates the session. */
 export class ChannelAcceptor {
   readonly #clock: Clock
   readonly #random: Random
@@ -36,7 +36,7 @@ export class ChannelAcceptor {
   readonly #config: ChannelConfig
   readonly #greeting = new Set<ChannelLink>()
   readonly #sessions = new Map<string, DuplexChannel>()
-  /** The last ones, oldest first. */
+  /** The keys of recently ended sessions, oldest first. */
   readonly #ended = new Set<string>()
   readonly #listeners = new Set<Listener & { stop(): void }>()
   #isStopped = false
@@ -53,13 +53,13 @@ export class ChannelAcceptor {
   }
 
   /**
-   * Takes a new connection, which is called `name`. `authenticated`: who is surely at its other
-   * end; without it the peer is believed, which is right only where the system lets nobody else
+   * Takes a new connection with the display name `name`. Without `authenticated`, the peer's
+   * claimed identity is trusted, which is safe only if the operating system restricts who can
    * connect.
    */
   handle(duplex: Duplex, name: string, authenticated?: Authenticated): void {
     if (this.#greeting.size >= GREETING_MAX) {
-      duplex.on('error', () => {}) // it is closed because there are too many, whatever it says
+      duplex.on('error', () => {}) // errors of a rejected connection do not matter
       duplex.destroy()
       return
     }
@@ -144,22 +144,22 @@ export class ChannelAcceptor {
     return undefined
   }
 
-  /** Whether a channel with this purpose would find somebody. */
+  /** Returns true if a listener exists for this purpose. */
   expects(purpose: string): boolean {
     return this.#listenerFor(purpose) !== undefined
   }
 
-  /** Whether there is a session now; its key: {@link sessionKeyOf}. */
+  /** Returns true if a session with this key exists. See {@link sessionKeyOf}. */
   has(key: string): boolean {
     return this.#sessions.has(key)
   }
 
-  /** Channels that are not over. */
+  /** The channels that have not ended. */
   get channels(): readonly DuplexChannel[] {
     return [...this.#sessions.values()]
   }
 
-  /** A greeting of it that was sent over a slow path may come yet: it must not begin it again. */
+  /** Remembers an ended session, so that a delayed hello cannot start it again. */
   #forget(key: string): void {
     this.#sessions.delete(key)
     this.#ended.add(key)
@@ -167,7 +167,7 @@ export class ChannelAcceptor {
     if (this.#ended.size > ENDED_MAX && oldest !== undefined) this.#ended.delete(oldest)
   }
 
-  /** The one with the longest prefix. */
+  /** Returns the listener with the longest matching prefix. */
   #listenerFor(purpose: string): Listener | undefined {
     return [...this.#listeners]
       .filter(({ prefix }) => purpose.startsWith(prefix))
@@ -187,7 +187,7 @@ export class ChannelAcceptor {
   }
 }
 
-/** The name of a session as a text. */
+/** Returns a session ID as a string, for use as a map key. */
 export function sessionKeyOf(sessionId: Uint8Array): string {
   return Buffer.from(sessionId).toString('hex')
 }
@@ -197,7 +197,7 @@ function isFor({ node, session }: Authenticated, hello: Hello, key: string): boo
   return session === undefined || (session.key === key && session.purpose === hello.purpose)
 }
 
-/** Channels for one prefix that wait to be taken. */
+/** The queue of incoming channels for one purpose prefix. */
 class ChannelListener implements AsyncGenerator<LinkedChannel, void, undefined>, Listener {
   readonly prefix: string
   readonly #onEnd: () => void

@@ -3,61 +3,75 @@ import { STRATEGIES, type Strategy } from './core/link-scheduler.ts'
 import { windowBytes } from './core/session-lanes.ts'
 import { BUFFER_BYTES_MIN } from './core/session-constants.ts'
 
-/** Bounds and times of a channel. Both ends use the smaller of their sizes. */
+/** The limits and timeouts of a channel. Both ends use the smaller of their size limits. */
 export interface ChannelInit {
   /**
-   * Longest message in bytes; at most 15/16 of the buffer. The receiver holds one in memory while
-   * it comes in.
+   * The maximum message size in bytes, at most 15/16 of the buffer. The receiver holds a whole
+   * message in memory while it arrives.
    *
    * @default 16_777_216
    */
   readonly messageBytesMax?: number
   /**
-   * Accepted and unacknowledged bytes at the sender, and unread bytes at the receiver. About
-   * bandwidth x round trip keeps a link busy; more only delays the moment when `send` waits.
+   * The maximum of unacknowledged bytes at the sender, and of unread bytes at the receiver. About
+   * one bandwidth-delay product keeps a link busy; more only delays back-pressure.
    *
    * @default 67_108_864
    */
   readonly bufferBytesMax?: number
-  /** A ping goes so often, in milliseconds. @default 1_000 */
+  /**
+   * The ping interval, in milliseconds.
+   * @default 1_000
+   */
   readonly keepAliveMs?: number
   /**
-   * A link that is silent for so long is given up. Shorter finds a dead link sooner, longer bears a
-   * stall of the peer; at least 2 x `keepAliveMs`.
+   * How long a link may be silent before it is dropped, at least 2 x `keepAliveMs`. A shorter time
+   * detects a dead link sooner; a longer one tolerates a paused peer.
    *
    * @default 5_000
    */
   readonly silenceMs?: number
   /**
-   * Without a link for so long the session is lost. Longer keeps its memory for longer.
+   * How long a session survives without any link. It keeps its memory meanwhile.
    *
    * @default 30_000
    */
   readonly graceMs?: number
   /**
-   * Opener: a session without a link is lost at once when nobody listens at any address of the peer
-   * any more, because its process has ended. Off: a firewall that refuses for a while is borne.
+   * If true, the opener gives up a session without links as soon as every address of the peer
+   * refuses connections, which suggests that its process has exited. If false, a firewall that
+   * refuses connections for a while is tolerated.
    *
    * @default false
    */
   readonly isRefusalFinal?: boolean
-  /** Time for one connection with its greeting. @default 5_000 */
+  /**
+   * The timeout for one connection, including its handshake.
+   * @default 5_000
+   */
   readonly connectMs?: number
-  /** Wait before the second attempt of a row, half of it random; doubles each time. @default 10 */
+  /**
+   * The first reconnect delay, half of it random. It doubles after each failure.
+   * @default 10
+   */
   readonly backoffMs?: number
   /**
-   * Beside links that work: wait before a path that failed is tried again, half of it random; grows
-   * by half each time, up to a minute.
+   * The delay before a failed path is retried while other links work, half of it random. It grows
+   * by half after each failure, up to a minute.
    *
    * @default 5_000
    */
   readonly retryMs?: number
   /**
-   * Which link takes the next part of a message: the one over which it is there first (`adaptive`),
-   * by weight, by what is under way, by round trip, or two at once. @default 'adaptive'
+   * How a link is chosen for each fragment: by earliest expected arrival (`adaptive`), by weight,
+   * by fewest fragments in flight, by round-trip time, or two links at once.
+   * @default 'adaptive'
    */
   readonly strategy?: Strategy
-  /** Bound on that wait: how late a healed network is noticed. @default 1_000 */
+  /**
+   * The cap on `backoffMs`, and so on the time to notice a healed network.
+   * @default 1_000
+   */
   readonly backoffMsMax?: number
 }
 
@@ -77,11 +91,11 @@ const DEFAULTS: ChannelConfig = Object.freeze({
   strategy: 'adaptive',
 })
 
-/** Longest message and buffer: lengths have 32 bits on the wire. */
+/** The upper bound on message and buffer sizes, because lengths have 32 bits on the wire. */
 const BYTES_MAX: number = 2 ** 32 - 1
 
 /**
- * The configuration that `init` means.
+ * Applies the defaults to `init` and validates it.
  *
  * @throws {RangeError} a value is out of bounds
  */

@@ -5,22 +5,22 @@ import { NativeSocket } from './native-socket.ts'
 import { ChannelDecoder, type WireFrame } from './channel-wire.ts'
 
 /**
- * Bytes handed to the stream and not yet taken by the system. More: fewer wake-ups. Less: control
- * waits for less bulk. The least keeps a unix socket at full speed; a stream that takes all in less
- * than {@link UNWRITTEN_MS} gets more.
+ * The limit on bytes written to the stream but not yet taken by the kernel. A higher limit means
+ * fewer wake-ups; a lower one delays control messages less. This minimum keeps a Unix socket at
+ * full speed. A stream that drains in less than {@link UNWRITTEN_MS} gets the maximum.
  */
 const UNWRITTEN_BYTES_LEAST: number = 512 * 1024
 const UNWRITTEN_BYTES_MAX: number = 4 * UNWRITTEN_BYTES_LEAST
 const UNWRITTEN_MS = 2
 
 export interface LinkListener {
-  /** What it holds is read before this returns: it lies in memory that is used again. */
+  /** Handles a frame. Its memory is reused after this returns. */
   frame(frame: WireFrame): void
-  /** All frames that had come were told. */
+  /** Called after all frames of one read have been passed to `frame`. */
   read(): void
-  /** The stream takes more again. */
+  /** Called when the stream accepts writes again. */
   writable(): void
-  /** Once: the stream is gone, or the peer sent nonsense. Nothing more is read or written. */
+  /** Called once, when the stream ends or the peer sends invalid data. No I/O follows. */
   gone(why: string): void
 }
 
@@ -31,23 +31,23 @@ const NOBODY: LinkListener = {
   gone: () => {},
 }
 
-/** Frames over one Duplex, with its back-pressure. */
+/** Reads and writes frames over one Duplex, with back-pressure. */
 export class ChannelLink {
-  /** For people. */
+  /** The display name. */
   readonly name: string
   readonly #duplex: Duplex
   readonly #decoder = new ChannelDecoder()
   #listener: LinkListener = NOBODY
   #unwrittenBytes = 0
   #unwrittenBytesMax = UNWRITTEN_BYTES_LEAST
-  /** When it was full the last time. */
+  /** When the write buffer last became full. */
   #fullAt = 0
   #gone = false
   readonly #closed: Promise<void>
-  /** Writes whose parts may still be read. */
+  /** The callbacks of pending writes, whose parts the stream may still read. */
   readonly #writes = new Set<() => void>()
 
-  /** Begins to read at once: call {@link listen} in the same turn. */
+  /** Starts reading at once, so call {@link listen} in the same tick. */
   constructor(duplex: Duplex, name: string) {
     this.#duplex = duplex
     this.name = name
@@ -72,7 +72,7 @@ export class ChannelLink {
     if (duplex.destroyed) queueMicrotask(() => this.#lose(why))
   }
 
-  /** Settles when the stream has let go of everything that was written to it. */
+  /** Resolves when the stream has closed and released all written buffers. */
   get closed(): Promise<void> {
     return this.#closed
   }
@@ -81,7 +81,7 @@ export class ChannelLink {
     return this.#unwrittenBytes < this.#unwrittenBytesMax && !this.#gone
   }
 
-  /** From now on another listener is told. */
+  /** Replaces the listener. */
   listen(listener: LinkListener): void {
     this.#listener = listener
   }
@@ -95,7 +95,7 @@ export class ChannelLink {
     this.#duplex.uncork()
   }
 
-  /** `parts` are read in place until `onWritten` is called, once, whatever becomes of the link. */
+  /** Writes `parts` without copying. `onWritten` releases them, exactly once, even on failure. */
   write(parts: readonly Uint8Array[], onWritten: () => void = () => {}): void {
     let bytes = 0
     for (const part of parts) bytes += part.byteLength
@@ -117,7 +117,7 @@ export class ChannelLink {
     })
   }
 
-  /** After all writes that are told of together: what follows them goes out together too. */
+  /** Notifies the listener after the whole batch of completions, so new writes are batched too. */
   #tellWritable(): void {
     const isFast = performance.now() - this.#fullAt < UNWRITTEN_MS
     this.#unwrittenBytesMax = isFast ? UNWRITTEN_BYTES_MAX : UNWRITTEN_BYTES_LEAST
@@ -126,13 +126,13 @@ export class ChannelLink {
     })
   }
 
-  /** Writes what is under way, then closes. The listener hears nothing more. */
+  /** Flushes pending writes, then closes. The listener is not called again. */
   end(): void {
     this.#gone = true
     this.#duplex.end()
   }
 
-  /** At once. The listener hears nothing more. */
+  /** Closes immediately. The listener is not called again. */
   destroy(): void {
     this.#gone = true
     this.#duplex.destroy()
@@ -145,8 +145,8 @@ export class ChannelLink {
         if (!this.#gone) this.#listener.frame(frame)
       })
       if (!this.#gone) this.#listener.read()
-      // A socket reads each chunk into memory of its own, 64 KiB; other streams may pass on what
-      // was written to them.
+      // A socket allocates 64 KiB for each chunk, so we can free it. Other streams may pass on
+      // buffers that belong to their writer.
       if (this.#duplex instanceof Socket) giveBack(chunk)
     } catch (error) {
       this.#lose(messageOf(error))
@@ -161,7 +161,7 @@ export class ChannelLink {
   }
 }
 
-/** At once, not when the garbage collector comes: see `bench channel`. `bytes` is empty then. */
+/** Frees a buffer without waiting for garbage collection (see `bench channel`), emptying it. */
 function giveBack(bytes: Uint8Array): void {
   const { buffer, byteLength } = bytes
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)

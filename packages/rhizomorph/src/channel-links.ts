@@ -10,17 +10,17 @@ import type { SendTicket } from './send-ticket.ts'
 /** How long a closed channel waits until the peer has read its last frame. */
 const LINGER_MS = 1_000
 
-/** One way to the peer. */
+/** One network path to the peer. */
 export interface ChannelPath {
-  /** The same key: the same way. */
+  /** Identifies the path: equal keys mean the same path. */
   readonly key: string
-  /** Share by weight beside other paths, above 0. Absent: by what is measured. */
+  /** The path's weight relative to other paths, above 0. If absent, measurements decide. */
   readonly weight?: number
-  /** A new connection, authenticated as far as the transport does that. */
+  /** Opens a new connection, authenticated if the transport supports that. */
   connect(options: { readonly signal: AbortSignal }): Promise<Duplex>
 }
 
-/** Whose channel it is, and what for. */
+/** The two ends, the purpose and the session ID of a channel. */
 export interface ChannelIdentity {
   readonly local: NodeId
   readonly remote: NodeId
@@ -28,7 +28,7 @@ export interface ChannelIdentity {
   readonly sessionId: Uint8Array
 }
 
-/** Links of a channel by number, and those that are being made. */
+/** The links of a channel by number, and its pending connection attempts. */
 export class ChannelLinks {
   readonly #identity: ChannelIdentity
   readonly #links = new Map<number, ChannelLink>()
@@ -50,14 +50,14 @@ export class ChannelLinks {
     this.#links.delete(number)
   }
 
-  /** Gives up link `number`, or the attempt to make it. */
+  /** Drops link `number`, or cancels its connection attempt. */
   drop(number: number): void {
     this.#stopConnecting(number)
     this.#links.get(number)?.destroy()
     this.#links.delete(number)
   }
 
-  /** Gives the links what they take: many frames with one system call. */
+  /** Writes as many frames as the links accept, batched into few system calls. */
   pump(session: Session<SendTicket>, now: MonotonicMs): void {
     const corked = new Set<ChannelLink>()
     const canTake = (number: number): boolean => this.#links.get(number)?.writable === true
@@ -65,7 +65,7 @@ export class ChannelLinks {
       const next = session.poll(now, canTake)
       if (next === undefined) break
       const link = this.#links.get(next.link)
-      if (link === undefined) continue // last words of a session to a link that is gone
+      if (link === undefined) continue // a final frame for a link that is gone
       if (!corked.has(link)) link.cork()
       corked.add(link)
       this.#write(link, next)
@@ -82,7 +82,7 @@ export class ChannelLinks {
     link.write(encodeFrame(frame), () => message?.letGo())
   }
 
-  /** The session is over: says its last words, closes all links and stops all attempts. */
+  /** Sends an ended session's final frames, closes all links and cancels all attempts. */
   letGo(session: Session<SendTicket>, clock: Clock): void {
     for (const number of [...this.#connecting.keys()]) this.#stopConnecting(number)
     const links = new Map(this.#links)
@@ -101,7 +101,7 @@ export class ChannelLinks {
     for (const link of links.values()) link.destroy()
   }
 
-  /** Starts `connect`; after {@link drop} or {@link letGo} neither callback comes. */
+  /** Starts `connect`. Neither callback is called after {@link drop} or {@link letGo}. */
   connect(
     number: number,
     { connect }: Pick<ChannelPath, 'connect'>,

@@ -13,12 +13,12 @@ export interface OpenChannelInit {
   readonly local: NodeId
   readonly remote: NodeId
   readonly purpose: string
-  /** 16 bytes that nobody can guess. Absent: they are drawn. */
+  /** 16 unguessable bytes. If absent, they are generated. */
   readonly sessionId?: Uint8Array
   readonly config: ChannelConfig
-  /** Ways to the peer; at most 16. */
+  /** The paths to the peer, at most 16. */
   readonly paths: readonly ChannelPath[]
-  /** Channels that are not over; this one joins and leaves it. */
+  /** The provider's open channels. The new channel is in this set until it ends. */
   readonly opened: Set<DuplexChannel>
 }
 

@@ -1,10 +1,10 @@
 /**
- * Bytes of the frames of a session. Little-endian. Every frame: type u8, class u8 (0 control,
- * 1 bulk; 0 where there is none), u16 zero, u32 length of what follows.
+ * The wire format of session frames, in little-endian order. Every frame starts with: type u8,
+ * class u8 (0 control, 1 bulk; 0 if not applicable), u16 zero, u32 length of the rest.
  *
- * Fixed lengths except for `hello` (names and purpose) and `data` (a part of a message). The
- * decoder takes memory only for heads, at most {@link HEAD_BYTES_MAX}; parts of messages are handed
- * on as views of what came in.
+ * All frames have fixed lengths except `hello` (names and purpose) and `data` (a message fragment).
+ * The decoder buffers only headers, at most {@link HEAD_BYTES_MAX} bytes. Message data is passed on
+ * as views of the input.
  */
 import {
   FRAGMENT_BYTES_MAX,
@@ -22,7 +22,7 @@ import type {
 } from './core/session-types.ts'
 import { FrameError } from './errors.ts'
 
-/** Who wants which session with whom; travels in each `hello`. */
+/** The session, its two ends and its purpose, as sent in each `hello`. */
 export interface Introduction {
   readonly sessionId: Uint8Array
   readonly from: string
@@ -31,10 +31,10 @@ export interface Introduction {
 }
 
 type HelloFrame = SessionFrame & { readonly type: 'hello' }
-/** A greeting with the names in it. */
+/** A `hello` frame with its names. */
 export type Hello = HelloFrame & Introduction
 
-/** What the decoder gives, in the order of the stream. */
+/** A frame as the decoder emits it. */
 export type WireFrame = ReceivedFrame | Hello
 
 const MAGIC = 0x4342_796d // 'myBC'
@@ -46,7 +46,7 @@ const TOTALS_BYTES = 16
 const WELCOME_BYTES = 12 + STATE_BYTES
 const HELLO_FIXED_BYTES = 12 + SESSION_ID_BYTES + WELCOME_BYTES + 4
 const HELLO_BYTES_MAX = HELLO_FIXED_BYTES + 2 * NODE_ID_BYTES_MAX + PURPOSE_BYTES_MAX
-/** Longest head that the decoder keeps. */
+/** The longest header that the decoder buffers. */
 export const HEAD_BYTES_MAX: number = FRAME_HEAD_BYTES + HELLO_BYTES_MAX
 
 const TYPES = {
@@ -66,7 +66,7 @@ type FrameType = keyof typeof TYPES
 const TYPE_NAMES = new Map<number, FrameType>(
   (Object.entries(TYPES) as [FrameType, number][]).map(([name, code]) => [code, name]),
 )
-/** Lengths of what follows the head; `hello` and `data` are checked apart. */
+/** The body length of each frame type. `hello` and `data` are checked separately. */
 const LENGTHS: Readonly<Record<Exclude<FrameType, 'hello' | 'data'>, number>> = {
   welcome: WELCOME_BYTES,
   refused: 1,
@@ -84,12 +84,12 @@ const REASONS: readonly RefusalReason[] = [
   'not-allowed',
   'unknown-session',
 ]
-/** Two halves of a 64-bit number; above 2^53 - 1 it is no safe integer. */
+/** The largest upper half of a 64-bit number that is still a safe integer (2^53 - 1). */
 const HIGH_MAX: number = 2 ** 21 - 1
 
 // ---- encode
 
-/** A frame as one head and, for data, the parts of the message in place. */
+/** Encodes a frame as a header followed, for data, by uncopied parts of the message. */
 export function encodeFrame(frame: Exclude<SessionFrame, HelloFrame>): Uint8Array[] {
   switch (frame.type) {
     case 'data':
@@ -208,15 +208,15 @@ function writeState(bytes: Buffer, at: number, { control, bulk, ended }: Session
 // ---- decode
 
 /**
- * Cuts a stream into frames. One per link. After an error it must not be used again: where the next
- * frame begins is unknown.
+ * Splits the byte stream of one link into frames. Do not use it after an error, because the next
+ * frame boundary is then unknown.
  */
 export class ChannelDecoder {
   readonly #head: Buffer = Buffer.allocUnsafe(HEAD_BYTES_MAX)
   #filled = 0
-  /** Bytes of head to gather before anything can be said. */
+  /** The number of header bytes to collect before the next parsing step. */
   #needed = FRAME_HEAD_BYTES
-  /** The data frame under way. */
+  /** The data frame being read. */
   #data: DataHead | undefined
 
   /**

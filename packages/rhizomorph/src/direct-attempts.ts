@@ -1,11 +1,11 @@
 import type { Clock } from '@mycelium/interface'
 
-/** Addresses of which it is remembered that they failed. One that is forgotten is waited for. */
+/** How many failed addresses are remembered. A forgotten one delays the fallback again. */
 export const FAILED_MAX = 1_024
 
 /**
- * Which addresses of peers could not be reached when they were last tried: then it is the turn of
- * the fallback. All channels share it, so that only the first one waits.
+ * Remembers which peer addresses were unreachable at the last attempt, to decide when to use the
+ * WebSocket fallback. All channels share it, so only the first one has to wait.
  */
 export class DirectAttempts {
   readonly #clock: Clock
@@ -15,9 +15,9 @@ export class DirectAttempts {
   readonly #waiting = new Set<(worked?: string) => void>()
 
   /**
-   * @param patienceMs - Without an answer for so long an address counts as failed, though it is
-   * still tried. Longer: whoever is behind a firewall that drops waits longer. Shorter: slow peers
-   * get links that they do not need.
+   * @param patienceMs - After this time without a response an address counts as failed, although
+   * the attempt continues. A longer time delays the fallback behind a firewall that drops packets;
+   * a shorter one gives slow peers needless links.
    */
   constructor(clock: Clock, patienceMs: number) {
     this.#clock = clock
@@ -29,7 +29,7 @@ export class DirectAttempts {
     return this.#failed.has(address)
   }
 
-  /** Connects to the address, and remembers what becomes of it. */
+  /** Connects to the address and records the outcome. */
   async make<Result>(
     address: string,
     connect: () => Promise<Result>,
@@ -50,10 +50,7 @@ export class DirectAttempts {
     }
   }
 
-  /**
-   * Waits until none of these addresses could be reached. Rejects when one works, or with the
-   * reason of `signal`.
-   */
+  /** Waits until all these addresses have failed. Rejects if one works or `signal` aborts. */
   async allFailed(addresses: () => readonly string[], signal: AbortSignal): Promise<void> {
     signal.throwIfAborted()
     await new Promise<void>((resolve, reject) => {

@@ -51,16 +51,16 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   readonly #opened = Promise.withResolvers<void>()
   readonly #over = Promise.withResolvers<void>()
   readonly #flushes: FlushQueue
-  /** Effects in order; callbacks of the user may add to them while they are carried out. */
+  /** The pending effects, in order. User callbacks may add more while they are executed. */
   readonly #effects: SessionEffect<SendTicket>[] = []
   #performing = false
   #isGoingOn = false
   readonly #links: ChannelLinks
-  /** Opener: by the number that the session knows them by. */
+  /** The opener's paths, by the session's path number. */
   readonly #paths = new Map<number, ChannelPath>()
   #acceptedLinks = 0
   #timer: { readonly at: number; readonly cancel: () => void } | undefined
-  /** Why nothing more is sent; set by the first cause. */
+  /** The error with which `send` rejects. The first cause sets it. */
   #refusal: Error | undefined
   #end: SessionEnd | undefined
   #abortReason: Error | undefined
@@ -91,13 +91,13 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
       this.#performAll(this.#session.step({ type: 'consumed', priority, bytes }, now))
       this.#goOnSoon()
     })
-    this.#opened.promise.catch(() => {}) // nobody may be waiting; `closed` tells
+    this.#opened.promise.catch(() => {}) // there may be no waiter; `closed` reports it
     this.#over.promise.catch(() => {})
   }
 
   /**
-   * Opener: connects over `paths` and greets; resolves when the first of them answers. Rejects as
-   * {@link BulkChannelProvider.open} says.
+   * Connects an opener over `paths`, and resolves when the first handshake completes. Rejects like
+   * {@link BulkChannelProvider.open}.
    */
   async open(paths: readonly ChannelPath[], options: AbortOptions): Promise<void> {
     const { signal } = options
@@ -118,8 +118,8 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   }
 
   /**
-   * Opener: from now on these are the ways to the peer. New ones are tried at once; links over
-   * others go on until they break.
+   * Replaces an opener's paths. New paths are tried at once. Links over removed paths continue
+   * until they break.
    */
   setPaths(paths: readonly ChannelPath[]): void {
     const wanted = new Map(paths.slice(0, LINKS_MAX).map((path) => [path.key, path]))
@@ -137,7 +137,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     }
   }
 
-  /** Acceptor: the opener came over a new connection. */
+  /** Adds an incoming connection to an acceptor's session. */
   attach(
     link: ChannelLink,
     hello: { readonly path: number; readonly attempt: number; readonly state: SessionState },
@@ -149,7 +149,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     this.#step({ type: 'attached', link: number, path, attempt, state })
   }
 
-  /** Every link over which messages flow now, oldest first. */
+  /** Returns the statistics of every ready link, oldest first. */
   links(): LinkStats[] {
     return this.#session.links().map((report) => {
       return { ...report, name: this.#links.get(report.link)?.name ?? '' }
@@ -312,8 +312,8 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   }
 
   /**
-   * Once for all that is read and consumed in one turn of the loop: each call may cost a frame to
-   * the peer, and a turn brings up to a hundred records of TLS. See `bench links`.
+   * Defers the work to once per event loop iteration. Each run may send a frame to the peer, and
+   * one iteration can bring a hundred TLS records. See `bench links`.
    */
   #goOnSoon(): void {
     if (this.#isGoingOn) return
@@ -324,14 +324,17 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     })
   }
 
-  /** Settles, sends and waits for what follows from the last steps. */
+  /** Settles flushes, sends frames and sets the timer after the latest steps. */
   #goOn(): void {
     this.#flushes.settle()
     this.#links.pump(this.#session, this.#deps.clock.now())
     this.#arm()
   }
 
-  /** @returns false: they are left to the call that is under way */
+  /**
+   * Executes effects.
+   * @returns false if an outer call is running and will execute them
+   */
   #performAll(effects: readonly SessionEffect<SendTicket>[]): boolean {
     this.#effects.push(...effects)
     if (this.#performing) return false
@@ -385,8 +388,9 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   }
 
   /**
-   * One timer; it may fire early, never late: most steps only move the deadline away. What came
-   * while this process was busy is read before the links are judged by what they brought.
+   * Sets the single timer. It may fire early but never late, because most steps only postpone the
+   * deadline. The tick is deferred so that data that arrived while this process was busy is read
+   * before links are declared silent.
    */
   #arm(): void {
     const at = this.#session.nextDeadline()
@@ -408,7 +412,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   #connect(number: number, path: number): void {
     const way = this.#paths.get(path)
     if (way === undefined) {
-      // Whoever hears of a link that is up or down may have taken the path away in the meantime.
+      // A `link-up` or `link-down` listener may have removed the path meanwhile.
       const why = 'there is no such way any more'
       return this.#step({ type: 'disconnected', link: number, why })
     }

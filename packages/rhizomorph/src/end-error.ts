@@ -7,7 +7,7 @@ import {
 } from '@mycelium/interface'
 import type { SessionEnd } from './core/session-types.ts'
 
-/** The error that users of a channel see; none when it ended as it should. */
+/** Returns the error that users of a channel see, or `undefined` for a normal end. */
 export function endErrorOf(
   end: SessionEnd,
   { remote, purpose }: { readonly remote: NodeId; readonly purpose: string },

@@ -1,11 +1,11 @@
 import { CodedError, KnownError } from '@mycelium/interface/errors'
 
-/** What came over a link is malformed, or of another protocol; the link is given up. */
+/** A link received malformed data or another protocol, and is dropped. */
 export class FrameError extends KnownError<typeof FrameError> {
   static readonly kind = { name: 'FrameError', code: 'ERR_RHIZOMORPH_FRAME' } as const
 }
 
-/** The folder of the sockets is open to others, or another process uses the same name. */
+/** The socket directory is accessible to other users, or another process uses the same name. */
 export class SocketFolderError extends KnownError<typeof SocketFolderError> {
   static readonly kind = {
     name: 'SocketFolderError',
@@ -19,7 +19,7 @@ export class SocketFolderError extends KnownError<typeof SocketFolderError> {
   }
 }
 
-/** Whoever answered at the address of a node proved another key than the pinned one. */
+/** The peer at a node's address authenticated with a key other than the pinned one. */
 export class PeerKeyError extends KnownError<typeof PeerKeyError> {
   static readonly kind = { name: 'PeerKeyError', code: 'ERR_RHIZOMORPH_PEER_KEY' } as const
   readonly node: string
@@ -30,24 +30,24 @@ export class PeerKeyError extends KnownError<typeof PeerKeyError> {
   }
 }
 
-/** The first words on a connection are no proof, or a wrong one; the connection is closed. */
+/** A connection did not start with a valid link proof, and is closed. */
 export class LinkProofError extends KnownError<typeof LinkProofError> {
   static readonly kind = { name: 'LinkProofError', code: 'ERR_RHIZOMORPH_LINK_PROOF' } as const
 }
 
-/** A question about links, or the answer to one, is malformed. */
+/** An introduction request or response is malformed. */
 export class IntroductionError extends KnownError<typeof IntroductionError> {
   static readonly kind = { name: 'IntroductionError', code: 'ERR_RHIZOMORPH_INTRODUCTION' } as const
 }
 
-/** Why a node does not introduce. */
+/** The reasons for which a node refuses an introduction. */
 export type NotIntroducedCode =
   | 'ERR_RHIZOMORPH_NOT_ALLOWED'
   | 'ERR_RHIZOMORPH_NO_LISTENER'
   | 'ERR_RHIZOMORPH_NO_RELAY'
   | 'ERR_RHIZOMORPH_QUEUE_FULL'
 
-/** A node does not introduce: the reason is the code. */
+/** A node refused an introduction. The code gives the reason. */
 export class NotIntroducedError extends CodedError<NotIntroducedCode> {
   override get name(): 'NotIntroducedError' {
     return 'NotIntroducedError'

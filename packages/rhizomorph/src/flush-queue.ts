@@ -2,14 +2,14 @@ import type { Session } from './core/session.ts'
 import type { SendTicket } from './send-ticket.ts'
 
 interface Flush {
-  /** Messages of the class that must have been acknowledged. */
+  /** The number of messages of each class that must be acknowledged. */
   readonly control: number
   readonly bulk: number
   readonly resolve: () => void
   readonly reject: (error: Error) => void
 }
 
-/** Calls of `flush` that wait until what was accepted before them is delivered. */
+/** The `flush` calls that are waiting for earlier messages to be acknowledged. */
 export class FlushQueue {
   readonly #session: Session<SendTicket>
   readonly #flushes = new Set<Flush>()

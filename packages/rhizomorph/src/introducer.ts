@@ -16,33 +16,33 @@ import {
 export interface IntroducerDeps {
   readonly clock: Clock
   readonly random: Random
-  /** Whether the node may have links now. */
+  /** Returns true if the node is authorized to have links now. */
   readonly mayLink: (node: NodeId) => boolean
-  /** Whether a channel with this purpose would find somebody. */
+  /** Returns true if a listener exists for this purpose. */
   readonly expects: (purpose: string) => boolean
   /** Whether there is a session with this key. */
   readonly hasSession: (key: string) => boolean
-  /** Whether another connection could be led on. */
+  /** Returns true if another connection can be relayed. */
   readonly mayRelay: () => boolean
   /** Where this node listens now. */
   readonly where: () => Omit<IntroductionAnswer, 'token'>
 }
 
-/** What a connection is good for, once its proof was right. */
+/** What a connection may be used for after a valid proof. */
 export type Proven =
   | { readonly for: 'session'; readonly key: string; readonly purpose: string }
   | { readonly for: 'relay'; readonly to: NodeId }
 
-/** What the further links of a session prove. */
+/** The secret with which further links join a session. */
 interface Resumption {
   readonly node: NodeId
   readonly purpose: string
   readonly secret: Uint8Array
-  /** The session has begun by then. */
+  /** The time by which the session must have started. */
   readonly until: number
 }
 
-/** Gives tokens to members that ask, and checks what connections prove. Without I/O. */
+/** Issues link tokens to members and verifies the proofs of connections. It has no I/O. */
 export class Introducer {
   readonly #deps: IntroducerDeps
   readonly #introductions = new Introductions()
@@ -54,9 +54,9 @@ export class Introducer {
   }
 
   /**
-   * Answers a question of a member.
+   * Handles a member's introduction request.
    *
-   * @throws {NotIntroducedError} its code tells why
+   * @throws {NotIntroducedError} its code gives the reason
    * @throws {IntroductionError} `ERR_RHIZOMORPH_INTRODUCTION`
    */
   answer(from: NodeId, message: Uint8Array): Uint8Array {
@@ -106,10 +106,10 @@ export class Introducer {
   }
 
   /**
-   * Checks the proof of a connection between `ends`, whose own value is `exporter`. A token is
-   * spent by it.
+   * Verifies the proof of a connection between `ends` with the TLS exporter value `exporter`. This
+   * spends the token.
    *
-   * @returns what it is good for; `undefined`: nothing
+   * @returns what the connection may be used for, or `undefined` if the proof is invalid
    */
   check(proof: LinkProof, ends: LinkEnds, exporter: Uint8Array): Proven | undefined {
     const key = sessionKeyOf(proof.id)
@@ -132,7 +132,7 @@ export class Introducer {
     return { for: 'session', key, purpose }
   }
 
-  /** The node lost its standing: nothing that it was given counts. */
+  /** Invalidates the tokens and secrets of a node that is no longer authorized. */
   drop(node: NodeId): void {
     this.#introductions.drop(node)
     for (const [key, one] of this.#resumptions) {
@@ -140,7 +140,7 @@ export class Introducer {
     }
   }
 
-  /** Sessions that are over, or never began. */
+  /** Forgets the secrets of sessions that have ended or never started. */
   #forgetOld(now: number): void {
     for (const [key, { until }] of this.#resumptions) {
       if (until < now && !this.#deps.hasSession(key)) this.#resumptions.delete(key)

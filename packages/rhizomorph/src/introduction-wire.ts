@@ -1,9 +1,9 @@
 /**
- * Questions of the protocol `links` and their answers, each one CBOR map. Strict on input: no
- * indefinite lengths, no tags, no unknown keys, every length bounded.
+ * The requests and responses of the `links` protocol, each one CBOR map. Decoding is strict: no
+ * indefinite lengths, no tags, no unknown keys, and every length is bounded.
  *
- * Because unknown keys are refused, an answer has only what its question says to understand, by
- * `version`. Who knows no `version` yet refuses the question: it is asked again without.
+ * Because unknown keys are rejected, a response has only the fields of the request's `version`. An
+ * older peer rejects a request with a `version`, which is then repeated without it.
  */
 import { decode, encode } from 'cborg'
 import type { NodeId } from '@mycelium/interface'
@@ -12,30 +12,30 @@ import { SESSION_ID_BYTES } from './core/session-constants.ts'
 import { IntroductionError } from './errors.ts'
 import { TOKEN_BYTES } from './link-proof.ts'
 
-/** Longer questions and answers are refused before they are read. */
+/** The maximum size of a request or response. Longer ones are rejected before parsing. */
 export const INTRODUCTION_BYTES_MAX = 8_192
-/** An IPv6 address with a zone. */
+/** Long enough for an IPv6 address with a zone. */
 const HOST_CHARS_MAX = 64
-/** No path: a member must not make others ask a server of HTTP for what it likes. */
+/** Paths are not allowed, so that a member cannot make others request arbitrary HTTP resources. */
 const WEB_SOCKET_ADDRESS = /^wss?:\/\/[^\s/?#@\\]+$/
-/** The longest name of a host has 253. */
+/** Long enough for a host name of 253 characters. */
 const WEB_SOCKET_ADDRESS_CHARS_MAX = 270
-/** 1, which is not said: no `webSockets`. */
+/** The protocol version. Version 1 is implicit and has no `webSockets`. */
 export const INTRODUCTION_VERSION = 2
-/** What may come after it, and is answered as far as this end knows. */
+/** The highest accepted version. A newer request gets the fields that this end knows. */
 const VERSION_MAX = 255
 
 export type IntroductionRequest =
-  /** A session with this node: a token for its first link, and where it listens. */
+  /** Requests a token for the first link of a new session, and this node's addresses. */
   | {
       readonly op: 'open'
       readonly session: Uint8Array
       readonly purpose: string
       readonly version?: number
     }
-  /** Where this node listens now. */
+  /** Requests this node's current addresses. */
   | { readonly op: 'where'; readonly version?: number }
-  /** A token to be connected with `to` through this node. */
+  /** Requests a token for a connection to `to` that this node relays. */
   | { readonly op: 'relay'; readonly id: Uint8Array; readonly to: NodeId }
 
 export interface IntroductionAnswer {
@@ -43,16 +43,16 @@ export interface IntroductionAnswer {
   readonly token?: Uint8Array
   readonly hosts: readonly string[]
   readonly port: number
-  /** Where it takes links inside WebSockets: see {@link isWebSocketAddress}. Since version 2. */
+  /** The URLs for WebSocket links, since version 2. See {@link isWebSocketAddress}. */
   readonly webSockets?: readonly string[]
 }
 
-/** A host before a port: an IPv6 address needs brackets. */
+/** Formats a host for use before a port, with brackets around an IPv6 address. */
 export function inAddress(host: string): string {
   return host.includes(':') ? `[${host}]` : host
 }
 
-/** Whether it is as `wss://host` or `ws://host:port`. */
+/** Returns true if the text has the form `wss://host` or `ws://host:port`. */
 export function isWebSocketAddress(text: string): boolean {
   const isShort = text.length <= WEB_SOCKET_ADDRESS_CHARS_MAX
   return isShort && WEB_SOCKET_ADDRESS.test(text) && URL.canParse(text)

@@ -9,12 +9,13 @@ import type { WebSocketListener } from './web-socket-listener.ts'
 
 const CONNECTIONS_MAX: number = SESSIONS_MAX + GREETING_MAX
 
-/** Takes links inside WebSockets, for peers behind what lets only HTTP through. */
+/** Options for accepting WebSocket links, for peers behind firewalls that allow only HTTP. */
 export interface WebSocketsInit {
-  /** On the hosts of `listen`; 0 takes any. */
+  /** The port on the hosts of `listen`. 0 picks a free one. */
   readonly port: number
   /**
-   * Where peers find it when a proxy leads there, as `wss://host` or `ws://host:port`; at most 16.
+   * The URLs to announce if a proxy forwards to the port, at most 16, as `wss://host` or
+   * `ws://host:port`.
    *
    * @default `port` on the hosts of `reachable`
    */
@@ -24,7 +25,7 @@ export interface WebSocketsInit {
 export interface LinkListenersDeps {
   readonly clock: Clock
   readonly logger?: Logger
-  /** The other end has proven a key, and nothing else; `name` is for people. */
+  /** Receives a socket whose peer has proven a key but is not yet authorized, and its name. */
   readonly onSocket: (socket: LinkSocket, name: string) => void
 }
 
@@ -32,18 +33,21 @@ export interface LinkListenersInit {
   readonly tls: TlsInit
   readonly listen: { readonly hosts: readonly string[]; readonly port: number }
   readonly webSockets?: WebSocketsInit
-  /** From a connection until its other end has proven a key. */
+  /** The timeout from connecting until the peer has proven a key. */
   readonly handshakeMs: number
 }
 
-/** Where links come in: as TLS, and as TLS inside WebSockets. */
+/** The servers that accept links, as TLS and as TLS inside WebSockets. */
 export class LinkListeners {
   readonly #init: LinkListenersInit
   readonly #direct: HostServers
   readonly #webSockets: HostServers | undefined
   #door: WebSocketListener | undefined
 
-  /** @throws {TypeError} an address is none. @throws {RangeError} there are too many */
+  /**
+   * @throws {TypeError} an address is invalid
+   * @throws {RangeError} there are too many addresses
+   */
   constructor({ clock, logger, onSocket }: LinkListenersDeps, init: LinkListenersInit) {
     const { tls, handshakeMs, listen, webSockets } = init
     checkAddresses(webSockets?.addresses ?? [])
@@ -76,7 +80,7 @@ export class LinkListeners {
     return this.#webSockets?.port
   }
 
-  /** What peers are told, who reach this node under `hosts`. */
+  /** Returns the WebSocket URLs to announce to peers that reach this node at `hosts`. */
   webSocketsAt(hosts: readonly string[]): readonly string[] {
     const port = this.webSocketPort
     if (port === undefined) return []
@@ -91,7 +95,7 @@ export class LinkListeners {
     await this.#webSockets?.listen()
   }
 
-  /** Takes nobody any more, and settles when all that came have gone. */
+  /** Stops accepting, and resolves when all accepted connections have closed. */
   async close(): Promise<void> {
     const closed = [this.#direct.close(), this.#webSockets?.close()]
     this.#door?.dropStrangers()
@@ -133,12 +137,12 @@ class HostServers {
   async listen(): Promise<void> {
     for (const host of this.#where.hosts) {
       const server = await this.#create()
-      // Otherwise `::` would want IPv4 too, where the port is taken by a host before it.
+      // Otherwise `::` would also bind IPv4, where an earlier host already has the port.
       const ipv6Only = this.#servers.length > 0
       try {
         await listenOn(server, { host, port: this.port ?? this.#where.port, ipv6Only })
       } catch (error) {
-        // A machine without IPv6 has the other addresses still.
+        // A machine without IPv6 can still use its other addresses.
         if (this.#servers.length === 0) throw error
         this.#logger?.log('warn', 'cannot listen for links', { host, error: String(error) })
         continue

@@ -2,28 +2,28 @@ import { createPublicKey, type KeyObject, type X509Certificate } from 'node:cryp
 import type { NodeId } from '@mycelium/interface'
 import { publicKeyIn } from './self-signed-certificate.ts'
 
-/** SubjectPublicKeyInfo (RFC 8410, section 4) of an Ed25519 key, up to its 32 bytes. */
+/** The SubjectPublicKeyInfo prefix before the 32 bytes of an Ed25519 key (RFC 8410, section 4). */
 const PUBLIC_KEY_HEAD = Buffer.from('302a300506032b6570032100', 'hex')
 const COMMON_NAME = /^CN=(.+)$/
 
-/** Names of nodes and their keys. */
+/** Converts between node IDs and public keys. */
 export interface NodeKeys {
   /** The node with this public Ed25519 key, 32 bytes. */
   nodeOf(publicKey: Uint8Array): NodeId
-  /** The public key of a node; `undefined`: it is no name of a node. */
+  /** Returns a node's public key, or `undefined` if the ID is invalid. */
   keyOf(node: NodeId): Uint8Array | undefined
 }
 
-/** Who is at the other end of a connection, by its certificate. */
+/** The peer of a connection, according to its certificate. */
 export interface LinkPeer {
   readonly node: NodeId
-  /** A delegate of the node: only channels whose purpose begins so, and only until then. */
+  /** Set if the peer is a delegate of the node, limited to a purpose prefix and an expiry. */
   readonly delegation?: { readonly purpose: string; readonly untilUnixMs: number }
 }
 
 /**
- * Whom a certificate means, whose key the peer has proven: the node with that key, or the node that
- * signed it as a delegation which counts now.
+ * Identifies the peer from a certificate whose key it has proven: either the node with that key, or
+ * the node that signed the certificate as a currently valid delegation.
  */
 export function linkPeerIn(
   certificate: X509Certificate,

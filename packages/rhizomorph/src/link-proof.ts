@@ -1,3 +1,4 @@
+/** The proof that starts each link. It binds a secret to one TLS connection and one session. */
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
 import type { LinkSocket } from './link-socket.ts'
 import type { NodeId } from '@mycelium/interface'
@@ -8,26 +9,25 @@ const MAGIC = 0x4b4c_796d // 'myLK'
 const VERSION = 1
 const MAC_BYTES = 32
 const EXPORTER_BYTES = 32
-/** A server and its clients must have the same. */
+/** The TLS exporter label, which must be equal at both ends. */
 export const EXPORTER_LABEL = 'EXPORTER-mycelium-link-1'
 const RESUME_INFO = 'mycelium link resume 1'
 const PROOF_BYTES = 8 + SESSION_ID_BYTES + MAC_BYTES
 
-/** Bytes of a token, and of what follows from it: they cannot be guessed. */
+/** The size of a token and of the secrets derived from it, large enough to be unguessable. */
 export const TOKEN_BYTES = 32
 
 /**
- * What a connection is for. `introduce`: the first link of a session, by the token of its
- * introduction. `resume`: another link of a session, by what follows from the first. `relay`: to be
- * connected through, by a token.
+ * The role of a connection. `introduce` is a session's first link, proven by a token. `resume` is a
+ * further link, proven by a secret derived on the first. `relay` asks to be relayed, by a token.
  */
 export type LinkPurpose = 'introduce' | 'resume' | 'relay'
 const PURPOSES: readonly LinkPurpose[] = ['introduce', 'resume', 'relay']
 
-/** The first thing on each connection, from whoever made it. */
+/** The first message on each connection, sent by the dialer. */
 export interface LinkProof {
   readonly purpose: LinkPurpose
-  /** Of the session, or of the relaying. */
+  /** The ID of the session or of the relayed connection. */
   readonly id: Uint8Array
   readonly mac: Uint8Array
 }
@@ -38,14 +38,14 @@ export interface LinkEnds {
   readonly to: NodeId
 }
 
-/** A value that only the two ends of this very connection know (RFC 9266's idea of a binding). */
+/** Returns a value that only this connection's ends know: a channel binding, as in RFC 9266. */
 export function exporterOf(socket: LinkSocket): Uint8Array {
   return socket.exportKeyingMaterial(EXPORTER_BYTES, EXPORTER_LABEL, Buffer.alloc(0))
 }
 
 /**
- * Proves knowledge of `secret` on one connection between these two, and for one session: it is
- * worth nothing on another.
+ * Returns a MAC that proves knowledge of `secret`. It is bound to one connection, its two ends and
+ * one session, so it cannot be replayed elsewhere.
  */
 export function macOf(
   secret: Uint8Array,
@@ -60,12 +60,12 @@ export function macOf(
     .digest()
 }
 
-/** Takes the same time wherever they differ. */
+/** Compares two MACs in constant time. */
 export function isSameMac(one: Uint8Array, other: Uint8Array): boolean {
   return one.byteLength === other.byteLength && timingSafeEqual(one, other)
 }
 
-/** What the further links of a session prove: only the two ends of its first link know it. */
+/** Derives the secret for a session's further links. Only the ends of its first link know it. */
 export function resumeSecretOf(token: Uint8Array, exporter: Uint8Array): Uint8Array {
   return new Uint8Array(hkdfSync('sha256', token, exporter, RESUME_INFO, TOKEN_BYTES))
 }
@@ -81,8 +81,8 @@ export function encodeLinkProof({ purpose, id, mac }: LinkProof): Uint8Array {
 }
 
 /**
- * Reads the proof from a connection and nothing behind it. Rejects `ERR_RHIZOMORPH_LINK_PROOF`: it
- * is none, or the connection ended first; or with the reason of `signal`.
+ * Reads exactly the proof from a connection. Rejects with `ERR_RHIZOMORPH_LINK_PROOF` if it is
+ * malformed or the connection ends first, or with the reason of `signal`.
  */
 export async function readLinkProof(socket: LinkSocket, signal: AbortSignal): Promise<LinkProof> {
   return decodeLinkProof(await readExactly(socket, PROOF_BYTES, signal))
@@ -107,7 +107,7 @@ export function decodeLinkProof(bytes: Uint8Array): LinkProof {
   return { purpose, id: Uint8Array.from(id), mac: Uint8Array.from(mac) }
 }
 
-/** The next `size` bytes of a socket that nobody reads from yet; what follows stays in it. */
+/** Reads `size` bytes from a socket that has no other reader, and leaves the rest unread. */
 export async function readExactly(
   socket: LinkSocket,
   size: number,

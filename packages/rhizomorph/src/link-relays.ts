@@ -2,10 +2,10 @@ import { connect, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { NodeId } from '@mycelium/interface'
 
-/** Connections that are relayed at a time. Each holds some buffers of memory. */
+/** The maximum number of relayed connections. Each holds a few buffers. */
 const RELAYS_MAX = 64
 
-/** Tells whoever asked that from now on the other side speaks. */
+/** Tells the requester that the relay has connected to the destination. */
 export const RELAY_READY: Uint8Array = Uint8Array.of(1)
 
 interface Relay {
@@ -15,8 +15,8 @@ interface Relay {
 }
 
 /**
- * Connections of others that go through this node. They are encrypted between their ends: this node
- * sees how much, not what.
+ * The connections that this node relays. They are encrypted end to end, so this node sees only the
+ * amount of traffic.
  */
 export class LinkRelays {
   readonly #relays = new Set<Relay>()
@@ -29,7 +29,7 @@ export class LinkRelays {
     return this.#relays.size < RELAYS_MAX
   }
 
-  /** Connects `near`, which comes from `from`, with `to` at the address. Owns `near` then. */
+  /** Takes ownership of `near`, the connection from `from`, and relays it to `to` at `address`. */
   add(
     near: Duplex,
     { from, to }: { readonly from: NodeId; readonly to: NodeId },
@@ -61,7 +61,7 @@ export class LinkRelays {
     if (near.destroyed) closed()
   }
 
-  /** Ends those that begin or end at this node; without one, all. */
+  /** Closes the relayed connections from or to `node`, or all if it is omitted. */
   drop(node?: NodeId): void {
     for (const relay of [...this.#relays]) {
       if (node === undefined || relay.from === node || relay.to === node) relay.close()

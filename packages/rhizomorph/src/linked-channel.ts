@@ -7,33 +7,32 @@ export interface LinkStats extends LinkReport {
   readonly name: string
 }
 
-/** One way to the peer that has no link now, and was tried in vain. */
+/** A path to the peer that has no link because its attempts failed. */
 export interface FailedPathStats extends FailedPath {
-  /** Where it leads. */
+  /** The path's address. */
   readonly name: string
 }
 
 export interface LinkedChannelEvents extends BulkChannelEvents {
-  /** Messages may flow over it. */
+  /** A link has become ready for messages. */
   'link-up': { readonly link: number; readonly path: number }
-  /** Nothing flows over it any more; what was under way goes over the others. */
+  /** A link was lost. Its fragments in flight are resent over the other links. */
   'link-down': { readonly link: number; readonly path: number; readonly why: string }
 }
 
 type WithoutEvents = Omit<BulkChannel, keyof TypedEvents<BulkChannelEvents>>
 
-/** A channel over up to 16 links that tells about each of them. */
+/** A channel over up to 16 links, with statistics and events for each link. */
 export interface LinkedChannel extends WithoutEvents, TypedEvents<LinkedChannelEvents> {
-  /** This end opened it. */
+  /** True if this end opened the channel. */
   readonly isOpener: boolean
-  /** Every link over which messages flow now, oldest first. */
+  /** Returns the statistics of every ready link, oldest first. */
   links(): LinkStats[]
-  /** Ways to the peer without a link, which are tried again and again; only where we opened it. */
+  /** Returns the failing paths, which are still being retried. Only the opener has paths. */
   failedPaths(): FailedPathStats[]
   /**
-   * Takes the memory of a received message for later ones: for consumers of much, who spare the
-   * garbage collector so. Neither `bytes` nor another view of its memory may be
-   * used afterwards.
+   * Returns a received message's memory for reuse, which reduces garbage collection at high
+   * throughput. Neither `bytes` nor another view of its memory may be used afterwards.
    */
   recycle(bytes: Uint8Array): void
 }

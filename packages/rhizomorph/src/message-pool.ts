@@ -1,19 +1,16 @@
-/** A message may take memory that is so many times as long: less searching, more waste. */
+/** A message may reuse a buffer up to this many times its size: less searching, more waste. */
 const SLACK = 2
 
-/**
- * Memory of messages that were read, for those that come: fresh memory for each message keeps the
- * garbage collector of the receiver busy.
- */
+/** A pool of receive buffers. Allocating one per message would keep the garbage collector busy. */
 export class MessagePool {
   readonly #bytesMax: number
   /** Oldest first. */
   readonly #free: Uint8Array[] = []
   #freeBytes = 0
-  /** What is with users: nothing else is taken back, and nothing twice. */
+  /** The buffers in use. Only these are taken back, and each only once. */
   readonly #lent = new WeakSet<ArrayBufferLike>()
 
-  /** Keeps at most so many bytes. */
+  /** Creates a pool that keeps at most `bytesMax` free bytes. */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
   }
@@ -22,12 +19,12 @@ export class MessagePool {
     return this.#freeBytes
   }
 
-  /** `bytes` bytes of memory that nobody else has; its content may be anything. */
+  /** Returns a buffer of `bytes` bytes for exclusive use. It is not zeroed. */
   take(bytes: number): Uint8Array {
     const index = this.#free.findLastIndex(
       ({ byteLength }) => byteLength >= bytes && byteLength <= SLACK * bytes,
     )
-    // Where none fits, the oldest goes: memory of a burst does not stay for ever.
+    // If none fits, the oldest is discarded, so that a burst's memory is eventually freed.
     const [taken] = this.#free.splice(Math.max(index, 0), 1)
     this.#freeBytes -= taken?.byteLength ?? 0
     const whole = index < 0 || taken === undefined ? Buffer.allocUnsafeSlow(bytes) : taken
@@ -36,8 +33,8 @@ export class MessagePool {
   }
 
   /**
-   * Memory that {@link take} gave and nobody uses any more; other memory is ignored. Too much: the
-   * oldest is let go.
+   * Takes back a buffer from {@link take} and ignores any other. Over the limit, the oldest buffers
+   * are discarded.
    */
   give({ buffer }: Uint8Array): void {
     const isDetached = buffer instanceof ArrayBuffer && buffer.detached

@@ -4,8 +4,8 @@ import { Duplex } from 'node:stream'
 import type { LinksAddon, NativeReport, NativeTls } from './addon.ts'
 
 /**
- * Where what is read lies until it is put into its message. More or larger blocks: fewer wake-ups
- * of the event loop. Fewer: less memory for each link that works; one at rest touches none.
+ * The receive buffers of a link. More or larger blocks mean fewer event loop wake-ups, but more
+ * memory per active link. An idle link touches none of them.
  */
 const BLOCKS = 8
 const BLOCK_BYTES: number = 256 * 1024
@@ -21,18 +21,18 @@ type Callback = (error?: Error | null) => void
 
 interface Write {
   readonly part: Uint8Array
-  /** With the last part of a write. */
+  /** Set on the last part of a write. */
   readonly onWritten: Callback | undefined
 }
 
 /**
- * A connection of TLS 1.3 that is encrypted and read on a thread of the addon. Beside the face of a
- * Duplex it has one without copies: {@link readInPlace} and {@link writeInPlace}.
+ * A TLS 1.3 connection whose encryption and I/O run on an addon thread. It is a Duplex, and also
+ * has a zero-copy interface: {@link readInPlace} and {@link writeInPlace}.
  */
 export class NativeSocket extends Duplex {
   readonly remoteAddress: string | undefined
   readonly remotePort: number | undefined
-  /** Keeps the address, and its place among the connections of a server. */
+  /** The original socket. It holds the address and counts toward the server's connection limit. */
   readonly #socket: Socket
   readonly #native: NativeTls
   readonly #opened = Promise.withResolvers<void>()
@@ -41,20 +41,20 @@ export class NativeSocket extends Duplex {
   #exported: Uint8Array | undefined
   readonly #exporterLabel: string
   #read: ((bytes: Uint8Array) => void) | undefined
-  /** Filled and not read by the user of the stream: number and bytes in turn. */
+  /** The filled blocks that have not been read, as pairs of block number and byte count. */
   #filled: number[] = []
   #hasEnded = false
   #isWanted = false
-  /** Handed over together by the next {@link uncork}. */
+  /** The parts that the next {@link uncork} submits together. */
   #parts: Uint8Array[] = []
-  /** What is not written yet: the addon reads it, so it must stay. */
+  /** The pending writes, kept alive because the addon reads their memory. */
   readonly #writes: Write[] = []
 
   /** Takes over a connected socket from which nothing was read yet. */
   constructor(socket: Socket, { addon, context, isServer, exporterLabel }: NativeSocketInit) {
     super({ allowHalfOpen: false })
     this.#socket = socket
-    socket.on('error', () => {}) // the addon tells
+    socket.on('error', () => {}) // the addon reports errors
     this.remoteAddress = socket.remoteAddress
     this.remotePort = socket.remotePort
     this.#exporterLabel = exporterLabel
@@ -74,7 +74,7 @@ export class NativeSocket extends Duplex {
     return this.#certificate
   }
 
-  /** Only what was asked for in advance: the keys are with another thread. */
+  /** Returns only the value requested at construction, because another thread has the keys. */
   exportKeyingMaterial(length: number, label: string, context: Buffer): Buffer<ArrayBuffer> {
     const exported = this.#exported
     const isKnown = label === this.#exporterLabel && length === exported?.byteLength
@@ -85,23 +85,23 @@ export class NativeSocket extends Duplex {
   }
 
   /**
-   * From the next turn on each piece goes to `read`, and its memory is used again after it. Not
-   * with other ways of reading.
+   * Passes each chunk to `read`, starting on the next tick, and then reuses its memory. Do not
+   * combine it with other ways of reading.
    */
   readInPlace(read: (bytes: Uint8Array) => void): void {
     process.nextTick(() => {
-      // What came behind the last thing that was read from the stream.
+      // First pass on what the stream has already buffered.
       for (let rest = this.read() as Uint8Array | null; rest !== null;) {
         read(rest)
         rest = this.read() as Uint8Array | null
       }
       this.#read = read
-      this.resume() // for its end
+      this.resume() // so that the stream emits `end`
       this.#deliver()
     })
   }
 
-  /** `parts` are read in place until `onWritten` is called, once, whatever happens. */
+  /** Writes `parts` without copying. `onWritten` releases them, exactly once, even on failure. */
   writeInPlace(parts: readonly Uint8Array[], onWritten: Callback): void {
     const last = parts.length - 1
     parts.forEach((part, index) => {
@@ -186,7 +186,7 @@ export class NativeSocket extends Duplex {
   }
 }
 
-/** Node has no public way to it; `undefined`: the socket is closed. */
+/** Returns the file descriptor, for which Node has no public API, or `undefined` if closed. */
 function descriptorOf(socket: Socket): number | undefined {
   const { _handle: handle } = socket as { readonly _handle?: { readonly fd?: number } | null }
   return handle?.fd !== undefined && handle.fd >= 0 ? handle.fd : undefined

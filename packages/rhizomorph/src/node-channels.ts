@@ -39,63 +39,74 @@ import type { LinkedChannel, LinkStats } from './linked-channel.ts'
 import { SessionDialler, type SessionDiallerInit } from './session-dialler.ts'
 import { refuse, type TlsCredentials, type TlsEngine, type TlsInit } from './tls-sockets.ts'
 
-/** Standing is looked at again so often: certificates expire. */
+/** The interval at which peers' authorization is rechecked, because certificates expire. */
 const RECHECK_MS = 5_000
-/** Connections that have made their handshake and not said what they are for. */
+/** The maximum number of connections that have finished TLS but not sent their proof. */
 const PROOFS_MAX = 64
 const LINKS_DEFAULT = 4
-/** Says a peer to a question that it does not know. */
+/** The error code with which a peer rejects a request that it does not understand. */
 const NOT_UNDERSTOOD: IntroductionError['code'] = 'ERR_RHIZOMORPH_INTRODUCTION'
 /**
- * Part of the time for a connection after which the fallback need not wait for it any more: of 5 s
- * enough for a first packet that is lost once, which TCP repeats after 1 s. The token of the first
- * link must be good for some time after that.
+ * The fallback starts after the connect timeout divided by this. With 5 s, that allows for one lost
+ * SYN, which TCP repeats after 1 s. The first link's token must stay valid for longer.
  */
 const PATIENCE_SHARE = 4
 
-/** Who is who, and who may have links. */
+/** Identifies nodes and decides which may have links. */
 export interface LinkTrust extends NodeKeys {
-  /** Whether it is a member whose certificate counts now. */
+  /** Returns true if the node is a member with a currently valid certificate. */
   mayLink(node: NodeId): boolean
 }
 
 export interface NodeChannelsDeps {
   readonly clock: Clock
   readonly random: Random
-  /** Introduces: only members are at its other end. Its handler is taken. */
+  /** Carries introductions, and must reach only members. The provider takes over its handler. */
   readonly transport: MessageTransport
   readonly trust: LinkTrust
   readonly logger?: Logger
 }
 
 export interface NodeChannelsInit extends ChannelInit {
-  /** What `certifyNodeKey` makes of this node's key; or a key with what `delegateLinks` made. */
+  /** The result of `certifyNodeKey`, or a delegate's key with a `delegateLinks` certificate. */
   readonly credentials: TlsCredentials
-  /** Addresses to listen on, all with one port; 0 takes any. */
+  /** The addresses to listen on, all with one port. Port 0 picks a free one. */
   readonly listen: { readonly hosts: readonly string[]; readonly port: number }
   /** Hosts under which peers reach this node now. */
   readonly reachable: () => readonly string[]
-  /** Links to addresses of one peer; 1 to 16. @default 4 */
+  /**
+   * The maximum number of direct links per channel, 1 to 16.
+   * @default 4
+   */
   readonly linksMax?: number
   /**
-   * Addresses that this machine has now, from which links are made to each address of a peer. Which
-   * interface they leave by is decided by the system's routes. None: the system chooses.
+   * Returns the current source addresses, from which links go to each address of a peer. The
+   * routing table decides the interface. If empty, the system chooses the address.
    *
    * @default none
    */
   readonly localAddresses?: () => readonly string[]
-  /** Nodes through which a link goes beside the direct ones. @default none */
+  /**
+   * Returns the nodes through which to add relayed links.
+   * @default none
+   */
   readonly relays?: (remote: NodeId) => readonly NodeId[]
-  /** Whether others may be connected through this node. @default false */
+  /**
+   * Whether this node relays connections for others.
+   * @default false
+   */
   readonly isRelay?: boolean
-  /** Who encrypts; both speak the same. @default 'native' where the addon loads */
+  /**
+   * The TLS implementation. The two interoperate.
+   * @default 'native' where the addon loads
+   */
   readonly engine?: TlsEngine
-  /** Absent: peers that cannot connect straight have no other way but relays. */
+  /** Enables WebSocket links. Without it, peers that cannot connect directly need relays. */
   readonly webSockets?: WebSocketsInit
 }
 
 export interface NodeOpenOptions extends AbortOptions {
-  /** Only over the way with this name, as `links()` tells it. */
+  /** Restricts the channel to the path with this name, as reported by `links()`. */
   readonly link?: string
 }
 
@@ -103,27 +114,28 @@ export interface NodeOpenOptions extends AbortOptions {
 export interface NodeChannels extends BulkChannelProvider, Startable {
   /** Where it listens; undefined before `start` and after `stop`. */
   readonly port: number | undefined
-  /** Where it takes links inside WebSockets, if it does. */
+  /** The port for WebSocket links, if enabled. */
   readonly webSocketPort: number | undefined
-  /** All that are not over, of both sides. */
+  /** All channels that have not ended, both opened and accepted. */
   readonly channels: readonly LinkedChannel[]
-  /** Rejects as the contract says. The channel goes over each way to the peer. */
+  /** Opens a channel over every path to the peer. Rejects as BulkChannelProvider specifies. */
   open(remote: NodeId, purpose: string, options?: NodeOpenOptions): Promise<LinkedChannel>
   accept(prefix: string, options?: AbortOptions): AsyncIterable<LinkedChannel>
-  /** Proves itself with these from now on. Links that stand keep what they have proven. */
+  /** Uses these credentials for new links. Existing links are unaffected. */
   renew(credentials: TlsCredentials): void
-  /** Ends all that this node has with us, at once: it was revoked. */
+  /** Ends all channels, relays and tokens of a node at once, for example after a revocation. */
   drop(node: NodeId, reason: Error): void
 }
 
 /**
- * Channels over TLS 1.3 whose ends prove the keys of their nodes, introduced over `transport`:
- * there the opener gets a token, good once within 10 s, for this session and between these two; the
- * first link proves it together with a value that only its own two ends know, and further links
- * prove what follows from both. Links do not need `transport` any more, and end when their peer
- * loses its standing.
+ * Creates a provider of channels over TLS 1.3, authenticated by node keys.
  *
- * @throws {RangeError} a bound is out of its range
+ * The opener first requests a token over `transport`. The token is valid once, for 10 s, for this
+ * session between these two nodes. The first link proves the token, bound to its own TLS exporter
+ * value, and further links prove a secret derived from both. Established links do not need
+ * `transport`, and end when their peer is no longer authorized.
+ *
+ * @throws {RangeError} a limit is out of range
  */
 export function createNodeChannels(
   deps: Defaulted<NodeChannelsDeps>,
@@ -225,7 +237,7 @@ class IntroducedChannels implements NodeChannels {
     return this.#deps.transport.self
   }
 
-  // ---- life
+  // ---- lifecycle
 
   /** Rejects with the system's error when there is a port on which it cannot listen at all. */
   async start(options: AbortOptions = {}): Promise<void> {
@@ -328,7 +340,7 @@ class IntroducedChannels implements NodeChannels {
     }
   }
 
-  /** As much as the peer can tell: one of the version before knows no `version`. */
+  /** Sends a request with the newest version, and again without one if the peer is too old. */
   async #askNewest(
     remote: NodeId,
     request: Exclude<IntroductionRequest, { readonly op: 'relay' }>,
@@ -392,7 +404,7 @@ class IntroducedChannels implements NodeChannels {
           latest = now
           update()
         },
-        () => {}, // not reachable now: the ways that are known are tried again
+        () => {}, // unreachable now, so the known paths are retried
       )
     }
     this.#refreshers.set(channel, refresh)
@@ -419,7 +431,7 @@ class IntroducedChannels implements NodeChannels {
     return this.#acceptor.accept(prefix, options)
   }
 
-  /** The key is proven: the handshake of TLS 1.3 signs with it. */
+  /** Authorizes an incoming connection, whose key the TLS handshake has already proven. */
   async #take(socket: LinkSocket, name: string): Promise<void> {
     const peer = this.#peerOf(socket)
     if (peer === undefined || this.#proofs >= PROOFS_MAX || !this.#deps.trust.mayLink(peer.node)) {
@@ -462,7 +474,7 @@ class IntroducedChannels implements NodeChannels {
     this.#relays.add(near, { from, to }, { host, port })
   }
 
-  /** Who has proven its key; the connection ends when a delegation does. */
+  /** Identifies the peer. A delegate's connection is closed when its delegation expires. */
   #peerOf(socket: LinkSocket): LinkPeer | undefined {
     const { clock, trust } = this.#deps
     const certificate = socket.getPeerX509Certificate()

@@ -8,7 +8,7 @@ export class ReceiveQueue {
   #discarding = false
   #end: { readonly error?: Error } | undefined
 
-  /** `onConsumed` hears of each message once, when it is done with. */
+  /** `onConsumed` is called once per message, when the consumer has finished with it. */
   constructor(onConsumed: (priority: BulkPriority, bytes: number) => void) {
     this.#onConsumed = onConsumed
   }
@@ -22,8 +22,10 @@ export class ReceiveQueue {
     this.#wake()
   }
 
-  /** The next message, control first. Its credit returns with {@link consumed}: note its length
-   * before somebody has it, who may give its memory away. */
+  /**
+   * Returns the next message, control first. {@link consumed} returns its credit. Record its length
+   * before passing it on, because the consumer may transfer its memory.
+   */
   shift(): BulkMessage | undefined {
     return this.#queues.control.shift() ?? this.#queues.bulk.shift()
   }
@@ -32,7 +34,7 @@ export class ReceiveQueue {
     this.#onConsumed(priority, bytes)
   }
 
-  /** Nobody will read any more: forgets what is here and what still comes. */
+  /** Discards all queued and future messages, because nobody will read them. */
   discard(): void {
     this.#discarding = true
     for (const queue of [this.#queues.control, this.#queues.bulk]) {
@@ -40,7 +42,7 @@ export class ReceiveQueue {
     }
   }
 
-  /** Nothing follows what is here. The first call counts. */
+  /** Marks the end of the stream. Only the first call has an effect. */
   end(error?: Error): void {
     this.#end ??= error === undefined ? {} : { error }
     this.#wake()

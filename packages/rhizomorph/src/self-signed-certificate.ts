@@ -9,38 +9,41 @@ import {
 import { buildCertificate } from '@mycelium/identity/x509'
 import type { NodeId } from '@mycelium/interface'
 
-/** What a node shows to its peers, and the key that proves it is its own. */
+/** A node's TLS certificate and its private key. */
 export interface NodeCertificate {
-  /** PEM. Public. */
+  /** The public certificate, as PEM. */
   readonly certificate: string
-  /** PEM, PKCS #8. Secret. */
+  /** The secret key, as PKCS #8 PEM. */
   readonly privateKey: string
   /** SHA-256 of the public key: what peers pin. 64 hexadecimal digits. */
   readonly fingerprint: string
 }
 
 export interface DelegationInit {
-  /** Ed25519, of whoever owns the links. */
+  /** The delegate's Ed25519 public key. */
   readonly publicKey: KeyObject
-  /** How the purposes of its channels begin: 1 to 64 bytes. */
+  /** The required prefix of the delegate's channel purposes, 1 to 64 bytes. */
   readonly purpose: string
-  /** Milliseconds since 1970; at most 24 h. */
+  /** The validity period as Unix time in milliseconds, at most 24 h long. */
   readonly from: number
   readonly until: number
 }
 
-/** Shorter: less time for whoever steals the key. Longer: outlives a longer absence of its node. */
+/**
+ * The longest delegation. A shorter one limits the use of a stolen key; a longer one survives a
+ * longer outage of the delegating node.
+ */
 export const DELEGATION_MS_MAX: number = 24 * 3_600_000
 
-/** PKCS #8 (RFC 8410, section 7) of an Ed25519 key, up to its 32 bytes. */
+/** The PKCS #8 prefix before the 32 bytes of an Ed25519 key (RFC 8410, section 7). */
 const PRIVATE_KEY_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex')
 export const SEED_BYTES = 32
 
 /**
- * A new Ed25519 key with a certificate of its own, without end and without extensions (RFC 5280):
- * peers pin the key, so nothing in the certificate is believed.
+ * Creates an Ed25519 key and a self-signed certificate without expiry or extensions (RFC 5280).
+ * Peers pin the key and trust nothing else in the certificate.
  *
- * @throws {RangeError} `name` has not 1 to 64 bytes
+ * @throws {RangeError} `name` is not 1 to 64 bytes long
  */
 export function createNodeCertificate(name: string): NodeCertificate {
   return certify(name, generateKeyPairSync('ed25519').privateKey)
@@ -86,12 +89,12 @@ function certify(name: string, privateKey: KeyObject): NodeCertificate {
 }
 
 /**
- * Lets another key own links of a node: whoever has it may open and accept channels whose purpose
- * begins with `purpose`, for as long as the certificate counts, without the key of the node.
+ * Creates a certificate that lets another key open and accept a node's channels whose purpose
+ * starts with `purpose`, until the certificate expires. The delegate needs no node key.
  *
- * @param seed - the 32 bytes of the private Ed25519 key of the node
- * @throws {RangeError} `node` or `purpose` has not 1 to 64 bytes, `seed` not 32, the times make no
- * sense
+ * @param seed - the 32 bytes of the node's private Ed25519 key
+ * @throws {RangeError} `node` or `purpose` is not 1 to 64 bytes, `seed` is not 32, or the validity
+ * period is invalid
  * @throws {TypeError} the key is not an Ed25519 key
  */
 export function delegateLinks(

@@ -10,7 +10,7 @@ export class SendTicket implements OutgoingMessage {
   readonly #signal: AbortSignal | undefined
   readonly #settled = Promise.withResolvers<void>()
   #withdraw: (() => void) | undefined
-  /** Writes that read its memory. */
+  /** The number of pending writes that read its memory. */
   #holds = 0
   #isReleased = false
 
@@ -33,21 +33,21 @@ export class SendTicket implements OutgoingMessage {
     this.#signal?.addEventListener('abort', withdraw)
   }
 
-  /** The message has its place: keeps a copy, unless the caller lends its memory. */
+  /** Accepts the message into the buffer. It is copied unless the caller passed `onReleased`. */
   accept(): void {
     if (this.#onReleased === undefined) this.parts = [Buffer.concat(this.parts, this.bytes)]
     this.#settle()
     this.#settled.resolve()
   }
 
-  /** It will not be sent. The caller's own abort is the reason, if there was one. */
+  /** Rejects the send, with the caller's abort reason if there is one. */
   reject(error: Error): void {
     this.#settle()
     this.release()
     this.#settled.reject(this.#signal?.aborted === true ? this.#signal.reason : error)
   }
 
-  /** A write reads its memory, until {@link letGo}. */
+  /** Keeps the memory in use for one write, until {@link letGo}. */
   hold(): void {
     this.#holds++
   }
@@ -57,7 +57,7 @@ export class SendTicket implements OutgoingMessage {
     this.#free()
   }
 
-  /** Nobody needs it any more; the memory goes back when the last write lets go of it. */
+  /** Marks the message as done. Its memory is released when the last write has finished. */
   release(): void {
     this.#isReleased = true
     this.#free()

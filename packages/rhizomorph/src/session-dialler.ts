@@ -15,7 +15,7 @@ import { dialTls, refuse, type TlsInit, type TlsTarget } from './tls-sockets.ts'
 
 const LOOPBACK = /^(?:127\..*|::1|\[::1\]|localhost)$/
 
-/** What is asked over the fabric. */
+/** Requests a relay token over the fabric. */
 export type AskRelay = (
   relay: NodeId,
   id: Uint8Array,
@@ -25,7 +25,7 @@ export type AskRelay = (
 export interface SessionDiallerDeps {
   readonly random: Random
   readonly tls: TlsInit
-  /** Who is at the other end, by its certificate. */
+  /** Identifies the peer by its certificate. */
   readonly peerOf: (socket: LinkSocket) => LinkPeer | undefined
   readonly askRelay: AskRelay
   readonly attempts: DirectAttempts
@@ -36,30 +36,30 @@ export interface SessionDiallerInit {
   readonly remote: NodeId
   readonly session: Uint8Array
   readonly purpose: string
-  /** For the first link. */
+  /** The token for the first link. */
   readonly token: Uint8Array
-  /** Links to addresses of the peer; beside them those through relays. */
+  /** The maximum number of direct links. Relayed links are additional. */
   readonly linksMax: number
-  /** Addresses of this machine from which links are made; none: as the system chooses. */
+  /** Returns the source addresses for links. If empty, the system chooses. */
   readonly localAddresses: () => readonly string[]
-  /** Only the way with this name. */
+  /** If set, only the path with this name is used. */
   readonly link: string | undefined
 }
 
-/** What there is beside the addresses of the peer. */
+/** The current relays and links, which affect the choice of paths. */
 export interface PathsNow {
   readonly relays: readonly NodeId[]
   /** Names of the links that work. */
   readonly up: readonly string[]
 }
 
-/** Makes the connections of one session: the first by its token, the others by what follows. */
+/** Dials the links of one session: the first with its token, the rest with the derived secret. */
 export class SessionDialler {
   readonly #deps: SessionDiallerDeps
   readonly #init: SessionDiallerInit
   readonly #established = Promise.withResolvers<void>()
   #secret: Uint8Array | undefined
-  /** Names of the direct ways. */
+  /** The names of the direct paths. */
   #direct: readonly string[] = []
 
   constructor(deps: SessionDiallerDeps, init: SessionDiallerInit) {
@@ -68,7 +68,7 @@ export class SessionDialler {
     this.#established.promise.catch(() => {}) // nobody may be waiting
   }
 
-  /** The first link works: others may follow. */
+  /** Signals that the first link works, so that others may follow. */
   established(): void {
     this.#established.resolve()
   }
@@ -78,10 +78,9 @@ export class SessionDialler {
   }
 
   /**
-   * Ways to the peer: to its addresses, inside WebSockets, and through relays. Those inside
-   * WebSockets are a fallback: there are none while a direct link works, but for links that are
-   * there already, and each waits until the direct ways have failed. That is decided here and not
-   * in the session, because what failed is known beyond one channel.
+   * Returns the paths to the peer: direct, WebSocket and relayed. WebSocket paths are a fallback.
+   * No new one is offered while a direct link works, and each waits until all direct paths have
+   * failed. This is decided here, not in the session, because failures are shared between channels.
    */
   paths(answer: IntroductionAnswer, { relays, up }: PathsNow): ChannelPath[] {
     const { linksMax, link } = this.#init
@@ -106,7 +105,10 @@ export class SessionDialler {
     return [...direct, ...others.filter(isWanted)].slice(0, LINKS_MAX)
   }
 
-  /** Some addresses of a peer lead nowhere from here, as those of its containers. */
+  /**
+   * Sorts working paths first and failed ones last. Some addresses, such as those of the peer's
+   * containers, are unreachable from here.
+   */
   #bestFirst(paths: readonly ChannelPath[], up: readonly string[]): readonly ChannelPath[] {
     const { attempts } = this.#deps
     const rankOf = ({ key }: ChannelPath): number =>
@@ -114,7 +116,7 @@ export class SessionDialler {
     return paths.toSorted((one, other) => rankOf(one) - rankOf(other))
   }
 
-  /** From each of our addresses to each of the peer's; the first ones have none in common. */
+  /** Pairs each local address with each of the peer's. The first pairs share no address. */
   #directPaths(hosts: readonly string[], port: number): readonly ChannelPath[] {
     const own = this.#init.localAddresses()
     if (own.length === 0) return hosts.map((host) => this.#directPath({ host, port }))
@@ -165,7 +167,7 @@ export class SessionDialler {
     return await this.#dial(remote, target, purpose, signal)
   }
 
-  /** Says what the connection is for. */
+  /** Sends the link proof. */
   async #prove(socket: LinkSocket, signal: AbortSignal): Promise<LinkSocket> {
     try {
       socket.write(await this.#proof(socket, signal))
@@ -176,7 +178,7 @@ export class SessionDialler {
     }
   }
 
-  /** `purpose`: a delegate of the node must be one for this. */
+  /** Dials a node. If a delegate answers, its delegation must cover `purpose`. */
   async #dial(
     node: NodeId,
     target: TlsTarget,
@@ -205,7 +207,7 @@ export class SessionDialler {
     return encodeLinkProof({ purpose: 'resume', id, mac })
   }
 
-  /** A connection to a relay that leads on to the peer. */
+  /** Opens a connection to the peer through a relay. */
   async #dialRelay(relay: NodeId, signal: AbortSignal): Promise<LinkSocket> {
     const { local: from } = this.#init
     const id = this.#deps.random.bytes(SESSION_ID_BYTES)
@@ -229,7 +231,7 @@ export class SessionDialler {
   }
 }
 
-/** Those of this very machine only if there are no others. */
+/** Filters out loopback addresses, unless there are no others. */
 function outsideOf(
   addresses: readonly string[],
   hostOf: (address: string) => string,

@@ -1,5 +1,6 @@
 /**
- * For tests of what uses channels: a wire that can be cut, and a clock that jumps.
+ * Test helpers for code that uses channels: a proxy that injects faults, a clock that can jump, and
+ * an in-process network.
  *
  * @packageDocumentation
  */

@@ -1,14 +1,14 @@
 import { inAddress } from './introduction-wire.ts'
 
-/** Where a connection leads. */
+/** The destination and optional source of a connection. */
 export interface TlsAddress {
   readonly host: string
   readonly port: number
-  /** Address of this machine that it leaves from. Absent: the system chooses. */
+  /** The local source address. If absent, the system chooses. */
   readonly localAddress?: string
 }
 
-/** For people, and to tell ways from each other. */
+/** Returns a path's name, used both for display and as its key. */
 export function nameOfWay({ host, port, localAddress }: TlsAddress): string {
   return `${localAddress === undefined ? '' : `${localAddress} > `}${inAddress(host)}:${port}`
 }

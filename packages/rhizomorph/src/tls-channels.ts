@@ -38,9 +38,9 @@ export interface TlsChannelsDeps {
   readonly random: Random
 }
 
-/** One way to a peer: an address, and from where. */
+/** One path to a peer. */
 export interface TlsPath extends TlsAddress {
-  /** Share by weight beside the other paths, above 0. Absent: by what is measured. */
+  /** The path's weight relative to other paths, above 0. If absent, measurements decide. */
   readonly weight?: number
 }
 
@@ -50,8 +50,8 @@ export interface TlsPeer {
   /** SHA-256 of its public key, 64 hexadecimal digits in lower case. */
   readonly fingerprint: string
   /**
-   * Ways to it, each of which becomes a link of every channel; at most 16. Absent: it connects to
-   * us, never we to it.
+   * The paths to the peer, at most 16. Each becomes a link of every channel. If absent, only the
+   * peer can open channels.
    */
   readonly paths?: readonly TlsPath[]
 }
@@ -61,11 +61,16 @@ export interface TlsChannelsInit extends ChannelInit {
   /** PEM of this node's certificate and its private key: {@link createNodeCertificate}. */
   readonly certificate: string
   readonly privateKey: string
-  /** Whoever is not among them is refused. */
+  /** The allowed peers. All others are refused. */
   readonly peers: readonly TlsPeer[]
-  /** Where to listen; port 0 takes any. Absent: this node only opens. */
+  /**
+   * The address to listen on; port 0 picks a free one. If absent, this node accepts no channels.
+   */
   readonly listen?: { readonly host: string; readonly port: number }
-  /** Who encrypts; both speak the same. @default 'native' where the addon loads */
+  /**
+   * The TLS implementation. The two interoperate.
+   * @default 'native' where the addon loads
+   */
   readonly engine?: TlsEngine
 }
 
@@ -73,26 +78,26 @@ export interface TlsChannelsInit extends ChannelInit {
 export interface TlsChannels extends BulkChannelProvider, Startable {
   /** Where it listens; undefined before `start`, after `stop`, or without `listen`. */
   readonly address: { readonly host: string; readonly port: number } | undefined
-  /** Rejects as the contract says. The channel goes over each of the peer's paths. */
+  /** Opens a channel over every path to the peer. Rejects as BulkChannelProvider specifies. */
   open(remote: NodeId, purpose: string, options?: AbortOptions): Promise<LinkedChannel>
   accept(prefix: string, options?: AbortOptions): AsyncIterable<LinkedChannel>
   /**
-   * The peer has other ways now. Open channels try new ones at once; links over ways that are gone
-   * go on until they break.
+   * Replaces a peer's paths. Open channels try new paths at once, and links over removed paths
+   * continue until they break.
    *
-   * @throws {TypeError} `node` is no peer
-   * @throws {RangeError} more than 16 paths
+   * @throws {TypeError} `node` is not a peer
+   * @throws {RangeError} there are more than 16 paths
    */
   setPaths(node: NodeId, paths: readonly TlsPath[]): void
 }
 
 /**
- * Channels over TLS 1.3 with certificates at both ends. A peer is who its public key says: the
- * SHA-256 of the key is pinned in `init.peers`, chains and names are not looked at. No session
- * tickets and no resumption: each connection proves both keys again.
+ * Creates a provider of channels over mutual TLS 1.3. Peers are identified by the SHA-256 of their
+ * public keys, pinned in `init.peers`; chains and names are ignored. Session tickets and resumption
+ * are disabled, so each connection proves both keys again.
  *
  * @throws {TypeError} a fingerprint is malformed or belongs to two nodes
- * @throws {RangeError} a bound is out of its range
+ * @throws {RangeError} a limit is out of range
  */
 export function createTlsChannels(
   deps: Defaulted<TlsChannelsDeps>,
@@ -161,7 +166,7 @@ class PinnedTls implements TlsChannels {
     if (this.#stopping !== undefined) server.close()
   }
 
-  /** The key is proven: the handshake of TLS 1.3 signs with it. */
+  /** Accepts a connection if its key, which the TLS handshake has proven, is pinned. */
   #take(socket: LinkSocket): void {
     const node = this.#nodeOf(socket)
     if (node === undefined) return refuse(socket)

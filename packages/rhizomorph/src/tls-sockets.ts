@@ -1,3 +1,4 @@
+/** Creates TLS 1.3 servers and client connections, with the addon or with `node:tls`. */
 import { constants } from 'node:crypto'
 import { once } from 'node:events'
 import { connect as connectTcp, createServer as createTcpServer, type Server } from 'node:net'
@@ -9,14 +10,14 @@ import type { LinkSocket } from './link-socket.ts'
 import { NativeSocket, type NativeSocketInit } from './native-socket.ts'
 import type { TlsAddress } from './tls-address.ts'
 
-/** So that no other TLS service on the port is taken for ours. */
+/** The ALPN protocol, which keeps another TLS service on the port from being mistaken for ours. */
 const ALPN = 'mycelium-bulk/2'
 
-/** The first costs less than the second, and is as safe; the third suits processors without AES. */
+/** AES-128 is cheaper than AES-256 and as safe here. ChaCha20 suits CPUs without AES support. */
 const CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256'
 
 /**
- * Who encrypts: threads of the addon, or Node on the thread of the event loop. Both speak the same
+ * The TLS implementation: the addon's threads, or `node:tls` on the event loop. Both speak the same
  * TLS 1.3.
  */
 export type TlsEngine = 'native' | 'node'
@@ -27,7 +28,7 @@ export interface TlsCredentials {
   readonly privateKey: string
 }
 
-/** Read anew for each connection: certificates are renewed. */
+/** The TLS options. They are reread for each connection, because certificates are renewed. */
 export interface TlsInit extends TlsCredentials {
   /** @default 'native' where the addon loads */
   readonly engine?: TlsEngine
@@ -38,7 +39,7 @@ export interface TlsServerInit {
   readonly maxConnections: number
 }
 
-/** Where a connection leads: to an address, or through another stream. */
+/** The target of a connection: an address, or an existing stream to tunnel through. */
 export type TlsTarget = TlsAddress | { readonly socket: Duplex }
 
 function contextOf({ certificate, privateKey }: TlsCredentials): SecureContextOptions {
@@ -53,7 +54,7 @@ function contextOf({ certificate, privateKey }: TlsCredentials): SecureContextOp
   }
 }
 
-/** What the addon needs for a connection; `undefined`: Node encrypts. */
+/** Returns the addon's options for a connection, or `undefined` if `node:tls` is used. */
 function nativeInitOf(init: TlsInit): Omit<NativeSocketInit, 'isServer'> | undefined {
   const addon = init.engine === 'node' ? undefined : loadLinksAddon()
   if (addon === undefined) return undefined
@@ -63,8 +64,9 @@ function nativeInitOf(init: TlsInit): Omit<NativeSocketInit, 'isServer'> | undef
 }
 
 /**
- * A server of TLS 1.3 that asks for a certificate. Not listening yet. Whoever comes to `onSocket`
- * has proven the key in his certificate, and nothing else: compare it.
+ * Creates a TLS 1.3 server that requests a client certificate and is not yet listening. A peer
+ * passed to `onSocket` has only proven the key in its certificate, so the caller must check that
+ * key.
  */
 export function createTlsServer(
   init: TlsInit,
@@ -86,7 +88,7 @@ function createNodeServer(
   const server = createServer({
     ...contextOf(credentials),
     requestCert: true,
-    rejectUnauthorized: false, // no chain: whoever takes the socket compares the key itself
+    rejectUnauthorized: false, // there is no chain: the caller checks the key
     handshakeTimeout,
     ALPNProtocols: [ALPN],
   })
@@ -96,7 +98,7 @@ function createNodeServer(
     certificate = credentials.certificate
     server.setSecureContext(contextOf(credentials))
   })
-  server.on('tlsClientError', () => {}) // a stranger, or a connection that broke: nothing to do
+  server.on('tlsClientError', () => {}) // a failed handshake needs no action
   server.on('secureConnection', (socket) => {
     if (socket.alpnProtocol === ALPN) {
       socket.setNoDelay(true)
@@ -126,14 +128,14 @@ function createNativeServer(
         clearTimeout(late)
         onSocket(link)
       },
-      () => clearTimeout(late), // a stranger, or a connection that broke: nothing to do
+      () => clearTimeout(late), // a failed handshake needs no action
     )
   })
 }
 
-/** Ends a connection of somebody who is not wanted. */
+/** Closes an unwanted connection. */
 export function refuse(socket: Duplex): void {
-  socket.on('error', () => {}) // whatever goes wrong with it
+  socket.on('error', () => {}) // its errors do not matter
   socket.destroy()
 }
 
@@ -159,8 +161,8 @@ export async function closeServer(server: Server | undefined): Promise<void> {
 }
 
 /**
- * A connection whose other end has proven the key in its certificate. Rejects with what `check`
- * throws, which compares that key; with the system's error; or with the reason of `signal`.
+ * Opens a connection whose peer has proven the key in its certificate, and lets `check` verify that
+ * key. Rejects with the error of `check`, a system error, or the reason of `signal`.
  */
 export async function dialTls(
   target: TlsTarget,
@@ -172,7 +174,7 @@ export async function dialTls(
   const native = 'socket' in target ? undefined : nativeInitOf(init)
   if (native === undefined || 'socket' in target) return await dialNode(target, init, check, signal)
   const tcp = connectTcp({ ...target, noDelay: true })
-  tcp.pause() // whatever comes is for the addon
+  tcp.pause() // only the addon may read from it
   let link: NativeSocket | undefined
   const abort = (): void => void (link ?? tcp).destroy(signal.reason as Error)
   signal.addEventListener('abort', abort)

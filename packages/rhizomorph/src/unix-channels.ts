@@ -18,9 +18,9 @@ import type { DuplexChannel } from './duplex-channel.ts'
 import { SocketFolderError } from './errors.ts'
 import type { LinkedChannel } from './linked-channel.ts'
 
-/** `sun_path` of Linux has 108 bytes with its final zero; a longer path is cut without a word. */
+/** Linux's `sun_path` has 108 bytes including the final zero. Longer paths are cut silently. */
 const SOCKET_PATH_BYTES_MAX = 107
-/** What a name of a node may consist of, so that it is a file name. */
+/** The node IDs that are valid as file names. */
 const FILE_NAME = /^[A-Za-z0-9_-][A-Za-z0-9._-]*$/
 
 export interface UnixChannelsDeps {
@@ -31,8 +31,8 @@ export interface UnixChannelsDeps {
 export interface UnixChannelsInit extends ChannelInit {
   readonly local: NodeId
   /**
-   * Where the sockets of all nodes are. Made with mode 0700 if it does not exist; must belong to
-   * this user and be closed to all others: who may enter it is trusted to be whoever it says.
+   * The directory of all nodes' sockets, created with mode 0700 if missing. It must belong to this
+   * user and be closed to others, because any process that can enter it may claim any identity.
    */
   readonly folder: string
 }
@@ -46,10 +46,10 @@ export interface UnixChannels extends BulkChannelProvider, Startable {
 }
 
 /**
- * Channels over unix sockets in a folder that only this user can enter.
+ * Creates a provider of channels over Unix sockets in a private directory.
  *
- * @throws {TypeError} `init.local` cannot be a file name
- * @throws {RangeError} the socket's path would be too long, or a bound is out of its range
+ * @throws {TypeError} `init.local` is not a valid file name
+ * @throws {RangeError} the socket path would be too long, or a limit is out of range
  */
 export function createUnixChannels(
   deps: Defaulted<UnixChannelsDeps>,

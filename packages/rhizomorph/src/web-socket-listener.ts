@@ -13,27 +13,27 @@ import { inAddress } from './introduction-wire.ts'
 import { createTlsServer, type TlsCredentials } from './tls-sockets.ts'
 import { WEB_SOCKET_MESSAGE_BYTES_MAX, WEB_SOCKET_PATH, WebSocketStream } from './web-sockets.ts'
 
-/** Enough for what proxies add. */
+/** The maximum size of HTTP headers, with room for those that proxies add. */
 const HEADER_BYTES_MAX = 8_192
 
 export interface WebSocketListenerDeps {
   readonly clock: Clock
-  /** The other end has proven a key, and nothing else; `name` is for people. */
+  /** Receives a socket whose peer has proven a key but is not yet authorized, and its name. */
   readonly onSocket: (socket: LinkSocket, name: string) => void
 }
 
 export interface WebSocketListenerInit {
   readonly credentials: TlsCredentials
-  /** From a connection until its other end has proven a key. */
+  /** The timeout from connecting until the peer has proven a key. */
   readonly handshakeMs: number
-  /** Connections that have not come so far. More are closed at once. */
+  /** The maximum number of unauthenticated connections. More are closed at once. */
   readonly strangersMax: number
   readonly connectionsMax: number
 }
 
 /**
- * Takes links that come inside WebSockets: HTTP, in it a WebSocket, in that the same TLS as
- * everywhere. HTTP proves nothing, and whoever ends it on the way sees how much, not what.
+ * Accepts links tunneled through WebSockets, which carry the same TLS as direct links. The HTTP
+ * layer authenticates nothing, and a proxy that terminates it sees only the amount of traffic.
  */
 export class WebSocketListener {
   readonly #deps: WebSocketListenerDeps
@@ -41,10 +41,10 @@ export class WebSocketListener {
   readonly #upgrades = new WebSocketServer({
     noServer: true,
     clientTracking: false,
-    perMessageDeflate: false, // what goes through looks like noise
+    perMessageDeflate: false, // encrypted data does not compress
     maxPayload: WEB_SOCKET_MESSAGE_BYTES_MAX,
   })
-  /** Connections that have proven nothing yet, with what to call when they have. */
+  /** The unauthenticated connections, each with a callback for when it authenticates. */
   readonly #strangers = new Map<Socket, () => void>()
 
   constructor(deps: WebSocketListenerDeps, init: WebSocketListenerInit) {
@@ -52,7 +52,7 @@ export class WebSocketListener {
     this.#init = init
   }
 
-  /** Not listening yet. */
+  /** Creates an HTTP server that is not yet listening. */
   createServer(): Server {
     const server = createServer({ maxHeaderSize: HEADER_BYTES_MAX }, refuseRequest)
     server.maxConnections = this.#init.connectionsMax
@@ -61,7 +61,7 @@ export class WebSocketListener {
     return server
   }
 
-  /** Closes all that have proven nothing. */
+  /** Closes all unauthenticated connections. */
   dropStrangers(): void {
     for (const socket of this.#strangers.keys()) socket.destroy()
   }
@@ -84,7 +84,7 @@ export class WebSocketListener {
 
   #upgrade(request: IncomingMessage, socket: Socket, head: Buffer): void {
     if (request.url !== WEB_SOCKET_PATH) {
-      socket.on('error', () => {}) // it is closed, whatever it says
+      socket.on('error', () => {}) // errors of a rejected connection do not matter
       socket.end(
         `HTTP/1.1 404 ${STATUS_CODES[404]}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`,
       )
@@ -93,10 +93,10 @@ export class WebSocketListener {
     const { remoteAddress = '', remotePort = 0 } = socket
     const name = `ws://${inAddress(remoteAddress)}:${remotePort}`
     this.#upgrades.handleUpgrade(request, socket, head, (webSocket: WebSocket) => {
-      // A server of its own: of one for all nobody would know whose handshake is done.
+      // Each connection gets its own TLS server, so that we know whose handshake has finished.
       const { credentials, handshakeMs: handshakeTimeout } = this.#init
       const server = createTlsServer(
-        { ...credentials, engine: 'node' }, // there is no socket of the system inside
+        { ...credentials, engine: 'node' }, // the addon needs a kernel socket
         { handshakeTimeout, maxConnections: 1 },
         (tls) => {
           this.#strangers.get(socket)?.()
@@ -108,7 +108,7 @@ export class WebSocketListener {
   }
 }
 
-/** Whoever asks for a page. */
+/** Rejects a plain HTTP request. */
 function refuseRequest({ url }: IncomingMessage, response: ServerResponse): void {
   if (url === WEB_SOCKET_PATH) {
     response.writeHead(426, { Connection: 'close, upgrade', Upgrade: 'websocket' })

@@ -1,20 +1,20 @@
 import { Duplex } from 'node:stream'
 import { WebSocket } from 'ws'
 
-/** Where a server of HTTP takes links; a proxy leads this path on. */
+/** The HTTP path for WebSocket links, which a proxy must forward. */
 export const WEB_SOCKET_PATH = '/mycelium/links'
 
 /**
- * Bytes in one message of a WebSocket: four records of TLS. It is in memory as a whole before
- * anything is looked at, also when a stranger sent it. Longer costs more of it, shorter more heads.
+ * The maximum size of a WebSocket message: four TLS records. A message is buffered whole, even from
+ * an unauthenticated peer, so a larger size costs memory and a smaller one more headers.
  */
 export const WEB_SOCKET_MESSAGE_BYTES_MAX: number = 64 * 1024
 
-/** The bytes that go through a WebSocket; where its messages begin and end means nothing. */
+/** A byte stream over a WebSocket. Message boundaries have no meaning. */
 export class WebSocketStream extends Duplex {
   readonly #socket: WebSocket
 
-  /** `socket` is open. */
+  /** `socket` must be open. */
   constructor(socket: WebSocket) {
     super({ allowHalfOpen: false })
     this.#socket = socket
@@ -51,16 +51,16 @@ export class WebSocketStream extends Duplex {
 }
 
 /**
- * Opens a WebSocket at the address. Rejects with an error that names it and says why, as the status
- * that the server of HTTP answered with; or with the reason of `signal`.
+ * Opens a WebSocket. Rejects with an error that gives the address and the cause, such as the HTTP
+ * status, or with the reason of `signal`.
  */
 export async function dialWebSocket(address: string, signal: AbortSignal): Promise<Duplex> {
   signal.throwIfAborted()
   return await new Promise<Duplex>((resolve, reject) => {
     const socket = new WebSocket(`${address}${WEB_SOCKET_PATH}`, {
-      perMessageDeflate: false, // what goes through looks like noise
+      perMessageDeflate: false, // encrypted data does not compress
       maxPayload: WEB_SOCKET_MESSAGE_BYTES_MAX,
-      // Whoever ends this TLS is trusted with nothing: the links have their own inside.
+      // The outer TLS is not trusted with anything, because the link has its own TLS inside.
       rejectUnauthorized: false,
     })
     const abort = (): void => {

@@ -1,53 +1,53 @@
-/** Names that a module exports; see the README. */
+/** The names that a task module must export. See the README. */
 export const EXPORT_MEMORY = 'memory'
 export const EXPORT_ALLOC = 'alloc'
 export const EXPORT_RUN = 'run'
 
 /**
- * Bytes of a module. Larger: more of a language's runtime fits, and reading one holds the event
- * loop for longer, once for each module that is new (about 12 ms per MiB).
+ * The maximum size of a module, in bytes. A larger limit fits more of a language's runtime, but
+ * parsing a new module blocks the event loop for about 12 ms per MiB.
  */
 export const MODULE_BYTES_MAX: number = 8 * 1024 * 1024
 
-/** Elements of all tables of a module: they lie in the thread's heap, not in its memory. */
+/** The maximum total of table elements. Tables use the thread's heap, not the module's memory. */
 export const TABLE_ELEMENTS_MAX = 65_536
 
-/** Of a module: what is read into memory to check it is bounded, many times what compilers emit. */
+/** Per-module limits that bound the memory used for checking. Compilers emit far fewer. */
 export const TYPES_MAX = 10_000
 export const FUNCTIONS_MAX = 100_000
 export const EXPORTS_MAX = 1_000
 
-/** Bytes of an input, and of an output, that any runner may be told to take. */
+/** The highest input or output limit that a runner can be configured with, in bytes. */
 export const PAYLOAD_BYTES_MAX: number = 64 * 1024 * 1024
 
-/** Milliseconds that any runner may be told to let a task run: an hour. */
+/** The highest time limit that a runner can be configured with: one hour. */
 export const TIMEOUT_MS_MAX = 3_600_000
 
-/** Characters of what a trap or an engine says, the rest is cut off. */
+/** The length to which trap and engine messages are truncated, in characters. */
 export const REASON_CHARS_MAX = 256
 
-/** Modules that a runner keeps compiled, whatever their size. */
+/** The maximum number of compiled modules that a runner caches, whatever their size. */
 export const COMPILED_MODULES_MAX = 1_024
 
-/** Version of what workers and those who give them tasks say to each other. */
+/** The version of the protocol between dispatchers and workers. */
 export const PROTOCOL_VERSION = 1
 
-/** Modules that a worker keeps for each of its channels. Part of the protocol: both ends count. */
+/** How many modules a worker caches per channel. Part of the protocol: both ends track it. */
 export const SHELF_MODULES_MAX = 64
-/** Bytes of these; at least the longest module. */
+/** The total size of those modules, in bytes. It must fit the largest module. */
 export const SHELF_BYTES_MAX: number = 32 * 1024 * 1024
 
-/** Tasks of one channel that a worker has at a time. */
+/** The maximum number of concurrent tasks per channel on a worker. */
 export const SLOTS_MAX = 1_024
-/** Capabilities that a worker offers, or that a task requires. */
+/** The maximum number of capabilities that a worker offers or a task requires. */
 export const CAPABILITIES_MAX = 64
-/** Capabilities in which a worker specializes. */
+/** The maximum number of capabilities in which a worker specializes. */
 export const SPECIALTIES_MAX = 16
-/** UTF-8 bytes of the name of a capability. */
+/** The maximum length of a capability name, in UTF-8 bytes. */
 export const CAPABILITY_NAME_BYTES_MAX = 64
 
-/** Liars among the workers of a verified task: 31 workers are the most. */
+/** The most Byzantine workers (f) that a verified task can tolerate, using 31 workers. */
 export const LIARS_MAX = 15
 
-/** Bytes of a frame beside its module, input or output. */
+/** The bytes allowed in a frame in addition to its module, input or output. */
 export const FRAME_OVERHEAD_BYTES = 16_384

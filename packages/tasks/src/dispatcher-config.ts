@@ -2,27 +2,44 @@ import { checkRange, type NumberRange } from '@mycelium/interface'
 import { PAYLOAD_BYTES_MAX } from './constants.ts'
 import type { DispatchConfig } from './core/dispatch-types.ts'
 
-/** Bounds and times of a dispatcher. */
+/** The limits and timeouts of a dispatcher. */
 export interface TaskDispatcherInit {
-  /** Tasks without an end, 1..65,536. @default 1,024 */
+  /**
+   * The maximum number of unsettled tasks, 1..65,536.
+   * @default 1,024
+   */
   readonly tasksMax?: number
-  /** Bytes of their inputs. @default 268,435,456 (256 MiB) */
+  /**
+   * The maximum total size of their inputs, in bytes.
+   * @default 268,435,456 (256 MiB)
+   */
   readonly tasksBytesMax?: number
-  /** Workers, one for each channel, 1..4,096. @default 256 */
+  /**
+   * The maximum number of workers, one per channel, 1..4,096.
+   * @default 256
+   */
   readonly workersMax?: number
   /**
-   * How often a task is given to a worker, 1..16. More: it survives more deaths, and one that kills
-   * its workers kills more. @default 3
+   * The maximum number of attempts per task, 1..16. More attempts survive more worker failures, but
+   * a task that crashes its worker then crashes more of them.
+   * @default 3
    */
   readonly attemptsMax?: number
-  /** Between two signs of life that are asked of a worker, ms, 100..60,000. @default 1,000 */
+  /**
+   * The interval between pings to a worker, in ms, 100..60,000.
+   * @default 1,000
+   */
   readonly pingMs?: number
   /**
-   * A worker that says nothing for so long is given up, ms, more than `pingMs`, up to 600,000.
-   * Longer: a slow network is forgiven; shorter: its tasks begin elsewhere sooner. @default 5,000
+   * How long a worker may be silent before it is dropped, in ms: above `pingMs`, up to 600,000. A
+   * longer time tolerates a slow network; a shorter one reassigns tasks sooner.
+   * @default 5,000
    */
   readonly silenceMs?: number
-  /** Bytes of an output, up to 64 MiB. @default 4,194,304 (4 MiB) */
+  /**
+   * The maximum size of an output, in bytes, up to 64 MiB.
+   * @default 4,194,304 (4 MiB)
+   */
   readonly outputBytesMax?: number
 }
 

@@ -1,7 +1,7 @@
 import type { NodeId } from '@mycelium/interface'
 import { KnownError } from '@mycelium/interface/errors'
 
-/** A module that is no task: it is malformed, imports something, or demands without bound. */
+/** The module is not a valid task: it is malformed, has imports or has unbounded resources. */
 export class TaskModuleError extends KnownError<typeof TaskModuleError> {
   static readonly kind = { name: 'TaskModuleError', code: 'ERR_TASKS_MODULE' } as const
   readonly why: string
@@ -12,11 +12,11 @@ export class TaskModuleError extends KnownError<typeof TaskModuleError> {
   }
 }
 
-/** What of a task may be too large. */
+/** The limits that a task can exceed. */
 export const TASK_LIMITS = ['input bytes', 'output bytes', 'memory pages', 'timeout ms'] as const
 export type TaskLimit = (typeof TASK_LIMITS)[number]
 
-/** For people. */
+/** The unit of each limit, for error messages. */
 const LIMIT_UNITS: Readonly<Record<TaskLimit, string>> = {
   'input bytes': 'bytes of input',
   'output bytes': 'bytes of output',
@@ -39,12 +39,13 @@ export class TaskLimitError extends KnownError<typeof TaskLimitError> {
   }
 }
 
+/** The actual value and the limit that it exceeds. */
 export interface TaskLimitExcess {
   readonly got: number
   readonly max: number
 }
 
-/** The module trapped, or broke the rules of its exports: the same input does it again. */
+/** The module trapped or broke the calling convention. The same input will fail again. */
 export class TaskTrapError extends KnownError<typeof TaskTrapError> {
   static readonly kind = { name: 'TaskTrapError', code: 'ERR_TASKS_TRAP' } as const
   readonly why: string
@@ -55,7 +56,7 @@ export class TaskTrapError extends KnownError<typeof TaskTrapError> {
   }
 }
 
-/** The task ran for longer than it may, and was ended. */
+/** The task exceeded its time limit and was terminated. */
 export class TaskTimeoutError extends KnownError<typeof TaskTimeoutError> {
   static readonly kind = { name: 'TaskTimeoutError', code: 'ERR_TASKS_TIMEOUT' } as const
   readonly timeoutMs: number
@@ -66,7 +67,7 @@ export class TaskTimeoutError extends KnownError<typeof TaskTimeoutError> {
   }
 }
 
-/** The thread died under the task, as of the memory that its engine needed. */
+/** The task's thread crashed, for example because the engine ran out of memory. */
 export class TaskCrashedError extends KnownError<typeof TaskCrashedError> {
   static readonly kind = { name: 'TaskCrashedError', code: 'ERR_TASKS_CRASHED' } as const
 
@@ -75,7 +76,7 @@ export class TaskCrashedError extends KnownError<typeof TaskCrashedError> {
   }
 }
 
-/** More tasks, or more bytes of theirs, wait than may. */
+/** The queue has reached its limit on tasks or on input bytes. */
 export class TaskQueueFullError extends KnownError<typeof TaskQueueFullError> {
   static readonly kind = { name: 'TaskQueueFullError', code: 'ERR_TASKS_QUEUE_FULL' } as const
 
@@ -93,7 +94,7 @@ export class TasksClosedError extends KnownError<typeof TasksClosedError> {
   }
 }
 
-/** Nobody who may and can compute the task came in time. */
+/** No suitable worker was available in time. */
 export class TaskUnplacedError extends KnownError<typeof TaskUnplacedError> {
   static readonly kind = { name: 'TaskUnplacedError', code: 'ERR_TASKS_UNPLACED' } as const
   readonly deadlineMs: number
@@ -107,7 +108,7 @@ export class TaskUnplacedError extends KnownError<typeof TaskUnplacedError> {
   }
 }
 
-/** All workers that suit a verified task could be liars. */
+/** A verified task has so few suitable workers that all of them could be Byzantine. */
 export class TaskTooFewError extends KnownError<typeof TaskTooFewError> {
   static readonly kind = { name: 'TaskTooFewError', code: 'ERR_TASKS_TOO_FEW' } as const
   readonly got: number
@@ -127,7 +128,7 @@ export class TaskTooFewError extends KnownError<typeof TaskTooFewError> {
 /** How one worker failed a task. */
 export interface TaskAttempt {
   readonly worker: NodeId
-  /** What it said (`ERR_TASKS_...`), or `lost`, `busy` or `no answer`. */
+  /** The worker's error code (`ERR_TASKS_...`), or `lost`, `busy` or `no answer`. */
   readonly failure: string
 }
 
@@ -143,7 +144,7 @@ export class TaskFailedError extends KnownError<typeof TaskFailedError> {
   }
 }
 
-/** The other end of a channel breaks the protocol; the channel is given up. */
+/** The peer violated the protocol, and the channel is aborted. */
 export class TaskFrameError extends KnownError<typeof TaskFrameError> {
   static readonly kind = { name: 'TaskFrameError', code: 'ERR_TASKS_FRAME' } as const
 

@@ -2,14 +2,14 @@ import { type BulkChannel, BulkClosedError, type BulkMessage } from '@mycelium/i
 import { errorOf } from '@mycelium/interface/errors'
 import { TaskFrameError } from './errors.ts'
 
-/** The first byte of each message: whether the frame ends with it. */
+/** The first byte of each message says whether the frame ends with that message. */
 const MORE = Uint8Array.of(0)
 const LAST = Uint8Array.of(1)
 const HEAD_BYTES = 1
 
 /**
- * Frames over a channel. One that is longer than a message is cut into several. Large frames go in
- * order; urgent ones, of one message each, overtake them.
+ * Sends and receives frames over a channel, splitting large frames into several messages. Ordinary
+ * frames stay in order. Urgent frames fit in one message and overtake them.
  */
 export class FrameChannel {
   readonly #channel: BulkChannel
@@ -18,24 +18,24 @@ export class FrameChannel {
   #isSending = false
   #onSent: PromiseWithResolvers<void> | undefined
 
-  /** @param init - bytes of the longest frame that is taken from the other end */
+  /** @param init - the size of the largest frame accepted from the peer, in bytes */
   constructor(channel: BulkChannel, { frameBytesMax }: { readonly frameBytesMax: number }) {
     this.#channel = channel
     this.#assembler = new FrameAssembler(frameBytesMax)
   }
 
-  /** Frames that are not accepted by the channel yet. */
+  /** The number of frames that the channel has not accepted yet. */
   get unsentCount(): number {
     return this.#unsent.length
   }
 
-  /** Returns at once. The caller bounds what is unsent. */
+  /** Queues a frame and returns at once. The caller must bound the queue. */
   send(frame: Uint8Array): void {
     this.#unsent.push(frame)
     if (!this.#isSending) void this.#sendAll()
   }
 
-  /** Resolves when fewer than `count` are unsent, or the channel is over. */
+  /** Resolves when fewer than `count` frames are unsent, or the channel is closed. */
   async untilUnsentBelow(count: number): Promise<void> {
     while (this.#unsent.length >= count && this.#channel.state !== 'closed') {
       this.#onSent ??= Promise.withResolvers()
@@ -43,20 +43,20 @@ export class FrameChannel {
     }
   }
 
-  /** Rejects never: when the channel fails, its reader learns why. */
+  /** Sends a frame ahead of the queue. Never rejects, because `read` reports channel failures. */
   async sendUrgent(frame: Uint8Array): Promise<void> {
     try {
       await this.#channel.send([LAST, frame], { priority: 'control' })
     } catch {
-      // Told by `read` as well.
+      // `read` reports the same error.
     }
   }
 
   /**
-   * Gives `take` what the other end sends, one after the other, until it closes the channel. When
-   * `take` fails, or a frame is malformed, the channel is aborted.
+   * Passes each incoming frame to `take`, one at a time, until the peer closes the channel. If
+   * `take` fails or a frame is malformed, the channel is aborted.
    *
-   * @throws `ERR_TASKS_FRAME`; or what `take` or the channel fails with
+   * @throws `ERR_TASKS_FRAME`, or the error of `take` or of the channel
    */
   async read(take: (body: Uint8Array) => void | Promise<void>): Promise<void> {
     const channel = this.#channel
@@ -65,15 +65,15 @@ export class FrameChannel {
         const body = this.#assembler.push(message)
         if (body !== undefined) await take(body)
       } catch (error) {
-        // Before the loop is left: that would wait until the other end has read all it was sent.
+        // Abort first: leaving the loop would wait until the peer has read all that we sent.
         this.abort(error)
         throw error
       }
     }
-    this.abort(new BulkClosedError(channel.purpose)) // also our half
+    this.abort(new BulkClosedError(channel.purpose)) // close our half too
   }
 
-  /** Nothing more goes either way. Idempotent. */
+  /** Stops the channel in both directions. Idempotent. */
   abort(reason: unknown): void {
     this.#channel.abort(errorOf(reason))
   }
@@ -91,7 +91,7 @@ export class FrameChannel {
         this.#tellSent()
       }
     } catch {
-      this.#unsent.length = 0 // told by `read` as well
+      this.#unsent.length = 0 // `read` reports the same error
       this.#tellSent()
     } finally {
       this.#isSending = false
@@ -104,7 +104,7 @@ export class FrameChannel {
   }
 }
 
-/** Puts frames together, holding at most one. */
+/** Reassembles frames from messages, one frame at a time. */
 class FrameAssembler {
   readonly #bytesMax: number
   #parts: Uint8Array[] = []
@@ -114,7 +114,10 @@ class FrameAssembler {
     this.#bytesMax = bytesMax
   }
 
-  /** The frame that ends with this message. @throws {TaskFrameError} it may not be */
+  /**
+   * Returns the frame that this message completes.
+   * @throws {TaskFrameError} if it is invalid
+   */
   push({ bytes, priority }: BulkMessage): Uint8Array | undefined {
     const part = bytes.subarray(HEAD_BYTES)
     const isLast = bytes[0] === LAST[0]

@@ -1,6 +1,6 @@
 /**
- * Tasks: WebAssembly that computes and can do nothing else, run in threads with bounds on memory
- * and time, and spread over workers that may die.
+ * Runs tasks, which are sandboxed WebAssembly computations, in threads with memory and time limits,
+ * and distributes them over workers that may crash or be Byzantine.
  *
  * @packageDocumentation
  */

@@ -3,15 +3,19 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { LimitExceeded, SuitedWorker } from './core/dispatch-types.ts'
 import type { TaskModule } from './task-module.ts'
 
+/** The accepted output of a task. */
 export interface TaskResult {
   readonly output: Uint8Array
-  /** Whose output it is. */
+  /** The worker that produced the output. */
   readonly worker: NodeId
-  /** With `verifiedBy`: who agreed, who lied, and whether a group has judged. */
+  /**
+   * Set by `verifiedBy`: the agreeing workers, the Byzantine ones (`liars`), and whether a BFT
+   * group has confirmed the result.
+   */
   readonly verified?: Omit<VerifiedResult, 'output'> & { readonly isFinal: boolean }
 }
 
-/** A task that no worker has seen yet, with the bounds of its call and of the dispatcher. */
+/** A task that has not been sent to any worker, with its call's and its dispatcher's limits. */
 export interface WholeTask {
   readonly module: TaskModule
   readonly input: Uint8Array
@@ -21,49 +25,51 @@ export interface WholeTask {
   readonly attemptsMax: number
   /** Aborts with the call, and when the dispatcher stops. */
   readonly signal: AbortSignal
-  /** All that suit it: at least `countMin`, if the task waits for workers. Rejects as `run`. */
+  /**
+   * Returns all suitable workers: at least `countMin`, if the task waits for workers. Rejects like
+   * `run`.
+   */
   workers(options: {
     readonly countMin: number
     readonly without: readonly NodeId[]
   }): Promise<readonly SuitedWorker[]>
 }
 
-/** What one worker says a task comes to: nobody has checked it yet. */
+/** One worker's unverified result of a task. */
 export interface TaskClaim {
   readonly worker: NodeId
   readonly answer:
     | { readonly type: 'output'; readonly output: Uint8Array }
-    /** The module trapped or was refused: a lie like any other, if it is one. */
+    /** The module trapped or was rejected. A Byzantine worker can fake this too. */
     | { readonly type: 'failure'; readonly code: string; readonly why: string }
-    /** Larger than the worker, or the memory of the module, allows. */
+    /** The task exceeds the limits of the worker or the module's memory. */
     | LimitExceeded
 }
 
 /** What a verifier may use. */
 export interface VerificationContext extends AbortOptions {
-  /** Hash of the module. */
+  /** The hash of the module. */
   readonly module: string
   readonly input: Uint8Array
   /**
-   * Has the task computed once more, by a node that is not among `without`; under the same deadline
-   * and bounds as every task. May be called several times at once. Rejects as `run` does.
+   * Runs the task again on a node that is not in `without`, with the same deadline and limits as
+   * any task. Calls may be concurrent. Rejects like `run`.
    */
   again(without: readonly NodeId[]): Promise<TaskClaim>
 }
 
 /**
- * Decides what is accepted as the result of a task: the place of verification by several workers.
- * One that trusts a worker takes its claim; others have the task computed again, once in a while or
- * always, by nodes that are not the first one, and compare.
+ * Decides which result of a task is accepted. A verifier that trusts the worker accepts its claim.
+ * Others rerun the task on different nodes, always or on a sample, and compare the results.
  */
 export interface ResultVerifier {
-  /** Resolves with the claim that is accepted; rejects when none is: `run` rejects the same. */
+  /** Resolves with the accepted claim. If it rejects, `run` rejects with the same error. */
   verify(claim: TaskClaim, context: VerificationContext): Promise<TaskClaim>
-  /** Is called in place of `verify`, for claims that must be bound before any is seen. */
+  /** Replaces `verify` when workers must commit to their results before any is revealed. */
   compute?(task: WholeTask): Promise<TaskResult>
 }
 
-/** Takes what the first worker says. For tasks whose results nobody else depends on. */
+/** Accepts the first worker's result unverified. Use it if nobody else depends on the result. */
 export const acceptFirst: ResultVerifier = Object.freeze({
   verify: async (claim: TaskClaim) => await Promise.resolve(claim),
 })

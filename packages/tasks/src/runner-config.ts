@@ -2,29 +2,48 @@ import { availableParallelism } from 'node:os'
 import { checkRange, type NumberRange } from '@mycelium/interface'
 import { PAYLOAD_BYTES_MAX, TIMEOUT_MS_MAX } from './constants.ts'
 
-/** Bounds of a runner. */
+/** The limits of a runner. */
 export interface TaskRunnerInit {
   /**
-   * Tasks at a time, each in a thread of its own, 1..256. More: more tasks at once, and each takes
-   * its memory. @default the machine's processors, less one
+   * The maximum number of concurrent tasks, 1..256. Each has its own thread and memory.
+   * @default the number of CPUs minus one
    */
   readonly threadsMax?: number
   /**
-   * Tasks that wait for a thread, 0..65,536. More: bursts are taken; fewer: callers learn sooner
-   * that they should ask elsewhere. @default 64
+   * The maximum number of tasks waiting for a thread, 0..65,536. A longer queue absorbs bursts; a
+   * shorter one tells callers sooner to go elsewhere.
+   * @default 64
    */
   readonly queueMax?: number
-  /** Bytes of the inputs that wait. @default 67,108,864 (64 MiB) */
+  /**
+   * The maximum total size of queued inputs, in bytes.
+   * @default 67,108,864 (64 MiB)
+   */
   readonly queueBytesMax?: number
-  /** Pages of 64 KiB of one task, 1..65,536. @default 1,024 (64 MiB) */
+  /**
+   * The maximum memory of one task, in pages of 64 KiB, 1..65,536.
+   * @default 1,024 (64 MiB)
+   */
   readonly memoryPagesMax?: number
-  /** Bytes of an input, up to 64 MiB. @default 4,194,304 (4 MiB) */
+  /**
+   * The maximum size of an input, in bytes, up to 64 MiB.
+   * @default 4,194,304 (4 MiB)
+   */
   readonly inputBytesMax?: number
-  /** Bytes of an output, up to 64 MiB. @default 4,194,304 (4 MiB) */
+  /**
+   * The maximum size of an output, in bytes, up to 64 MiB.
+   * @default 4,194,304 (4 MiB)
+   */
   readonly outputBytesMax?: number
-  /** Longest time that a caller may ask for, ms, up to an hour. @default 60,000 */
+  /**
+   * The longest timeout that a caller may request, in ms, up to an hour.
+   * @default 60,000
+   */
   readonly timeoutMsMax?: number
-  /** Bytes of the modules that are kept compiled. @default 33,554,432 (32 MiB) */
+  /**
+   * The size of the cache of compiled modules, in bytes.
+   * @default 33,554,432 (32 MiB)
+   */
   readonly cacheBytesMax?: number
 }
 

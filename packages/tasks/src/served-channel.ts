@@ -31,12 +31,12 @@ export class ServedChannel {
   readonly #frames: FrameChannel
   readonly #runner: TaskRunner
   readonly #offer: WorkerOffer
-  /** Modules that came over this channel, or why they are none. */
+  /** The modules received over this channel, or the reason why each was rejected. */
   readonly #modules: ModuleCache<TaskModule | TaskModuleError> = new ModuleCache({
     bytesMax: SHELF_BYTES_MAX,
     modulesMax: SHELF_MODULES_MAX,
   })
-  /** Tasks without an answer. */
+  /** The tasks that have not been answered yet, by assignment. */
   readonly #tasks: Map<number, AbortController> = new Map()
   readonly #answers: Set<Promise<void>> = new Set()
   #isLoadUnsent = false
@@ -50,18 +50,18 @@ export class ServedChannel {
     this.#offer = offer
   }
 
-  /** Resolves when the channel and the tasks that came over it are over; never rejects. */
+  /** Serves the channel until it and all its tasks have ended. Never rejects. */
   async serve(): Promise<void> {
     this.#frames.send(encodeWorkerFrame({ type: 'offer', offer: this.#offer }))
     this.tellLoad()
     try {
       await this.#frames.read(async (body) => {
         await this.#take(decodeRequesterFrame(body))
-        // Whoever reads no answers gives no more tasks.
+        // Back-pressure: a peer that does not read responses cannot send more tasks.
         await this.#frames.untilUnsentBelow(2 * this.#offer.slots)
       })
     } catch {
-      // The channel tells its owner; here its tasks are over, whatever ended it.
+      // The channel reports the error to its owner. Its tasks end here in any case.
     }
     for (const task of this.#tasks.values()) task.abort()
     await Promise.all(this.#answers)
@@ -71,7 +71,7 @@ export class ServedChannel {
     this.#frames.abort(new TasksClosedError('service'))
   }
 
-  /** The runner's load changed. The last one counts: what changes meanwhile is told after it. */
+  /** Reports the runner's load. Changes during a send are coalesced into one later report. */
   tellLoad(): void {
     this.#isLoadUnsent = true
     if (!this.#isLoadSending) void this.#sendLoad()
@@ -84,7 +84,7 @@ export class ServedChannel {
       case 'task':
         return this.#begin(frame)
       case 'withdraw':
-        // None: it was answered, and the answer is on its way.
+        // If the task is unknown, its response is already on the way.
         return this.#tasks.get(frame.assignment)?.abort()
       case 'ping':
         return await this.#frames.sendUrgent(
@@ -99,7 +99,7 @@ export class ServedChannel {
       module = loadTaskModule(bytes)
     } catch (error) {
       if (!(error instanceof TaskModuleError)) throw error
-      module = error // kept all the same: the other end counts it as kept
+      module = error // cache it anyway, because the peer's mirror counts it
     }
     const hash = 'hash' in module ? module.hash : hashOfModule(bytes)
     this.#modules.put(hash, module, bytes.length)
@@ -118,7 +118,7 @@ export class ServedChannel {
     void answered.finally(() => this.#answers.delete(answered))
   }
 
-  /** Never rejects. */
+  /** Runs a task and sends its response. Never rejects. */
   async #answer(
     { assignment, input, timeoutMs, outputBytesMax }: TaskFrame,
     module: TaskModule | TaskModuleError,
@@ -135,7 +135,7 @@ export class ServedChannel {
         ? { type: 'failure', code: WITHDRAWN, why: 'as asked' }
         : failureOf(error)
     }
-    // First the place, then the answer: the next task may come as soon as it is there.
+    // Free the slot before responding, because the next task may follow at once.
     this.#tasks.delete(assignment)
     this.#frames.send(encodeWorkerFrame({ type: 'answer', assignment, answer }))
     this.tellLoad()

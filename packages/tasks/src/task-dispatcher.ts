@@ -50,20 +50,33 @@ export interface TaskDispatcherDeps {
   readonly clock: Clock
   /** Decides what is accepted as a result. @default {@link acceptFirst} */
   readonly verifier?: ResultVerifier
-  /** Decides who gets work. @default all are trusted */
+  /**
+   * Decides which workers get tasks.
+   * @default all are trusted
+   */
   readonly trust?: WorkerTrust
 }
 
 export interface DispatchOptions extends AbortOptions {
-  /** What a worker must offer, each at this version or a higher one, at most 64. @default none */
+  /**
+   * Required capabilities, at most 64, each at this version or higher.
+   * @default none
+   */
   readonly requires?: readonly Capability[]
-  /** Milliseconds that it may run at a worker, up to an hour. @default 10,000 */
+  /**
+   * How long the task may run on a worker, in ms, up to an hour.
+   * @default 10,000
+   */
   readonly timeoutMs?: number
-  /** Milliseconds until it settles, whatever happens, up to a day. @default 60,000 */
+  /**
+   * The time by which the task settles in any case, in ms, up to a day.
+   * @default 60,000
+   */
   readonly deadlineMs?: number
   /**
-   * Whether a worker that suits it may still come. If not, it rejects as soon as none that is there
-   * does: with `ERR_TASKS_LIMIT` if all offer too little. @default true
+   * Whether to wait for a suitable worker to connect. If false, the task rejects as soon as no
+   * connected worker is suitable, with `ERR_TASKS_LIMIT` if it exceeds all their limits.
+   * @default true
    */
   readonly waitsForWorkers?: boolean
 }
@@ -71,17 +84,17 @@ export interface DispatchOptions extends AbortOptions {
 /** A worker as the dispatcher sees it. */
 export interface WorkerView {
   readonly node: NodeId
-  /** Places, and those that are taken. None before it has said what it offers. */
+  /** The number of slots, which is 0 until the worker has sent its offer. */
   readonly slots: number
   readonly taken: number
-  /** Tasks of others that it has. */
+  /** The number of other dispatchers' tasks on the worker. */
   readonly othersCount: number
-  /** Smoothed. */
+  /** The smoothed round-trip time. */
   readonly rttMs: number
 }
 
 export interface TaskDispatcherEvents {
-  /** A worker's channel is over; `why` unless both ends wanted it. */
+  /** A worker's channel has ended. `why` is absent if it closed cleanly. */
   'worker-lost': { readonly node: NodeId; readonly why?: string }
   /** A worker failed a task, which is tried again. */
   reissued: TaskAttempt
@@ -90,15 +103,15 @@ export interface TaskDispatcherEvents {
 /** Spreads tasks over workers. */
 export interface TaskDispatcher extends TypedTarget<TaskDispatcherEvents>, AsyncDisposable {
   readonly workers: readonly WorkerView[]
-  /** Gives tasks to the other end of this channel, until it is over. Read by nobody else. */
+  /** Adds the peer as a worker until the channel ends. Nothing else may read the channel. */
   add(channel: BulkChannel): void
   /**
-   * Resolves with the result once, whatever happens to workers. `input` must not change before.
-   * Abort withdraws it from its worker too.
+   * Runs a task and settles exactly once, whatever happens to workers. Do not modify `input` until
+   * then. Aborting also withdraws the task from its worker.
    *
-   * Rejects `ERR_TASKS_QUEUE_FULL`, `ERR_TASKS_UNPLACED` (nobody had it by the deadline),
-   * `ERR_TASKS_FAILED` (workers had it, and none gave a result), `ERR_TASKS_TRAP`,
-   * `ERR_TASKS_MODULE`, `ERR_TASKS_LIMIT`, `ERR_TASKS_CLOSED`, or what the verifier rejects with.
+   * Rejects with `ERR_TASKS_QUEUE_FULL`, `ERR_TASKS_UNPLACED` (no worker got it by the deadline),
+   * `ERR_TASKS_FAILED` (no attempt gave a result), `ERR_TASKS_TRAP`, `ERR_TASKS_MODULE`,
+   * `ERR_TASKS_LIMIT`, `ERR_TASKS_CLOSED`, or the verifier's error.
    */
   run(module: TaskModule, input: Uint8Array, options?: DispatchOptions): Promise<TaskResult>
   /** Ends all tasks and channels. Idempotent; settles when the channels are over. */
@@ -109,7 +122,10 @@ const TIMEOUT_MS_DEFAULT = 10_000
 const DEADLINE_MS_DEFAULT = 60_000
 const DEADLINE_MS_MAX = 86_400_000
 
-/** @throws {RangeError} a value of `init` is out of bounds */
+/**
+ * Creates a dispatcher without workers.
+ * @throws {RangeError} a value of `init` is out of bounds
+ */
 export function createTaskDispatcher(
   deps: Defaulted<TaskDispatcherDeps> = {},
   init: TaskDispatcherInit = {},
@@ -117,7 +133,7 @@ export function createTaskDispatcher(
   return new ChannelDispatcher(withClock(deps), resolveDispatcherConfig(init))
 }
 
-/** The workers for a demand with `suitedMin`, else a claim. */
+/** The suitable workers if the demand has `suitedMin`, otherwise a worker's claim. */
 type Outcome = TaskClaim | readonly SuitedWorker[]
 
 interface PendingTask extends PromiseWithResolvers<Outcome> {
@@ -261,7 +277,7 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
     this.#step({ type: 'cancel', task })
   }
 
-  /** Never rejects. */
+  /** Feeds a worker's frames to the core until its channel ends. Never rejects. */
   async #read(worker: number, channel: BulkChannel, frames: FrameChannel): Promise<void> {
     let why: string | undefined
     try {
@@ -274,7 +290,7 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
     this.emit('worker-lost', { node: channel.remote, ...(why !== undefined && { why }) })
   }
 
-  /** One after the other, also when a listener calls us in the middle of one. */
+  /** Processes inputs one at a time, even if a listener calls back during a step. */
   #step(input: DispatchInput): void {
     this.#inputs.push(input)
     if (this.#inputs.length > 1) return
@@ -343,7 +359,7 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
       case 'suited':
         return task.resolve(end.workers)
       case 'cancelled':
-        return // rejected with its reason
+        return // already rejected with the abort reason
       case 'queue-full':
         return task.reject(new TaskQueueFullError('tasks', this.#config.tasksMax))
       case 'unplaced':
@@ -356,7 +372,10 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
   }
 }
 
-/** @throws {RangeError} an option out of bounds. @throws {TypeError} a module that is none */
+/**
+ * @throws {RangeError} an option is out of bounds
+ * @throws {TypeError} `module` is not from `loadTaskModule`
+ */
 function demandOf(module: TaskModule, input: Uint8Array, options: DispatchOptions): TaskDemand {
   const {
     requires = [],

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto'
 import { inspectModule, type ModuleDemands } from './core/inspect-module.ts'
 
-/** A module that was read and found to be a task. Made by {@link loadTaskModule} only. */
+/** A module that was checked to be a valid task. Only {@link loadTaskModule} creates one. */
 export interface TaskModule extends ModuleDemands {
-  /** SHA-256 of the bytes, in lower-case hex: its name everywhere. */
+  /** The SHA-256 of the binary in lower-case hex, which identifies the module everywhere. */
   readonly hash: string
-  /** Bytes of its binary, at most 8 MiB. */
+  /** The size of the binary in bytes, at most 8 MiB. */
   readonly byteLength: number
 }
 
@@ -49,7 +49,10 @@ export function loadTaskModule(bytes: Uint8Array): TaskModule {
   return new LoadedModule(own, inspectModule(own))
 }
 
-/** What was loaded: not to be changed. @throws {TypeError} `module` was made by somebody else */
+/**
+ * Returns the binary, which must not be modified.
+ * @throws {TypeError} `module` is not from `loadTaskModule`
+ */
 export function bytesOfModule(module: TaskModule): Uint8Array<ArrayBuffer> {
   return LoadedModule.bytesOf(module)
 }

@@ -22,9 +22,15 @@ export interface TaskRunnerDeps {
 }
 
 export interface RunOptions extends AbortOptions {
-  /** Milliseconds that it may run, waiting not counted. @default 10,000, or the runner's bound */
+  /**
+   * The time limit in ms, excluding queueing.
+   * @default 10,000, or the runner's limit if lower
+   */
   readonly timeoutMs?: number
-  /** Bytes of the output. @default the runner's bound, which is also the most */
+  /**
+   * The maximum output size in bytes.
+   * @default the runner's limit, which also caps it
+   */
   readonly outputBytesMax?: number
 }
 
@@ -34,7 +40,7 @@ export interface RunnerLoad {
 }
 
 export interface TaskRunnerEvents {
-  /** A task began to wait or to run, or ended. */
+  /** A task was queued, started or ended. */
   load: RunnerLoad
 }
 
@@ -43,19 +49,18 @@ export interface TaskRunner extends TypedTarget<TaskRunnerEvents>, AsyncDisposab
   readonly config: TaskRunnerConfig
   readonly load: RunnerLoad
   /**
-   * Resolves with the output, bytes of its own. `input` is read when the task begins: do not change
-   * it before. Tasks begin in the order of the calls. Abort ends the task, also one that runs.
+   * Runs a task and resolves with a copy of its output. `input` is read when the task starts, so do
+   * not modify it before. Tasks start in call order. Aborting ends the task even while it runs.
    *
-   * Rejects `ERR_TASKS_LIMIT` (larger than this runner, or its own memory, allows),
-   * `ERR_TASKS_QUEUE_FULL`, `ERR_TASKS_MODULE` (the engine does not take it), `ERR_TASKS_TRAP`,
-   * `ERR_TASKS_TIMEOUT`, `ERR_TASKS_CRASHED`, `ERR_TASKS_CLOSED`.
+   * Rejects with `ERR_TASKS_LIMIT` (too large for this runner or for its own memory),
+   * `ERR_TASKS_QUEUE_FULL`, `ERR_TASKS_MODULE` (the engine rejects it), `ERR_TASKS_TRAP`,
+   * `ERR_TASKS_TIMEOUT`, `ERR_TASKS_CRASHED` or `ERR_TASKS_CLOSED`.
    */
   run(module: TaskModule, input: Uint8Array, options?: RunOptions): Promise<Uint8Array>
   /** Ends all tasks and threads. Idempotent; settles when the last thread is gone. */
   stop(): Promise<void>
 }
 
-/** Where the caller names none. */
 const TIMEOUT_MS_DEFAULT = 10_000
 
 interface Job extends PromiseWithResolvers<Uint8Array> {
@@ -63,11 +68,14 @@ interface Job extends PromiseWithResolvers<Uint8Array> {
   readonly input: Uint8Array
   readonly timeoutMs: number
   readonly outputBytesMax: number
-  /** Once it runs: rejects it, and ends its thread. */
+  /** Set while the job runs. Rejects the job and terminates its thread. */
   kill?: (reason: unknown) => void
 }
 
-/** @throws {RangeError} a value of `init` is out of bounds */
+/**
+ * Creates a runner.
+ * @throws {RangeError} a value of `init` is out of bounds
+ */
 export function createTaskRunner(
   deps: Defaulted<TaskRunnerDeps> = {},
   init: TaskRunnerInit = {},
@@ -162,7 +170,7 @@ class ThreadRunner extends TypedTarget<TaskRunnerEvents> implements TaskRunner {
     return true
   }
 
-  /** Gives threads to those who wait. */
+  /** Starts queued jobs while threads are available. */
   #begin(): void {
     for (const job of this.#waiting) {
       if (this.#running.size >= this.config.threadsMax) break
@@ -185,7 +193,7 @@ class ThreadRunner extends TypedTarget<TaskRunnerEvents> implements TaskRunner {
       job.reject(reason)
       void thread.kill()
     }
-    await thread.ready // starting a thread is not the task's time
+    await thread.ready // thread startup does not count against the time limit
     const { timeoutMs } = job
     const cancelTimer = this.#clock.schedule(this.#clock.now() + timeoutMs, () =>
       job.kill?.(new TaskTimeoutError(timeoutMs)),
@@ -200,7 +208,7 @@ class ThreadRunner extends TypedTarget<TaskRunnerEvents> implements TaskRunner {
     } finally {
       cancelTimer()
       if (thread.isAlive) this.#idle.push(thread)
-      else await thread.kill() // until it is gone, it takes its place
+      else await thread.kill() // it counts as running until it has exited
       this.#running.delete(job)
       this.#begin()
     }

@@ -11,35 +11,43 @@ import type { TaskRunner } from './task-runner.ts'
 
 export interface TaskServiceDeps {
   readonly runner: TaskRunner
-  /** Channels of those who may give tasks, as `provider.accept('tasks/')` gives them. */
+  /** Channels from authorized dispatchers, for example from `provider.accept('tasks/')`. */
   readonly channels: AsyncIterable<BulkChannel> | Iterable<BulkChannel>
 }
 
 export interface TaskServiceInit {
-  /** What this worker can do, beside what every worker can. At most 64. @default none */
+  /**
+   * The extra capabilities that this worker offers, at most 64.
+   * @default none
+   */
   readonly capabilities?: readonly Capability[]
   /**
-   * Names of capabilities that it is there for: tasks that require none of them come only when
-   * others would take more than four times as long. At most 16. @default none
+   * The capabilities that it specializes in, at most 16. It gets tasks that require none of them
+   * only if other workers would take more than four times as long.
+   * @default none
    */
   readonly specialties?: readonly string[]
   /**
-   * Tasks of one channel at a time, 1..1,024. What is beyond the runner's threads waits in its
-   * queue, where all channels share the room. @default the runner's threads
+   * The maximum number of concurrent tasks per channel, 1..1,024. Tasks beyond the runner's threads
+   * wait in its queue, which all channels share.
+   * @default the runner's threads
    */
   readonly slots?: number
-  /** Channels at a time, 1..1,024; more are closed at once. @default 64 */
+  /**
+   * The maximum number of channels, 1..1,024. Further ones are closed at once.
+   * @default 64
+   */
   readonly channelsMax?: number
 }
 
-/** Lends a runner to others. */
+/** Makes a runner available to remote dispatchers. */
 export interface TaskService extends AsyncDisposable {
-  /** Channels that it serves. */
+  /** The number of channels being served. */
   readonly channelsCount: number
   /**
-   * Takes no more channels, ends those it has and the tasks that came over them. The runner goes
-   * on. Idempotent; settles when all of it is over, and rejects what the iterator of channels
-   * failed with. One that waits for the next channel is told to return, but not waited for.
+   * Stops accepting channels, and ends the open ones and their tasks. The runner keeps running.
+   * Idempotent. Settles when all have ended, and rejects if the channel iterator failed. An
+   * iterator that is waiting for a channel is told to return, but is not awaited.
    */
   stop(): Promise<void>
 }
@@ -47,7 +55,10 @@ export interface TaskService extends AsyncDisposable {
 const CHANNELS_MAX_DEFAULT = 64
 const CHANNELS_MAX = 1_024
 
-/** @throws {RangeError} a value of `init` is out of bounds */
+/**
+ * Makes this process a worker.
+ * @throws {RangeError} a value of `init` is out of bounds
+ */
 export function serveTasks(deps: TaskServiceDeps, init: TaskServiceInit = {}): TaskService {
   return new RunnerService(deps, init)
 }
@@ -73,7 +84,7 @@ class RunnerService implements TaskService {
     }
     runner.addEventListener('load', tellAll, { signal })
     this.#accepting = this.#accept(channels)
-    this.#accepting.catch(() => {}) // told by `stop`
+    this.#accepting.catch(() => {}) // `stop` reports the error
   }
 
   get channelsCount(): number {
@@ -84,7 +95,7 @@ class RunnerService implements TaskService {
     this.#isStopped = true
     this.#stopped.resolve(undefined)
     this.#listening.abort()
-    await Promise.allSettled([this.#accepting]) // after it no channel comes
+    await Promise.allSettled([this.#accepting]) // no channel arrives after this
     for (const served of this.#served.keys()) served.end()
     await Promise.all(this.#served.values())
     await this.#accepting

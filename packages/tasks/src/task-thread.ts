@@ -3,8 +3,8 @@ import { TaskCrashedError } from './errors.ts'
 import { THREAD_SOURCE, type ThreadJob, type ThreadReply } from './thread-main.ts'
 
 /**
- * Bounds on the heap of a thread, MiB. It holds an input, an output and what the engine keeps of an
- * instance; memory of a module, inputs and outputs themselves lie outside of it.
+ * The heap limits of a thread, in MiB. The heap holds only small objects and the engine's data
+ * about an instance. Module memory and the input and output bytes are outside it.
  */
 const HEAP_OLD_MIB = 32
 const HEAP_YOUNG_MIB = 8
@@ -26,7 +26,7 @@ export class TaskThread {
       argv: [],
       execArgv: [],
       stdin: false,
-      stdout: true, // kept from the parent's; nothing writes to it
+      stdout: true, // not piped to the parent; nothing writes to it
       stderr: true,
       resourceLimits: {
         maxOldGenerationSizeMb: HEAP_OLD_MIB,
@@ -43,7 +43,7 @@ export class TaskThread {
     this.#worker.on('exit', (code) => this.#exit(code))
   }
 
-  /** False: it runs nothing any more. */
+  /** False once the thread can run no more tasks. */
   get isAlive(): boolean {
     return this.#isAlive
   }
@@ -53,7 +53,9 @@ export class TaskThread {
     return this.#ready.promise
   }
 
-  /** One at a time. Rejects {@link TaskCrashedError} when the thread is gone, killed or not. */
+  /**
+   * Runs one job at a time. Rejects with {@link TaskCrashedError} if the thread exits or is killed.
+   */
   async run(job: ThreadJob): Promise<ThreadReply> {
     const pending = Promise.withResolvers<ThreadReply>()
     this.#pending = pending
@@ -64,7 +66,9 @@ export class TaskThread {
     return await pending.promise
   }
 
-  /** Ends it whatever it does, an endless loop included. Resolves when it is gone. Idempotent. */
+  /**
+   * Terminates the thread, even in an endless loop, and resolves when it has exited. Idempotent.
+   */
   async kill(): Promise<void> {
     this.#isAlive = false
     await this.#worker.terminate()
@@ -72,7 +76,7 @@ export class TaskThread {
   }
 
   #settle(reply: ThreadReply): void {
-    this.#worker.unref() // a thread that waits keeps no process alive
+    this.#worker.unref() // an idle thread must not keep the process alive
     this.#pending?.resolve(reply)
     this.#pending = undefined
   }

@@ -3,25 +3,25 @@ import type { MessagePort } from 'node:worker_threads'
 /** A compiled module: opaque, shared between threads by the engine. */
 export type EngineModule = object & { readonly __engineModule: true }
 
-/** One run, as the thread gets it. */
+/** The message that asks a thread to run a task. */
 export interface ThreadJob {
-  /** Compiled, or the binary. */
+  /** The compiled module, or its binary. */
   readonly module: EngineModule | Uint8Array
   readonly input: Uint8Array
   readonly outputBytesMax: number
 }
 
-/** What came of it. `compiled` is there when the job brought the binary. */
+/** The outcome of a job. `compiled` is set if the job carried the binary. */
 export type ThreadReply =
   | { readonly kind: 'output'; readonly output: Uint8Array; readonly compiled?: EngineModule }
-  /** The output is so many bytes long. */
+  /** The output exceeds the limit. */
   | { readonly kind: 'too-long'; readonly outputBytes: number }
-  /** Where the module wants its input there is room for so many bytes. */
+  /** The input does not fit at the address that `alloc` returned. */
   | { readonly kind: 'no-room'; readonly inputBytesMax: number }
   | { readonly kind: 'trap'; readonly why: string }
-  /** The engine does not take the module. */
+  /** The engine rejected the module. */
   | { readonly kind: 'refused'; readonly why: string }
-  /** Memory or stack ran out, here and now. */
+  /** This machine ran out of memory or stack. */
   | { readonly kind: 'exhausted'; readonly why: string }
 
 interface Exports {
@@ -36,21 +36,20 @@ interface Engine {
 }
 
 /**
- * All that a thread runs beside the module. It is carried over as text ({@link THREAD_SOURCE}), so
- * that it needs no file of its own in whatever bundle this package ends up; therefore it may use
- * nothing from outside of itself.
+ * The thread's main function. It is passed as source text ({@link THREAD_SOURCE}) so that it needs
+ * no separate file in a bundle. It must therefore not refer to anything outside itself.
  */
 function threadMain(port: MessagePort): void {
   const { WebAssembly: engine } = globalThis as unknown as { readonly WebAssembly: Engine }
 
   const why = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
-  /** A fresh instance for each run: nothing is left of the one before. */
+  /** Each run gets a fresh instance, so no state survives from the previous run. */
   const instantiate = (module: EngineModule): Exports | ThreadReply => {
     try {
       return new engine.Instance(module).exports
     } catch (error) {
-      // A trap in the start function, or data outside of the memory, is the module's own.
+      // A trap in the start function, or data outside the memory, is the module's fault.
       return { kind: error instanceof RangeError ? 'exhausted' : 'trap', why: why(error) }
     }
   }
@@ -76,7 +75,7 @@ function threadMain(port: MessagePort): void {
       const view = new Uint8Array(exports.memory.buffer, outputAt, outputBytes)
       return { kind: 'output', output: view.slice() }
     } catch (error) {
-      // How deep the stack is, and how much memory there is for the output, is the engine's.
+      // Stack depth and memory for the output depend on the engine, so they are not traps.
       const kind = error instanceof RangeError ? 'exhausted' : 'trap'
       return { kind, why: `${why(error)} in ${asked}` }
     }
@@ -104,5 +103,5 @@ function threadMain(port: MessagePort): void {
 
 const PORT = "require('node:worker_threads').parentPort"
 
-/** CommonJS. */
+/** The thread's program, as CommonJS source. */
 export const THREAD_SOURCE: string = `(${threadMain.toString()})(${PORT})`

@@ -1,4 +1,7 @@
-/** Has each task computed by several workers of whom none can copy, and remembers who lied. */
+/**
+ * Byzantine fault tolerant tasks. Each task runs on several workers that cannot copy each other's
+ * results, and workers found to be Byzantine are excluded.
+ */
 import {
   decodeResultCertificate,
   encodeEvidence,
@@ -25,7 +28,7 @@ import type { ResultVerifier, TaskResult, WholeTask } from './result-verifier.ts
 import { hashOfModule as sha256Of } from './task-module.ts'
 import { packTask } from './verified-task.ts'
 
-/** A group that judges results. Certificates and evidence are encoded by `@mycelium/consensus`. */
+/** A BFT group that judges results. `@mycelium/consensus` encodes certificates and evidence. */
 export interface ResultJudge {
   verifyFinally(
     task: Task,
@@ -41,30 +44,44 @@ export interface ResultJudge {
 export interface VerifiedByOptions {
   readonly clock: Clock
   readonly random: Random
-  /** Started. Each worker has one too, with `compute: computeWith(runner)`. */
+  /** A started verifier. Each worker needs one too, with `compute: computeWith(runner)`. */
   readonly verifier: Pick<Verifier, 'verify'>
-  /** Of the 2t+1 workers of a task so many may lie, 1 to 15. @default 1 */
+  /**
+   * The number f of Byzantine workers to tolerate among a task's 2f + 1, 1 to 15.
+   * @default 1
+   */
   readonly liarsMax?: number
-  /** Computes one result in twenty again, and each that a worker disputes. @default none */
+  /**
+   * Audits one result in twenty, and every disputed result, by recomputing it.
+   * @default none
+   */
   readonly judge?: ResultJudge
-  /** Until when each liar is not asked. Read and written; yours to keep. @default a new one */
+  /**
+   * Until when each Byzantine worker is excluded. It is updated in place, so that the caller can
+   * persist it.
+   * @default a new map
+   */
   readonly shunned?: Map<NodeId, UnixMs>
-  /** Is told when the judge fails: then the result of the workers stands. @default none */
+  /**
+   * Logs failures of the judge, after which the workers' result is accepted.
+   * @default none
+   */
   readonly logger?: Logger
 }
 
-/** As long as a group bars a member whose result it contradicts: two days. */
+/** How long a Byzantine worker is excluded: two days, as long as the group would bar it. */
 const SHUNNED_MS = 172_800_000
 const AUDITED_ONE_IN = 20
-/** Of the verifier: the most that it takes, and what it waits for slow workers by itself. */
+/** The verifier's maximum timeout, and its default wait for slow workers. */
 const WAIT_MS_MAX = 3_000_000
 const PATIENCE_MS_MIN = 2_000
-/** Of the time that is left, a last attempt has so much: it ends first, and says who failed. */
+/** The last attempt's share of the remaining time. It ends early enough to say who failed. */
 const LAST_SHARE = 0.9
 
 /**
- * The `verifier` of a dispatcher whose results are true unless more than `liarsMax` of the workers
- * of a task lie. `run` may then reject `ERR_TASKS_TOO_FEW` and `ERR_CONSENSUS_NO_RESULT`.
+ * Creates a dispatcher `verifier` whose results are correct unless more than `liarsMax` of a task's
+ * workers are Byzantine. `run` may then also reject with `ERR_TASKS_TOO_FEW` or
+ * `ERR_CONSENSUS_NO_RESULT`.
  *
  * @throws {RangeError} `liarsMax` is out of bounds
  */
@@ -119,7 +136,7 @@ class Verification {
     }
   }
 
-  /** While others can take the place of those who failed. */
+  /** Gets an agreed result, retrying while other workers can replace those that failed. */
   async #agree(all: readonly NodeId[]): Promise<VerifiedResult> {
     const { verifier, liarsMax } = this.#options
     for (let peers = all, attempt = 1; ; attempt++) {
@@ -132,7 +149,7 @@ class Verification {
         const { results } = error
         this.#shun(results.filter(({ type }) => type === 'cheated').map(({ worker }) => worker))
         throwIfOfTask(error, liarsMax)
-        // Without a seal, who has committed did all that it could.
+        // If nothing was sealed, a worker that committed has done all that it could.
         const done = results.some(({ type }) => type === 'opened') ? 'opened' : 'committed'
         const failed = results.filter(({ type }) => type !== done).map(({ worker }) => worker)
         peers = peers.filter((peer) => !failed.includes(peer))
@@ -141,7 +158,7 @@ class Verification {
     }
   }
 
-  /** Nothing: the first result stands. */
+  /** Has the judge recompute the result. Returns `undefined` if the first result remains valid. */
   async #audit(
     first: VerifiedResult,
     peers: readonly NodeId[],
@@ -159,7 +176,7 @@ class Verification {
     const { output } = final
     const certificate = decodeResultCertificate(final.certificate)
     const isOverruling = Buffer.compare(output, first.output) !== 0
-    // A group that bears fewer liars than the caller fears does not know better.
+    // A group that tolerates fewer Byzantine nodes than the caller asked for cannot overrule.
     if (isOverruling && certificate.spec.body.liarsMax < liarsMax) return undefined
     const [before, after] = [sidesOf(first.certificate, output), sidesOf(certificate, output)]
     if (before.wrong.length > 0) {
@@ -186,7 +203,7 @@ class Verification {
   }
 }
 
-/** By chance and not by speed, which liars could have most of; the trusted first. */
+/** Shuffles the workers, trusted ones first. Byzantine workers could game an order by speed. */
 function drawn(workers: readonly SuitedWorker[], random: Random): NodeId[] {
   return workers
     .map(({ node, rank }) => ({
@@ -197,7 +214,10 @@ function drawn(workers: readonly SuitedWorker[], random: Random): NodeId[] {
     .map(({ node }) => node)
 }
 
-/** A failure is no result; but one that an honest worker has met is not tried again. */
+/**
+ * Throws a trap or module error that more than `liarsMax` workers report. At least one of them is
+ * honest, so a retry is pointless.
+ */
 function throwIfOfTask(cause: NoResultError, liarsMax: number): void {
   for (const Failure of [TaskTrapError, TaskModuleError]) {
     const whys = cause.results.flatMap((one) =>

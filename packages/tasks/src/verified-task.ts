@@ -1,4 +1,4 @@
-/** A module with its input as a task of `@mycelium/consensus`, and the worker's end of that. */
+/** Packs a module and its input as a task of `@mycelium/consensus`, and runs it on a worker. */
 import type { Task } from '@mycelium/consensus'
 import type { AbortOptions } from '@mycelium/interface'
 import { SHELF_BYTES_MAX, SHELF_MODULES_MAX } from './constants.ts'
@@ -9,12 +9,12 @@ import type { WholeTask } from './result-verifier.ts'
 import { bytesOfModule, hashOfModule, loadTaskModule, type TaskModule } from './task-module.ts'
 import type { TaskRunner } from './task-runner.ts'
 
-/** Workers answer for results under this name: what changes any output needs a new one. */
+/** The program name under which workers sign results. Any change to outputs needs a new name. */
 const PROGRAM = 'mycelium-wasm/1'
-/** Three numbers of 32 bits: the time, the longest output, the length of the module. */
+/** The header has three 32-bit numbers: the timeout, the output limit and the module size. */
 const HEAD_BYTES = 12
 
-/** The module is part of the input, so that whoever judges a result later has all of it. */
+/** Packs a task. The input includes the module, so that a later judge has everything it needs. */
 export function packTask(task: WholeTask): Task {
   const head = Buffer.alloc(HEAD_BYTES)
   head.writeUInt32LE(task.timeoutMs, 0)
@@ -24,8 +24,8 @@ export function packTask(task: WholeTask): Task {
 }
 
 /**
- * The `compute` of `createVerifier` for a worker of verified tasks. It makes each module
- * deterministic itself, for an asker could leave that out to have it convicted.
+ * Returns the `compute` function of `createVerifier` for a worker. The worker makes each module
+ * deterministic itself, because a Byzantine requester could omit that step to frame it.
  */
 export function computeWith(
   runner: TaskRunner,
@@ -49,7 +49,7 @@ export function computeWith(
       return await runner.run(module, input.subarray(inputAt), { ...options, ...limits })
     } catch (error) {
       if (!(error instanceof TaskTrapError || error instanceof TaskModuleError)) throw error
-      // Code and message travel, and the asker makes the same error of them.
+      // Only the code and message are sent. The requester rebuilds the error from them.
       throw Object.assign(new Error(error.why, { cause: error }), { code: error.code })
     }
   }

@@ -1,7 +1,7 @@
 /**
- * What workers and those who give them tasks say to each other: frames, each one CBOR map. Strict
- * on input: no indefinite lengths, no tags, no duplicate or unknown keys, every length bounded. One
- * value is always encoded in the same way.
+ * The wire format between dispatchers and workers. Each frame is one CBOR map. Decoding is strict:
+ * no indefinite lengths, no tags, no duplicate or unknown keys, and every length is bounded.
+ * Encoding is deterministic.
  */
 import { decode, encode } from 'cborg'
 import {
@@ -18,22 +18,22 @@ import {
 import type { Capability, WorkerAnswer, WorkerOffer } from './core/dispatch-types.ts'
 import { TASK_LIMITS, TaskFrameError } from './errors.ts'
 
-/** What a worker says. */
+/** A frame from a worker to a dispatcher. */
 export type WorkerFrame =
-  /** First, and once. */
+  /** Sent once, as the first frame. */
   | { readonly type: 'offer'; readonly offer: WorkerOffer }
   | { readonly type: 'load'; readonly othersCount: number }
   | { readonly type: 'pong'; readonly nonce: number }
-  /** Once for each task, withdrawn or not. */
+  /** Sent once for each task, even a withdrawn one. */
   | { readonly type: 'answer'; readonly assignment: number; readonly answer: WorkerAnswer }
 
-/** What whoever gives the tasks says. */
+/** A frame from a dispatcher to a worker. */
 export type RequesterFrame =
   | { readonly type: 'module'; readonly bytes: Uint8Array }
   | {
       readonly type: 'task'
       readonly assignment: number
-      /** Hash of a module sent before. */
+      /** The hash of a module that was sent earlier. */
       readonly module: string
       readonly timeoutMs: number
       readonly outputBytesMax: number
@@ -45,7 +45,7 @@ export type RequesterFrame =
 const HASH = /^[0-9a-f]{64}$/
 const FAILURE_CODE = /^ERR_[A-Z][A-Z0-9_]{0,59}$/
 const MEMORY_PAGES_MAX = 65_536
-/** UTF-8 bytes of what a worker says about a failure: its characters have four at most. */
+/** The maximum UTF-8 size of a failure reason, at four bytes per character. */
 const REASON_BYTES_MAX: number = 4 * REASON_CHARS_MAX
 
 export function encodeWorkerFrame(frame: WorkerFrame): Uint8Array {
@@ -162,7 +162,7 @@ function readRequesterFrame(map: FieldReader): RequesterFrame {
   }
 }
 
-/** Takes the fields of one CBOR map, each checked and each once. */
+/** Reads and validates the fields of one CBOR map, each once. */
 class FieldReader {
   readonly #fields: Map<string, unknown>
 
@@ -205,7 +205,7 @@ class FieldReader {
     return value as readonly unknown[]
   }
 
-  /** @throws {TaskFrameError} a field was not asked for */
+  /** @throws {TaskFrameError} the map has a field that was not read */
   end(): void {
     if (this.#fields.size > 0) throw new TaskFrameError('it has an unknown field')
   }

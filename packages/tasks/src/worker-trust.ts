@@ -1,7 +1,7 @@
 import type { NodeId } from '@mycelium/interface'
 import type { WorkerRank } from './core/dispatch-types.ts'
 
-/** Who gets work. It is asked often, and answers from memory. */
+/** Ranks workers by trust. It is called often, so it must answer from memory. */
 export interface WorkerTrust {
   standingOf(node: NodeId): { readonly rank: WorkerRank }
 }

@@ -13,9 +13,9 @@ import {
 } from '@mycelium/component/cli'
 import { carryOut, type CommandResult } from './commands.ts'
 
-/** Between the two looks that make a rate. */
+/** The interval between the two samples from which a rate is computed. */
 const RATE_MS = 1_000
-/** What a daemon has for its answer, beyond the time that it measures. */
+/** How long to wait for the daemon's response, in addition to the measurement time. */
 const ANSWER_MS = 60_000
 
 type Link = CommandResult<'links.list'>['links'][number]
@@ -100,7 +100,7 @@ function renderRates(rates: readonly Rates[]): readonly string[] {
   )
 }
 
-/** Ways that are tried again and again. */
+/** Formats a path that keeps failing. */
 export function renderFailed({ node, purpose, name, failures, why }: FailedPath): string {
   const times = failures === 1 ? 'once' : `${failures} times in a row`
   const way = `${inOneLine(name)} to ${node} for ${inOneLine(purpose)}`

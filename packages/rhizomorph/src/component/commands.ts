@@ -7,15 +7,15 @@ import {
 } from '@mycelium/component'
 import * as z from 'zod'
 
-/** One way to another node over which a channel has no link, although it was tried. */
+/** A path to another node on which connection attempts have failed. */
 const failedPath = z.lazy(() =>
   z.object({
     node: nodeId,
     purpose: z.string(),
     name: z.string(),
-    /** In a row. */
+    /** The number of consecutive failures. */
     failures: z.int(),
-    /** What was wrong the last time. */
+    /** The reason for the last failure. */
     why: z.string(),
   }),
 )
@@ -25,25 +25,25 @@ const link = z.lazy(() =>
   z.object({
     node: nodeId,
     purpose: z.string(),
-    /** Number of its channel in the life of the daemon. */
+    /** The channel's number, unique until the daemon restarts. */
     channel: z.int(),
-    /** Number in its channel. */
+    /** The link's number within its channel. */
     link: z.int(),
     name: z.string(),
     health: z.enum(['healthy', 'degraded']),
     sentBytes: z.int(),
     receivedBytes: z.int(),
     rttMs: z.number().optional(),
-    /** What it can carry, as far as was measured. */
+    /** The measured bandwidth. */
     bytesPerSecond: z.number().optional(),
-    /** Share of the last parts of messages that had to go again. */
+    /** The fraction of recent fragments that were retransmitted. */
     loss: z.number(),
-    /** Of what the channel sends, 0 to 1. */
+    /** The link's share of the channel's traffic, 0 to 1. */
     share: z.number(),
   }),
 )
 
-/** What a node can be asked about its links. */
+/** The schemas of the link commands. */
 export const LINKS_COMMANDS = {
   'links.list': {
     summary: 'List channels to other nodes and the links that carry them',
@@ -52,9 +52,9 @@ export const LINKS_COMMANDS = {
     input: z.lazy(() => z.object({ node: nodeId.optional() })),
     output: z.lazy(() =>
       z.object({
-        /** Where this node takes links. */
+        /** The port on which this node accepts links. */
         port: z.int().optional(),
-        /** Where it takes those inside WebSockets, if it does. */
+        /** The port on which it accepts WebSocket links, if any. */
         webSocketPort: z.int().optional(),
         links: z.array(link),
         failed: z.array(failedPath),
@@ -84,4 +84,5 @@ export const LINKS_COMMANDS = {
 type Commands = typeof LINKS_COMMANDS
 export type CommandResult<Name extends keyof Commands> = ResultOf<Commands[Name]>
 
+/** Sends a link command to the daemon. */
 export const carryOut: Client<Commands> = clientOf(LINKS_COMMANDS)

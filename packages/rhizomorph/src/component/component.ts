@@ -3,7 +3,7 @@ import { addLinks } from './cli.ts'
 import { LINKS_COMMANDS } from './commands.ts'
 import { LINKS_SETTINGS } from './settings.ts'
 
-/** Channels to other members, over all links that there are, in a node. */
+/** The component that provides multi-link channels to other members. */
 export const linksComponent: Component = defineComponent({
   name: 'links',
   // Others open channels to this node at any time.

@@ -5,7 +5,7 @@ import { describeLinks } from './describe.ts'
 import type { LinksPart } from './link-manager.ts'
 import { benchNet } from './net-bench.ts'
 
-/** A measurement of all links, each for its time. */
+/** The timeout for a whole benchmark of all links. */
 const BENCH_MS_MAX = 10 * 60_000
 
 /** Returns the handlers of the commands that list and measure links. */

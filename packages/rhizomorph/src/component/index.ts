@@ -1,4 +1,4 @@
-/** This package as a part of a node. It needs the optional peer dependencies. */
+/** The daemon component of this package. It needs the optional peer dependencies. */
 export { LINKS_COMMANDS } from './commands.ts'
 export { linksComponent } from './component.ts'
 export type { NodeLinks } from './running.ts'

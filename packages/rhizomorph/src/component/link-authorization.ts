@@ -9,13 +9,13 @@ import type { Clock, NodeId } from '@mycelium/interface'
 import type { LinkTrust } from '../node-channels.ts'
 
 /**
- * Which nodes may have links: members that proved themselves to this node, until the certificate
- * with which they did expires, or they are revoked. Whether they are connected now does not matter.
+ * Decides which nodes may have links. A member that has authenticated to this node is authorized
+ * until its certificate expires or it is revoked, even while it is disconnected.
  */
 export class LinkAuthorization implements LinkTrust {
   readonly #clock: Clock
   readonly #membership: Pick<Membership, 'node' | 'state' | 'status'>
-  /** When the last certificate that a node showed expires. */
+  /** When each node's most recently presented certificate expires. */
   readonly #until = new Map<NodeId, UnixSeconds>()
 
   constructor(
@@ -56,7 +56,7 @@ export class LinkAuthorization implements LinkTrust {
     return (this.#until.get(node) ?? 0) * 1_000 > this.#clock.unixMs()
   }
 
-  /** Those that are connected now. */
+  /** Records the certificate expiry of each connected member. */
   #look(): void {
     for (const { node, certificateUntil } of this.#membership.status().members) {
       this.#until.set(node, certificateUntil)

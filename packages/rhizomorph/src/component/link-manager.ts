@@ -8,17 +8,17 @@ import { LinkAuthorization } from './link-authorization.ts'
 import { NetBenchServer } from './net-bench.ts'
 import type { LinksConfig } from './settings.ts'
 
-/** Relayed links beside the direct ones: more add little and cost others. */
+/** The number of relayed links per channel. More would add little and burden other nodes. */
 const RELAYS_MAX = 1
 /**
- * Endpoints and tasks go on elsewhere once a node is known to be dead: sooner than by default. A
- * daemon that stands still for so long loses links, which come back, and nothing else.
+ * Shorter timeouts than the defaults, so that endpoints and tasks fail over sooner. A daemon that
+ * is paused for this long loses only its links, which then reconnect.
  */
 const LINK_TIMES = { keepAliveMs: 500, silenceMs: 2_000 } as const
-/** Host of a multiaddr that leads straight to a machine. */
+/** Captures the host of a multiaddr that is not relayed. */
 const DIRECT_HOST = /^\/(?:ip4|ip6|dns4|dns6|dns)\/([^/]+)\/tcp\/\d+(?:\/p2p\/[^/]+)?$/
 
-/** Links to other nodes in a daemon: channels for whoever needs them. */
+/** Owns a daemon's links to other nodes, and provides channels to other components. */
 export class LinksPart implements AsyncDisposable {
   readonly channels: NodeChannels
   readonly #deps: NodeContext
@@ -29,7 +29,7 @@ export class LinksPart implements AsyncDisposable {
   readonly #linksFrom: readonly string[]
   readonly #numbers = new WeakMap<LinkedChannel, number>()
   #count = 0
-  /** Addresses of `linksFrom` that this machine has not, as was said. */
+  /** The addresses in `linksFrom` that were already logged as missing on this machine. */
   readonly #missing = new Set<string>()
 
   constructor(deps: NodeContext, config: LinksConfig) {
@@ -60,7 +60,7 @@ export class LinksPart implements AsyncDisposable {
     })
   }
 
-  /** Without one that the machine has now, the system chooses: a link is better than none. */
+  /** Returns the wanted source addresses that exist now. If none does, the system chooses one. */
   #sources(wanted: readonly string[]): readonly string[] {
     const own = Object.values(networkInterfaces()).flatMap((all) => all ?? [])
     const isThere = (wanted: string): boolean =>
@@ -73,7 +73,7 @@ export class LinksPart implements AsyncDisposable {
     return wanted.filter(isThere)
   }
 
-  /** Channels from this node to itself count once: with the end that opened them. */
+  /** The channels with their numbers. A channel to this node itself is listed once, as opener. */
   get numbered(): readonly (readonly [number, LinkedChannel])[] {
     return this.channels.channels
       .filter(({ local, remote, isOpener }) => local !== remote || isOpener)
@@ -86,18 +86,18 @@ export class LinksPart implements AsyncDisposable {
     return number
   }
 
-  /** Asks another node for an introduction, for a delegate of this one. */
+  /** Sends an introduction request to another node on behalf of a delegate of this node. */
   async ask(to: NodeId, question: Uint8Array): Promise<Uint8Array> {
     return await this.#transport.request(to, question)
   }
 
-  /** Those on which this node listens, and those under which others reach it. */
+  /** The hosts on which this node listens, and those at which others reach it. */
   get hosts(): { readonly listen: string[]; readonly reachable: string[] } {
     const { listen, fabric } = this.#deps
     return { listen: hostsIn(listen), reachable: hostsIn(fabric.addresses) }
   }
 
-  /** Who may have links, and until when in milliseconds since 1970. */
+  /** The nodes that may have links, each with its expiry as Unix time in milliseconds. */
   get standings(): readonly { readonly node: NodeId; readonly until: number }[] {
     return this.#trust.standings
   }
@@ -115,7 +115,7 @@ export class LinksPart implements AsyncDisposable {
     this.#bench.start()
   }
 
-  /** Rhizomorphs that are connected: to lead on is what they are for. */
+  /** Returns connected light nodes (`rhizomorph`), whose role is to relay. */
   #relaysTo(remote: NodeId): readonly NodeId[] {
     const { fabric, membership } = this.#deps
     const connected = new Set(fabric.peers.map(({ peer }) => peer))
@@ -134,7 +134,7 @@ export class LinksPart implements AsyncDisposable {
   }
 }
 
-/** Each host once. */
+/** Returns the distinct hosts of the direct multiaddrs. */
 export function hostsIn(addresses: readonly string[]): string[] {
   return [...new Set(addresses.flatMap((address) => DIRECT_HOST.exec(address)?.[1] ?? []))]
 }

@@ -1,6 +1,6 @@
 /**
- * What `mycelium bench net` measures: a channel over each link and over all, beside one plain TCP
- * connection. The other end takes whatever comes, and gives control messages back.
+ * Implements `mycelium bench net`: it measures a channel over each link and over all links, and one
+ * plain TCP connection for comparison. The peer discards bulk data and echoes control messages.
  */
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
@@ -11,20 +11,20 @@ import { NetBenchError } from './errors.ts'
 
 const PURPOSE = 'bench/net'
 const MESSAGE_BYTES = 256 * 1024
-/** Questions and answers before the load, one after the other. */
+/** The number of sequential round trips measured before the load. */
 const ROUNDS = 21
-/** Before each measurement: connections begin slowly, and code that is new runs slowly. */
+/** The warm-up before each measurement, for TCP slow start and JIT compilation. */
 const WARM_MS = 250
 /** How long links may take to come up. */
 const LINKS_MS = 2_000
-/** First byte of a control message. */
+/** The request types, sent as the first byte of a control message. */
 const ECHO = 0
 const LISTEN = 1
 const COUNT = 2
 const NONCE_BYTES = 16
-/** A plain connection for a measurement is open for so long at most. */
+/** The maximum lifetime of a plain TCP connection for a measurement. */
 const PLAIN_MS_MAX = 15_000
-/** At a time, of all peers: each takes a port and the processor. */
+/** The maximum number of plain TCP listeners for all peers. Each uses a port and CPU time. */
 const PLAIN_MAX = 4
 
 export interface NetBenchRow {
@@ -32,11 +32,11 @@ export interface NetBenchRow {
   readonly kind: 'link' | 'all' | 'tcp'
   readonly name: string
   readonly bytesPerSecond: number
-  /** Median of a question and its answer, before the load; of `tcp` that of its handshake. */
+  /** The median round-trip time before the load. For `tcp`, the time of the handshake. */
   readonly roundTripMs: number
 }
 
-/** Takes part in measurements of others. */
+/** Serves the benchmarks that other nodes run against this one. */
 export class NetBenchServer implements AsyncDisposable {
   readonly #channels: BulkChannelProvider
   readonly #ends = new AbortController()
@@ -97,10 +97,10 @@ export class NetBenchServer implements AsyncDisposable {
   }
 }
 
-/** Counts what comes behind the nonce; a connection without it is closed. */
+/** Counts the bytes after the nonce. Closes a connection that sends a wrong nonce. */
 function countPlain(socket: Socket, nonce: Uint8Array, plain: { count: number }): void {
   let head = Buffer.alloc(0)
-  socket.on('error', () => {}) // whatever becomes of it, the count says it
+  socket.on('error', () => {}) // the byte count reflects any failure
   socket.on('data', (chunk: Buffer) => {
     if (head.byteLength < NONCE_BYTES) {
       const rest = NONCE_BYTES - head.byteLength
@@ -114,7 +114,7 @@ function countPlain(socket: Socket, nonce: Uint8Array, plain: { count: number })
 }
 
 /**
- * Measures for `seconds` each. Rejects as {@link BulkChannelProvider.open}, and
+ * Runs each measurement for `seconds`. Rejects like {@link BulkChannelProvider.open}, or with
  * `ERR_NODE_NET_BENCH`.
  */
 export async function benchNet(
@@ -146,7 +146,7 @@ export async function benchNet(
   return rows
 }
 
-/** Links come one after the other: until none came for a while. */
+/** Waits until the number of links has been stable for a while. */
 async function untilLinksStay(channel: LinkedChannel, signal: AbortSignal): Promise<void> {
   const end = performance.now() + LINKS_MS
   let [count, since] = [channel.links().length, performance.now()]
@@ -177,7 +177,7 @@ async function measure(
   return { bytesPerSecond, roundTripMs: times[ROUNDS >> 1] ?? NaN }
 }
 
-/** @returns bytes in a second, until the last one has arrived */
+/** @returns bytes per second, measured until the last byte has arrived */
 async function sendFor(channel: BulkChannel, ms: number): Promise<number> {
   const message = new Uint8Array(MESSAGE_BYTES)
   const start = performance.now()
@@ -190,7 +190,7 @@ async function sendFor(channel: BulkChannel, ms: number): Promise<number> {
   return (1_000 * sent) / (performance.now() - start)
 }
 
-/** One plain connection to where the first direct link goes; without one there is no way for it. */
+/** Measures plain TCP to the host of the first direct link. Returns `undefined` without one. */
 async function measurePlain(
   channel: LinkedChannel,
   asker: Asker,
@@ -209,7 +209,7 @@ async function measurePlain(
   const failed = once(socket, 'error').then(([error]) => {
     throw new NetBenchError('the plain connection broke', { cause: error })
   })
-  failed.catch(() => {}) // seen below, if it comes while somebody waits
+  failed.catch(() => {}) // handled below if it happens during a wait
   await Promise.race([once(socket, 'connect'), failed])
   // Its handshake is one round trip.
   const roundTripMs = performance.now() - begunAt
@@ -231,7 +231,7 @@ async function measurePlain(
   return { name: `${address}:${port}`, bytesPerSecond: arrived / elapsed, roundTripMs }
 }
 
-/** Answers to control messages, in their order. */
+/** Sends control messages and reads their responses in order. */
 class Asker {
   readonly #channel: BulkChannel
   readonly #answers: AsyncIterator<{ readonly bytes: Uint8Array }>

@@ -4,7 +4,7 @@ import { linksHandlers } from './handlers.ts'
 import { LinksPart } from './link-manager.ts'
 import type { LinksConfig } from './settings.ts'
 
-/** Comes with `needs: ['links']`: the contract, and what a process needs for links of its own. */
+/** What `needs: ['links']` provides: channels, and what a child process needs for its own links. */
 export interface NodeLinks extends Links {
   readonly links: Pick<LinksPart, 'ask' | 'hosts' | 'standings'>
 }

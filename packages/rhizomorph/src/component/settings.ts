@@ -8,22 +8,22 @@ import {
 } from '@mycelium/component'
 import * as z from 'zod'
 
-/** Scheme, host and perhaps a port: `createNodeChannels` takes no other. */
+/** A scheme, a host and an optional port: the only form that `createNodeChannels` accepts. */
 const WEB_SOCKET = /^wss?:\/\/[^\s/?#@\\]{1,260}$/
 
 const shape = {
-  /** Port for links to other nodes, on the hosts of `listen`; 0: any, which peers are told. */
+  /** The port for links, on the hosts of `listen`. 0 picks a free port, which peers are told. */
   linksPort: wholeNumber(0, 65_535).default(0),
-  /** Addresses of this machine from which links go; empty: the system chooses one. */
+  /** The local source addresses of links. If empty, the system chooses one. */
   linksFrom: textList(
     z.string().refine((text) => isIP(text) !== 0, {
       error: ({ input }) => `must be addresses as 192.0.2.1, got ${String(input)}`,
     }),
     16,
   ).default([]),
-  /** Port for links inside WebSockets, on the hosts of `listen`; 0: none. */
+  /** The port for WebSocket links, on the hosts of `listen`. 0 disables them. */
   webSocketPort: wholeNumber(0, 65_535).default(0),
-  /** Where an HTTP proxy takes links and leads them there; empty: peers go there themselves. */
+  /** The URLs of HTTP proxies that forward to that port. If empty, peers connect directly. */
   webSocketAnnounce: textList(
     z
       .string()

@@ -2,16 +2,16 @@ import { MESSAGES_AHEAD_MAX } from './session-constants.ts'
 import type { DataPiece, ReceivedState, SessionLimits } from './session-types.ts'
 import { SessionViolation } from './session-violation.ts'
 
-/** A message that has come in part. */
+/** A partly received message. */
 interface Partial {
   readonly bytes: Uint8Array
-  /** 1: this fragment is there. */
+  /** One byte per fragment: 1 if it has been received. */
   readonly there: Uint8Array
-  /** Fragments that are not. */
+  /** The number of fragments not yet received. */
   missing: number
 }
 
-/** The fragment that a link brings just now. */
+/** The position within the fragment that a link is receiving. */
 export interface Cursor {
   readonly piece: Pick<DataPiece, 'priority' | 'sequence' | 'totalBytes'>
   /** Where in the message its next byte goes. */
@@ -25,9 +25,9 @@ export interface IncomingLaneInit extends SessionLimits {
 }
 
 /**
- * Incoming messages of one class: put together from fragments that come over several links, in any
- * order and more than once; delivered in the order of their numbers; bounded by what is not
- * consumed.
+ * Reassembles the incoming messages of one class. Fragments may arrive over several links, in any
+ * order and more than once. Messages are delivered in sequence, and a window bounds the unconsumed
+ * bytes.
  */
 export class IncomingLane {
   readonly #allocate: (bytes: number) => Uint8Array
@@ -37,7 +37,7 @@ export class IncomingLane {
   #delivered = 0
   #deliveredBytes = 0
   #consumedBytes = 0
-  /** Begun and not delivered, whole ones too. */
+  /** The messages that have started to arrive but are not delivered, including complete ones. */
   readonly #partials = new Map<number, Partial>()
   #partialBytes = 0
 
@@ -56,7 +56,7 @@ export class IncomingLane {
     return { delivered: this.#delivered, consumedBytes: this.#consumedBytes }
   }
 
-  /** Both ends agreed on less. Only before the first message. */
+  /** Lowers the limits to the negotiated ones. Call it only before the first message. */
   narrow(windowBytes: number, { messageBytesMax }: SessionLimits): void {
     this.#windowBytes = Math.min(this.#windowBytes, windowBytes)
     this.#messageBytesMax = messageBytesMax
@@ -67,11 +67,11 @@ export class IncomingLane {
   }
 
   /**
-   * Takes the next piece of a link, whose fragment was `cursor` so far.
+   * Takes the next piece from a link, which was at `cursor`.
    *
-   * @returns the fragment as it is now; `undefined`: it is whole
-   * @throws {SessionViolation} it is no fragment, does not go on where the link was, is too long,
-   * or more than the peer has credit for. No memory is taken before the announced size was checked.
+   * @returns the new cursor, or `undefined` if the fragment is complete
+   * @throws {SessionViolation} the piece is misaligned, does not continue at the cursor, is too
+   * long or exceeds the peer's credit. The announced size is checked before memory is allocated.
    */
   piece(piece: DataPiece, cursor: Cursor | undefined): Cursor | undefined {
     const { sequence, offset, totalBytes, bytes } = piece
@@ -91,7 +91,7 @@ export class IncomingLane {
     return isWhole ? undefined : { piece, at: offset + bytes.byteLength }
   }
 
-  /** The next message in order, if it is whole. */
+  /** Returns the next message in sequence, if it is complete. */
   take(): Uint8Array | undefined {
     const partial = this.#partials.get(this.#delivered)
     if (partial === undefined || partial.missing > 0) return undefined

@@ -1,33 +1,33 @@
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 
-/** A token counts for so long; stated by the specification of links. */
+/** The lifetime of a token, as the specification of links requires. */
 export const TOKEN_MS = 10_000
-/** Tokens of one node that wait to be spent. */
+/** The maximum number of unspent tokens per node. */
 export const TOKENS_PER_NODE_MAX = 32
-/** Of all. */
+/** The maximum number of unspent tokens in total. */
 export const TOKENS_MAX = 1_024
 
-/** What a token is good for. */
+/** What a token authorizes. */
 export interface Introduction {
-  /** Who may spend it. */
+  /** The node that may spend it. */
   readonly node: NodeId
   readonly token: Uint8Array
-  /** Of the channel. */
+  /** The purpose of the channel. */
   readonly purpose: string
-  /** Relaying: where it leads. */
+  /** The destination, if the token is for relaying. */
   readonly relayTo?: NodeId
 }
 
-/** Tokens that were given out and not spent. Each is good once, for one node, for 10 s. */
+/** The unspent tokens. Each is valid once, for one node, for 10 s. */
 export class Introductions {
-  /** By session, or by relaying; oldest first. */
+  /** The tokens by session or relay ID, oldest first. */
   readonly #open = new Map<string, Introduction & { readonly until: MonotonicMs }>()
 
   get size(): number {
     return this.#open.size
   }
 
-  /** @returns false: there are too many, or there is one with this key */
+  /** @returns false if there are too many tokens, or one with this key exists */
   add(key: string, introduction: Introduction, now: MonotonicMs): boolean {
     this.#expire(now)
     if (this.#open.has(key) || this.#open.size >= TOKENS_MAX) return false
@@ -37,7 +37,7 @@ export class Introductions {
     return true
   }
 
-  /** Spends it, whether or not what comes next succeeds. Others than its node change nothing. */
+  /** Spends a token, whether or not the proof then succeeds. Other nodes cannot spend it. */
   take(key: string, node: NodeId, now: MonotonicMs): Introduction | undefined {
     this.#expire(now)
     const found = this.#open.get(key)
@@ -46,14 +46,14 @@ export class Introductions {
     return found
   }
 
-  /** A node lost its standing: what it was given is worth nothing. */
+  /** Invalidates the tokens of a node that is no longer authorized. */
   drop(node: NodeId): void {
     for (const [key, one] of this.#open) if (one.node === node) this.#open.delete(key)
   }
 
   #expire(now: MonotonicMs): void {
     for (const [key, { until }] of this.#open) {
-      if (until > now) return // those behind it are younger
+      if (until > now) return // the remaining ones are newer
       this.#open.delete(key)
     }
   }

@@ -1,13 +1,13 @@
 import type { MonotonicMs } from '@mycelium/interface'
 
-/** Samples whose greatest is the bandwidth: a moment without load does not forget it. */
+/** The bandwidth is the maximum of this many samples, so a brief lull does not lower it. */
 const SAMPLES = 16
-/** Round trips whose least is the one without queues. Longer: a longer route is believed later. */
+/** The window of the minimum round-trip time. A longer one notices route changes later. */
 const ROUND_TRIP_WINDOW_MS = 10_000
-/** Part of a new round trip in the smoothed one (RFC 6298). */
+/** The weight of a new sample in the smoothed round-trip time (RFC 6298). */
 const SMOOTHING = 1 / 8
 
-/** Part of a new fragment in the smoothed share of those that were lost. */
+/** The weight of a new fragment in the smoothed loss rate. */
 const LOSS_SMOOTHING = 1 / 64
 
 /** What was handed to a link, and when. */
@@ -16,53 +16,55 @@ export interface Sent {
   readonly sentAt: MonotonicMs
   /** Bytes that had arrived over the link by then. */
   readonly arrivedBefore: number
-  /** There was not always something to send: it says how slow the link is at most. */
+  /** True if the sender was application-limited, so the rate is only a lower bound. */
   readonly isLimited: boolean
 }
 
-/** How fast one link is, by what arrives. Without clock or link. */
+/** Estimates a link's bandwidth, round-trip time and loss from acknowledgments. It has no I/O. */
 export class LinkGauge {
   #sentBytes = 0
   #arrivedBytes = 0
-  /** Until more than this has arrived, there was a moment without anything to send. */
+  /** Samples are application-limited until more than this many bytes have arrived. */
   #limitedUntil = -1
   #smoothedMs: number | undefined
-  /** Least of the present and of the last window. */
+  /** The minimum round-trip times of the current and the previous window. */
   #leastMs = Infinity
   #leastBeforeMs = Infinity
   #windowEndsAt: MonotonicMs = -Infinity
   readonly #rates: number[] = []
-  /** The greatest of them. */
+  /** The maximum of the rate samples. */
   #bandwidth: number | undefined
   #loss = 0
 
-  /** Round trip of bytes in a queue of others, in milliseconds. */
+  /** The smoothed round-trip time including queueing, in milliseconds. */
   get roundTripMs(): number | undefined {
     return this.#smoothedMs
   }
 
-  /** Round trip without queues. */
+  /** The minimum recent round-trip time, which excludes queueing. */
   get roundTripLeastMs(): number | undefined {
     const least = Math.min(this.#leastMs, this.#leastBeforeMs)
     return least === Infinity ? undefined : least
   }
 
-  /** Bytes in a millisecond, while there was something to send. */
+  /** The bandwidth in bytes per millisecond, measured while there was data to send. */
   get bandwidth(): number | undefined {
     return this.#bandwidth
   }
 
-  /** Share of the last fragments that had to go again, 0 to 1. */
+  /** The fraction of recent fragments that were retransmitted, 0 to 1. */
   get loss(): number {
     return this.#loss
   }
 
-  /** It went again over another link. */
+  /** Records that a fragment was retransmitted over another link. */
   lost(): void {
     this.#loss += (1 - this.#loss) * LOSS_SMOOTHING
   }
 
-  /** There is room, and nothing to send: a few small messages must not count as a slow link. */
+  /**
+   * Records that there is nothing to send, so that light traffic does not look like a slow link.
+   */
   idle(): void {
     this.#limitedUntil = this.#sentBytes
   }
@@ -73,7 +75,7 @@ export class LinkGauge {
     return { bytes, sentAt: now, arrivedBefore: this.#arrivedBytes, isLimited }
   }
 
-  /** It has arrived, and the peer has said so. */
+  /** Records that the peer has acknowledged a fragment. */
   arrived({ bytes, sentAt, arrivedBefore, isLimited }: Sent, now: MonotonicMs): void {
     this.#arrivedBytes += bytes
     this.#loss -= this.#loss * LOSS_SMOOTHING
@@ -85,7 +87,7 @@ export class LinkGauge {
     this.#bandwidth = Math.max(...this.#rates)
   }
 
-  /** Of a ping, or of what was sent. */
+  /** Records a round-trip sample from a ping or a fragment. */
   roundTrip(ms: number, now: MonotonicMs): void {
     if (now >= this.#windowEndsAt) {
       this.#leastBeforeMs = this.#leastMs

@@ -1,4 +1,4 @@
-/** Which link takes the next fragment. */
+/** The method of choosing a link for the next fragment. */
 export type Strategy =
   'adaptive' | 'weighted-round-robin' | 'least-connections' | 'latency' | 'redundant'
 
@@ -10,47 +10,47 @@ export const STRATEGIES: readonly Strategy[] = [
   'redundant',
 ]
 
-/** What a choice looks at. */
+/** The properties of a link that the scheduler considers. */
 export interface Choosable {
   readonly number: number
-  /** Share by weight, above 0; `undefined`: by what is measured, see {@link shareOf}. */
+  /** The configured weight, above 0. If `undefined`, measurements decide: see {@link shareOf}. */
   readonly weight: number | undefined
   readonly flightBytes: number
   readonly flightCount: number
-  /** Bytes in a millisecond; `undefined`: nothing was sent over it yet. */
+  /** The bandwidth in bytes per millisecond, or `undefined` before the first measurement. */
   readonly bandwidth: number | undefined
   readonly roundTripMs: number | undefined
-  /** The same without queues. */
+  /** The minimum round-trip time, which excludes queueing. */
   readonly roundTripLeastMs: number | undefined
-  /** Share of the last fragments that had to go again, 0 to 1. */
+  /** The fraction of recent fragments that were retransmitted, 0 to 1. */
   readonly loss: number
-  /** Its share is halved. */
+  /** A degraded link's share is halved. */
   readonly isDegraded: boolean
 }
 
 /** What is to be sent. */
 export interface Load {
-  /** Of the fragment that is next. */
+  /** The size of the next fragment. */
   readonly bytes: number
-  /** Of all that was accepted and not handed to a link. */
+  /** The total of the bytes that were accepted but not yet handed to a link. */
   readonly waitingBytes: number
 }
 
-/** A round trip that halves the share of a link; the threshold of the specification. */
+/** The round-trip time that halves a link's share. The specification sets this threshold. */
 const LATENCY_HALF_MS = 100
 
-/** So long may what goes over a slower link hold up what is behind it: the same threshold. */
+/** The most head-of-line blocking that using a slower link may cause: the same threshold. */
 const HELD_MS_MAX = 100
 
 /**
- * While so many fragments pass by a link that has nothing to do, it gets a copy of one. More: who
- * was slow for a moment rests for longer. Fewer: a link that is slow carries more for nothing.
+ * An idle link is probed with a duplicate fragment after being skipped this many times. A higher
+ * value leaves a recovered link unused for longer; a lower one wastes more on a slow link.
  */
 const PASSED_MAX = 64
 
 /**
- * What a link is worth beside others: bandwidth x latency factor x reliability, halved when it is
- * degraded. Divide by the sum over all links for its share.
+ * Returns a link's relative weight: bandwidth x latency factor x reliability, halved if it is
+ * degraded. Divide by the sum over all links to get its share.
  */
 export function shareOf(link: Choosable): number {
   const { weight, bandwidth = 1, roundTripMs = 0, loss } = link
@@ -59,15 +59,15 @@ export function shareOf(link: Choosable): number {
 }
 
 /**
- * Of what is under way, so much counts as a queue although the path holds it: it may have been
- * handed out just now, and of equal links the emptier is better.
+ * The fraction of in-flight bytes that always counts as queued. They may have just been sent, and
+ * of two equal links the emptier one is better.
  */
 const QUEUED_SHARE = 1 / 8
 
 /**
- * When something would be there: behind what the path does not hold, at half a round trip without
- * queues. The round trips of late are no measure where the bandwidth is known: a link that had a
- * long queue once would get nothing more, and so never show that it is gone.
+ * Estimates when `bytes` would arrive: the queueing and sending time plus half the minimum
+ * round-trip time. Recent round trips are ignored once the bandwidth is known. Otherwise a link
+ * that once had a long queue would get no more traffic, and never show that it has recovered.
  */
 export function arrivalMs(link: Choosable, bytes: number): number {
   const { flightBytes, flightCount, bandwidth, roundTripMs = 0, roundTripLeastMs = 0 } = link
@@ -78,8 +78,8 @@ export function arrivalMs(link: Choosable, bytes: number): number {
 }
 
 /**
- * When a link with room is worth it although `full` ones are sooner: before they would have carried
- * all that waits, and without holding it up for long.
+ * Returns the latest arrival at which a free link is worth using although `full` ones are faster:
+ * before they could carry the whole backlog, and without blocking it for long.
  */
 function worthMs(full: readonly Choosable[], { bytes, waitingBytes }: Load): number {
   if (full.length === 0) return Infinity
@@ -88,12 +88,12 @@ function worthMs(full: readonly Choosable[], { bytes, waitingBytes }: Load): num
   return soonestMs + Math.min(HELD_MS_MAX, waitingBytes / bandwidth)
 }
 
-/** Chooses links by one strategy. Remembers only whose turn it is. */
+/** Chooses links by one strategy. Its only state is whose turn it is. */
 export class LinkScheduler {
   readonly #strategy: Strategy
-  /** Of smooth weighted round robin: who has waited longest for its share. */
+  /** Each link's credit in smooth weighted round robin. */
   readonly #credit = new Map<number, number>()
-  /** Of `adaptive`: how many fragments have gone elsewhere since a link had something to do. */
+  /** For `adaptive`: how many fragments have skipped each idle link. */
   readonly #passed = new Map<number, number>()
 
   constructor(strategy: Strategy) {
@@ -101,11 +101,11 @@ export class LinkScheduler {
   }
 
   /**
-   * Links for one fragment, best first; more than one: it goes over each.
+   * Chooses the links for one fragment, best first. It is sent over each of them.
    *
-   * @param links - all over which messages may flow
-   * @param hasRoom - whether a link takes another fragment now
-   * @returns none: wait, because none has room, or because a full one is still sooner
+   * @param links - all links that are ready
+   * @param hasRoom - whether a link accepts another fragment now
+   * @returns an empty list to wait, because no link has room or a full one is still faster
    */
   choose<Link extends Choosable>(
     links: readonly Link[],
@@ -114,7 +114,7 @@ export class LinkScheduler {
   ): readonly Link[] {
     const free = links.filter(hasRoom)
     if (this.#strategy === 'adaptive') {
-      // Of a link whose speed nobody knows yet, nobody knows that it is worth waiting for.
+      // A link of unknown bandwidth is not worth waiting for.
       const full = links.filter((link) => link.bandwidth !== undefined && !hasRoom(link))
       const [best] = least(free, (link) => arrivalMs(link, bytes))
       if (best === undefined || arrivalMs(best, bytes) > worthMs(full, { bytes, waitingBytes })) {
@@ -143,7 +143,9 @@ export class LinkScheduler {
     this.#passed.delete(link)
   }
 
-  /** One that has been passed by for long: what was measured may not be true any more. */
+  /**
+   * Returns a link to probe: one that was skipped for so long that its measurements may be stale.
+   */
   #passedBy<Link extends Choosable>(free: readonly Link[], chosen: Link): readonly Link[] {
     this.#passed.delete(chosen.number)
     for (const link of free) {
@@ -157,7 +159,7 @@ export class LinkScheduler {
     return []
   }
 
-  /** Exact over each cycle, whatever the weights: what one gets less now it gets sooner next. */
+  /** Smooth weighted round robin, which is exact over each cycle for any weights. */
   #byTurn<Link extends Choosable>(links: readonly Link[]): Link {
     let best: Link | undefined
     let total = 0

@@ -5,8 +5,8 @@ import type { SessionLink } from './session-link.ts'
 import type { Fragment, LinkFrame, OutgoingMessage } from './session-types.ts'
 
 /**
- * What is on its way for so much longer than another link needs, and than anything needed there of
- * late, goes over that one too.
+ * A fragment is also sent over an idle link once it has been in flight for this many times that
+ * link's expected delay, and for longer than that link's round-trip time.
  */
 const LATE_FACTOR = 2
 const LATE_MS_MIN = 10
@@ -17,7 +17,7 @@ export interface LinkSenderInit<Message extends OutgoingMessage> {
   readonly lanes: SessionLanes<Message>
 }
 
-/** Hands fragments to links: which one next, and over which. */
+/** Decides which fragment is sent next, and over which link. */
 export class LinkSender<Message extends OutgoingMessage> {
   readonly #lanes: SessionLanes<Message>
   readonly #fragmentBytes: number
@@ -34,7 +34,7 @@ export class LinkSender<Message extends OutgoingMessage> {
     this.#bulk.forget(link)
   }
 
-  /** The next fragment, for one of the links over which messages flow; or none now. */
+  /** Returns the next fragment and its link, or `undefined` if nothing can be sent now. */
   next(
     ready: readonly SessionLink[],
     hasRoom: (link: SessionLink) => boolean,
@@ -54,7 +54,7 @@ export class LinkSender<Message extends OutgoingMessage> {
     }
     const scheduler = fragment.priority === 'control' ? this.#control : this.#bulk
     const [only, second] = ready
-    // Nothing to choose from, and nothing to remember for later choices.
+    // With one link, the scheduler has nothing to choose or to record.
     if (only !== undefined && second === undefined) {
       this.#lanes.taken(fragment)
       return this.#handOut(only, fragment, now)
@@ -74,7 +74,7 @@ export class LinkSender<Message extends OutgoingMessage> {
     return { link: link.number, frame, message }
   }
 
-  /** What should have arrived by now over a slow link goes over one that has nothing to do. */
+  /** Resends a fragment that is overdue on a slow link over an idle link. */
   #rescue(
     ready: readonly SessionLink[],
     free: readonly SessionLink[],

@@ -7,24 +7,24 @@ import type { FailedPath, LinkReport } from './session-types.ts'
 
 export interface LinkSetInit {
   readonly fragmentBytes: number
-  /** Time for one connection with its handshake. */
+  /** The timeout for one connection, including its handshake. */
   readonly connectMs: number
-  /** A link that is silent for so long is given up. */
+  /** How long a link may be silent before it is dropped. */
   readonly silenceMs: number
   readonly keepAliveMs: number
   readonly role: 'opener' | 'acceptor'
 }
 
-/** The links of a session by number, oldest first: those that work, and those that are made. */
+/** The links of a session by number, oldest first, both ready and connecting. */
 export class LinkSet {
   readonly #init: LinkSetInit
   readonly #paths: SessionPaths
   readonly #history = new PathHistory()
   readonly #links = new Map<number, SessionLink>()
   #ready: readonly SessionLink[] = []
-  /** Number of the newest connection that this end asked for. */
+  /** The number of the newest connection that this end requested. */
   #attempt = 0
-  /** Acceptor: the newest of each path. */
+  /** On the acceptor: the newest attempt number of each path. */
   readonly #attempts = new Map<number, number>()
 
   constructor(init: LinkSetInit, paths: SessionPaths) {
@@ -32,7 +32,7 @@ export class LinkSet {
     this.#paths = paths
   }
 
-  /** Those over which messages flow. */
+  /** The links that can carry messages. */
   get ready(): readonly SessionLink[] {
     return this.#ready
   }
@@ -49,18 +49,18 @@ export class LinkSet {
     return this.#links.get(number)
   }
 
-  /** New links for paths whose time has come. */
+  /** Creates links for the paths whose next attempt is due. */
   connectDue(now: MonotonicMs): readonly SessionLink[] {
     return this.#paths.due(this.#busy, now).map((path) => this.add(++this.#attempt, path, now))
   }
 
-  /** The path leads elsewhere now: what links over it do says nothing about it any more. */
+  /** Handles a path number that has a new address. Its old links no longer count for the path. */
   pathChanged(path: number): void {
     this.#history.forget(path)
     for (const link of this.#links.values()) if (link.path === path) link.isFormer = true
   }
 
-  /** Links whose paths need no other. */
+  /** The links that occupy their paths, so that those paths need no new link. */
   get #busy(): readonly SessionLink[] {
     return this.all.filter(({ isFormer }) => !isFormer)
   }
@@ -75,20 +75,26 @@ export class LinkSet {
     return link
   }
 
-  /** Acceptor. @returns false: a newer connection over this path came before */
+  /**
+   * Records an attempt on the acceptor.
+   * @returns false if this path already had a newer one
+   */
   isNewest(path: number, attempt: number): boolean {
     if (attempt <= (this.#attempts.get(path) ?? 0)) return false
     this.#attempts.set(path, attempt)
     return true
   }
 
-  /** Messages may flow over it. */
+  /** Marks a link as ready for messages. */
   up(link: SessionLink, now: MonotonicMs): void {
     link.begin(now)
     this.#readyChanged()
   }
 
-  /** It is gone. @returns whether messages flowed over it, and whether none is left that works */
+  /**
+   * Removes a link.
+   * @returns whether it was ready, and whether no ready link is left
+   */
   down(
     link: SessionLink,
     reason: LossReason,
@@ -105,7 +111,7 @@ export class LinkSet {
     return how
   }
 
-  /** The only link stands still: every other way is tried at once. */
+  /** Handles a stall of the only link by trying all other paths at once. */
   stayAlone(link: SessionLink, now: MonotonicMs): void {
     link.stayAlone()
     this.#paths.hurry(now)
@@ -116,8 +122,8 @@ export class LinkSet {
   }
 
   /**
-   * The link for what must be heard, over whichever: the one that was heard last. An end that sends
-   * nothing else does not find at once that a path has died without a word.
+   * The link for session-wide reports: the one that most recently received something. An end that
+   * sends nothing else is slow to detect that a path has failed silently.
    */
   get speaker(): SessionLink | undefined {
     const moving = this.#ready.filter(({ isStalled }) => !isStalled)
@@ -126,12 +132,12 @@ export class LinkSet {
     return links.find((link) => link.heardAt === heardAt)
   }
 
-  /** Whether another link could go on for it. */
+  /** Returns true if another link could take over from this one. */
   hasOther(link: SessionLink): boolean {
     return this.#ready.some((other) => other !== link && !other.isStalled)
   }
 
-  /** When something changes if nothing comes. */
+  /** Returns the time of the next timeout, ping or connection attempt. */
   deadline(mayConnect: boolean): MonotonicMs {
     const { role } = this.#init
     let at = mayConnect ? this.#paths.nextAttemptAt(this.#busy) : Infinity
@@ -147,7 +153,7 @@ export class LinkSet {
     return at
   }
 
-  /** Ways without a link that were tried in vain. */
+  /** The paths that have no link because their attempts failed. */
   get failed(): readonly FailedPath[] {
     return this.#paths.failed(this.#ready)
   }

@@ -7,10 +7,10 @@ const ACKNOWLEDGED = 1
 const WAITS_AGAIN = 2
 const RESCUED = 4
 
-/** A message that has begun to leave. */
+/** A message whose transmission has started. */
 interface Begun<Message> {
   readonly message: Message
-  /** What became of each fragment. */
+  /** The state flags of each fragment. */
   readonly flags: Uint8Array
 }
 
@@ -27,30 +27,30 @@ export interface OutgoingLaneInit {
 }
 
 /**
- * Outgoing messages of one class: waiting for room, accepted, handed to links in fragments,
- * acknowledged. A fragment goes again when its link is lost or stands still.
+ * The outgoing messages of one class. Each waits for buffer space, is accepted, is sent in
+ * fragments and is acknowledged. A fragment is retransmitted if its link is lost or stalls.
  */
 export class OutgoingLane<Message extends OutgoingMessage> {
   readonly #priority: BulkPriority
   readonly #fragmentBytes: number
   #windowBytes: number
   readonly #waiting: Message[] = []
-  /** Accepted and not begun, oldest first. */
+  /** The accepted messages that have not started, oldest first. */
   readonly #accepted: Message[] = []
-  /** Begun and not acknowledged, by sequence number. */
+  /** The started but unacknowledged messages, by sequence number. */
   readonly #begun = new Map<number, Begun<Message>>()
   #unacknowledgedBytes = 0
-  /** Acknowledged messages: the sequence number of the first that is not. */
+  /** The sequence number of the first unacknowledged message. */
   #acknowledged = 0
   #acknowledgedBytes = 0
   /** The sequence number of the next message to begin. */
   #nextSequence = 0
-  /** How far the message before that has gone; it is begun and not handed out whole. */
+  /** The offset of the next unsent byte in the most recently started message. */
   #nextOffset = 0
   /** Bytes of all messages that have begun, acknowledged ones included. */
   #begunBytes = 0
   #peerConsumedBytes = 0
-  /** To be sent again, in the order of the messages. */
+  /** The fragments to retransmit, in message order. */
   readonly #again: Fragment[] = []
   #resentBytes = 0
 
@@ -78,7 +78,7 @@ export class OutgoingLane<Message extends OutgoingMessage> {
     return this.#acknowledgedBytes + this.#unacknowledgedBytes
   }
 
-  /** Accepted, and not handed to any link. */
+  /** The bytes that were accepted but not yet handed to a link. */
   get unsentBytes(): number {
     const last = this.#begun.get(this.#nextSequence - 1)?.message
     const begunLeft = last === undefined ? 0 : last.bytes - this.#nextOffset
@@ -93,7 +93,7 @@ export class OutgoingLane<Message extends OutgoingMessage> {
     return this.#resentBytes
   }
 
-  /** The peer's window is smaller than ours. Only before the first message. */
+  /** Lowers the window to the peer's. Call it only before the first message. */
   narrow(windowBytes: number): void {
     this.#windowBytes = Math.min(this.#windowBytes, windowBytes)
   }
@@ -102,7 +102,7 @@ export class OutgoingLane<Message extends OutgoingMessage> {
     this.#waiting.push(message)
   }
 
-  /** True: `message` was waiting and is not any more. */
+  /** Removes a message that is still waiting, and returns true if it was. */
   withdraw(message: Message): boolean {
     const index = this.#waiting.indexOf(message)
     if (index >= 0) this.#waiting.splice(index, 1)
@@ -121,11 +121,10 @@ export class OutgoingLane<Message extends OutgoingMessage> {
   }
 
   /**
-   * Takes the peer's word for what it received. Words that came over another link later than newer
-   * ones say less, and change nothing.
+   * Applies the peer's acknowledgment. A stale one, delayed on another link, changes nothing.
    *
-   * @returns messages of which nothing is handed out any more
-   * @throws {SessionViolation} it goes beyond what was sent
+   * @returns the messages that need no more transmission
+   * @throws {SessionViolation} it acknowledges more than was sent
    */
   acknowledge(state: ReceivedState): Message[] {
     const sent = this.#nextSequence - (this.#isHandedOut ? 0 : 1)
@@ -148,19 +147,22 @@ export class OutgoingLane<Message extends OutgoingMessage> {
     return released
   }
 
-  /** It has arrived whole. */
+  /** Marks a fragment as acknowledged. */
   arrived(fragment: Fragment): void {
     const flags = this.#begun.get(fragment.sequence)?.flags
     if (flags !== undefined) set(flags, this.#indexOf(fragment), ACKNOWLEDGED)
   }
 
-  /** Still needed: it has not arrived, as far as is known. */
+  /** Returns true if the fragment is unacknowledged. */
   isOpen({ sequence, offset }: Fragment): boolean {
     const flags = this.#begun.get(sequence)?.flags
     return flags !== undefined && !has(flags, this.#indexOf({ offset }), ACKNOWLEDGED)
   }
 
-  /** Its link is lost, or stands still: it goes again, and may be rescued from the next one too. */
+  /**
+   * Queues a fragment for retransmission after its link was lost or stalled. It may then be rescued
+   * again.
+   */
   lost(fragment: Fragment): void {
     const flags = this.#begun.get(fragment.sequence)?.flags
     const index = this.#indexOf(fragment)
@@ -172,9 +174,10 @@ export class OutgoingLane<Message extends OutgoingMessage> {
   }
 
   /**
-   * It goes again, because its link is slow: once, unless a link is lost with it.
+   * Queues a fragment for retransmission because its link is slow. This happens only once, unless
+   * the fragment is then lost with a link.
    *
-   * @returns false: it did already
+   * @returns false if it was already rescued, queued or acknowledged
    */
   rescue(fragment: Fragment): boolean {
     const flags = this.#begun.get(fragment.sequence)?.flags
@@ -186,8 +189,8 @@ export class OutgoingLane<Message extends OutgoingMessage> {
   }
 
   /**
-   * The next one to hand to a link, until it is {@link taken}; none without credit for all of its
-   * message.
+   * Returns the next fragment to send, the same one until it is {@link taken}. A message starts
+   * only when there is credit for all of it.
    */
   next(): Fragment | undefined {
     for (let again = this.#again[0]; again !== undefined; again = this.#again[0]) {
@@ -197,7 +200,7 @@ export class OutgoingLane<Message extends OutgoingMessage> {
     return this.#isHandedOut && !this.#begin() ? undefined : this.#upcoming()
   }
 
-  /** What {@link next} gave was handed to a link. */
+  /** Records that the fragment from {@link next} was handed to a link. */
   taken(fragment: Fragment): void {
     if (this.#again[0] !== fragment) {
       this.#nextOffset += fragment.size
@@ -213,7 +216,7 @@ export class OutgoingLane<Message extends OutgoingMessage> {
     if (again !== undefined && flags !== undefined) clear(flags, this.#indexOf(again), WAITS_AGAIN)
   }
 
-  /** No message is under way in part. */
+  /** True if no message is partly sent. */
   get #isHandedOut(): boolean {
     const last = this.#begun.get(this.#nextSequence - 1)?.message
     return last === undefined || this.#nextOffset === last.bytes
@@ -242,7 +245,7 @@ export class OutgoingLane<Message extends OutgoingMessage> {
     return { priority: this.#priority, sequence, offset, size }
   }
 
-  /** The fragment with its bytes, in place. */
+  /** Returns the frame for a fragment, without copying its bytes. */
   frame({ priority, sequence, offset, size }: Fragment): FrameOf<Message> {
     const message = this.#begun.get(sequence)?.message
     if (message === undefined) throw new Error(`message ${sequence} is not there any more`)
@@ -251,12 +254,12 @@ export class OutgoingLane<Message extends OutgoingMessage> {
     return { frame: { type: 'data', priority, sequence, offset, totalBytes, parts }, message }
   }
 
-  /** Gives up all that waits. */
+  /** Removes and returns all waiting messages. */
   takeWaiting(): Message[] {
     return this.#waiting.splice(0)
   }
 
-  /** Gives up all that is accepted and not acknowledged. Final. */
+  /** Removes and returns all accepted, unacknowledged messages. The lane is unusable afterwards. */
   takeAccepted(): Message[] {
     const begun = [...this.#begun.values()].map(({ message }) => message)
     this.#begun.clear()

@@ -1,15 +1,15 @@
 import type { MonotonicMs } from '@mycelium/interface'
 
-/** So many links that break within this time make a path unreliable: the specification's. */
+/** This many broken links within the window make a path unreliable, per the specification. */
 const BREAKS = 3
 const WINDOW_MS: number = 5 * 60_000
 
-/** When links over each path broke: a new one would otherwise begin as if nothing had happened. */
+/** Remembers when each path's links broke, so that a new link inherits the path's record. */
 export class PathHistory {
-  /** The last ones, oldest first. */
+  /** The times of each path's latest breaks, oldest first. */
   readonly #breaks = new Map<number, MonotonicMs[]>()
 
-  /** Messages flowed over the link, and it is lost. */
+  /** Records that a ready link on the path was lost. */
   broke(path: number, now: MonotonicMs): void {
     const times = this.#breaks.get(path) ?? []
     if (times.push(now) > BREAKS) times.shift()
@@ -22,7 +22,7 @@ export class PathHistory {
     return later.length === BREAKS - 1 ? first + WINDOW_MS : -Infinity
   }
 
-  /** It leads elsewhere now. */
+  /** Forgets the history of a path whose address has changed. */
   forget(path: number): void {
     this.#breaks.delete(path)
   }

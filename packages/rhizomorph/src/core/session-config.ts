@@ -4,30 +4,33 @@ import type { SessionLimits } from './session-types.ts'
 
 export interface SessionConfig extends SessionLimits {
   readonly role: 'opener' | 'acceptor'
-  /** Which link takes what. */
+  /** The method of choosing a link for each fragment. */
   readonly strategy: Strategy
-  /** A ping goes so often over each link, in milliseconds. */
+  /** The ping interval of each link, in milliseconds. */
   readonly keepAliveMs: number
-  /** A link that is silent for so long is given up. */
+  /** How long a link may be silent before it is dropped. */
   readonly silenceMs: number
-  /** Without a link for so long the session is lost. */
+  /** How long the session survives without any link. */
   readonly graceMs: number
-  /** Without one it is lost at once where nobody listens at the end of any path. @default false */
+  /**
+   * If true, a session without links ends once every path refuses connections.
+   * @default false
+   */
   readonly isRefusalFinal?: boolean
-  /** Time for one connection with its handshake. */
+  /** The timeout for one connection, including its handshake. */
   readonly connectMs: number
-  /** Without a link: wait before the second attempt of a row; doubles up to `backoffMsMax`. */
+  /** The first reconnect delay while no link works. It doubles up to `backoffMsMax`. */
   readonly backoffMs: number
   readonly backoffMsMax: number
-  /** With a link: wait before a path that failed is tried again; grows by half up to a minute. */
+  /** The retry delay of a failed path while another works. It grows by half, up to a minute. */
   readonly retryMs: number
-  /** Bytes of a fragment, the same at both ends. */
+  /** The fragment size in bytes, which must be equal at both ends. */
   readonly fragmentBytes: number
 }
 
 export interface SessionDeps {
-  /** For the jitter between attempts. */
+  /** The source of jitter between attempts. */
   readonly random: Random
-  /** Memory for a message; its content may be anything. */
+  /** Allocates memory for a message. It need not be zeroed. */
   readonly allocate: (bytes: number) => Uint8Array
 }

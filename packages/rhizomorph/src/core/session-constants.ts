@@ -1,34 +1,34 @@
 /**
- * Bytes of message in one frame: messages are cut at multiples of it, so both ends must have the
- * same. Control waits for the frames that are already with the socket: smaller lets it through
- * sooner and divides a message more evenly among links, larger costs fewer frames. At 64 KiB
- * framing is a few percent of the time of a unix socket: see `bench channel`.
+ * The message bytes per frame. Messages are cut at multiples of it, so both ends must agree.
+ * Control messages wait behind frames already written to the socket: a smaller size delays them
+ * less and spreads a message more evenly over links, and a larger one needs fewer frames. At 64
+ * KiB, framing costs a few percent on a Unix socket: see `bench channel`.
  */
 export const FRAGMENT_BYTES_MAX: number = 64 * 1024
 
-/** Calls of `send` that may wait for room; the contract of BulkChannel states it. */
+/** The maximum number of `send` calls waiting for buffer space, as BulkChannel specifies. */
 export const SENDS_WAITING_MAX = 1_024
 
-/** The part of the buffer that control messages have for themselves; stated by the contract. */
+/** Control messages have 1/16 of the buffer reserved, as BulkChannel specifies. */
 export const CONTROL_SHARE = 16
 
-/** Bytes of the purpose of a channel in UTF-8; stated by the contract. */
+/** The maximum length of a channel's purpose in UTF-8 bytes, as BulkChannel specifies. */
 export const PURPOSE_BYTES_MAX = 256
 
-/** Bytes of a node's name in UTF-8. A PeerId has 52; generous for names in tests. */
+/** The maximum length of a node ID in UTF-8 bytes. A PeerId has 52; tests may use more. */
 export const NODE_ID_BYTES_MAX = 128
 
-/** Bytes of a session's name: 128 random bits cannot be guessed nor collide. */
+/** The size of a session ID. 128 random bits cannot be guessed and do not collide. */
 export const SESSION_ID_BYTES = 16
 
-/** Smallest message and buffer that two ends may agree on: below, no message is possible. */
+/** The smallest buffer that two ends may agree on. A smaller one could hold no message. */
 export const BUFFER_BYTES_MIN = 16
 
-/** Links of one channel; stated by the specification. */
+/** The maximum number of links per channel, per the specification. */
 export const LINKS_MAX = 16
 
 /**
- * Messages between the first that has not arrived whole and the last that was begun. More: small
- * messages keep a long path busy. Fewer: less memory for what arrives out of order.
+ * The maximum number of messages in flight. A higher limit lets small messages fill a long path; a
+ * lower one needs less memory for reordering.
  */
 export const MESSAGES_AHEAD_MAX = 8_192

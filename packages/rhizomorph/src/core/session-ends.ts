@@ -1,20 +1,20 @@
 import type { MessageCounts, SessionState } from './session-types.ts'
 import { SessionViolation } from './session-violation.ts'
 
-/** How a session comes to its end: what each side has said, and what the other has heard. */
+/** Tracks the shutdown handshake of a session: what each end has sent and acknowledged. */
 export class SessionEnds {
   #isEnding = false
   #peerKnowsEnd = false
   #isClosing = false
   #hasSentClose = false
-  /** How many messages the peer sends in all. */
+  /** The total number of messages that the peer sends, once it has announced its end. */
   #peerTotals: MessageCounts | undefined
   #hasPeerEnded = false
-  /** What the peer should hear, over whichever link. */
+  /** Whether an `end` or a `close` frame still has to be sent, over any link. */
   #owesEnd = false
   #owesClose = false
 
-  /** This end sends no more: its sending half is closed, or all of it. */
+  /** True if this end sends no more messages, because it is half-closed or closing. */
   get isClosed(): boolean {
     return this.#isClosing || this.#isEnding
   }
@@ -23,7 +23,7 @@ export class SessionEnds {
     return this.#isClosing
   }
 
-  /** The peer has said how many messages there are. */
+  /** True if the peer has announced its message totals. */
   get knowsPeerEnd(): boolean {
     return this.#peerTotals !== undefined
   }
@@ -39,10 +39,10 @@ export class SessionEnds {
   }
 
   /**
-   * What is to be said now; a close only when everything is acknowledged.
+   * Returns the shutdown frame to send now. `close` waits until everything is acknowledged.
    *
-   * @param speaks - what was not said yet is
-   * @param repeats - what may not have been heard is said again
+   * @param speaks - send a frame that has not been sent yet
+   * @param repeats - resend a frame that may have been lost
    */
   next(
     allAcknowledged: boolean,
@@ -60,7 +60,7 @@ export class SessionEnds {
     return 'close'
   }
 
-  /** @throws {SessionViolation} the peer knows of an end that there is not */
+  /** @throws {SessionViolation} the peer acknowledges an `end` that was not sent */
   heard({ ended }: SessionState): void {
     if (!ended) return
     if (!this.#isEnding) throw new SessionViolation('confirms an end that was not sent')
@@ -79,7 +79,7 @@ export class SessionEnds {
     if (sequence >= total) throw new SessionViolation('sends after its end')
   }
 
-  /** @throws {SessionViolation} it ended elsewhere before, or has sent more */
+  /** @throws {SessionViolation} the totals contradict an earlier `end` or the delivered messages */
   peerEnds({ control, bulk }: MessageCounts, delivered: MessageCounts): void {
     const known = this.#peerTotals ?? { control, bulk }
     if (known.control !== control || known.bulk !== bulk) {
@@ -91,7 +91,7 @@ export class SessionEnds {
     this.#peerTotals = known
   }
 
-  /** @returns true once: everything of the peer is delivered, and nothing follows */
+  /** @returns true exactly once, when the peer's last message has been delivered */
   hasPeerJustEnded({ control, bulk }: MessageCounts): boolean {
     const totals = this.#peerTotals
     if (totals === undefined || this.#hasPeerEnded) return false

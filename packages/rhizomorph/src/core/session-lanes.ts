@@ -14,7 +14,7 @@ import { SessionViolation } from './session-violation.ts'
 
 const PRIORITIES: readonly BulkPriority[] = ['control', 'bulk']
 
-/** Bytes of a buffer that one class may fill: control has a reserve that bulk cannot take. */
+/** Returns the buffer bytes that one class may fill. Control has a reserve that bulk cannot use. */
 export function windowBytes(priority: BulkPriority, bufferBytesMax: number): number {
   const control = Math.floor(bufferBytesMax / CONTROL_SHARE)
   return priority === 'control' ? control : bufferBytesMax - control
@@ -32,7 +32,7 @@ export interface SessionLanesInit extends SessionLimits {
   readonly allocate: (bytes: number) => Uint8Array
 }
 
-/** The messages of a session: both classes, both directions. Control goes first everywhere. */
+/** The four message lanes of a session: two classes in two directions. Control has priority. */
 export class SessionLanes<Message extends OutgoingMessage> {
   readonly #outgoing: Readonly<Record<BulkPriority, OutgoingLane<Message>>>
   readonly #incoming: Readonly<Record<BulkPriority, IncomingLane>>
@@ -51,7 +51,7 @@ export class SessionLanes<Message extends OutgoingMessage> {
     return this.#outgoing.control.waitingCount + this.#outgoing.bulk.waitingCount
   }
 
-  /** Of bulk: accepted, and not handed to any link. */
+  /** The bulk bytes that were accepted but not yet handed to a link. */
   get unsentBytes(): number {
     return this.#outgoing.bulk.unsentBytes
   }
@@ -74,7 +74,7 @@ export class SessionLanes<Message extends OutgoingMessage> {
     }
   }
 
-  /** Everything accepted was delivered and the peer said so. */
+  /** True if the peer has acknowledged every accepted message. */
   get allAcknowledged(): boolean {
     return PRIORITIES.every((priority) => {
       const { accepted, acknowledged } = this.#outgoing[priority]
@@ -87,7 +87,7 @@ export class SessionLanes<Message extends OutgoingMessage> {
     return { control: this.#incoming.control.state, bulk: this.#incoming.bulk.state }
   }
 
-  /** Both ends agreed on less. Only before the first message. */
+  /** Lowers the limits to the negotiated ones. Call it only before the first message. */
   narrow(limits: SessionLimits): void {
     for (const priority of PRIORITIES) {
       const window = windowBytes(priority, limits.bufferBytesMax)
@@ -114,51 +114,57 @@ export class SessionLanes<Message extends OutgoingMessage> {
     return accepted
   }
 
-  /** @returns what is released @throws {SessionViolation} the peer's word cannot be true */
+  /**
+   * @returns the released messages
+   * @throws {SessionViolation} the acknowledgment is impossible
+   */
   acknowledge(state: SessionState): Message[] {
     return PRIORITIES.flatMap((priority) => this.#outgoing[priority].acknowledge(state[priority]))
   }
 
-  /** The next one to hand to a link, until it is {@link taken}. */
+  /** Returns the next fragment to send, the same one until it is {@link taken}. */
   next(): Fragment | undefined {
     return this.#outgoing.control.next() ?? this.#outgoing.bulk.next()
   }
 
-  /** What `next` gave was handed to a link. */
+  /** Records that the fragment from `next` was handed to a link. */
   taken(fragment: Fragment): void {
     this.#outgoing[fragment.priority].taken(fragment)
   }
 
-  /** It has arrived whole. */
+  /** Marks a fragment as acknowledged. */
   arrived(fragment: Fragment): void {
     this.#outgoing[fragment.priority].arrived(fragment)
   }
 
-  /** It goes again, unless it arrived. */
+  /** Queues a fragment for retransmission, unless it is acknowledged. */
   lost(fragment: Fragment): void {
     this.#outgoing[fragment.priority].lost(fragment)
   }
 
-  /** Still needed: it has not arrived, as far as is known. */
+  /** Returns true if the fragment is unacknowledged. */
   isOpen(fragment: Fragment): boolean {
     return this.#outgoing[fragment.priority].isOpen(fragment)
   }
 
-  /** It goes again, because its link is slow: once. @returns false: it did already */
+  /**
+   * Queues a fragment on a slow link for one retransmission.
+   * @returns false if none is needed
+   */
   rescue(fragment: Fragment): boolean {
     return this.#outgoing[fragment.priority].rescue(fragment)
   }
 
-  /** The fragment with its bytes, in place. */
+  /** Returns the frame for a fragment, without copying its bytes. */
   frame(fragment: Fragment): FrameOf<Message> {
     return this.#outgoing[fragment.priority].frame(fragment)
   }
 
   /**
-   * Takes the next piece that a link brings, whose fragment was `cursor` so far.
+   * Takes the next piece from a link, which was at `cursor`.
    *
-   * @returns the fragment as it is now; `undefined`: it is whole
-   * @throws {SessionViolation} it is out of place
+   * @returns the new cursor, or `undefined` if the fragment is complete
+   * @throws {SessionViolation} the piece is out of place
    */
   piece(piece: DataPiece, cursor: Cursor | undefined): Cursor | undefined {
     if (cursor !== undefined && cursor.piece.priority !== piece.priority) {
@@ -167,7 +173,7 @@ export class SessionLanes<Message extends OutgoingMessage> {
     return this.#incoming[piece.priority].piece(piece, cursor)
   }
 
-  /** The next message in order of the class, if it is whole. */
+  /** Returns the next message of the class in sequence, if it is complete. */
   take(priority: BulkPriority): Uint8Array | undefined {
     return this.#incoming[priority].take()
   }

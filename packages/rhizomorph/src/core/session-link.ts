@@ -5,22 +5,22 @@ import type { Choosable } from './link-scheduler.ts'
 import type { Fragment, LinkReport, SessionFrame } from './session-types.ts'
 import { SessionViolation } from './session-violation.ts'
 
-/** Without a round trip known, so long may nothing arrive before a link stands still. */
+/** The round-trip time assumed for stall detection before the first sample. */
 const ROUND_TRIP_UNKNOWN_MS = 500
-/** Without progress for twice a round trip and this it stands still: the specification's. */
+/** A link stalls after two round trips plus this time without progress, per the specification. */
 const STALL_MS = 50
-/** A link that stands still and silent for so many times as long, and so long, is given up. */
+/** A stalled, silent link is dropped after this many stall timeouts, and the minimum below. */
 const STALLS_MAX = 3
 const STALLED_MS_MIN = 500
-/** A round trip that is so much above the least is that of a queue, or of a bad path. */
+/** A link is degraded if its round-trip time exceeds its minimum by this much. */
 const LATENCY_RISE_MS_MAX = 100
-/** Above this share of fragments that had to go again a link is degraded. */
+/** A link is degraded if more than this fraction of its fragments is retransmitted. */
 const LOSS_MAX = 0.01
-/** What a link holds beyond what its path holds, in milliseconds of its bandwidth. */
+/** The data allowed in flight beyond the bandwidth-delay product, in milliseconds of sending. */
 const AHEAD_MS = 20
-/** Fragments that a link holds in any case: one that arrives, one on its way. */
+/** The minimum window of a link, in fragments, so that some are sent while others arrive. */
 const FLIGHT_FRAGMENTS_MIN = 4
-/** A report about a fragment that has come in part: not more often. */
+/** The minimum interval between progress reports about a partly received fragment. */
 const REPORT_MS_MIN = 10
 
 interface Flight {
@@ -28,7 +28,7 @@ interface Flight {
   readonly sent: Sent
 }
 
-/** With a link over which nothing comes. */
+/** The timeouts for a silent link. */
 interface Patience {
   readonly silenceMs: number
   readonly keepAliveMs: number
@@ -38,12 +38,12 @@ export interface SessionLinkInit {
   readonly number: number
   readonly path: number
   readonly weight: number | undefined
-  /** Until then it is degraded in any case: others over its path have broken. */
+  /** The link is degraded until this time, because earlier links on its path broke. */
   readonly unreliableUntil: MonotonicMs
   readonly fragmentBytes: number
 }
 
-/** One connection of a session: what is under way over it, what it owes, how fast it is. */
+/** One connection of a session: its fragments in flight, pending reports and measurements. */
 export class SessionLink implements Choosable {
   readonly number: number
   readonly path: number
@@ -51,43 +51,43 @@ export class SessionLink implements Choosable {
   readonly gauge: LinkGauge = new LinkGauge()
   readonly #fragmentBytes: number
   readonly #unreliableUntil: MonotonicMs
-  /** `wanted`: asked for. `greeting`: connected, no answer yet. `ready`: messages may flow. */
+  /** `wanted`: connecting. `greeting`: connected, awaiting the handshake. `ready`: usable. */
   phase: 'wanted' | 'greeting' | 'ready' = 'wanted'
-  /** Deadline of `wanted` and `greeting`. */
+  /** The deadline for becoming `ready`. */
   readyBy: MonotonicMs
   #heardAt: MonotonicMs = 0
   pingAt: MonotonicMs = 0
-  /** When it was asked whether it lives, for the first time since something was heard. */
+  /** When the first ping since the last received frame was issued. */
   #askedAt: MonotonicMs | undefined
-  /** Its path leads elsewhere now: it goes on, and the path is free for another. */
+  /** True if its path has a new address. The link continues, and the path may get another. */
   isFormer = false
   owesGreeting = false
   owesState = false
   owesPing = false
-  /** An end or a close that the peer may not have heard of. */
+  /** True if an `end` or `close` frame may have been lost and must be repeated. */
   owesEnd = false
   pingToken = 0
   pongToken: number | undefined
-  /** Of the fragment that comes in just now. */
+  /** The position in the fragment being received. */
   cursor: Cursor | undefined
-  /** Bytes of messages that came over it. */
+  /** The message bytes received over this link. */
   #receivedBytes = 0
   #reportedAt: MonotonicMs = -Infinity
-  /** To be sent over this one too. */
+  /** Duplicates of fragments to send over this link as well. */
   readonly copies: Fragment[] = []
-  /** In the order in which they were handed out, and so arrive. */
+  /** The fragments in flight, in sending order, which is also their arrival order. */
   readonly #flight: Flight[] = []
-  /** The first so many of them were given to other links when it stood still. */
+  /** How many of the first fragments in flight were moved to other links after a stall. */
   #movedCount = 0
-  /** Bytes of messages that were handed to it, and those that the peer has got. */
+  /** The message bytes handed to this link, and those that the peer has acknowledged. */
   #sentBytes = 0
   #arrivedBytes = 0
-  /** Those of whole fragments. */
+  /** The acknowledged bytes that belong to complete fragments. */
   #arrivedWholeBytes = 0
-  /** When the last byte arrived, or the first of those under way was sent. */
+  /** When the link last made progress, or when sending resumed after it was idle. */
   #movedAt: MonotonicMs = 0
   #isStalled = false
-  /** It stands still and is the only one: there is nobody to go on for it. */
+  /** True if the link has stalled and no other link can take over. */
   #isLonely = false
   #stalls = 0
 
@@ -128,26 +128,26 @@ export class SessionLink implements Choosable {
     return this.#heardAt
   }
 
-  /** Something came over it, whatever it was. */
+  /** Records that a frame of any type was received. */
   heard(now: MonotonicMs): void {
     this.#heardAt = now
     this.#askedAt = undefined
   }
 
-  /** Nothing that was not heard so far counts against it: it is asked now. */
+  /** Schedules a ping now, and restarts the time that the peer has to answer. */
   askAnew(now: MonotonicMs): void {
     this.pingAt = now
     this.#askedAt = undefined
   }
 
-  /** Wants an answer; again after `keepAliveMs`. */
+  /** Queues a ping, and schedules the next one after `keepAliveMs`. */
   ask(keepAliveMs: number, now: MonotonicMs): void {
     this.pingAt = now + keepAliveMs
     this.owesPing = true
     this.#askedAt ??= now
   }
 
-  /** Parts of messages came over it, one way or the other. */
+  /** True if message data has crossed this link in either direction. */
   get hasWorked(): boolean {
     return this.#arrivedBytes > 0 || this.#receivedBytes > 0
   }
@@ -156,7 +156,7 @@ export class SessionLink implements Choosable {
     return this.#isStalled
   }
 
-  /** Something may still come of what is under way over it. */
+  /** True if the link is ready and not stalled. */
   get isMoving(): boolean {
     return this.phase === 'ready' && !this.#isStalled && !this.#isLonely
   }
@@ -170,8 +170,8 @@ export class SessionLink implements Choosable {
   }
 
   /**
-   * Whether another fragment may go: what is under way fills its path twice, and no more, so that
-   * nothing waits long in its queue while other links are free.
+   * True if another fragment may be sent. The window is about twice the bandwidth-delay product, so
+   * that no fragment waits long in this link's queue while other links are free.
    */
   get hasRoom(): boolean {
     if (this.phase !== 'ready' || this.#isStalled) return false
@@ -183,7 +183,7 @@ export class SessionLink implements Choosable {
     return this.flightBytes < least + (bandwidth * pathMs) / share
   }
 
-  /** Messages may flow over it. */
+  /** Marks the link as ready for messages. */
   begin(now: MonotonicMs): void {
     this.phase = 'ready'
     this.heard(now)
@@ -212,7 +212,7 @@ export class SessionLink implements Choosable {
     this.#sentBytes += fragment.size
   }
 
-  /** An answer to a ping, or a ping, if it owes one. */
+  /** Returns the pending pong or ping, if any. */
   nextPing(now: MonotonicMs): SessionFrame | undefined {
     const token = this.pongToken
     if (token !== undefined) {
@@ -225,13 +225,13 @@ export class SessionLink implements Choosable {
     return { type: 'ping', token: now }
   }
 
-  /** A piece came; `isWhole`: of a fragment that is whole now. */
+  /** Records a received piece. `isWhole` is true if it completes a fragment. */
   received(bytes: number, isWhole: boolean, now: MonotonicMs): void {
     this.#receivedBytes += bytes
     if (isWhole || now >= this.#reportedAt + REPORT_MS_MIN) this.owesState = true
   }
 
-  /** How many bytes came over it: now the peer is told. */
+  /** Returns the received byte count for a report, and marks it as reported. */
   takeReceived(now: MonotonicMs): number {
     this.owesState = false
     this.#reportedAt = now
@@ -239,10 +239,10 @@ export class SessionLink implements Choosable {
   }
 
   /**
-   * The peer has got so many bytes of messages over this link, in all.
+   * Applies the peer's count of the message bytes that it has received over this link.
    *
-   * @returns fragments that have come whole since
-   * @throws {SessionViolation} more than were sent, or less than before
+   * @returns the newly completed fragments
+   * @throws {SessionViolation} the count decreased or exceeds what was sent
    */
   arrived(bytes: number, now: MonotonicMs): readonly Fragment[] {
     if (bytes < this.#arrivedBytes || bytes > this.#sentBytes) {
@@ -264,22 +264,22 @@ export class SessionLink implements Choosable {
     return this.#flight.splice(0, count).map(({ fragment }) => fragment)
   }
 
-  /** What has not arrived, as far as is known, and was not given to other links. */
+  /** Returns the unacknowledged fragments that were not moved to other links. */
   underWay(): readonly Fragment[] {
     return this.#flight.slice(this.#movedCount).map(({ fragment }) => fragment)
   }
 
   /**
-   * When it counts as standing still; `undefined`: nothing is under way, or it does already.
+   * Returns when the link will count as stalled, or `undefined` if it is idle or has stalled.
    *
-   * @param hasOther - there is another that could go on for it
+   * @param hasOther - whether another link could take over
    */
   stallsAt(hasOther: boolean): MonotonicMs | undefined {
     if (this.#flight.length === 0 || this.#isStalled) return undefined
     return this.#isLonely && !hasOther ? undefined : this.#movedAt + this.#patienceMs
   }
 
-  /** When it is given up, once it stands still: unless something is heard over it. */
+  /** When a stalled link will be dropped, unless it receives something first. */
   get failsAt(): MonotonicMs | undefined {
     if (!this.#isStalled) return undefined
     const patienceMs = Math.max(STALLED_MS_MIN, STALLS_MAX * this.#patienceMs)
@@ -287,22 +287,25 @@ export class SessionLink implements Choosable {
     return Math.max(at, this.#answersBy(this.#patienceMs))
   }
 
-  /** When it is given up because nothing is heard. */
+  /** Returns when the link will be dropped for silence. */
   silentAt({ silenceMs, keepAliveMs }: Patience): MonotonicMs {
     return Math.max(this.#heardAt + silenceMs, this.#answersBy(keepAliveMs))
   }
 
-  /** Only who was asked, and had time to answer, can be silent. */
+  /** Returns the ping deadline. A peer is silent only if it was pinged and had time to answer. */
   #answersBy(patienceMs: number): MonotonicMs {
     return this.#askedAt === undefined ? -Infinity : this.#askedAt + patienceMs
   }
 
-  /** It stands still, and there is no other. */
+  /** Records that the link has stalled and no other can take over. */
   stayAlone(): void {
     this.#isLonely = true
   }
 
-  /** @returns what is under way, and must go over other links */
+  /**
+   * Marks the link as stalled.
+   * @returns the fragments to resend over other links
+   */
   stall(): readonly Fragment[] {
     this.#isStalled = true
     this.#stalls++
@@ -312,7 +315,7 @@ export class SessionLink implements Choosable {
     return moved
   }
 
-  /** What has been under way for longer than `patienceMs`, oldest first. */
+  /** Returns the fragments in flight for longer than `patienceMs`, oldest first. */
   late(patienceMs: number, now: MonotonicMs): readonly Fragment[] {
     const behind = this.#flight.findIndex(({ sent }) => sent.sentAt + patienceMs > now)
     const end = behind < 0 ? this.#flight.length : behind

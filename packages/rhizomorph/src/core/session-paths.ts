@@ -1,15 +1,15 @@
 import type { MonotonicMs, Random } from '@mycelium/interface'
 import type { FailedPath } from './session-types.ts'
 
-/** Longest wait before a path that failed is tried again beside others that work. */
+/** The longest delay before a failed path is retried while other paths work. */
 const RETRY_MS_MAX = 60_000
 const RETRY_GROWTH = 1.5
 
 interface Path {
   readonly weight: number | undefined
-  /** In a row: attempts, and links that broke before anything came over them. */
+  /** The consecutive failed attempts, including links that broke before carrying data. */
   failures: number
-  /** Of the last one. */
+  /** The reason for the last failure. */
   why: string
   isRefused: boolean
   nextAt: MonotonicMs
@@ -17,17 +17,20 @@ interface Path {
 
 export interface LossReason {
   readonly why: string
-  /** Nobody listens there. @default false */
+  /**
+   * True if the connection was refused.
+   * @default false
+   */
   readonly isRefused?: boolean
 }
 
-/** How a link came to its end, or the attempt to make one. */
+/** How a link or a connection attempt ended. */
 export interface PathLoss extends LossReason {
-  /** Messages could flow over it. */
+  /** True if the link had become ready. */
   readonly wasUp: boolean
-  /** Something came over it, one way or the other. */
+  /** True if it carried message data in either direction. */
   readonly hasWorked: boolean
-  /** No other link moves: nothing goes until one is there. */
+  /** True if no other link is making progress. */
   readonly isAlone: boolean
 }
 
@@ -38,7 +41,7 @@ export interface SessionPathsConfig {
   readonly isRefusalFinal?: boolean
 }
 
-/** When an opener tries which of its ways to the peer. An acceptor has none. */
+/** Schedules the opener's connection attempts on each path. An acceptor has no paths. */
 export class SessionPaths {
   readonly #random: Random
   readonly #config: SessionPathsConfig
@@ -49,7 +52,7 @@ export class SessionPaths {
     this.#config = config
   }
 
-  /** There is one more way; or it leads elsewhere now. It is tried at once. */
+  /** Adds or replaces a path, which is then tried at once. */
   add(path: number, weight: number | undefined): void {
     this.#paths.set(path, { weight, failures: 0, why: '', isRefused: false, nextAt: -Infinity })
   }
@@ -62,7 +65,7 @@ export class SessionPaths {
     return this.#paths.get(path)?.weight
   }
 
-  /** Paths without a link whose time has come. */
+  /** Returns the paths without a link whose next attempt is due. */
   due(busy: Iterable<{ readonly path: number }>, now: MonotonicMs): readonly number[] {
     return this.#free(busy).flatMap(([path, { nextAt }]) => (nextAt <= now ? path : []))
   }
@@ -76,15 +79,16 @@ export class SessionPaths {
     return [...this.#paths].filter(([path]) => !taken.has(path))
   }
 
-  /** Nothing moves: none waits any more. */
+  /** Makes every path due now, because no link is making progress. */
   hurry(now: MonotonicMs): void {
     for (const path of this.#paths.values()) path.nextAt = Math.min(path.nextAt, now)
   }
 
   /**
-   * Its link was lost, or none was made. Most links that worked break for a moment only.
+   * Records a lost link or a failed attempt. A link that worked is retried at once, because most
+   * breaks are brief.
    *
-   * @param path - `undefined`: one that there is not any more
+   * @param path - `undefined` if the link's path no longer exists
    */
   down(path: number | undefined, loss: PathLoss, now: MonotonicMs): void {
     const one = path === undefined ? undefined : this.#paths.get(path)
@@ -97,20 +101,20 @@ export class SessionPaths {
     if (!hasWorked) one.failures++
   }
 
-  /** Nobody listens at the end of any way, as far as was tried last, and that is final. */
+  /** True if `isRefusalFinal` is set and the last attempt on every path was refused. */
   get isPeerGone(): boolean {
     const isFinal = this.#config.isRefusalFinal === true
     return isFinal && [...this.#paths.values()].every(({ isRefused }) => isRefused)
   }
 
-  /** Those that have failed, and have no link. */
+  /** Returns the paths that have failed and have no link. */
   failed(busy: Iterable<{ readonly path: number }>): readonly FailedPath[] {
     return this.#free(busy).flatMap(([path, { failures, why }]) =>
       failures === 0 ? [] : { path, failures, why },
     )
   }
 
-  /** Half of it is random, so that peers spread out. */
+  /** Returns the backoff delay. Half of it is random, so that peers spread out. */
   #delayMs(failures: number, isAlone: boolean): number {
     const { backoffMs, backoffMsMax, retryMs } = this.#config
     const many = Math.min(failures, 30)

@@ -1,22 +1,22 @@
 import type { BulkPriority, MonotonicMs } from '@mycelium/interface'
 
-/** A message on its way out. The core compares identities and reads nothing but these fields. */
+/** An outgoing message. The core compares messages by identity and reads only these fields. */
 export interface OutgoingMessage {
   readonly priority: BulkPriority
   readonly bytes: number
-  /** May be exchanged for a copy of the same bytes when the message is accepted. */
+  /** The content. It may be replaced by a copy when the message is accepted. */
   parts: readonly Uint8Array[]
 }
 
-/** What one end tells about one class of messages that it receives. All numbers only grow. */
+/** A receiver's cumulative acknowledgment for one message class. The numbers only grow. */
 export interface ReceivedState {
-  /** Complete messages in the receive queue or beyond. */
+  /** The number of complete messages that have reached the receive queue. */
   readonly delivered: number
-  /** Bytes of messages that the consumer is done with: credit for the sender. */
+  /** The bytes that the consumer has finished with, which are the sender's flow control credit. */
   readonly consumedBytes: number
 }
 
-/** What one end has received. Whole, so that losing one report does no harm. */
+/** Everything that one end has received. It is cumulative, so a lost report does no harm. */
 export interface SessionState {
   readonly control: ReceivedState
   readonly bulk: ReceivedState
@@ -34,37 +34,37 @@ export interface MessageCounts {
   readonly bulk: number
 }
 
-/** What one end says to the other over a link. `channel-wire.ts` gives it bytes. */
+/** A frame sent over a link. `channel-wire.ts` defines its encoding. */
 export type SessionFrame =
-  /** First on each link, from the opener. */
+  /** The opener's first frame on each link. */
   | ({
       readonly type: 'hello'
-      /** Which of the ways to the peer: a newer link over the same one replaces an older. */
+      /** The path number. A newer link on the same path replaces an older one. */
       readonly path: number
       /** Grows with each connection, so that a late one cannot replace a newer one. */
       readonly attempt: number
-      /** The opener has never had an answer: the session may be new to the acceptor. */
+      /** True if the opener has never had a response, so the acceptor may not know the session. */
       readonly fresh: boolean
       readonly state: SessionState
     } & SessionLimits)
   /** The acceptor's answer. */
   | ({ readonly type: 'welcome'; readonly state: SessionState } & SessionLimits)
   | DataFrame
-  /** `linkBytes`: bytes of messages that came over this very link so far. */
+  /** An acknowledgment. `linkBytes` counts the message bytes received over this link. */
   | { readonly type: 'state'; readonly state: SessionState; readonly linkBytes: number }
   | { readonly type: 'ping' | 'pong'; readonly token: number }
-  /** There are so many messages of each class in this direction, and no more. */
+  /** A half-close, with the total number of messages of each class in this direction. */
   | ({ readonly type: 'end' } & MessageCounts)
-  /** Everything is delivered and acknowledged; the sender goes away. Answered by `closed`. */
+  /** `close` follows once everything is acknowledged, and is answered by `closed`. */
   | { readonly type: 'close' | 'closed' | 'abort' }
 
 /**
- * A part of a message that travels whole over one link: it begins at a multiple of the bound on
- * fragments, which both ends know, and is as long as that, or up to the end of the message.
+ * A part of a message that is sent whole over one link. It starts at a multiple of the fragment
+ * size, which both ends know, and has that size unless the message ends first.
  */
 export interface Fragment {
   readonly priority: BulkPriority
-  /** Number of the message in its class, from 0. */
+  /** The message's sequence number within its class, from 0. */
   readonly sequence: number
   readonly offset: number
   readonly size: number
@@ -80,7 +80,7 @@ export interface DataFrame {
   readonly parts: readonly Uint8Array[]
 }
 
-/** The same at the receiver, cut wherever the stream was cut. */
+/** A received part of a fragment, split wherever the stream's reads were split. */
 export interface DataPiece {
   readonly type: 'data'
   readonly priority: BulkPriority
@@ -101,9 +101,9 @@ export type SessionInput<Message extends OutgoingMessage> =
   | { readonly type: 'end' }
   | { readonly type: 'close' }
   | { readonly type: 'abort' }
-  /** The shell made the connection that a `connect` effect asked for. */
+  /** The shell has made the connection that a `connect` effect requested. */
   | { readonly type: 'connected'; readonly link: number }
-  /** Acceptor: the opener came over a new connection. `state`: from its hello. */
+  /** On the acceptor: the opener has made a new connection. `state` is from its hello. */
   | {
       readonly type: 'attached'
       readonly link: number
@@ -115,10 +115,13 @@ export type SessionInput<Message extends OutgoingMessage> =
       readonly type: 'disconnected'
       readonly link: number
       readonly why: string
-      /** Opener: the peer's machine answers, and nobody listens there. @default false */
+      /**
+       * On the opener: true if the peer's machine refused the connection.
+       * @default false
+       */
       readonly isRefused?: boolean
     }
-  /** Opener: there is one more way to the peer, or another way instead. */
+  /** On the opener: a path to the peer was added or replaced. */
   | { readonly type: 'path-added'; readonly path: number; readonly weight?: number }
   | { readonly type: 'path-removed'; readonly path: number }
   | { readonly type: 'frame'; readonly link: number; readonly frame: ReceivedFrame }
@@ -130,41 +133,41 @@ export type ReceivedFrame =
   | DataPiece
   | { readonly type: 'refused'; readonly reason: RefusalReason }
 
-/** A frame and the link that takes it. */
+/** A frame and the link over which to send it. */
 export interface LinkFrame<Message extends OutgoingMessage> {
   readonly link: number
   readonly frame: SessionFrame
-  /** Of which the frame holds a part, in place. */
+  /** The message whose memory the frame refers to. */
   readonly message?: Message
 }
 
-/** One link over which messages flow. */
+/** The statistics of one ready link. */
 export interface LinkReport {
   readonly link: number
   readonly path: number
-  /** `degraded`: slow, lossy, standing still, or over a path that often breaks: half its share. */
+  /** A `degraded` link is slow, lossy, stalled or on an unreliable path. Its share is halved. */
   readonly health: 'healthy' | 'degraded'
-  /** Bytes of messages, those that went again included. */
+  /** The message bytes sent, including retransmissions. */
   readonly sentBytes: number
   readonly receivedBytes: number
   readonly flightBytes: number
-  /** Bytes in a millisecond, measured while there was something to send. */
+  /** The bandwidth in bytes per millisecond, measured while there was data to send. */
   readonly bandwidth: number | undefined
   readonly roundTripMs: number | undefined
-  /** Share of the last fragments that had to go again, 0 to 1. */
+  /** The fraction of recent fragments that were retransmitted, 0 to 1. */
   readonly loss: number
-  /** How often it stood still. */
+  /** How often the link has stalled. */
   readonly stalls: number
-  /** What it is worth beside the others, 0 to 1. */
+  /** The link's weight as a fraction of all links' weights, 0 to 1. */
   readonly share: number
 }
 
-/** One way to the peer over which there is no link, although it was tried. */
+/** A path to the peer that has no link because its attempts failed. */
 export interface FailedPath {
   readonly path: number
-  /** How often in a row no link was made, or one broke before anything came over it. */
+  /** The consecutive failed attempts, including links that broke before carrying data. */
   readonly failures: number
-  /** What was wrong the last time. */
+  /** The reason for the last failure. */
   readonly why: string
 }
 
@@ -179,22 +182,22 @@ export type SessionEnd =
   | { readonly by: 'loss'; readonly why: string }
 
 export type SessionEffect<Message extends OutgoingMessage> =
-  /** The message has its place in the buffer: copy it now unless it may be read in place. */
+  /** The message has buffer space. Copy it now, unless it may be read in place. */
   | { readonly type: 'accepted'; readonly message: Message }
-  /** It will not be sent: withdrawn, or the session ends (then `over` came before). */
+  /** The message will not be sent: it was withdrawn, or the session is closing or over. */
   | { readonly type: 'rejected'; readonly message: Message }
-  /** Its memory is not read any more. */
+  /** The session no longer reads the message's memory. */
   | { readonly type: 'released'; readonly message: Message }
   | { readonly type: 'deliver'; readonly priority: BulkPriority; readonly bytes: Uint8Array }
   /** Nothing more is delivered: the peer ended its sending half. */
   | { readonly type: 'peer-ended' }
-  /** Connect to the peer by this path and answer `connected` or `disconnected` with this number. */
+  /** Connect over this path, then input `connected` or `disconnected` with this link number. */
   | { readonly type: 'connect'; readonly link: number; readonly path: number }
-  /** Give this link up, at once. No `disconnected` is needed. */
+  /** Drop this link at once. No `disconnected` input is needed. */
   | { readonly type: 'disconnect'; readonly link: number; readonly why: string }
   /** The handshake is done for the first time. */
   | { readonly type: 'opened' }
-  /** Messages may flow over it, or not any more. */
+  /** A link has become ready, or has stopped being ready. */
   | { readonly type: 'link-up'; readonly link: number; readonly path: number }
   | {
       readonly type: 'link-down'

@@ -1,4 +1,4 @@
-/** The peer broke the protocol of a session. Never leaves the core: it costs the peer its link. */
+/** The peer violated the session protocol. The core catches this and drops the link. */
 export class SessionViolation extends Error {
   override get name(): 'SessionViolation' {
     return 'SessionViolation'

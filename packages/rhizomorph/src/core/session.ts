@@ -26,16 +26,17 @@ import { SessionViolation } from './session-violation.ts'
 type FinalWord = Pick<LinkFrame<never>, 'link' | 'frame'>
 
 /**
- * One end of a BulkChannel without I/O: a session over several links that outlives them all.
+ * The state machine of one end of a BulkChannel, without I/O. A session uses several links and
+ * survives the loss of all of them.
  *
- * Messages are numbered per class and cut into fragments, which travel over any link, and more than
- * once if a link breaks or stands still. The receiver puts them together, drops what it has, and
- * reports, whole and cumulative, what it delivered and consumed, and over each link how much came.
- * So nothing is lost, doubled or reordered, wherever links break.
+ * Messages are numbered per class and cut into fragments. A fragment may use any link, and is
+ * retransmitted if its link breaks or stalls. The receiver reassembles messages and discards
+ * duplicates. It reports cumulatively what it has delivered and consumed, and how much arrived over
+ * each link. So no message is lost, duplicated or reordered.
  *
- * No link waits for another: a link that stands still for 2 x its round trip + 50 ms gives all that
- * is under way over it to the others; when nothing else is to be sent, what is late goes over
- * another link too; and a link holds little more than its path does.
+ * No link blocks another. A link without progress for 2 x its round-trip time + 50 ms passes its
+ * fragments in flight to the others. When there is nothing new to send, overdue fragments are
+ * duplicated on another link. Each link's window stays close to its bandwidth-delay product.
  */
 export class Session<Message extends OutgoingMessage> {
   readonly #config: SessionConfig
@@ -48,11 +49,11 @@ export class Session<Message extends OutgoingMessage> {
   #effects: SessionEffect<Message>[] = []
   readonly #links: LinkSet
   #suspendedAt: MonotonicMs | undefined
-  /** What was received is to be told, over whichever link. */
+  /** True if an acknowledgment has to be sent, over any link. */
   #owesState = false
-  /** Something has happened since no link owed a report. */
+  /** False while no link can have a pending report, so that `poll` can skip the check. */
   #mayReport = true
-  /** Last words, after the session is over. */
+  /** The final frames to send after the session has ended. */
   #finals: FinalWord[] = []
 
   constructor(deps: SessionDeps, config: SessionConfig) {
@@ -64,7 +65,7 @@ export class Session<Message extends OutgoingMessage> {
     this.#sender = new LinkSender({ ...config, lanes: this.#lanes })
   }
 
-  /** What both ends agreed on; before `opened` what this end wants. */
+  /** The negotiated limits, or this end's own before `opened`. */
   get limits(): SessionLimits {
     return this.#limits
   }
@@ -77,7 +78,7 @@ export class Session<Message extends OutgoingMessage> {
     return this.#phase === 'live' && this.#links.ready.length > 0
   }
 
-  /** Messages, per class. */
+  /** The counts of accepted and acknowledged messages, per class. */
   get progress(): SessionLanes<Message>['progress'] {
     return this.#lanes.progress
   }
@@ -88,19 +89,18 @@ export class Session<Message extends OutgoingMessage> {
     return { ...this.#lanes.counts, rttMs, linksUp: this.linkUp ? this.#links.ready.length : 0 }
   }
 
-  /** Every link over which messages flow, oldest first. */
+  /** Returns the statistics of every ready link, oldest first. */
   links(): LinkReport[] {
     return this.#links.reports()
   }
 
-  /** Opener: ways to the peer that were tried in vain. */
+  /** The opener's paths whose attempts have failed. */
   get failedPaths(): readonly FailedPath[] {
     return this.#links.failed
   }
 
   /**
-   * Opener: asks for the first connections, one for each of `paths`. Acceptor: nothing; it begins
-   * with `attached`.
+   * Makes an opener request one connection per path. An acceptor starts with `attached` instead.
    */
   start(
     now: MonotonicMs,
@@ -137,10 +137,11 @@ export class Session<Message extends OutgoingMessage> {
   }
 
   /**
-   * The next frame, for a link that `canTake` one, or none now. After `over` the last frames.
+   * Returns the next frame for a link that `canTake` one, if any. After `over`, it returns the
+   * final frames.
    *
-   * The frame holds parts of `message` in place: its memory is lent to that link until it is
-   * written, whatever becomes of the message.
+   * The frame refers to the memory of `message`, which must stay valid until the link has written
+   * it, even if the message is released first.
    */
   poll(now: MonotonicMs, canTake: (link: number) => boolean): LinkFrame<Message> | undefined {
     if (this.#phase === 'over') return this.#finals.shift()
@@ -149,7 +150,7 @@ export class Session<Message extends OutgoingMessage> {
       this.#mayReport = false
       for (const link of all) {
         const frame = canTake(link.number) && this.#report(link, link === speaker, now)
-        // Those behind it, and those that take nothing now, may owe one too.
+        // Later links, and links that are full now, may have a pending report too.
         this.#mayReport ||= frame !== undefined
         if (frame) return { link: link.number, frame }
       }
@@ -234,7 +235,7 @@ export class Session<Message extends OutgoingMessage> {
 
   #finish(end: SessionEnd): void {
     this.#phase = 'over'
-    // It was to be closed, and its last word may have been heard.
+    // A loss during a fully acknowledged close is a clean end: the peer may have got the `close`.
     const isDone = end.by === 'loss' && this.#ends.isClosing && this.#lanes.allAcknowledged
     const how = isDone ? ({ by: 'local' } as const) : end
     this.#effects.push({ type: 'over', end: how, unreleased: this.#lanes.takeAccepted() })
@@ -272,12 +273,12 @@ export class Session<Message extends OutgoingMessage> {
     const link = this.#links.add(number, path, now)
     link.owesGreeting = true
     this.#linkReady(link, state, now)
-    // After the new one is there: the session is not without a link for a moment.
+    // Drop the old link only now, so that the session is never without one.
     const older = this.#links.ready.filter((other) => other.path === path && other !== link)
     for (const other of older) this.#dropLink(other.number, 'a newer connection came', now)
   }
 
-  /** Messages may flow over it; `state` is what the peer has received so far. */
+  /** Marks a link as ready. `state` is what the peer has received so far. */
   #linkReady(link: SessionLink, state: SessionState, now: MonotonicMs): void {
     this.#links.up(link, now)
     this.#sayAgain()
@@ -293,7 +294,7 @@ export class Session<Message extends OutgoingMessage> {
     this.#takeState(state)
   }
 
-  /** A link is new, lost or stands still: what was said over it may not have been heard. */
+  /** Repeats the session-wide reports, which may be missing after a link came, went or stalled. */
   #sayAgain(): void {
     this.#owesState = true
     for (const link of this.#links.ready) link.owesEnd = true
@@ -354,7 +355,7 @@ export class Session<Message extends OutgoingMessage> {
     }
     if (now >= link.pingAt) {
       link.ask(this.#config.keepAliveMs, now)
-      // What was said over another link may have gone nowhere: so each says it now and then.
+      // A report over another link may have been lost, so every link repeats it periodically.
       if (this.#links.ready.length > 1) link.owesState = link.owesEnd = true
     }
     if (now >= link.silentAt(this.#config)) {
@@ -425,7 +426,7 @@ export class Session<Message extends OutgoingMessage> {
     }
   }
 
-  /** The acceptor's answer to the greeting. */
+  /** Handles the acceptor's response to the hello. */
   #answer(link: SessionLink, frame: ReceivedFrame, now: MonotonicMs): void {
     if (link.phase !== 'greeting' || link.owesGreeting) {
       throw new SessionViolation('speaks before it was greeted')
@@ -478,9 +479,9 @@ export class Session<Message extends OutgoingMessage> {
   }
 
   /**
-   * Small and urgent: an answer to a ping, a ping, what was received, that this end ends.
+   * Returns a link's next control frame: a handshake, pong, ping, acknowledgment or shutdown.
    *
-   * @param speaks - what is of the session is said over this link
+   * @param speaks - whether this link carries the session-wide reports
    */
   #report(link: SessionLink, speaks: boolean, now: MonotonicMs): SessionFrame | undefined {
     if (link.owesGreeting) return this.#greeting(link)

@@ -1,12 +1,12 @@
 import { connect, createServer, type ListenOptions, type Server, type Socket } from 'node:net'
 
-/** A wire between the ends that a test can cut: forwards bytes between two addresses. */
+/** A proxy between two addresses that a test can cut or corrupt. */
 export class Cable {
   readonly #server: Server
   readonly #sockets = new Set<Socket>()
   #cut = false
   #isBad = false
-  /** What may still pass from near to far before it is cut. */
+  /** The bytes that may still pass from the near to the far end before the cut. */
   #allowance: { bytes: number; readonly onUsedUp: () => void } | undefined
 
   constructor(
@@ -20,7 +20,7 @@ export class Cable {
       const far = connect(target)
       near.on('data', (chunk: Buffer) => {
         this.#count(chunk.length)
-        // Before `pipe` has it, which was called later.
+        // This runs before `pipe` sees the chunk, because `pipe` is attached later.
         if (this.#isBad) chunk.writeUInt8(chunk.readUInt8(chunk.length - 1) ^ 1, chunk.length - 1)
       })
       for (const [socket, other] of [
@@ -50,8 +50,7 @@ export class Cable {
     for (const socket of this.#sockets) socket.destroy()
   }
 
-  /** Resolves when so many bytes have gone in from near, and it is cut. What of the last ones
-   * comes out is not said. */
+  /** Cuts the cable after `bytes` bytes from the near end. The last ones may or may not arrive. */
   async cutAfter(bytes: number): Promise<void> {
     await new Promise<void>((onUsedUp) => {
       this.#allowance = { bytes, onUsedUp }
@@ -73,7 +72,7 @@ export class Cable {
     this.#isBad = false
   }
 
-  /** From now on one bit of whatever goes from near to far is another. */
+  /** From now on, flips one bit in every chunk from the near to the far end. */
   spoil(): void {
     this.#isBad = true
   }

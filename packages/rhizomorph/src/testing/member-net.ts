@@ -16,17 +16,17 @@ export interface NetMember {
   readonly channels: NodeChannels
   /** Hosts under which others reach it. */
   hosts: string[]
-  /** Through which nodes its links go as well. */
+  /** The nodes through which it adds relayed links. */
   relays: NodeId[]
 }
 
-/** Members of a network in one process, whose links are real connections over wires to cut. */
+/** A network of members in one process, whose links are real connections that can be cut. */
 export class MemberNet implements AsyncDisposable {
   readonly clock: JumpingClock = new JumpingClock()
   readonly members: readonly NetMember[]
-  /** What introduces them. */
+  /** The transports that carry introductions. */
   readonly wires: MemoryTransports
-  /** Those that have lost their standing. */
+  /** The nodes that are no longer authorized to have links. */
   readonly outcasts: Set<NodeId> = new Set<NodeId>()
   readonly #cables: Cable[] = []
 
@@ -106,7 +106,7 @@ function createKey(): Pick<NetMember, 'node' | 'seed'> {
   }
 }
 
-/** A name that follows from a public key: here simply the key, in 43 characters. */
+/** Derives a node ID from a public key. Here it is the key itself, in 43 characters. */
 function nodeOf(publicKey: Uint8Array): NodeId {
   return Buffer.from(publicKey).toString('base64url') as NodeId
 }

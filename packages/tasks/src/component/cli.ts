@@ -13,9 +13,9 @@ import {
 import { LIARS_MAX } from '../constants.ts'
 import { carryOut, type CommandResult, TASK_SECONDS_MAX, taskCapability } from './commands.ts'
 
-/** A module and its input, with what is around them, must fit into a request to the daemon. */
+/** The maximum size of a module plus its input, so that both fit in one daemon request. */
 const TASK_BYTES_MAX = 700_000
-/** What a daemon has for its answer, beyond the times of the task. */
+/** How long to wait for the daemon's response, in addition to the task's own time. */
 const ANSWER_MS = 60_000
 
 type Answer = CommandResult<'task.run'>
@@ -96,7 +96,7 @@ async function runTask(
   return EXIT_OK
 }
 
-/** The file first: no result is computed, and no liar found, for a name that cannot be written. */
+/** Creates the result file before the task runs, so that an unwritable path wastes no work. */
 async function into(file: string | undefined, run: () => Promise<Answer>): Promise<Answer> {
   if (file === undefined) return await run()
   let answer!: Answer

@@ -11,16 +11,16 @@ import {
 import * as z from 'zod'
 import { LIARS_MAX } from '../constants.ts'
 
-/** How long a task may take on one node: longer work is better cut into tasks. */
+/** The longest time limit of a task on one node. Split longer work into several tasks. */
 export const TASK_SECONDS_MAX = 600
 
-/** What a worker can do, as `ffmpeg` or `ffmpeg@6`: of that version or a later one. */
+/** A worker capability, such as `ffmpeg`, or `ffmpeg@6` for version 6 or later. */
 export const taskCapability = z
   .string()
   .regex(/^[a-z0-9][a-z0-9.-]{0,62}(?:@\d{1,9})?$/, 'must be as ffmpeg or ffmpeg@6')
 export const taskCapabilities = textList(taskCapability, 64)
 
-/** What a node can be asked to have computed. */
+/** The schemas of the task commands. */
 export const TASKS_COMMANDS = {
   'task.run': {
     summary: 'Run a WebAssembly module on a node that offers CPU time',
@@ -31,9 +31,11 @@ export const TASKS_COMMANDS = {
         module: base64,
         input: base64,
         timeoutSeconds: z.int().min(1).max(TASK_SECONDS_MAX).default(10),
-        /** Who cannot do these does not get it. */
+        /** The capabilities that a worker must have to get the task. */
         requires: taskCapabilities.default([]),
-        /** So many of its workers may lie; 0: it is not verified, unless a policy says so. */
+        /**
+         * How many Byzantine workers to tolerate. 0: no verification, unless a policy asks for it.
+         */
         liarsMax: z.int().min(0).max(LIARS_MAX).default(0),
       }),
     ),
@@ -53,4 +55,5 @@ type Commands = typeof TASKS_COMMANDS
 export type CommandInput<Name extends keyof Commands> = InputOf<Commands[Name]>
 export type CommandResult<Name extends keyof Commands> = ResultOf<Commands[Name]>
 
+/** Sends a task command to the daemon. */
 export const carryOut: Client<Commands> = clientOf(TASKS_COMMANDS)

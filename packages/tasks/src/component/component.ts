@@ -9,16 +9,16 @@ import {
 import { addTask } from './cli.ts'
 import { taskCapabilities, TASKS_COMMANDS } from './commands.ts'
 
-/** Computation for other members, and by them, in a node. */
+/** The component that runs tasks for other members and sends tasks to them. */
 export const tasksComponent: Component = defineComponent({
   name: 'tasks',
   needs: ['links', 'state'],
   isWantedAtStart: ({ taskThreads }) => taskThreads > 0,
   settings: {
     shape: {
-      /** Threads that compute tasks of other members; 0: none. */
+      /** The number of threads that run tasks for other members. 0 disables them. */
       taskThreads: wholeNumber(0, 256).default(0),
-      /** What tasks may require of these threads, as `ffmpeg@6`. */
+      /** The capabilities that this node offers to tasks, such as `ffmpeg@6`. */
       taskCapabilities: taskCapabilities.default([]),
     },
   },

@@ -3,7 +3,10 @@ import { nodeId, type NodeContext, readStateFile, writeStateFile } from '@myceli
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import * as z from 'zod'
 
-/** The workers that lied to this node. It outlives the component, which ends when it is idle. */
+/**
+ * The workers that this node found to be Byzantine. The list is stored in a file because the
+ * component stops when it is idle.
+ */
 export class ExcludedWorkers {
   readonly until = new Map<NodeId, UnixMs>()
   readonly #deps: NodeContext
@@ -20,7 +23,7 @@ export class ExcludedWorkers {
     return (this.until.get(node) ?? 0) > this.#deps.clock.unixMs()
   }
 
-  /** Never rejects: liars are found again. */
+  /** Reads the list. Never rejects, because Byzantine workers will be detected again. */
   async load(): Promise<void> {
     try {
       const bytes = await readStateFile(this.#path)
@@ -32,7 +35,7 @@ export class ExcludedWorkers {
     }
   }
 
-  /** Never rejects: a full disk costs no result. */
+  /** Writes the list. Never rejects, so that a full disk does not lose a result. */
   async save(): Promise<void> {
     this.#saving = this.#saving
       .then(async () => {

@@ -8,15 +8,15 @@ import { loadTaskModule } from '../task-module.ts'
 import type { CommandInput, CommandResult, TASKS_COMMANDS } from './commands.ts'
 import { capabilityOf, PREFIX, type TaskManager, TASKS_SERVICE, VERIFIES } from './task-manager.ts'
 
-/** Nodes that are asked for one task: more do not make it faster. */
+/** The maximum number of candidate workers for one task. More would not make it faster. */
 const WORKERS_MAX = 16
-/** Among so many the workers of a verified task are drawn. */
+/** The maximum number of candidates from which a verified task's workers are drawn. */
 const DRAWN_FROM_MAX = 64
-/** To open a channel to a node; whoever takes longer is left out. */
+/** The timeout for opening a channel to a worker. Slower workers are left out. */
 const OPEN_MS_MAX = 5_000
-/** A task that lost its worker begins anew elsewhere: so many times as long it may take in all. */
+/** A task's deadline as a multiple of its timeout. It restarts if its worker is lost. */
 const DEADLINE_FACTOR = 3
-/** A verified task has so much more: a group may have to decide about it. */
+/** The extra time for a verified task, on whose result a BFT group may have to decide. */
 const JUDGING_MS = 30_000
 
 /** Returns the handler of the command that runs a task on other nodes. */
@@ -24,7 +24,7 @@ export function taskHandlers(tasks: TaskManager): Handlers<typeof TASKS_COMMANDS
   return { 'task.run': (input, options) => runTask(tasks, input, options) }
 }
 
-/** Rejects as `TaskDispatcher.run` of the tasks package, and `ERR_NODE_NOT_READY`. */
+/** Runs one task. Rejects like `TaskDispatcher.run`, or with `ERR_NODE_NOT_READY`. */
 async function runTask(
   tasks: TaskManager,
   input: CommandInput<'task.run'>,
@@ -70,7 +70,7 @@ function describeResult(
   return { ...answer, verified: { agreeing: [...agreeing], liars: [...liars], isFinal } }
 }
 
-/** The trusted first, and what to do if they are too few. */
+/** Returns the candidate workers, trusted ones first, and advice in case they are too few. */
 function findLenders(
   tasks: TaskManager,
   isVerified: boolean,

@@ -1,2 +1,2 @@
-/** This package as a part of a node. It needs the optional peer dependencies. */
+/** The daemon component of this package. It needs the optional peer dependencies. */
 export { tasksComponent } from './component.ts'

@@ -1,4 +1,7 @@
-/** Verified results in a daemon. Loaded only by nodes that lend processors or ask for them. */
+/**
+ * Result verification in a daemon. Only nodes that offer CPU time or request verified results load
+ * it.
+ */
 import type { NodeContext } from '@mycelium/component'
 import {
   createVerifier,
@@ -12,12 +15,13 @@ import { verifiedBy } from '../verified-by.ts'
 import { computeWith } from '../verified-task.ts'
 import type { ExcludedWorkers } from './excluded-workers.ts'
 
-/** A smaller group bears no liar, and so judges nobody. */
+/** The smallest group that tolerates a Byzantine member, and so can judge results. */
 const JUDGES_MIN = 4
-/** Evidence that is being handed in, and for how long: a liar can make any amount. */
+/** Limits on concurrent evidence reports: a Byzantine node can cause any number of them. */
 const REPORTS_MAX = 16
 const REPORT_MS_MAX = 60_000
 
+/** Runs a node's verifier, and reports evidence of Byzantine behavior to the BFT group. */
 export class NodeVerifier implements AsyncDisposable {
   readonly #deps: NodeContext
   readonly #verifier: Verifier
@@ -55,7 +59,7 @@ export class NodeVerifier implements AsyncDisposable {
     return this.#deps.members().filter(({ isAuthority }) => isAuthority).length >= JUDGES_MIN
   }
 
-  /** Never rejects. */
+  /** Submits evidence to the group. Never rejects. */
   async #report(evidence: ResultEvidence): Promise<void> {
     if (this.#reports.size >= REPORTS_MAX || !this.#hasJudges()) return
     const { clock, logger, trust } = this.#deps

@@ -9,22 +9,23 @@ import { TASK_SECONDS_MAX } from './commands.ts'
 import type { NodeVerifier } from './node-verifier.ts'
 import { ExcludedWorkers } from './excluded-workers.ts'
 
-/** Under this name the registry has the nodes that lend their processors. */
+/** The service name under which nodes that offer CPU time are registered. */
 export const TASKS_SERVICE = 'mycelium-tasks'
-/** In the details of its offer: the versions of verified tasks that a node computes. */
+/** The version of verified tasks that this node supports, as listed in its service offer. */
 export const VERIFIES = '1'
+/** The prefix of the purpose of every task channel. */
 export const PREFIX = 'tasks/'
 
 export type TasksPartDeps = NodeContext & Links & SharedState
 
 export interface TaskManagerInit {
-  /** For others; 0: none. */
+  /** The number of threads that run tasks for other nodes. 0 disables them. */
   readonly taskThreads: number
-  /** Of these threads, as `ffmpeg@6`. */
+  /** The capabilities that this node offers, such as `ffmpeg@6`. */
   readonly taskCapabilities: readonly string[]
 }
 
-/** Computation for others, and by others, in a daemon. */
+/** Owns a daemon's task runner, task service, verifier and list of excluded workers. */
 export class TaskManager implements AsyncDisposable {
   readonly deps: TasksPartDeps
   readonly #threads: number

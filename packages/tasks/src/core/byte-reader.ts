@@ -1,4 +1,4 @@
-/** The bytes end, or a number in them is longer than its type. */
+/** The binary is malformed: for example, it is truncated or a number overflows its type. */
 export class MalformedError extends Error {
   override get name(): 'MalformedError' {
     return 'MalformedError'
@@ -8,7 +8,7 @@ export class MalformedError extends Error {
 const U32_BYTES_MAX = 5
 const S64_BYTES_MAX = 10
 
-/** Reads a stretch of a WebAssembly binary from its beginning, never past its end. */
+/** Reads a range of a WebAssembly binary sequentially, never past its end. */
 export class ByteReader {
   readonly #bytes: Uint8Array
   #at: number
@@ -24,12 +24,15 @@ export class ByteReader {
     return this.#at === this.#end
   }
 
-  /** Of the next byte, in the whole binary. */
+  /** The offset of the next byte in the whole binary. */
   get offset(): number {
     return this.#at
   }
 
-  /** The next byte, which stays. @throws {MalformedError} none is left */
+  /**
+   * Returns the next byte without consuming it.
+   * @throws {MalformedError} if none is left
+   */
   peek(): number {
     const byte = this.byte()
     this.#at--

@@ -1,8 +1,10 @@
 /**
- * Rewrites a module so that all machines which give an output give the same. Of what a task may
- * use, the specification leaves three things open: the bits of a NaN that arithmetic makes, whether
- * a memory or table grows, and when the stack is full. The first gets one value here, the second
- * becomes a trap; the third ends the task anyway, for a task cannot catch anything.
+ * Rewrites a module so that every machine that produces an output produces the same one.
+ *
+ * Among the features allowed in tasks, the specification leaves three things nondeterministic: the
+ * bits of a computed NaN, whether a memory or table can grow, and when the stack overflows. This
+ * file canonicalizes NaNs and turns a failed growth into a trap. A stack overflow ends the task
+ * anyway, because a task cannot catch exceptions.
  */
 import { MODULE_BYTES_MAX } from '../constants.ts'
 import { TaskModuleError } from '../errors.ts'
@@ -24,18 +26,18 @@ const F32 = 0x7d
 const F64 = 0x7c
 const V128 = 0x7b
 
-/** Positive and quiet, without payload; little-endian. */
+/** The canonical NaN: positive, quiet and without payload, in little-endian order. */
 const NAN_32: Code = [0, 0, 0xc0, 0x7f]
 const NAN_64: Code = [0, 0, 0, 0, 0, 0, 0xf8, 0x7f]
 
 interface FloatShape {
   readonly type: number
   /**
-   * Opcodes whose NaN is open: ceil, floor, trunc, nearest, sqrt, add, sub, mul, div, min, max, and
-   * demote or promote. Abs, neg, copysign, pmin and pmax only move bits.
+   * The opcodes whose NaN result is nondeterministic: ceil, floor, trunc, nearest, sqrt, add, sub,
+   * mul, div, min, max, and demote or promote. Abs, neg, copysign, pmin and pmax only move bits.
    */
   readonly opcodes: Code
-  /** Leaves the one NaN. */
+  /** The code that pushes the canonical NaN. */
   readonly nan: Code
   /** `eq`, then `select` or `bitselect`: only a NaN differs from itself. */
   readonly choose: Code
@@ -71,7 +73,10 @@ const VECTORS: readonly FloatShape[] = [
   },
 ]
 
-/** @throws {TaskModuleError} `ERR_TASKS_MODULE`: it is no task, or too large afterwards */
+/**
+ * Returns a deterministic version of the module.
+ * @throws {TaskModuleError} `ERR_TASKS_MODULE` if it is not a valid task or becomes too large
+ */
 export function makeDeterministic(bytes: Uint8Array): Uint8Array {
   const layout = layoutOf(bytes)
   if (layout.codeOffset === undefined) throw new TaskModuleError('it has no code')
@@ -92,7 +97,7 @@ export function makeDeterministic(bytes: Uint8Array): Uint8Array {
 class BodyRewrite {
   readonly #bytes: Uint8Array
   readonly #layout: ModuleLayout
-  /** Types of the locals that are added behind its own, by name. */
+  /** The types of the locals appended to the function's own, by name. */
   readonly #added: Map<string, number> = new Map()
   #localCount: number
 
@@ -126,10 +131,10 @@ class BodyRewrite {
     return new ByteWriter().add(count, groups, added, code.bytes).bytes
   }
 
-  /** Nothing: the instruction stays. */
+  /** Returns the replacement for an instruction, or `undefined` to keep it. */
   #replace(instruction: ByteReader): Code | undefined {
     const opcode = instruction.byte()
-    // An engine would no longer refuse it, and it could read a NaN as it was made.
+    // Our added locals would make this index valid, and it could read a non-canonical NaN.
     if (opcode >= LOCAL_GET && opcode <= LOCAL_TEE && instruction.u32() >= this.#localCount) {
       throw new TaskModuleError('it uses a local that it does not have')
     }
@@ -155,10 +160,13 @@ class BodyRewrite {
     return [...itself, ...tee, ...shape.nan, ...get, ...get, ...shape.choose]
   }
 
-  /** Beyond the maximum it fails everywhere; below, the failure is this machine's. */
+  /**
+   * Makes a growth trap if it fails within the maximum, because that failure is specific to this
+   * machine. Beyond the maximum it fails on every machine.
+   */
   #growOrTrap({ grow, size, max }: { grow: Code; size: Code; max: number }): Code {
     const [wanted, answer] = [this.#local(I32), this.#local(I32, 'answer')]
-    // A signed number of three bytes: no maximum is above 2^16.
+    // A signed LEB128 number of three bytes suffices, because no maximum exceeds 2^16.
     const constant = [0x41, (max & 0x7f) | 0x80, ((max >> 7) & 0x7f) | 0x80, (max >> 14) & 0x3f]
     return [
       ...[...wanted.tee, ...grow, ...answer.tee],
@@ -175,7 +183,7 @@ class BodyRewrite {
   }
 }
 
-/** Bytes that grow, up to the longest module. */
+/** A growable byte buffer, limited to the maximum module size. */
 class ByteWriter {
   #buffer = new Uint8Array(0)
   #length = 0

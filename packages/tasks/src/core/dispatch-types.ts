@@ -1,7 +1,7 @@
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { TaskAttempt, TaskLimit, TaskLimitExcess } from '../errors.ts'
 
-/** Something that a worker can do, or that a task needs; a higher version can do the lower's. */
+/** A feature that a worker offers or a task requires. A higher version satisfies a lower one. */
 export interface Capability {
   /** 1 to 64 bytes of UTF-8. */
   readonly name: string
@@ -9,53 +9,57 @@ export interface Capability {
   readonly version: number
 }
 
-/** What a worker says of itself when a channel opens. */
+/** What a worker advertises when a channel opens. */
 export interface WorkerOffer {
-  /** Tasks of this channel at a time. */
+  /** The number of tasks that it accepts at a time on this channel. */
   readonly slots: number
   readonly capabilities: readonly Capability[]
-  /** Names of capabilities that it is there for: what needs none of them goes elsewhere first. */
+  /** The capabilities that it specializes in. Tasks that need none of them prefer other workers. */
   readonly specialties: readonly string[]
   readonly memoryPagesMax: number
   readonly inputBytesMax: number
   readonly timeoutMsMax: number
 }
 
-/** `unproven` gets work only where too few are `trusted`; `barred` gets none. */
+/** An `unproven` worker gets tasks only if too few are `trusted`. A `barred` one gets none. */
 export type WorkerRank = 'trusted' | 'unproven' | 'barred'
 
+/** A worker that meets a task's requirements. */
 export interface SuitedWorker {
   readonly node: NodeId
   readonly rank: WorkerRank
 }
 
-/** What a task asks of whoever computes it. */
+/** A task's requirements of the worker that runs it. */
 export interface TaskDemand {
-  /** Hash of its module. */
+  /** The hash of the module. */
   readonly module: string
   readonly moduleBytes: number
   readonly inputBytes: number
   readonly memoryPagesMax: number
-  /** That it may run. */
+  /** How long the task may run on a worker. */
   readonly timeoutMs: number
-  /** From its submission until it settles, whatever happens. */
+  /** The time from submission by which the task settles, whatever happens. */
   readonly deadlineMs: number
   readonly requires: readonly Capability[]
   /** Nodes that must not compute it. */
   readonly without: readonly NodeId[]
-  /** Else it ends when no worker that is there suits it. */
+  /** If false, the task fails as soon as no connected worker is suitable. */
   readonly waitsForWorkers: boolean
-  /** It is given to nobody, and ends with those who suit it, when they are so many. */
+  /**
+   * If set, the task is not assigned. It settles with the suitable workers once there are this
+   * many.
+   */
   readonly suitedMin?: number
 }
 
-/** The task is larger than it may be. */
+/** The task exceeds a limit. */
 export interface LimitExceeded extends TaskLimitExcess {
   readonly type: 'limit'
   readonly what: TaskLimit
 }
 
-/** What a worker answers. */
+/** A worker's response to a task. */
 export type WorkerAnswer =
   | { readonly type: 'output'; readonly output: Uint8Array }
   | { readonly type: 'failure'; readonly code: string; readonly why: string }
@@ -66,22 +70,22 @@ export type TaskEnd =
   | { readonly type: 'answered'; readonly worker: NodeId; readonly answer: WorkerAnswer }
   | { readonly type: 'suited'; readonly workers: readonly SuitedWorker[] }
   | { readonly type: 'cancelled' }
-  /** A bound of the dispatcher. */
+  /** The dispatcher's queue limit was reached. */
   | { readonly type: 'queue-full' }
-  /** Nobody had a place for it: its deadline passed, or nobody is left who suits it. */
+  /** The task never got a slot: its deadline passed, or no suitable worker is left. */
   | { readonly type: 'unplaced' }
-  /** Every worker offers less. */
+  /** The task exceeds the limits of every worker. */
   | LimitExceeded
   /** Its deadline passed, or it failed too often. */
   | { readonly type: 'failed'; readonly attempts: readonly TaskAttempt[] }
 
-/** Tasks, workers (one for each channel) and assignments have numbers that never repeat. */
+/** An input to the core. Task, worker (one per channel) and assignment numbers never repeat. */
 export type DispatchInput =
   | { readonly type: 'submit'; readonly task: number; readonly demand: TaskDemand }
   | { readonly type: 'cancel'; readonly task: number }
   | { readonly type: 'connected'; readonly worker: number; readonly node: NodeId }
   | { readonly type: 'offer'; readonly worker: number; readonly offer: WorkerOffer }
-  /** Tasks of others that it runs or that wait there. */
+  /** The number of other dispatchers' tasks that are running or queued on the worker. */
   | { readonly type: 'load'; readonly worker: number; readonly othersCount: number }
   | { readonly type: 'pong'; readonly worker: number; readonly nonce: number }
   | {
@@ -93,25 +97,28 @@ export type DispatchInput =
   | { readonly type: 'lost'; readonly worker: number }
   | { readonly type: 'tick' }
 
-/** To be carried out in order. What a worker is told must reach it in order, or it is lost. */
+/**
+ * An action for the caller to execute, in order. Messages must reach a worker in order; otherwise
+ * the worker counts as lost.
+ */
 export type DispatchEffect =
   | {
       readonly type: 'assign'
       readonly worker: number
       readonly assignment: number
       readonly task: number
-      /** The module goes first: the worker does not have it, or not any more. */
+      /** True if the module must be sent first, because the worker has not cached it. */
       readonly sendsModule: boolean
     }
   | { readonly type: 'withdraw'; readonly worker: number; readonly assignment: number }
   | { readonly type: 'ping'; readonly worker: number; readonly nonce: number }
-  /** The worker is given up; nothing more is told to it or expected from it. */
+  /** Drops the worker. Nothing more is sent to it or expected from it. */
   | { readonly type: 'drop'; readonly worker: number; readonly why: string }
   /** A worker failed a task, which is tried again. */
   | { readonly type: 'reissued'; readonly task: number; readonly attempt: TaskAttempt }
   | { readonly type: 'settle'; readonly task: number; readonly end: TaskEnd }
 
-/** Bounds and times of a dispatcher. */
+/** The limits and timeouts of a dispatcher. */
 export interface DispatchConfig {
   readonly tasksMax: number
   readonly tasksBytesMax: number
@@ -121,26 +128,26 @@ export interface DispatchConfig {
   readonly silenceMs: number
 }
 
-/** A task that has no end yet. */
+/** A task that has not settled yet. */
 export interface TaskState {
   readonly id: number
   readonly demand: TaskDemand
   readonly deadline: MonotonicMs
   readonly attempts: TaskAttempt[]
-  /** Nodes that had it. */
+  /** The nodes to which it has been assigned. */
   readonly tried: Set<NodeId>
   assignment: Assignment | undefined
 }
 
-/** A place at a worker: taken until the worker answers, also when the task is no longer wanted. */
+/** A slot on a worker. It stays occupied until the worker responds, even after a withdrawal. */
 export interface Assignment {
   readonly id: number
   readonly worker: number
   readonly task: TaskState
   readonly assignedAt: MonotonicMs
-  /** By when the worker must have answered: before, to the task; after, to the withdrawal. */
+  /** When the worker must have responded to the task or, once withdrawn, to the withdrawal. */
   deadline: MonotonicMs
   isWithdrawn: boolean
-  /** The worker has had tasks of others for so long that this one may not have begun. */
+  /** True if the worker is so busy with other dispatchers' tasks that this may not have started. */
   isQueued: boolean
 }

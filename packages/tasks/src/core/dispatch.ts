@@ -1,6 +1,6 @@
 /**
- * Decides which worker computes which task. A task has one worker at a time and one end; a worker
- * that dies, fails or is silent loses it to another.
+ * Assigns tasks to workers. A task has one worker at a time and settles once. If its worker
+ * crashes, fails or stops responding, the task is reassigned.
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type {
@@ -19,24 +19,25 @@ import { choose, RunTimes, transferMs } from './placement.ts'
 import { WorkerState } from './worker-state.ts'
 
 /**
- * Beside what the task may run: waiting there, and travelling. Higher: slow workers are waited for;
- * lower: what is lost without a word is tried elsewhere sooner.
+ * The allowance for queueing and network delay, on top of a task's run time. A higher value
+ * tolerates slow workers; a lower one retries silently lost tasks sooner.
  */
 const ANSWER_SLACK_MS = 2_000
-/** For a worker to confirm a withdrawal. One that never does would keep its places for ever. */
+/** The time for a worker to confirm a withdrawal. Without a limit it could hold slots forever. */
 const WITHDRAW_MS = 5_000
-/** Failures that the same module and input would meet anywhere. */
+/** Failures that would recur on any worker with the same module and input. */
 const FINAL_CODES: ReadonlySet<string> = new Set(['ERR_TASKS_TRAP', 'ERR_TASKS_MODULE'])
-/** Failures that they would meet again at the same worker: only others are tried. */
+/** Failures that would recur on the same worker, so only other workers are tried. */
 const LOCAL_CODES: ReadonlySet<string> = new Set(['ERR_TASKS_TIMEOUT', 'ERR_TASKS_CRASHED'])
 
+/** The dispatcher's state machine, without I/O. */
 export class DispatchCore {
   readonly #config: DispatchConfig
   readonly #rankOf: (node: NodeId) => WorkerRank
   readonly #tasks: Map<number, TaskState> = new Map()
   readonly #workers: Map<number, WorkerState> = new Map()
   readonly #times = new RunTimes()
-  /** Tasks without a worker, in order; who had one already goes first. */
+  /** The queue of unassigned tasks. Retried tasks go to the front. */
   #waiting: TaskState[] = []
   #bytes = 0
   #assignmentsMade = 0
@@ -60,7 +61,7 @@ export class DispatchCore {
     return this.#effects
   }
 
-  /** When `step` must be called at the latest; Infinity: when there is an input. */
+  /** Returns when `step` must next be called, or Infinity if only an input requires it. */
   nextDeadline(): MonotonicMs {
     let next = Infinity
     for (const { deadline } of this.#tasks.values()) next = Math.min(next, deadline)
@@ -87,7 +88,7 @@ export class DispatchCore {
       return
     }
     const worker = this.#workers.get(input.worker)
-    if (worker === undefined) return // what comes late from one that was dropped
+    if (worker === undefined) return // a late message from a dropped worker
     worker.heardAt = now
     switch (input.type) {
       case 'offer':
@@ -127,7 +128,7 @@ export class DispatchCore {
     this.#waiting.push(task)
   }
 
-  /** Ends a task, and withdraws it from whoever has it. */
+  /** Ends a task and withdraws it from its worker, if it has one. */
   #settle(task: TaskState, end: TaskEnd, now: MonotonicMs): void {
     this.#tasks.delete(task.id)
     this.#bytes -= task.demand.inputBytes
@@ -161,7 +162,9 @@ export class DispatchCore {
     this.#settle(task, { type: 'answered', worker: worker.node, answer }, now)
   }
 
-  /** It is tried again, unless it was tried too often. */
+  /**
+   * Records a failed attempt and requeues the task, unless a retry is pointless or over the limit.
+   */
   #failed(task: TaskState, { node }: WorkerState, failure: string, now: MonotonicMs): void {
     const attempt = { worker: node, failure }
     task.attempts.push(attempt)
@@ -174,7 +177,7 @@ export class DispatchCore {
     this.#effects.push({ type: 'reissued', task: task.id, attempt })
   }
 
-  /** Somebody who did not have it suits it, or may turn out to. */
+  /** Returns true if an untried worker is suitable, or a worker has not sent its offer yet. */
   #mayGoElsewhere(task: TaskState): boolean {
     return [...this.#workers.values()].some((worker) => {
       return worker.offer === undefined || isFresh(worker, task)
@@ -217,7 +220,10 @@ export class DispatchCore {
     }
   }
 
-  /** Who has tasks of others too may not have begun: it is waited for unless a place is free. */
+  /**
+   * Handles an overdue assignment. A busy worker may not have started it, so it gets more time
+   * unless another worker has a free slot.
+   */
   #late(worker: WorkerState, assignment: Assignment, now: MonotonicMs): void {
     const { task, assignedAt, deadline } = assignment
     const isBusy = worker.othersCount > 0
@@ -239,7 +245,7 @@ export class DispatchCore {
     this.#effects.push({ type: 'ping', worker: worker.id, nonce })
   }
 
-  /** Gives free places to those who wait, in order; one that nobody can take holds up nobody. */
+  /** Assigns queued tasks to free slots in order. A task that fits nowhere blocks no other. */
   #place(now: MonotonicMs): void {
     if (this.#waiting.length === 0) return
     let freeSlots = 0
@@ -298,7 +304,7 @@ function isFresh(worker: WorkerState, task: TaskState): boolean {
   return !task.tried.has(worker.node) && worker.suits(task.demand)
 }
 
-/** When all workers have said what they offer. Nothing: it waits on. */
+/** Returns how an unassigned task ends, or `undefined` if it waits. All offers must be known. */
 function endOfWaiting(workers: readonly WorkerState[], task: TaskState): TaskEnd | undefined {
   const { demand } = task
   const suits = (worker: WorkerState): boolean => worker.suits(demand)
@@ -310,7 +316,7 @@ function endOfWaiting(workers: readonly WorkerState[], task: TaskState): TaskEnd
   return { type: 'suited', workers: [...suited.values()] }
 }
 
-/** Names the bound that all workers have in common, if that is the reason. */
+/** Returns how a task without a suitable worker ends, naming the limit if it exceeds them all. */
 function endOfUnsuited(workers: readonly WorkerState[], task: TaskState): TaskEnd {
   const { attempts, demand } = task
   if (attempts.length > 0) return { type: 'failed', attempts }

@@ -1,6 +1,6 @@
 /**
- * Reads a WebAssembly module far enough to know that it is a task: what it demands is bounded, and
- * it can do nothing but compute. The engine validates the rest when it compiles it.
+ * Parses a WebAssembly module far enough to check that it is a valid task: its resources are
+ * bounded and it can only compute. The engine validates the rest when it compiles the module.
  */
 import {
   EXPORT_ALLOC,
@@ -16,22 +16,22 @@ import { TaskModuleError } from '../errors.ts'
 import { ByteReader, MalformedError } from './byte-reader.ts'
 import { readValueType, skipInstruction } from './instructions.ts'
 
-/** What a module demands. */
+/** The memory that a module requires. */
 export interface ModuleDemands {
-  /** Pages of 64 KiB with which it begins. */
+  /** The initial memory size, in pages of 64 KiB. */
   readonly memoryPagesMin: number
-  /** Pages of 64 KiB to which it may grow. */
+  /** The maximum memory size, in pages of 64 KiB. */
   readonly memoryPagesMax: number
 }
 
 /** What must be known of a module to rewrite its code. */
 export interface ModuleLayout {
   readonly demands: ModuleDemands
-  /** Of each function. */
+  /** The number of parameters of each function. */
   readonly parameterCounts: readonly number[]
-  /** Of each table. */
+  /** The maximum size of each table. */
   readonly elementsMax: readonly number[]
-  /** Of the length of the code section, if there is one. */
+  /** The offset of the code section's length field, if there is a code section. */
   readonly codeOffset: number | undefined
 }
 
@@ -62,7 +62,10 @@ const SECTION = {
   dataCount: 12,
 } as const
 
-/** @throws {TaskModuleError} `ERR_TASKS_MODULE`, with the reason */
+/**
+ * Checks that a module is a valid task.
+ * @throws {TaskModuleError} `ERR_TASKS_MODULE`, with the reason
+ */
 export function inspectModule(bytes: Uint8Array): ModuleDemands {
   return layoutOf(bytes).demands
 }
@@ -82,7 +85,7 @@ export function layoutOf(bytes: Uint8Array): ModuleLayout {
 
 class ModuleInspection {
   readonly #types: { readonly text: string; readonly parameterCount: number }[] = []
-  /** Of each function: the index of its type. */
+  /** The type index of each function. */
   readonly #functions: number[] = []
   readonly #exports: Map<string, { readonly kind: number; readonly index: number }> = new Map()
   #demands: ModuleDemands | undefined
@@ -108,7 +111,7 @@ class ModuleInspection {
     return { demands: this.#demands, parameterCounts, elementsMax: this.#elementsMax, codeOffset }
   }
 
-  /** False: its content is left to the engine. */
+  /** Parses one section. Returns false if its content is left for the engine to validate. */
   #readSection(id: number, section: ByteReader): boolean {
     switch (id) {
       case SECTION.type:
@@ -221,8 +224,8 @@ function readLimits(section: ByteReader, what: string): { min: number; max: numb
 
 function checkBody(body: ByteReader): void {
   for (let count = body.u32(); count > 0; count--) {
-    body.u32() // so many locals
-    readValueType(body) // of this type
+    body.u32() // the number of locals
+    readValueType(body) // their type
   }
   while (!body.isAtEnd) skipInstruction(body)
 }

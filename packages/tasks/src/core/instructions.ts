@@ -1,7 +1,7 @@
 /**
- * The instructions a task may use, by what follows their opcode: WebAssembly 2.0 (W3C, "Core
- * Specification", section 5.4) and tail calls. Only these: what is refused here (threads, relaxed
- * SIMD, exceptions, garbage collection) is so on every engine, whatever that engine can.
+ * The instructions that a task may use, and the immediates that follow each opcode: WebAssembly 2.0
+ * (W3C, "Core Specification", section 5.4) and tail calls. Everything else (threads, relaxed SIMD,
+ * exceptions, garbage collection) is rejected, whatever the local engine supports.
  */
 import { type ByteReader, MalformedError } from './byte-reader.ts'
 
@@ -9,11 +9,11 @@ export const PREFIX_MISC = 0xfc
 export const PREFIX_SIMD = 0xfd
 const PREFIX_THREADS = 0xfe
 const RELAXED_SIMD_MIN = 0x100
-/** In the alignment of a memory access: the number of a memory follows. */
+/** The bit in the alignment field of a memory access that says a memory index follows. */
 const MEMORY_INDEX_BIT = 0x40
 const VECTOR_BYTES = 16
 
-/** What follows `memory.init` (8) to `table.fill` (17): so many indexes. */
+/** The number of index immediates of `memory.init` (8) through `table.fill` (17). */
 const MISC_INDEXES: readonly number[] = [2, 1, 2, 1, 2, 1, 2, 1, 1, 1]
 const MISC_INDEXES_FROM = 8
 
@@ -25,7 +25,10 @@ const REFERENCE_PREFIXES: readonly number[] = [0x63, 0x64]
 const EMPTY_TYPE = 0x40
 const SHORT_TYPES_MIN = 0x69
 
-/** @throws {MalformedError} another one: of the garbage collection proposal, or none */
+/**
+ * Reads a value type.
+ * @throws {MalformedError} if it is invalid or a garbage-collected type
+ */
 export function readValueType(code: ByteReader): number {
   const type = code.byte()
   if (!VALUE_TYPES.has(type)) throw new MalformedError(`value type ${hex(type)} is not allowed`)
@@ -88,9 +91,9 @@ export function skipInstruction(code: ByteReader): void {
 }
 
 /**
- * None, a value type, or the index of a type. Each must be read to its end: the rest would pass for
- * an instruction here, and hide those that follow. A typed reference is harmless in this place, for
- * no allowed instruction makes an object.
+ * Skips a type that is empty, a value type or a type index. It must be read completely, or its
+ * remainder would be parsed as an instruction and hide the next ones. A typed reference is harmless
+ * here, because no allowed instruction creates an object.
  */
 function skipType(code: ByteReader): void {
   if (REFERENCE_PREFIXES.includes(code.peek())) code.skip(1)
@@ -100,7 +103,7 @@ function skipType(code: ByteReader): void {
   code.skipSigned()
 }
 
-/** Saturating conversions and what concerns many bytes or elements at once. */
+/** Skips a saturating conversion or a bulk memory or table instruction. */
 function skipMisc(code: ByteReader): void {
   const opcode = code.u32()
   if (opcode < MISC_INDEXES_FROM) return

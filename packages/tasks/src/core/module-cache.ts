@@ -4,15 +4,14 @@ interface Item<T> {
 }
 
 export interface ModuleCacheBounds {
-  /** Bytes of all binaries. */
+  /** The maximum total size of the cached binaries, in bytes. */
   readonly bytesMax: number
   readonly modulesMax: number
 }
 
 /**
- * Something for each of so many modules, by their hash; what was not used for longest goes first.
- * Two shelves of the same bounds that see the same calls hold the same: that is how a dispatcher
- * knows what a worker still has.
+ * An LRU cache keyed by module hash. Two caches with the same limits that see the same calls hold
+ * the same entries, which is how a dispatcher knows what a worker has cached.
  */
 export class ModuleCache<T> {
   readonly #bounds: ModuleCacheBounds
@@ -23,7 +22,7 @@ export class ModuleCache<T> {
     this.#bounds = bounds
   }
 
-  /** Bytes of the modules that are there. */
+  /** The total size of the cached modules, in bytes. */
   get bytes(): number {
     return this.#bytes
   }
@@ -32,7 +31,7 @@ export class ModuleCache<T> {
     return this.#items.has(hash)
   }
 
-  /** What is there, which now was used last. */
+  /** Returns an entry and marks it as the most recently used. */
   use(hash: string): T | undefined {
     const item = this.#items.get(hash)
     if (item === undefined) return undefined
@@ -41,7 +40,7 @@ export class ModuleCache<T> {
     return item.value
   }
 
-  /** Of more bytes than fit: nothing changes. */
+  /** Adds an entry and evicts old ones. An entry larger than the whole cache is ignored. */
   put(hash: string, value: T, bytes: number): void {
     const { bytesMax, modulesMax } = this.#bounds
     if (bytes > bytesMax) return

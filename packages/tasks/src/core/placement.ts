@@ -1,23 +1,23 @@
-/** Which worker gets a task: the one that should be done with it first. */
+/** Chooses the worker that is expected to finish a task first. */
 import type { TaskState } from './dispatch-types.ts'
 import { smoothed, type WorkerState } from './worker-state.ts'
 
 /**
- * 100 Mbit/s, for what must travel first. Higher: modules count for less, and tasks go to workers
- * that lack them sooner.
+ * The assumed transfer rate, 100 Mbit/s. A higher value sends tasks sooner to workers that do not
+ * have the module.
  */
 const BYTES_PER_MS = 12_500
-/** Of a program that nobody ran yet. */
+/** The assumed run time of a module that has never run. */
 const RUN_MS_DEFAULT = 100
-/** Programs whose run time is remembered; the oldest is forgotten. */
+/** How many modules' run times are remembered. The oldest is forgotten first. */
 export const PROGRAMS_MAX = 256
 /**
- * A specialist counts as so much quicker at its specialty, and so much slower at the rest. Higher:
- * specialists are kept free for longer, and the others waited for longer.
+ * A specialist counts as this many times faster at its specialty, and slower at other tasks. A
+ * higher value reserves specialists more strongly.
  */
 const SPECIALIST_FACTOR = 2
 
-/** What programs take, learned from all workers. */
+/** The run time of each module, estimated from all workers. */
 export class RunTimes {
   readonly #runMs: Map<string, number> = new Map()
 
@@ -25,7 +25,7 @@ export class RunTimes {
     return this.#runMs.get(module) ?? RUN_MS_DEFAULT
   }
 
-  /** A run of `tookMs` at `worker`, whose own pace is learned from the same sample. */
+  /** Records a run of `tookMs` on `worker`, and updates the worker's pace from the same sample. */
   learn(worker: WorkerState, module: string, tookMs: number): void {
     const known = this.#runMs.get(module)
     if (known !== undefined) worker.samplePace(tookMs / known)
@@ -39,15 +39,15 @@ export class RunTimes {
   }
 }
 
-/** Milliseconds for what the worker does not have yet. */
+/** Estimates the time to send the input and, unless the worker has cached it, the module. */
 export function transferMs(worker: WorkerState, { demand }: TaskState): number {
   const moduleBytes = worker.shelf.has(demand.module) ? 0 : demand.moduleBytes
   return (moduleBytes + demand.inputBytes) / BYTES_PER_MS
 }
 
 /**
- * Milliseconds until its result would be here: round trip, what must travel, and the run, once for
- * each round of tasks that are there before it.
+ * Estimates the time until the result arrives: the round trip, the transfer, and the run time,
+ * which is added again for each round of tasks ahead of this one.
  */
 export function expectedMs(worker: WorkerState, task: TaskState, times: RunTimes): number {
   const { offer, othersCount, assignments, pace, rttMs } = worker
@@ -65,9 +65,9 @@ function specialistFactor({ offer }: WorkerState, { demand }: TaskState): number
 }
 
 /**
- * The worker for a task, among those that suit it and have a free place. Who had it before is asked
- * again only when nobody else suits it, busy or not; an unproven one only when no trusted one
- * does, or may turn out to.
+ * Returns the best suitable worker with a free slot. A worker that already had the task is chosen
+ * only if no other is suitable, busy or not. An unproven worker is chosen only if no trusted one is
+ * suitable or has yet to send its offer.
  */
 export function choose(
   workers: Iterable<WorkerState>,
@@ -92,7 +92,7 @@ export function choose(
   return best?.worker
 }
 
-/** The part of its places that is taken. */
+/** Returns the fraction of the worker's slots that are occupied. */
 function fill({ assignments, offer }: WorkerState): number {
   return assignments.size / (offer?.slots ?? 1)
 }

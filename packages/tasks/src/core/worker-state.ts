@@ -3,15 +3,15 @@ import { SHELF_BYTES_MAX, SHELF_MODULES_MAX } from '../constants.ts'
 import type { Assignment, TaskDemand, WorkerOffer, WorkerRank } from './dispatch-types.ts'
 import { ModuleCache } from './module-cache.ts'
 
-/** Weight of a new sample in smoothed times, as of the round-trip time in RFC 6298. */
+/** The weight of a new sample in a moving average, as for round-trip times in RFC 6298. */
 const SAMPLE_WEIGHT = 1 / 8
-/** Bounds on a pace: a strange sample must not exclude a worker, or make it everybody's choice. */
+/** Bounds on the pace, so that an outlier neither excludes a worker nor attracts every task. */
 const PACE_MIN = 1 / 16
 const PACE_MAX = 16
-/** Before there is a sample: most networks are at least as near. */
+/** The round-trip time assumed before the first sample. Most networks are faster. */
 const RTT_MS_DEFAULT = 100
 
-/** The next value of a smoothed one. */
+/** Returns the next value of an exponential moving average. */
 export function smoothed(before: number, sample: number): number {
   return before + SAMPLE_WEIGHT * (sample - before)
 }
@@ -21,7 +21,7 @@ export class WorkerState {
   readonly id: number
   readonly node: NodeId
   readonly assignments: Map<number, Assignment> = new Map()
-  /** What it still has of the modules that were sent to it. */
+  /** A mirror of the worker's module cache. */
   readonly shelf: ModuleCache<true> = new ModuleCache({
     bytesMax: SHELF_BYTES_MAX,
     modulesMax: SHELF_MODULES_MAX,
@@ -32,7 +32,7 @@ export class WorkerState {
   heardAt: MonotonicMs
   ping: { readonly nonce: number; readonly sentAt: MonotonicMs } | undefined
   pingAt: MonotonicMs
-  /** How much longer than others it takes for the same, smoothed: 1 is like all. */
+  /** The worker's smoothed run time relative to other workers. 1 is average. */
   pace = 1
   #rttMs: number | undefined
 
@@ -59,12 +59,14 @@ export class WorkerState {
     this.pingAt = now + pingMs
   }
 
-  /** `ratio`: how long it took, against how long it takes on the average. */
+  /** Updates the pace. `ratio` is a run time divided by the module's average run time. */
   samplePace(ratio: number): void {
     this.pace = Math.min(PACE_MAX, Math.max(PACE_MIN, smoothed(this.pace, ratio)))
   }
 
-  /** Whether it may and can compute the task, with a free place or without. */
+  /**
+   * Returns true if the worker is allowed and able to run the task, whether or not a slot is free.
+   */
   suits(demand: TaskDemand): boolean {
     const { offer } = this
     return (
