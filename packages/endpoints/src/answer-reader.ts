@@ -1,40 +1,43 @@
-/** Finds head, body and end of one answer of HTTP/1.1 in the bytes of a stream (RFC 9112). */
+/** Parses one HTTP/1.1 response from a byte stream: its headers, body and end (RFC 9112). */
 import { tokensOf } from './http-headers.ts'
 
-/** Bound on the head of an answer; what an instance says is trusted more than what clients say. */
+/**
+ * The maximum size of response headers. It is higher than for requests: instances are trusted more.
+ */
 export const ANSWER_HEAD_BYTES_MAX: number = 64 * 1024
 
 const LINE_FEED = 10
 const STATUS_LINE = /^HTTP\/(\d\.\d) ([1-9]\d\d)(?: ([\t -~\x80-\xff]*))?$/
-/** Blanks before the value are taken whole, so that a bad line is not tried again from each. */
+/** The whitespace before the value is matched atomically, to avoid backtracking on a bad line. */
 const FIELD_LINE = /^([\w!#$%&'*+.^`|~-]+):[\t ]*(?![\t ])([\t -~\x80-\xff]*)$/
 const CHUNK_LINE = /^([\da-f]+)(?:;[\t -~\x80-\xff]*)?$/i
 
+/** The status line and headers of a response. */
 export interface AnswerHead {
   readonly status: number
   readonly reason: string
-  /** Names and values in turn. */
+  /** Alternating names and values. */
   readonly rawHeaders: string[]
 }
 
 type LineState = 'status' | 'header' | 'chunk-size' | 'chunk-end' | 'trailer'
 type State = LineState | 'body' | 'chunk' | 'until-end' | 'whole'
 
-/** Refuses whatever leaves the end of the answer in doubt. Drops interim answers and trailers. */
+/** A strict response parser. It rejects ambiguous framing, and drops 1xx responses and trailers. */
 export class AnswerReader {
   readonly #method: string
   readonly #onHead: (head: AnswerHead) => void
   #state: State = 'status'
   #head: AnswerHead = { status: 0, reason: '', rawHeaders: [] }
-  /** The beginning of a line whose end has not come. */
+  /** The start of an incomplete line. */
   #line = ''
-  /** Of all lines since the last head or bytes of the body. */
+  /** The size of all lines since the last header block or body data. */
   #lineBytes = 0
-  /** Of the body, or of its chunk. */
+  /** The bytes left in the body or the current chunk. */
   #leftBytes = 0
   #isLast = false
 
-  /** @param method - of the request */
+  /** @param method - the request's method */
   constructor(method: string, onHead: (head: AnswerHead) => void) {
     this.#method = method
     this.#onHead = onHead
@@ -44,21 +47,21 @@ export class AnswerReader {
     return this.#state === 'whole'
   }
 
-  /** No other answer can be trusted to follow it on this stream. */
+  /** True if the stream must not be reused after this response. */
   get isLast(): boolean {
     return this.#isLast
   }
 
   /**
-   * @returns what belongs to the body, as views of `bytes`
-   * @throws {Error} the answer is malformed
+   * @returns the body data, as views of `bytes`
+   * @throws {Error} the response is malformed
    */
   read(bytes: Buffer): Buffer[] {
     const parts: Buffer[] = []
     for (let at = 0; at < bytes.length;) {
       const state = this.#state
       if (state === 'whole') {
-        this.#isLast = true // more than it announced
+        this.#isLast = true // data after the end of the response
         break
       }
       if (state === 'body' || state === 'chunk' || state === 'until-end') {
@@ -73,17 +76,17 @@ export class AnswerReader {
     return parts
   }
 
-  /** The stream has ended regularly. */
+  /** Handles the regular end of the stream. */
   end(): void {
     this.#isLast = true
     if (this.#state === 'until-end') this.#state = 'whole'
   }
 
-  /** @returns where the rest begins */
+  /** @returns the offset of the unread bytes */
   #readLine(state: LineState, bytes: Buffer, at: number): number {
     const feed = bytes.indexOf(LINE_FEED, at)
     const end = feed < 0 ? bytes.length : feed
-    // A line costs what Node's parser counts of it, without `: ` and its end, and never nothing.
+    // Count a line as Node's parser does, without `: ` and the line end, but at least one byte.
     this.#lineBytes += feed < 0 ? end - at : Math.max(1, end - at - 3)
     if (this.#lineBytes > ANSWER_HEAD_BYTES_MAX) {
       throw malformed(`more than ${ANSWER_HEAD_BYTES_MAX} bytes of headers`)
@@ -124,7 +127,7 @@ export class AnswerReader {
     }
   }
 
-  /** Section 6.3. */
+  /** Determines how the body is framed (RFC 9112, section 6.3). */
   #afterHead(): State {
     const { status, rawHeaders } = this.#head
     this.#lineBytes = 0
@@ -132,7 +135,7 @@ export class AnswerReader {
     if (status < 200) return 'status'
     const body = this.#announcedBody()
     const hasNone = this.#method === 'HEAD' || status === 204 || status === 304
-    // Some services send the body that they announce, also where there must be none.
+    // Some services send the announced body even where none is allowed.
     const isInDoubt = hasNone && (body === 'body' || body === 'chunk-size')
     if (isInDoubt || tokensOf(rawHeaders, 'connection').includes('close')) this.#isLast = true
     this.#onHead(this.#head)
@@ -161,7 +164,7 @@ export class AnswerReader {
   }
 }
 
-/** `trimEnd` would also take the byte A0, in which characters of UTF-8 may end. */
+/** Trims spaces and tabs. `trimEnd` would also remove 0xA0, which can end a UTF-8 character. */
 function withoutLastBlanks(value: string): string {
   let end = value.length
   while (value[end - 1] === ' ' || value[end - 1] === '\t') end--

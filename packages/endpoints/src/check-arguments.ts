@@ -1,9 +1,9 @@
 import { SERVICE_NAME_BYTES_MAX } from './constants.ts'
 
-/** Printable and of one word: a service is named in purposes, logs and answers. */
+/** A service name is one printable word, because it appears in purposes, logs and responses. */
 const SERVICE_NAME = /^[\w.:@-]+$/
 
-/** @throws {TypeError} it cannot be the name of a service */
+/** @throws {TypeError} the service name is invalid */
 export function checkService(service: string): void {
   if (!SERVICE_NAME.test(service) || service.length > SERVICE_NAME_BYTES_MAX) {
     throw new TypeError(

@@ -1,52 +1,49 @@
-/** Begins the purpose of every channel that carries streams; the name of the service follows. */
+/** The default prefix of a channel's purpose. The service name follows it. */
 export const PURPOSE_PREFIX_DEFAULT = 'endpoint/'
 
-/** Longest name of a service in UTF-8 bytes: it is a part of a purpose, which has at most 256. */
+/** The maximum length of a service name in UTF-8 bytes. It must fit in a purpose of 256 bytes. */
 export const SERVICE_NAME_BYTES_MAX = 128
 
-/** Type, flags and the number of the stream. */
+/** The size of a frame header: the type, the flags and the stream ID. */
 export const FRAME_HEAD_BYTES = 8
 
 /**
- * Bytes of a stream in one frame: what Node reads from a socket at once. More would make other
- * streams wait longer for their turn, less would cost more calls for each byte.
+ * The maximum data per frame, which is what Node reads from a socket at once. More would delay
+ * other streams; less would need more calls per byte.
  */
 export const DATA_BYTES_MAX: number = 64 * 1024
 
-/** Streams are never numbered anew: at a million streams a second it lasts for nine years. */
+/** The highest stream ID. IDs are never reused, and last nine years at a million per second. */
 export const STREAM_ID_MAX: number = 2 ** 48 - 1
 
-/**
- * What may be under way to a reader that has read nothing yet. Part of the protocol: it is granted
- * without a word.
- */
+/** The initial flow control window of a stream. It is implicit, and so part of the protocol. */
 export const WINDOW_BYTES_FIRST: number = 128 * 1024
 
 /**
- * What a window may grow to while its reader keeps up. Bandwidth x round trip: 16 MiB carry
- * 1 Gbit/s over 130 ms.
+ * The maximum window, reached while the reader keeps up. 16 MiB sustain 1 Gbit/s at a round-trip
+ * time of 130 ms.
  */
 export const WINDOW_BYTES_MAX: number = 16 * 1024 * 1024
 
-/** All windows of one channel together grow no further than this. */
+/** The limit on the sum of all windows of one channel. */
 export const RECEIVE_BYTES_MAX: number = 128 * 1024 * 1024
 
 /**
- * Streams of one channel, at its opener. Its acceptor takes twice as many: the opener has forgotten
- * a stream while what it sent last is still on its way to the service. First windows of all of them
- * stay within {@link RECEIVE_BYTES_MAX}.
+ * The maximum streams per channel at the opener. The acceptor allows twice as many, because the
+ * opener forgets a stream while its last data may still be on the way to the service. All their
+ * initial windows fit within {@link RECEIVE_BYTES_MAX}.
  */
 export const STREAMS_MAX = 512
 
-/** Refusals that wait to be sent. An honest opener never has so many streams. */
+/** The maximum number of queued refusals. A correct opener never has this many streams. */
 export const REFUSALS_MAX: number = 2 * STREAMS_MAX
 
-/** Instances of one service. */
+/** The maximum number of instances per service. */
 export const INSTANCES_MAX = 1_024
 
 /**
- * With the policy `immediate` an instance whose channel has no link for so long is gone. A live one
- * is connected again after three round trips; longer bears worse paths, shorter finds a dead one
- * sooner.
+ * With the `immediate` policy, an instance counts as gone when its channel has had no link for this
+ * long. A live one reconnects in three round trips. A longer time tolerates worse paths; a shorter
+ * one detects a failed instance sooner.
  */
 export const SUSPENDED_MS_MAX = 500

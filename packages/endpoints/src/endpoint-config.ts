@@ -3,18 +3,18 @@ import { checkService } from './check-arguments.ts'
 import { INSTANCES_MAX, PURPOSE_PREFIX_DEFAULT } from './constants.ts'
 import { type Instance, STRATEGIES, type Strategy } from './core/instance-table.ts'
 
-/** Where an endpoint listens; port 0 takes any. A unix socket has mode 0600. */
+/** The listen address of an endpoint. Port 0 picks a free one. A Unix socket gets mode 0600. */
 export type EndpointAddress =
   { readonly host: string; readonly port: number } | { readonly path: string }
 
 /**
- * What becomes of the streams of an instance that goes, and of clients while there is none.
+ * What happens to the streams of a removed instance, and to clients while there is no instance.
  *
- * - `immediate`: its streams are reset at once; a client that finds no instance is turned away
- * - `drain`: its streams go on for up to `timeoutMs`, then they are reset
- * - `wait`: as `drain`, and clients that find no instance wait for one, up to `timeoutMs`
+ * - `immediate`: its streams are reset at once, and a client that finds no instance is rejected
+ * - `drain`: its streams continue for up to `timeoutMs`, and are then reset
+ * - `wait`: like `drain`, and clients wait up to `timeoutMs` for an instance
  *
- * Longer lets more streams end well, and lets clients wait longer for what does not come.
+ * A longer timeout lets more streams finish, but may keep clients waiting in vain.
  */
 export type FailurePolicy =
   | { readonly type: 'immediate' }
@@ -22,33 +22,49 @@ export type FailurePolicy =
   | { readonly type: 'wait'; readonly timeoutMs: number }
 
 export interface EndpointInit {
-  /** As the serving end names it: 1 to 128 letters, digits or `. _ : @ -`. */
+  /** The service name at the serving end: 1 to 128 letters, digits or `. _ : @ -`. */
   readonly service: string
   readonly listen: EndpointAddress
   /**
-   * `http`: HTTP/1.1, each request goes to an instance of its own choice, and may be repeated
-   * elsewhere. `tcp`: each connection does.
+   * `http` balances each HTTP/1.1 request separately and may retry it on another instance. `tcp`
+   * balances each connection.
    *
    * @default 'tcp'
    */
   readonly protocol?: 'tcp' | 'http'
-  /** Those at the beginning; `setInstances` changes them. @default none */
+  /**
+   * The initial instances, which `setInstances` replaces.
+   * @default none
+   */
   readonly instances?: readonly Instance[]
   /** @default 'round-robin' */
   readonly strategy?: Strategy
   /** @default immediate */
   readonly policy?: FailurePolicy
-  /** Begins the purpose of each channel; the name of the service follows. @default 'endpoint/' */
+  /**
+   * The prefix of each channel's purpose, before the service name.
+   * @default 'endpoint/'
+   */
   readonly purposePrefix?: string
-  /** Bound on reaching one instance, its channel included, in milliseconds. @default 5_000 */
+  /**
+   * The timeout for reaching one instance, including its channel, in ms.
+   * @default 5_000
+   */
   readonly connectMs?: number
-  /** Connections of clients; more are closed at once. @default 1_024 */
+  /**
+   * The maximum number of client connections. More are closed at once.
+   * @default 1_024
+   */
   readonly connectionsMax?: number
-  /** Clients that wait for an instance; more are turned away. @default 256 */
+  /**
+   * The maximum number of clients waiting for an instance. More are rejected.
+   * @default 256
+   */
   readonly waitingMax?: number
   /**
-   * Bytes of a body that are kept so that the request can be repeated. With `connectionsMax` it
-   * bounds the memory; a longer body is sent on as it comes, once. @default 65_536
+   * How much of a request body is buffered for a retry, in bytes. With `connectionsMax` it bounds
+   * the memory. A longer body is streamed and not retried.
+   * @default 65_536
    */
   readonly bodyBytesMax?: number
 }
@@ -69,10 +85,10 @@ const DEFAULTS = {
 const TIMEOUT_MS_MAX: number = 2 ** 31 - 1
 
 /**
- * The configuration that `init` means.
+ * Applies the defaults to `init` and validates it.
  *
  * @throws {TypeError} a name or a choice is malformed
- * @throws {RangeError} a bound is out of its range
+ * @throws {RangeError} a limit is out of range
  */
 export function resolveEndpointConfig(init: EndpointInit): EndpointConfig {
   const { instances: _, ...rest } = init

@@ -27,13 +27,13 @@ import { newTries, StreamDialer } from './stream-dialer.ts'
 export interface EndpointDeps {
   readonly channels: BulkChannelProvider
   readonly clock: Clock
-  /** Told of instances that fail. */
+  /** Logs failing instances. */
   readonly logger?: Logger
 }
 
-/** What an endpoint does at the moment. */
+/** The current state of an endpoint. */
 export interface EndpointStats {
-  /** Connections of clients. */
+  /** The number of client connections. */
   readonly connectionCount: number
   /** Clients that wait for an instance. */
   readonly waitingCount: number
@@ -42,27 +42,27 @@ export interface EndpointStats {
 
 /** A local address for a service with instances anywhere. Listens between `start` and `stop`. */
 export interface Endpoint extends Startable {
-  /** Where it listens, with the port that was taken; undefined before `start` and after `stop`. */
+  /** The listen address with the actual port. It is undefined before `start` and after `stop`. */
   readonly address: EndpointAddress | undefined
   /** Rejects `ERR_ENDPOINTS_LISTEN`, or `ERR_ENDPOINTS_CLOSED` after `stop`. */
   start(): Promise<void>
   /**
-   * The instances are these now. What becomes of the streams of one that is gone is the policy's;
-   * one that is there and not healthy keeps its streams and gets no new ones.
+   * Replaces the instances. The policy decides what happens to the streams of a removed instance.
+   * An unhealthy one keeps its streams but gets no new ones.
    *
-   * @throws {TypeError} a node is named twice
-   * @throws {RangeError} more than 1,024 instances, or a number out of its range
+   * @throws {TypeError} a node is listed twice
+   * @throws {RangeError} there are more than 1,024 instances, or a number is out of range
    */
   setInstances(instances: readonly Instance[]): void
   stats(): EndpointStats
 }
 
 /**
- * A virtual endpoint: whoever connects to its address reaches a healthy instance of the service
- * over a channel, which outlives its links.
+ * Creates an endpoint. Clients that connect to its address reach a healthy instance of the service
+ * over a channel, which survives the loss of its links.
  *
  * @throws {TypeError} a name or a choice in `init` is malformed
- * @throws {RangeError} a bound in `init` is out of its range
+ * @throws {RangeError} a limit in `init` is out of range
  */
 export function createEndpoint(deps: Defaulted<EndpointDeps>, init: EndpointInit): Endpoint {
   return new VirtualEndpoint(withClock(deps), init)
@@ -101,7 +101,7 @@ class VirtualEndpoint implements Endpoint {
           })
     this.#server.maxConnections = connectionsMax
     this.#server.on('error', (error) => {
-      logger?.log('warn', 'endpoint-accept-failed', { service, error }) // as without descriptors
+      logger?.log('warn', 'endpoint-accept-failed', { service, error }) // such as EMFILE
     })
     this.#server.on('connection', (socket) => {
       this.#sockets.add(socket)
@@ -169,7 +169,7 @@ class VirtualEndpoint implements Endpoint {
     if (isSuspended) this.#dialer.suspended(node)
   }
 
-  /** Nothing of the client is read before an instance has taken the stream. */
+  /** Forwards a TCP connection. Nothing is read from it until an instance accepts the stream. */
   async #carry(socket: Socket): Promise<void> {
     const gone = new AbortController()
     socket.on('error', () => {}) // `close` follows
@@ -179,7 +179,7 @@ class VirtualEndpoint implements Endpoint {
       this.#table.succeeded(node)
       joinStreams(socket, stream)
     } catch {
-      cutOff(socket) // why is in the log; there is no way to tell it over TCP
+      cutOff(socket) // TCP cannot carry the reason; it is in the log
     }
   }
 }

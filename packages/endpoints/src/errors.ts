@@ -1,7 +1,7 @@
 import type { NodeId } from '@mycelium/interface'
 import { KnownError } from '@mycelium/interface/errors'
 
-/** The peer of a channel does not keep the protocol of streams; the channel is given up. */
+/** The peer violated the stream protocol, and the channel is aborted. */
 export class StreamFrameError extends KnownError<typeof StreamFrameError> {
   static readonly kind = { name: 'StreamFrameError', code: 'ERR_ENDPOINTS_FRAME' } as const
 
@@ -10,7 +10,7 @@ export class StreamFrameError extends KnownError<typeof StreamFrameError> {
   }
 }
 
-/** What a refusal means, for people. */
+/** The explanation of each refusal code, for messages. */
 const REFUSALS: Readonly<Record<string, string>> = {
   'unknown-service': 'it does not offer the service',
   'not-allowed': 'this node may not use the service',
@@ -19,13 +19,13 @@ const REFUSALS: Readonly<Record<string, string>> = {
   aborted: 'it gave it up',
 }
 
-/** The instance does not take the stream; nothing was sent on. */
+/** The instance refused the stream. No data was forwarded. */
 export class StreamRefusedError extends KnownError<typeof StreamRefusedError> {
   static readonly kind = { name: 'StreamRefusedError', code: 'ERR_ENDPOINTS_REFUSED' } as const
   readonly node: NodeId
   /** `unknown-service`, `not-allowed`, `unreachable`, `busy` or `aborted`. */
   readonly why: string
-  /** The same for people. */
+  /** The reason as readable text. */
   readonly explanation: string
 
   constructor(node: NodeId, why: string, options?: ErrorOptions) {
@@ -37,7 +37,7 @@ export class StreamRefusedError extends KnownError<typeof StreamRefusedError> {
   }
 }
 
-/** An open stream is over before its end: its other end or its channel gave it up. */
+/** An open stream was reset by its other end or by the loss of its channel. */
 export class StreamResetError extends KnownError<typeof StreamResetError> {
   static readonly kind = { name: 'StreamResetError', code: 'ERR_ENDPOINTS_RESET' } as const
   readonly node: NodeId
@@ -48,7 +48,7 @@ export class StreamResetError extends KnownError<typeof StreamResetError> {
   }
 }
 
-/** No healthy instance of the service is known, or none that was not tried. */
+/** The service has no healthy instance that has not been tried. */
 export class NoInstanceError extends KnownError<typeof NoInstanceError> {
   static readonly kind = { name: 'NoInstanceError', code: 'ERR_ENDPOINTS_NO_INSTANCE' } as const
   readonly service: string
@@ -59,7 +59,7 @@ export class NoInstanceError extends KnownError<typeof NoInstanceError> {
   }
 }
 
-/** An instance was not connected, or did not become healthy, in time. */
+/** No instance was connected, or became healthy, in time. */
 export class InstanceTimeoutError extends KnownError<typeof InstanceTimeoutError> {
   static readonly kind = { name: 'InstanceTimeoutError', code: 'ERR_ENDPOINTS_TIMEOUT' } as const
   readonly service: string
@@ -72,7 +72,7 @@ export class InstanceTimeoutError extends KnownError<typeof InstanceTimeoutError
   }
 }
 
-/** A bound is reached: streams of one channel, or clients that wait for an instance. */
+/** The limit on streams per channel, or on waiting clients, was reached. */
 export class EndpointFullError extends KnownError<typeof EndpointFullError> {
   static readonly kind = { name: 'EndpointFullError', code: 'ERR_ENDPOINTS_FULL' } as const
   readonly max: number
@@ -92,7 +92,7 @@ export interface ListenErrorOptions extends ErrorOptions {
 export class EndpointListenError extends KnownError<typeof EndpointListenError> {
   static readonly kind = { name: 'EndpointListenError', code: 'ERR_ENDPOINTS_LISTEN' } as const
   readonly address: string
-  /** Somebody else has it. */
+  /** True if the address is already in use. */
   readonly isInUse: boolean
 
   constructor(address: string, why: string, options: ListenErrorOptions = {}) {

@@ -10,33 +10,33 @@ import {
   isGreeting,
 } from './wire.ts'
 
-/** A frame up to this size costs less than its message and its system call, and shares them. */
+/** The largest frame that is bundled. Copying it costs less than a message and a system call. */
 const SMALL_BYTES_MAX: number = 16 * 1024
-/** More saves messages, but then the two ends work in turns instead of at the same time. */
+/** The most frames per bundle. More would make the two ends alternate instead of overlap. */
 const SHARING_FRAMES_MAX = 4
 
-/** Nobody waits for it: frames are sent in place, see `MuxStream`. */
+/** Makes the channel send frames without copying. Nothing waits for it: see `MuxStream`. */
 const onReleased = (): void => {}
 
 /**
- * Frames in the messages of a channel. Small ones of one turn travel in bundles, if the peer has
- * said that it reads those.
+ * Sends and receives frames as channel messages. Small frames from the same event loop iteration
+ * are bundled, if the peer has announced support for that.
  */
 export class FrameCarrier {
   readonly #channel: BulkChannel
   readonly #isOpener: boolean
   readonly #onFailed: (error: unknown) => void
   readonly #bundleBytesMax: number
-  /** The opener greets after its first opening, the acceptor only who has greeted. */
+  /** The opener greets after its first `open`. The acceptor greets only in reply. */
   #isGreetingOwed: boolean
   #mayBundle = false
   #bundle: Uint8Array[][] = []
   #bundleBytes = 0
   #isFlushDue = false
-  /** Settles when the channel has taken the last message of the class `bulk`. */
+  /** Settles when the channel has accepted the last `bulk` message. */
   #taken: Promise<void> = Promise.resolve()
 
-  /** @param onFailed - the channel takes no more */
+  /** @param onFailed - called when the channel rejects a message */
   constructor(channel: BulkChannel, isOpener: boolean, onFailed: (error: unknown) => void) {
     this.#channel = channel
     this.#isOpener = isOpener
@@ -45,7 +45,7 @@ export class FrameCarrier {
     this.#bundleBytesMax = Math.min(BUNDLE_BYTES_MAX, channel.messageBytesMax)
   }
 
-  /** Settles, never rejects, when there is room for the next one of its class. */
+  /** Sends a frame, and resolves when there is room for the next of its class. Never rejects. */
   send(frame: MuxFrame, priority: BulkPriority): Promise<void> {
     const parts = encodeFrame(frame)
     if (priority === 'control') return this.#sendMessage(parts, priority)
@@ -60,7 +60,7 @@ export class FrameCarrier {
   }
 
   /**
-   * The frames of a message. A greeting is among them, for streams take it as credit that is late.
+   * Decodes a message. A greeting is returned too, because streams ignore it as late credit.
    *
    * @throws {StreamFrameError} `ERR_ENDPOINTS_FRAME`
    */

@@ -5,29 +5,29 @@ import type { Client } from './kept-streams.ts'
 import type { MuxStream } from './mux-stream.ts'
 import type { KeptBody } from './request-body.ts'
 
-/** Methods whose requests have no body unless they say so; others say that they have none. */
+/** Methods that have no body by default. Other methods get `Content-Length: 0` instead. */
 const WITHOUT_BODY: readonly string[] = ['GET', 'HEAD', 'DELETE', 'OPTIONS', 'TRACE']
 
-/** So short an end of an answer goes as text, which Node joins with the head into one write. */
+/** A response's last part up to this size is sent as text, which Node joins with the headers. */
 const SHORT_BYTES_MAX = 2_048
 
 export interface ExchangeInit {
-  /** To the instance; nothing else is under way on it. */
+  /** An idle stream to the instance. */
   readonly stream: MuxStream
   readonly client: Client
   readonly request: IncomingMessage
   readonly response: ServerResponse
   readonly body: KeptBody
-  /** The instance is asked to close after its answer. */
+  /** If true, the instance is asked to close the connection after its response. */
   readonly isLast: boolean
-  /** Called when the head of the answer is there. */
+  /** Called when the response headers have arrived. */
   readonly onAnswer: () => void
 }
 
 /**
- * One request and its answer over a stream to an instance. Resolves when the whole answer is on its
- * way to the client, with whether the stream can take another request. Rejects with why there is no
- * whole answer; then the stream is destroyed.
+ * Forwards one request to an instance and its response to the client. Resolves when the whole
+ * response is written, with true if the stream can be reused. On failure, it destroys the stream
+ * and rejects.
  */
 export async function exchange(init: ExchangeInit): Promise<boolean> {
   const { stream, client, request, response, onAnswer } = init
@@ -62,7 +62,7 @@ export async function exchange(init: ExchangeInit): Promise<boolean> {
   const resume = (): void => void stream.resume()
   stream.on('data', take).on('end', end).on('close', fail)
   response.on('drain', resume).on('close', fail)
-  // Older versions of Node do not close an answer that waits behind another with its connection.
+  // Older Node versions do not close a queued (pipelined) response when its connection closes.
   const isQueued = response.socket === null
   if (isQueued) client.addEventListener('abort', fail)
   const stopAsking = ask(init)
@@ -81,7 +81,10 @@ export async function exchange(init: ExchangeInit): Promise<boolean> {
   }
 }
 
-/** @returns for a body that is still coming: what drops the rest of it */
+/**
+ * Sends the request.
+ * @returns if the body is still arriving, a function that discards the rest
+ */
 function ask({ stream, request, body, isLast }: ExchangeInit): (() => void) | undefined {
   const headers = endToEndHeaders(request.rawHeaders, ['content-length', 'expect'])
   const framed = framing(request, body)
@@ -105,11 +108,11 @@ function ask({ stream, request, body, isLast }: ExchangeInit): (() => void) | un
   stream.on('drain', resume)
   if (request.readableEnded) end()
   else request.on('data', send).on('end', end).resume()
-  process.nextTick(() => stream.uncork()) // what has come of the body goes with the head
+  process.nextTick(() => stream.uncork()) // send buffered body data with the headers
   return () => void request.off('data', send).off('end', end).resume()
 }
 
-/** How long the body is, or that it says so itself; once, whatever the client's headers were. */
+/** Returns at most one framing header for the body, whatever headers the client sent. */
 function framing(incoming: IncomingMessage, { chunks, isWhole }: KeptBody): string[] {
   const { 'transfer-encoding': encoding, 'content-length': length } = incoming.headers
   if (encoding !== undefined && !isWhole) return ['Transfer-Encoding', 'chunked']

@@ -1,6 +1,6 @@
-/** Headers of HTTP/1.1 between a client and an instance; raw: names and values in turn. */
+/** Helpers for HTTP/1.1 headers. Raw headers are lists of alternating names and values. */
 
-/** About one connection, not about the message (RFC 9110, section 7.6.1). */
+/** The headers that apply to one connection, not to the message (RFC 9110, section 7.6.1). */
 const HOP_BY_HOP: readonly string[] = [
   'connection',
   'keep-alive',
@@ -11,7 +11,7 @@ const HOP_BY_HOP: readonly string[] = [
   'upgrade',
 ]
 
-/** What a message cannot do without: naming them in `Connection` must not take them away. */
+/** Essential headers, which are kept even if `Connection` names them. */
 const PROTECTED: readonly string[] = ['host', 'content-length']
 
 /** Methods that may be repeated (RFC 9110, section 9.2.2). */
@@ -28,7 +28,7 @@ export function isIdempotent(method: string): boolean {
   return IDEMPOTENT.has(method)
 }
 
-/** The headers without those of the connection, also without what `Connection` names. */
+/** Removes hop-by-hop headers, including those that `Connection` names. */
 export function endToEndHeaders(
   rawHeaders: readonly string[],
   without: readonly string[] = [],
@@ -45,7 +45,7 @@ export function endToEndHeaders(
   return kept
 }
 
-/** What all headers of a name list between commas. Name and result are in lower case. */
+/** Returns the comma-separated values of all headers called `name`. Both are in lower case. */
 export function tokensOf(rawHeaders: readonly string[], name: string): string[] {
   const tokens: string[] = []
   for (let index = 0; index < rawHeaders.length; index += 2) {
@@ -57,7 +57,7 @@ export function tokensOf(rawHeaders: readonly string[], name: string): string[] 
   return tokens
 }
 
-/** A head as bytes. Node's parser has checked each part. */
+/** Serializes a start line and headers, whose parts Node's parser has already validated. */
 export function rawHead(firstLine: string, rawHeaders: readonly string[]): Buffer {
   let head = firstLine
   for (let index = 0; index < rawHeaders.length; index += 2) {

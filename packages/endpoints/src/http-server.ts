@@ -17,14 +17,14 @@ import {
   type Tries,
 } from './stream-dialer.ts'
 
-/** Bound on the head of a request. */
+/** The maximum size of request headers. */
 export const HEAD_BYTES_MAX: number = 16 * 1024
-/** A client may take so long for the head of a request. */
+/** The timeout for receiving request headers. */
 export const HEADERS_MS = 60_000
-/** A connection may be idle for so long between two requests: clients like to keep theirs. */
+/** The idle timeout between two requests. It is long because clients like to reuse connections. */
 const KEEP_ALIVE_MS = 65_000
 
-/** A body in an encoding that would have to be understood to be carried on. */
+/** A request body has a transfer encoding that cannot be forwarded without decoding it. */
 class UnknownEncodingError extends Error {}
 
 export interface HttpServerDeps {
@@ -33,15 +33,15 @@ export interface HttpServerDeps {
 }
 
 /**
- * HTTP/1.1 before the instances. Node's parser, which refuses what two readers could understand in
- * two ways, reads each request; a stream carries one at a time, and those of one client only.
+ * Creates the HTTP/1.1 reverse proxy. Node's strict parser reads each request and rejects ambiguous
+ * ones. A stream carries one request at a time, and only those of one client.
  */
 export function createHttpServer(deps: HttpServerDeps, config: EndpointConfig): Server {
   const server = createServer({
     insecureHTTPParser: false,
     maxHeaderSize: HEAD_BYTES_MAX,
     headersTimeout: HEADERS_MS,
-    requestTimeout: 0, // an upload takes as long as it takes
+    requestTimeout: 0, // uploads have no time limit
     keepAliveTimeout: KEEP_ALIVE_MS,
     noDelay: true,
   })
@@ -64,7 +64,7 @@ class HttpForwarder {
   }
 
   async forward(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    response.sendDate = false // the instance's, or none
+    response.sendDate = false // pass on the instance's Date header, or none
     const client = this.#clientOf(request.socket)
     try {
       checkEncoding(request)
@@ -78,7 +78,7 @@ class HttpForwarder {
     const known = this.#clients.get(socket)
     if (known !== undefined) return known
     const gone = new AbortController()
-    setMaxListeners(0, gone.signal) // one for each of its streams
+    setMaxListeners(0, gone.signal) // one listener per stream
     socket.once('close', () => gone.abort(new Error('the client went')))
     this.#clients.set(socket, gone.signal)
     return gone.signal
@@ -91,7 +91,7 @@ class HttpForwarder {
     return keepBody(request, this.#config.bodyBytesMax)
   }
 
-  /** Once, and once more if that can do no harm. */
+  /** Sends a request, and retries it once if that is safe. */
   async #send(
     request: IncomingMessage,
     response: ServerResponse,
@@ -99,7 +99,7 @@ class HttpForwarder {
     client: Client,
   ): Promise<void> {
     const { dialer, table } = this.#deps
-    // What changes something is sent only where an instance has just taken a stream for it.
+    // A request that may have side effects always gets a new stream, which cannot be stale.
     const isPlainGet = request.method === 'GET' && body === NO_BODY
     const isLast = !isPlainGet || !response.shouldKeepAlive
     const sendOver = async (dialed: Dialed): Promise<void> => {
@@ -127,21 +127,24 @@ class HttpForwarder {
     }
   }
 
-  /** Elsewhere. An instance that has only closed a kept stream will do where no other does. */
+  /**
+   * Dials another instance for a retry. If there is none, an instance that only closed an idle
+   * stream is tried again.
+   */
   async #dialAgain({ node, earlierBytes }: Dialed, tries: Tries, client: Client): Promise<Dialed> {
     const { dialer } = this.#deps
     tries.failed.add(node)
     try {
       return await dialer.dial(tries, client)
     } catch (error) {
-      // Whoever waits has tried all of them.
+      // With the `wait` policy, `dial` has already retried every instance.
       if (earlierBytes === 0 || this.#config.policy.type === 'wait') throw error
       tries.failed.delete(node)
       return await dialer.dial({ failed: tries.failed, left: 1 }, client)
     }
   }
 
-  /** After an upgrade, and through a tunnel, bytes flow whose meaning is not ours. */
+  /** Forwards an Upgrade or CONNECT request, and then passes bytes through unparsed. */
   async carryRaw(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     const { dialer, table } = this.#deps
     socket.on('error', () => {}) // `close` follows
@@ -173,9 +176,9 @@ function checkEncoding({ headers }: IncomingMessage): void {
 function answer(response: ServerResponse, error: unknown): void {
   if (response.destroyed) return
   if (response.headersSent) {
-    // The client must not take what it has for the whole.
+    // Reset the connection, so that the client cannot mistake the response for complete.
     if (response.socket === null)
-      response.once('socket', cutOff) // behind an earlier answer
+      response.once('socket', cutOff) // queued behind an earlier response
     else cutOff(response.socket)
     return
   }
@@ -184,7 +187,7 @@ function answer(response: ServerResponse, error: unknown): void {
   response.writeHead(Number(code), words.join(' '), {
     'Content-Type': 'text/plain; charset=utf-8',
     'Content-Length': Buffer.byteLength(line),
-    Connection: 'close', // the body of the request may not be read
+    Connection: 'close', // the request body may be unread
   })
   response.end(line)
 }

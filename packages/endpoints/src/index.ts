@@ -1,7 +1,7 @@
 /**
- * Virtual endpoints: one stable local address for a service, over all its healthy instances. What
- * connects to it is carried as a stream over a channel, which outlives its links; requests that
- * fail are repeated once elsewhere where that can do no harm.
+ * Endpoints give a service one stable local address and balance load over its healthy instances.
+ * Connections are carried as streams over channels, which survive the loss of their links. A failed
+ * request is retried once on another instance if that is safe.
  *
  * @packageDocumentation
  */

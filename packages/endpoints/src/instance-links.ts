@@ -13,19 +13,22 @@ export interface InstanceLinksDeps {
 
 export interface InstanceLinksInit {
   readonly purpose: string
-  /** Streams are reset when their channel has no link for so long. @default never */
+  /**
+   * How long a channel may have no link before its streams are reset.
+   * @default never
+   */
   readonly suspendedMsMax?: number | undefined
 }
 
 interface Link {
   readonly opening: Promise<MuxConnection>
-  /** When it is open. */
+  /** Set once the channel is open. */
   connection: MuxConnection | undefined
-  /** Its instance is gone; ends the wait for its streams. */
+  /** Set while a removed instance drains. Calling it cancels the drain timeout. */
   retirement: (() => void) | undefined
 }
 
-/** One channel to each instance, opened when it is needed and kept. */
+/** Keeps one channel to each instance, opened on demand. */
 export class InstanceLinks {
   readonly #deps: InstanceLinksDeps
   readonly #init: InstanceLinksInit
@@ -37,7 +40,7 @@ export class InstanceLinks {
     this.#init = init
   }
 
-  /** A stream that the instance has accepted. Rejects as the provider and `MuxConnection.open`. */
+  /** Opens a stream to an instance. Rejects like the provider and `MuxConnection.open`. */
   async open(node: NodeId, options: { readonly signal: AbortSignal }): Promise<MuxStream> {
     const link = this.#links.get(node) ?? this.#create(node)
     const connection = await untilAborted(link.opening, options.signal)
@@ -46,7 +49,10 @@ export class InstanceLinks {
     return stream
   }
 
-  /** Whether its channel has a link, stays, and has so much room that idle streams do no harm. */
+  /**
+   * Returns true if idle streams may be kept: the channel is up, not draining and at most half
+   * full.
+   */
   mayKeepStreams(node: NodeId): boolean {
     const link = this.#links.get(node)
     if (link?.connection === undefined || link.retirement !== undefined) return false
@@ -54,7 +60,7 @@ export class InstanceLinks {
     return channel.state === 'open' && streamCount <= STREAMS_MAX / 2
   }
 
-  /** The instance is gone: its streams may go on for so long. */
+  /** Drains a removed instance. Its streams may continue for `timeoutMs`. */
   retire(node: NodeId, timeoutMs: number): void {
     const link = this.#links.get(node)
     if (link === undefined || link.retirement !== undefined) return
@@ -64,7 +70,7 @@ export class InstanceLinks {
     else this.#endIfUnused(node, link)
   }
 
-  /** The instance is there, or there again. */
+  /** Cancels the draining of an instance that is listed again. */
   revive(node: NodeId): void {
     const link = this.#links.get(node)
     link?.retirement?.()
@@ -93,7 +99,7 @@ export class InstanceLinks {
       if (this.#links.get(node) === link) this.#links.delete(node)
     }
     opening.then(async (connection) => {
-      // It was ended meanwhile.
+      // The link may have been ended while the channel was opening.
       if (this.#links.get(node) !== link) connection.abort(new Error('not wanted any more'))
       link.connection = connection
       await connection.ended
@@ -121,7 +127,9 @@ export class InstanceLinks {
     return connection
   }
 
-  /** The channel itself is kept: it finds the instance again sooner than a new one would. */
+  /**
+   * Schedules a reset of the streams. The channel stays, as it reconnects sooner than a new one.
+   */
   #resetLater(connection: MuxConnection): () => void {
     const { clock } = this.#deps
     const { suspendedMsMax } = this.#init
@@ -144,7 +152,7 @@ export class InstanceLinks {
   }
 }
 
-/** What `promise` gives, or the reason of the abort: whichever comes first. */
+/** Settles like `promise`, unless `signal` aborts first. */
 async function untilAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   signal.throwIfAborted()
   const { promise: aborted, reject } = Promise.withResolvers<never>()

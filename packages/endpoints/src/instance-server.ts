@@ -25,32 +25,47 @@ export type ServiceTarget =
 export interface InstanceServerDeps {
   readonly channels: BulkChannelProvider
   readonly clock: Clock
-  /** Told of channels and services that fail. */
+  /** Logs failing channels and services. */
   readonly logger?: Logger
 }
 
 export interface InstanceServerInit {
-  /** The services by name. Beside those of `targetOf`, nothing on this machine can be reached. */
+  /** The services by name. Only these and those of `targetOf` can be reached on this machine. */
   readonly services: Readonly<Record<string, ServiceTarget>>
-  /** For services that come and go: asked for each stream whose name `services` has not. */
+  /** Looks up dynamic services. It is called for each stream whose name is not in `services`. */
   readonly targetOf?: (service: string) => ServiceTarget | undefined
-  /** Which members may use which service. @default all, all */
+  /**
+   * Decides which members may use which service.
+   * @default all may use every service
+   */
   readonly mayUse?: (node: NodeId, service: string) => boolean
-  /** At each `change` of it, channels that `mayUse` now refuses end. @default they go on */
+  /**
+   * On each `change` event, channels that `mayUse` now denies are ended.
+   * @default they continue
+   */
   readonly rights?: EventTarget
-  /** Begins the purpose of each channel; the name of the service follows. @default 'endpoint/' */
+  /**
+   * The prefix of each channel's purpose, before the service name.
+   * @default 'endpoint/'
+   */
   readonly purposePrefix?: string
-  /** Channels at a time, of all members; more are aborted. @default 256 */
+  /**
+   * The maximum number of channels from all members. More are aborted.
+   * @default 256
+   */
   readonly channelsMax?: number
-  /** Bound on connecting to a service, in milliseconds. @default 5_000 */
+  /**
+   * The timeout for connecting to a service, in milliseconds.
+   * @default 5_000
+   */
   readonly connectMs?: number
 }
 
-/** The serving end. Takes channels between `start` and `stop`. */
+/** The serving end of endpoints. It accepts channels between `start` and `stop`. */
 export interface InstanceServer extends Startable {
-  /** Open channels. */
+  /** The number of open channels. */
   readonly channelCount: number
-  /** Streams of all channels. */
+  /** The number of streams on all channels. */
   readonly streamCount: number
 }
 
@@ -107,7 +122,7 @@ class ChannelInstances implements InstanceServer {
 
   async start(): Promise<void> {
     if (this.#stopping.signal.aborted) throw new EndpointClosedError('the serving end')
-    // Listens before it returns: `accept` is called at once.
+    // Call `accept` synchronously, so that the server is listening when `start` returns.
     const accepted = this.#deps.channels.accept(this.#prefix, { signal: this.#stopping.signal })
     this.#accepting ??= this.#acceptAll(accepted)
     this.#rights?.addEventListener('change', () => this.#endRefused(), this.#stopping)
@@ -169,7 +184,7 @@ class ChannelInstances implements InstanceServer {
     if (!this.#mayUse(connection.channel.remote, service)) return refuse('not-allowed')
     const socket = connect({ ...target, allowHalfOpen: true, noDelay: true })
     const fail = (error: Error): void => {
-      if (stream.destroyed) return // the opener went
+      if (stream.destroyed) return // the opener has gone
       this.#log('endpoint-service-unreachable', { service, error })
       refuse('unreachable')
     }

@@ -2,9 +2,8 @@ import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
 /**
- * Carries bytes both ways between two streams, each end for itself, with back-pressure. One that
- * closes before both its ends takes the other with it, so that nobody takes what came for the
- * whole.
+ * Pipes two streams into each other, with half-close and back-pressure. If one closes abnormally,
+ * the other is reset, so that nobody mistakes truncated data for complete.
  */
 export function joinStreams(near: Duplex, far: Duplex): void {
   for (const [from, to] of [
@@ -32,13 +31,14 @@ export function joinStreams(near: Duplex, far: Duplex): void {
 }
 
 /**
- * Calls back if the end of what came was one. Until 24.16 Node takes a reset for one if that came
- * with the last bytes (libuv pull request 4997): then an empty write fails with `ECONNRESET`, and
- * `close` follows. Where the peer has ended, and refuses what it was sent, it fails with `EPIPE`.
+ * Calls back if the stream's end was a real one and not a reset. Up to 24.16, Node reports a reset
+ * that arrives with the last bytes as an end (libuv pull request 4997). An empty write then fails
+ * with `ECONNRESET`, and `close` follows. It fails with `EPIPE` if the peer has ended normally but
+ * refuses our data.
  */
 function checkEnd(stream: Duplex, onEnd: (isRefusing: boolean) => void): void {
   const isTcp = stream instanceof Socket && stream.localFamily !== undefined
-  // What still waits to be written would hold the end up, and finds the reset by itself.
+  // Pending writes would delay the check, and they detect a reset by themselves.
   if (!isTcp || !stream.writable || stream.writableLength > 0) return onEnd(false)
   stream.write('', (error) => {
     if (error === null || error === undefined) onEnd(false)
@@ -46,7 +46,7 @@ function checkEnd(stream: Duplex, onEnd: (isRefusing: boolean) => void): void {
   })
 }
 
-/** Ends it so that the other end sees no regular end: over TCP by a reset. */
+/** Closes a stream abnormally, with a reset in the case of TCP. */
 export function cutOff(stream: Duplex): void {
   if (stream.destroyed) return
   // A unix socket has no reset.

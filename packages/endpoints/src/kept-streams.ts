@@ -2,36 +2,36 @@ import type { Clock, NodeId } from '@mycelium/interface'
 import type { MuxStream } from './mux-stream.ts'
 
 /**
- * For so long after its first answer a stream takes further requests. Longer saves openings.
- * Shorter stays below the time after which services close idle connections (Gunicorn: 2 s), and
- * renews sooner what openings find out: the round trip, and whether this node may use the service.
+ * How long a stream may be reused after its first response. A longer time saves opens. A shorter
+ * one stays below services' idle timeouts (Gunicorn: 2 s), and sooner refreshes what an open
+ * checks: the round-trip time, and whether this node may use the service.
  */
 export const KEPT_MS = 1_000
 
 /**
- * After its last answer an instance may take so long to close. Longer spares slow ones a reset,
- * shorter bounds the streams to one that never closes.
+ * How long an instance may take to close after its last response. A longer time spares slow
+ * instances a reset; a shorter one bounds the streams to one that never closes.
  */
 const LINGER_MS = 250
 
-/** Stands for one connection of a client, and aborts with its end. */
+/** Identifies one client connection, and aborts when it ends. */
 export type Client = AbortSignal
 
 /**
- * Streams between two requests: at most one for each client and instance. None passes from one
- * client to another, so whatever a service sends on it can reach no other client.
+ * The pool of idle keep-alive streams, at most one per client and instance. Streams are never
+ * shared, so nothing that a service sends can reach another client.
  */
 export class KeptStreams {
   readonly #clock: Clock
   readonly #idle = new Map<NodeId, Map<Client, MuxStream>>()
-  /** Of those that were kept before: whether they may be again. */
+  /** Whether each previously pooled stream may be pooled again. */
   readonly #isUsable = new WeakMap<MuxStream, boolean>()
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
-  /** Keeps a stream whose answer is whole, or ends it. */
+  /** Pools a stream whose response is complete, or ends it. */
   keep(node: NodeId, client: Client, stream: MuxStream): void {
     const idle = this.#idle.get(node) ?? new Map<Client, MuxStream>()
     const isUsable = this.#isUsable.get(stream)
@@ -50,13 +50,13 @@ export class KeptStreams {
     return stream?.readable ? stream : undefined
   }
 
-  /** Frees their places in the channel without waiting for the instance. */
+  /** Resets an instance's idle streams, which frees their slots without waiting for it. */
   resetAll(node: NodeId): void {
     for (const stream of this.#idle.get(node)?.values() ?? []) stream.destroy()
     this.#idle.delete(node)
   }
 
-  /** Lets the instance close its connection; a reset would trouble its logs. */
+  /** Closes a stream gracefully, because a reset would cause errors in the instance's logs. */
   end(stream: MuxStream): void {
     if (stream.destroyed) return
     stream.end()

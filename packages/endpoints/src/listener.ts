@@ -5,16 +5,13 @@ import { getSystemErrorMessage } from 'node:util'
 import type { EndpointAddress } from './endpoint-config.ts'
 import { EndpointListenError } from './errors.ts'
 
-/** `sun_path` of Linux has 108 bytes with its final zero; a longer path is cut without a word. */
+/** Linux's `sun_path` has 108 bytes including the final zero. Longer paths are cut silently. */
 const SOCKET_PATH_BYTES_MAX = 107
 
-/** Somebody else has the path. */
+/** The socket path is already in use. */
 class TakenError extends Error {}
 
-/**
- * Listens, and returns where: with the port that was taken, or the path. Rejects
- * `ERR_ENDPOINTS_LISTEN`.
- */
+/** Listens, and returns the address with the actual port. Rejects with `ERR_ENDPOINTS_LISTEN`. */
 export async function listenOn(server: Server, address: EndpointAddress): Promise<EndpointAddress> {
   const name = nameOf(address)
   try {
@@ -28,14 +25,14 @@ export async function listenOn(server: Server, address: EndpointAddress): Promis
   } catch (error) {
     server.close()
     const { code, errno, message } = error as NodeJS.ErrnoException
-    // The message of the system names files that only we know.
+    // The system's own message would name our temporary files.
     const why = errno === undefined ? message : getSystemErrorMessage(errno)
     const isInUse = code === 'EADDRINUSE' || error instanceof TakenError
     throw new EndpointListenError(name, why, { cause: error, isInUse })
   }
 }
 
-/** Takes the socket out of its folder; the server itself knows it by another name. */
+/** Removes a Unix socket's file. The server cannot, because the file was renamed after binding. */
 export async function removeSocket(address: EndpointAddress): Promise<void> {
   if ('path' in address) await rm(address.path, { force: true })
 }
@@ -44,7 +41,7 @@ function nameOf(address: EndpointAddress): string {
   return 'path' in address ? address.path : `${address.host}:${address.port}`
 }
 
-/** Nobody else can connect at any moment: the socket gets its name when it has its mode. */
+/** Listens on a Unix socket that is private from the start: it is renamed after its mode is set. */
 async function listenPrivately(server: Server, path: string): Promise<void> {
   if (Buffer.byteLength(path) > SOCKET_PATH_BYTES_MAX) {
     throw new Error(`a socket's path has at most ${SOCKET_PATH_BYTES_MAX} bytes`)
@@ -61,7 +58,7 @@ async function listenPrivately(server: Server, path: string): Promise<void> {
   }
 }
 
-/** The socket of a process that died may be replaced; nothing else may. */
+/** Removes a stale socket at the path, and throws if anything else is there. */
 async function checkUnused(path: string): Promise<void> {
   try {
     if (!(await lstat(path)).isSocket()) throw new TakenError('something else has this name')

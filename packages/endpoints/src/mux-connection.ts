@@ -16,15 +16,15 @@ export interface MuxConnectionInit {
 
 interface Entry {
   readonly stream: MuxStream
-  /** Of the write, or of the end, under way. */
+  /** The callback of the pending write or end. */
   onDrained: (() => void) | undefined
-  /** Of an opening that is not answered. */
+  /** The callback of a pending open. */
   onAccepted: (() => void) | undefined
 }
 
 const PRIORITIES = ['control', 'bulk'] as const
 
-/** Streams over a channel, from when it is made to the end of the channel. */
+/** The I/O shell of the multiplexer. It provides streams over a channel until the channel ends. */
 export class MuxConnection implements StreamHost {
   readonly channel: BulkChannel
   /** Settles, never rejects, when the channel has ended and all streams are destroyed. */
@@ -46,7 +46,7 @@ export class MuxConnection implements StreamHost {
     const isOpener = init.role === 'opener'
     this.#carrier = new FrameCarrier(channel, isOpener, (error) => this.#fail(error))
     if (isOpener) {
-      // The first number is the greeting's.
+      // The first stream ID is reserved for the greeting.
       this.#mux.open()
       this.#mux.step({ type: 'release', id: GREETING.id, code: 'aborted' })
     }
@@ -63,8 +63,8 @@ export class MuxConnection implements StreamHost {
   }
 
   /**
-   * A stream that the other end has accepted; nothing was sent on it yet. Rejects
-   * `ERR_ENDPOINTS_REFUSED`, `ERR_ENDPOINTS_RESET` (the channel ended), `ERR_ENDPOINTS_FULL`.
+   * Opens a stream and waits until the peer accepts it. Rejects with `ERR_ENDPOINTS_REFUSED`,
+   * `ERR_ENDPOINTS_RESET` (the channel ended) or `ERR_ENDPOINTS_FULL`.
    */
   async open({ signal }: { readonly signal: AbortSignal }): Promise<MuxStream> {
     signal.throwIfAborted()
@@ -89,13 +89,13 @@ export class MuxConnection implements StreamHost {
     }
   }
 
-  /** From now on bytes flow. */
+  /** Accepts a stream that the peer opened, so that data can flow. */
   accept(stream: MuxStream): void {
     const id = this.#ids.get(stream)
     if (id !== undefined) this.#step({ type: 'accept', id })
   }
 
-  /** Ends the streams that there are now; the channel stays. */
+  /** Resets all current streams, but keeps the channel. */
   resetStreams(cause: unknown): void {
     for (const { stream } of [...this.#entries.values()]) {
       stream.destroy(new StreamResetError(this.channel.remote, { cause }))
@@ -129,7 +129,7 @@ export class MuxConnection implements StreamHost {
 
   #add(id: number): Entry {
     const stream = new MuxStream(this, id)
-    // Whoever uses it learns of its end by `close`; an error without a listener ends the process.
+    // Users watch for `close`. An error without a listener would crash the process.
     stream.on('error', () => {})
     const entry: Entry = { stream, onDrained: undefined, onAccepted: undefined }
     this.#entries.set(id, entry)
@@ -185,7 +185,7 @@ export class MuxConnection implements StreamHost {
     }
   }
 
-  /** One frame at a time and class: what waits waits in the streams, which are bounded. */
+  /** Sends one frame at a time per class, so that the backlog stays in the bounded streams. */
   async #sendAll(priority: 'control' | 'bulk', first: MuxSend): Promise<void> {
     this.#isSending[priority] = true
     let send: MuxSend | undefined = first
@@ -215,7 +215,10 @@ export class MuxConnection implements StreamHost {
     }
   }
 
-  /** Whether the peer keeps the protocol. If not, aborted before leaving the loop would close. */
+  /**
+   * Handles a message. On a protocol violation it aborts the channel and returns false. Leaving the
+   * receive loop first would close the channel gracefully instead.
+   */
   #take(bytes: Uint8Array): boolean {
     try {
       for (const frame of this.#carrier.read(bytes)) this.#step({ type: 'frame', frame })

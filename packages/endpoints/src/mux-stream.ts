@@ -10,20 +10,21 @@ export interface StreamHost {
 }
 
 /**
- * One stream as Node knows them, with an end of its own in each direction. What was written must
- * never be changed, also not after its callback: the channel reads it in place, again if a link
- * breaks. The copy and its garbage were a third of the processor time of a serving end; sockets and
- * parsers give each chunk memory of its own.
+ * One multiplexed stream as a Node Duplex, with half-close.
+ *
+ * Written buffers must never be modified, even after their callback, because the channel reads them
+ * in place and may retransmit them. Copying cost a third of the serving end's CPU time. Sockets and
+ * parsers allocate each chunk separately, so they meet this rule.
  */
 export class MuxStream extends Duplex {
   readonly #host: StreamHost
   readonly #id: number
-  /** Came, and is not wanted yet; bounded by what was granted. */
+  /** Received data that has not been requested yet. The granted credit bounds it. */
   readonly #chunks: Uint8Array[] = []
   #isEnded = false
   #isWanted = false
   #receivedBytes = 0
-  /** Said to the other end if this one is destroyed before its end. */
+  /** The code sent to the peer if this stream is destroyed before it ends. */
   resetCode: ResetCode = 'aborted'
 
   constructor(host: StreamHost, id: number) {
@@ -32,17 +33,17 @@ export class MuxStream extends Duplex {
     this.#id = id
   }
 
-  /** How many bytes have come, read or not. */
+  /** The number of bytes received, whether read or not. */
   get receivedBytes(): number {
     return this.#receivedBytes
   }
 
-  /** How many of them nobody has read. */
+  /** The number of received bytes that have not been read. */
   get unreadBytes(): number {
     return this.#chunks.reduce((sum, { byteLength }) => sum + byteLength, this.readableLength)
   }
 
-  /** Takes what came. Only for the host. */
+  /** Delivers received data. Only the host calls this. */
   deliver(parts: readonly Uint8Array[]): void {
     for (const part of parts) {
       this.#receivedBytes += part.byteLength
@@ -51,7 +52,7 @@ export class MuxStream extends Duplex {
     this.#pump()
   }
 
-  /** Nothing more comes. Only for the host. */
+  /** Delivers the end of the data. Only the host calls this. */
   deliverEnd(): void {
     this.#isEnded = true
     this.#pump()

@@ -1,13 +1,13 @@
 import type { IncomingMessage } from 'node:http'
 
-/** The beginning of a body, kept so that it can be sent again. */
+/** The start of a request body, buffered so that the request can be retried. */
 export interface KeptBody {
   readonly chunks: readonly Buffer[]
-  /** There is nothing more; otherwise the rest is still to be read from the request. */
+  /** True if this is the whole body. Otherwise the rest must be read from the request. */
   readonly isWhole: boolean
 }
 
-/** Reads up to `bytesMax`, or a chunk more. Rejects when the client goes before that. */
+/** Buffers up to `bytesMax`, plus at most one chunk. Rejects if the client disconnects first. */
 export async function keepBody(request: IncomingMessage, bytesMax: number): Promise<KeptBody> {
   const chunks: Buffer[] = []
   let bytes = 0
@@ -19,7 +19,7 @@ export async function keepBody(request: IncomingMessage, bytesMax: number): Prom
   }
   const close = (): void => reject(new Error('the client went'))
   const end = (): void => {
-    request.off('close', close) // it follows at once
+    request.off('close', close) // `close` follows at once
     resolve(true)
   }
   request.on('data', take).once('end', end).once('close', close).once('error', reject)

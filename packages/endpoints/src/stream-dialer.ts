@@ -12,18 +12,18 @@ import type { InstanceLinks } from './instance-links.ts'
 import { type Client, KeptStreams } from './kept-streams.ts'
 import type { MuxStream } from './mux-stream.ts'
 
-/** Refusals that say nothing of the next stream. */
+/** The transient refusals, which do not predict that the next stream will fail. */
 const PASSING: readonly string[] = ['busy', 'aborted'] satisfies ResetCode[]
 
 /** A stream to the instance that was chosen. */
 export interface Dialed {
   readonly node: NodeId
   readonly stream: MuxStream
-  /** Of earlier answers. Above 0 the stream was kept, and its instance may have gone since. */
+  /** The bytes of earlier responses. If above 0, the stream is reused and may be stale. */
   readonly earlierBytes: number
 }
 
-/** Whether a byte has come since it was dialed. */
+/** Returns true if any byte has arrived since the stream was dialed. */
 export function isAnswered({ stream, earlierBytes }: Dialed): boolean {
   return stream.receivedBytes > earlierBytes
 }
@@ -37,7 +37,7 @@ interface Opening {
   readonly trying: AbortController
 }
 
-/** What one request has tried, and how often it may still fail: it is repeated once. */
+/** The instances that failed one request, and its remaining attempts. It is retried once. */
 export interface Tries {
   readonly failed: Set<NodeId>
   left: number
@@ -65,7 +65,7 @@ export class StreamDialer {
   readonly #config: EndpointConfig
   readonly #waiting = new Set<() => void>()
   readonly #openings = new Set<Opening>()
-  /** Streams that count in the table. */
+  /** The streams that the table counts as active. */
   readonly #active = new Map<MuxStream, Dialed>()
   readonly #kept: KeptStreams
 
@@ -80,12 +80,15 @@ export class StreamDialer {
     return this.#waiting.size
   }
 
-  /** An instance may be usable now that was not. */
+  /** Wakes the waiting clients, because an instance may have become usable. */
   wake(): void {
     for (const resolve of this.#waiting) resolve()
   }
 
-  /** A channel lost its last link: what it may never have taken goes elsewhere, if it can. */
+  /**
+   * Handles a channel that lost its last link. If another instance is reachable, pending opens and
+   * unanswered requests on reused streams fail over to it.
+   */
   suspended(node: NodeId): void {
     const { clock, table } = this.#deps
     if (!table.hasLinked(clock.now())) return
@@ -99,10 +102,10 @@ export class StreamDialer {
   }
 
   /**
-   * A stream on which nothing is under way. Rejects with why the last instance failed, or
-   * `ERR_ENDPOINTS_NO_INSTANCE`, `ERR_ENDPOINTS_TIMEOUT`, `ERR_ENDPOINTS_FULL`.
+   * Returns an idle stream to an instance. Rejects with the last instance's failure, or with
+   * `ERR_ENDPOINTS_NO_INSTANCE`, `ERR_ENDPOINTS_TIMEOUT` or `ERR_ENDPOINTS_FULL`.
    *
-   * @param mayBeKept - a stream that this client has used before will do
+   * @param mayBeKept - whether a stream that this client used before may be reused
    */
   async dial(tries: Tries, signal: Client, mayBeKept = false): Promise<Dialed> {
     const { clock, table } = this.#deps
@@ -113,7 +116,7 @@ export class StreamDialer {
       const node = table.choose(clock.now(), tries.failed)
       if (node !== undefined) {
         try {
-          // A kept one may turn out to be closed: not for the last try.
+          // A pooled stream may be stale, so the last attempt does not use one.
           const kept = this.#takeKept(node, signal, mayBeKept && tries.left > 1)
           return kept ?? (await this.#try(node, signal))
         } catch (error) {
@@ -127,13 +130,13 @@ export class StreamDialer {
       if (deadline === undefined) {
         throw lastError instanceof Error ? lastError : new NoInstanceError(service)
       }
-      // What has failed may be tried again, as soon as the table lets it.
+      // Failed instances may be retried as soon as the table allows it.
       tries.failed.clear()
       await this.#changed(deadline, signal, lastError)
     }
   }
 
-  /** An answer is whole: the stream waits for the client's next request, or ends. */
+  /** After a complete response, pools the stream for the client's next request or ends it. */
   release({ node, stream }: Dialed, client: Client, isReusable: boolean): void {
     this.#finish(node, stream)
     if (isReusable && this.#deps.links.mayKeepStreams(node)) this.#kept.keep(node, client, stream)
@@ -145,7 +148,7 @@ export class StreamDialer {
     const stream = this.#kept.take(node, client)
     if (stream === undefined) return undefined
     if (isWanted) return this.#begin({ node, stream, earlierBytes: stream.receivedBytes })
-    this.#kept.end(stream) // a service that serves one connection at a time would wait for it
+    this.#kept.end(stream) // it would block a service that handles one connection at a time
     return undefined
   }
 
@@ -178,8 +181,8 @@ export class StreamDialer {
       return this.#begin({ node, stream, earlierBytes: 0 })
     } catch (error) {
       table.finished(node)
-      // Neither a client that went nor our own bound says anything of the instance, and the table
-      // knows of links.
+      // A disconnected client or our own limit is not the instance's fault, and the table already
+      // knows about lost links.
       const saysNothing = error instanceof EndpointFullError || error instanceof LinklessError
       if (!client.aborted && !saysNothing) this.failed(node, error)
       throw error
@@ -190,7 +193,7 @@ export class StreamDialer {
     }
   }
 
-  /** A stream to the node could not be opened, or nothing came back over it. */
+  /** Records and logs that a stream to the node could not be opened or got no response. */
   failed(node: NodeId, error: unknown): void {
     const { clock, logger, table } = this.#deps
     table.failed(node, clock.now(), failureOf(error as Error))

@@ -1,14 +1,14 @@
 /**
- * Bytes of the frames of streams. Little-endian: type u8, flags
- * u8 (1 in `data`: starved; else 0), stream u48, then
+ * The wire format of stream frames, little-endian: type u8, flags u8 (1 in `data` if the sender is
+ * out of credit, otherwise 0), stream u48, and then:
  *
  * - `open`, `accept`, `end`: nothing
  * - `data`: 1 to {@link DATA_BYTES_MAX} bytes
  * - `reset`: code u8
  * - `credit`: bytes u32, 1 to {@link WINDOW_BYTES_MAX}
  *
- * A message of the channel is one frame, or a bundle: the byte 7, then frames, each after its
- * length u16. Only who has sent the {@link GREETING} gets bundles.
+ * A channel message is one frame or a bundle. A bundle is the byte 7 followed by frames, each
+ * prefixed by its u16 length. Bundles are sent only to a peer that has sent the {@link GREETING}.
  */
 import { DATA_BYTES_MAX, FRAME_HEAD_BYTES, WINDOW_BYTES_MAX } from './constants.ts'
 import type { MuxFrame, ResetCode } from './core/mux-types.ts'
@@ -29,12 +29,12 @@ const RESET_CODES: readonly ResetCode[] = [
   'aborted',
 ]
 
-/** No longer than a frame, for it holds up the other streams as one does. */
+/** The maximum size of a bundle. It blocks other streams like a frame, so it is no larger. */
 export const BUNDLE_BYTES_MAX: number = DATA_BYTES_MAX
 
 /**
- * Says that its sender reads bundles. An opener that greets never opens stream 1, so to a version
- * without bundles this is credit that came too late; and none of them grants so little.
+ * Announces that the sender can read bundles. An opener that greets never opens stream 1, so older
+ * versions ignore this as late credit. No version grants so little real credit.
  */
 export const GREETING: MuxFrame & { readonly type: 'credit' } = { type: 'credit', id: 1, bytes: 1 }
 
@@ -42,7 +42,7 @@ export function isGreeting(frame: MuxFrame): boolean {
   return frame.type === 'credit' && frame.id === GREETING.id && frame.bytes === GREETING.bytes
 }
 
-/** Bytes of what follows the head, where they are fixed. */
+/** The body size of each frame type whose size is fixed. */
 const BODY_BYTES: Readonly<Record<Exclude<MuxFrame['type'], 'data'>, number>> = {
   open: 0,
   accept: 0,
@@ -51,10 +51,10 @@ const BODY_BYTES: Readonly<Record<Exclude<MuxFrame['type'], 'data'>, number>> = 
   credit: 4,
 }
 
-/** A frame as one message: a head and, for data, the bytes in place. */
+/** Encodes a frame as a header followed, for data, by the uncopied parts. */
 export function encodeFrame(frame: MuxFrame): Uint8Array[] {
   const bodyBytes = frame.type === 'data' ? 0 : BODY_BYTES[frame.type]
-  // Out of Node's pool: memory of its own would cost more than all else here.
+  // Use Node's buffer pool, because a separate allocation would dominate the cost.
   const bytes = Buffer.allocUnsafe(FRAME_HEAD_BYTES + bodyBytes)
   bytes[0] = TYPES[frame.type]
   bytes[1] = frame.type === 'data' && frame.isStarved ? STARVED : 0
@@ -76,12 +76,12 @@ export function encodeFrame(frame: MuxFrame): Uint8Array[] {
   return [bytes]
 }
 
-/** What an encoded frame adds to a bundle, at most. */
+/** Returns the most bytes that an encoded frame adds to a bundle. */
 export function bundledBytes(frame: readonly Uint8Array[]): number {
   return frame.reduce((sum, { byteLength }) => sum + byteLength, 1 + LENGTH_BYTES)
 }
 
-/** Encoded frames as one message. */
+/** Joins encoded frames into one message. */
 export function encodeBundle(frames: readonly (readonly Uint8Array[])[]): Uint8Array {
   const bytes = Buffer.allocUnsafe(frames.reduce((sum, frame) => sum + bundledBytes(frame), 0))
   let at = bytes.writeUInt8(BUNDLE)
@@ -98,8 +98,8 @@ export function encodeBundle(frames: readonly (readonly Uint8Array[])[]): Uint8A
 }
 
 /**
- * The frames in one message. Those of a bundle are copies: a few bytes that nobody reads must not
- * keep all of it in memory.
+ * Decodes a message. Frames of a bundle are copied, so that a few unread bytes do not keep the
+ * whole bundle in memory.
  *
  * @throws {StreamFrameError} `ERR_ENDPOINTS_FRAME`
  */
@@ -119,7 +119,7 @@ export function decodeFrames(bytes: Uint8Array): MuxFrame[] {
 }
 
 /**
- * The frame in one message. Data is a view of `bytes`, not a copy.
+ * Decodes a single frame. Its data is a view of `bytes`, not a copy.
  *
  * @throws {StreamFrameError} `ERR_ENDPOINTS_FRAME`
  */

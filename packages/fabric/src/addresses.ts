@@ -2,7 +2,7 @@ import type { NodeId } from '@mycelium/interface'
 
 const LOOPBACK = /^\/(?:ip4\/127\.|ip6\/::1\/)/
 
-/** Each with the id of the peer at its end, so that nobody else can take the call. */
+/** Appends the peer's ID to each address, so that a dial succeeds only with that peer. */
 export function dialableAddresses(peer: NodeId, addresses: readonly string[]): string[] {
   return addresses.map((address) =>
     address.endsWith(`/p2p/${peer}`) ? address : `${address}/p2p/${peer}`,
@@ -10,8 +10,7 @@ export function dialableAddresses(peer: NodeId, addresses: readonly string[]): s
 }
 
 /**
- * Of the addresses that a peer tells, those that mean the peer here as well: its loopback only if
- * it came from ours.
+ * Filters a peer's announced addresses. Loopback ones are kept only if it connected over loopback.
  */
 export function reachableAddresses(addresses: readonly string[], cameFrom: string): string[] {
   const isHere = LOOPBACK.test(cameFrom)

@@ -5,34 +5,37 @@ import { createSystemClock } from '@mycelium/interface/system'
 import type { AbortOptions, Clock } from '@mycelium/interface'
 import { FabricCapabilitiesError } from './errors.ts'
 
-/** What a machine can do, as found there. Travels as JSON; numbers are integers, 0 or more. */
+/** A machine's measured capabilities. It is sent as JSON; all numbers are non-negative integers. */
 export interface CapabilityRecord {
   readonly version: 1
   readonly measuredAtUnixMs: number
-  /** As Node names it: `x64`, `arm64`. */
+  /** The CPU architecture as Node names it, such as `x64` or `arm64`. */
   readonly architecture: string
-  /** Release of the kernel. */
+  /** The kernel release. */
   readonly kernel: string
   readonly processor: {
-    /** Threads that this process may use at once. */
+    /** The number of threads that this process can run in parallel. */
     readonly cores: number
-    /** What the control group allows, in thousandths of a core; `cores` x 1,000 without a limit. */
+    /** The cgroup's CPU quota in thousandths of a core, or `cores` x 1,000 without a limit. */
     readonly coresPerMille: number
-    /** SHA-256 of one thread, MiB in a second: compares machines, promises nothing. */
+    /** The single-thread SHA-256 speed in MiB/s. It serves only to compare machines. */
     readonly hashMibPerSecond: number
-    /** `/dev/kvm` can be opened: virtual machines run at full speed. */
+    /** True if `/dev/kvm` can be opened, so that VMs run at full speed. */
     readonly hasKvm: boolean
   }
-  /** In bytes, as far as the control group allows. */
+  /** The memory in bytes, capped by the cgroup's limit. */
   readonly memory: { readonly totalBytes: number; readonly availableBytes: number }
-  /** In bytes, of the file system with the data of the node. */
+  /** The space of the file system that holds the node's data, in bytes. */
   readonly disk: { readonly totalBytes: number; readonly availableBytes: number }
 }
 
 export interface MeasureInit extends AbortOptions {
-  /** On the file system in question. */
+  /** A directory on the file system to measure. */
   readonly folder: string
-  /** How long the processor is measured, in bursts of a few ms. @default 50 */
+  /**
+   * How long the CPU is measured, in ms, in bursts of a few ms.
+   * @default 50
+   */
   readonly processorMs?: number
 }
 
@@ -41,9 +44,10 @@ const PROCESSOR_MS_DEFAULT = 50
 const CGROUP = '/sys/fs/cgroup'
 
 /**
- * Measures this machine. Takes about `processorMs`, in bursts, so that a daemon goes on.
+ * Measures this machine. It takes about `processorMs`, in bursts that keep the event loop
+ * responsive.
  *
- * Rejects with the error of the file system when `folder` is not there.
+ * Rejects with the file system's error if `folder` does not exist.
  */
 export async function measureCapabilities(
   { clock = createSystemClock() }: { readonly clock?: Clock },
@@ -99,14 +103,14 @@ async function measureMemory(): Promise<CapabilityRecord['memory']> {
   return { totalBytes, availableBytes: Math.min(await availableMemory(), free, totalBytes) }
 }
 
-/** With what the kernel would give back of its caches, as it says itself. */
+/** Returns the kernel's estimate of available memory, which includes reclaimable caches. */
 async function availableMemory(): Promise<number> {
   const text = await textOf('/proc/meminfo')
   const [, kib] = /^MemAvailable:\s+(\d+) kB$/m.exec(text) ?? []
   return kib === undefined ? freemem() : Number(kib) * 1_024
 }
 
-/** In thousandths of a core; absent without a limit. */
+/** Returns the cgroup's CPU quota in thousandths of a core, or `undefined` without a limit. */
 async function cpuQuota(): Promise<number | undefined> {
   const [, quota, period] = /^(\d+) (\d+)$/m.exec(await textOf(`${CGROUP}/cpu.max`)) ?? []
   if (quota === undefined || period === undefined) return undefined
@@ -127,7 +131,7 @@ async function numberIn(path: string): Promise<number | undefined> {
   return /^\d+$/.test(text) ? Number(text) : undefined
 }
 
-/** Empty where the machine has no such file: another kernel, no control groups. */
+/** Reads a file, or returns an empty string if it cannot, for example without cgroups. */
 async function textOf(path: string): Promise<string> {
   try {
     return await readFile(path, 'utf8')
@@ -139,10 +143,10 @@ async function textOf(path: string): Promise<string> {
 const NAME_CHARS_MAX = 128
 
 /**
- * A record that came from elsewhere, checked: exactly the fields of {@link CapabilityRecord}, each
- * of its type and possible.
+ * Validates an untrusted record. It must have exactly the fields of {@link CapabilityRecord}, with
+ * valid types and values.
  *
- * @throws `ERR_FABRIC_CAPABILITIES` with the field that is wrong
+ * @throws `ERR_FABRIC_CAPABILITIES`, naming the invalid field
  */
 export function parseCapabilities(value: unknown): CapabilityRecord {
   const record = fieldsOf('record', value, [

@@ -30,41 +30,60 @@ export interface KnownPeer {
 }
 
 export interface FabricInit {
-  /** Of the node: its id follows from it. Ed25519. */
+  /** The node's Ed25519 key, from which its ID is derived. */
   readonly privateKey: PrivateKey
-  /** What the node is; gives the defaults below. @default 'sclerotium-dedicated' */
+  /**
+   * The node type, which selects the defaults below.
+   * @default 'sclerotium-dedicated'
+   */
   readonly nodeType?: NodeType
   /**
-   * What proves the peer on a new connection, before any protocol exists. @default [tls()], which
-   * proves its id and no membership
+   * The encrypters that authenticate a new connection before any protocol runs.
+   * @default [tls()], which proves the peer's ID but not its membership
    */
   readonly connectionEncrypters?: Libp2pInit['connectionEncrypters']
-  /** Multiaddrs. @default any IPv4 and IPv6 address, a free port; none for a hypha */
+  /**
+   * The multiaddrs to listen on.
+   * @default a free port on every IPv4 and IPv6 address; none for a client node (`hypha`)
+   */
   readonly listen?: readonly string[]
-  /** What peers are told instead of the addresses listened on: behind NAT, in containers. */
+  /** The addresses to announce instead of the listen addresses, behind NAT or in containers. */
   readonly announce?: readonly string[]
-  /** Known from the start. */
+  /** The peers to dial from the start. */
   readonly peers?: readonly KnownPeer[]
   /**
-   * The gate: asked for each peer at each stage of a connection, and synchronously. Members that
-   * are not revoked. @default everybody whom the encrypter lets in
+   * The connection gate, called synchronously at every stage of a connection. It should allow the
+   * members that are not revoked.
+   * @default every peer that the encrypter accepts
    */
   readonly mayConnect?: (peer: NodeId) => boolean
-  /** Find peers of the local network. True for libp2p's usual port and name. @default false */
+  /**
+   * Discovers peers on the LAN. `true` uses libp2p's usual port and name.
+   * @default false
+   */
   readonly mdns?: boolean | MulticastDNSInit
-  /** Relay connections between members. @default by node type */
+  /**
+   * Whether to relay connections between members.
+   * @default by node type
+   */
   readonly relay?: boolean
   /** Further libp2p services, by name. */
   readonly services?: NonNullable<Libp2pInit['services']>
-  /** Between heartbeats of one peer, 100..600_000 ms. @default by node type */
+  /**
+   * The heartbeat interval per peer, 100..600_000 ms.
+   * @default by node type
+   */
   readonly heartbeatMs?: number
-  /** A heartbeat without answer for so long has failed, 100..600_000 ms. @default 5_000 */
+  /**
+   * The timeout of a heartbeat, 100..600_000 ms.
+   * @default 5_000
+   */
   readonly pingTimeoutMs?: number
   /** Longest delay between dials of a peer, 250..3_600_000 ms. @default by node type */
   readonly dialDelayMsMax?: number
 }
 
-/** What a fabric runs with. */
+/** The resolved configuration of a fabric. */
 export interface FabricConfig {
   readonly privateKey: PrivateKey
   readonly nodeType: NodeType
@@ -80,13 +99,17 @@ export interface FabricConfig {
   readonly links: ConnectionTableConfig
 }
 
-/** The part that does not concern the host. */
+/** The part of the configuration that does not concern the libp2p host. */
 export type MeshConfig = Pick<
   FabricConfig,
   'privateKey' | 'peers' | 'mayConnect' | 'reconnect' | 'links'
 >
 
-/** @throws {RangeError} a value out of bounds. @throws {TypeError} an address that is none */
+/**
+ * Applies the defaults to `init` and validates it.
+ * @throws {RangeError} a value is out of bounds
+ * @throws {TypeError} an address is invalid
+ */
 export function resolveConfig(init: FabricInit): FabricConfig {
   if (init.privateKey.type !== 'Ed25519') {
     throw new TypeError(`privateKey must be Ed25519, got ${init.privateKey.type}`)
@@ -137,7 +160,7 @@ export function resolveConfig(init: FabricInit): FabricConfig {
   })
 }
 
-/** Of addresses that a peer told, those that are some. */
+/** Returns the valid multiaddrs among those that a peer announced, up to the limit. */
 export function properAddresses(addresses: readonly string[]): string[] {
   return addresses.filter(isAddress).slice(0, ADDRESSES_MAX)
 }

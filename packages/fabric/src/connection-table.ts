@@ -25,16 +25,18 @@ export interface ConnectionTableConfig extends LinksConfig {
 
 export interface ConnectionTableListener {
   up(peer: NodeId): void
-  /** Another connection of the peer is used from now on. */
+  /** Called when the peer's active connection changes. */
   moved(peer: NodeId): void
   down(peer: NodeId): void
-  /** A connected peer told its time of day. */
+  /** Called when a connected peer reports its wall-clock time. */
   time(peer: NodeId, unixMs: UnixMs): void
-  /** The connection of the younger is the listener's to cut. */
+  /**
+   * Called when two processes share an identity. The listener must cut the younger's connection.
+   */
   twins(pair: TwinPair): void
 }
 
-/** Carries out what the core of links says, on connections of libp2p. */
+/** Tracks libp2p connections and executes the effects of `core/links.ts` on them. */
 export class ConnectionTable {
   readonly #deps: ConnectionTableDeps
   readonly #config: ConnectionTableConfig
@@ -42,7 +44,7 @@ export class ConnectionTable {
   readonly #listener: ConnectionTableListener
   readonly #connections = new Map<ConnectionName, Connection>()
   readonly #ofTwins = new WeakSet<Connection>()
-  /** Effects in order, also those that a listener caused while one was carried out. */
+  /** The pending effects, in order, including those that a listener caused during another. */
   readonly #effects: LinksEffect[] = []
   #isBusy = false
   #isStopped = false
@@ -73,16 +75,16 @@ export class ConnectionTable {
     return this.#links.roundTripMs(peer)
   }
 
-  /** Whether it leads to the younger of twins, who is not listened to. */
+  /** Returns true if the connection leads to the younger of two duplicates, which is ignored. */
   isOfTwin(connection: Connection): boolean {
     return this.#ofTwins.has(connection)
   }
 
-  /** Takes a connection that the encrypter has proved. */
+  /** Adds a connection that the encrypter has authenticated. */
   opened(connection: Connection): void {
     const peer = connection.remotePeer.toString() as NodeId
     if (connection.status !== 'open') return
-    // A revocation may have come between the gate and here.
+    // The peer may have been revoked since it passed the gate.
     if (this.#isStopped || !this.#deps.mayConnect(peer)) {
       connection.abort(new Error('not allowed'))
       return
@@ -103,7 +105,7 @@ export class ConnectionTable {
     this.#step({ type: 'drop', peer })
   }
 
-  /** All peers are down when it returns; connections are left to their owner. */
+  /** Cuts the tracked connections and ignores new ones. All peers are down when it returns. */
   stop(): void {
     this.#cancelTimer()
     for (const peer of this.peers) this.drop(peer)
@@ -175,7 +177,7 @@ export class ConnectionTable {
     })
   }
 
-  /** Never rejects. */
+  /** Pings over a connection and feeds the outcome to the core. Never rejects. */
   async #ping(name: ConnectionName): Promise<void> {
     const connection = this.#connections.get(name)
     if (connection === undefined) return
@@ -197,7 +199,7 @@ export class ConnectionTable {
     }
   }
 
-  /** Never rejects. */
+  /** Closes a connection gracefully, or aborts it if that fails. Never rejects. */
   async #close(name: ConnectionName): Promise<void> {
     const connection = this.#connections.get(name)
     try {

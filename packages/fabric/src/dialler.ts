@@ -8,18 +8,18 @@ import {
   type ReconnectInput,
 } from './core/reconnect.ts'
 
-/** What is told before the start: every known peer, learned and forgotten again. */
+/** The maximum number of inputs buffered before the start: a learn and a forget for each peer. */
 const EARLY_MAX: number = 2 * PEERS_MAX
 
 export interface DiallerDeps {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  /** Makes a connection, or rejects; the table of connections hears of it by itself. */
+  /** Makes a connection or rejects. The connection table learns of it from libp2p. */
   readonly dial: (peer: NodeId, addresses: readonly string[], signal: AbortSignal) => Promise<void>
 }
 
-/** Carries out what the core of reconnects says. */
+/** Dials peers by executing the effects of `core/reconnect.ts`. */
 export class Dialler {
   readonly #deps: DiallerDeps
   readonly #core: Reconnect
@@ -43,14 +43,14 @@ export class Dialler {
     this.#arm()
   }
 
-  /** Dials under way are aborted; none follows until the next start. */
+  /** Aborts pending dials, and makes no more until the next start. */
   stop(): void {
     this.#isRunning = false
     this.#cancelTimer()
     for (const controller of this.#dials.values()) controller.abort(new Error('stopped'))
   }
 
-  /** While it does not run, kept until it starts. */
+  /** Passes an input to the core, or buffers it while the dialler is stopped. */
   step(input: ReconnectInput): void {
     if (!this.#isRunning && this.#early.length < EARLY_MAX) this.#early.push(input)
     if (!this.#isRunning) return
@@ -73,7 +73,7 @@ export class Dialler {
     }
   }
 
-  /** Never rejects. */
+  /** Dials a peer and reports the end of the dial to the core. Never rejects. */
   async #dial(peer: NodeId, addresses: readonly string[]): Promise<void> {
     const controller = new AbortController()
     this.#dials.set(peer, controller)

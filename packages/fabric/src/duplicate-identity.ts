@@ -1,7 +1,10 @@
 /**
- * Two processes with one key, as after a disk was copied. A peer that has found them (see
- * `core/links.ts`) asks the older to sign that it stays, and shows that to the younger, which
- * yields. So no peer can make a node yield: only its own key, used elsewhere during its life.
+ * Resolves a duplicate identity: two processes ("twins") with one key, for example after a disk was
+ * cloned.
+ *
+ * A peer that detects them (see `core/links.ts`) asks the older to sign a statement that it stays,
+ * and shows that to the younger, which then disconnects. So no peer can force a node out. Only the
+ * node's own key, used elsewhere during its current run, can do that.
  */
 import { isIP } from 'node:net'
 import type { Connection, PrivateKey, StreamHandler } from '@libp2p/interface'
@@ -9,41 +12,43 @@ import type { Clock, NodeId } from '@mycelium/interface'
 import { LIFE_BYTES, PING_TIMEOUT_MS } from './constants.ts'
 import { answering, ask, type Exchange } from './exchange.ts'
 
-/** An IP address as text has at most 45; filled up with spaces. */
+/** The size of the host field, padded with spaces. An IP address has at most 45 characters. */
 const HOST_BYTES = 48
-/** The other twin: the name of its life, and its host. */
+/** The size of the other twin's description: its incarnation ID and its host. */
 const OTHER_BYTES = LIFE_BYTES + HOST_BYTES
 const SIGNATURE_BYTES = 64
 
-/** As long as a signature may be on its way: two exchanges. */
+/** How long a signed statement may be in transit: two exchanges. */
 const STAYING_MS = 2 * PING_TIMEOUT_MS
 
+/** Asks the older twin to sign that it stays. */
 export const STAY: Exchange = {
   protocol: '/mycelium/fabric/stay/1.0',
   questionBytes: OTHER_BYTES,
   answerBytes: SIGNATURE_BYTES,
 }
 
+/** Presents that signature to the younger twin, so that it disconnects. */
 export const YIELD: Exchange = {
   protocol: '/mycelium/fabric/yield/1.0',
   questionBytes: OTHER_BYTES + SIGNATURE_BYTES,
   answerBytes: 1,
 }
 
-/** Two machines run with one identity. Hosts are IP addresses, as the witness sees them. */
+/** Two machines run with one identity. The hosts are IP addresses, as the witness sees them. */
 export interface TwinsFound {
-  /** Whose identity it is: that of a peer, or of this node. */
+  /** The duplicated identity, which is a peer's or this node's own. */
   readonly node: NodeId
-  /** Who was connected to both. */
+  /** The peer that was connected to both. */
   readonly witness: NodeId
-  /** Of this node. `younger`: it connects to nobody any more. */
+  /** This node's role. If it is `younger`, it no longer connects to anyone. */
   readonly role: 'witness' | 'older' | 'younger'
-  /** Absent: this machine, or behind a relay. */
+  /** Absent if the host is this machine or is behind a relay. */
   readonly olderHost?: string | undefined
   readonly youngerHost?: string | undefined
 }
 
-/** One of two, as their witness has it. */
+/** One of the two processes, as seen by the peer that detected them. */
 export interface Twin {
   readonly connection: Connection
   readonly life: string
@@ -58,12 +63,12 @@ export interface DuplicateIdentitiesDeps {
   readonly clock: Clock
   readonly self: NodeId
   readonly privateKey: PrivateKey
-  /** The name of this life. */
+  /** The ID of this incarnation. */
   readonly life: string
   found(twins: TwinsFound): void
 }
 
-/** All three parts that a node can have in it. */
+/** Implements all three roles: the witness, the older twin and the younger twin. */
 export class DuplicateIdentities {
   readonly #deps: DuplicateIdentitiesDeps
   #hasYielded = false
@@ -77,7 +82,7 @@ export class DuplicateIdentities {
     return this.#hasYielded
   }
 
-  /** By protocol. */
+  /** The stream handlers by protocol. */
   get handlers(): Readonly<Record<string, StreamHandler>> {
     const { clock } = this.#deps
     return {
@@ -86,7 +91,7 @@ export class DuplicateIdentities {
     }
   }
 
-  /** As their witness: tells both, and cuts the younger. Never rejects. */
+  /** As the witness, notifies both twins and cuts the younger one's connection. Never rejects. */
   async part({ older, younger }: TwinPair): Promise<void> {
     const { clock, self: witness } = this.#deps
     const hosts = { olderHost: hostOf(older), youngerHost: hostOf(younger) }
@@ -97,7 +102,7 @@ export class DuplicateIdentities {
       const { answer } = await tell(older, STAY, encodeOther(younger))
       await tell(younger, YIELD, Buffer.concat([encodeOther(older), answer]))
     } catch {
-      // Who yields hangs up. Who has not heard of it calls again, and is found again.
+      // A twin that yields disconnects. One that missed the message redials and is detected again.
     }
     younger.connection.abort(new Error('cut: twin'))
   }
@@ -118,7 +123,7 @@ export class DuplicateIdentities {
     if (!(await privateKey.publicKey.verify(statement, question.subarray(OTHER_BYTES)))) {
       throw new Error('not signed by a twin')
     }
-    // Of two that began together, witnesses may each have asked another to stay: one has to.
+    // If both started together, two witnesses may disagree on the older. One twin must stay.
     const isStaying = clock.now() < this.#staysUntil && life < older
     if (!isStaying && !this.#hasYielded) {
       this.#hasYielded = true

@@ -1,10 +1,10 @@
 import { KnownError } from '@mycelium/interface/errors'
 
-/** None of the addresses can be listened on: in use, not of this machine, or not allowed. */
+/** No address can be listened on: each is in use, not local or not permitted. */
 export class FabricListenError extends KnownError<typeof FabricListenError> {
   static readonly kind = { name: 'FabricListenError', code: 'ERR_FABRIC_LISTEN' } as const
   readonly addresses: readonly string[]
-  /** Somebody else listens there. */
+  /** True if an address is already in use. */
   readonly isInUse: boolean
 
   constructor(addresses: readonly string[], options?: ErrorOptions) {
@@ -15,13 +15,13 @@ export class FabricListenError extends KnownError<typeof FabricListenError> {
   }
 }
 
-/** libp2p gives a stack for each address; people need the first line of each, once. */
+/** Extracts the distinct reasons from libp2p's message, which has a stack trace per address. */
 function reasonsIn(text: string): string {
   const lines = [...text.matchAll(/^ {2}\/\S+: (?:\w*Error: )?(.+)$/gm)].map(([, why = '']) => why)
   return lines.length > 0 ? [...new Set(lines)].join('; ') : text
 }
 
-/** The fabric was stopped; it has one life. */
+/** The fabric was stopped and cannot be restarted. */
 export class FabricStoppedError extends KnownError<typeof FabricStoppedError> {
   static readonly kind = { name: 'FabricStoppedError', code: 'ERR_FABRIC_STOPPED' } as const
 
@@ -30,7 +30,7 @@ export class FabricStoppedError extends KnownError<typeof FabricStoppedError> {
   }
 }
 
-/** A stream of messages that breaks the rules: it is reset, what it carried is lost. */
+/** A stream violated the framing protocol. It is reset, and its messages in flight are lost. */
 export class FabricFrameError extends KnownError<typeof FabricFrameError> {
   static readonly kind = { name: 'FabricFrameError', code: 'ERR_FABRIC_FRAME' } as const
 
@@ -39,7 +39,7 @@ export class FabricFrameError extends KnownError<typeof FabricFrameError> {
   }
 }
 
-/** A capability record that is not one. */
+/** A capability record is invalid. */
 export class FabricCapabilitiesError extends KnownError<typeof FabricCapabilitiesError> {
   static readonly kind = {
     name: 'FabricCapabilitiesError',

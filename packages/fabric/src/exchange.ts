@@ -1,4 +1,4 @@
-/** One question and one answer, each of a fixed length, on a stream of their own. */
+/** A single request and response, each of a fixed length, on a stream of their own. */
 import type { Connection, Stream, StreamHandler } from '@libp2p/interface'
 import type { Clock } from '@mycelium/interface'
 import { REQUEST_LIMIT_MS } from './constants.ts'
@@ -11,16 +11,16 @@ export interface Exchange {
 }
 
 export interface AskInit {
-  /** The first that the peer speaks is taken. */
+  /** The protocols to offer. The first that the peer supports is used. */
   readonly exchanges: readonly Exchange[]
   readonly question: Uint8Array
   readonly timeoutMs: number
 }
 
 /**
- * Asks over this very connection. The round trip is without the opening of the stream.
+ * Sends a request over this connection. The round-trip time excludes opening the stream.
  *
- * Rejects with whatever went wrong, a `TimeoutError` after `timeoutMs`.
+ * Rejects with the underlying error, or with a `TimeoutError` after `timeoutMs`.
  */
 export async function ask(
   clock: Clock,
@@ -37,7 +37,7 @@ export async function ask(
     stream.send(question)
     const answer = await read(stream, answerBytes, signal)
     const roundTripMs = clock.now() - sentAt
-    // The peer closes its half too: nothing is left of the stream.
+    // The peer closes its half too, which frees the stream.
     await stream.close({ signal })
     return { answer, roundTripMs }
   } catch (error) {
@@ -46,7 +46,7 @@ export async function ask(
   }
 }
 
-/** The other end of {@link ask}. When it rejects, libp2p resets the stream. */
+/** Creates the server side of {@link ask}. If it rejects, libp2p resets the stream. */
 export function answering(
   clock: Clock,
   { questionBytes }: Exchange,
@@ -60,7 +60,7 @@ export function answering(
   }
 }
 
-/** What comes beyond `length` is dropped. */
+/** Reads `length` bytes and discards any more. */
 async function read(stream: Stream, length: number, signal: AbortSignal): Promise<Buffer> {
   signal.throwIfAborted()
   if (stream.status !== 'open') throw new Error('the stream was closed')

@@ -8,9 +8,10 @@ import { Mesh } from './mesh.ts'
 import type { Fabric, FabricDeps } from './types.ts'
 
 /**
- * A fabric with a libp2p host of its own.
+ * Creates a fabric with its own libp2p host.
  *
- * @throws {RangeError} @throws {TypeError} something in `init`
+ * @throws {RangeError} a value in `init` is out of bounds
+ * @throws {TypeError} a key or address in `init` is invalid
  */
 export function createFabric(deps: Defaulted<FabricDeps>, init: FabricInit): Fabric {
   return new HostingFabric(deps, resolveConfig(init))
@@ -40,7 +41,7 @@ class HostingFabric extends Mesh implements Fabric {
   }
 
   async #start(): Promise<void> {
-    // libp2p is in memory only where a fabric runs.
+    // libp2p is loaded only by processes that start a fabric.
     const { createHost } = await import('./host.ts')
     const { host, meshHost } = await createHost(this.#config, (peer) => this.mayConnect(peer))
     if (this.#stopping !== undefined) throw new FabricStoppedError()
@@ -68,7 +69,7 @@ class HostingFabric extends Mesh implements Fabric {
     try {
       await this.#starting
     } catch {
-      // Whoever started it was told.
+      // The caller of `start` has received this error.
     }
     using deadline = new Deadline(this.deps.clock, STOP_TIMEOUT_MS)
     const { promise, resolve } = Promise.withResolvers<void>()

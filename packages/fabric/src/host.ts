@@ -20,10 +20,10 @@ import { lazyTls } from './lazy-tls.ts'
 import type { MeshHost } from './mesh-host.ts'
 import { mendedYamux } from './muxer.ts'
 
-/** One address that swallows packets must not take the time of the others. */
+/** The timeout per address, so that one that drops packets leaves time for the others. */
 const ADDRESS_DIAL_TIMEOUT_MS = 4_000
 
-/** Reservations of a relay: as many members as may live behind one. */
+/** The maximum number of members that may be reachable through one relay. */
 const RELAY_RESERVATIONS_MAX = 128
 
 /** Services that every fabric has. */
@@ -32,7 +32,7 @@ interface FabricServices extends ServiceMap {
   ping: Ping
 }
 
-/** The libp2p host of a fabric, not started. */
+/** Creates a fabric's libp2p host without starting it. */
 export async function createHost(
   config: FabricConfig,
   mayConnect: (peer: NodeId) => boolean,
@@ -57,7 +57,7 @@ export async function createHost(
       maxPeerAddrsToDial: ADDRESSES_MAX,
       dialTimeout: DIAL_TIMEOUT_MS,
       addressDialTimeout: ADDRESS_DIAL_TIMEOUT_MS,
-      // The order is that of the fabric, which begins with another one at each try.
+      // Keep the fabric's order, which rotates on each attempt.
       addressSorter: () => 0,
       inboundConnectionThreshold: INBOUND_PER_SECOND_MAX,
       maxIncomingPendingConnections: PENDING_INBOUND_MAX,
@@ -74,7 +74,7 @@ export async function createHost(
         maxInboundStreams: SERVICE_STREAMS_MAX,
         maxOutboundStreams: SERVICE_STREAMS_MAX,
       }),
-      // Members relay for members without the limits that strangers would have.
+      // Members relay for members without libp2p's default limits.
       ...(config.isRelay && {
         relay: circuitRelayServer({
           reservations: { maxReservations: RELAY_RESERVATIONS_MAX, applyDefaultLimit: false },
@@ -93,7 +93,7 @@ function meshHostOf(host: Libp2p<FabricServices>, encryptions: readonly string[]
     encryptions,
     addresses: () => host.getMultiaddrs(),
     connections: () => host.getConnections(),
-    // It has no encrypters but those that the fabric was given as proofs.
+    // Every encrypter of this host was configured as sufficient proof.
     isProven: () => true,
     handle: (...handler) => host.handle(...handler),
     dial: (_, addresses, signal) => host.dial(addresses, { signal }),
@@ -101,7 +101,7 @@ function meshHostOf(host: Libp2p<FabricServices>, encryptions: readonly string[]
   }
 }
 
-/** Asks at every stage: a revocation may come at any moment of a handshake. */
+/** Checks the gate at every stage, because a peer may be revoked during a handshake. */
 function createGater(mayConnect: (peer: NodeId) => boolean): ConnectionGater {
   const denies = (peer: PeerId): boolean => !mayConnect(peer.toString() as NodeId)
   return {

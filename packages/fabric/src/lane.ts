@@ -24,13 +24,15 @@ export interface LaneDeps extends Pick<OutboxDeps, 'connection' | 'open' | 'now'
   readonly onMessage: (message: Uint8Array) => void
 }
 
-/** Everything between one transport and one peer that is up. */
+/**
+ * The state of one transport for one connected peer: its outbox and requests in both directions.
+ */
 export class Lane {
   readonly questions: PendingRequests
   readonly #deps: LaneDeps
   readonly #config: LaneConfig
   readonly #outbox: Outbox
-  /** Requests of the peer, from their arrival until their answer is written. */
+  /** The peer's requests, from their arrival until the response is written. */
   readonly #handling = new Map<bigint, { controller: AbortController; connection: Connection }>()
   readonly #watched = new WeakSet<Connection>()
   #isClosed = false
@@ -43,19 +45,19 @@ export class Lane {
     this.#outbox = new Outbox({ ...deps, onBroken }, config)
   }
 
-  /** Protocol id that was agreed with the peer. */
+  /** The protocol ID negotiated with the peer. */
   get protocol(): string | undefined {
     return this.#outbox.protocol
   }
 
-  /** Queues a message. False: no room, or the peer takes none. */
+  /** Queues a message. Returns false if the queue is full or the peer just refused a stream. */
   send(bytes: Uint8Array): boolean {
     if (this.#outbox.isHeldOff || !this.#outbox.hasRoom(bytes.length)) return false
     this.#outbox.push({ bytes, isCounted: true })
     return true
   }
 
-  /** Queues a question. False: no room. */
+  /** Queues a request. Returns false if the queue is full. */
   ask(id: bigint, parts: readonly Uint8Array[], onDropped: (why: string) => void): boolean {
     const bytes = encodeFrame('question', id, parts)
     if (this.questions.count > QUESTIONS_MAX || !this.#outbox.hasRoom(bytes.length)) return false
@@ -69,7 +71,7 @@ export class Lane {
     return true
   }
 
-  /** Tells the peer that nobody waits any more. As many as there were questions, so not counted. */
+  /** Cancels a request. The frame bypasses the queue limit, as there is at most one per request. */
   cancel(id: bigint): void {
     this.#outbox.push({ bytes: encodeFrame('cancel', id, []), isCounted: false })
   }
@@ -108,7 +110,7 @@ export class Lane {
     }
   }
 
-  /** Ends what depends on a connection, once, when it ends. */
+  /** Ends the requests that depend on a connection when it closes. */
   #watch(connection: Connection): void {
     if (this.#watched.has(connection)) return
     this.#watched.add(connection)
@@ -140,13 +142,13 @@ export class Lane {
         typeof bytes === 'string'
           ? encodeFrame('refusal', id, [new TextEncoder().encode(bytes)])
           : encodeFrame('answer', id, bytes)
-      // After an abort nobody waits for it.
+      // Nobody waits for the response after an abort.
       if (this.#isClosed || controller.signal.aborted) done()
       else this.#answer(frame, done)
     })
   }
 
-  /** Parts of the answer, or the code of the refusal. Never rejects. */
+  /** Runs the handler, and returns the response parts or a refusal code. Never rejects. */
   async #work(
     handler: Handler,
     message: Uint8Array,
@@ -166,14 +168,17 @@ export class Lane {
     this.#outbox.push({ bytes, isCounted: false, onWritten: done, onDropped: done })
   }
 
-  /** Holds no place of a handler, so it is counted: who floods gets no answer. */
+  /** Sends a refusal. It holds no handler slot, so the queue limit applies and bounds a flood. */
   #refuse(id: bigint, code: string): void {
     const bytes = encodeFrame('refusal', id, [new TextEncoder().encode(code)])
     if (this.#outbox.hasRoom(bytes.length)) this.#outbox.push({ bytes, isCounted: true })
   }
 }
 
-/** @throws {TypeError} neither bytes nor parts */
+/**
+ * Returns the parts of a message.
+ * @throws {TypeError} a part is not a Uint8Array
+ */
 export function partsOf(message: Bytes): Uint8Array[] {
   const parts: unknown[] = message instanceof Uint8Array ? [message] : [...message]
   return parts.map((part) => {

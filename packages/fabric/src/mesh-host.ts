@@ -8,23 +8,23 @@ import type {
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { NodeId } from '@mycelium/interface'
 
-/** What a fabric needs of a libp2p host, its own or that of somebody else. */
+/** What a fabric needs from a libp2p host, whether it owns the host or not. */
 export interface MeshHost {
   readonly events: TypedEventTarget<Pick<Libp2pEvents, 'connection:open' | 'peer:identify'>>
-  /** Protocols of the encrypters that prove a peer. */
+  /** The protocol IDs of the encrypters that authenticate a peer. */
   readonly encryptions: readonly string[]
   addresses(): readonly Multiaddr[]
   connections(): readonly Connection[]
-  /** Of a connection, not of its peer, who may have others. The rest is not the fabric's. */
+  /** Returns true if this connection is authenticated. The fabric ignores the peer's other ones. */
   isProven(connection: Connection): boolean
   handle(protocol: string, handler: StreamHandler, options: StreamHandlerOptions): Promise<void>
-  /** Makes a proven connection, or rejects. */
+  /** Makes an authenticated connection, or rejects. */
   dial(peer: NodeId, addresses: Multiaddr[], signal: AbortSignal): Promise<unknown>
-  /** Brings about a `peer:identify`, or rejects. */
+  /** Triggers a `peer:identify` event, or rejects. */
   identify(connection: Connection): Promise<unknown>
 }
 
-/** Handlers by protocol, which see no stream of a connection without the proof: it is reset. */
+/** Registers handlers by protocol. Streams on unauthenticated connections are reset instead. */
 export async function handleProven(
   host: MeshHost,
   handlers: readonly (readonly [string, StreamHandler])[],

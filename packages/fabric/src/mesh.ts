@@ -29,7 +29,7 @@ import type { FabricDeps, FabricEvents, FabricService, PeerView } from './types.
 
 const SILENT: Logger = { log: () => {} }
 
-/** What a fabric does among its peers, whoever owns the host. */
+/** The part of a fabric that manages peers and transports, whoever owns the libp2p host. */
 export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricService {
   readonly nodeId: NodeId
   protected readonly deps: Required<FabricDeps>
@@ -111,7 +111,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     return this.#clocks.all
   }
 
-  /** Takes the connections of the host from now on, and answers on them. Only the first counts. */
+  /** Starts tracking the host's connections and handling streams. Later calls do nothing. */
   protected async attach(host: MeshHost): Promise<void> {
     if (this.#host !== undefined) return
     this.#host = host
@@ -131,7 +131,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     await registered
   }
 
-  /** Dials known peers; also after {@link end}. */
+  /** Starts dialling known peers. It may be called again after {@link end}. */
   protected begin(): void {
     if (this.#twins.hasYielded) return
     this.#table.resume()
@@ -139,7 +139,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     this.#dialler.start()
   }
 
-  /** All peers are down when it returns, and no timer is left. */
+  /** Stops dialling. When it returns, all peers are down and no timer is left. */
   protected end(): void {
     this.#dialler.stop()
     this.#table.stop()
@@ -227,10 +227,10 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     this.emit('peer:down', { peer })
   }
 
-  /** Never rejects. */
+  /** Resolves a duplicate identity. Never rejects. */
   async #part(pair: TwinPair): Promise<void> {
     await this.#twins.part(pair)
-    // The addresses of the younger may have replaced its own. If it has gone, it tells them anew.
+    // The younger twin's addresses may have replaced the older one's, so fetch those again.
     await this.#host?.identify(pair.older.connection).catch(() => {})
   }
 
@@ -274,13 +274,13 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     }
   }
 
-  /** Only a peer that the encrypter and the gate let in gets here. */
+  /** Learns a peer's addresses. Only peers that passed the encrypter and the gate get here. */
   #identified({ peerId, listenAddrs, connection }: IdentifyResult): void {
     const peer = peerId.toString() as NodeId
     if (this.#table.used(peer) === undefined || this.#table.isOfTwin(connection)) return
     const told = listenAddrs.map(String)
     const addresses = properAddresses(reachableAddresses(told, connection.remoteAddr.toString()))
-    // Who listens nowhere is reached only while it calls.
+    // A peer without listen addresses cannot be dialled.
     if (addresses.length === 0) return
     this.#dialler.step({ type: 'learn', peer, addresses })
     this.emit('peer:addresses', { peer, addresses })

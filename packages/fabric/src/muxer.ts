@@ -4,22 +4,22 @@ import type { yamux } from '@libp2p/yamux'
 type YamuxFactory = ReturnType<ReturnType<typeof yamux>>
 type Send = ReturnType<YamuxFactory['createStreamMuxer']>['send']
 
-/** Of a frame, big-endian: version u8, type u8, flags u16, stream u32, length u32 (yamux spec). */
+/** The frame header, big-endian: version u8, type u8, flags u16, stream u32, length u32. */
 const HEAD_BYTES = 12
 /** Version 0, a window update, no flags. */
 const PLAIN_GRANT = 0x0001_0000
-/** A quarter of the smallest window: a sender has the rest, and never waits for what is held. */
+/** The smallest window update sent: a quarter of the minimum window, so senders never wait. */
 const GRANT_BYTES_MIN: number = 64 * 1024
-/** What one record of TLS holds. Longer frames take several anyway, and are not copied. */
+/** The size of one TLS record. Longer frames need several anyway, so they are not copied. */
 const JOINED_BYTES_MAX: number = 16 * 1024
 
 /**
- * Yamux 8.0.3, which other versions understand as before, with three things mended:
+ * Wraps Yamux 8.0.3 to fix three problems, without changing the wire protocol:
  *
- * - It sends the first frame of a new stream in a microtask where nobody catches, so that a
- *   connection cut in the same turn would end the process. Such a frame is lost instead.
- * - Head and data of a frame are two packets, the second a turn later. They are joined.
- * - It answers each frame of data with a window update. Those are gathered.
+ * - It sends a new stream's first frame in a microtask without error handling, so a connection cut
+ *   in the same tick would crash the process. Such a frame is now dropped.
+ * - It sends a frame's header and data as two packets, a tick apart. They are now joined.
+ * - It answers every data frame with a window update. Those are now batched.
  */
 export function mendedYamux(factory: StreamMuxerFactory): StreamMuxerFactory {
   const createStreamMuxer: typeof factory.createStreamMuxer = (connection) => {
@@ -47,7 +47,10 @@ export function mendedYamux(factory: StreamMuxerFactory): StreamMuxerFactory {
   })
 }
 
-/** @returns whether a frame is held back; one that is not grants what was held as well */
+/**
+ * Returns a filter that is true for a window update to withhold. One that passes is rewritten to
+ * include the withheld credit.
+ */
 function gatherGrants(muxer: StreamMuxer): (head: Uint8Array) => boolean {
   const held = new WeakMap<object, number>()
   return (head) => {

@@ -1,19 +1,19 @@
 import type { NodeType } from '@mycelium/identity'
 import { DELAY_MS_MAX, HEARTBEAT_MS } from './constants.ts'
 
-/** Defaults of one kind of node. */
+/** The defaults of one node type. */
 export interface NodePreset {
   /** Multiaddrs to listen on. */
   readonly listen: readonly string[]
-  /** Relays connections between members that cannot reach each other. */
+  /** Whether it relays connections between members that cannot reach each other. */
   readonly isRelay: boolean
   readonly heartbeatMs: number
   readonly dialDelayMsMax: number
-  /** What it lends of the machine: all that is free, what is left over, nothing. */
+  /** How much of the machine it offers: all that is free, spare capacity only, or nothing. */
   readonly resources: 'full' | 'adaptive' | 'minimal'
 }
 
-/** Every address of both families, a free port. */
+/** A free port on every IPv4 and IPv6 address. */
 const ANY: readonly string[] = ['/ip4/0.0.0.0/tcp/0', '/ip6/::/tcp/0']
 
 const FULL: NodePreset = {
@@ -24,13 +24,13 @@ const FULL: NodePreset = {
   resources: 'full',
 }
 
-/** Presets by node type, each as what differs from a full node. */
+/** The presets by node type, each written as its differences from a full node. */
 export const NODE_PRESETS: Readonly<Record<NodeType, NodePreset>> = Object.freeze({
   'sclerotium-dedicated': FULL,
-  // A relay that comes and goes takes its connections along.
+  // It does not relay, because relayed connections would break whenever it goes offline.
   'sclerotium-dynamic': { ...FULL, isRelay: false },
   rhizomorph: { ...FULL, resources: 'adaptive' },
-  // Often on a battery, behind NAT, on a line that is paid by the byte: it calls, nobody calls it.
+  // A client node is often on battery, behind NAT or on a metered line, so it only dials out.
   hypha: {
     ...FULL,
     listen: [],

@@ -1,24 +1,24 @@
 import type { Connection, Stream } from '@libp2p/interface'
 
-/** A frame that waits for one peer. */
+/** A frame queued for one peer. */
 export interface OutgoingFrame {
   readonly bytes: Uint8Array
-  /** Answers do not count: each holds the place of a request that is handled. */
+  /** Whether it counts toward the queue limits. Responses do not: handler slots bound them. */
   readonly isCounted: boolean
-  /** False when its turn comes: it is not sent. */
+  /** If this returns false when the frame's turn comes, the frame is not sent. */
   readonly isWanted?: () => boolean
-  /** Handed to the stream: from now on it may arrive. */
+  /** Called when the frame is written to the stream, after which it may arrive. */
   readonly onWritten?: (stream: Stream) => void
-  /** It will surely not arrive. */
+  /** Called if the frame will certainly not arrive. */
   readonly onDropped?: (why: string) => void
 }
 
 export interface OutboxDeps {
-  /** The connection in use now. */
+  /** Returns the peer's active connection. */
   readonly connection: () => Connection | undefined
   /** Opens a stream and agrees on the version. */
   readonly open: (connection: Connection) => Promise<Stream>
-  /** A stream broke, what was written to it may be lost. Not told of one closed in order. */
+  /** Called when a stream breaks and its data may be lost, but not after a graceful close. */
   readonly onBroken: (stream: Stream) => void
   readonly now: () => number
 }
@@ -29,7 +29,7 @@ export interface OutboxConfig {
   readonly retryMs: number
 }
 
-/** Frames to one peer, in order, on one stream at a time, which is opened when one is needed. */
+/** The send queue for one peer. It writes frames in order to one stream, opened on demand. */
 export class Outbox {
   readonly #deps: OutboxDeps
   readonly #config: OutboxConfig
@@ -49,12 +49,12 @@ export class Outbox {
     this.#config = config
   }
 
-  /** Protocol id that was agreed last: the peer speaks it on its next stream too. */
+  /** The most recently negotiated protocol ID, which the next stream will also use. */
   get protocol(): string | undefined {
     return this.#protocol
   }
 
-  /** Whether a stream was refused just now. */
+  /** True during the retry delay after a stream was refused. */
   get isHeldOff(): boolean {
     return this.#deps.now() < this.#retryAt
   }
@@ -64,7 +64,7 @@ export class Outbox {
     return this.#counted < queueMax && this.#countedBytes + bytes <= queueBytesMax
   }
 
-  /** The caller has asked for room. */
+  /** Queues a frame. The caller must have checked `hasRoom` for a counted one. */
   push(frame: OutgoingFrame): void {
     if (this.#isClosed) {
       frame.onDropped?.('not connected')
@@ -75,7 +75,7 @@ export class Outbox {
     this.#pump()
   }
 
-  /** Another connection is used: the stream goes on there. What was written may still arrive. */
+  /** Switches to the new active connection. Data written to the old stream may still arrive. */
   move(): void {
     const stream = this.#stream
     this.#stream = undefined
@@ -83,7 +83,7 @@ export class Outbox {
     this.#pump()
   }
 
-  /** The peer is down. */
+  /** Drops all frames, because the peer is down. */
   close(): void {
     this.#isClosed = true
     this.#dropAll('the connection ended')
@@ -111,15 +111,15 @@ export class Outbox {
   #write(stream: Stream, frame: OutgoingFrame): void {
     try {
       frame.onWritten?.(stream)
-      // False: taken, but no more until `drain`.
+      // `send` returns false if it took the frame but accepts no more until `drain`.
       this.#isFull = !stream.send(frame.bytes)
     } catch (error) {
-      // Closed or broken: its event may still be on the way.
+      // The stream is closed or broken, and its event may not have fired yet.
       this.#break(stream, error)
     }
   }
 
-  /** Never rejects. */
+  /** Opens a stream on the connection. Never rejects. */
   async #open(connection: Connection): Promise<void> {
     this.#opening = connection
     try {
@@ -149,7 +149,7 @@ export class Outbox {
     stream.addEventListener('close', ({ error }) => {
       const isUsed = this.#stream === stream
       this.#break(stream, error)
-      // Afterwards its connection knows whether it has ended as well, or only the stream.
+      // After a microtask, the connection's status shows whether only the stream has ended.
       if (isUsed) queueMicrotask(() => this.#goOn(connection))
     })
   }
@@ -157,11 +157,11 @@ export class Outbox {
   #break(stream: Stream, error: unknown): void {
     const isUsed = this.#stream === stream
     if (isUsed) this.#stream = undefined
-    if (!isUsed && error === undefined) return // closed in order, by `move`
+    if (!isUsed && error === undefined) return // closed gracefully by `move`
     this.#deps.onBroken(stream)
   }
 
-  /** With its connection gone there is another one soon, or the peer is down. */
+  /** Continues after a stream ended. If its connection ended too, another or `close` follows. */
   #goOn(connection: Connection): void {
     if (this.#isClosed || this.#stream !== undefined) return
     const isRefused = this.#deps.connection() === connection && connection.status === 'open'
@@ -169,7 +169,7 @@ export class Outbox {
     else this.#pump()
   }
 
-  /** No new try at once: a peer that refuses would be asked without end. */
+  /** Drops the queue and delays the next attempt, so a refusing peer is not retried in a loop. */
   #fail(why: string): void {
     this.#retryAt = this.#deps.now() + this.#config.retryMs
     this.#dropAll(why)

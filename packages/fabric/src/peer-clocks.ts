@@ -4,22 +4,22 @@ import type { KnownPeer } from './config.ts'
 import { ADDRESSES_MAX, CLOCK_ASK_INTERVAL_MS, CLOCK_ASK_TIMEOUT_MS } from './constants.ts'
 import { Deadline } from './deadline.ts'
 
-/** How the time of day of a peer differs from ours. For people: nothing is decided by it. */
+/** The offset of a peer's wall clock from ours. It is only for diagnostics. */
 export interface PeerClock {
   readonly peer: NodeId
-  /** Negative: the peer's is behind. Right within a second and the time that its answer took. */
+  /** Negative if the peer's clock is behind. Accurate to a second plus the response time. */
   readonly aheadMs: number
 }
 
 interface Reading {
   readonly at: MonotonicMs
-  /** Absent: it is being asked, or did not say. */
+  /** Absent while the first reading is pending, or if the peer did not report its time. */
   unixMs?: UnixMs | undefined
 }
 
-/** The clocks of peers that are connected, and of known ones whose handshakes fail. */
+/** Tracks the clocks of connected peers, and of known peers whose handshakes fail. */
 export class PeerClocks {
-  /** Of the connection encrypter that begins with libp2p's TLS, if there is one. */
+  /** The protocol ID of the encrypter that starts with libp2p's TLS, if there is one. */
   tlsProtocol: string | undefined
   readonly #clock: Clock
   readonly #readings = new Map<NodeId, Reading>()
@@ -29,7 +29,7 @@ export class PeerClocks {
     this.#clock = clock
   }
 
-  /** Against our clock as it is now: setting it shows at once. */
+  /** The offsets from our current clock, so that correcting our clock shows at once. */
   get all(): readonly PeerClock[] {
     const offsetMs = this.#clock.unixMs() - this.#clock.now()
     return [...this.#readings].flatMap(([peer, { at, unixMs }]) =>
@@ -45,7 +45,7 @@ export class PeerClocks {
     this.#readings.delete(peer)
   }
 
-  /** Asks a peer that took the call, in case that clocks are why it failed. Never rejects. */
+  /** After a failed handshake, reads the peer's clock in case skew is the cause. Never rejects. */
   async dialFailed(known: KnownPeer, error: unknown): Promise<void> {
     if (!isOfHandshake(error)) {
       this.forget(known.peer)
@@ -85,7 +85,7 @@ export class PeerClocks {
     setMaxListeners(ADDRESSES_MAX, signal)
     const { peer, addresses } = known
     const times = addresses.map((address) => readTlsTime({ peer, address, protocol, signal }))
-    // Why it cannot be reached, its dial has said.
+    // The dial has already reported why the peer is unreachable.
     const unixMs = await Promise.any(times).catch(() => undefined)
     answered.abort()
     return unixMs

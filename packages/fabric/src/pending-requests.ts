@@ -9,18 +9,18 @@ import {
 interface Question {
   readonly resolve: (answer: Uint8Array) => void
   readonly reject: (error: unknown) => void
-  /** Set once it was written: then it may have arrived. */
+  /** Set once the request was written, after which it may have arrived. */
   stream: Stream | undefined
   connection: Connection | undefined
 }
 
-/** Questions to one peer that wait for their answers. */
+/** The requests to one peer that await a response. */
 export class PendingRequests {
   readonly #peer: NodeId
   readonly #open = new Map<bigint, Question>()
   /**
-   * Begins anywhere: a peer that still works on a question of our last life, over a connection that
-   * it does not know to be dead, must not answer one of this life with it.
+   * Starts at a random value. After we restart, a peer may still answer an old request, and that
+   * response must not match a new request.
    */
   #nextId: bigint
 
@@ -56,21 +56,21 @@ export class PendingRequests {
     return this.#open.has(id)
   }
 
-  /** Late and unknown answers are nobody's. */
+  /** Resolves a request. Late and unknown responses are ignored. */
   answered(id: bigint, answer: Uint8Array): void {
     const question = this.#open.get(id)
     this.#open.delete(id)
     question?.resolve(answer)
   }
 
-  /** True: it was open. */
+  /** Rejects a request, and returns true if it was pending. */
   failed(id: bigint, error: unknown): boolean {
     const question = this.#open.get(id)
     question?.reject(error)
     return this.#open.delete(id)
   }
 
-  /** What went by that stream, or that connection, will not be answered. */
+  /** Rejects the requests that were sent over a broken stream or connection. */
   broken(by: Stream | Connection): void {
     for (const [id, { stream, connection }] of this.#open) {
       if (stream !== by && connection !== by) continue

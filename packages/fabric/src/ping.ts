@@ -8,14 +8,14 @@ const PING_BYTES = 32
 const UPTIME_OFFSET = PING_BYTES + LIFE_BYTES
 const TIME_OFFSET = UPTIME_OFFSET + 8
 
-/** The answer: the question, the name of the life, its uptime and its time of day (ms, int64). */
+/** The response echoes the request and adds the incarnation ID, uptime and time (ms, int64). */
 export const HEARTBEAT: Exchange = {
   protocol: '/mycelium/fabric/heartbeat/1.0',
   questionBytes: PING_BYTES,
   answerBytes: TIME_OFFSET + 8,
 }
 
-/** Of libp2p's ping service, which every peer offers, older versions too. */
+/** libp2p's ping protocol, which every peer supports, including older versions. */
 const PING: Exchange = {
   protocol: '/ipfs/ping/1.0.0',
   questionBytes: PING_BYTES,
@@ -27,7 +27,7 @@ export interface PingDeps {
   readonly random: Random
 }
 
-/** A peer without {@link HEARTBEAT} tells neither life nor time. */
+/** A ping's result. A peer without {@link HEARTBEAT} reports neither incarnation nor time. */
 export interface Pong {
   readonly roundTripMs: number
   readonly life?: Life
@@ -35,10 +35,10 @@ export interface Pong {
 }
 
 /**
- * Pings over this very connection. (libp2p's own call takes any connection of the peer, and whole
- * milliseconds.)
+ * Pings over this specific connection. libp2p's own ping uses any connection to the peer and
+ * measures only whole milliseconds.
  *
- * Rejects with whatever went wrong, a `TimeoutError` after `timeoutMs`.
+ * Rejects with the underlying error, or with a `TimeoutError` after `timeoutMs`.
  */
 export async function pingConnection(
   connection: Connection,

@@ -1,4 +1,7 @@
-/** A fabric as a guest in a libp2p host, which has strangers and protocols of its own. */
+/**
+ * Runs a fabric as a service in an existing libp2p host, which may have non-member peers and other
+ * protocols.
+ */
 import type { Identify } from '@libp2p/identify'
 import {
   type Connection,
@@ -25,7 +28,7 @@ import type { FabricDeps, FabricService } from './types.ts'
 
 const YAMUX_PROTOCOL = '/yamux/1.0.0'
 
-/** As for `createFabric`, without what the host decides. `mayConnect` is asked of members only. */
+/** The options of `createFabric` that the host does not decide. `mayConnect` sees only members. */
 export interface FabricServiceInit
   extends
     Defaulted<FabricDeps>,
@@ -34,7 +37,7 @@ export interface FabricServiceInit
       'nodeType' | 'peers' | 'mayConnect' | 'heartbeatMs' | 'pingTimeoutMs' | 'dialDelayMsMax'
     > {}
 
-/** What libp2p gives to a service, as far as this one uses it. */
+/** The libp2p components that this service uses. */
 export interface FabricComponents {
   readonly privateKey: PrivateKey
   readonly events: TypedEventTarget<Libp2pEvents>
@@ -47,15 +50,17 @@ export interface FabricComponents {
     openConnection(addresses: Multiaddr[], options?: DialOptions): Promise<Connection>
   }
   readonly addressManager: { getAddresses(): Multiaddr[] }
-  /** The host's service of that name. */
+  /** The host's identify service, if it has one. */
   readonly identify?: Identify
 }
 
 /**
- * For `services` of `createLibp2p`. It uses only connections on which membership was proved.
+ * Creates a service for `services` of `createLibp2p`. It uses only connections on which membership
+ * was proven.
  *
  * `createLibp2p` rejects unless `membership.secure(...)` is its first connection encrypter and
- * `membership.service` one of its services, and with what `createFabric` throws for `init`.
+ * `membership.service` is one of its services. It also rejects if `init` is invalid, like
+ * `createFabric`.
  */
 export function fabric(
   init: FabricServiceInit = {},
@@ -65,13 +70,13 @@ export function fabric(
 
 class GuestFabric extends Mesh implements Startable {
   readonly [Symbol.toStringTag] = '@mycelium/fabric'
-  /** Without it a revoked member would keep its connection. */
+  /** Without the membership service, a revoked member would keep its connection. */
   readonly [serviceDependencies] = [MEMBERSHIP_PROTOCOL]
   readonly #host: MeshHost
 
   constructor(components: FabricComponents, init: FabricServiceInit) {
     const config = resolveConfig({ ...init, privateKey: components.privateKey })
-    // A second connection to a member stays: it may carry streams of the host.
+    // Keep extra connections to a member open, because they may carry the host's streams.
     super(init, { ...config, links: { ...config.links, lingerMs: undefined } })
     this.#host = meshHostOf(components)
     const muxers = components.upgrader.getStreamMuxers()
@@ -79,18 +84,18 @@ class GuestFabric extends Mesh implements Startable {
     if (yamux !== undefined) muxers.set(YAMUX_PROTOCOL, mendedYamux(yamux))
   }
 
-  // libp2p calls the hooks below only of what has these two.
+  // libp2p calls the hooks below only on services that have `start` and `stop`.
   start(): void {}
   stop(): void {}
 
-  /** The host can dial by now. */
+  /** Starts the fabric, now that the host can dial. */
   async afterStart(): Promise<void> {
     const attached = this.attach(this.#host)
     this.begin()
     await attached
   }
 
-  /** The host has closed its connections by now, in order: the fabric would cut them. */
+  /** Stops the fabric only after the host has closed its connections gracefully. */
   afterStop(): void {
     this.end()
   }
@@ -102,7 +107,7 @@ const isProven = ({ encryption }: Connection): boolean => isProof(encryption)
 function meshHostOf(components: FabricComponents): MeshHost {
   const { events, upgrader, registrar, connectionManager, addressManager } = components
   const encryptions = [...upgrader.getConnectionEncrypters().keys()]
-  // Who dials gets the first that both have: behind another one the proof would never be chosen.
+  // A dialler uses the first common encrypter, so a later one would never be chosen.
   if (!isProof(encryptions[0])) {
     const got = encryptions.join(', ') || 'none'
     throw new TypeError(`connectionEncrypters must begin with membership.secure(...), got ${got}`)
@@ -115,12 +120,12 @@ function meshHostOf(components: FabricComponents): MeshHost {
     isProven,
     handle: (...handler) => registrar.handle(...handler),
     dial: async (peer, addresses, signal) => {
-      // libp2p would hand out the connection that it has, with or without the proof.
+      // Otherwise libp2p would reuse an existing connection, even one without the proof.
       const force = !connectionManager.getConnections(peerIdFromString(peer)).every(isProven)
       const connection = await connectionManager.openConnection(addresses, { signal, force })
       if (isProven(connection)) return
       const error = new Error('no proof of membership')
-      // The first one may be shared with a dial of the host; more would pile up, one for each try.
+      // The host may share an unforced connection. Forced ones would pile up, one per attempt.
       if (force) connection.abort(error)
       throw error
     },

@@ -1,7 +1,9 @@
 /**
- * The time of day of a peer with which no connection comes about. libp2p's TLS makes a certificate
- * for each caller, dated an hour back, and refuses one that has not begun: between clocks that
- * differ by more, nothing else is ever said. So the time is read from that certificate.
+ * Reads the clock of a peer with which the handshake fails.
+ *
+ * libp2p's TLS creates a certificate for each connection, backdated by an hour, and rejects one
+ * that is not yet valid. If two clocks differ by more, nothing else is ever exchanged, so the time
+ * is read from that certificate.
  */
 import type { X509Certificate } from 'node:crypto'
 import { on, once } from 'node:events'
@@ -11,12 +13,12 @@ import { publicKeyToProtobuf } from '@libp2p/crypto/keys'
 import { peerIdFromString } from '@libp2p/peer-id'
 import type { NodeId, UnixMs } from '@mycelium/interface'
 
-/** As `generateCertificate` of `@libp2p/tls` has it; a test holds that. */
+/** The backdating in `generateCertificate` of `@libp2p/tls`. A test checks the value. */
 const BACKDATED_MS = 3_600_000
-/** What a node signs before the key of its certificate (libp2p's specification of TLS). */
+/** The prefix that a node signs with its certificate's key, per libp2p's TLS specification. */
 const SIGNED_PREFIX = 'libp2p-tls-handshake:'
 const SIGNATURE_BYTES = 64
-/** DER: an octet string of that length. */
+/** The DER header of an octet string of that length. */
 const SIGNATURE_HEAD = [0x04, SIGNATURE_BYTES]
 const TCP_ADDRESS = /^\/(?:ip[46]|dns[46]?)\/([^/]+)\/tcp\/(\d+)(?:\/p2p\/[^/]+)?$/
 
@@ -24,21 +26,21 @@ export interface TlsTimeInit {
   readonly peer: NodeId
   /** A multiaddr. */
   readonly address: string
-  /** Of the connection encrypter, which begins with libp2p's TLS; shorter than 127 bytes. */
+  /** The protocol ID of an encrypter that starts with libp2p's TLS, shorter than 127 bytes. */
   readonly protocol: string
   readonly signal: AbortSignal
 }
 
-/** To the second. Rejects if the address is not plain TCP, or that peer does not answer there. */
+/** Returns a peer's time, to the second. Rejects unless the peer answers at a plain TCP address. */
 export async function readTlsTime(init: TlsTimeInit): Promise<UnixMs> {
   const { peer, address, signal } = init
   const [, host, port] = TCP_ADDRESS.exec(address) ?? []
   if (host === undefined) throw new Error(`${address} is not of TCP`)
   const socket = connect({ host, port: Number(port) })
-  socket.on('error', () => {}) // whoever waits for it is told; later ones are of no interest
+  socket.on('error', () => {}) // a pending wait gets the error; later ones do not matter
   try {
     await select(socket, init)
-    // Who it is, is checked below; nothing is sent to it.
+    // The identity is checked below, and no data is sent.
     const tls = secure({ socket, minVersion: 'TLSv1.3', rejectUnauthorized: false })
     tls.on('error', () => {})
     await once(tls, 'secureConnect', { signal })
@@ -52,7 +54,7 @@ export async function readTlsTime(init: TlsTimeInit): Promise<UnixMs> {
   }
 }
 
-/** multistream-select: each line behind its length, and repeated by who agrees. */
+/** Runs multistream-select. Lines are length-prefixed, and a peer that agrees echoes them. */
 async function select(socket: Socket, { protocol, signal }: TlsTimeInit): Promise<void> {
   const lines = ['/multistream/1.0.0\n', `${protocol}\n`]
   const offer = lines.map((line) => String.fromCharCode(line.length) + line).join('')
@@ -66,7 +68,7 @@ async function select(socket: Socket, { protocol, signal }: TlsTimeInit): Promis
   throw new Error(`${protocol} is not spoken`)
 }
 
-/** libp2p's extension holds the key of the node, and behind it its signature of that of TLS. */
+/** Checks libp2p's certificate extension: the node's key, then its signature of the TLS key. */
 async function isOf(peer: NodeId, { raw, publicKey: tlsKey }: X509Certificate): Promise<boolean> {
   const { publicKey } = peerIdFromString(peer)
   if (publicKey === undefined) return false

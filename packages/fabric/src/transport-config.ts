@@ -12,17 +12,25 @@ import { FRAME_OVERHEAD_BYTES } from './wire.ts'
 
 export interface TransportInit {
   /**
-   * Versions `<major>.<minor>` that this node speaks, newest first, 1..4: the newest that both
-   * speak is used. @default ['1.0']
+   * The 1 to 4 supported versions as `<major>.<minor>`, newest first. The newest that both ends
+   * support is used.
+   * @default ['1.0']
    */
   readonly versions?: readonly string[]
-  /** Longest message, 1..4_194_304 bytes; the same at all nodes. @default 262_144 */
+  /**
+   * The maximum message size, 1..4_194_304 bytes, equal on all nodes.
+   * @default 262_144
+   */
   readonly messageBytesMax?: number
-  /** Requests of one peer handled at once, 1..1_024; more are refused. @default 32 */
+  /**
+   * The maximum concurrent requests from one peer, 1..1_024. More are refused.
+   * @default 32
+   */
   readonly handlersMax?: number
   /**
-   * Messages and questions that wait for one peer, in bytes; at least one of the longest. More
-   * bears longer stalls, at the cost of memory and of older messages. @default 4 of the longest
+   * The size of each peer's send queue in bytes, at least one maximum-size message. A larger queue
+   * tolerates longer stalls, but costs memory and delivers older messages.
+   * @default 4 maximum-size messages
    */
   readonly queueBytesMax?: number
 }
@@ -33,7 +41,11 @@ const VERSIONS_MAX = 4
 const HANDLERS_MAX = 1_024
 const QUEUE_BYTES_MAX = 2 ** 26
 
-/** @throws {TypeError} a name or version that is none. @throws {RangeError} out of bounds */
+/**
+ * Applies the defaults to `init` and validates it.
+ * @throws {TypeError} the name or a version is invalid
+ * @throws {RangeError} a value is out of bounds
+ */
 export function resolveTransport(
   name: string,
   init: TransportInit,

@@ -18,11 +18,13 @@ import { Deadline } from './deadline.ts'
 import { type Handler, Lane, type LaneConfig, lengthOf, partsOf } from './lane.ts'
 import { encodeFrame, FrameReader } from './wire.ts'
 
-/** A {@link MessageTransport} of a fabric, that also tells which version a peer speaks. */
+/** A fabric's {@link MessageTransport}, which also reports each peer's protocol version. */
 export interface FabricTransport extends MessageTransport, TypedEvents<MessageTransportEvents> {
   /** Protocol ids, newest first. */
   readonly protocols: readonly string[]
-  /** `<major>.<minor>` agreed with the peer; known once something was sent to it. */
+  /**
+   * Returns the negotiated `<major>.<minor>`, which is known once something was sent to the peer.
+   */
   versionOf(peer: NodeId): string | undefined
 }
 
@@ -36,7 +38,7 @@ export interface TransportDeps {
   readonly isOfTwin: (connection: Connection) => boolean
 }
 
-/** One protocol over the connections of a fabric. */
+/** The transport of one protocol over a fabric's connections. */
 export class ProtocolTransport
   extends TypedTarget<MessageTransportEvents>
   implements FabricTransport
@@ -117,18 +119,18 @@ export class ProtocolTransport
     }
   }
 
-  /** For the fabric: the peer has its first connection. */
+  /** Called by the fabric when the peer's first connection opens. */
   up(peer: NodeId): void {
     this.#addLane(peer)
     this.emit('peer:up', { peer })
   }
 
-  /** For the fabric: another connection of the peer is used. */
+  /** Called by the fabric when the peer's active connection changes. */
   moved(peer: NodeId): void {
     this.#lanes.get(peer)?.move()
   }
 
-  /** For the fabric: the peer lost its last connection, or must go. */
+  /** Called by the fabric when the peer loses its last connection or is dropped. */
   down(peer: NodeId): void {
     const lane = this.#lanes.get(peer)
     if (lane === undefined) return
@@ -137,7 +139,7 @@ export class ProtocolTransport
     this.emit('peer:down', { peer })
   }
 
-  /** For the fabric: a peer opened a stream to us. */
+  /** Called by the fabric when a peer opens a stream to us. */
   accept(stream: Stream, connection: Connection): void {
     const peer = connection.remotePeer.toString() as NodeId
     const reader = new FrameReader(this.#config)
@@ -146,7 +148,7 @@ export class ProtocolTransport
       try {
         for (const chunk of data instanceof Uint8Array ? [data] : data) {
           for (const frame of reader.push(chunk)) {
-            // Asked for each: a listener may have dropped the peer.
+            // Check before each frame, because a listener may have dropped the peer.
             if (!this.#isUp(peer)) throw new Error('the peer is down')
             this.#lanes.get(peer)?.receive(frame, connection)
           }
@@ -156,7 +158,7 @@ export class ProtocolTransport
         stream.abort(error instanceof Error ? error : new Error('reset', { cause: error }))
       }
     })
-    // The peer sends no more: nothing is sent on this stream from here.
+    // The stream is one-way, so close our half when the peer closes its own.
     stream.addEventListener('remoteCloseWrite', () => {
       stream.close().catch((error: unknown) => {
         stream.abort(new Error('could not be closed in order', { cause: error }))
@@ -187,7 +189,7 @@ export class ProtocolTransport
     return await connection.newStream([...this.protocols], { signal, runOnLimitedConnection: true })
   }
 
-  /** What the connections say: earlier than the events, which may still be on their way. */
+  /** Checks the connection table, which is updated before the events are emitted. */
   #isUp(peer: NodeId): boolean {
     return this.#deps.used(peer) !== undefined
   }

@@ -14,7 +14,7 @@ import type { TransportInit } from './transport-config.ts'
 import type { FabricTransport } from './transport.ts'
 import type { TwinsFound } from './duplicate-identity.ts'
 
-/** Where they are left out: the system's clock and CSPRNG, and no log. */
+/** A fabric's dependencies. The defaults are the system's clock and CSPRNG, and no logging. */
 export interface FabricDeps {
   readonly clock: Clock
   readonly random: Random
@@ -24,7 +24,7 @@ export interface FabricDeps {
 export interface FabricEvents {
   'peer:up': { readonly peer: NodeId }
   'peer:down': { readonly peer: NodeId }
-  /** A connected peer told where it listens: worth keeping for the next start. */
+  /** A connected peer announced its listen addresses. Store them for the next start. */
   'peer:addresses': KnownPeer
   /** Two machines run with the key of a peer, or of this node. */
   twins: TwinsFound
@@ -33,15 +33,15 @@ export interface FabricEvents {
 /** What is known of a connected peer. */
 export interface PeerView {
   readonly peer: NodeId
-  /** Median of the last heartbeats; absent before the first. */
+  /** The median round-trip time of recent heartbeats, absent before the first. */
   readonly roundTripMs?: number
-  /** Where the connection leads: a multiaddr. */
+  /** The remote multiaddr of the connection. */
   readonly address: string
   readonly isOutbound: boolean
   readonly isRelayed: boolean
 }
 
-/** A node among its peers. One life: `start`, then `stop`. */
+/** A node's connections to its peers. It can be started and stopped only once. */
 export interface Fabric extends TypedEvents<FabricEvents>, Startable {
   readonly nodeId: NodeId
   /** Addresses that peers can dial, with `/p2p/<id>`; empty while not started. */
@@ -50,40 +50,42 @@ export interface Fabric extends TypedEvents<FabricEvents>, Startable {
   readonly peers: readonly PeerView[]
   /** Known peers, which are dialled until they are connected, or forgotten. */
   readonly known: readonly KnownPeer[]
-  /** Of connected peers, and of known ones that take calls whose handshakes fail. */
+  /** The clock offsets of connected peers, and of reachable known peers whose handshakes fail. */
   readonly clocks: readonly PeerClock[]
   /** The libp2p host. @throws {TypeError} not started */
   readonly libp2p: Libp2p
   /**
-   * A transport for messages of the protocol `/mycelium/<name>/<version>`. One for each name, any
-   * time before `stop`.
+   * Creates a transport for the protocol `/mycelium/<name>/<version>`. Call it once per name, at
+   * any time before `stop`.
    *
-   * @throws {TypeError} the name is taken, or malformed. @throws {RangeError} a bound of `init`
+   * @throws {TypeError} the name is taken or malformed
+   * @throws {RangeError} a value in `init` is out of bounds
    */
   transport(name: string, init?: TransportInit): FabricTransport
   /**
-   * Keeps a connection to this peer from now on. Replaces the addresses told before.
+   * Keeps a connection to this peer from now on, and replaces its earlier addresses.
    *
-   * @throws {TypeError} an address is none. @throws {RangeError} more than 16
+   * @throws {TypeError} an address is invalid
+   * @throws {RangeError} there are more than 16 addresses
    */
   learn(peer: NodeId, addresses: readonly string[]): void
-  /** No longer dials the peer; a connection stays. */
+  /** Stops dialling the peer. An existing connection stays open. */
   forget(peer: NodeId): void
   /**
-   * Cuts all connections of the peer before it returns, forgets it and keeps it out, until
-   * {@link readmit} or the end of this process: what must stay out longer is up to `mayConnect`.
+   * Synchronously cuts all connections to the peer, forgets it and blocks it until {@link readmit}
+   * or the end of this process. Use `mayConnect` to block a peer for longer.
    */
   drop(peer: NodeId, reason: string): void
   readmit(peer: NodeId): void
-  /** The network of this machine changed: tries every known peer again, soon. */
+  /** Retries every known peer soon. Call it when this machine's network has changed. */
   hurry(): void
   roundTripMs(peer: NodeId): number | undefined
   /**
-   * Asks a peer for its time without connecting to it, for at most 5 s. `undefined`: it does not
-   * answer at an address of plain TCP, or this fabric is not started, or has no TLS.
+   * Reads a peer's clock without a full connection, in at most 5 s. Returns `undefined` if the peer
+   * does not answer at a plain TCP address, or this fabric is not started or has no TLS.
    */
   compareClock(known: KnownPeer, options?: AbortOptions): Promise<PeerClock | undefined>
 }
 
-/** A fabric in a host of somebody else, with which it starts and stops. */
+/** A fabric inside an existing libp2p host, with which it starts and stops. */
 export type FabricService = Omit<Fabric, keyof Startable | 'libp2p'>

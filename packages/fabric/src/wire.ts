@@ -5,8 +5,8 @@
  * | ----- | -------------------------------------------------------- |
  * | 4     | length of the rest, 1..9 + the longest message           |
  * | 1     | kind                                                     |
- * | 8     | number of the question; not in a message                 |
- * | rest  | message, question or answer; code of a refusal; nothing  |
+ * | 8     | request ID; absent in a one-way message                  |
+ * | rest  | payload; the code in a refusal; nothing in a cancel      |
  */
 import { FabricFrameError } from './errors.ts'
 
@@ -28,17 +28,17 @@ const LENGTH_BYTES = 4
 const KIND_BYTES = 1
 const ID_BYTES = 8
 
-/** Bytes of a frame beside its message, at most. */
+/** The maximum size of a frame's header. */
 export const FRAME_OVERHEAD_BYTES: number = LENGTH_BYTES + KIND_BYTES + ID_BYTES
 
-/** What may stand in a refusal: no text of a peer reaches a log beyond it. */
+/** The allowed refusal codes, so that a peer cannot put arbitrary text into a log. */
 const CODE = /^[A-Z][A-Z0-9_]{0,63}$/
 
 export function isRefusalCode(code: unknown): code is string {
   return typeof code === 'string' && CODE.test(code)
 }
 
-/** A frame of its own bytes. `parts` are copied; `length` is their sum. */
+/** Encodes a frame into a new buffer, copying `parts`. */
 export function encodeFrame(
   kind: keyof typeof FrameKind,
   id: bigint | undefined,
@@ -46,7 +46,7 @@ export function encodeFrame(
 ): Uint8Array {
   const length = parts.reduce((sum, part) => sum + part.length, 0)
   const headBytes = KIND_BYTES + (id === undefined ? 0 : ID_BYTES)
-  // Short ones come out of Node's pool. Every byte is written below.
+  // Short buffers come from Node's pool. Every byte is overwritten below.
   const frame = Buffer.allocUnsafe(LENGTH_BYTES + headBytes + length)
   frame.writeUInt32BE(headBytes + length)
   frame[LENGTH_BYTES] = FrameKind[kind]
@@ -59,7 +59,7 @@ export function encodeFrame(
   return frame
 }
 
-/** Cuts a stream of bytes into frames. Holds one frame at most, of a length checked before. */
+/** Splits a byte stream into frames. It buffers one frame at most, after checking its length. */
 export class FrameReader {
   readonly #messageBytesMax: number
   readonly #head = Buffer.alloc(LENGTH_BYTES)
@@ -71,15 +71,15 @@ export class FrameReader {
     this.#messageBytesMax = messageBytesMax
   }
 
-  /** Whether a frame has begun and not ended. */
+  /** True if a frame is partly read. */
   get isInside(): boolean {
     return this.#headFilled > 0
   }
 
   /**
-   * The frames that `chunk` completes, each with bytes of its own.
+   * Yields the frames that `chunk` completes, each in its own buffer.
    *
-   * @throws `ERR_FABRIC_FRAME` the stream is of no use any more
+   * @throws `ERR_FABRIC_FRAME`, after which the stream is unusable
    */
   *push(chunk: Uint8Array): Generator<Frame> {
     let rest = chunk

@@ -98,9 +98,9 @@ async function openEndpoint(
       ? [`no node offers ${service} yet: set services in its configuration`]
       : []),
   ])
-  await setImmediate() // what was written fails a moment later
+  await setImmediate() // a failed write is reported a moment later
   if (context.signal.aborted) {
-    // Nobody has read how it could be closed.
+    // Nobody has seen the endpoint's ID, so close it again.
     await carryOut('endpoint.close', { id }, { paths: init.paths })
   }
   return EXIT_OK

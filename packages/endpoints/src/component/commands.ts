@@ -12,7 +12,7 @@ import * as z from 'zod'
 /** The name of a service. */
 export const serviceName = z.string().regex(/^[a-z0-9][a-z0-9.-]{0,62}$/, 'is no name of a service')
 
-/** Those for which a node knows enough of the others. */
+/** The strategies for which a node has enough information about its peers. */
 export const ENDPOINT_STRATEGIES = ['round-robin', 'least-connections', 'latency'] as const
 export const ENDPOINT_POLICIES = ['immediate', 'drain', 'wait'] as const
 
@@ -37,7 +37,7 @@ const endpoint = z.lazy(() =>
   }),
 )
 
-/** What a node can be asked about endpoints. */
+/** The schemas of the endpoint commands. */
 export const ENDPOINTS_COMMANDS = {
   'endpoint.open': {
     summary: 'Open a local address for a service anywhere in the network',
@@ -77,4 +77,5 @@ type Commands = typeof ENDPOINTS_COMMANDS
 export type CommandInput<Name extends keyof Commands> = InputOf<Commands[Name]>
 export type CommandResult<Name extends keyof Commands> = ResultOf<Commands[Name]>
 
+/** Sends an endpoint command to the daemon. */
 export const carryOut: Client<Commands> = clientOf(ENDPOINTS_COMMANDS)

@@ -3,7 +3,7 @@ import { addEndpoint } from './cli.ts'
 import { ENDPOINTS_COMMANDS } from './commands.ts'
 import { ENDPOINTS_SETTINGS } from './settings.ts'
 
-/** Services of a machine for other members, and local addresses for theirs, in a node. */
+/** The component that offers local services to members, and opens local addresses for theirs. */
 export const endpointsComponent: Component = defineComponent({
   name: 'endpoints',
   needs: ['links', 'state'],
@@ -18,7 +18,7 @@ export const endpointsComponent: Component = defineComponent({
   },
   load: async () => {
     const { createEndpoints } = await import('./running.ts')
-    // A daemon gives no id twice, however often this starts.
+    // The counter is outside the component, so that IDs stay unique when it restarts.
     let count = 0
     const nextId = (): string => `${++count}`
     return (context, { services }) => createEndpoints(context, { services, nextId })

@@ -26,7 +26,7 @@ export function describeEndpoints(
   return { endpoints }
 }
 
-/** Why streams go elsewhere; `undefined`: they do not. */
+/** Returns why an instance is unhealthy, or `undefined` if it is healthy. */
 function ailmentOf({ isHealthy, isSuspended, failure }: InstanceView): string | undefined {
   if (isSuspended) return 'there is no link to it now'
   return isHealthy ? undefined : (failure ?? 'its node is not connected')

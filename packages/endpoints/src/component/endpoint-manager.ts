@@ -15,15 +15,15 @@ import { type InstanceServer, serveInstances, type ServiceTarget } from '../inst
 import type { CommandResult } from './commands.ts'
 import { formatTarget, parseService } from './service-target.ts'
 
-/** How late an endpoint hears of instances that come and go. */
+/** The interval at which endpoints refresh their lists of instances. */
 const POLL_INTERVAL_MS = 500
-/** Endpoints of one daemon. */
+/** The maximum number of endpoints per daemon. */
 const ENDPOINTS_MAX = 64
 
 export type ServicesPartDeps = NodeContext & Links & SharedState
 
 export interface EndpointManagerInit {
-  /** As the configuration has them: `NAME=HOST:PORT`. */
+  /** The configured services, as `NAME=HOST:PORT`. */
   readonly services: readonly string[]
   readonly nextId: () => string
 }
@@ -33,7 +33,7 @@ export interface Opened {
   readonly init: EndpointInit
 }
 
-/** Services of this node for others, and endpoints here for services anywhere. */
+/** Serves this node's services to other members, and owns its open endpoints. */
 export class EndpointManager implements AsyncDisposable {
   readonly #deps: ServicesPartDeps
   readonly #init: EndpointManagerInit
@@ -88,7 +88,10 @@ export class EndpointManager implements AsyncDisposable {
     })
   }
 
-  /** Opens an endpoint, until it is closed or this node stops. Who has gone meanwhile has none. */
+  /**
+   * Opens an endpoint until it is closed or this node stops. If the caller aborts meanwhile, the
+   * endpoint is closed again.
+   */
   async open(
     wanted: Omit<EndpointInit, 'instances'>,
     { signal }: AbortOptions,
@@ -113,7 +116,10 @@ export class EndpointManager implements AsyncDisposable {
     }
   }
 
-  /** @throws {UsageError} there is none with this id */
+  /**
+   * Closes an endpoint.
+   * @throws {UsageError} there is none with this ID
+   */
   async close(id: string): Promise<void> {
     const opened = this.#endpoints.get(id)
     if (opened === undefined) throw new UsageError(`there is no endpoint ${id} here`)

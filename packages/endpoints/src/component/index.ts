@@ -1,3 +1,3 @@
-/** This package as a part of a node. It needs the optional peer dependencies. */
+/** The daemon component of this package. It needs the optional peer dependencies. */
 export { ENDPOINTS_COMMANDS } from './commands.ts'
 export { endpointsComponent } from './component.ts'

@@ -4,12 +4,12 @@ import type { ServiceTarget } from '../instance-server.ts'
 const SERVICE = /^([a-z0-9][a-z0-9.-]{0,62})=(.+)$/
 const ADDRESS = /^(?:\[([0-9A-Fa-f:.]+)\]|([^:[\]/\s]+)):(\d{1,5})$/
 const UNIX = 'unix:'
-/** Names that begin so are of the network itself. */
+/** The prefix of service names that are reserved for the network itself. */
 const RESERVED = 'mycelium-'
-/** `sun_path` of Linux has 108 bytes with its final zero. */
+/** Linux's `sun_path` has 108 bytes including the final zero. */
 const PATH_BYTES_MAX = 107
 
-/** An address of this machine in words: `HOST:PORT`, `[IPV6]:PORT` or `unix:PATH`. */
+/** Parses `HOST:PORT`, `[IPV6]:PORT` or `unix:PATH`. Returns `undefined` if it is malformed. */
 export function parseTarget(text: string): ServiceTarget | undefined {
   if (text.startsWith(UNIX)) {
     const path = text.slice(UNIX.length)
@@ -28,7 +28,7 @@ export function formatTarget(target: ServiceTarget): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }
 
-/** A service of this node and where it listens; undefined: the text is malformed. */
+/** Parses a `services` entry into a name and an address. Returns `undefined` if it is invalid. */
 export function parseService(
   text: string,
 ): { readonly service: string; readonly target: ServiceTarget } | undefined {

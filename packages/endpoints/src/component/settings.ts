@@ -5,7 +5,7 @@ import { parseService } from './service-target.ts'
 const SERVICE_RULE = 'must be as web=127.0.0.1:8080 or web=unix:/run/web.sock'
 
 const shape = {
-  /** Services of this machine for other nodes: `NAME=HOST:PORT` or `NAME=unix:/PATH`. */
+  /** The local services offered to other nodes, as `NAME=HOST:PORT` or `NAME=unix:/PATH`. */
   services: textList(
     z
       .string()

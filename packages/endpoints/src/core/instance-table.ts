@@ -1,25 +1,41 @@
 /**
- * Which instance takes the next stream, without I/O. Knows what its owner says of the instances
- * and what became of streams: one that fails several times in a row is left out for a while, then
- * tried by one stream, and left out for longer if that fails too. One that says itself that it
- * cannot serve is left out at once.
+ * Load balancing with a circuit breaker, without I/O. It chooses the instance for each stream from
+ * the caller's data and the outcomes of earlier streams.
+ *
+ * An instance that fails several times in a row is ejected for a while, then probed with one
+ * stream, and ejected for longer if that fails. An instance that refuses to serve is ejected at
+ * once.
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 
 /** A node on which the service runs. */
 export interface Instance {
   readonly node: NodeId
-  /** Share by weight for `weighted`, above 0. @default 1 */
+  /**
+   * The relative weight for the `weighted` strategy, above 0.
+   * @default 1
+   */
   readonly weight?: number
-  /** What its owner knows of it; an instance that is not healthy gets nothing new. @default true */
+  /**
+   * The health that the caller reports. An unhealthy instance gets no new streams.
+   * @default true
+   */
   readonly isHealthy?: boolean
-  /** Round trip in milliseconds. @default what opening streams took */
+  /**
+   * The round-trip time in milliseconds.
+   * @default the measured time to open a stream
+   */
   readonly rttMs?: number
-  /** How busy it is, for `least-load`; any unit, the same for all. @default 0 */
+  /**
+   * The load for `least-load`, in any unit that all instances share.
+   * @default 0
+   */
   readonly load?: number
 }
 
-/** By turn, by turn and weight, by open streams, by round trip, or by `load`. */
+/**
+ * The load balancing strategy: in turn, by weight, or by the lowest stream count, RTT or `load`.
+ */
 export type Strategy = 'round-robin' | 'weighted' | 'least-connections' | 'latency' | 'least-load'
 
 export const STRATEGIES: readonly Strategy[] = [
@@ -30,32 +46,32 @@ export const STRATEGIES: readonly Strategy[] = [
   'least-load',
 ]
 
-/** Failures in a row after which an instance is left out. */
+/** The number of consecutive failures after which an instance is ejected. */
 export const FAILURES_MAX = 3
-/** How long at first; doubles with each failed trial. Shorter asks a dead instance more often. */
+/** The first ejection time, doubled after each failed probe. A shorter one probes more often. */
 export const OUT_MS_FIRST = 500
-/** How long at most: how late a healed instance is noticed. */
+/** The longest ejection time, which bounds how late a recovered instance is noticed. */
 export const OUT_MS_MAX = 30_000
-/** Weight of a new sample of the round trip: about the last ten count. */
+/** The weight of a new round-trip sample. About the last ten samples count. */
 const ROUND_TRIP_GAIN = 0.2
 
-/** Why no stream could be opened, or nothing came back over it. */
+/** Why a stream could not be opened or got no response. */
 export interface InstanceFailure {
   readonly why: string
-  /** The instance itself says that it cannot serve: one such failure is enough to leave it out. */
+  /** True if the instance reported that it cannot serve. One such failure ejects it. */
   readonly isRefusal: boolean
 }
 
 /** What is known of an instance, for status and tests. */
 export interface InstanceView {
   readonly node: NodeId
-  /** Its owner says so, and it has not been left out since it worked last. */
+  /** True if the caller reports it healthy and it has not been ejected since its last success. */
   readonly isHealthy: boolean
-  /** Of the last stream, if that failed. */
+  /** Why the last stream failed, if it did. */
   readonly failure: string | undefined
-  /** Its channel has no link at the moment: chosen only if there is no other. */
+  /** True while its channel has no link. It is then chosen only if there is no other. */
   readonly isSuspended: boolean
-  /** Open streams of this endpoint. */
+  /** The number of this endpoint's open streams to it. */
   readonly activeCount: number
   readonly rttMs: number | undefined
 }
@@ -65,16 +81,16 @@ interface Row {
   active: number
   failures: number
   failure: string | undefined
-  /** Left out until then. */
+  /** When its ejection ends. */
   outUntil: MonotonicMs
   outMs: number
-  /** One stream finds out whether it works again. */
+  /** True while one stream probes whether it works again. */
   isOnTrial: boolean
   openMs: number | undefined
   isSuspended: boolean
-  /** When it was chosen last, as the number of the choice. */
+  /** The sequence number of the last choice that picked it. */
   lastTurn: number
-  /** Of smooth weighted round robin. */
+  /** Its credit in smooth weighted round robin. */
   credit: number
 }
 
@@ -87,7 +103,7 @@ export class InstanceTable {
     this.#strategy = strategy
   }
 
-  /** The instances are these now. Returns which are gone. */
+  /** Replaces the instances, and returns the nodes that were removed. */
   set(instances: readonly Instance[]): readonly NodeId[] {
     const now = new Set(instances.map(({ node }) => node))
     const gone = [...this.#rows.keys()].filter((node) => !now.has(node))
@@ -111,9 +127,9 @@ export class InstanceTable {
   }
 
   /**
-   * The instance for the next stream; it counts as one more there until {@link finished}.
+   * Returns the instance for the next stream, and counts that stream until {@link finished}.
    *
-   * @param excluded - not these
+   * @param excluded - the instances not to choose
    */
   choose(now: MonotonicMs, excluded: ReadonlySet<NodeId>): NodeId | undefined {
     const usable = [...this.#rows.values()].filter(
@@ -125,7 +141,7 @@ export class InstanceTable {
     if (row === undefined) return undefined
     row.active++
     row.lastTurn = ++this.#turn
-    // While it is on trial the others do not follow.
+    // Only this stream probes the instance. Others stay away until it succeeds.
     if (row.failures >= FAILURES_MAX) {
       row.isOnTrial = true
       row.outUntil = now + row.outMs
@@ -133,7 +149,7 @@ export class InstanceTable {
     return row.instance.node
   }
 
-  /** When an instance that is left out may be chosen again; `undefined`: none is left out. */
+  /** Returns when the next ejection ends, or `undefined` if no instance is ejected. */
   nextTrialAt(now: MonotonicMs): MonotonicMs | undefined {
     const times = [...this.#rows.values()]
       .filter(({ instance, outUntil }) => instance.isHealthy !== false && outUntil > now)
@@ -141,7 +157,7 @@ export class InstanceTable {
     return times.length === 0 ? undefined : Math.min(...times)
   }
 
-  /** A chosen instance opened a stream; it took so long. */
+  /** Records how long it took to open a stream. */
   opened(node: NodeId, openMs: number): void {
     const row = this.#rows.get(node)
     if (row === undefined) return
@@ -149,7 +165,7 @@ export class InstanceTable {
       row.openMs === undefined ? openMs : row.openMs + ROUND_TRIP_GAIN * (openMs - row.openMs)
   }
 
-  /** It did what it was asked: all failures before are forgotten. */
+  /** Records a success, which clears all earlier failures. */
   succeeded(node: NodeId): void {
     const row = this.#rows.get(node)
     if (row === undefined) return
@@ -160,21 +176,21 @@ export class InstanceTable {
     row.outMs = OUT_MS_FIRST
   }
 
-  /** No stream could be opened, or nothing came back over it. */
+  /** Records that a stream could not be opened or got no response. */
   failed(node: NodeId, now: MonotonicMs, { why, isRefusal }: InstanceFailure): void {
     const row = this.#rows.get(node)
     if (row === undefined) return
     row.failure = why
     row.failures = isRefusal ? Math.max(FAILURES_MAX, row.failures + 1) : row.failures + 1
     if (row.failures < FAILURES_MAX) return
-    // Many streams may fail at once of one cause: only a trial says that it lasts.
+    // Many streams may fail from one cause, so only a failed probe extends the ejection.
     if (row.isOnTrial) row.outMs = Math.min(OUT_MS_MAX, 2 * row.outMs)
     else if (row.outUntil > now) return
     row.isOnTrial = false
     row.outUntil = now + row.outMs
   }
 
-  /** A chosen instance has one stream less. */
+  /** Records that a stream to the instance has ended. */
   finished(node: NodeId): void {
     const row = this.#rows.get(node)
     if (row !== undefined) row.active = Math.max(0, row.active - 1)
@@ -201,7 +217,7 @@ export class InstanceTable {
       case 'least-connections':
         return row.active
       case 'latency':
-        return row.instance.rttMs ?? row.openMs ?? 0 // unknown: find out
+        return row.instance.rttMs ?? row.openMs ?? 0 // unknown, so try it and measure
       case 'least-load':
         return row.instance.load ?? 0
       case 'round-robin':
@@ -231,7 +247,7 @@ function isUsable({ instance, outUntil }: Row, now: MonotonicMs): boolean {
   return instance.isHealthy !== false && outUntil <= now
 }
 
-/** Exact over each cycle: what one gets less now it gets sooner next. */
+/** Smooth weighted round robin, which is exact over each cycle. */
 function byWeight(rows: readonly Row[]): Row | undefined {
   let total = 0
   for (const row of rows) {
@@ -244,7 +260,7 @@ function byWeight(rows: readonly Row[]): Row | undefined {
   return best
 }
 
-/** Among equals whoever has fewer streams, then whoever has waited longest. */
+/** Returns the cheapest row. Ties go to fewer streams, then to the least recently chosen. */
 function leastBy(rows: readonly Row[], cost: (row: Row) => number): Row | undefined {
   let best: Row | undefined
   for (const row of rows) {

@@ -1,9 +1,9 @@
-/** The two halves of one stream, without I/O: what goes out, and what comes in. */
+/** The sending and receiving halves of one stream, with flow control and without I/O. */
 import { WINDOW_BYTES_FIRST, WINDOW_BYTES_MAX } from '../constants.ts'
 import { StreamFrameError } from '../errors.ts'
 import type { MuxFrame, MuxSend } from './mux-types.ts'
 
-/** What was written and is not in frames yet, within what the peer has granted. */
+/** Buffers written data and cuts it into frames, within the peer's credit. */
 export class SendHalf {
   readonly #id: number
   readonly #dataBytesMax: number
@@ -17,7 +17,7 @@ export class SendHalf {
     this.#dataBytesMax = dataBytesMax
   }
 
-  /** Its end is in a frame. */
+  /** True once the `end` frame has been produced. */
   get isEnded(): boolean {
     return this.#isEnded
   }
@@ -34,7 +34,10 @@ export class SendHalf {
     this.#isEndWanted = true
   }
 
-  /** @throws {StreamFrameError} more than any window may hold */
+  /**
+   * Adds credit.
+   * @throws {StreamFrameError} it exceeds the maximum window
+   */
   grant(bytes: number): void {
     this.#creditBytes += bytes
     if (this.#creditBytes > WINDOW_BYTES_MAX) {
@@ -76,13 +79,13 @@ export class SendHalf {
   }
 }
 
-/** Counts what comes and what was read, and grants more. */
+/** Counts received and consumed bytes, and grants credit. */
 export class ReceiveHalf {
   readonly #id: number
   #windowBytes = WINDOW_BYTES_FIRST
   #received = 0
   #consumed = 0
-  /** What the peer may have sent in all. */
+  /** The total number of bytes that the peer may have sent. */
   #granted = WINDOW_BYTES_FIRST
   #isEnded = false
 
@@ -99,11 +102,11 @@ export class ReceiveHalf {
   }
 
   /**
-   * Takes data. A sender that has used up its window beside a reader that has at most half of it
-   * unread is held up by the window alone.
+   * Records received data. If the sender is out of credit while at most half the window is unread,
+   * the window is the bottleneck.
    *
    * @returns whether a larger window would help
-   * @throws {StreamFrameError} data after the end, or more than was granted
+   * @throws {StreamFrameError} the data follows the end or exceeds the credit
    */
   receive(bytes: number, isStarved: boolean): boolean {
     if (this.#isEnded) throw new StreamFrameError(`data after the end of stream ${this.#id}`)
@@ -129,7 +132,7 @@ export class ReceiveHalf {
     this.#consumed += bytes
   }
 
-  /** What to grant now; 0 while it would be less than half of a window. */
+  /** Returns the credit to grant now, or 0 while it is less than half a window. */
   takeCredit(): number {
     const bytes = this.#consumed + this.#windowBytes - this.#granted
     if (this.#isEnded || bytes < this.#windowBytes / 2) return 0

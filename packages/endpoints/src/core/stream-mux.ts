@@ -1,11 +1,10 @@
 /**
- * Many streams of bytes over one channel, without I/O. The channel delivers what is sent exactly
- * once and in order, but for credit, which overtakes.
+ * Multiplexes byte streams over one channel, without I/O. The channel delivers frames exactly once
+ * and in order, except that credit frames overtake others.
  *
- * A stream is opened by the opener of the channel, accepted by the other end when the service is
- * connected, ends on each side for itself, and may be reset by both. What may be under way to a
- * reader is bounded for each stream by what that reader has granted, so that one who does not read
- * holds up nobody else; streams with something to send take turns, a frame each.
+ * The channel's opener opens a stream, and the other end accepts it once the service is connected.
+ * Each direction closes separately, and either end may reset the stream. Flow control is per
+ * stream, so a slow reader blocks no other stream. Streams with data take turns, one frame each.
  */
 import {
   RECEIVE_BYTES_MAX,
@@ -21,34 +20,34 @@ import { ReceiveHalf, SendHalf } from './stream-halves.ts'
 interface StreamState {
   readonly send: SendHalf
   readonly receive: ReceiveHalf
-  /** What must be said first. */
+  /** The frame that must be sent before any data. */
   announcement: 'open' | 'accept' | undefined
   isAccepted: boolean
-  /** The peer reset it, and knows nothing more of it. */
+  /** True if the peer has reset the stream and forgotten it. */
   isGone: boolean
-  /** Nobody here uses it; what is left to say. */
+  /** The code of the reset still to be sent, after the stream was released here. */
   reset: ResetCode | undefined
 }
 
 export interface StreamMuxConfig {
   readonly role: MuxRole
-  /** Streams at a time. */
+  /** The maximum number of concurrent streams. */
   readonly streamsMax: number
-  /** Bytes of a stream in one frame. */
+  /** The maximum data per frame, in bytes. */
   readonly dataBytesMax: number
 }
 
 export class StreamMux {
   readonly #config: StreamMuxConfig
   readonly #streams = new Map<number, StreamState>()
-  /** The newest stream of all. */
+  /** The highest stream ID so far. */
   #lastId = 0
-  /** Sum over all streams. */
+  /** The sum of all streams' receive windows. */
   #windowBytes = 0
   /** Streams that may have something to send, in the order of their turns. */
   readonly #turns = new Set<number>()
   readonly #credits = new Map<number, number>()
-  /** Streams for which there was no room. */
+  /** The streams to refuse because the limit was reached. */
   readonly #refusals = new Set<number>()
 
   constructor(config: StreamMuxConfig) {
@@ -60,7 +59,7 @@ export class StreamMux {
     return this.#streams.size
   }
 
-  /** The number of a new stream; `undefined`: there is no room for it. */
+  /** Opens a stream and returns its ID, or `undefined` if the limit is reached. */
   open(): number | undefined {
     if (this.#streams.size >= this.#config.streamsMax || this.#lastId >= STREAM_ID_MAX) {
       return undefined
@@ -72,8 +71,9 @@ export class StreamMux {
   }
 
   /**
-   * @throws {StreamFrameError} `ERR_ENDPOINTS_FRAME`: the peer does not keep the protocol. Nothing
-   * may be put in any more.
+   * Processes one input.
+   * @throws {StreamFrameError} `ERR_ENDPOINTS_FRAME` if the peer violates the protocol, after which
+   * no more input is allowed
    */
   step(input: MuxInput): readonly MuxEffect[] {
     if (input.type === 'frame') return this.#onFrame(input.frame)
@@ -102,7 +102,7 @@ export class StreamMux {
     return []
   }
 
-  /** What goes out next, of `control` (credit) or of `bulk` (all else). */
+  /** Returns the next frame of a class: `control` for credit, `bulk` for everything else. */
   next(priority: 'control' | 'bulk'): MuxSend | undefined {
     return priority === 'control' ? this.#nextCredit() : (this.#nextRefusal() ?? this.#nextTurn())
   }
@@ -129,7 +129,7 @@ export class StreamMux {
 
   #release(id: number, stream: StreamState, code: ResetCode): void {
     const hasEnded = stream.send.isEnded && stream.receive.isEnded
-    // The peer has never heard of a stream whose opening has not gone out.
+    // If `open` was not sent yet, the peer does not know the stream and needs no reset.
     if (hasEnded || stream.isGone || stream.announcement === 'open') this.#forget(id, stream)
     else stream.reset = code
   }
@@ -161,7 +161,7 @@ export class StreamMux {
       const stream = this.#streams.get(id)
       const send = stream === undefined ? undefined : this.#nextOf(id, stream)
       if (send === undefined) continue
-      if (this.#streams.has(id)) this.#turns.add(id) // behind the others
+      if (this.#streams.has(id)) this.#turns.add(id) // move it to the back of the queue
       return send
     }
     return undefined
@@ -186,7 +186,7 @@ export class StreamMux {
     if (id > this.#lastId) throw new StreamFrameError(`${frame.type} of no stream, ${id}`)
     if (frame.type === 'reset') this.#refusals.delete(id)
     const stream = this.#streams.get(id)
-    // Written before the peer heard of our reset, or credit that waited longer than its own.
+    // Ignore frames sent before the peer saw our reset, and credit that outlived its stream.
     if (stream === undefined || stream.reset !== undefined || stream.isGone) return []
     if (stream.announcement === 'open') {
       throw new StreamFrameError(`${frame.type} of stream ${id}, which is not open`)

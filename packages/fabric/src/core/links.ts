@@ -1,16 +1,17 @@
 /**
- * Which connection of each peer is used, whether it lives, and how long its round trip is.
+ * Chooses the active connection to each peer, detects its failure and measures its round-trip time.
  *
- * When both sides dial at once, two connections stand. Both sides rank them alike (direct before
- * relayed, then the one dialled by the smaller id, then the newer one) and use the best that has
- * answered a ping since; only the side with the smaller id closes the others, after a while for
- * what is under way on them. So one remains, and never none.
+ * When both sides dial at once, there are two connections. Both sides rank them alike (direct
+ * before relayed, then the one dialled by the smaller ID, then the newer one) and use the best that
+ * has since answered a ping. Only the side with the smaller ID closes the others, after a delay for
+ * data in flight. So exactly one connection remains.
  *
- * Two connections may also lead to two processes with one key: twins. They are that only if each
- * has answered a ping that was sent after the connection of the other stood, which a life that
- * ended before the next began cannot have done. Nothing waits for that to be known.
+ * Two connections may also lead to two processes with the same key, called twins. They count as
+ * twins only if each has answered a ping sent after the other's connection opened, which rules out
+ * a restart. Nothing waits for this check.
  *
- * Pure: {@link Links.step} says what to do, {@link Links.nextDeadline} when to call again.
+ * The core is pure: {@link Links.step} returns effects, and {@link Links.nextDeadline} says when to
+ * call it again.
  */
 import type { MonotonicMs, NodeId, Random } from '@mycelium/interface'
 import { median } from './median.ts'
@@ -19,23 +20,25 @@ export interface LinksConfig {
   readonly heartbeatMs: number
   readonly missesMax: number
   readonly roundTripsMax: number
-  /** Until a connection that is not used is closed. `undefined`: it stays while it answers. */
+  /**
+   * The delay before an unused connection is closed. If `undefined`, it stays while it responds.
+   */
   readonly lingerMs: number | undefined
   readonly connectionsPerPeerMax: number
 }
 
-/** Names a connection; a later one has a higher number. */
+/** Identifies a connection. A later one has a higher number. */
 export type ConnectionName = number
 
-/** One run of a node. */
+/** An incarnation: one run of a node, from start to stop. */
 export interface Life {
-  /** Random, in hex. */
+  /** A random ID, in hex. */
   readonly name: string
-  /** On our clock. */
+  /** The start time, on our clock. */
   readonly startedAt: MonotonicMs
 }
 
-/** A connection, and the name of the life that answers on it. */
+/** A connection, and the ID of the incarnation at its other end. */
 export interface LifeLink {
   readonly connection: ConnectionName
   readonly life: string
@@ -54,38 +57,38 @@ export type LinksInput =
       readonly type: 'pong'
       readonly connection: ConnectionName
       readonly roundTripMs: number
-      /** Absent: the peer does not tell. */
+      /** Absent if the peer does not report it. */
       readonly life?: Life
     }
-  /** No answer in time. */
+  /** A ping timed out. */
   | { readonly type: 'silence'; readonly connection: ConnectionName }
-  /** The peer must go, now. */
+  /** Disconnect the peer immediately. */
   | { readonly type: 'drop'; readonly peer: NodeId }
   | { readonly type: 'tick' }
 
 export type LinksEffect =
-  /** The first connection of the peer stands, and is used. */
+  /** The peer's first connection has opened and is active. */
   | { readonly type: 'up'; readonly peer: NodeId; readonly connection: ConnectionName }
-  /** Another connection is used from now on. */
+  /** Another connection becomes the active one. */
   | { readonly type: 'use'; readonly peer: NodeId; readonly connection: ConnectionName }
   | { readonly type: 'down'; readonly peer: NodeId }
-  /** To be answered by `pong` or `silence`, once. */
+  /** Send a ping, then input exactly one `pong` or `silence`. */
   | { readonly type: 'ping'; readonly connection: ConnectionName }
-  /** Close it in order. */
+  /** Close the connection gracefully. */
   | { readonly type: 'close'; readonly connection: ConnectionName }
-  /** Cut it. */
+  /** Abort the connection. */
   | { readonly type: 'cut'; readonly connection: ConnectionName; readonly why: CutReason }
-  /** The younger is no connection of the peer any more: tell both, and cut it. */
+  /** Two processes share the peer's key. Notify both, and cut the younger one's connection. */
   | { readonly type: 'twins'; readonly older: LifeLink; readonly younger: LifeLink }
 
 export type CutReason = 'silent' | 'dropped' | 'too-many'
 
 export interface Links {
   readonly self: NodeId
-  /** Peers with a connection. */
+  /** The connected peers. */
   readonly peers: readonly NodeId[]
   used(peer: NodeId): ConnectionName | undefined
-  /** Median of the last round trips over the used connection, in milliseconds. */
+  /** Returns the median of the active connection's recent round-trip times, in milliseconds. */
   roundTripMs(peer: NodeId): number | undefined
   step(input: LinksInput, now: MonotonicMs): LinksEffect[]
   nextDeadline(): MonotonicMs | undefined
@@ -96,16 +99,16 @@ interface Link {
   readonly connection: ConnectionName
   readonly isOutbound: boolean
   readonly isRelayed: boolean
-  /** Answered a ping since the last connection of the peer came. */
+  /** True if it has answered a ping since the peer's newest connection opened. */
   isProved: boolean
   misses: number
-  /** The latest connection of all when its last ping was sent. */
+  /** The newest connection to any peer when this one's last ping was sent. */
   pingedAfter: ConnectionName
-  /** Who answered last, and the latest connection that stood before. */
+  /** The incarnation that last answered, and the newest connection when that ping was sent. */
   answered?: Life & { readonly after: ConnectionName }
-  /** Absent: a ping is under way. */
+  /** When the next ping is due, or `undefined` while one is in flight. */
   pingAt: MonotonicMs | undefined
-  /** Not used any more; closed then. */
+  /** When this unused connection will be closed. */
   closeAt: MonotonicMs | undefined
 }
 
@@ -209,7 +212,7 @@ class LinksCore implements Links {
       return
     }
     entry.links.set(connection, link)
-    // Which of them live? The older ones may be the remains of a peer that started anew.
+    // Ping all of them, because the older ones may be left over from before the peer restarted.
     for (const other of entry.links.values()) {
       other.isProved = false
       if (other.pingAt !== undefined) other.pingAt = now
@@ -246,7 +249,7 @@ class LinksCore implements Links {
     link.pingAt = this.#nextPingAt(now)
     if (life !== undefined) {
       link.answered = { ...life, after: link.pingedAfter }
-      // It was under way when another connection came, and says nothing about twins.
+      // This ping was sent before another connection opened, so it cannot detect twins.
       if ([...entry.links.keys()].some((other) => other > link.pingedAfter)) link.pingAt = now
       this.#partTwins(entry, link, effects)
     }
@@ -256,7 +259,7 @@ class LinksCore implements Links {
       entry.roundTrips = [...entry.roundTrips, roundTripMs].slice(-this.#config.roundTripsMax)
     }
     const { lingerMs } = this.#config
-    // One side decides, or each might close the connection that the other keeps.
+    // Only one side closes, or each might close the connection that the other keeps.
     if (lingerMs === undefined || this.self > entry.peer) return
     for (const other of entry.links.values()) {
       if (other !== entry.used) other.closeAt ??= now + lingerMs
@@ -284,7 +287,7 @@ class LinksCore implements Links {
     link.misses++
     const another = this.#best(entry, { provedOnly: true })
     if (link.misses < this.#config.missesMax && another === undefined) {
-      // Sooner than usual; not at once, for it may have failed at once.
+      // Retry early, but not at once, because the ping may have failed immediately.
       link.pingAt = now + Math.floor(this.#config.heartbeatMs / 4)
       return
     }
@@ -336,7 +339,7 @@ class LinksCore implements Links {
     return best
   }
 
-  /** Both sides come to the same, but for connections of one dialler that came at one time. */
+  /** Ranks two connections. Both sides agree, except on simultaneous ones from the same dialler. */
   #isBetter(a: Link, b: Link): boolean {
     if (a.isRelayed !== b.isRelayed) return b.isRelayed
     const dialledBySmaller = ({ isOutbound, peer }: Link): boolean =>
@@ -346,7 +349,7 @@ class LinksCore implements Links {
     return a.connection > b.connection
   }
 
-  /** Plus or minus a quarter: nodes that started together do not ping together. */
+  /** Adds jitter of a quarter, so that nodes that started together do not ping together. */
   #nextPingAt(now: MonotonicMs): MonotonicMs {
     const { heartbeatMs } = this.#config
     const quarter = Math.floor(heartbeatMs / 4)

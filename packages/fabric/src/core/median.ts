@@ -1,4 +1,4 @@
-/** The middle value, of an even count the mean of the two in the middle. None of none. */
+/** Returns the median, or `undefined` for an empty list. */
 export function median(values: readonly number[]): number | undefined {
   const sorted = values.toSorted((a, b) => a - b)
   const middle = sorted.length >> 1

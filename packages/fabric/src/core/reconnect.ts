@@ -1,8 +1,9 @@
 /**
- * Which known peer is dialled when. Never gives up a known peer: an unreachable one is tried again
- * with exponential backoff and full jitter, for ever.
+ * Decides when to dial each known peer. An unreachable peer is retried forever, with exponential
+ * backoff and full jitter.
  *
- * Pure: {@link Reconnect.step} says what to do, {@link Reconnect.nextDeadline} when to call again.
+ * The core is pure: {@link Reconnect.step} returns effects, and {@link Reconnect.nextDeadline} says
+ * when to call it again.
  */
 import type { MonotonicMs, NodeId, Random } from '@mycelium/interface'
 import { DOUBLINGS_MAX } from '../constants.ts'
@@ -20,29 +21,29 @@ export interface ReconnectConfig {
 }
 
 export type ReconnectInput =
-  /** A member, and where it was last: replaces what was told before. */
+  /** A member and its latest addresses, which replace the earlier ones. */
   | { readonly type: 'learn'; readonly peer: NodeId; readonly addresses: readonly string[] }
-  /** Somebody says that a peer is there; nobody vouches for it. */
+  /** A peer from discovery. The information is unauthenticated. */
   | { readonly type: 'discover'; readonly peer: NodeId; readonly addresses: readonly string[] }
-  /** No member any more: is not dialled again. */
+  /** The peer is not dialled again. */
   | { readonly type: 'forget'; readonly peer: NodeId }
   | { readonly type: 'up'; readonly peer: NodeId }
   | { readonly type: 'down'; readonly peer: NodeId }
-  /** A dial ended, well or not. Exactly one for each effect `dial`. */
+  /** A dial has ended, successfully or not. There is exactly one for each `dial` effect. */
   | { readonly type: 'dialled'; readonly peer: NodeId }
-  /** The network changed: everybody is tried again soon. */
+  /** The network has changed, so every peer is retried soon. */
   | { readonly type: 'hurry' }
   | { readonly type: 'tick' }
 
 export type ReconnectEffect =
   | { readonly type: 'dial'; readonly peer: NodeId; readonly addresses: readonly string[] }
-  /** A dial under way is of no use any more; its `dialled` still comes. */
+  /** Cancel a pending dial. Its `dialled` input must still follow. */
   | { readonly type: 'cancel'; readonly peer: NodeId }
-  /** No room for another known peer: it was not taken. */
+  /** The peer was ignored because the table of known peers is full. */
   | { readonly type: 'full'; readonly peer: NodeId }
 
 export interface Reconnect {
-  /** Known peers and the addresses told of them, discovered ones not. In the order of names. */
+  /** The known peers and their addresses, sorted by ID. Discovered peers are excluded. */
   readonly known: readonly { readonly peer: NodeId; readonly addresses: readonly string[] }[]
   step(input: ReconnectInput, now: MonotonicMs): ReconnectEffect[]
   nextDeadline(): MonotonicMs | undefined
@@ -146,11 +147,13 @@ class ReconnectCore implements Reconnect {
     const isNews = !target.isKnown || told.some((address) => !target.addresses.includes(address))
     target.isKnown = true
     target.addresses = told
-    // A new address is new hope; the count of failures stays, should the hope be vain.
+    // Try a new address soon, but keep the failure count in case it fails too.
     if (isNews) target.dueAt = Math.min(target.dueAt, now + this.#delayMs(target, 0))
   }
 
-  /** What anybody in the local network may say adds to what was told, and never replaces it. */
+  /**
+   * Adds discovered addresses. Anyone on the LAN can fake them, so they never replace known ones.
+   */
   #discover(peer: NodeId, addresses: readonly string[], now: MonotonicMs): void {
     const discovered = [...new Set(addresses)].slice(0, this.#config.addressesMax)
     const target = this.#targets.get(peer)
@@ -162,7 +165,7 @@ class ReconnectCore implements Reconnect {
     this.#add(peer, { isKnown: false, addresses: [], discovered }, now)
   }
 
-  /** Makes room at the cost of the discovered peer that failed most; oldest first. */
+  /** Evicts the discovered peer with the most failures, the oldest among equals. */
   #evictDiscovered(): boolean {
     let worst: Target | undefined
     for (const target of this.#targets.values()) {
@@ -185,7 +188,7 @@ class ReconnectCore implements Reconnect {
     now: MonotonicMs,
   ): void {
     const target = { peer, ...what, failures: 0, dueAt: now }
-    // The first dial waits a moment as well, so that a network that starts does not dial in step.
+    // Even the first dial has jitter, so that nodes that start together do not dial together.
     target.dueAt = now + this.#delayMs(target, 0)
     this.#targets.set(peer, target)
   }
@@ -196,7 +199,7 @@ class ReconnectCore implements Reconnect {
     this.#upSince.delete(peer)
     const target = this.#targets.get(peer)
     if (target === undefined) return
-    // A peer that takes connections and drops them must not be dialled without end.
+    // A short-lived connection counts as a failure, or such a peer would be redialled in a loop.
     if (now - upSince >= this.#config.stableMs) target.failures = 0
     else target.failures++
     target.dueAt = now + this.#delayMs(target, target.failures)
@@ -222,7 +225,7 @@ class ReconnectCore implements Reconnect {
     return addresses.length > 0 || discovered.length > 0
   }
 
-  /** Those that failed least come first: peers gone for good do not hold up the others. */
+  /** Dials due peers, fewest failures first, so that permanently lost peers do not delay others. */
   #dial(now: MonotonicMs, effects: ReconnectEffect[]): void {
     const free = this.#config.dialsMax - this.#dialling.size
     if (free <= 0) return
@@ -239,7 +242,7 @@ class ReconnectCore implements Reconnect {
     }
   }
 
-  /** Begins with another one at each try: the first may swallow all the time of a dial. */
+  /** Rotates the addresses on each attempt, because the first one may use up the dial's timeout. */
   #addressesOf({ addresses, discovered, failures }: Target): string[] {
     const all = [...new Set([...addresses, ...discovered])].slice(0, this.#config.addressesMax)
     const first = failures % all.length
