@@ -159,7 +159,7 @@ export class AnswerReader {
   }
 
   #expect(bytes: number): void {
-    if (!Number.isSafeInteger(bytes)) throw malformed('a length that is too great')
+    if (!Number.isSafeInteger(bytes)) throw malformed('a length that is too large')
     this.#leftBytes = bytes
   }
 }

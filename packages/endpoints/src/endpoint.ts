@@ -173,7 +173,7 @@ class VirtualEndpoint implements Endpoint {
   async #carry(socket: Socket): Promise<void> {
     const gone = new AbortController()
     socket.on('error', () => {}) // `close` follows
-    socket.once('close', () => gone.abort(new Error('the client went')))
+    socket.once('close', () => gone.abort(new Error('the client disconnected')))
     try {
       const { node, stream } = await this.#dialer.dial(newTries(), gone.signal)
       this.#table.succeeded(node)

@@ -14,9 +14,9 @@ export class StreamFrameError extends KnownError<typeof StreamFrameError> {
 const REFUSALS: Readonly<Record<string, string>> = {
   'unknown-service': 'it does not offer the service',
   'not-allowed': 'this node may not use the service',
-  unreachable: 'its service takes no connections',
-  busy: 'it has no room for another',
-  aborted: 'it gave it up',
+  unreachable: 'its service accepts no connections',
+  busy: 'it has too many streams',
+  aborted: 'it aborted the stream',
 }
 
 /** The instance refused the stream. No data was forwarded. */

@@ -79,7 +79,7 @@ class HttpForwarder {
     if (known !== undefined) return known
     const gone = new AbortController()
     setMaxListeners(0, gone.signal) // one listener per stream
-    socket.once('close', () => gone.abort(new Error('the client went')))
+    socket.once('close', () => gone.abort(new Error('the client disconnected')))
     this.#clients.set(socket, gone.signal)
     return gone.signal
   }

@@ -17,7 +17,7 @@ export async function keepBody(request: IncomingMessage, bytesMax: number): Prom
     bytes += chunk.byteLength
     if (bytes > bytesMax) resolve(false)
   }
-  const close = (): void => reject(new Error('the client went'))
+  const close = (): void => reject(new Error('the client disconnected'))
   const end = (): void => {
     request.off('close', close) // `close` follows at once
     resolve(true)

@@ -125,7 +125,7 @@ export function decodeFrames(bytes: Uint8Array): MuxFrame[] {
  */
 export function decodeFrame(bytes: Uint8Array): MuxFrame {
   if (bytes.byteLength < FRAME_HEAD_BYTES) {
-    throw new StreamFrameError(`${bytes.byteLength} bytes are no head`)
+    throw new StreamFrameError(`${bytes.byteLength} bytes are too few for a header`)
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const type = TYPE_NAMES.get(view.getUint8(0))

@@ -349,7 +349,7 @@ describe('requests that fail', () => {
     endpoint.setInstances([{ node }])
     expect(await ask(endpoint)).toMatchObject({
       status: 502,
-      body: 'mycelium endpoint: dead refuses a stream: its service takes no connections\n',
+      body: 'mycelium endpoint: dead refuses a stream: its service accepts no connections\n',
     })
   })
 

@@ -205,7 +205,7 @@ export class ConnectionTable {
     try {
       await connection?.close()
     } catch (error) {
-      connection?.abort(new Error('could not be closed in order', { cause: error }))
+      connection?.abort(new Error('could not be closed gracefully', { cause: error }))
     }
   }
 

@@ -92,7 +92,7 @@ export class Lane {
         this.questions.failed(frame.id, new TransportRefusedError(this.#deps.peer, frame.code))
         break
       case 'cancel':
-        this.#handling.get(frame.id)?.controller.abort(new Error('the asker has gone'))
+        this.#handling.get(frame.id)?.controller.abort(new Error('the requester has gone'))
         break
     }
   }
@@ -106,7 +106,7 @@ export class Lane {
     this.#outbox.close()
     this.questions.close()
     for (const { controller } of this.#handling.values()) {
-      controller.abort(new Error('the asker has gone'))
+      controller.abort(new Error('the requester has gone'))
     }
   }
 
@@ -117,13 +117,13 @@ export class Lane {
     connection.addEventListener('close', () => {
       this.questions.broken(connection)
       for (const work of this.#handling.values()) {
-        if (work.connection === connection) work.controller.abort(new Error('the asker has gone'))
+        if (work.connection === connection) work.controller.abort(new Error('the requester has gone'))
       }
     })
   }
 
   #handle(id: bigint, message: Uint8Array, connection: Connection): void {
-    if (this.#handling.has(id)) throw new FabricFrameError(`question ${id} comes twice`)
+    if (this.#handling.has(id)) throw new FabricFrameError(`duplicate request ${id}`)
     const handler = this.#deps.handler()
     if (handler === undefined) {
       this.#refuse(id, 'ERR_TRANSPORT_NO_HANDLER')

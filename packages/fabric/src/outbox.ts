@@ -131,7 +131,7 @@ export class Outbox {
       }
     } catch {
       const isUsed = this.#deps.connection() === connection
-      if (isUsed && connection.status === 'open') this.#fail('the peer takes no such stream')
+      if (isUsed && connection.status === 'open') this.#fail('the peer refused the stream')
     }
     if (this.#opening === connection) this.#opening = undefined
     this.#pump()

@@ -35,7 +35,7 @@ export interface TlsTimeInit {
 export async function readTlsTime(init: TlsTimeInit): Promise<UnixMs> {
   const { peer, address, signal } = init
   const [, host, port] = TCP_ADDRESS.exec(address) ?? []
-  if (host === undefined) throw new Error(`${address} is not of TCP`)
+  if (host === undefined) throw new Error(`${address} is not a TCP address`)
   const socket = connect({ host, port: Number(port) })
   socket.on('error', () => {}) // a pending wait gets the error; later ones do not matter
   try {
@@ -46,7 +46,7 @@ export async function readTlsTime(init: TlsTimeInit): Promise<UnixMs> {
     await once(tls, 'secureConnect', { signal })
     const certificate = tls.getPeerX509Certificate()
     if (certificate === undefined || !(await isOf(peer, certificate))) {
-      throw new Error(`another than ${peer} answers`)
+      throw new Error(`the peer is not ${peer}`)
     }
     return certificate.validFromDate.getTime() + BACKDATED_MS
   } finally {
@@ -65,7 +65,7 @@ async function select(socket: Socket, { protocol, signal }: TlsTimeInit): Promis
     if (answer === offer) return
     if (!offer.startsWith(answer)) break
   }
-  throw new Error(`${protocol} is not spoken`)
+  throw new Error(`the peer does not support ${protocol}`)
 }
 
 /** Checks libp2p's certificate extension: the node's key, then its signature of the TLS key. */

@@ -161,7 +161,7 @@ export class ProtocolTransport
     // The stream is one-way, so close our half when the peer closes its own.
     stream.addEventListener('remoteCloseWrite', () => {
       stream.close().catch((error: unknown) => {
-        stream.abort(new Error('could not be closed in order', { cause: error }))
+        stream.abort(new Error('could not be closed gracefully', { cause: error }))
       })
     })
     if (!this.#isUp(peer)) stream.abort(new Error('the peer is down'))

@@ -284,7 +284,7 @@ function readHead(bytes: Buffer): { type: FrameType; length: number } {
   const length = bytes.readUInt32LE(4)
   if (type === undefined) throw new FrameError(`unknown type ${bytes.readUInt8(0)}`)
   if (bytes.readUInt16LE(2) !== 0 || priority > (type === 'data' ? 1 : 0)) {
-    throw new FrameError(`head of ${type} has bits set that must be 0`)
+    throw new FrameError(`header of ${type} has bits set that must be 0`)
   }
   let fits: boolean
   if (type === 'hello') fits = length >= HELLO_FIXED_BYTES && length <= HELLO_BYTES_MAX
@@ -323,7 +323,7 @@ function readFrame(type: Exclude<FrameType, 'data'>, bytes: Buffer): WireFrame {
     case 'ping':
     case 'pong': {
       const token = bytes.readDoubleLE(0)
-      if (!Number.isFinite(token)) throw new FrameError('the token of a ping is no number')
+      if (!Number.isFinite(token)) throw new FrameError('the token of a ping is not a number')
       return { type, token }
     }
     case 'close':

@@ -64,7 +64,7 @@ export class DirectAttempts {
         const wanted = addresses()
         if (wanted.every((address) => this.#failed.has(address))) return settle(resolve)
         if (worked === undefined || !wanted.includes(worked)) return
-        settle(() => reject(new Error(`${worked} can be reached straight`)))
+        settle(() => reject(new Error(`${worked} can be reached directly`)))
       }
       this.#waiting.add(look)
       signal.addEventListener('abort', abort)

@@ -413,7 +413,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     const way = this.#paths.get(path)
     if (way === undefined) {
       // A `link-up` or `link-down` listener may have removed the path meanwhile.
-      const why = 'there is no such way any more'
+      const why = 'the path was removed'
       return this.#step({ type: 'disconnected', link: number, why })
     }
     this.#links.connect(number, way, {
@@ -440,7 +440,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
           return
         }
         link.destroy()
-        gone('the peer greets twice')
+        gone('the peer sent a second hello')
       },
       read: () => this.#goOnSoon(),
       writable: () => this.#goOn(),

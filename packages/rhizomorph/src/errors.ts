@@ -25,7 +25,7 @@ export class PeerKeyError extends KnownError<typeof PeerKeyError> {
   readonly node: string
 
   constructor(node: string, options?: ErrorOptions) {
-    super(`whoever answers at the address of ${node} has another key than the pinned one`, options)
+    super(`the peer at the address of ${node} does not have the pinned key`, options)
     this.node = node
   }
 }

@@ -77,14 +77,14 @@ export class Introducer {
       case 'open': {
         const { session, purpose } = request
         if (!expects(purpose)) {
-          throw new NotIntroducedError('ERR_RHIZOMORPH_NO_LISTENER', 'nobody waits for it')
+          throw new NotIntroducedError('ERR_RHIZOMORPH_NO_LISTENER', 'no listener for this purpose')
         }
         return encodeAnswer({ token: this.#issue(from, session, { purpose }), ...where })
       }
       case 'relay': {
         const { id, to } = request
         if (!mayRelay() || !mayLink(to)) {
-          throw new NotIntroducedError('ERR_RHIZOMORPH_NO_RELAY', `no way to ${to} through here`)
+          throw new NotIntroducedError('ERR_RHIZOMORPH_NO_RELAY', `this node cannot relay to ${to}`)
         }
         const token = this.#issue(from, id, { purpose: '', relayTo: to })
         return encodeAnswer({ token, ...where })

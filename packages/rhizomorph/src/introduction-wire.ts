@@ -89,7 +89,7 @@ export function decodeRequest(bytes: Uint8Array): IntroductionRequest {
         ...noOther(map, ['op', 'id', 'to']),
       }
     default:
-      throw new IntroductionError('an unknown question')
+      throw new IntroductionError('an unknown request')
   }
 }
 
@@ -99,7 +99,7 @@ export function decodeAnswer(bytes: Uint8Array): IntroductionAnswer {
   const { port } = map
   const hosts = textsIn(map, 'hosts', ({ length }) => length > 0 && length <= HOST_CHARS_MAX)
   if (typeof port !== 'number' || !Number.isInteger(port) || port < 0 || port > 65_535) {
-    throw new IntroductionError('a port that is none')
+    throw new IntroductionError('an invalid port')
   }
   noOther(map, ['token', 'hosts', 'port', 'webSockets'])
   return {
@@ -118,10 +118,10 @@ function mapIn(bytes: Uint8Array): Fields {
   try {
     value = decode(bytes, { strict: true, allowIndefinite: false, rejectDuplicateMapKeys: true })
   } catch (cause) {
-    throw new IntroductionError('no CBOR', { cause })
+    throw new IntroductionError('not CBOR', { cause })
   }
   const isMap = typeof value === 'object' && value !== null && !Array.isArray(value)
-  if (!isMap || value instanceof Uint8Array) throw new IntroductionError('no map')
+  if (!isMap || value instanceof Uint8Array) throw new IntroductionError('not a map')
   return value as Fields
 }
 
@@ -142,7 +142,7 @@ function versionIn(map: Fields): { readonly version?: number } {
   const { version } = map
   const isOne = typeof version === 'number' && Number.isInteger(version)
   if (isOne && version >= 2 && version <= VERSION_MAX) return { version }
-  throw new IntroductionError('a version that is none')
+  throw new IntroductionError('an invalid version')
 }
 
 function textsIn(map: Fields, key: string, isOne: (text: string) => boolean): string[] {
@@ -150,7 +150,7 @@ function textsIn(map: Fields, key: string, isOne: (text: string) => boolean): st
   if (!Array.isArray(texts) || texts.length > LINKS_MAX) throw new IntroductionError(`no ${key}`)
   return texts.map((text: unknown) => {
     if (typeof text === 'string' && isOne(text)) return text
-    throw new IntroductionError(`one of ${key} is none`)
+    throw new IntroductionError(`an invalid entry in ${key}`)
   })
 }
 

@@ -285,7 +285,7 @@ class IntroducedChannels implements NodeChannels {
     const { clock, trust } = this.#deps
     const cancel = clock.schedule(clock.now() + RECHECK_MS, () => {
       for (const { remote } of this.channels) {
-        if (!trust.mayLink(remote)) this.drop(remote, new Error(`${remote} lost its standing`))
+        if (!trust.mayLink(remote)) this.drop(remote, new Error(`${remote} is no longer authorized`))
       }
       if (!this.#ends.signal.aborted) this.#recheckLater()
     })
@@ -300,7 +300,7 @@ class IntroducedChannels implements NodeChannels {
     options: NodeOpenOptions = {},
   ): Promise<LinkedChannel> {
     const { random, trust, clock } = this.#deps
-    if (!trust.mayLink(remote)) throw new BulkRefusedError(remote, purpose, 'it is no member')
+    if (!trust.mayLink(remote)) throw new BulkRefusedError(remote, purpose, 'it is not a member')
     const session = random.bytes(SESSION_ID_BYTES)
     const answer = await this.#introduce(remote, purpose, session, options)
     if (answer.token === undefined) throw new BulkUnreachableError(remote, 'it gives no token')

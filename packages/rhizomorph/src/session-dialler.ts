@@ -214,7 +214,7 @@ export class SessionDialler {
     const { token, hosts, port } = await this.#deps.askRelay(relay, id, { signal })
     const [host] = hosts
     if (token === undefined || host === undefined) {
-      throw new LinkProofError(`${relay} relays, and says not where`)
+      throw new LinkProofError(`${relay} gave no token or address for relaying`)
     }
     const socket = await this.#dial(relay, { host, port }, '', signal)
     try {
@@ -222,7 +222,7 @@ export class SessionDialler {
       const mac = macOf(token, { purpose: 'relay', id }, { from, to: relay }, exporter)
       socket.write(encodeLinkProof({ purpose: 'relay', id, mac }))
       const [status] = await readExactly(socket, RELAY_READY.byteLength, signal)
-      if (status !== RELAY_READY[0]) throw new LinkProofError(`${relay} does not lead on`)
+      if (status !== RELAY_READY[0]) throw new LinkProofError(`${relay} did not relay the connection`)
       return socket
     } catch (error) {
       refuse(socket)

@@ -198,7 +198,7 @@ class PinnedTls implements TlsChannels {
 
   async open(remote: NodeId, purpose: string, options: AbortOptions = {}): Promise<LinkedChannel> {
     const peer = this.#peers.get(remote)
-    if (peer === undefined) throw new BulkRefusedError(remote, purpose, 'it is no peer')
+    if (peer === undefined) throw new BulkRefusedError(remote, purpose, 'it is not a peer')
     const paths = this.#pathsOf(peer)
     if (paths.length === 0) throw new BulkUnreachableError(remote, 'its address is not known')
     const init = { local: this.#init.local, remote, purpose, paths }

@@ -67,7 +67,7 @@ describe('direct attempts', () => {
     const turn = rig.attempts.allFailed(() => ['one', 'other'], signal)
     const again = rig.begin('one')
     again.resolve('connected')
-    await expect(turn).rejects.toThrow('one can be reached straight')
+    await expect(turn).rejects.toThrow('one can be reached directly')
   })
 
   it('count as failed after a while without an answer, and may work still', async () => {

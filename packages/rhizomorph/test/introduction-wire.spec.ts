@@ -107,7 +107,7 @@ describe('introduction wire', () => {
     const head = Uint8Array.of(0xa1, 0x62, 0x6f, 0x70) // {"op": ...
     const long = (bytes: number): Uint8Array => Buffer.concat([head, new Uint8Array(bytes - 4)])
     expect(() => decodeRequest(long(INTRODUCTION_BYTES_MAX + 1))).toThrow('too long')
-    expect(() => decodeRequest(long(INTRODUCTION_BYTES_MAX))).toThrow('no CBOR')
+    expect(() => decodeRequest(long(INTRODUCTION_BYTES_MAX))).toThrow('not CBOR')
   })
 
   it('is strict: no doubles, no indefinite lengths, no rest', () => {

@@ -101,7 +101,7 @@ describe('ways to a peer', () => {
     if (!direct || !webSocket) throw new Error('a way is missing')
     const connected = webSocket.connect({ signal })
     await attempts.make(direct.key, async () => {}, signal)
-    await expect(connected).rejects.toThrow('10.0.0.1:7 can be reached straight')
+    await expect(connected).rejects.toThrow('10.0.0.1:7 can be reached directly')
   })
 
   it('can be one alone', () => {

@@ -19,7 +19,7 @@ it('200 seeds: no message lost, doubled, reordered or damaged, no window exceede
     ['froze', 300],
     ['damage refused by the decoder', 35],
     ['damage refused by the session', 15],
-    ['disconnect: it stands still', 25],
+    ['disconnect: the link stalled', 25],
     ['disconnect: the peer is silent', 300],
     ['disconnect: a newer connection came', 170],
     ['disconnect: a newer connection came before it', 8],

@@ -7,7 +7,7 @@ export class TaskModuleError extends KnownError<typeof TaskModuleError> {
   readonly why: string
 
   constructor(why: string, options?: ErrorOptions) {
-    super(`the module is no task: ${why}`, options)
+    super(`the module is not a valid task: ${why}`, options)
     this.why = why
   }
 }
@@ -72,7 +72,7 @@ export class TaskCrashedError extends KnownError<typeof TaskCrashedError> {
   static readonly kind = { name: 'TaskCrashedError', code: 'ERR_TASKS_CRASHED' } as const
 
   constructor(why: string, options?: ErrorOptions) {
-    super(`the thread of the task died: ${why}`, options)
+    super(`the task's thread crashed: ${why}`, options)
   }
 }
 
@@ -81,7 +81,7 @@ export class TaskQueueFullError extends KnownError<typeof TaskQueueFullError> {
   static readonly kind = { name: 'TaskQueueFullError', code: 'ERR_TASKS_QUEUE_FULL' } as const
 
   constructor(what: string, max: number, options?: ErrorOptions) {
-    super(`no room for another task: ${max} ${what} wait`, options)
+    super(`the task queue is full: its limit is ${max} ${what}`, options)
   }
 }
 
@@ -101,7 +101,7 @@ export class TaskUnplacedError extends KnownError<typeof TaskUnplacedError> {
 
   constructor(deadlineMs: number, options?: ErrorOptions) {
     super(
-      `no worker that suits the task is there, or had a place for it within ${deadlineMs} ms`,
+      `no suitable worker is connected, or had a free slot within ${deadlineMs} ms`,
       options,
     )
     this.deadlineMs = deadlineMs
@@ -118,7 +118,7 @@ export class TaskTooFewError extends KnownError<typeof TaskTooFewError> {
     { got, liarsMax }: Pick<TaskTooFewError, 'got' | 'liarsMax'>,
     options?: ErrorOptions,
   ) {
-    const needed = `${liarsMax + 1} workers, and ${2 * liarsMax + 1} to outvote liars`
+    const needed = `${liarsMax + 1} workers, and ${2 * liarsMax + 1} to outvote Byzantine ones`
     super(`verifying the task takes ${needed}; it has ${got}`, options)
     this.got = got
     this.liarsMax = liarsMax
@@ -139,7 +139,7 @@ export class TaskFailedError extends KnownError<typeof TaskFailedError> {
 
   constructor(attempts: readonly TaskAttempt[], options?: ErrorOptions) {
     const list = attempts.map(({ worker, failure }) => `${worker}: ${failure}`).join(', ')
-    super(`no worker gave a result (${list || 'the first one still had time'})`, options)
+    super(`no worker gave a result (${list || 'the deadline passed during the first attempt'})`, options)
     this.attempts = attempts
   }
 }

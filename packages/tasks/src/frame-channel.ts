@@ -122,7 +122,7 @@ class FrameAssembler {
     const part = bytes.subarray(HEAD_BYTES)
     const isLast = bytes[0] === LAST[0]
     if (priority === 'control') {
-      if (!isLast) throw new TaskFrameError('an urgent one in several messages')
+      if (!isLast) throw new TaskFrameError('an urgent frame spans several messages')
       return part
     }
     this.#length += part.length

@@ -165,5 +165,5 @@ function failureOf(error: unknown): WorkerAnswer {
   const isOfTask = error instanceof TaskTrapError || error instanceof TaskModuleError
   const message = messageOf(error)
   const why = (isOfTask ? error.why : message).slice(0, REASON_CHARS_MAX)
-  return { type: 'failure', code, why: why || 'without a word' }
+  return { type: 'failure', code, why: why || 'no reason given' }
 }

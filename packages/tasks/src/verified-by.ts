@@ -91,7 +91,7 @@ export function verifiedBy(options: Defaulted<VerifiedByOptions>): ResultVerifie
   const resolved = { ...withClockAndRandom(options), liarsMax, shunned }
   return {
     compute: async (task) => await new Verification(resolved, task).run(),
-    verify: () => Promise.reject(new TypeError('claim was not sealed: call compute in its place')),
+    verify: () => Promise.reject(new TypeError('claim was not sealed: call compute instead')),
   }
 }
 

@@ -38,7 +38,7 @@ export function computeWith(
     const packed = Buffer.from(input.buffer, input.byteOffset, input.length)
     const inputAt = packed.length < HEAD_BYTES ? Infinity : HEAD_BYTES + packed.readUInt32LE(8)
     if (program !== PROGRAM || inputAt > packed.length) {
-      throw new TaskFrameError(`it is no task of ${PROGRAM}`)
+      throw new TaskFrameError(`it is not a task of ${PROGRAM}`)
     }
     const limits = { timeoutMs: packed.readUInt32LE(0), outputBytesMax: packed.readUInt32LE(4) }
     const binary = input.subarray(HEAD_BYTES, inputAt)

@@ -89,14 +89,14 @@ function readWorkerFrame(map: FieldReader): WorkerFrame {
     }
     case 'failure': {
       const code = map.text('code', 64)
-      if (!FAILURE_CODE.test(code)) throw new TaskFrameError('code is no code')
+      if (!FAILURE_CODE.test(code)) throw new TaskFrameError('code is not an error code')
       const why = map.text('why', REASON_BYTES_MAX)
       return { type: 'answer', assignment: map.assignment(), answer: { type, code, why } }
     }
     case 'limit': {
       const name = map.text('what', 16)
       const what = TASK_LIMITS.find((limit) => limit === name)
-      if (what === undefined) throw new TaskFrameError('what is no limit')
+      if (what === undefined) throw new TaskFrameError('what is not a known limit')
       const answer = { type, what, got: map.integer('got', 0), max: map.integer('max', 0) } as const
       return { type: 'answer', assignment: map.assignment(), answer }
     }
@@ -143,7 +143,7 @@ function readRequesterFrame(map: FieldReader): RequesterFrame {
       return { type, bytes: map.bytes('bytes', MODULE_BYTES_MAX) }
     case 'task': {
       const module = map.text('module', 64)
-      if (!HASH.test(module)) throw new TaskFrameError('module is no hash')
+      if (!HASH.test(module)) throw new TaskFrameError('module is not a hash')
       return {
         type,
         module,
@@ -230,7 +230,7 @@ function decodeStrictly(body: Uint8Array): unknown {
       tags: {},
     })
   } catch (cause) {
-    throw new TaskFrameError('no strict CBOR', { cause })
+    throw new TaskFrameError('not strict CBOR', { cause })
   }
 }
 

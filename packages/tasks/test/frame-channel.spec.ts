@@ -75,7 +75,7 @@ describe('frames over a channel', () => {
   })
 
   it.each([
-    ['an urgent one in several messages', Uint8Array.of(0, 1), 'control'],
+    ['an urgent frame spans several messages', Uint8Array.of(0, 1), 'control'],
     ['parts without bytes', Uint8Array.of(0), 'bulk'],
   ] as const)('refuses %s', async (_, message, priority) => {
     const { far, channels } = pairOf()

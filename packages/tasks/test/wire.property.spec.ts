@@ -186,7 +186,7 @@ describe('refuses of whoever gives tasks', () => {
       [0xbf, ...entries, 0xff],
       [0xc1, ...ping],
     ]) {
-      expect(() => decodeRequesterFrame(Uint8Array.from(body))).toThrow(refused(/no strict CBOR/))
+      expect(() => decodeRequesterFrame(Uint8Array.from(body))).toThrow(refused(/not strict CBOR/))
     }
   })
 })

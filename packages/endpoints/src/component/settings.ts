@@ -2,7 +2,7 @@ import { type Settings, textList } from '@mycelium/component'
 import * as z from 'zod'
 import { parseService } from './service-target.ts'
 
-const SERVICE_RULE = 'must be as web=127.0.0.1:8080 or web=unix:/run/web.sock'
+const SERVICE_RULE = 'must be like web=127.0.0.1:8080 or web=unix:/run/web.sock'
 
 const shape = {
   /** The local services offered to other nodes, as `NAME=HOST:PORT` or `NAME=unix:/PATH`. */

@@ -75,7 +75,7 @@ async function showLinks(
     ...(rates.length === 0 ? [] : renderRates(rates)),
     ...failed.map(renderFailed),
     ...(rates.length + failed.length === 0
-      ? ['no channel is open: links come with what needs them']
+      ? ['no channel is open: links are made on demand']
       : []),
   ])
   return EXIT_OK

@@ -16,7 +16,7 @@ export function linksHandlers(
   const { channels } = links
   const checkMember = (node: string): void => {
     if (context.members().some((member) => member.node === node)) return
-    throw new UsageError(`${node} is no member that this node knows: see mycelium nodes`)
+    throw new UsageError(`${node} is not a known member: see mycelium nodes`)
   }
   return {
     'links.list': ({ node }) => {

@@ -203,7 +203,7 @@ async function measurePlain(
   if (address === undefined) return undefined
   const nonce = init.random.bytes(NONCE_BYTES)
   const port = asNumber(await asker.ask(Uint8Array.of(LISTEN, ...nonce)))
-  if (port === 0) throw new NetBenchError('the node takes no more measurements now')
+  if (port === 0) throw new NetBenchError('the node is busy with other benchmarks')
   const begunAt = performance.now()
   const socket = connect({ host: address, port, noDelay: true, signal: init.signal })
   const failed = once(socket, 'error').then(([error]) => {
@@ -256,6 +256,6 @@ function numberOf(value: number): Uint8Array {
 }
 
 function asNumber(bytes: Uint8Array): number {
-  if (bytes.byteLength !== 8) throw new NetBenchError('the node answers something else')
+  if (bytes.byteLength !== 8) throw new NetBenchError('the node sent an invalid response')
   return new DataView(bytes.buffer).getFloat64(0)
 }

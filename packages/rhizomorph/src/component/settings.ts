@@ -17,7 +17,7 @@ const shape = {
   /** The local source addresses of links. If empty, the system chooses one. */
   linksFrom: textList(
     z.string().refine((text) => isIP(text) !== 0, {
-      error: ({ input }) => `must be addresses as 192.0.2.1, got ${String(input)}`,
+      error: ({ input }) => `must be IP addresses such as 192.0.2.1, got ${String(input)}`,
     }),
     16,
   ).default([]),
@@ -42,7 +42,7 @@ export const LINKS_SETTINGS: Settings<typeof shape> = {
   check: ({ config, sources }) => {
     if (config.webSocketAnnounce.length > 0 && config.webSocketPort === 0) {
       const where = `${sources.webSocketAnnounce}: webSocketAnnounce`
-      throw new UsageError(`${where}: leads nowhere: webSocketPort must be set too`)
+      throw new UsageError(`${where}: requires webSocketPort`)
     }
   },
 }

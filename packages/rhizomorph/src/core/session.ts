@@ -361,7 +361,7 @@ export class Session<Message extends OutgoingMessage> {
     if (now >= link.silentAt(this.#config)) {
       return this.#dropLink(link.number, 'the peer is silent', now)
     }
-    if (now >= (link.failsAt ?? Infinity)) this.#dropLink(link.number, 'it stands still', now)
+    if (now >= (link.failsAt ?? Infinity)) this.#dropLink(link.number, 'the link stalled', now)
   }
 
   #moveAway(link: SessionLink): void {

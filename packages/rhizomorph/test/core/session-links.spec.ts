@@ -208,7 +208,7 @@ describe('several links: standing still', () => {
     rig.frame({ type: 'pong', token: rig.now }, 2)
     expect(rig.tickAt(5_089)).toEqual([])
     expect(rig.tickAt(5_090)).toMatchObject([
-      { type: 'disconnect', why: 'it stands still' },
+      { type: 'disconnect', why: 'the link stalled' },
       {},
       {},
     ])
@@ -222,7 +222,7 @@ describe('several links: standing still', () => {
     rig.acknowledge(bulkState(1), 2)
     expect(rig.tickAt(519)).toEqual([])
     expect(rig.tickAt(520)).toMatchObject([
-      { type: 'disconnect', link: 1, why: 'it stands still' },
+      { type: 'disconnect', link: 1, why: 'the link stalled' },
       { type: 'link-down', link: 1 },
       { type: 'connect', path: 0 },
     ])

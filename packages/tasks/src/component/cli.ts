@@ -69,7 +69,7 @@ async function runTask(
   const input =
     inputFile === undefined
       ? Buffer.alloc(0)
-      : await readBounded({ file: inputFile, what: 'the input beside the module', bytesMax })
+      : await readBounded({ file: inputFile, what: 'the task input', bytesMax })
   const silenceMs = ANSWER_MS + 3 * timeoutSeconds * 1_000
   const liarsMax = options.liars ?? (options.verify ? 1 : 0)
   const task = {
@@ -83,8 +83,8 @@ async function runTask(
   const { output, worker, verified } = await into(result, async () => {
     const answer = await carryOut('task.run', task, init)
     if (liarsMax === 0 || answer.verified !== undefined) return answer
-    throw new NotReadyError('the daemon is of a version that verifies no results', {
-      fix: 'start it again with this one',
+    throw new NotReadyError('the running daemon is too old to verify results', {
+      fix: 'restart it with this version',
     })
   })
   const bytes = Buffer.from(output, 'base64')
@@ -109,7 +109,7 @@ async function into(file: string | undefined, run: () => Promise<Answer>): Promi
 
 function linesOf({ agreeing, liars, isFinal }: NonNullable<Answer['verified']>): string[] {
   return [
-    `Verified: ${agreeing.length} ${isFinal ? 'deciding members' : 'nodes'} computed the same.`,
-    ...liars.map((node) => `${node} lied, and gets no tasks of this node for two days.`),
+    `Verified: ${agreeing.length} ${isFinal ? 'consensus members' : 'nodes'} computed the same result.`,
+    ...liars.map((node) => `${node} is Byzantine. This node excludes it for two days.`),
   ]
 }

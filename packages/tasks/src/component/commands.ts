@@ -17,7 +17,7 @@ export const TASK_SECONDS_MAX = 600
 /** A worker capability, such as `ffmpeg`, or `ffmpeg@6` for version 6 or later. */
 export const taskCapability = z
   .string()
-  .regex(/^[a-z0-9][a-z0-9.-]{0,62}(?:@\d{1,9})?$/, 'must be as ffmpeg or ffmpeg@6')
+  .regex(/^[a-z0-9][a-z0-9.-]{0,62}(?:@\d{1,9})?$/, 'must be like ffmpeg or ffmpeg@6')
 export const taskCapabilities = textList(taskCapability, 64)
 
 /** The schemas of the task commands. */

@@ -32,7 +32,7 @@ export const tasksComponent: Component = defineComponent({
     },
     remedyOf: (error) =>
       codeOf(error) === 'ERR_TASKS_UNPLACED'
-        ? 'compare --requires with taskCapabilities of the nodes that lend processors, or try later'
+        ? 'compare --requires with taskCapabilities of the nodes that offer CPU time, or try later'
         : undefined,
   },
   load: async () => (await import('./running.ts')).createTasks,

@@ -49,6 +49,6 @@ export class ExcludedWorkers {
 
   #warn(error: unknown): void {
     const fields = { path: this.#path, error: String(error) }
-    this.#deps.logger.log('warn', 'the list of liars cannot be kept', fields)
+    this.#deps.logger.log('warn', 'cannot read or write the list of Byzantine workers', fields)
   }
 }

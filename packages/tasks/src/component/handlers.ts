@@ -41,7 +41,7 @@ async function runTask(
   const { lenders, fix } = findLenders(tasks, liarsMax > 0)
   for (const channel of await openAll(tasks, lenders)) dispatcher.add(channel)
   if (dispatcher.workers.length === 0) {
-    throw new NotReadyError('no node lends its processors', { fix })
+    throw new NotReadyError('no node offers CPU time', { fix })
   }
   const timeoutMs = input.timeoutSeconds * 1_000
   const deadlineMs = DEADLINE_FACTOR * timeoutMs + (liarsMax > 0 ? JUDGING_MS : 0)
@@ -66,7 +66,7 @@ function describeResult(
   const answer = { output: Buffer.from(output).toString('base64'), worker }
   if (verified === undefined) return answer
   const { agreeing, liars, isFinal } = verified
-  for (const node of liars) tasks.deps.logger.log('warn', 'a worker lied', { node, isFinal })
+  for (const node of liars) tasks.deps.logger.log('warn', 'a worker is Byzantine', { node, isFinal })
   return { ...answer, verified: { agreeing: [...agreeing], liars: [...liars], isFinal } }
 }
 
@@ -83,9 +83,9 @@ function findLenders(
   const ranks = Object.groupBy(nodes, (node) => tasks.trust.standingOf(node).rank)
   const { trusted = [], unproven = [], barred = [] } = ranks
   const fix =
-    'set taskThreads in the configuration of some' +
+    'set taskThreads in the configuration of more nodes' +
     (able.length < reached.length ? ', or update those that are too old to verify' : '') +
-    (barred.length > 0 ? ` (left out for lying: ${barred.join(', ')})` : '')
+    (barred.length > 0 ? ` (excluded as Byzantine: ${barred.join(', ')})` : '')
   const countMax = isVerified ? DRAWN_FROM_MAX : WORKERS_MAX
   return { lenders: [...trusted, ...unproven].slice(0, countMax), fix }
 }

@@ -69,7 +69,7 @@ export class NodeVerifier implements AsyncDisposable {
     try {
       await trust.report(encodeEvidence(evidence), { signal: report.signal })
     } catch (error) {
-      logger.log('warn', 'evidence was not taken', { type: evidence.type, error: String(error) })
+      logger.log('warn', 'evidence could not be submitted', { type: evidence.type, error: String(error) })
     } finally {
       cancel()
       this.#reports.delete(report)

@@ -42,14 +42,14 @@ export class ByteReader {
   /** @throws {MalformedError} none is left */
   byte(): number {
     const byte = this.#at < this.#end ? this.#bytes[this.#at] : undefined
-    if (byte === undefined) throw new MalformedError('it ends in the middle')
+    if (byte === undefined) throw new MalformedError('it is truncated')
     this.#at++
     return byte
   }
 
   /** @throws {MalformedError} fewer are left */
   skip(length: number): void {
-    if (length > this.#end - this.#at) throw new MalformedError('it ends in the middle')
+    if (length > this.#end - this.#at) throw new MalformedError('it is truncated')
     this.#at += length
   }
 
@@ -93,7 +93,7 @@ export class ByteReader {
     try {
       return new TextDecoder('utf-8', { fatal: true }).decode(this.#bytes.subarray(head, this.#at))
     } catch {
-      throw new MalformedError(`the name at byte ${start} is no UTF-8`)
+      throw new MalformedError(`the name at byte ${start} is not UTF-8`)
     }
   }
 }

@@ -196,7 +196,7 @@ class ByteWriter {
     for (const part of parts) {
       const length = this.#length + part.length
       if (length > MODULE_BYTES_MAX) {
-        throw new TaskModuleError(`made deterministic it has more than ${MODULE_BYTES_MAX} bytes`)
+        throw new TaskModuleError(`its deterministic version exceeds ${MODULE_BYTES_MAX} bytes`)
       }
       if (length > this.#buffer.length) {
         const { bytes } = this

@@ -201,12 +201,12 @@ export class DispatchCore {
   #expire(now: MonotonicMs): void {
     for (const worker of this.#workers.values()) {
       if (now >= worker.heardAt + this.#config.silenceMs) {
-        this.#drop(worker, 'it is silent', now)
+        this.#drop(worker, 'it stopped responding', now)
         continue
       }
       const late = [...worker.assignments.values()].filter(({ deadline }) => now >= deadline)
       if (late.some(({ isWithdrawn }) => isWithdrawn)) {
-        this.#drop(worker, 'it keeps what was withdrawn', now)
+        this.#drop(worker, 'it did not confirm a withdrawal', now)
         continue
       }
       for (const assignment of late) this.#late(worker, assignment, now)

@@ -95,7 +95,7 @@ class ModuleInspection {
     let codeOffset: number | undefined
     const file = new ByteReader(bytes)
     for (const byte of HEAD) {
-      if (file.byte() !== byte) throw new MalformedError('it is no WebAssembly of version 1')
+      if (file.byte() !== byte) throw new MalformedError('it is not WebAssembly version 1')
     }
     while (!file.isAtEnd) {
       const id = file.byte()
@@ -154,7 +154,7 @@ class ModuleInspection {
   }
 
   #readType(section: ByteReader): void {
-    if (section.byte() !== FUNCTION_TYPE) throw new MalformedError('a type is no function')
+    if (section.byte() !== FUNCTION_TYPE) throw new MalformedError('a type is not a function type')
     const readTypes = (): string[] => {
       const types: string[] = []
       for (let count = section.u32(); count > 0; count--) {

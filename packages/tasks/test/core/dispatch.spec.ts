@@ -220,7 +220,7 @@ describe('a task is tried elsewhere', () => {
       }
       told.push(...withoutPings(effects), ...bench.step({ type: 'pong', worker: 2, nonce }))
     }
-    expect(told).toEqual([{ type: 'drop', worker: 1, why: 'it is silent' }, ...elsewhere])
+    expect(told).toEqual([{ type: 'drop', worker: 1, why: 'it stopped responding' }, ...elsewhere])
     expect(Array.from(bench.core.workers, ({ id }) => id)).toEqual([2])
     expect(bench.answer(1, 1)).toEqual([]) // too late
   })
@@ -313,7 +313,7 @@ describe('a worker', () => {
       settled(1, { type: 'cancelled' }),
     ])
     expect(bench.elapse(4_999)).toEqual([])
-    const why = 'it keeps what was withdrawn'
+    const why = 'it did not confirm a withdrawal'
     expect(bench.elapse(1)).toEqual([{ type: 'drop', worker: 1, why }])
   })
 

@@ -75,7 +75,7 @@ describe('refuses', () => {
 
   it.each<readonly [string, Uint8Array, RegExp]>([
     ['no bytes', new Uint8Array(0), /ends in the middle/],
-    ['what is no WebAssembly', new TextEncoder().encode('#!/bin/sh'), /no WebAssembly/],
+    ['what is no WebAssembly', new TextEncoder().encode('#!/bin/sh'), /not WebAssembly/],
     ['a component', Uint8Array.of(0, 0x61, 0x73, 0x6d, 0x0d, 0, 1, 0), /version 1/],
     ['an import', task({ run: i64Const(0), imports: importing }), /imports something/],
     ['no maximum', task({ run: i64Const(0), memory: [0x00, 1] }), /memory has no maximum/],
@@ -99,7 +99,7 @@ describe('refuses', () => {
     expect(() => inspectModule(module)).toThrow(refusal(why))
   })
 
-  it('a name that is no UTF-8', () => {
+  it('a name that is not UTF-8', () => {
     const module = task({ run: i64Const(0) })
     module[module.lastIndexOf('r'.charCodeAt(0), module.length - 1)] = 0xff
     expect(() => inspectModule(module)).toThrow(refusal(/UTF-8/))
