@@ -105,7 +105,7 @@ describe('createTlsChannels', () => {
     await using opener = openerOf(acceptor, 'opener', keys.stranger.fingerprint)
     await expect(opener.open(ACCEPTOR, 'test/x')).rejects.toMatchObject({
       code: 'ERR_BULK_UNREACHABLE',
-      message: expect.stringContaining('another key than the pinned one') as string,
+      message: expect.stringContaining('does not have the pinned key') as string,
     })
   })
 

@@ -152,7 +152,7 @@ describe('refuses of a worker', () => {
       { ...OFFER, specialties: ['ä'.repeat(33)] },
       /at most 64 bytes/,
     ],
-    ['a code that is none', { ...FAILURE, code: 'oops\n' }, /no code/],
+    ['a code that is none', { ...FAILURE, code: 'oops\n' }, /not an error code/],
     ['a long reason', { ...FAILURE, why: 'a'.repeat(4 * REASON_CHARS_MAX + 1) }, /at most 1024/],
     ['half a number', { type: 'pong', nonce: 0.5 }, /must be an integer/],
   ])('%s', (_, frame, reason) => {
@@ -163,7 +163,7 @@ describe('refuses of a worker', () => {
 describe('refuses of whoever gives tasks', () => {
   it.each<readonly [string, object, RegExp]>([
     ['an unknown type', { type: 'offer' }, /its type is unknown/],
-    ['a hash that is none', { ...TASK, module: 'A'.repeat(64) }, /no hash/],
+    ['a hash that is none', { ...TASK, module: 'A'.repeat(64) }, /not a hash/],
     ['no time', { ...TASK, timeoutMs: 0 }, /timeoutMs/],
     ['an input that is no bytes', { ...TASK, input: 'abc' }, /input must be at most/],
     ['assignment zero', { ...TASK, assignment: 0 }, /assignment/],

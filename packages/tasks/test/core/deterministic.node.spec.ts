@@ -102,5 +102,5 @@ it('a module may grow to the longest, and no byte more', () => {
   const padded = (bytes: number): Uint8Array =>
     Buffer.concat([small, Uint8Array.of(0, ...u32(bytes)), new Uint8Array(bytes)])
   expect(makeDeterministic(padded(room)).length).toBe(MODULE_BYTES_MAX)
-  expect(() => makeDeterministic(padded(room + 1))).toThrow('made deterministic it has more')
+  expect(() => makeDeterministic(padded(room + 1))).toThrow('its deterministic version exceeds')
 })

@@ -74,7 +74,7 @@ describe('refuses', () => {
   const tables = (...limits: number[]): number[] => section(4, vector([[0x70, ...limits]]))
 
   it.each<readonly [string, Uint8Array, RegExp]>([
-    ['no bytes', new Uint8Array(0), /ends in the middle/],
+    ['no bytes', new Uint8Array(0), /is truncated/],
     ['what is no WebAssembly', new TextEncoder().encode('#!/bin/sh'), /not WebAssembly/],
     ['a component', Uint8Array.of(0, 0x61, 0x73, 0x6d, 0x0d, 0, 1, 0), /version 1/],
     ['an import', task({ run: i64Const(0), imports: importing }), /imports something/],
@@ -129,7 +129,7 @@ describe('refuses', () => {
     const module = Uint8Array.from([...wasm.ECHO.subarray(0, 8), ...section(id, u32(max + 1))])
     expect(() => inspectModule(module)).toThrow(refusal(new RegExp(`${max + 1} ${what}`)))
     const atBound = Uint8Array.from([...wasm.ECHO.subarray(0, 8), ...section(id, u32(max))])
-    expect(() => inspectModule(atBound)).toThrow(refusal(/ends in the middle/))
+    expect(() => inspectModule(atBound)).toThrow(refusal(/is truncated/))
   })
 })
 
