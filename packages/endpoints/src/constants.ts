@@ -5,7 +5,7 @@ export const PURPOSE_PREFIX_DEFAULT = 'endpoint/'
 export const SERVICE_NAME_BYTES_MAX = 128
 
 /** The size of a frame header: the type, the flags and the stream ID. */
-export const FRAME_HEAD_BYTES = 8
+export const FRAME_HEADER_BYTES = 8
 
 /**
  * The maximum data per frame, which is what Node reads from a socket at once. More would delay

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { AnswerReader } from './answer-reader.ts'
+import { ResponseParser } from './response-parser.ts'
 import { endToEndHeaders, rawHead } from './http-headers.ts'
 import type { Client } from './kept-streams.ts'
 import type { MuxStream } from './mux-stream.ts'
@@ -21,7 +21,7 @@ export interface ExchangeInit {
   /** If true, the instance is asked to close the connection after its response. */
   readonly isLast: boolean
   /** Called when the response headers have arrived. */
-  readonly onAnswer: () => void
+  readonly onResponse: () => void
 }
 
 /**
@@ -30,10 +30,10 @@ export interface ExchangeInit {
  * and rejects.
  */
 export async function exchange(init: ExchangeInit): Promise<boolean> {
-  const { stream, client, request, response, onAnswer } = init
+  const { stream, client, request, response, onResponse } = init
   const { promise, resolve, reject } = Promise.withResolvers<void>()
-  const reader = new AnswerReader(request.method ?? '', ({ status, reason, rawHeaders }) => {
-    onAnswer()
+  const reader = new ResponseParser(request.method ?? '', ({ status, reason, rawHeaders }) => {
+    onResponse()
     response.writeHead(status, reason, endToEndHeaders(rawHeaders))
   })
   const take = (bytes: Buffer): void => {
@@ -65,7 +65,7 @@ export async function exchange(init: ExchangeInit): Promise<boolean> {
   // Older Node versions do not close a queued (pipelined) response when its connection closes.
   const isQueued = response.socket === null
   if (isQueued) client.addEventListener('abort', fail)
-  const stopAsking = ask(init)
+  const stopSending = ask(init)
   if (!stream.readable) fail()
   try {
     await promise
@@ -74,7 +74,7 @@ export async function exchange(init: ExchangeInit): Promise<boolean> {
     stream.destroy()
     throw error
   } finally {
-    stopAsking?.()
+    stopSending?.()
     if (isQueued) client.removeEventListener('abort', fail)
     response.off('drain', resume).off('close', fail)
     stream.off('data', take).off('end', end).off('close', fail).resume()

@@ -104,9 +104,9 @@ class HttpForwarder {
     const isLast = !isPlainGet || !response.shouldKeepAlive
     const sendOver = async (dialed: Dialed): Promise<void> => {
       const { node, stream } = dialed
-      const onAnswer = (): void => table.succeeded(node)
+      const onResponse = (): void => table.succeeded(node)
       try {
-        const init = { stream, client, request, response, body, isLast, onAnswer }
+        const init = { stream, client, request, response, body, isLast, onResponse }
         dialer.release(dialed, client, await exchange(init))
       } catch (error) {
         const isStale = dialed.earlierBytes > 0 && !isAnswered(dialed)

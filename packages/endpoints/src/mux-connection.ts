@@ -1,5 +1,5 @@
 import type { BulkChannel } from '@mycelium/interface'
-import { DATA_BYTES_MAX, FRAME_HEAD_BYTES } from './constants.ts'
+import { DATA_BYTES_MAX, FRAME_HEADER_BYTES } from './constants.ts'
 import type { MuxEffect, MuxInput, MuxRole, MuxSend, ResetCode } from './core/mux-types.ts'
 import { StreamMux } from './core/stream-mux.ts'
 import { EndpointFullError, StreamRefusedError, StreamResetError } from './errors.ts'
@@ -41,7 +41,7 @@ export class MuxConnection implements StreamHost {
   constructor(channel: BulkChannel, init: MuxConnectionInit) {
     this.channel = channel
     this.#streamsMax = init.streamsMax
-    const dataBytesMax = Math.min(DATA_BYTES_MAX, channel.messageBytesMax - FRAME_HEAD_BYTES)
+    const dataBytesMax = Math.min(DATA_BYTES_MAX, channel.messageBytesMax - FRAME_HEADER_BYTES)
     this.#mux = new StreamMux({ ...init, dataBytesMax })
     const isOpener = init.role === 'opener'
     this.#carrier = new FrameCarrier(channel, isOpener, (error) => this.#fail(error))
@@ -144,11 +144,11 @@ export class MuxConnection implements StreamHost {
 
   #step(input: MuxInput): void {
     if (this.#isClosed) return
-    for (const effect of this.#mux.step(input)) this.#carryOut(effect)
+    for (const effect of this.#mux.step(input)) this.#execute(effect)
     this.#send()
   }
 
-  #carryOut(effect: MuxEffect): void {
+  #execute(effect: MuxEffect): void {
     if (effect.type === 'opened') {
       this.#onStream(this.#add(effect.id).stream)
       return

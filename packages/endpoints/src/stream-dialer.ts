@@ -13,7 +13,7 @@ import { type Client, KeptStreams } from './kept-streams.ts'
 import type { MuxStream } from './mux-stream.ts'
 
 /** The transient refusals, which do not predict that the next stream will fail. */
-const PASSING: readonly string[] = ['busy', 'aborted'] satisfies ResetCode[]
+const TRANSIENT_REFUSALS: readonly string[] = ['busy', 'aborted'] satisfies ResetCode[]
 
 /** A stream to the instance that was chosen. */
 export interface Dialed {
@@ -49,7 +49,7 @@ export function newTries(): Tries {
 
 function failureOf(error: Error): InstanceFailure {
   if (!(error instanceof StreamRefusedError)) return { why: error.message, isRefusal: false }
-  return { why: error.explanation, isRefusal: !PASSING.includes(error.why) }
+  return { why: error.explanation, isRefusal: !TRANSIENT_REFUSALS.includes(error.why) }
 }
 
 export interface StreamDialerDeps {
@@ -217,7 +217,7 @@ export class StreamDialer {
     const { promise, resolve } = Promise.withResolvers<void>()
     const wake = (): void => resolve()
     this.#waiting.add(wake)
-    const cancel = clock.schedule(Math.min(deadline, table.nextTrialAt(now) ?? deadline), wake)
+    const cancel = clock.schedule(Math.min(deadline, table.nextProbeAt(now) ?? deadline), wake)
     signal.addEventListener('abort', wake, { once: true })
     await promise
     signal.removeEventListener('abort', wake)

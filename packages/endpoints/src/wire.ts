@@ -10,7 +10,7 @@
  * A channel message is one frame or a bundle. A bundle is the byte 7 followed by frames, each
  * prefixed by its u16 length. Bundles are sent only to a peer that has sent the {@link GREETING}.
  */
-import { DATA_BYTES_MAX, FRAME_HEAD_BYTES, WINDOW_BYTES_MAX } from './constants.ts'
+import { DATA_BYTES_MAX, FRAME_HEADER_BYTES, WINDOW_BYTES_MAX } from './constants.ts'
 import type { MuxFrame, ResetCode } from './core/mux-types.ts'
 import { StreamFrameError } from './errors.ts'
 
@@ -55,7 +55,7 @@ const BODY_BYTES: Readonly<Record<Exclude<MuxFrame['type'], 'data'>, number>> = 
 export function encodeFrame(frame: MuxFrame): Uint8Array[] {
   const bodyBytes = frame.type === 'data' ? 0 : BODY_BYTES[frame.type]
   // Use Node's buffer pool, because a separate allocation would dominate the cost.
-  const bytes = Buffer.allocUnsafe(FRAME_HEAD_BYTES + bodyBytes)
+  const bytes = Buffer.allocUnsafe(FRAME_HEADER_BYTES + bodyBytes)
   bytes[0] = TYPES[frame.type]
   bytes[1] = frame.type === 'data' && frame.isStarved ? STARVED : 0
   bytes.writeUIntLE(frame.id, 2, 6)
@@ -63,10 +63,10 @@ export function encodeFrame(frame: MuxFrame): Uint8Array[] {
     case 'data':
       return [bytes, ...frame.parts]
     case 'reset':
-      bytes[FRAME_HEAD_BYTES] = RESET_CODES.indexOf(frame.code)
+      bytes[FRAME_HEADER_BYTES] = RESET_CODES.indexOf(frame.code)
       break
     case 'credit':
-      bytes.writeUInt32LE(frame.bytes, FRAME_HEAD_BYTES)
+      bytes.writeUInt32LE(frame.bytes, FRAME_HEADER_BYTES)
       break
     case 'open':
     case 'accept':
@@ -124,7 +124,7 @@ export function decodeFrames(bytes: Uint8Array): MuxFrame[] {
  * @throws {StreamFrameError} `ERR_ENDPOINTS_FRAME`
  */
 export function decodeFrame(bytes: Uint8Array): MuxFrame {
-  if (bytes.byteLength < FRAME_HEAD_BYTES) {
+  if (bytes.byteLength < FRAME_HEADER_BYTES) {
     throw new StreamFrameError(`${bytes.byteLength} bytes are too few for a header`)
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
@@ -134,20 +134,20 @@ export function decodeFrame(bytes: Uint8Array): MuxFrame {
   if (type === undefined) throw new StreamFrameError(`unknown type ${view.getUint8(0)}`)
   if (id === 0) throw new StreamFrameError('stream 0')
   if (flags > (type === 'data' ? STARVED : 0)) throw new StreamFrameError(`flags ${flags}`)
-  const bodyBytes = bytes.byteLength - FRAME_HEAD_BYTES
+  const bodyBytes = bytes.byteLength - FRAME_HEADER_BYTES
   const fits =
     type === 'data' ? bodyBytes >= 1 && bodyBytes <= DATA_BYTES_MAX : bodyBytes === BODY_BYTES[type]
   if (!fits) throw new StreamFrameError(`${type} cannot have ${bodyBytes} bytes`)
   switch (type) {
     case 'data':
-      return { type, id, isStarved: flags === STARVED, parts: [bytes.subarray(FRAME_HEAD_BYTES)] }
+      return { type, id, isStarved: flags === STARVED, parts: [bytes.subarray(FRAME_HEADER_BYTES)] }
     case 'reset': {
-      const code = RESET_CODES[view.getUint8(FRAME_HEAD_BYTES)]
+      const code = RESET_CODES[view.getUint8(FRAME_HEADER_BYTES)]
       if (code === undefined) throw new StreamFrameError('unknown code of a reset')
       return { type, id, code }
     }
     case 'credit': {
-      const credit = view.getUint32(FRAME_HEAD_BYTES, true)
+      const credit = view.getUint32(FRAME_HEADER_BYTES, true)
       if (credit < 1 || credit > WINDOW_BYTES_MAX) throw new StreamFrameError(`credit ${credit}`)
       return { type, id, bytes: credit }
     }

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import * as constants from '../src/constants.ts'
 import type { Instance } from '../src/core/instance-table.ts'
 import { checkInstances, type EndpointInit, resolveEndpointConfig } from '../src/endpoint-config.ts'
-import { ANSWER_HEAD_BYTES_MAX } from '../src/answer-reader.ts'
+import { RESPONSE_HEAD_BYTES_MAX } from '../src/response-parser.ts'
 import { HEAD_BYTES_MAX, HEADERS_MS } from '../src/http-server.ts'
 import { CHANNELS_MAX_DEFAULT } from '../src/instance-server.ts'
 import { KEPT_MS } from '../src/kept-streams.ts'
@@ -82,7 +82,7 @@ it('the limits in the README are the constants', () => {
     kib(constants.DATA_BYTES_MAX),
     `${grouped(connectionsMax)} and ${waitingMax} by default`,
     `${kib(bodyBytesMax)} by default`,
-    `${kib(HEAD_BYTES_MAX)} and ${kib(ANSWER_HEAD_BYTES_MAX)}`,
+    `${kib(HEAD_BYTES_MAX)} and ${kib(RESPONSE_HEAD_BYTES_MAX)}`,
     `${KEPT_MS / 1_000} s`,
     `${HEADERS_MS / 1000} s`,
     `${CHANNELS_MAX_DEFAULT} by default`,

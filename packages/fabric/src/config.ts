@@ -161,7 +161,7 @@ export function resolveConfig(init: FabricInit): FabricConfig {
 }
 
 /** Returns the valid multiaddrs among those that a peer announced, up to the limit. */
-export function properAddresses(addresses: readonly string[]): string[] {
+export function validAddresses(addresses: readonly string[]): string[] {
   return addresses.filter(isAddress).slice(0, ADDRESSES_MAX)
 }
 

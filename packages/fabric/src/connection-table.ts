@@ -125,7 +125,7 @@ export class ConnectionTable {
     this.#isBusy = true
     try {
       for (let effect = this.#effects.shift(); effect; effect = this.#effects.shift()) {
-        this.#carryOut(effect)
+        this.#execute(effect)
       }
     } finally {
       this.#isBusy = false
@@ -133,7 +133,7 @@ export class ConnectionTable {
     this.#arm()
   }
 
-  #carryOut(effect: LinksEffect): void {
+  #execute(effect: LinksEffect): void {
     switch (effect.type) {
       case 'up':
         this.#listener.up(effect.peer)

@@ -72,7 +72,7 @@ export const QUEUE_MESSAGES_OF_LONGEST = 4
 export const HANDLERS_DEFAULT = 32
 
 /** The maximum number of pending requests to one peer. Further ones fail as undelivered. */
-export const QUESTIONS_MAX = 1_024
+export const PENDING_REQUESTS_MAX = 1_024
 
 /** The timeout of a request without a signal, as MessageTransport specifies. */
 export const REQUEST_LIMIT_MS = 10_000
@@ -108,7 +108,7 @@ export const INBOUND_PER_SECOND_MAX = 64
 export const STOP_TIMEOUT_MS = 5_000
 
 /** The size of the random ID of an incarnation, which is one run of a node from start to stop. */
-export const LIFE_BYTES = 16
+export const INCARNATION_BYTES = 16
 
 /** The timeout for reading an unconnected peer's clock, which takes three round trips. */
 export const CLOCK_ASK_TIMEOUT_MS = 5_000

@@ -55,11 +55,11 @@ export class Dialler {
     if (!this.#isRunning && this.#early.length < EARLY_MAX) this.#early.push(input)
     if (!this.#isRunning) return
     const now = this.#deps.clock.now()
-    for (const effect of this.#core.step(input, now)) this.#carryOut(effect)
+    for (const effect of this.#core.step(input, now)) this.#execute(effect)
     this.#arm()
   }
 
-  #carryOut(effect: ReconnectEffect): void {
+  #execute(effect: ReconnectEffect): void {
     switch (effect.type) {
       case 'dial':
         void this.#dial(effect.peer, effect.addresses)

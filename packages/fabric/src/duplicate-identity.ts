@@ -9,13 +9,13 @@
 import { isIP } from 'node:net'
 import type { Connection, PrivateKey, StreamHandler } from '@libp2p/interface'
 import type { Clock, NodeId } from '@mycelium/interface'
-import { LIFE_BYTES, PING_TIMEOUT_MS } from './constants.ts'
+import { INCARNATION_BYTES, PING_TIMEOUT_MS } from './constants.ts'
 import { answering, ask, type Exchange } from './exchange.ts'
 
 /** The size of the host field, padded with spaces. An IP address has at most 45 characters. */
 const HOST_BYTES = 48
 /** The size of the other twin's description: its incarnation ID and its host. */
-const OTHER_BYTES = LIFE_BYTES + HOST_BYTES
+const OTHER_BYTES = INCARNATION_BYTES + HOST_BYTES
 const SIGNATURE_BYTES = 64
 
 /** How long a signed statement may be in transit: two exchanges. */
@@ -24,15 +24,15 @@ const STAYING_MS = 2 * PING_TIMEOUT_MS
 /** Asks the older twin to sign that it stays. */
 export const STAY: Exchange = {
   protocol: '/mycelium/fabric/stay/1.0',
-  questionBytes: OTHER_BYTES,
-  answerBytes: SIGNATURE_BYTES,
+  requestBytes: OTHER_BYTES,
+  responseBytes: SIGNATURE_BYTES,
 }
 
 /** Presents that signature to the younger twin, so that it disconnects. */
 export const YIELD: Exchange = {
   protocol: '/mycelium/fabric/yield/1.0',
-  questionBytes: OTHER_BYTES + SIGNATURE_BYTES,
-  answerBytes: 1,
+  requestBytes: OTHER_BYTES + SIGNATURE_BYTES,
+  responseBytes: 1,
 }
 
 /** Two machines run with one identity. The hosts are IP addresses, as the witness sees them. */
@@ -129,7 +129,7 @@ export class DuplicateIdentities {
       this.#hasYielded = true
       this.#deps.found({ node, witness: peerOf(connection), role: 'younger', olderHost })
     }
-    return new Uint8Array(YIELD.answerBytes)
+    return new Uint8Array(YIELD.responseBytes)
   }
 }
 
@@ -150,6 +150,9 @@ function encodeOther(twin: Twin): Buffer {
 }
 
 function decodeOther(bytes: Buffer): { readonly life: string; readonly host: string | undefined } {
-  const host = bytes.toString('latin1', LIFE_BYTES, OTHER_BYTES).trim()
-  return { life: bytes.toString('hex', 0, LIFE_BYTES), host: isIP(host) === 0 ? undefined : host }
+  const host = bytes.toString('latin1', INCARNATION_BYTES, OTHER_BYTES).trim()
+  return {
+    life: bytes.toString('hex', 0, INCARNATION_BYTES),
+    host: isIP(host) === 0 ? undefined : host,
+  }
 }

@@ -6,8 +6,8 @@ import { Deadline } from './deadline.ts'
 
 export interface Exchange {
   readonly protocol: string
-  readonly questionBytes: number
-  readonly answerBytes: number
+  readonly requestBytes: number
+  readonly responseBytes: number
 }
 
 export interface AskInit {
@@ -32,10 +32,10 @@ export async function ask(
   const protocols = exchanges.map(({ protocol }) => protocol)
   const stream = await connection.newStream(protocols, { signal, runOnLimitedConnection: true })
   try {
-    const { answerBytes } = exchanges[protocols.indexOf(stream.protocol)]!
+    const { responseBytes } = exchanges[protocols.indexOf(stream.protocol)]!
     const sentAt = clock.now()
     stream.send(question)
-    const answer = await read(stream, answerBytes, signal)
+    const answer = await read(stream, responseBytes, signal)
     const roundTripMs = clock.now() - sentAt
     // The peer closes its half too, which frees the stream.
     await stream.close({ signal })
@@ -49,13 +49,13 @@ export async function ask(
 /** Creates the server side of {@link ask}. If it rejects, libp2p resets the stream. */
 export function answering(
   clock: Clock,
-  { questionBytes }: Exchange,
+  { requestBytes }: Exchange,
   answerTo: (question: Buffer, connection: Connection) => Uint8Array | Promise<Uint8Array>,
 ): StreamHandler {
   return async (stream, connection) => {
     using deadline = new Deadline(clock, REQUEST_LIMIT_MS)
     const { signal } = deadline
-    stream.send(await answerTo(await read(stream, questionBytes, signal), connection))
+    stream.send(await answerTo(await read(stream, requestBytes, signal), connection))
     await stream.close({ signal })
   }
 }

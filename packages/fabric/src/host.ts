@@ -18,7 +18,7 @@ import {
 import type { FabricConfig } from './config.ts'
 import { lazyTls } from './lazy-tls.ts'
 import type { MeshHost } from './mesh-host.ts'
-import { mendedYamux } from './muxer.ts'
+import { patchedYamux } from './muxer.ts'
 
 /** The timeout per address, so that one that drops packets leaves time for the others. */
 const ADDRESS_DIAL_TIMEOUT_MS = 4_000
@@ -49,7 +49,7 @@ export async function createHost(
       encryptions.push(encrypter.protocol)
       return encrypter
     }),
-    streamMuxers: [() => mendedYamux(yamux()())],
+    streamMuxers: [() => patchedYamux(yamux()())],
     connectionGater: createGater(mayConnect),
     connectionManager: {
       maxConnections: CONNECTIONS_MAX,

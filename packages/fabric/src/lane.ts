@@ -1,6 +1,6 @@
 import type { Connection, Stream } from '@libp2p/interface'
 import { type Bytes, type NodeId, type Random, TransportRefusedError } from '@mycelium/interface'
-import { QUESTIONS_MAX } from './constants.ts'
+import { PENDING_REQUESTS_MAX } from './constants.ts'
 import { FabricFrameError } from './errors.ts'
 import { Outbox, type OutboxConfig, type OutboxDeps } from './outbox.ts'
 import { PendingRequests } from './pending-requests.ts'
@@ -28,7 +28,7 @@ export interface LaneDeps extends Pick<OutboxDeps, 'connection' | 'open' | 'now'
  * The state of one transport for one connected peer: its outbox and requests in both directions.
  */
 export class Lane {
-  readonly questions: PendingRequests
+  readonly requests: PendingRequests
   readonly #deps: LaneDeps
   readonly #config: LaneConfig
   readonly #outbox: Outbox
@@ -40,8 +40,8 @@ export class Lane {
   constructor(deps: LaneDeps, config: LaneConfig) {
     this.#deps = deps
     this.#config = config
-    this.questions = new PendingRequests(deps.peer, deps.random)
-    const onBroken = (stream: Stream): void => this.questions.broken(stream)
+    this.requests = new PendingRequests(deps.peer, deps.random)
+    const onBroken = (stream: Stream): void => this.requests.broken(stream)
     this.#outbox = new Outbox({ ...deps, onBroken }, config)
   }
 
@@ -60,13 +60,14 @@ export class Lane {
   /** Queues a request. Returns false if the queue is full. */
   ask(id: bigint, parts: readonly Uint8Array[], onDropped: (why: string) => void): boolean {
     const bytes = encodeFrame('question', id, parts)
-    if (this.questions.count > QUESTIONS_MAX || !this.#outbox.hasRoom(bytes.length)) return false
+    if (this.requests.count > PENDING_REQUESTS_MAX || !this.#outbox.hasRoom(bytes.length))
+      return false
     const onWritten = (stream: Stream): void => {
       const connection = this.#deps.connection()
-      this.questions.written(id, stream, connection)
+      this.requests.written(id, stream, connection)
       if (connection !== undefined) this.#watch(connection)
     }
-    const isWanted = (): boolean => this.questions.isOpen(id)
+    const isWanted = (): boolean => this.requests.isOpen(id)
     this.#outbox.push({ bytes, isCounted: true, isWanted, onWritten, onDropped })
     return true
   }
@@ -86,10 +87,10 @@ export class Lane {
         this.#handle(frame.id, frame.bytes, connection)
         break
       case 'answer':
-        this.questions.answered(frame.id, frame.bytes)
+        this.requests.answered(frame.id, frame.bytes)
         break
       case 'refusal':
-        this.questions.failed(frame.id, new TransportRefusedError(this.#deps.peer, frame.code))
+        this.requests.failed(frame.id, new TransportRefusedError(this.#deps.peer, frame.code))
         break
       case 'cancel':
         this.#handling.get(frame.id)?.controller.abort(new Error('the requester has gone'))
@@ -104,7 +105,7 @@ export class Lane {
   close(): void {
     this.#isClosed = true
     this.#outbox.close()
-    this.questions.close()
+    this.requests.close()
     for (const { controller } of this.#handling.values()) {
       controller.abort(new Error('the requester has gone'))
     }
@@ -115,9 +116,10 @@ export class Lane {
     if (this.#watched.has(connection)) return
     this.#watched.add(connection)
     connection.addEventListener('close', () => {
-      this.questions.broken(connection)
+      this.requests.broken(connection)
       for (const work of this.#handling.values()) {
-        if (work.connection === connection) work.controller.abort(new Error('the requester has gone'))
+        if (work.connection === connection)
+          work.controller.abort(new Error('the requester has gone'))
       }
     })
   }

@@ -5,18 +5,18 @@ import { withClockAndRandom } from '@mycelium/interface/system'
 import type { AbortOptions, Defaulted, Logger, NodeId } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { dialableAddresses, reachableAddresses } from './addresses.ts'
-import { checkAddresses, type KnownPeer, type MeshConfig, properAddresses } from './config.ts'
+import { checkAddresses, type KnownPeer, type MeshConfig, validAddresses } from './config.ts'
 import { ConnectionTable } from './connection-table.ts'
 import {
   DIAL_TIMEOUT_MS,
   DROPPED_MAX,
-  LIFE_BYTES,
+  INCARNATION_BYTES,
   SERVICE_STREAMS_MAX,
   STREAMS_INBOUND_MAX,
   TLS_PROTOCOL,
   TRANSPORTS_MAX,
 } from './constants.ts'
-import type { Life } from './core/links.ts'
+import type { Incarnation } from './core/links.ts'
 import { Deadline } from './deadline.ts'
 import { Dialler } from './dialler.ts'
 import { handleProven, type MeshHost } from './mesh-host.ts'
@@ -36,7 +36,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
   readonly #config: MeshConfig
   readonly #table: ConnectionTable
   readonly #dialler: Dialler
-  readonly #life: Life
+  readonly #life: Incarnation
   readonly #twins: DuplicateIdentities
   readonly #clocks: PeerClocks
   readonly #transports = new Map<string, ProtocolTransport>()
@@ -49,7 +49,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     this.nodeId = peerIdFromPrivateKey(config.privateKey).toString() as NodeId
     this.deps = { clock, random, logger }
     this.#config = config
-    const life = Buffer.from(random.bytes(LIFE_BYTES)).toString('hex')
+    const life = Buffer.from(random.bytes(INCARNATION_BYTES)).toString('hex')
     this.#life = { name: life, startedAt: clock.now() }
     const found = (twins: TwinsFound): void => this.#found(twins)
     this.#twins = new DuplicateIdentities({
@@ -204,7 +204,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
   }
 
   compareClock(known: KnownPeer, options: AbortOptions = {}): Promise<PeerClock | undefined> {
-    return this.#clocks.compare({ ...known, addresses: properAddresses(known.addresses) }, options)
+    return this.#clocks.compare({ ...known, addresses: validAddresses(known.addresses) }, options)
   }
 
   protected mayConnect(peer: NodeId): boolean {
@@ -279,7 +279,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     const peer = peerId.toString() as NodeId
     if (this.#table.used(peer) === undefined || this.#table.isOfTwin(connection)) return
     const told = listenAddrs.map(String)
-    const addresses = properAddresses(reachableAddresses(told, connection.remoteAddr.toString()))
+    const addresses = validAddresses(reachableAddresses(told, connection.remoteAddr.toString()))
     // A peer without listen addresses cannot be dialled.
     if (addresses.length === 0) return
     this.#dialler.step({ type: 'learn', peer, addresses })
@@ -289,7 +289,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
   protected discovered({ id, multiaddrs }: PeerInfo): void {
     const peer = id.toString() as NodeId
     if (peer === this.nodeId || !this.mayConnect(peer)) return
-    const addresses = properAddresses(multiaddrs.map(String))
+    const addresses = validAddresses(multiaddrs.map(String))
     this.#dialler.step({ type: 'discover', peer, addresses })
   }
 }

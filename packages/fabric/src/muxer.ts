@@ -5,7 +5,7 @@ type YamuxFactory = ReturnType<ReturnType<typeof yamux>>
 type Send = ReturnType<YamuxFactory['createStreamMuxer']>['send']
 
 /** The frame header, big-endian: version u8, type u8, flags u16, stream u32, length u32. */
-const HEAD_BYTES = 12
+const HEADER_BYTES = 12
 /** Version 0, a window update, no flags. */
 const PLAIN_GRANT = 0x0001_0000
 /** The smallest window update sent: a quarter of the minimum window, so senders never wait. */
@@ -21,7 +21,7 @@ const JOINED_BYTES_MAX: number = 16 * 1024
  * - It sends a frame's header and data as two packets, a tick apart. They are now joined.
  * - It answers every data frame with a window update. Those are now batched.
  */
-export function mendedYamux(factory: StreamMuxerFactory): StreamMuxerFactory {
+export function patchedYamux(factory: StreamMuxerFactory): StreamMuxerFactory {
   const createStreamMuxer: typeof factory.createStreamMuxer = (connection) => {
     const muxer = (factory as YamuxFactory).createStreamMuxer(connection)
     const send = muxer.send.bind(muxer)
@@ -33,11 +33,11 @@ export function mendedYamux(factory: StreamMuxerFactory): StreamMuxerFactory {
         return true
       }
     }
-    const gather = gatherGrants(muxer)
+    const gather = batchWindowUpdates(muxer)
     muxer.send = (frame) => {
       if (frame.byteLength > JOINED_BYTES_MAX) return sendSafely(frame)
       const bytes = frame instanceof Uint8Array ? frame : frame.subarray()
-      return (bytes.byteLength === HEAD_BYTES && gather(bytes)) || sendSafely(bytes)
+      return (bytes.byteLength === HEADER_BYTES && gather(bytes)) || sendSafely(bytes)
     }
     return muxer
   }
@@ -51,10 +51,10 @@ export function mendedYamux(factory: StreamMuxerFactory): StreamMuxerFactory {
  * Returns a filter that is true for a window update to withhold. One that passes is rewritten to
  * include the withheld credit.
  */
-function gatherGrants(muxer: StreamMuxer): (head: Uint8Array) => boolean {
+function batchWindowUpdates(muxer: StreamMuxer): (head: Uint8Array) => boolean {
   const held = new WeakMap<object, number>()
   return (head) => {
-    const view = new DataView(head.buffer, head.byteOffset, HEAD_BYTES)
+    const view = new DataView(head.buffer, head.byteOffset, HEADER_BYTES)
     if (view.getUint32(0) !== PLAIN_GRANT) return false
     const id = String(view.getUint32(4))
     const stream = muxer.streams.find((one) => one.id === id)

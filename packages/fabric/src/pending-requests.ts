@@ -6,7 +6,7 @@ import {
   TransportUnreachableError,
 } from '@mycelium/interface'
 
-interface Question {
+interface PendingRequest {
   readonly resolve: (answer: Uint8Array) => void
   readonly reject: (error: unknown) => void
   /** Set once the request was written, after which it may have arrived. */
@@ -17,7 +17,7 @@ interface Question {
 /** The requests to one peer that await a response. */
 export class PendingRequests {
   readonly #peer: NodeId
-  readonly #open = new Map<bigint, Question>()
+  readonly #open = new Map<bigint, PendingRequest>()
   /**
    * Starts at a random value. After we restart, a peer may still answer an old request, and that
    * response must not match a new request.

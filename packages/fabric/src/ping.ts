@@ -1,25 +1,25 @@
 import type { Connection, StreamHandler } from '@libp2p/interface'
 import type { Clock, Random, UnixMs } from '@mycelium/interface'
-import { LIFE_BYTES } from './constants.ts'
-import type { Life } from './core/links.ts'
+import { INCARNATION_BYTES } from './constants.ts'
+import type { Incarnation } from './core/links.ts'
 import { answering, ask, type Exchange } from './exchange.ts'
 
 const PING_BYTES = 32
-const UPTIME_OFFSET = PING_BYTES + LIFE_BYTES
+const UPTIME_OFFSET = PING_BYTES + INCARNATION_BYTES
 const TIME_OFFSET = UPTIME_OFFSET + 8
 
 /** The response echoes the request and adds the incarnation ID, uptime and time (ms, int64). */
 export const HEARTBEAT: Exchange = {
   protocol: '/mycelium/fabric/heartbeat/1.0',
-  questionBytes: PING_BYTES,
-  answerBytes: TIME_OFFSET + 8,
+  requestBytes: PING_BYTES,
+  responseBytes: TIME_OFFSET + 8,
 }
 
 /** libp2p's ping protocol, which every peer supports, including older versions. */
 const PING: Exchange = {
   protocol: '/ipfs/ping/1.0.0',
-  questionBytes: PING_BYTES,
-  answerBytes: PING_BYTES,
+  requestBytes: PING_BYTES,
+  responseBytes: PING_BYTES,
 }
 
 export interface PingDeps {
@@ -30,7 +30,7 @@ export interface PingDeps {
 /** A ping's result. A peer without {@link HEARTBEAT} reports neither incarnation nor time. */
 export interface Pong {
   readonly roundTripMs: number
-  readonly life?: Life
+  readonly life?: Incarnation
   readonly unixMs?: UnixMs
 }
 
@@ -58,9 +58,9 @@ export async function pingConnection(
 }
 
 /** The handler of {@link HEARTBEAT}. */
-export function answerHeartbeats(clock: Clock, { name, startedAt }: Life): StreamHandler {
+export function answerHeartbeats(clock: Clock, { name, startedAt }: Incarnation): StreamHandler {
   return answering(clock, HEARTBEAT, (question) => {
-    const answer = Buffer.concat([question, Buffer.from(name, 'hex')], HEARTBEAT.answerBytes)
+    const answer = Buffer.concat([question, Buffer.from(name, 'hex')], HEARTBEAT.responseBytes)
     answer.writeBigInt64BE(BigInt(Math.floor(clock.now() - startedAt)), UPTIME_OFFSET)
     answer.writeBigInt64BE(BigInt(Math.floor(clock.unixMs())), TIME_OFFSET)
     return answer

@@ -23,7 +23,7 @@ import type { Defaulted } from '@mycelium/interface'
 import { type FabricInit, resolveConfig } from './config.ts'
 import type { MeshHost } from './mesh-host.ts'
 import { Mesh } from './mesh.ts'
-import { mendedYamux } from './muxer.ts'
+import { patchedYamux } from './muxer.ts'
 import type { FabricDeps, FabricService } from './types.ts'
 
 const YAMUX_PROTOCOL = '/yamux/1.0.0'
@@ -81,7 +81,7 @@ class GuestFabric extends Mesh implements Startable {
     this.#host = meshHostOf(components)
     const muxers = components.upgrader.getStreamMuxers()
     const yamux = muxers.get(YAMUX_PROTOCOL)
-    if (yamux !== undefined) muxers.set(YAMUX_PROTOCOL, mendedYamux(yamux))
+    if (yamux !== undefined) muxers.set(YAMUX_PROTOCOL, patchedYamux(yamux))
   }
 
   // libp2p calls the hooks below only on services that have `start` and `stop`.

@@ -83,11 +83,11 @@ export class ProtocolTransport
     signal?.throwIfAborted()
     const lane = this.#isUp(to) ? this.#lanes.get(to) : undefined
     if (lane === undefined) throw new TransportUnreachableError(to, 'not connected')
-    const { questions } = lane
-    const { id, answer } = questions.ask()
+    const { requests } = lane
+    const { id, answer } = requests.ask()
     const fail = (error: unknown): void => {
-      const wasWritten = questions.isWritten(id)
-      if (questions.failed(id, error) && wasWritten) lane.cancel(id)
+      const wasWritten = requests.isWritten(id)
+      if (requests.failed(id, error) && wasWritten) lane.cancel(id)
     }
     const onDropped = (why: string): void => fail(new TransportUnreachableError(to, why))
     if (!lane.ask(id, parts, onDropped)) onDropped('its queue is full')
@@ -98,7 +98,7 @@ export class ProtocolTransport
       signal === undefined
         ? clock.schedule(clock.now() + REQUEST_LIMIT_MS, () => {
             const why = `none in ${REQUEST_LIMIT_MS} ms`
-            const cause = questions.isWritten(id) ? TransportLostError : TransportUnreachableError
+            const cause = requests.isWritten(id) ? TransportLostError : TransportUnreachableError
             fail(new cause(to, why))
           })
         : (): void => {}

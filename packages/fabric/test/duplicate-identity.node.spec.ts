@@ -31,7 +31,7 @@ async function witnessed(init: Partial<FabricInit> = {}) {
   await connect(node, witness)
   const connection = witness.libp2p.getConnections()[0]!
   const { life } = await pingConnection(connection, deps, PATIENCE.timeout)
-  const name = Buffer.concat([Buffer.from(life!.name, 'hex')], STAY.questionBytes)
+  const name = Buffer.concat([Buffer.from(life!.name, 'hex')], STAY.requestBytes)
   const tell = async (exchange: typeof STAY, ...parts: Buffer[]): Promise<Buffer> => {
     const question = Buffer.concat(parts)
     const asked = { exchanges: [exchange], question, timeoutMs: PATIENCE.timeout }

@@ -34,11 +34,11 @@ it('a short question and its answer are two packets, also beyond the largest win
   await meshed([ann, bob])
   bob.transport('echo').handle(async (_, message) => message)
   const echo = ann.transport('echo')
-  const questions = 1_500
-  for (let number = 0; number < questions; number++) {
+  const requests = 1_500
+  for (let number = 0; number < requests; number++) {
     const question = Buffer.alloc(16_000, number)
     expect(question.equals(await echo.request(bob.nodeId, question))).toBe(true)
   }
   // Six each with yamux as it comes. The rest: grants, and what a new connection says.
-  expect(counted.pieces).toBeLessThan(3 * questions)
+  expect(counted.pieces).toBeLessThan(3 * requests)
 })

@@ -26,7 +26,7 @@ import { encodeFrame } from '../src/wire.ts'
 import { ElasticClock, isUp, meshed, newKey, whenever } from './kit/hosts.ts'
 
 const DEADLINE = { timeout: 30_000, interval: 10 }
-const ECHO = { protocol: '/host/echo/1.0', questionBytes: 3, answerBytes: 3 }
+const ECHO = { protocol: '/host/echo/1.0', requestBytes: 3, responseBytes: 3 }
 const BYTES = Uint8Array.of(1, 2, 3)
 const listen = ['/ip4/127.0.0.1/tcp/0']
 const plain = { addresses: { listen }, transports: [tcp()], streamMuxers: [yamux()] }
@@ -85,7 +85,7 @@ async function startPair(init?: FabricServiceInit): Promise<readonly [Member, Me
 }
 
 async function askOver(connection: Connection, exchange = ECHO): Promise<Buffer> {
-  const question = new Uint8Array(exchange.questionBytes)
+  const question = new Uint8Array(exchange.requestBytes)
   const init = { exchanges: [exchange], question, timeoutMs: DEADLINE.timeout }
   return (await ask(createSystemClock(), connection, init)).answer
 }
@@ -124,7 +124,7 @@ describe('a connection without the proof', () => {
     await b.host.stop()
     await whenever([a.fabric], () => a.fabric.peers.length === 0)
     a.fabric.drop(other.peerId.toString() as NodeId, 'a test')
-    expect(await askOver(connection)).toHaveLength(ECHO.answerBytes)
+    expect(await askOver(connection)).toHaveLength(ECHO.responseBytes)
     for (const listener of [heard, told, sent]) expect(listener).not.toHaveBeenCalled()
   })
 
@@ -153,7 +153,7 @@ describe('a connection without the proof', () => {
     await vi.waitFor(() => expect(counts.length).toBeGreaterThan(1), DEADLINE)
     expect(new Set(counts)).toEqual(new Set([1]))
     expect(a.fabric.peers).toEqual([])
-    expect(await askOver(connection)).toHaveLength(ECHO.answerBytes)
+    expect(await askOver(connection)).toHaveLength(ECHO.responseBytes)
   })
 })
 

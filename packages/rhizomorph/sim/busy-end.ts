@@ -98,14 +98,14 @@ export class BusyEnd {
     while (this.#message !== undefined && this.session.waitingCount === 0) {
       step({ type: 'send', message: this.#message() })
     }
-    this.#goOn()
+    this.#advance()
     this.#clock.schedule(this.#clock.now() + TURN_MS + this.#init.pauseMs(), () => {
       this.#isInTurn = false
       if (this.#isTickDue || this.#read.size > 0) this.#wake()
     })
   }
 
-  #goOn(): void {
+  #advance(): void {
     const now = this.#clock.now()
     const canTake = (link: number): boolean => this.#out.has(link)
     for (;;) {

@@ -62,7 +62,7 @@ export function simulate(seed: number): SimulationResult {
   const makeAcceptor = (): SimEnd => make(acceptor, 'acceptor')
   const connections = new SimConnections(world, opener, acceptor, makeAcceptor, pathCount)
   opener.end = make(opener, 'opener')
-  opener.end.carryOut(
+  opener.end.execute(
     opener.end.session.start(
       clock.now(),
       Array.from({ length: pathCount }, () => ({})),

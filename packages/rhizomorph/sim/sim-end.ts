@@ -67,10 +67,10 @@ export class SimEnd {
     if (!this.isAlive) return
     const effects = this.session.step(input, this.#world.clock.now())
     if (input.type === 'tick') this.#watchStalls()
-    this.carryOut(effects)
+    this.execute(effects)
   }
 
-  carryOut(effects: readonly SessionEffect<SimMessage>[]): void {
+  execute(effects: readonly SessionEffect<SimMessage>[]): void {
     for (const effect of effects) {
       this.#world.trace.add(`${this.#world.clock.now()} ${this.name} ${effect.type}`)
       if (effect.type === 'disconnect') this.#checkBlame(effect)

@@ -107,7 +107,7 @@ export class ChannelLink {
       const full = !this.writable
       this.#unwrittenBytes -= bytes
       onWritten()
-      if (full && this.writable) this.#tellWritable()
+      if (full && this.writable) this.#notifyWritable()
     }
     this.#writes.add(written)
     if (this.#duplex instanceof NativeSocket) return this.#duplex.writeInPlace(parts, written)
@@ -118,7 +118,7 @@ export class ChannelLink {
   }
 
   /** Notifies the listener after the whole batch of completions, so new writes are batched too. */
-  #tellWritable(): void {
+  #notifyWritable(): void {
     const isFast = performance.now() - this.#fullAt < UNWRITTEN_MS
     this.#unwrittenBytesMax = isFast ? UNWRITTEN_BYTES_MAX : UNWRITTEN_BYTES_LEAST
     queueMicrotask(() => {
@@ -147,7 +147,7 @@ export class ChannelLink {
       if (!this.#gone) this.#listener.read()
       // A socket allocates 64 KiB for each chunk, so we can free it. Other streams may pass on
       // buffers that belong to their writer.
-      if (this.#duplex instanceof Socket) giveBack(chunk)
+      if (this.#duplex instanceof Socket) freeBuffer(chunk)
     } catch (error) {
       this.#lose(messageOf(error))
       this.#duplex.destroy()
@@ -162,7 +162,7 @@ export class ChannelLink {
 }
 
 /** Frees a buffer without waiting for garbage collection (see `bench channel`), emptying it. */
-function giveBack(bytes: Uint8Array): void {
+function freeBuffer(bytes: Uint8Array): void {
   const { buffer, byteLength } = bytes
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)
 }

@@ -3,7 +3,7 @@
  * class u8 (0 control, 1 bulk; 0 if not applicable), u16 zero, u32 length of the rest.
  *
  * All frames have fixed lengths except `hello` (names and purpose) and `data` (a message fragment).
- * The decoder buffers only headers, at most {@link HEAD_BYTES_MAX} bytes. Message data is passed on
+ * The decoder buffers only headers, at most {@link HEADER_BYTES_MAX} bytes. Message data is passed on
  * as views of the input.
  */
 import {
@@ -39,15 +39,15 @@ export type WireFrame = ReceivedFrame | Hello
 
 const MAGIC = 0x4342_796d // 'myBC'
 const VERSION = 2
-const FRAME_HEAD_BYTES = 8
-const DATA_HEAD_BYTES = 16
+const FRAME_HEADER_BYTES = 8
+const DATA_HEADER_BYTES = 16
 const STATE_BYTES = 33
 const TOTALS_BYTES = 16
 const WELCOME_BYTES = 12 + STATE_BYTES
 const HELLO_FIXED_BYTES = 12 + SESSION_ID_BYTES + WELCOME_BYTES + 4
 const HELLO_BYTES_MAX = HELLO_FIXED_BYTES + 2 * NODE_ID_BYTES_MAX + PURPOSE_BYTES_MAX
 /** The longest header that the decoder buffers. */
-export const HEAD_BYTES_MAX: number = FRAME_HEAD_BYTES + HELLO_BYTES_MAX
+export const HEADER_BYTES_MAX: number = FRAME_HEADER_BYTES + HELLO_BYTES_MAX
 
 const TYPES = {
   hello: 1,
@@ -96,26 +96,26 @@ export function encodeFrame(frame: Exclude<SessionFrame, HelloFrame>): Uint8Arra
       return encodeData(frame)
     case 'welcome': {
       const bytes = head('welcome', WELCOME_BYTES)
-      writeLimits(bytes, FRAME_HEAD_BYTES, frame)
-      writeState(bytes, FRAME_HEAD_BYTES + 12, frame.state)
+      writeLimits(bytes, FRAME_HEADER_BYTES, frame)
+      writeState(bytes, FRAME_HEADER_BYTES + 12, frame.state)
       return [bytes]
     }
     case 'state': {
       const bytes = head('state', LENGTHS.state)
-      writeNumber(bytes, FRAME_HEAD_BYTES, frame.linkBytes)
-      writeState(bytes, FRAME_HEAD_BYTES + 8, frame.state)
+      writeNumber(bytes, FRAME_HEADER_BYTES, frame.linkBytes)
+      writeState(bytes, FRAME_HEADER_BYTES + 8, frame.state)
       return [bytes]
     }
     case 'end': {
       const bytes = head('end', TOTALS_BYTES)
-      writeNumber(bytes, FRAME_HEAD_BYTES, frame.control)
-      writeNumber(bytes, FRAME_HEAD_BYTES + 8, frame.bulk)
+      writeNumber(bytes, FRAME_HEADER_BYTES, frame.control)
+      writeNumber(bytes, FRAME_HEADER_BYTES + 8, frame.bulk)
       return [bytes]
     }
     case 'ping':
     case 'pong': {
       const bytes = head(frame.type, 8)
-      bytes.writeDoubleLE(frame.token, FRAME_HEAD_BYTES)
+      bytes.writeDoubleLE(frame.token, FRAME_HEADER_BYTES)
       return [bytes]
     }
     case 'close':
@@ -127,7 +127,7 @@ export function encodeFrame(frame: Exclude<SessionFrame, HelloFrame>): Uint8Arra
 
 export function encodeRefusal(reason: RefusalReason): Uint8Array {
   const bytes = head('refused', 1)
-  bytes.writeUInt8(REASONS.indexOf(reason), FRAME_HEAD_BYTES)
+  bytes.writeUInt8(REASONS.indexOf(reason), FRAME_HEADER_BYTES)
   return bytes
 }
 
@@ -137,7 +137,7 @@ export function encodeHello(frame: HelloFrame, introduction: Introduction): Uint
   )
   const length = names.reduce((sum, name) => sum + name.byteLength, HELLO_FIXED_BYTES)
   const bytes = head('hello', length)
-  let at = FRAME_HEAD_BYTES
+  let at = FRAME_HEADER_BYTES
   bytes.writeUInt32LE(MAGIC, at)
   bytes.writeUInt8(VERSION, at + 4)
   bytes.writeUInt8(frame.fresh ? 1 : 0, at + 5)
@@ -163,17 +163,17 @@ export function encodeHello(frame: HelloFrame, introduction: Introduction): Uint
 function encodeData(frame: DataFrame): Uint8Array[] {
   let size = 0
   for (const part of frame.parts) size += part.byteLength
-  const bytes = Buffer.allocUnsafe(FRAME_HEAD_BYTES + DATA_HEAD_BYTES)
-  writeHead(bytes, 'data', DATA_HEAD_BYTES + size)
+  const bytes = Buffer.allocUnsafe(FRAME_HEADER_BYTES + DATA_HEADER_BYTES)
+  writeHead(bytes, 'data', DATA_HEADER_BYTES + size)
   bytes.writeUInt8(frame.priority === 'bulk' ? 1 : 0, 1)
-  writeNumber(bytes, FRAME_HEAD_BYTES, frame.sequence)
-  bytes.writeUInt32LE(frame.offset, FRAME_HEAD_BYTES + 8)
-  bytes.writeUInt32LE(frame.totalBytes, FRAME_HEAD_BYTES + 12)
+  writeNumber(bytes, FRAME_HEADER_BYTES, frame.sequence)
+  bytes.writeUInt32LE(frame.offset, FRAME_HEADER_BYTES + 8)
+  bytes.writeUInt32LE(frame.totalBytes, FRAME_HEADER_BYTES + 12)
   return [bytes, ...frame.parts]
 }
 
 function head(type: FrameType, length: number): Buffer {
-  const bytes = Buffer.alloc(FRAME_HEAD_BYTES + length)
+  const bytes = Buffer.alloc(FRAME_HEADER_BYTES + length)
   writeHead(bytes, type, length)
   return bytes
 }
@@ -212,12 +212,12 @@ function writeState(bytes: Buffer, at: number, { control, bulk, ended }: Session
  * frame boundary is then unknown.
  */
 export class ChannelDecoder {
-  readonly #head: Buffer = Buffer.allocUnsafe(HEAD_BYTES_MAX)
+  readonly #head: Buffer = Buffer.allocUnsafe(HEADER_BYTES_MAX)
   #filled = 0
   /** The number of header bytes to collect before the next parsing step. */
-  #needed = FRAME_HEAD_BYTES
+  #needed = FRAME_HEADER_BYTES
   /** The data frame being read. */
-  #data: DataHead | undefined
+  #data: DataHeader | undefined
 
   /**
    * Takes the next bytes of the stream, in any portions, and calls `onFrame` for each frame or part
@@ -241,7 +241,7 @@ export class ChannelDecoder {
   }
 
   #piece(
-    data: DataHead,
+    data: DataHeader,
     chunk: Uint8Array,
     at: number,
     onFrame: (frame: WireFrame) => void,
@@ -257,20 +257,20 @@ export class ChannelDecoder {
   }
 
   #gathered(onFrame: (frame: WireFrame) => void): void {
-    const { type, length } = readHead(this.#head)
-    const needed = FRAME_HEAD_BYTES + (type === 'data' ? DATA_HEAD_BYTES : length)
+    const { type, length } = readHeader(this.#head)
+    const needed = FRAME_HEADER_BYTES + (type === 'data' ? DATA_HEADER_BYTES : length)
     if (this.#filled < needed) {
       this.#needed = needed
       return
     }
     this.#filled = 0
-    this.#needed = FRAME_HEAD_BYTES
+    this.#needed = FRAME_HEADER_BYTES
     if (type === 'data') this.#data = readData(this.#head, length)
-    else onFrame(readFrame(type, this.#head.subarray(FRAME_HEAD_BYTES, needed)))
+    else onFrame(readFrame(type, this.#head.subarray(FRAME_HEADER_BYTES, needed)))
   }
 }
 
-interface DataHead {
+interface DataHeader {
   readonly priority: 'control' | 'bulk'
   readonly sequence: number
   offset: number
@@ -278,7 +278,7 @@ interface DataHead {
   left: number
 }
 
-function readHead(bytes: Buffer): { type: FrameType; length: number } {
+function readHeader(bytes: Buffer): { type: FrameType; length: number } {
   const type = TYPE_NAMES.get(bytes.readUInt8(0))
   const priority = bytes.readUInt8(1)
   const length = bytes.readUInt32LE(4)
@@ -289,20 +289,20 @@ function readHead(bytes: Buffer): { type: FrameType; length: number } {
   let fits: boolean
   if (type === 'hello') fits = length >= HELLO_FIXED_BYTES && length <= HELLO_BYTES_MAX
   else if (type !== 'data') fits = length === LENGTHS[type]
-  else fits = length > DATA_HEAD_BYTES && length <= DATA_HEAD_BYTES + FRAGMENT_BYTES_MAX
+  else fits = length > DATA_HEADER_BYTES && length <= DATA_HEADER_BYTES + FRAGMENT_BYTES_MAX
   if (!fits) throw new FrameError(`${type} cannot have ${length} bytes`)
   return { type, length }
 }
 
-function readData(bytes: Buffer, length: number): DataHead {
-  const offset = bytes.readUInt32LE(FRAME_HEAD_BYTES + 8)
-  const totalBytes = bytes.readUInt32LE(FRAME_HEAD_BYTES + 12)
-  const left = length - DATA_HEAD_BYTES
+function readData(bytes: Buffer, length: number): DataHeader {
+  const offset = bytes.readUInt32LE(FRAME_HEADER_BYTES + 8)
+  const totalBytes = bytes.readUInt32LE(FRAME_HEADER_BYTES + 12)
+  const left = length - DATA_HEADER_BYTES
   if (offset + left > totalBytes) {
     throw new FrameError(`${left} bytes at ${offset} of a message of ${totalBytes}`)
   }
   const priority = bytes.readUInt8(1) === 1 ? 'bulk' : 'control'
-  return { priority, sequence: readNumber(bytes, FRAME_HEAD_BYTES), offset, totalBytes, left }
+  return { priority, sequence: readNumber(bytes, FRAME_HEADER_BYTES), offset, totalBytes, left }
 }
 
 function readFrame(type: Exclude<FrameType, 'data'>, bytes: Buffer): WireFrame {

@@ -40,7 +40,7 @@ export class DirectAttempts {
     try {
       const result = await connect()
       this.#failed.delete(address)
-      this.#tell(address)
+      this.#notify(address)
       return result
     } catch (error) {
       if (!signal.aborted) this.#fail(address)
@@ -55,20 +55,20 @@ export class DirectAttempts {
     signal.throwIfAborted()
     await new Promise<void>((resolve, reject) => {
       const settle = (settled: () => void): void => {
-        this.#waiting.delete(look)
+        this.#waiting.delete(check)
         signal.removeEventListener('abort', abort)
         settled()
       }
       const abort = (): void => settle(() => reject(signal.reason as Error))
-      const look = (worked?: string): void => {
+      const check = (worked?: string): void => {
         const wanted = addresses()
         if (wanted.every((address) => this.#failed.has(address))) return settle(resolve)
         if (worked === undefined || !wanted.includes(worked)) return
         settle(() => reject(new Error(`${worked} can be reached directly`)))
       }
-      this.#waiting.add(look)
+      this.#waiting.add(check)
       signal.addEventListener('abort', abort)
-      look()
+      check()
     })
   }
 
@@ -77,10 +77,10 @@ export class DirectAttempts {
     this.#failed.add(address)
     const [oldest] = this.#failed
     if (this.#failed.size > FAILED_MAX && oldest !== undefined) this.#failed.delete(oldest)
-    this.#tell()
+    this.#notify()
   }
 
-  #tell(worked?: string): void {
-    for (const look of [...this.#waiting]) look(worked)
+  #notify(worked?: string): void {
+    for (const check of [...this.#waiting]) check(worked)
   }
 }

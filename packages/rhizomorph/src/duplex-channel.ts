@@ -54,7 +54,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   /** The pending effects, in order. User callbacks may add more while they are executed. */
   readonly #effects: SessionEffect<SendTicket>[] = []
   #performing = false
-  #isGoingOn = false
+  #isAdvanceScheduled = false
   readonly #links: ChannelLinks
   /** The opener's paths, by the session's path number. */
   readonly #paths = new Map<number, ChannelPath>()
@@ -89,7 +89,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     this.#queue = new ReceiveQueue((priority, bytes) => {
       const now = deps.clock.now()
       this.#performAll(this.#session.step({ type: 'consumed', priority, bytes }, now))
-      this.#goOnSoon()
+      this.#advanceSoon()
     })
     this.#opened.promise.catch(() => {}) // there may be no waiter; `closed` reports it
     this.#over.promise.catch(() => {})
@@ -106,7 +106,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     signal?.addEventListener('abort', abort)
     paths.slice(0, LINKS_MAX).forEach((path, number) => this.#paths.set(number, path))
     const now = this.#deps.clock.now()
-    this.#carryOut(this.#session.start(now, [...this.#paths.values()]))
+    this.#execute(this.#session.start(now, [...this.#paths.values()]))
     try {
       await this.#opened.promise
     } catch (error) {
@@ -304,28 +304,28 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
 
   #step(input: SessionInput<SendTicket>, mayWait = false): void {
     if (!this.#performAll(this.#session.step(input, this.#deps.clock.now()))) return
-    return mayWait ? this.#goOnSoon() : this.#goOn()
+    return mayWait ? this.#advanceSoon() : this.#advance()
   }
 
-  #carryOut(effects: readonly SessionEffect<SendTicket>[]): void {
-    if (this.#performAll(effects)) this.#goOn()
+  #execute(effects: readonly SessionEffect<SendTicket>[]): void {
+    if (this.#performAll(effects)) this.#advance()
   }
 
   /**
    * Defers the work to once per event loop iteration. Each run may send a frame to the peer, and
    * one iteration can bring a hundred TLS records. See `bench links`.
    */
-  #goOnSoon(): void {
-    if (this.#isGoingOn) return
-    this.#isGoingOn = true
+  #advanceSoon(): void {
+    if (this.#isAdvanceScheduled) return
+    this.#isAdvanceScheduled = true
     setImmediate(() => {
-      this.#isGoingOn = false
-      this.#goOn()
+      this.#isAdvanceScheduled = false
+      this.#advance()
     })
   }
 
   /** Settles flushes, sends frames and sets the timer after the latest steps. */
-  #goOn(): void {
+  #advance(): void {
     this.#flushes.settle()
     this.#links.pump(this.#session, this.#deps.clock.now())
     this.#arm()
@@ -410,15 +410,15 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   // ---- links
 
   #connect(number: number, path: number): void {
-    const way = this.#paths.get(path)
-    if (way === undefined) {
+    const target = this.#paths.get(path)
+    if (target === undefined) {
       // A `link-up` or `link-down` listener may have removed the path meanwhile.
       const why = 'the path was removed'
       return this.#step({ type: 'disconnected', link: number, why })
     }
-    this.#links.connect(number, way, {
+    this.#links.connect(number, target, {
       connected: (duplex) => {
-        this.#listen(number, new ChannelLink(duplex, way.key))
+        this.#listen(number, new ChannelLink(duplex, target.key))
         this.#step({ type: 'connected', link: number })
       },
       failed: ({ message: why, code }) =>
@@ -442,8 +442,8 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
         link.destroy()
         gone('the peer sent a second hello')
       },
-      read: () => this.#goOnSoon(),
-      writable: () => this.#goOn(),
+      read: () => this.#advanceSoon(),
+      writable: () => this.#advance(),
       gone,
     })
   }

@@ -42,7 +42,7 @@ export class LinkListeners {
   readonly #init: LinkListenersInit
   readonly #direct: HostServers
   readonly #webSockets: HostServers | undefined
-  #door: WebSocketListener | undefined
+  #webSocketListener: WebSocketListener | undefined
 
   /**
    * @throws {TypeError} an address is invalid
@@ -60,15 +60,15 @@ export class LinkListeners {
       }),
     )
     if (webSockets === undefined) return
-    const bounds = { strangersMax: GREETING_MAX, connectionsMax: CONNECTIONS_MAX }
+    const bounds = { unauthenticatedMax: GREETING_MAX, connectionsMax: CONNECTIONS_MAX }
     const where = { hosts: listen.hosts, port: webSockets.port }
     this.#webSockets = new HostServers(where, logger, async () => {
       const { WebSocketListener } = await import('./web-socket-listener.ts')
-      this.#door ??= new WebSocketListener(
+      this.#webSocketListener ??= new WebSocketListener(
         { clock, onSocket },
         { credentials: tls, handshakeMs, ...bounds },
       )
-      return this.#door.createServer()
+      return this.#webSocketListener.createServer()
     })
   }
 
@@ -98,7 +98,7 @@ export class LinkListeners {
   /** Stops accepting, and resolves when all accepted connections have closed. */
   async close(): Promise<void> {
     const closed = [this.#direct.close(), this.#webSockets?.close()]
-    this.#door?.dropStrangers()
+    this.#webSocketListener?.dropUnauthenticated()
     await Promise.all(closed)
   }
 }

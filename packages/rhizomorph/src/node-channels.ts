@@ -285,7 +285,8 @@ class IntroducedChannels implements NodeChannels {
     const { clock, trust } = this.#deps
     const cancel = clock.schedule(clock.now() + RECHECK_MS, () => {
       for (const { remote } of this.channels) {
-        if (!trust.mayLink(remote)) this.drop(remote, new Error(`${remote} is no longer authorized`))
+        if (!trust.mayLink(remote))
+          this.drop(remote, new Error(`${remote} is no longer authorized`))
       }
       if (!this.#ends.signal.aborted) this.#recheckLater()
     })
@@ -330,7 +331,7 @@ class IntroducedChannels implements NodeChannels {
     options: AbortOptions,
   ): Promise<IntroductionAnswer> {
     try {
-      return await this.#askNewest(remote, { op: 'open', session, purpose }, options)
+      return await this.#requestNewest(remote, { op: 'open', session, purpose }, options)
     } catch (cause) {
       options.signal?.throwIfAborted()
       if (cause instanceof TransportRefusedError) {
@@ -341,7 +342,7 @@ class IntroducedChannels implements NodeChannels {
   }
 
   /** Sends a request with the newest version, and again without one if the peer is too old. */
-  async #askNewest(
+  async #requestNewest(
     remote: NodeId,
     request: Exclude<IntroductionRequest, { readonly op: 'relay' }>,
     options: AbortOptions,
@@ -399,7 +400,7 @@ class IntroducedChannels implements NodeChannels {
     }
     const refresh = (): void => {
       const { remote } = channel
-      this.#askNewest(remote, { op: 'where' }, { signal: this.#ends.signal }).then(
+      this.#requestNewest(remote, { op: 'where' }, { signal: this.#ends.signal }).then(
         (now) => {
           latest = now
           update()

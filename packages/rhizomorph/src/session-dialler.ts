@@ -10,7 +10,7 @@ import type { LinkPeer } from './link-peer.ts'
 import type { IntroductionAnswer } from './introduction-wire.ts'
 import { RELAY_READY } from './link-relays.ts'
 import { encodeLinkProof, exporterOf, macOf, readExactly, resumeSecretOf } from './link-proof.ts'
-import { nameOfWay, type TlsAddress } from './tls-address.ts'
+import { pathNameOf, type TlsAddress } from './tls-address.ts'
 import { dialTls, refuse, type TlsInit, type TlsTarget } from './tls-sockets.ts'
 
 const LOOPBACK = /^(?:127\..*|::1|\[::1\]|localhost)$/
@@ -88,7 +88,7 @@ export class SessionDialler {
     const { hosts, port, webSockets = [] } = answer
     const direct = this.#bestFirst(
       this.#directPaths(
-        outsideOf(hosts, (host) => host),
+        withoutLoopback(hosts, (host) => host),
         port,
       ),
       up,
@@ -97,7 +97,7 @@ export class SessionDialler {
       .filter(isWanted)
     this.#direct = direct.map(({ key }) => key)
     const isDirect = this.#direct.some((key) => up.includes(key))
-    const fallback = outsideOf(webSockets, (address) => new URL(address).hostname)
+    const fallback = withoutLoopback(webSockets, (address) => new URL(address).hostname)
       .filter((address) => !isDirect || up.includes(address))
       .slice(0, linksMax)
       .map((address) => this.#webSocketPath(address))
@@ -130,7 +130,7 @@ export class SessionDialler {
   }
 
   #directPath(target: TlsAddress): ChannelPath {
-    const key = nameOfWay(target)
+    const key = pathNameOf(target)
     const connect: ChannelPath['connect'] = async ({ signal }) => {
       const dial = async (): Promise<LinkSocket> => await this.#dialPeer(target, signal)
       return await this.#prove(await this.#deps.attempts.make(key, dial, signal), signal)
@@ -222,7 +222,8 @@ export class SessionDialler {
       const mac = macOf(token, { purpose: 'relay', id }, { from, to: relay }, exporter)
       socket.write(encodeLinkProof({ purpose: 'relay', id, mac }))
       const [status] = await readExactly(socket, RELAY_READY.byteLength, signal)
-      if (status !== RELAY_READY[0]) throw new LinkProofError(`${relay} did not relay the connection`)
+      if (status !== RELAY_READY[0])
+        throw new LinkProofError(`${relay} did not relay the connection`)
       return socket
     } catch (error) {
       refuse(socket)
@@ -232,7 +233,7 @@ export class SessionDialler {
 }
 
 /** Filters out loopback addresses, unless there are no others. */
-function outsideOf(
+function withoutLoopback(
   addresses: readonly string[],
   hostOf: (address: string) => string,
 ): readonly string[] {

@@ -9,6 +9,6 @@ export interface TlsAddress {
 }
 
 /** Returns a path's name, used both for display and as its key. */
-export function nameOfWay({ host, port, localAddress }: TlsAddress): string {
+export function pathNameOf({ host, port, localAddress }: TlsAddress): string {
   return `${localAddress === undefined ? '' : `${localAddress} > `}${inAddress(host)}:${port}`
 }

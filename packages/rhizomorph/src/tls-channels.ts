@@ -21,7 +21,7 @@ import type { DuplexChannel } from './duplex-channel.ts'
 import { PeerKeyError } from './errors.ts'
 import type { LinkedChannel } from './linked-channel.ts'
 import { fingerprintOf } from './self-signed-certificate.ts'
-import { nameOfWay, type TlsAddress } from './tls-address.ts'
+import { pathNameOf, type TlsAddress } from './tls-address.ts'
 import {
   closeServer,
   createTlsServer,
@@ -219,7 +219,7 @@ class PinnedTls implements TlsChannels {
 
   #pathsOf({ node, paths = [] }: TlsPeer): readonly ChannelPath[] {
     return paths.map((path) => ({
-      key: nameOfWay(path),
+      key: pathNameOf(path),
       ...(path.weight === undefined ? {} : { weight: path.weight }),
       connect: async ({ signal }) => await this.#connect(node, path, signal),
     }))

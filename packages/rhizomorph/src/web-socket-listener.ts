@@ -27,7 +27,7 @@ export interface WebSocketListenerInit {
   /** The timeout from connecting until the peer has proven a key. */
   readonly handshakeMs: number
   /** The maximum number of unauthenticated connections. More are closed at once. */
-  readonly strangersMax: number
+  readonly unauthenticatedMax: number
   readonly connectionsMax: number
 }
 
@@ -45,7 +45,7 @@ export class WebSocketListener {
     maxPayload: WEB_SOCKET_MESSAGE_BYTES_MAX,
   })
   /** The unauthenticated connections, each with a callback for when it authenticates. */
-  readonly #strangers = new Map<Socket, () => void>()
+  readonly #unauthenticated = new Map<Socket, () => void>()
 
   constructor(deps: WebSocketListenerDeps, init: WebSocketListenerInit) {
     this.#deps = deps
@@ -62,12 +62,12 @@ export class WebSocketListener {
   }
 
   /** Closes all unauthenticated connections. */
-  dropStrangers(): void {
-    for (const socket of this.#strangers.keys()) socket.destroy()
+  dropUnauthenticated(): void {
+    for (const socket of this.#unauthenticated.keys()) socket.destroy()
   }
 
   #meet(socket: Socket): void {
-    if (this.#strangers.size >= this.#init.strangersMax) {
+    if (this.#unauthenticated.size >= this.#init.unauthenticatedMax) {
       socket.destroy()
       return
     }
@@ -76,9 +76,9 @@ export class WebSocketListener {
     const cancel = clock.schedule(late, () => socket.destroy())
     const known = (): void => {
       cancel()
-      this.#strangers.delete(socket)
+      this.#unauthenticated.delete(socket)
     }
-    this.#strangers.set(socket, known)
+    this.#unauthenticated.set(socket, known)
     socket.once('close', known)
   }
 
@@ -99,7 +99,7 @@ export class WebSocketListener {
         { ...credentials, engine: 'node' }, // the addon needs a kernel socket
         { handshakeTimeout, maxConnections: 1 },
         (tls) => {
-          this.#strangers.get(socket)?.()
+          this.#unauthenticated.get(socket)?.()
           this.#deps.onSocket(tls, name)
         },
       )

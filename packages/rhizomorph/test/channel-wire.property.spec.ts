@@ -6,7 +6,7 @@ import {
   encodeFrame,
   encodeHello,
   encodeRefusal,
-  HEAD_BYTES_MAX,
+  HEADER_BYTES_MAX,
   type WireFrame,
 } from '../src/channel-wire.ts'
 import { FRAGMENT_BYTES_MAX, LINKS_MAX } from '../src/core/session-constants.ts'
@@ -138,7 +138,7 @@ describe('channel wire', () => {
     refused((bytes) => bytes.writeUInt8(LINKS_MAX, 14), greeting)
     refused((bytes) => bytes.writeUInt8(1, 15), greeting)
     refused((bytes) => bytes.writeUInt8(0xff, greeting.byteLength - 1), greeting)
-    refused((bytes) => bytes.writeUInt32LE(HEAD_BYTES_MAX - 8 + 1, 4), greeting)
+    refused((bytes) => bytes.writeUInt32LE(HEADER_BYTES_MAX - 8 + 1, 4), greeting)
     refused((bytes) => bytes.writeUInt32LE(10, 4), greeting)
     refused((bytes) => bytes.writeUInt32LE(0, 36), greeting) // messages of 0 bytes
   })

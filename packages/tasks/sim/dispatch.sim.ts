@@ -119,14 +119,14 @@ class Judge {
     this.#isStepping = true
     const effects = this.#core.step(input, clock.now())
     this.#isStepping = false
-    for (const effect of effects) this.#carryOut(effect)
+    for (const effect of effects) this.#execute(effect)
     this.#cancelTimer?.()
     const at = this.#core.nextDeadline()
     if (at === Infinity) return
     this.#cancelTimer = clock.schedule(at, () => this.#input({ type: 'tick' }))
   }
 
-  #carryOut(effect: DispatchEffect): void {
+  #execute(effect: DispatchEffect): void {
     const { coverage, trace, clock, random } = this.#world
     trace.add(`${clock.now()} ${JSON.stringify(effect)}`)
     switch (effect.type) {

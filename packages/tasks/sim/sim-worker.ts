@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
 import type { World } from '@mycelium/simulator'
-import { SHELF_BYTES_MAX, SHELF_MODULES_MAX } from '../src/constants.ts'
+import { MODULE_CACHE_BYTES_MAX, MODULE_CACHE_ENTRIES_MAX } from '../src/constants.ts'
 import type {
   DispatchEffect,
   DispatchInput,
@@ -48,9 +48,9 @@ export class SimWorker {
   readonly #world: World
   readonly #init: SimWorkerInit
   readonly #runs: Map<number, Run> = new Map()
-  readonly #shelf = new ModuleCache<true>({
-    bytesMax: SHELF_BYTES_MAX,
-    modulesMax: SHELF_MODULES_MAX,
+  readonly #moduleCache = new ModuleCache<true>({
+    bytesMax: MODULE_CACHE_BYTES_MAX,
+    modulesMax: MODULE_CACHE_ENTRIES_MAX,
   })
   #isOver = false
   #frozenUntil = 0
@@ -121,8 +121,8 @@ export class SimWorker {
     const { clock, random, coverage } = this.#world
     const { slots } = this.#init.offer
     assert.ok(this.#runs.size < slots, `more than ${slots} tasks at ${this.node}`)
-    if (sendsModule) this.#shelf.put(demand.module, true, demand.moduleBytes)
-    assert.ok(this.#shelf.use(demand.module), 'a task without its module')
+    if (sendsModule) this.#moduleCache.put(demand.module, true, demand.moduleBytes)
+    assert.ok(this.#moduleCache.use(demand.module), 'a task without its module')
     const nature = this.#init.natureOf(task)
     if (nature === 'kills') {
       coverage.hit('killed by a task')

@@ -33,9 +33,9 @@ export const COMPILED_MODULES_MAX = 1_024
 export const PROTOCOL_VERSION = 1
 
 /** How many modules a worker caches per channel. Part of the protocol: both ends track it. */
-export const SHELF_MODULES_MAX = 64
+export const MODULE_CACHE_ENTRIES_MAX = 64
 /** The total size of those modules, in bytes. It must fit the largest module. */
-export const SHELF_BYTES_MAX: number = 32 * 1024 * 1024
+export const MODULE_CACHE_BYTES_MAX: number = 32 * 1024 * 1024
 
 /** The maximum number of concurrent tasks per channel on a worker. */
 export const SLOTS_MAX = 1_024

@@ -5,7 +5,7 @@ import { TaskFrameError } from './errors.ts'
 /** The first byte of each message says whether the frame ends with that message. */
 const MORE = Uint8Array.of(0)
 const LAST = Uint8Array.of(1)
-const HEAD_BYTES = 1
+const HEADER_BYTES = 1
 
 /**
  * Sends and receives frames over a channel, splitting large frames into several messages. Ordinary
@@ -80,7 +80,7 @@ export class FrameChannel {
 
   async #sendAll(): Promise<void> {
     this.#isSending = true
-    const partBytes = this.#channel.messageBytesMax - HEAD_BYTES
+    const partBytes = this.#channel.messageBytesMax - HEADER_BYTES
     try {
       for (let frame = this.#unsent[0]; frame !== undefined; frame = this.#unsent[0]) {
         for (let at = 0; at < frame.length; at += partBytes) {
@@ -88,17 +88,17 @@ export class FrameChannel {
           await this.#channel.send([at + partBytes >= frame.length ? LAST : MORE, part])
         }
         this.#unsent.shift()
-        this.#tellSent()
+        this.#notifySent()
       }
     } catch {
       this.#unsent.length = 0 // `read` reports the same error
-      this.#tellSent()
+      this.#notifySent()
     } finally {
       this.#isSending = false
     }
   }
 
-  #tellSent(): void {
+  #notifySent(): void {
     this.#onSent?.resolve()
     this.#onSent = undefined
   }
@@ -119,7 +119,7 @@ class FrameAssembler {
    * @throws {TaskFrameError} if it is invalid
    */
   push({ bytes, priority }: BulkMessage): Uint8Array | undefined {
-    const part = bytes.subarray(HEAD_BYTES)
+    const part = bytes.subarray(HEADER_BYTES)
     const isLast = bytes[0] === LAST[0]
     if (priority === 'control') {
       if (!isLast) throw new TaskFrameError('an urgent frame spans several messages')

@@ -4,8 +4,8 @@ import {
   FRAME_OVERHEAD_BYTES,
   MODULE_BYTES_MAX,
   REASON_CHARS_MAX,
-  SHELF_BYTES_MAX,
-  SHELF_MODULES_MAX,
+  MODULE_CACHE_BYTES_MAX,
+  MODULE_CACHE_ENTRIES_MAX,
 } from './constants.ts'
 import type { WorkerAnswer, WorkerOffer } from './core/dispatch-types.ts'
 import { ModuleCache } from './core/module-cache.ts'
@@ -33,15 +33,15 @@ export class ServedChannel {
   readonly #offer: WorkerOffer
   /** The modules received over this channel, or the reason why each was rejected. */
   readonly #modules: ModuleCache<TaskModule | TaskModuleError> = new ModuleCache({
-    bytesMax: SHELF_BYTES_MAX,
-    modulesMax: SHELF_MODULES_MAX,
+    bytesMax: MODULE_CACHE_BYTES_MAX,
+    modulesMax: MODULE_CACHE_ENTRIES_MAX,
   })
   /** The tasks that have not been answered yet, by assignment. */
   readonly #tasks: Map<number, AbortController> = new Map()
   readonly #answers: Set<Promise<void>> = new Set()
   #isLoadUnsent = false
   #isLoadSending = false
-  #toldOthersCount = 0
+  #reportedOthersCount = 0
 
   constructor(channel: BulkChannel, runner: TaskRunner, offer: WorkerOffer) {
     const frameBytesMax = Math.max(MODULE_BYTES_MAX, offer.inputBytesMax) + FRAME_OVERHEAD_BYTES
@@ -53,7 +53,7 @@ export class ServedChannel {
   /** Serves the channel until it and all its tasks have ended. Never rejects. */
   async serve(): Promise<void> {
     this.#frames.send(encodeWorkerFrame({ type: 'offer', offer: this.#offer }))
-    this.tellLoad()
+    this.reportLoad()
     try {
       await this.#frames.read(async (body) => {
         await this.#take(decodeRequesterFrame(body))
@@ -72,7 +72,7 @@ export class ServedChannel {
   }
 
   /** Reports the runner's load. Changes during a send are coalesced into one later report. */
-  tellLoad(): void {
+  reportLoad(): void {
     this.#isLoadUnsent = true
     if (!this.#isLoadSending) void this.#sendLoad()
   }
@@ -138,7 +138,7 @@ export class ServedChannel {
     // Free the slot before responding, because the next task may follow at once.
     this.#tasks.delete(assignment)
     this.#frames.send(encodeWorkerFrame({ type: 'answer', assignment, answer }))
-    this.tellLoad()
+    this.reportLoad()
   }
 
   async #sendLoad(): Promise<void> {
@@ -147,8 +147,8 @@ export class ServedChannel {
       this.#isLoadUnsent = false
       const { running, queued } = this.#runner.load
       const othersCount = Math.max(0, running + queued - this.#tasks.size)
-      if (othersCount === this.#toldOthersCount) continue
-      this.#toldOthersCount = othersCount
+      if (othersCount === this.#reportedOthersCount) continue
+      this.#reportedOthersCount = othersCount
       await this.#frames.sendUrgent(encodeWorkerFrame({ type: 'load', othersCount }))
     }
     this.#isLoadSending = false

@@ -295,7 +295,7 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
     this.#inputs.push(input)
     if (this.#inputs.length > 1) return
     for (let next = this.#inputs[0]; next !== undefined; next = this.#inputs[0]) {
-      for (const effect of this.#core.step(next, this.#clock.now())) this.#carryOut(effect)
+      for (const effect of this.#core.step(next, this.#clock.now())) this.#execute(effect)
       this.#inputs.shift()
     }
     this.#cancelTimer?.()
@@ -304,7 +304,7 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
       at === Infinity ? undefined : this.#clock.schedule(at, () => this.#step({ type: 'tick' }))
   }
 
-  #carryOut(effect: DispatchEffect): void {
+  #execute(effect: DispatchEffect): void {
     switch (effect.type) {
       case 'assign':
         return this.#assign(effect)

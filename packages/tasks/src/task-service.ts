@@ -79,10 +79,10 @@ class RunnerService implements TaskService {
     this.#channelsMax = init.channelsMax ?? CHANNELS_MAX_DEFAULT
     checkRange('channelsMax', this.#channelsMax, [1, CHANNELS_MAX])
     const { signal } = this.#listening
-    const tellAll = (): void => {
-      for (const served of this.#served.keys()) served.tellLoad()
+    const reportToAll = (): void => {
+      for (const served of this.#served.keys()) served.reportLoad()
     }
-    runner.addEventListener('load', tellAll, { signal })
+    runner.addEventListener('load', reportToAll, { signal })
     this.#accepting = this.#accept(channels)
     this.#accepting.catch(() => {}) // `stop` reports the error
   }

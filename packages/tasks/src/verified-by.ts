@@ -70,7 +70,7 @@ export interface VerifiedByOptions {
 }
 
 /** How long a Byzantine worker is excluded: two days, as long as the group would bar it. */
-const SHUNNED_MS = 172_800_000
+const EXCLUSION_MS = 172_800_000
 const AUDITED_ONE_IN = 20
 /** The verifier's maximum timeout, and its default wait for slow workers. */
 const WAIT_MS_MAX = 3_000_000
@@ -128,7 +128,7 @@ class Verification {
       const isAudited = first.liars.length > 0 || random.below(AUDITED_ONE_IN) === 0
       const final = isAudited ? await this.#audit(first, peers) : undefined
       const { output, ...verified } = final ?? first
-      this.#shun(verified.liars)
+      this.#exclude(verified.liars)
       const [worker] = verified.agreeing as [NodeId]
       return { output, worker, verified: { ...verified, isFinal: final !== undefined } }
     } finally {
@@ -147,7 +147,7 @@ class Verification {
       } catch (error) {
         if (!(error instanceof NoResultError)) throw error
         const { results } = error
-        this.#shun(results.filter(({ type }) => type === 'cheated').map(({ worker }) => worker))
+        this.#exclude(results.filter(({ type }) => type === 'cheated').map(({ worker }) => worker))
         throwIfOfTask(error, liarsMax)
         // If nothing was sealed, a worker that committed has done all that it could.
         const done = results.some(({ type }) => type === 'opened') ? 'opened' : 'committed'
@@ -165,13 +165,13 @@ class Verification {
   ): Promise<VerifiedResult | undefined> {
     const { judge, liarsMax, logger } = this.#options
     if (judge === undefined) return undefined
-    const bear = (error: unknown): undefined => {
+    const tolerate = (error: unknown): undefined => {
       this.#task.signal.throwIfAborted()
       logger?.log('warn', 'a result could not be judged', { error: String(error) })
     }
     const final = await judge
       .verifyFinally(this.#packed, { ...this.#limits(LAST_SHARE), peers })
-      .catch(bear)
+      .catch(tolerate)
     if (final === undefined) return undefined
     const { output } = final
     const certificate = decodeResultCertificate(final.certificate)
@@ -181,7 +181,7 @@ class Verification {
     const [before, after] = [sidesOf(first.certificate, output), sidesOf(certificate, output)]
     if (before.wrong.length > 0) {
       const evidence = encodeEvidence({ type: 'result', pair: [first.certificate, certificate] })
-      await judge.report(evidence, { signal: this.#signal }).catch(bear)
+      await judge.report(evidence, { signal: this.#signal }).catch(tolerate)
     }
     const named = first.liars.filter((node) => !isOverruling || !before.right.includes(node))
     const liars = [...new Set([...named, ...before.wrong, ...after.wrong])]
@@ -197,9 +197,9 @@ class Verification {
     }
   }
 
-  #shun(liars: readonly NodeId[]): void {
+  #exclude(liars: readonly NodeId[]): void {
     const { clock, shunned } = this.#options
-    for (const liar of liars) shunned.set(liar, clock.unixMs() + SHUNNED_MS)
+    for (const liar of liars) shunned.set(liar, clock.unixMs() + EXCLUSION_MS)
   }
 }
 
@@ -208,9 +208,9 @@ function drawn(workers: readonly SuitedWorker[], random: Random): NodeId[] {
   return workers
     .map(({ node, rank }) => ({
       node,
-      lot: random.below(2 ** 32) + (rank === 'trusted' ? 0 : 2 ** 32),
+      sortKey: random.below(2 ** 32) + (rank === 'trusted' ? 0 : 2 ** 32),
     }))
-    .sort((one, other) => one.lot - other.lot)
+    .sort((one, other) => one.sortKey - other.sortKey)
     .map(({ node }) => node)
 }
 

@@ -1,7 +1,7 @@
 /** Packs a module and its input as a task of `@mycelium/consensus`, and runs it on a worker. */
 import type { Task } from '@mycelium/consensus'
 import type { AbortOptions } from '@mycelium/interface'
-import { SHELF_BYTES_MAX, SHELF_MODULES_MAX } from './constants.ts'
+import { MODULE_CACHE_BYTES_MAX, MODULE_CACHE_ENTRIES_MAX } from './constants.ts'
 import { makeDeterministic } from './core/deterministic.ts'
 import { ModuleCache } from './core/module-cache.ts'
 import { TaskFrameError, TaskModuleError, TaskTrapError } from './errors.ts'
@@ -12,11 +12,11 @@ import type { TaskRunner } from './task-runner.ts'
 /** The program name under which workers sign results. Any change to outputs needs a new name. */
 const PROGRAM = 'mycelium-wasm/1'
 /** The header has three 32-bit numbers: the timeout, the output limit and the module size. */
-const HEAD_BYTES = 12
+const HEADER_BYTES = 12
 
 /** Packs a task. The input includes the module, so that a later judge has everything it needs. */
 export function packTask(task: WholeTask): Task {
-  const head = Buffer.alloc(HEAD_BYTES)
+  const head = Buffer.alloc(HEADER_BYTES)
   head.writeUInt32LE(task.timeoutMs, 0)
   head.writeUInt32LE(task.outputBytesMax, 4)
   head.writeUInt32LE(task.module.byteLength, 8)
@@ -30,22 +30,22 @@ export function packTask(task: WholeTask): Task {
 export function computeWith(
   runner: TaskRunner,
 ): (task: Task, options: AbortOptions) => Promise<Uint8Array> {
-  const shelf = new ModuleCache<TaskModule>({
-    bytesMax: SHELF_BYTES_MAX,
-    modulesMax: SHELF_MODULES_MAX,
+  const moduleCache = new ModuleCache<TaskModule>({
+    bytesMax: MODULE_CACHE_BYTES_MAX,
+    modulesMax: MODULE_CACHE_ENTRIES_MAX,
   })
   return async ({ program, input }, options) => {
     const packed = Buffer.from(input.buffer, input.byteOffset, input.length)
-    const inputAt = packed.length < HEAD_BYTES ? Infinity : HEAD_BYTES + packed.readUInt32LE(8)
+    const inputAt = packed.length < HEADER_BYTES ? Infinity : HEADER_BYTES + packed.readUInt32LE(8)
     if (program !== PROGRAM || inputAt > packed.length) {
       throw new TaskFrameError(`it is not a task of ${PROGRAM}`)
     }
     const limits = { timeoutMs: packed.readUInt32LE(0), outputBytesMax: packed.readUInt32LE(4) }
-    const binary = input.subarray(HEAD_BYTES, inputAt)
+    const binary = input.subarray(HEADER_BYTES, inputAt)
     const hash = hashOfModule(binary)
     try {
-      const module = shelf.use(hash) ?? loadTaskModule(makeDeterministic(binary))
-      shelf.put(hash, module, module.byteLength)
+      const module = moduleCache.use(hash) ?? loadTaskModule(makeDeterministic(binary))
+      moduleCache.put(hash, module, module.byteLength)
       return await runner.run(module, input.subarray(inputAt), { ...options, ...limits })
     } catch (error) {
       if (!(error instanceof TaskTrapError || error instanceof TaskModuleError)) throw error

@@ -46,7 +46,7 @@ it('the limits are the constants', () => {
     ],
     [
       'modules that a worker keeps for a channel',
-      `${constants.SHELF_MODULES_MAX}, and ${mebibytes(constants.SHELF_BYTES_MAX)}`,
+      `${constants.MODULE_CACHE_ENTRIES_MAX}, and ${mebibytes(constants.MODULE_CACHE_BYTES_MAX)}`,
     ],
     [
       'capabilities, specialties of a worker',

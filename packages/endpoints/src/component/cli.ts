@@ -13,7 +13,7 @@ import {
 } from '@mycelium/component/cli'
 import { Option } from 'commander'
 import {
-  carryOut,
+  execute,
   type CommandResult,
   ENDPOINT_POLICIES,
   ENDPOINT_STRATEGIES,
@@ -73,7 +73,7 @@ export const addEndpoint: AddCommand = (program, act) => {
     act(async (options: NodeOptions, context) => {
       const id = close.args[0] ?? ''
       const { signal } = context
-      await carryOut('endpoint.close', { id }, { paths: pathsOf(options), signal })
+      await execute('endpoint.close', { id }, { paths: pathsOf(options), signal })
       context.result('mycelium.endpoint.close/1', { id }, () => [`endpoint ${id} is closed`])
       return EXIT_OK
     }),
@@ -89,7 +89,7 @@ async function openEndpoint(
   const protocol = options.http === true ? 'http' : 'tcp'
   const input = { service, listen, protocol, strategy, policy, timeoutSeconds } as const
   const init = { paths: pathsOf(options), signal: context.signal }
-  const result = await carryOut('endpoint.open', input, init)
+  const result = await execute('endpoint.open', input, init)
   const { id, address, instances } = result
   const count = `${instances} ${instances === 1 ? 'instance' : 'instances'}`
   context.result('mycelium.endpoint.open/1', result, () => [
@@ -101,14 +101,14 @@ async function openEndpoint(
   await setImmediate() // a failed write is reported a moment later
   if (context.signal.aborted) {
     // Nobody has seen the endpoint's ID, so close it again.
-    await carryOut('endpoint.close', { id }, { paths: init.paths })
+    await execute('endpoint.close', { id }, { paths: init.paths })
   }
   return EXIT_OK
 }
 
 async function listEndpoints(options: NodeOptions, context: CommandContext): Promise<number> {
   const { signal } = context
-  const { endpoints } = await carryOut('endpoint.list', {}, { paths: pathsOf(options), signal })
+  const { endpoints } = await execute('endpoint.list', {}, { paths: pathsOf(options), signal })
   context.result('mycelium.endpoint.list/1', { endpoints }, () =>
     endpoints.length === 0 ? ['no endpoint is open'] : renderEndpoints(endpoints),
   )
@@ -124,10 +124,10 @@ function renderEndpoints(endpoints: readonly Endpoint[]): readonly string[] {
       return [id, service, address, protocol, String(connections), health]
     }),
   )
-  const ailments = endpoints.flatMap(({ service, instances }) =>
+  const problems = endpoints.flatMap(({ service, instances }) =>
     instances.flatMap(({ node, why }) => {
       return why === undefined ? [] : `${service} at ${node} is not healthy: ${why}`
     }),
   )
-  return [...table, ...new Set(ailments)]
+  return [...table, ...new Set(problems)]
 }

@@ -10,7 +10,9 @@ import {
 import * as z from 'zod'
 
 /** The name of a service. */
-export const serviceName = z.string().regex(/^[a-z0-9][a-z0-9.-]{0,62}$/, 'is not a valid service name')
+export const serviceName = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9.-]{0,62}$/, 'is not a valid service name')
 
 /** The strategies for which a node has enough information about its peers. */
 export const ENDPOINT_STRATEGIES = ['round-robin', 'least-connections', 'latency'] as const
@@ -78,4 +80,4 @@ export type CommandInput<Name extends keyof Commands> = InputOf<Commands[Name]>
 export type CommandResult<Name extends keyof Commands> = ResultOf<Commands[Name]>
 
 /** Sends an endpoint command to the daemon. */
-export const carryOut: Client<Commands> = clientOf(ENDPOINTS_COMMANDS)
+export const execute: Client<Commands> = clientOf(ENDPOINTS_COMMANDS)

@@ -18,7 +18,7 @@ export function describeEndpoints(
       waiting: waitingCount,
       instances: instances.map((instance) => {
         const { node, activeCount: streams } = instance
-        const why = ailmentOf(instance)
+        const why = problemOf(instance)
         return { node, isHealthy: why === undefined, ...(why !== undefined && { why }), streams }
       }),
     }
@@ -27,7 +27,7 @@ export function describeEndpoints(
 }
 
 /** Returns why an instance is unhealthy, or `undefined` if it is healthy. */
-function ailmentOf({ isHealthy, isSuspended, failure }: InstanceView): string | undefined {
+function problemOf({ isHealthy, isSuspended, failure }: InstanceView): string | undefined {
   if (isSuspended) return 'there is no link to it now'
   return isHealthy ? undefined : (failure ?? 'its node is not connected')
 }

@@ -20,7 +20,7 @@ const POLL_INTERVAL_MS = 500
 /** The maximum number of endpoints per daemon. */
 const ENDPOINTS_MAX = 64
 
-export type ServicesPartDeps = NodeContext & Links & SharedState
+export type EndpointManagerDeps = NodeContext & Links & SharedState
 
 export interface EndpointManagerInit {
   /** The configured services, as `NAME=HOST:PORT`. */
@@ -35,14 +35,14 @@ export interface Opened {
 
 /** Serves this node's services to other members, and owns its open endpoints. */
 export class EndpointManager implements AsyncDisposable {
-  readonly #deps: ServicesPartDeps
+  readonly #deps: EndpointManagerDeps
   readonly #init: EndpointManagerInit
   readonly #targets: ReadonlyMap<string, ServiceTarget>
   readonly #server: InstanceServer
   readonly #endpoints = new Map<string, Opened>()
   readonly #stopped = new AbortController()
 
-  constructor(deps: ServicesPartDeps, init: EndpointManagerInit) {
+  constructor(deps: EndpointManagerDeps, init: EndpointManagerInit) {
     this.#deps = deps
     this.#init = init
     this.#targets = new Map(

@@ -3,13 +3,13 @@ import type { ENDPOINTS_COMMANDS } from './commands.ts'
 import {
   EndpointManager,
   type EndpointManagerInit,
-  type ServicesPartDeps,
+  type EndpointManagerDeps,
 } from './endpoint-manager.ts'
 import { endpointHandlers } from './handlers.ts'
 
 /** Creates the component that offers this node's services and opens endpoints for others. */
 export function createEndpoints(
-  context: ServicesPartDeps,
+  context: EndpointManagerDeps,
   init: EndpointManagerInit,
 ): RunningComponent<typeof ENDPOINTS_COMMANDS> {
   const manager = new EndpointManager(context, init)

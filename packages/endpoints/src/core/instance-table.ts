@@ -49,9 +49,9 @@ export const STRATEGIES: readonly Strategy[] = [
 /** The number of consecutive failures after which an instance is ejected. */
 export const FAILURES_MAX = 3
 /** The first ejection time, doubled after each failed probe. A shorter one probes more often. */
-export const OUT_MS_FIRST = 500
+export const EJECTION_MS_FIRST = 500
 /** The longest ejection time, which bounds how late a recovered instance is noticed. */
-export const OUT_MS_MAX = 30_000
+export const EJECTION_MS_MAX = 30_000
 /** The weight of a new round-trip sample. About the last ten samples count. */
 const ROUND_TRIP_GAIN = 0.2
 
@@ -82,10 +82,10 @@ interface Row {
   failures: number
   failure: string | undefined
   /** When its ejection ends. */
-  outUntil: MonotonicMs
-  outMs: number
+  ejectedUntil: MonotonicMs
+  ejectionMs: number
   /** True while one stream probes whether it works again. */
-  isOnTrial: boolean
+  isProbing: boolean
   openMs: number | undefined
   isSuspended: boolean
   /** The sequence number of the last choice that picked it. */
@@ -143,17 +143,17 @@ export class InstanceTable {
     row.lastTurn = ++this.#turn
     // Only this stream probes the instance. Others stay away until it succeeds.
     if (row.failures >= FAILURES_MAX) {
-      row.isOnTrial = true
-      row.outUntil = now + row.outMs
+      row.isProbing = true
+      row.ejectedUntil = now + row.ejectionMs
     }
     return row.instance.node
   }
 
   /** Returns when the next ejection ends, or `undefined` if no instance is ejected. */
-  nextTrialAt(now: MonotonicMs): MonotonicMs | undefined {
+  nextProbeAt(now: MonotonicMs): MonotonicMs | undefined {
     const times = [...this.#rows.values()]
-      .filter(({ instance, outUntil }) => instance.isHealthy !== false && outUntil > now)
-      .map(({ outUntil }) => outUntil)
+      .filter(({ instance, ejectedUntil }) => instance.isHealthy !== false && ejectedUntil > now)
+      .map(({ ejectedUntil }) => ejectedUntil)
     return times.length === 0 ? undefined : Math.min(...times)
   }
 
@@ -171,9 +171,9 @@ export class InstanceTable {
     if (row === undefined) return
     row.failures = 0
     row.failure = undefined
-    row.isOnTrial = false
-    row.outUntil = -Infinity
-    row.outMs = OUT_MS_FIRST
+    row.isProbing = false
+    row.ejectedUntil = -Infinity
+    row.ejectionMs = EJECTION_MS_FIRST
   }
 
   /** Records that a stream could not be opened or got no response. */
@@ -184,10 +184,10 @@ export class InstanceTable {
     row.failures = isRefusal ? Math.max(FAILURES_MAX, row.failures + 1) : row.failures + 1
     if (row.failures < FAILURES_MAX) return
     // Many streams may fail from one cause, so only a failed probe extends the ejection.
-    if (row.isOnTrial) row.outMs = Math.min(OUT_MS_MAX, 2 * row.outMs)
-    else if (row.outUntil > now) return
-    row.isOnTrial = false
-    row.outUntil = now + row.outMs
+    if (row.isProbing) row.ejectionMs = Math.min(EJECTION_MS_MAX, 2 * row.ejectionMs)
+    else if (row.ejectedUntil > now) return
+    row.isProbing = false
+    row.ejectedUntil = now + row.ejectionMs
   }
 
   /** Records that a stream to the instance has ended. */
@@ -233,9 +233,9 @@ function newRow(instance: Instance): Row {
     active: 0,
     failures: 0,
     failure: undefined,
-    outUntil: -Infinity,
-    outMs: OUT_MS_FIRST,
-    isOnTrial: false,
+    ejectedUntil: -Infinity,
+    ejectionMs: EJECTION_MS_FIRST,
+    isProbing: false,
     openMs: undefined,
     isSuspended: false,
     lastTurn: 0,
@@ -243,8 +243,8 @@ function newRow(instance: Instance): Row {
   }
 }
 
-function isUsable({ instance, outUntil }: Row, now: MonotonicMs): boolean {
-  return instance.isHealthy !== false && outUntil <= now
+function isUsable({ instance, ejectedUntil }: Row, now: MonotonicMs): boolean {
+  return instance.isHealthy !== false && ejectedUntil <= now
 }
 
 /** Smooth weighted round robin, which is exact over each cycle. */

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest'
 import {
   FAILURES_MAX,
   InstanceTable,
-  OUT_MS_FIRST,
-  OUT_MS_MAX,
+  EJECTION_MS_FIRST,
+  EJECTION_MS_MAX,
   STRATEGIES,
   type Instance,
   type Strategy,
@@ -108,17 +108,17 @@ describe('instances that fail', () => {
     fail(table, A, FAILURES_MAX - 1)
     expect(table.choose(0, NONE)).toBe(A)
     fail(table, A, 1)
-    expect(table.choose(OUT_MS_FIRST - 1, NONE)).toBeUndefined()
-    expect(table.nextTrialAt(0)).toBe(OUT_MS_FIRST)
+    expect(table.choose(EJECTION_MS_FIRST - 1, NONE)).toBeUndefined()
+    expect(table.nextProbeAt(0)).toBe(EJECTION_MS_FIRST)
   })
 
   it('after a while one stream tries it, others do not follow', () => {
     const table = tableOf('round-robin', ...nodes(A))
     fail(table, A, FAILURES_MAX)
-    expect(table.choose(OUT_MS_FIRST, NONE)).toBe(A)
-    expect(table.choose(OUT_MS_FIRST, NONE)).toBeUndefined()
+    expect(table.choose(EJECTION_MS_FIRST, NONE)).toBe(A)
+    expect(table.choose(EJECTION_MS_FIRST, NONE)).toBeUndefined()
     table.succeeded(A)
-    expect(table.choose(OUT_MS_FIRST, NONE)).toBe(A)
+    expect(table.choose(EJECTION_MS_FIRST, NONE)).toBe(A)
   })
 
   it('each failed trial leaves it out for longer, up to a bound', () => {
@@ -127,30 +127,30 @@ describe('instances that fail', () => {
     let now = 0
     const waits: number[] = []
     for (let trial = 0; trial < 10; trial++) {
-      const next = table.nextTrialAt(now) ?? NaN
+      const next = table.nextProbeAt(now) ?? NaN
       waits.push(next - now)
       now = next
       expect(table.choose(now, NONE)).toBe(A)
       fail(table, A, 1, now)
     }
     expect(waits.slice(0, 4)).toEqual([500, 1_000, 2_000, 4_000])
-    expect(waits.at(-1)).toBe(OUT_MS_MAX)
+    expect(waits.at(-1)).toBe(EJECTION_MS_MAX)
   })
 
   it('one refusal leaves one out, and others of the same moment not for longer', () => {
     const table = tableOf('round-robin', ...nodes(A))
     for (let count = 0; count < 10; count++) table.failed(A, 0, REFUSED)
     expect(table.choose(0, NONE)).toBeUndefined()
-    expect(table.nextTrialAt(0)).toBe(OUT_MS_FIRST)
-    table.choose(OUT_MS_FIRST, NONE)
-    table.failed(A, OUT_MS_FIRST, REFUSED)
-    expect(table.nextTrialAt(OUT_MS_FIRST)).toBe(3 * OUT_MS_FIRST)
+    expect(table.nextProbeAt(0)).toBe(EJECTION_MS_FIRST)
+    table.choose(EJECTION_MS_FIRST, NONE)
+    table.failed(A, EJECTION_MS_FIRST, REFUSED)
+    expect(table.nextProbeAt(EJECTION_MS_FIRST)).toBe(3 * EJECTION_MS_FIRST)
   })
 
   it('one that was left out is unhealthy until it works again', () => {
     const table = tableOf('round-robin', ...nodes(A))
     table.failed(A, 0, REFUSED)
-    table.choose(OUT_MS_FIRST, NONE)
+    table.choose(EJECTION_MS_FIRST, NONE)
     expect(table.views()).toMatchObject([{ isHealthy: false, failure: 'refused' }])
     table.succeeded(A)
     expect(table.views()).toMatchObject([{ isHealthy: true, failure: undefined }])

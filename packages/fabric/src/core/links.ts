@@ -31,7 +31,7 @@ export interface LinksConfig {
 export type ConnectionName = number
 
 /** An incarnation: one run of a node, from start to stop. */
-export interface Life {
+export interface Incarnation {
   /** A random ID, in hex. */
   readonly name: string
   /** The start time, on our clock. */
@@ -39,7 +39,7 @@ export interface Life {
 }
 
 /** A connection, and the ID of the incarnation at its other end. */
-export interface LifeLink {
+export interface IncarnationLink {
   readonly connection: ConnectionName
   readonly life: string
 }
@@ -58,7 +58,7 @@ export type LinksInput =
       readonly connection: ConnectionName
       readonly roundTripMs: number
       /** Absent if the peer does not report it. */
-      readonly life?: Life
+      readonly life?: Incarnation
     }
   /** A ping timed out. */
   | { readonly type: 'silence'; readonly connection: ConnectionName }
@@ -79,7 +79,7 @@ export type LinksEffect =
   /** Abort the connection. */
   | { readonly type: 'cut'; readonly connection: ConnectionName; readonly why: CutReason }
   /** Two processes share the peer's key. Notify both, and cut the younger one's connection. */
-  | { readonly type: 'twins'; readonly older: LifeLink; readonly younger: LifeLink }
+  | { readonly type: 'twins'; readonly older: IncarnationLink; readonly younger: IncarnationLink }
 
 export type CutReason = 'silent' | 'dropped' | 'too-many'
 
@@ -105,7 +105,7 @@ interface Link {
   /** The newest connection to any peer when this one's last ping was sent. */
   pingedAfter: ConnectionName
   /** The incarnation that last answered, and the newest connection when that ping was sent. */
-  answered?: Life & { readonly after: ConnectionName }
+  answered?: Incarnation & { readonly after: ConnectionName }
   /** When the next ping is due, or `undefined` while one is in flight. */
   pingAt: MonotonicMs | undefined
   /** When this unused connection will be closed. */
@@ -251,7 +251,7 @@ class LinksCore implements Links {
       link.answered = { ...life, after: link.pingedAfter }
       // This ping was sent before another connection opened, so it cannot detect twins.
       if ([...entry.links.keys()].some((other) => other > link.pingedAfter)) link.pingAt = now
-      this.#partTwins(entry, link, effects)
+      this.#detectTwins(entry, link, effects)
     }
     const best = this.#best(entry, { provedOnly: true })
     if (best !== undefined && best !== entry.used) this.#use(entry, best, effects)
@@ -266,7 +266,7 @@ class LinksCore implements Links {
     }
   }
 
-  #partTwins(entry: PeerLinks, { connection, answered }: Link, effects: LinksEffect[]): void {
+  #detectTwins(entry: PeerLinks, { connection, answered }: Link, effects: LinksEffect[]): void {
     for (const { connection: other, answered: theirs } of entry.links.values()) {
       if (answered === undefined || theirs === undefined || answered.name === theirs.name) continue
       if (answered.after < other || theirs.after < connection) continue

@@ -11,12 +11,12 @@ import {
   pathsOf,
   renderTable,
 } from '@mycelium/component/cli'
-import { carryOut, type CommandResult } from './commands.ts'
+import { execute, type CommandResult } from './commands.ts'
 
 /** The interval between the two samples from which a rate is computed. */
 const RATE_MS = 1_000
 /** How long to wait for the daemon's response, in addition to the measurement time. */
-const ANSWER_MS = 60_000
+const RESPONSE_MS = 60_000
 
 type Link = CommandResult<'links.list'>['links'][number]
 type FailedPath = CommandResult<'links.list'>['failed'][number]
@@ -58,10 +58,10 @@ async function showLinks(
   const { signal } = context
   const init = { paths: pathsOf(options), signal }
   const input = node === undefined ? {} : { node: checkArgument(node, nodeId) }
-  const before = await carryOut('links.list', input, init)
+  const before = await execute('links.list', input, init)
   const start = performance.now()
   if (before.links.length > 0) await setTimeout(RATE_MS, undefined, { signal })
-  const { links, failed, ...ports } = await carryOut('links.list', input, init)
+  const { links, failed, ...ports } = await execute('links.list', input, init)
   const seconds = (performance.now() - start) / 1_000
   const rates = links.map((link) => {
     const last = before.links.find((other) => isSame(link, other))
@@ -74,9 +74,7 @@ async function showLinks(
   context.result('mycelium.links/1', { ...ports, links: rates, failed }, () => [
     ...(rates.length === 0 ? [] : renderRates(rates)),
     ...failed.map(renderFailed),
-    ...(rates.length + failed.length === 0
-      ? ['no channel is open: links are made on demand']
-      : []),
+    ...(rates.length + failed.length === 0 ? ['no channel is open: links are made on demand'] : []),
   ])
   return EXIT_OK
 }
@@ -116,9 +114,9 @@ async function benchNet(
   context: CommandContext,
   node: string,
 ): Promise<number> {
-  const silenceMs = ANSWER_MS + 20 * seconds * 1_000
+  const silenceMs = RESPONSE_MS + 20 * seconds * 1_000
   const init = { paths: pathsOf(options), signal: context.signal, silenceMs }
-  const { rows } = await carryOut('bench.net', { node: checkArgument(node, nodeId), seconds }, init)
+  const { rows } = await execute('bench.net', { node: checkArgument(node, nodeId), seconds }, init)
   const plain = rows.find(({ kind }) => kind === 'tcp')?.bytesPerSecond
   context.result('mycelium.bench.net/1', { rows }, () =>
     renderTable(

@@ -85,4 +85,4 @@ type Commands = typeof LINKS_COMMANDS
 export type CommandResult<Name extends keyof Commands> = ResultOf<Commands[Name]>
 
 /** Sends a link command to the daemon. */
-export const carryOut: Client<Commands> = clientOf(LINKS_COMMANDS)
+export const execute: Client<Commands> = clientOf(LINKS_COMMANDS)

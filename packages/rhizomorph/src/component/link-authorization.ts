@@ -24,14 +24,14 @@ export class LinkAuthorization implements LinkTrust {
   ) {
     this.#clock = clock
     this.#membership = membership
-    this.#look()
+    this.#refresh()
     membership.addEventListener('member:proven', ({ detail: { node, certificateUntil } }) => {
       this.#until.set(node, certificateUntil)
     })
   }
 
   get standings(): readonly { readonly node: NodeId; readonly until: number }[] {
-    this.#look()
+    this.#refresh()
     return [...this.#until]
       .filter(([node]) => this.mayLink(node))
       .map(([node, until]) => ({ node, until: until * 1_000 }))
@@ -48,7 +48,7 @@ export class LinkAuthorization implements LinkTrust {
   mayLink(node: NodeId): boolean {
     if (this.#membership.state?.isNodeRevoked(publicKeyOf(node)) !== false) return false
     if (node === this.#membership.node || this.#isValid(node)) return true
-    this.#look() // it may have a new certificate
+    this.#refresh() // it may have a new certificate
     return this.#isValid(node)
   }
 
@@ -57,7 +57,7 @@ export class LinkAuthorization implements LinkTrust {
   }
 
   /** Records the certificate expiry of each connected member. */
-  #look(): void {
+  #refresh(): void {
     for (const { node, certificateUntil } of this.#membership.status().members) {
       this.#until.set(node, certificateUntil)
     }

@@ -127,18 +127,22 @@ export async function benchNet(
   try {
     await untilLinksStay(all, signal)
     names = all.links().map(({ name }) => name)
-    const asker = new Asker(all)
-    const plain = await measurePlain(all, asker, { random, seconds, signal })
+    const client = new ControlClient(all)
+    const plain = await measurePlain(all, client, { random, seconds, signal })
     if (plain !== undefined) rows.push({ kind: 'tcp', ...plain })
     const name = `${names.length} ${names.length === 1 ? 'link' : 'links'}`
-    rows.push({ kind: 'all', name, ...(await measure(all, asker, seconds)) })
+    rows.push({ kind: 'all', name, ...(await measure(all, client, seconds)) })
   } finally {
     await all.close({ signal })
   }
   for (const name of names) {
     const channel = await channels.open(node, PURPOSE, { signal, link: name })
     try {
-      rows.push({ kind: 'link', name, ...(await measure(channel, new Asker(channel), seconds)) })
+      rows.push({
+        kind: 'link',
+        name,
+        ...(await measure(channel, new ControlClient(channel), seconds)),
+      })
     } finally {
       await channel.close({ signal })
     }
@@ -162,14 +166,14 @@ async function untilLinksStay(channel: LinkedChannel, signal: AbortSignal): Prom
 
 async function measure(
   channel: BulkChannel,
-  asker: Asker,
+  client: ControlClient,
   seconds: number,
 ): Promise<Pick<NetBenchRow, 'bytesPerSecond' | 'roundTripMs'>> {
   await sendFor(channel, WARM_MS)
   const times: number[] = []
   for (let round = 0; round < ROUNDS; round++) {
     const start = performance.now()
-    await asker.ask(Uint8Array.of(ECHO, round))
+    await client.ask(Uint8Array.of(ECHO, round))
     times.push(performance.now() - start)
   }
   times.sort((one, other) => one - other)
@@ -193,7 +197,7 @@ async function sendFor(channel: BulkChannel, ms: number): Promise<number> {
 /** Measures plain TCP to the host of the first direct link. Returns `undefined` without one. */
 async function measurePlain(
   channel: LinkedChannel,
-  asker: Asker,
+  client: ControlClient,
   init: { readonly random: Random; readonly seconds: number; readonly signal: AbortSignal },
 ): Promise<Omit<NetBenchRow, 'kind'> | undefined> {
   const address = channel
@@ -202,7 +206,7 @@ async function measurePlain(
     .find((found) => found !== undefined)
   if (address === undefined) return undefined
   const nonce = init.random.bytes(NONCE_BYTES)
-  const port = asNumber(await asker.ask(Uint8Array.of(LISTEN, ...nonce)))
+  const port = asNumber(await client.ask(Uint8Array.of(LISTEN, ...nonce)))
   if (port === 0) throw new NetBenchError('the node is busy with other benchmarks')
   const begunAt = performance.now()
   const socket = connect({ host: address, port, noDelay: true, signal: init.signal })
@@ -221,7 +225,7 @@ async function measurePlain(
     while (performance.now() < end) {
       if (!socket.write(chunk)) await Promise.race([once(socket, 'drain'), failed])
     }
-    return asNumber(await asker.ask(Uint8Array.of(COUNT)))
+    return asNumber(await client.ask(Uint8Array.of(COUNT)))
   }
   const before = await writeFor(WARM_MS)
   const start = performance.now()
@@ -232,7 +236,7 @@ async function measurePlain(
 }
 
 /** Sends control messages and reads their responses in order. */
-class Asker {
+class ControlClient {
   readonly #channel: BulkChannel
   readonly #answers: AsyncIterator<{ readonly bytes: Uint8Array }>
 

@@ -88,7 +88,7 @@ export class SessionLink implements Choosable {
   #movedAt: MonotonicMs = 0
   #isStalled = false
   /** True if the link has stalled and no other link can take over. */
-  #isLonely = false
+  #isStalledAlone = false
   #stalls = 0
 
   constructor(init: SessionLinkInit, readyBy: MonotonicMs) {
@@ -135,7 +135,7 @@ export class SessionLink implements Choosable {
   }
 
   /** Schedules a ping now, and restarts the time that the peer has to answer. */
-  askAnew(now: MonotonicMs): void {
+  restartPing(now: MonotonicMs): void {
     this.pingAt = now
     this.#askedAt = undefined
   }
@@ -158,7 +158,7 @@ export class SessionLink implements Choosable {
 
   /** True if the link is ready and not stalled. */
   get isMoving(): boolean {
-    return this.phase === 'ready' && !this.#isStalled && !this.#isLonely
+    return this.phase === 'ready' && !this.#isStalled && !this.#isStalledAlone
   }
 
   get isDegraded(): boolean {
@@ -252,7 +252,7 @@ export class SessionLink implements Choosable {
     this.#arrivedBytes = bytes
     this.#movedAt = now
     this.#isStalled = false
-    this.#isLonely = false
+    this.#isStalledAlone = false
     let count = 0
     for (const { fragment, sent } of this.#flight) {
       if (this.#arrivedWholeBytes + fragment.size > bytes) break
@@ -276,7 +276,7 @@ export class SessionLink implements Choosable {
    */
   stallsAt(hasOther: boolean): MonotonicMs | undefined {
     if (this.#flight.length === 0 || this.#isStalled) return undefined
-    return this.#isLonely && !hasOther ? undefined : this.#movedAt + this.#patienceMs
+    return this.#isStalledAlone && !hasOther ? undefined : this.#movedAt + this.#patienceMs
   }
 
   /** When a stalled link will be dropped, unless it receives something first. */
@@ -299,7 +299,7 @@ export class SessionLink implements Choosable {
 
   /** Records that the link has stalled and no other can take over. */
   stayAlone(): void {
-    this.#isLonely = true
+    this.#isStalledAlone = true
   }
 
   /**

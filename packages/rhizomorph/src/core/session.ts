@@ -23,7 +23,7 @@ import type {
 } from './session-types.ts'
 import { SessionViolation } from './session-violation.ts'
 
-type FinalWord = Pick<LinkFrame<never>, 'link' | 'frame'>
+type FinalFrame = Pick<LinkFrame<never>, 'link' | 'frame'>
 
 /**
  * The state machine of one end of a BulkChannel, without I/O. A session uses several links and
@@ -54,7 +54,7 @@ export class Session<Message extends OutgoingMessage> {
   /** False while no link can have a pending report, so that `poll` can skip the check. */
   #mayReport = true
   /** The final frames to send after the session has ended. */
-  #finals: FinalWord[] = []
+  #finals: FinalFrame[] = []
 
   constructor(deps: SessionDeps, config: SessionConfig) {
     this.#config = config
@@ -281,7 +281,7 @@ export class Session<Message extends OutgoingMessage> {
   /** Marks a link as ready. `state` is what the peer has received so far. */
   #linkReady(link: SessionLink, state: SessionState, now: MonotonicMs): void {
     this.#links.up(link, now)
-    this.#sayAgain()
+    this.#repeatReports()
     if (this.#phase === 'opening') {
       this.#phase = 'live'
       this.#effects.push({ type: 'opened' })
@@ -295,7 +295,7 @@ export class Session<Message extends OutgoingMessage> {
   }
 
   /** Repeats the session-wide reports, which may be missing after a link came, went or stalled. */
-  #sayAgain(): void {
+  #repeatReports(): void {
     this.#owesState = true
     for (const link of this.#links.ready) link.owesEnd = true
   }
@@ -317,7 +317,7 @@ export class Session<Message extends OutgoingMessage> {
     }
     if (wasUp) {
       for (const fragment of link.underWay()) this.#lanes.lost(fragment)
-      this.#sayAgain()
+      this.#repeatReports()
       this.#effects.push({ type: 'link-down', link: number, path: link.path, why: loss.why })
     }
     if (wasUp && isLast) {
@@ -349,7 +349,7 @@ export class Session<Message extends OutgoingMessage> {
   #watch(link: SessionLink, now: MonotonicMs): void {
     const hasOther = this.#links.hasOther(link)
     if (now >= (link.stallsAt(hasOther) ?? Infinity)) {
-      link.askAnew(now)
+      link.restartPing(now)
       if (hasOther) this.#moveAway(link)
       else this.#links.stayAlone(link, now)
     }
@@ -366,7 +366,7 @@ export class Session<Message extends OutgoingMessage> {
 
   #moveAway(link: SessionLink): void {
     for (const fragment of link.stall()) this.#lanes.lost(fragment)
-    this.#sayAgain()
+    this.#repeatReports()
   }
 
   // ---- frames in

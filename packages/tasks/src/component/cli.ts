@@ -11,12 +11,12 @@ import {
   writeNewFile,
 } from '@mycelium/component/cli'
 import { LIARS_MAX } from '../constants.ts'
-import { carryOut, type CommandResult, TASK_SECONDS_MAX, taskCapability } from './commands.ts'
+import { execute, type CommandResult, TASK_SECONDS_MAX, taskCapability } from './commands.ts'
 
 /** The maximum size of a module plus its input, so that both fit in one daemon request. */
 const TASK_BYTES_MAX = 700_000
 /** How long to wait for the daemon's response, in addition to the task's own time. */
-const ANSWER_MS = 60_000
+const RESPONSE_MS = 60_000
 
 type Answer = CommandResult<'task.run'>
 
@@ -70,7 +70,7 @@ async function runTask(
     inputFile === undefined
       ? Buffer.alloc(0)
       : await readBounded({ file: inputFile, what: 'the task input', bytesMax })
-  const silenceMs = ANSWER_MS + 3 * timeoutSeconds * 1_000
+  const silenceMs = RESPONSE_MS + 3 * timeoutSeconds * 1_000
   const liarsMax = options.liars ?? (options.verify ? 1 : 0)
   const task = {
     module: module.toString('base64'),
@@ -81,7 +81,7 @@ async function runTask(
   }
   const init = { paths: pathsOf(options), signal: context.signal, silenceMs }
   const { output, worker, verified } = await into(result, async () => {
-    const answer = await carryOut('task.run', task, init)
+    const answer = await execute('task.run', task, init)
     if (liarsMax === 0 || answer.verified !== undefined) return answer
     throw new NotReadyError('the running daemon is too old to verify results', {
       fix: 'restart it with this version',

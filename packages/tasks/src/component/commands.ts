@@ -56,4 +56,4 @@ export type CommandInput<Name extends keyof Commands> = InputOf<Commands[Name]>
 export type CommandResult<Name extends keyof Commands> = ResultOf<Commands[Name]>
 
 /** Sends a task command to the daemon. */
-export const carryOut: Client<Commands> = clientOf(TASKS_COMMANDS)
+export const execute: Client<Commands> = clientOf(TASKS_COMMANDS)

@@ -38,8 +38,8 @@ async function runTask(
   )
   const verifier = await tasks.verifierFor(liarsMax)
   await using dispatcher = createTaskDispatcher({ clock, verifier, trust: tasks.trust })
-  const { lenders, fix } = findLenders(tasks, liarsMax > 0)
-  for (const channel of await openAll(tasks, lenders)) dispatcher.add(channel)
+  const { candidates, fix } = findCandidates(tasks, liarsMax > 0)
+  for (const channel of await openAll(tasks, candidates)) dispatcher.add(channel)
   if (dispatcher.workers.length === 0) {
     throw new NotReadyError('no node offers CPU time', { fix })
   }
@@ -66,15 +66,16 @@ function describeResult(
   const answer = { output: Buffer.from(output).toString('base64'), worker }
   if (verified === undefined) return answer
   const { agreeing, liars, isFinal } = verified
-  for (const node of liars) tasks.deps.logger.log('warn', 'a worker is Byzantine', { node, isFinal })
+  for (const node of liars)
+    tasks.deps.logger.log('warn', 'a worker is Byzantine', { node, isFinal })
   return { ...answer, verified: { agreeing: [...agreeing], liars: [...liars], isFinal } }
 }
 
 /** Returns the candidate workers, trusted ones first, and advice in case they are too few. */
-function findLenders(
+function findCandidates(
   tasks: TaskManager,
   isVerified: boolean,
-): { readonly lenders: readonly NodeId[]; readonly fix: string } {
+): { readonly candidates: readonly NodeId[]; readonly fix: string } {
   const reached = tasks.deps.directory.offersOf(TASKS_SERVICE).filter(({ isReached }) => isReached)
   const able = reached.filter(
     ({ details }) => !isVerified || details?.['verifies']?.includes(VERIFIES),
@@ -87,7 +88,7 @@ function findLenders(
     (able.length < reached.length ? ', or update those that are too old to verify' : '') +
     (barred.length > 0 ? ` (excluded as Byzantine: ${barred.join(', ')})` : '')
   const countMax = isVerified ? DRAWN_FROM_MAX : WORKERS_MAX
-  return { lenders: [...trusted, ...unproven].slice(0, countMax), fix }
+  return { candidates: [...trusted, ...unproven].slice(0, countMax), fix }
 }
 
 async function openAll(tasks: TaskManager, nodes: readonly NodeId[]): Promise<BulkChannel[]> {

@@ -25,7 +25,7 @@ const REPORT_MS_MAX = 60_000
 export class NodeVerifier implements AsyncDisposable {
   readonly #deps: NodeContext
   readonly #verifier: Verifier
-  readonly #isLending: boolean
+  readonly #isWorker: boolean
   readonly #reports = new Set<AbortController>()
 
   constructor(deps: NodeContext, runner: TaskRunner | undefined) {
@@ -42,14 +42,14 @@ export class NodeVerifier implements AsyncDisposable {
     })
     this.#verifier.addEventListener('evidence', ({ detail }) => void this.#report(detail))
     if (compute !== undefined) trust.compute = compute
-    this.#isLending = compute !== undefined
+    this.#isWorker = compute !== undefined
   }
 
   async start(): Promise<void> {
     await this.#verifier.start()
   }
 
-  bearing(liarsMax: number, { until: shunned }: ExcludedWorkers): ResultVerifier {
+  tolerating(liarsMax: number, { until: shunned }: ExcludedWorkers): ResultVerifier {
     const { clock, random, logger, trust } = this.#deps
     const options = { clock, random, logger, verifier: this.#verifier, liarsMax, shunned }
     return verifiedBy(this.#hasJudges() ? { ...options, judge: trust } : options)
@@ -69,7 +69,10 @@ export class NodeVerifier implements AsyncDisposable {
     try {
       await trust.report(encodeEvidence(evidence), { signal: report.signal })
     } catch (error) {
-      logger.log('warn', 'evidence could not be submitted', { type: evidence.type, error: String(error) })
+      logger.log('warn', 'evidence could not be submitted', {
+        type: evidence.type,
+        error: String(error),
+      })
     } finally {
       cancel()
       this.#reports.delete(report)
@@ -77,7 +80,7 @@ export class NodeVerifier implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#isLending) this.#deps.trust.compute = undefined
+    if (this.#isWorker) this.#deps.trust.compute = undefined
     for (const report of this.#reports) report.abort()
     await this.#verifier.stop()
   }

@@ -16,7 +16,7 @@ export const VERIFIES = '1'
 /** The prefix of the purpose of every task channel. */
 export const PREFIX = 'tasks/'
 
-export type TasksPartDeps = NodeContext & Links & SharedState
+export type TaskManagerDeps = NodeContext & Links & SharedState
 
 export interface TaskManagerInit {
   /** The number of threads that run tasks for other nodes. 0 disables them. */
@@ -27,7 +27,7 @@ export interface TaskManagerInit {
 
 /** Owns a daemon's task runner, task service, verifier and list of excluded workers. */
 export class TaskManager implements AsyncDisposable {
-  readonly deps: TasksPartDeps
+  readonly deps: TaskManagerDeps
   readonly #threads: number
   readonly #capabilities: readonly Capability[]
   readonly #ends = new AsyncDisposableStack()
@@ -38,7 +38,7 @@ export class TaskManager implements AsyncDisposable {
   }
   #verifier: Promise<NodeVerifier> | undefined
 
-  constructor(deps: TasksPartDeps, { taskThreads, taskCapabilities }: TaskManagerInit) {
+  constructor(deps: TaskManagerDeps, { taskThreads, taskCapabilities }: TaskManagerInit) {
     this.deps = deps
     this.excluded = new ExcludedWorkers(deps)
     this.#threads = taskThreads
@@ -80,7 +80,7 @@ export class TaskManager implements AsyncDisposable {
   /** Returns a verifier that tolerates this many faulty workers. It is started at first use. */
   async verifierFor(liarsMax: number): Promise<ResultVerifier> {
     if (liarsMax === 0) return acceptFirst
-    return (await (this.#verifier ??= this.#startVerifier())).bearing(liarsMax, this.excluded)
+    return (await (this.#verifier ??= this.#startVerifier())).tolerating(liarsMax, this.excluded)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -168,8 +168,8 @@ export class DispatchCore {
   #failed(task: TaskState, { node }: WorkerState, failure: string, now: MonotonicMs): void {
     const attempt = { worker: node, failure }
     task.attempts.push(attempt)
-    const isInVain = LOCAL_CODES.has(failure) && !this.#mayGoElsewhere(task)
-    if (isInVain || task.attempts.length >= this.#config.attemptsMax) {
+    const isPointless = LOCAL_CODES.has(failure) && !this.#mayGoElsewhere(task)
+    if (isPointless || task.attempts.length >= this.#config.attemptsMax) {
       this.#settle(task, { type: 'failed', attempts: task.attempts }, now)
       return
     }
@@ -287,8 +287,8 @@ export class DispatchCore {
     task.assignment = assignment
     task.tried.add(worker.node)
     worker.assignments.set(assignment.id, assignment)
-    const sendsModule = worker.shelf.use(demand.module) === undefined
-    if (sendsModule) worker.shelf.put(demand.module, true, demand.moduleBytes)
+    const sendsModule = worker.moduleCache.use(demand.module) === undefined
+    if (sendsModule) worker.moduleCache.put(demand.module, true, demand.moduleBytes)
     const { id } = assignment
     this.#effects.push({
       type: 'assign',

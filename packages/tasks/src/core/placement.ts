@@ -41,7 +41,7 @@ export class RunTimes {
 
 /** Estimates the time to send the input and, unless the worker has cached it, the module. */
 export function transferMs(worker: WorkerState, { demand }: TaskState): number {
-  const moduleBytes = worker.shelf.has(demand.module) ? 0 : demand.moduleBytes
+  const moduleBytes = worker.moduleCache.has(demand.module) ? 0 : demand.moduleBytes
   return (moduleBytes + demand.inputBytes) / BYTES_PER_MS
 }
 

@@ -1,5 +1,5 @@
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
-import { SHELF_BYTES_MAX, SHELF_MODULES_MAX } from '../constants.ts'
+import { MODULE_CACHE_BYTES_MAX, MODULE_CACHE_ENTRIES_MAX } from '../constants.ts'
 import type { Assignment, TaskDemand, WorkerOffer, WorkerRank } from './dispatch-types.ts'
 import { ModuleCache } from './module-cache.ts'
 
@@ -22,9 +22,9 @@ export class WorkerState {
   readonly node: NodeId
   readonly assignments: Map<number, Assignment> = new Map()
   /** A mirror of the worker's module cache. */
-  readonly shelf: ModuleCache<true> = new ModuleCache({
-    bytesMax: SHELF_BYTES_MAX,
-    modulesMax: SHELF_MODULES_MAX,
+  readonly moduleCache: ModuleCache<true> = new ModuleCache({
+    bytesMax: MODULE_CACHE_BYTES_MAX,
+    modulesMax: MODULE_CACHE_ENTRIES_MAX,
   })
   offer: WorkerOffer | undefined
   rank: WorkerRank = 'trusted'

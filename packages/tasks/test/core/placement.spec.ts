@@ -100,7 +100,7 @@ function paced(worker: WorkerState, pace: number): WorkerState {
 }
 
 function having(worker: WorkerState): WorkerState {
-  worker.shelf.put('m', true, 1)
+  worker.moduleCache.put('m', true, 1)
   return worker
 }
 

@@ -4,7 +4,7 @@ import { tokensOf } from './http-headers.ts'
 /**
  * The maximum size of response headers. It is higher than for requests: instances are trusted more.
  */
-export const ANSWER_HEAD_BYTES_MAX: number = 64 * 1024
+export const RESPONSE_HEAD_BYTES_MAX: number = 64 * 1024
 
 const LINE_FEED = 10
 const STATUS_LINE = /^HTTP\/(\d\.\d) ([1-9]\d\d)(?: ([\t -~\x80-\xff]*))?$/
@@ -13,7 +13,7 @@ const FIELD_LINE = /^([\w!#$%&'*+.^`|~-]+):[\t ]*(?![\t ])([\t -~\x80-\xff]*)$/
 const CHUNK_LINE = /^([\da-f]+)(?:;[\t -~\x80-\xff]*)?$/i
 
 /** The status line and headers of a response. */
-export interface AnswerHead {
+export interface ResponseHead {
   readonly status: number
   readonly reason: string
   /** Alternating names and values. */
@@ -24,11 +24,11 @@ type LineState = 'status' | 'header' | 'chunk-size' | 'chunk-end' | 'trailer'
 type State = LineState | 'body' | 'chunk' | 'until-end' | 'whole'
 
 /** A strict response parser. It rejects ambiguous framing, and drops 1xx responses and trailers. */
-export class AnswerReader {
+export class ResponseParser {
   readonly #method: string
-  readonly #onHead: (head: AnswerHead) => void
+  readonly #onHead: (head: ResponseHead) => void
   #state: State = 'status'
-  #head: AnswerHead = { status: 0, reason: '', rawHeaders: [] }
+  #head: ResponseHead = { status: 0, reason: '', rawHeaders: [] }
   /** The start of an incomplete line. */
   #line = ''
   /** The size of all lines since the last header block or body data. */
@@ -38,7 +38,7 @@ export class AnswerReader {
   #isLast = false
 
   /** @param method - the request's method */
-  constructor(method: string, onHead: (head: AnswerHead) => void) {
+  constructor(method: string, onHead: (head: ResponseHead) => void) {
     this.#method = method
     this.#onHead = onHead
   }
@@ -88,8 +88,8 @@ export class AnswerReader {
     const end = feed < 0 ? bytes.length : feed
     // Count a line as Node's parser does, without `: ` and the line end, but at least one byte.
     this.#lineBytes += feed < 0 ? end - at : Math.max(1, end - at - 3)
-    if (this.#lineBytes > ANSWER_HEAD_BYTES_MAX) {
-      throw malformed(`more than ${ANSWER_HEAD_BYTES_MAX} bytes of headers`)
+    if (this.#lineBytes > RESPONSE_HEAD_BYTES_MAX) {
+      throw malformed(`more than ${RESPONSE_HEAD_BYTES_MAX} bytes of headers`)
     }
     const line = this.#line + bytes.toString('latin1', at, end)
     this.#line = feed < 0 ? line : ''

@@ -2,15 +2,19 @@ import { request } from 'node:http'
 import { Duplex } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { expect, it } from 'vitest'
-import { ANSWER_HEAD_BYTES_MAX, type AnswerHead, AnswerReader } from '../src/answer-reader.ts'
+import {
+  RESPONSE_HEAD_BYTES_MAX,
+  type ResponseHead,
+  ResponseParser,
+} from '../src/response-parser.ts'
 
 const OK = 'HTTP/1.1 200 OK\r\n'
 const TWO = 'Content-Length: 2\r\n\r\nok'
 const CHUNKED = `${OK}Transfer-Encoding: Chunked\r\n\r\n`
 
 function read(answer: string, pieceBytes = answer.length): { seen: object; isReusable: boolean } {
-  const heads: AnswerHead[] = []
-  const reader = new AnswerReader('GET', (head) => heads.push(head))
+  const heads: ResponseHead[] = []
+  const reader = new ResponseParser('GET', (head) => heads.push(head))
   let body = ''
   for (let at = 0; at < answer.length; at += pieceBytes) {
     body += reader.read(Buffer.from(answer.slice(at, at + pieceBytes), 'latin1')).join('')
@@ -78,9 +82,9 @@ it('drops what follows the answer, and trusts the stream no more', () => {
 })
 
 it('bounds lines, but not the number of chunks', () => {
-  expect(() => read('x'.repeat(ANSWER_HEAD_BYTES_MAX), 999)).toThrow('a part')
-  expect(() => read('x'.repeat(ANSWER_HEAD_BYTES_MAX + 1), 999)).toThrow('bytes of headers')
-  expect(() => read(OK + 'a:\r\n'.repeat(ANSWER_HEAD_BYTES_MAX))).toThrow('bytes of headers')
-  const chunks = '1\r\nx\r\n'.repeat(ANSWER_HEAD_BYTES_MAX)
+  expect(() => read('x'.repeat(RESPONSE_HEAD_BYTES_MAX), 999)).toThrow('a part')
+  expect(() => read('x'.repeat(RESPONSE_HEAD_BYTES_MAX + 1), 999)).toThrow('bytes of headers')
+  expect(() => read(OK + 'a:\r\n'.repeat(RESPONSE_HEAD_BYTES_MAX))).toThrow('bytes of headers')
+  const chunks = '1\r\nx\r\n'.repeat(RESPONSE_HEAD_BYTES_MAX)
   expect(read(`${CHUNKED}${chunks}0\r\n\r\n`).isReusable).toBe(true)
 })
