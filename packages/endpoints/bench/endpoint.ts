@@ -1,10 +1,10 @@
 /**
- * Requests and a download through an endpoint, over a channel on a unix socket, beside a bare proxy
- * of `node:net`, which carries each connection to the service and nothing more. Client with its
- * endpoint or proxy, and serving end with its service, are two processes.
+ * Measures requests and a download through an endpoint over a Unix socket channel. The baseline is
+ * a plain `node:net` proxy. The client with its endpoint or proxy runs in one process, and the
+ * serving end with its service in another.
  *
- * An endpoint has two hops, and over HTTP it reads each request. For a POST it connects to the
- * service anew. The floors do only that.
+ * An endpoint has two hops, parses each HTTP request, and reconnects to the service for a POST. The
+ * floors are minimal programs that do only that.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'

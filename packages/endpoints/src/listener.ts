@@ -61,7 +61,8 @@ async function listenPrivately(server: Server, path: string): Promise<void> {
 /** Removes a stale socket at the path, and throws if anything else is there. */
 async function checkUnused(path: string): Promise<void> {
   try {
-    if (!(await lstat(path)).isSocket()) throw new TakenError('a file that is not a socket has this name')
+    if (!(await lstat(path)).isSocket())
+      throw new TakenError('a file that is not a socket has this name')
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return
     throw error

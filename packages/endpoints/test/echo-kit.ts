@@ -1,4 +1,4 @@
-/** A service that says its name, and its clients. */
+/** An echo service that announces its name, and clients for it. */
 import type { Socket } from 'node:net'
 import type { Endpoint } from '../src/index.ts'
 import { connectTo, listenTcp, type Service, until } from './endpoint-kit.ts'

@@ -1,4 +1,4 @@
-/** An endpoint over real links of members: two wires and a relay, which die one after the other. */
+/** Tests an endpoint over two direct links and a relay, which fail one after another. */
 import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, request, type Server } from 'node:http'

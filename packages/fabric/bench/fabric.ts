@@ -1,7 +1,6 @@
 /**
- * A request through a transport, beside the usual way of libp2p (a stream for each request), over
- * the same connection on loopback, alternating; and how long nodes that know each other take to be
- * connected, each with each.
+ * Compares a transport request with libp2p's usual stream per request, alternating on one loopback
+ * connection. Also measures how long nodes take to form a full mesh.
  */
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import type { Connection } from '@libp2p/interface'

@@ -122,7 +122,8 @@ export class FrameReader {
 function decodeBody(body: Uint8Array): Frame {
   const [kind] = body
   if (kind === FrameKind.message) return { kind: 'message', bytes: body.subarray(KIND_BYTES) }
-  if (body.length < KIND_BYTES + ID_BYTES) throw new FabricFrameError('too short for its request ID')
+  if (body.length < KIND_BYTES + ID_BYTES)
+    throw new FabricFrameError('too short for its request ID')
   const id = new DataView(body.buffer).getBigUint64(KIND_BYTES)
   const bytes = body.subarray(KIND_BYTES + ID_BYTES)
   switch (kind as number) {

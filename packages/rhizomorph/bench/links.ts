@@ -1,7 +1,7 @@
 /**
- * Channels over links of known speed, between two network namespaces: how much goes through, and
- * what it costs when links break. Beside iperf3 over the same link, bare sockets on loopback, and
- * the bounds of the specification. Needs Linux and root.
+ * Measures channel throughput and the cost of link failures over shaped links between two network
+ * namespaces. It compares with iperf3, bare loopback sockets and the specification's limits. It
+ * needs Linux and root.
  */
 import { median, spread } from '@mycelium/test-support/statistics'
 import { EXIT_MACHINE_LACKS } from '@mycelium/test-support/system'

@@ -1,7 +1,7 @@
 /**
- * Good links between processes that do not run for a while: each for less than a link needs to be
- * given up, or both at once, as on a machine that stands still. No link may be lost by it, and all
- * goes on as soon as they run again.
+ * Simulates healthy links between processes that pause: one at a time for less than the link
+ * timeout, or both at once as on a suspended machine. No link may be lost, and traffic must resume
+ * as soon as they run again.
  */
 import assert from 'node:assert/strict'
 import { createWorld, type SimulationResult } from '@mycelium/simulator'

@@ -1,6 +1,6 @@
 /**
- * Bugs that such a session invites; each is put back alone, and the simulation must find it. What
- * costs only time, or needs a peer that lies, is held by unit tests.
+ * Plausible bugs in the session. Each is injected alone, and the simulation must find it. Unit
+ * tests cover bugs that cost only time or need a Byzantine peer.
  */
 export interface KnownBug {
   readonly name: string

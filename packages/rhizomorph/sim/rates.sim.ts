@@ -1,7 +1,6 @@
 /**
- * Three links of known speed under full load. One goes silent, and the queue of another overflows
- * by what it has to take over: for a moment nothing arrives there either. A second later both that
- * are left must carry what they can.
+ * Simulates three links of known speed under full load. One goes silent, and its traffic briefly
+ * overflows the queue of another. A second later, both remaining links must run at full speed.
  */
 import assert from 'node:assert/strict'
 import { createWorld, type SimulationResult } from '@mycelium/simulator'

@@ -1,9 +1,9 @@
 /**
- * Two ends of a session on a bad network: 1 to 4 paths of different speed, whose connections break
- * at any byte, in one direction or both, noticed or not, freeze and go on, or damage heads of
- * frames; connects are slow, fail, and arrive after newer ones; paths come and go; consumers are
- * slow; memory that is released is overwritten at once. Nothing may be lost, doubled, reordered or
- * damaged, and no end may hold more than its window.
+ * Simulates both ends of a session on a faulty network with 1 to 4 paths of different speeds.
+ * Connections break at any byte (in one or both directions, detected or not), freeze, or corrupt
+ * frame headers. Connects are slow, fail or arrive out of order. Paths come and go, consumers are
+ * slow, and released memory is overwritten at once. No message may be lost, duplicated, reordered
+ * or corrupted, and neither end may exceed its window.
  */
 import assert from 'node:assert/strict'
 import { createWorld, type SimulationResult, type World } from '@mycelium/simulator'

@@ -269,7 +269,8 @@ class ChannelListener implements AsyncGenerator<LinkedChannel, void, undefined>,
     if (end.error === undefined) first?.resolve({ value: undefined, done: true })
     else first?.reject(end.error)
     for (const other of others) other.resolve({ value: undefined, done: true })
-    for (const channel of this.#channels.splice(0)) channel.abort(new Error('the listener stopped before accepting it'))
+    for (const channel of this.#channels.splice(0))
+      channel.abort(new Error('the listener stopped before accepting it'))
     this.#onEnd()
   }
 }

@@ -3,8 +3,8 @@
  * class u8 (0 control, 1 bulk; 0 if not applicable), u16 zero, u32 length of the rest.
  *
  * All frames have fixed lengths except `hello` (names and purpose) and `data` (a message fragment).
- * The decoder buffers only headers, at most {@link HEADER_BYTES_MAX} bytes. Message data is passed on
- * as views of the input.
+ * The decoder buffers only headers, at most {@link HEADER_BYTES_MAX} bytes. Message data is passed
+ * on as views of the input.
  */
 import {
   FRAGMENT_BYTES_MAX,

@@ -144,7 +144,8 @@ async function checkFolder(folder: string): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o700 })
   const stat = await lstat(folder)
   if (!stat.isDirectory()) throw new SocketFolderError(folder, 'it is not a directory')
-  if (stat.uid !== process.getuid?.()) throw new SocketFolderError(folder, 'it belongs to another user')
+  if (stat.uid !== process.getuid?.())
+    throw new SocketFolderError(folder, 'it belongs to another user')
   if ((stat.mode & 0o077) !== 0) {
     const mode = (stat.mode & 0o777).toString(8)
     throw new SocketFolderError(folder, `others can enter it (mode ${mode}): chmod 700 it`)

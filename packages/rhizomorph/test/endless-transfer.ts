@@ -1,4 +1,4 @@
-/** Sends to itself over two links for ever; says when it has begun. For tests that end it. */
+/** Sends to itself over two links forever, and reports its start. Tests terminate it. */
 import { createSystemClock, createSystemRandom } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { createNodeCertificate, createTlsChannels } from '../src/index.ts'

@@ -1,7 +1,7 @@
 /**
- * Tasks per second of a runner with one thread, beside a plain function of the same result in a
- * worker thread of its own, called by `postMessage`: what the sandbox, the bounds and a fresh
- * memory for each task cost. Many wait at a time, as in a worker that has something to do.
+ * Compares a one-thread runner's tasks per second with an equivalent plain function in a worker
+ * thread, called by `postMessage`. The difference is the cost of the sandbox, the limits and a
+ * fresh memory per task. Many tasks are queued, as on a busy worker.
  */
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'

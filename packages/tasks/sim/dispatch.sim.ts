@@ -1,10 +1,11 @@
 /**
- * A dispatcher and workers that die (seen or not), freeze, forget tasks, keep what is withdrawn,
- * answer twice, refuse, and come back; tasks that trap, kill their workers, and are cancelled.
+ * Simulates a dispatcher with faulty workers, which crash (detected or not), freeze, forget tasks,
+ * ignore withdrawals, respond twice, refuse and return. Tasks trap, crash their workers and are
+ * cancelled.
  *
- * Every task settles exactly once, with its own output; no worker ever has more tasks than places;
- * nobody gets what does not suit it, or gets a task twice while another could; and once the faults
- * are over, every task is answered.
+ * Every task must settle exactly once, with its own output. No worker may exceed its slots, get an
+ * unsuitable task, or get a task twice while another could take it. Once the faults end, every task
+ * must be answered.
  */
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'

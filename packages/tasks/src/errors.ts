@@ -100,10 +100,7 @@ export class TaskUnplacedError extends KnownError<typeof TaskUnplacedError> {
   readonly deadlineMs: number
 
   constructor(deadlineMs: number, options?: ErrorOptions) {
-    super(
-      `no suitable worker is connected, or had a free slot within ${deadlineMs} ms`,
-      options,
-    )
+    super(`no suitable worker is connected, or had a free slot within ${deadlineMs} ms`, options)
     this.deadlineMs = deadlineMs
   }
 }
@@ -139,7 +136,10 @@ export class TaskFailedError extends KnownError<typeof TaskFailedError> {
 
   constructor(attempts: readonly TaskAttempt[], options?: ErrorOptions) {
     const list = attempts.map(({ worker, failure }) => `${worker}: ${failure}`).join(', ')
-    super(`no worker gave a result (${list || 'the deadline passed during the first attempt'})`, options)
+    super(
+      `no worker gave a result (${list || 'the deadline passed during the first attempt'})`,
+      options,
+    )
     this.attempts = attempts
   }
 }

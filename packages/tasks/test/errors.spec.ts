@@ -45,5 +45,7 @@ it('each says what happened in one line, and keeps its cause', () => {
 })
 
 it('a task that nobody had time for says so', () => {
-  expect(new errors.TaskFailedError([]).message).toMatch(/the deadline passed during the first attempt/)
+  expect(new errors.TaskFailedError([]).message).toMatch(
+    /the deadline passed during the first attempt/,
+  )
 })

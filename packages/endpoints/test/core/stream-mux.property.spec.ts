@@ -1,4 +1,4 @@
-/** Two ends and a dumb model: what was written to each stream, counted. */
+/** Checks both ends of the multiplexer against a model that counts each stream's bytes. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { test } from 'vitest'

@@ -1,6 +1,6 @@
 /**
- * A service whose connection is reset with the last bytes of a part of its answer: nobody may take
- * that for the whole. A program, because older versions of Node see an end there, and no reset.
+ * Checks that a response truncated by a reset is not taken as complete. It is a separate program so
+ * that it can run on older Node versions, which report such a reset as a normal end.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer } from 'node:net'

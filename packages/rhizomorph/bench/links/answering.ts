@@ -1,4 +1,4 @@
-/** The end of the wire that an end of a link is told what to do by. */
+/** The IPC handler through which the sender and receiver processes take commands. */
 export interface Question<Order> {
   readonly id: number
   readonly order: Order

@@ -1,4 +1,4 @@
-/** What it costs when links break in the middle of a transfer. */
+/** Measures the cost of link failures during a transfer. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Delivery, sharedNow, type TransferOrder } from './orders.ts'
 import { Program } from './program.ts'

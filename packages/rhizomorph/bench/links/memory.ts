@@ -1,4 +1,4 @@
-/** What is held while the receiver does not read. */
+/** Measures memory use while the receiver does not read. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ReceiveReport, SendReport } from './orders.ts'
 import { Ends } from './setting.ts'

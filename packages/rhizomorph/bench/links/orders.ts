@@ -1,4 +1,4 @@
-/** What the benchmark tells its two ends over IPC, and what they answer. */
+/** The IPC commands from the benchmark to its two processes, and their responses. */
 import type { BulkStats } from '@mycelium/interface'
 import type { LinkStats } from '../../src/linked-channel.ts'
 import type { TlsPath } from '../../src/tls-channels.ts'

@@ -1,4 +1,4 @@
-/** What a timeline of deliveries says. */
+/** Computes statistics from a timeline of deliveries. */
 import type { Delivery } from './orders.ts'
 
 interface Span {

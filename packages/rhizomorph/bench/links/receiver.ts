@@ -1,4 +1,4 @@
-/** The end that receives, from the channel that was opened last. */
+/** The receiving process, which reads from the most recently opened channel. */
 import { createHash } from 'node:crypto'
 import { createSystemClock, createSystemRandom } from '@mycelium/identity'
 import type { BulkMessage, NodeId } from '@mycelium/interface'

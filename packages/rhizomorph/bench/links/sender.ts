@@ -1,4 +1,4 @@
-/** The end that sends: opens channels over the paths that it is told. */
+/** The sending process, which opens channels over the given paths. */
 import { createHash, randomBytes } from 'node:crypto'
 import { createSystemClock, createSystemRandom } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'

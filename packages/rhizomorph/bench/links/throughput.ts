@@ -1,4 +1,4 @@
-/** How much goes through when nothing breaks. */
+/** Measures throughput without faults. */
 import { runNativeBenchmark } from '@mycelium/test-support/native-build'
 import { createNodeCertificate } from '../../src/self-signed-certificate.ts'
 import { measureIperf3 } from './iperf3.ts'

@@ -108,8 +108,9 @@ async function into(file: string | undefined, run: () => Promise<Answer>): Promi
 }
 
 function linesOf({ agreeing, liars, isFinal }: NonNullable<Answer['verified']>): string[] {
+  const workers = isFinal ? 'consensus members' : 'nodes'
   return [
-    `Verified: ${agreeing.length} ${isFinal ? 'consensus members' : 'nodes'} computed the same result.`,
+    `Verified: ${agreeing.length} ${workers} computed the same result.`,
     ...liars.map((node) => `${node} is Byzantine. This node excludes it for two days.`),
   ]
 }

@@ -1,4 +1,4 @@
-/** Each instruction of floats and vectors as a module of its own, run by the engine itself. */
+/** Wraps each floating-point and vector instruction in a module that the engine runs directly. */
 import { createHash } from 'node:crypto'
 import { i32Const, i64Const, task, u32 } from './wasm.ts'
 
