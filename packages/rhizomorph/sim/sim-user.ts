@@ -108,7 +108,7 @@ export class SimUser {
         this.#isSuspended = effect.type === 'suspended'
         break
       case 'disconnect':
-        if (clock.now() > HEALED_MS) assert.doesNotMatch(effect.why, /silent|stands still/)
+        if (clock.now() > HEALED_MS) assert.doesNotMatch(effect.why, /silent|stalled/)
         coverage.hit(`disconnect: ${effect.why.replace(/: it .*/, '').replaceAll(/\d+/g, 'N')}`)
         break
       case 'link-up':

@@ -10,9 +10,7 @@ import {
 import * as z from 'zod'
 
 /** The name of a service. */
-export const serviceName = z
-  .string()
-  .regex(/^[a-z0-9][a-z0-9.-]{0,62}$/, 'is not a valid service name')
+export const serviceName = z.string().regex(/^[a-z0-9][a-z0-9.-]{0,62}$/, 'is not a service name')
 
 /** The strategies for which a node has enough information about its peers. */
 export const ENDPOINT_STRATEGIES = ['round-robin', 'least-connections', 'latency'] as const
