@@ -1,4 +1,4 @@
-/** One question and one answer, each of a fixed length, on a stream of their own. */
+/** A single request and response, each of a fixed length, on a stream of their own. */
 import type { Connection, Stream, StreamHandler } from '@libp2p/interface'
 import type { Clock } from '@mycelium/interface'
 import { REQUEST_LIMIT_MS } from './constants.ts'
@@ -6,21 +6,21 @@ import { Deadline } from './deadline.ts'
 
 export interface Exchange {
   readonly protocol: string
-  readonly questionBytes: number
-  readonly answerBytes: number
+  readonly requestBytes: number
+  readonly responseBytes: number
 }
 
 export interface AskInit {
-  /** The first that the peer speaks is taken. */
+  /** The protocols to offer. The first that the peer supports is used. */
   readonly exchanges: readonly Exchange[]
   readonly question: Uint8Array
   readonly timeoutMs: number
 }
 
 /**
- * Asks over this very connection. The round trip is without the opening of the stream.
+ * Sends a request over this connection. The round-trip time excludes opening the stream.
  *
- * Rejects with whatever went wrong, a `TimeoutError` after `timeoutMs`.
+ * Rejects with the underlying error, or with a `TimeoutError` after `timeoutMs`.
  */
 export async function ask(
   clock: Clock,
@@ -32,12 +32,12 @@ export async function ask(
   const protocols = exchanges.map(({ protocol }) => protocol)
   const stream = await connection.newStream(protocols, { signal, runOnLimitedConnection: true })
   try {
-    const { answerBytes } = exchanges[protocols.indexOf(stream.protocol)]!
+    const { responseBytes } = exchanges[protocols.indexOf(stream.protocol)]!
     const sentAt = clock.now()
     stream.send(question)
-    const answer = await read(stream, answerBytes, signal)
+    const answer = await read(stream, responseBytes, signal)
     const roundTripMs = clock.now() - sentAt
-    // The peer closes its half too: nothing is left of the stream.
+    // The peer closes its half too, which frees the stream.
     await stream.close({ signal })
     return { answer, roundTripMs }
   } catch (error) {
@@ -46,21 +46,21 @@ export async function ask(
   }
 }
 
-/** The other end of {@link ask}. When it rejects, libp2p resets the stream. */
+/** Creates the server side of {@link ask}. If it rejects, libp2p resets the stream. */
 export function answering(
   clock: Clock,
-  { questionBytes }: Exchange,
+  { requestBytes }: Exchange,
   answerTo: (question: Buffer, connection: Connection) => Uint8Array | Promise<Uint8Array>,
 ): StreamHandler {
   return async (stream, connection) => {
     using deadline = new Deadline(clock, REQUEST_LIMIT_MS)
     const { signal } = deadline
-    stream.send(await answerTo(await read(stream, questionBytes, signal), connection))
+    stream.send(await answerTo(await read(stream, requestBytes, signal), connection))
     await stream.close({ signal })
   }
 }
 
-/** What comes beyond `length` is dropped. */
+/** Reads `length` bytes and discards any more. */
 async function read(stream: Stream, length: number, signal: AbortSignal): Promise<Buffer> {
   signal.throwIfAborted()
   if (stream.status !== 'open') throw new Error('the stream was closed')

@@ -1,6 +1,6 @@
 import type { Connection, Stream } from '@libp2p/interface'
 import { type Bytes, type NodeId, type Random, TransportRefusedError } from '@mycelium/interface'
-import { QUESTIONS_MAX } from './constants.ts'
+import { PENDING_REQUESTS_MAX } from './constants.ts'
 import { FabricFrameError } from './errors.ts'
 import { Outbox, type OutboxConfig, type OutboxDeps } from './outbox.ts'
 import { PendingRequests } from './pending-requests.ts'
@@ -24,13 +24,15 @@ export interface LaneDeps extends Pick<OutboxDeps, 'connection' | 'open' | 'now'
   readonly onMessage: (message: Uint8Array) => void
 }
 
-/** Everything between one transport and one peer that is up. */
+/**
+ * The state of one transport for one connected peer: its outbox and requests in both directions.
+ */
 export class Lane {
-  readonly questions: PendingRequests
+  readonly requests: PendingRequests
   readonly #deps: LaneDeps
   readonly #config: LaneConfig
   readonly #outbox: Outbox
-  /** Requests of the peer, from their arrival until their answer is written. */
+  /** The peer's requests, from their arrival until the response is written. */
   readonly #handling = new Map<bigint, { controller: AbortController; connection: Connection }>()
   readonly #watched = new WeakSet<Connection>()
   #isClosed = false
@@ -38,38 +40,39 @@ export class Lane {
   constructor(deps: LaneDeps, config: LaneConfig) {
     this.#deps = deps
     this.#config = config
-    this.questions = new PendingRequests(deps.peer, deps.random)
-    const onBroken = (stream: Stream): void => this.questions.broken(stream)
+    this.requests = new PendingRequests(deps.peer, deps.random)
+    const onBroken = (stream: Stream): void => this.requests.broken(stream)
     this.#outbox = new Outbox({ ...deps, onBroken }, config)
   }
 
-  /** Protocol id that was agreed with the peer. */
+  /** The protocol ID negotiated with the peer. */
   get protocol(): string | undefined {
     return this.#outbox.protocol
   }
 
-  /** Queues a message. False: no room, or the peer takes none. */
+  /** Queues a message. Returns false if the queue is full or the peer just refused a stream. */
   send(bytes: Uint8Array): boolean {
     if (this.#outbox.isHeldOff || !this.#outbox.hasRoom(bytes.length)) return false
     this.#outbox.push({ bytes, isCounted: true })
     return true
   }
 
-  /** Queues a question. False: no room. */
+  /** Queues a request. Returns false if the queue is full. */
   ask(id: bigint, parts: readonly Uint8Array[], onDropped: (why: string) => void): boolean {
     const bytes = encodeFrame('question', id, parts)
-    if (this.questions.count > QUESTIONS_MAX || !this.#outbox.hasRoom(bytes.length)) return false
+    if (this.requests.count > PENDING_REQUESTS_MAX || !this.#outbox.hasRoom(bytes.length))
+      return false
     const onWritten = (stream: Stream): void => {
       const connection = this.#deps.connection()
-      this.questions.written(id, stream, connection)
+      this.requests.written(id, stream, connection)
       if (connection !== undefined) this.#watch(connection)
     }
-    const isWanted = (): boolean => this.questions.isOpen(id)
+    const isWanted = (): boolean => this.requests.isOpen(id)
     this.#outbox.push({ bytes, isCounted: true, isWanted, onWritten, onDropped })
     return true
   }
 
-  /** Tells the peer that nobody waits any more. As many as there were questions, so not counted. */
+  /** Cancels a request. The frame bypasses the queue limit, as there is at most one per request. */
   cancel(id: bigint): void {
     this.#outbox.push({ bytes: encodeFrame('cancel', id, []), isCounted: false })
   }
@@ -84,13 +87,13 @@ export class Lane {
         this.#handle(frame.id, frame.bytes, connection)
         break
       case 'answer':
-        this.questions.answered(frame.id, frame.bytes)
+        this.requests.answered(frame.id, frame.bytes)
         break
       case 'refusal':
-        this.questions.failed(frame.id, new TransportRefusedError(this.#deps.peer, frame.code))
+        this.requests.failed(frame.id, new TransportRefusedError(this.#deps.peer, frame.code))
         break
       case 'cancel':
-        this.#handling.get(frame.id)?.controller.abort(new Error('the asker has gone'))
+        this.#handling.get(frame.id)?.controller.abort(new Error('the requester has gone'))
         break
     }
   }
@@ -102,26 +105,27 @@ export class Lane {
   close(): void {
     this.#isClosed = true
     this.#outbox.close()
-    this.questions.close()
+    this.requests.close()
     for (const { controller } of this.#handling.values()) {
-      controller.abort(new Error('the asker has gone'))
+      controller.abort(new Error('the requester has gone'))
     }
   }
 
-  /** Ends what depends on a connection, once, when it ends. */
+  /** Ends the requests that depend on a connection when it closes. */
   #watch(connection: Connection): void {
     if (this.#watched.has(connection)) return
     this.#watched.add(connection)
     connection.addEventListener('close', () => {
-      this.questions.broken(connection)
+      this.requests.broken(connection)
       for (const work of this.#handling.values()) {
-        if (work.connection === connection) work.controller.abort(new Error('the asker has gone'))
+        if (work.connection === connection)
+          work.controller.abort(new Error('the requester has gone'))
       }
     })
   }
 
   #handle(id: bigint, message: Uint8Array, connection: Connection): void {
-    if (this.#handling.has(id)) throw new FabricFrameError(`question ${id} comes twice`)
+    if (this.#handling.has(id)) throw new FabricFrameError(`duplicate request ${id}`)
     const handler = this.#deps.handler()
     if (handler === undefined) {
       this.#refuse(id, 'ERR_TRANSPORT_NO_HANDLER')
@@ -140,13 +144,13 @@ export class Lane {
         typeof bytes === 'string'
           ? encodeFrame('refusal', id, [new TextEncoder().encode(bytes)])
           : encodeFrame('answer', id, bytes)
-      // After an abort nobody waits for it.
+      // Nobody waits for the response after an abort.
       if (this.#isClosed || controller.signal.aborted) done()
       else this.#answer(frame, done)
     })
   }
 
-  /** Parts of the answer, or the code of the refusal. Never rejects. */
+  /** Runs the handler, and returns the response parts or a refusal code. Never rejects. */
   async #work(
     handler: Handler,
     message: Uint8Array,
@@ -166,14 +170,17 @@ export class Lane {
     this.#outbox.push({ bytes, isCounted: false, onWritten: done, onDropped: done })
   }
 
-  /** Holds no place of a handler, so it is counted: who floods gets no answer. */
+  /** Sends a refusal. It holds no handler slot, so the queue limit applies and bounds a flood. */
   #refuse(id: bigint, code: string): void {
     const bytes = encodeFrame('refusal', id, [new TextEncoder().encode(code)])
     if (this.#outbox.hasRoom(bytes.length)) this.#outbox.push({ bytes, isCounted: true })
   }
 }
 
-/** @throws {TypeError} neither bytes nor parts */
+/**
+ * Returns the parts of a message.
+ * @throws {TypeError} a part is not a Uint8Array
+ */
 export function partsOf(message: Bytes): Uint8Array[] {
   const parts: unknown[] = message instanceof Uint8Array ? [message] : [...message]
   return parts.map((part) => {

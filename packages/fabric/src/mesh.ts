@@ -5,18 +5,18 @@ import { withClockAndRandom } from '@mycelium/interface/system'
 import type { AbortOptions, Defaulted, Logger, NodeId } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { dialableAddresses, reachableAddresses } from './addresses.ts'
-import { checkAddresses, type KnownPeer, type MeshConfig, properAddresses } from './config.ts'
+import { checkAddresses, type KnownPeer, type MeshConfig, validAddresses } from './config.ts'
 import { ConnectionTable } from './connection-table.ts'
 import {
   DIAL_TIMEOUT_MS,
   DROPPED_MAX,
-  LIFE_BYTES,
+  INCARNATION_BYTES,
   SERVICE_STREAMS_MAX,
   STREAMS_INBOUND_MAX,
   TLS_PROTOCOL,
   TRANSPORTS_MAX,
 } from './constants.ts'
-import type { Life } from './core/links.ts'
+import type { Incarnation } from './core/links.ts'
 import { Deadline } from './deadline.ts'
 import { Dialler } from './dialler.ts'
 import { handleProven, type MeshHost } from './mesh-host.ts'
@@ -29,14 +29,14 @@ import type { FabricDeps, FabricEvents, FabricService, PeerView } from './types.
 
 const SILENT: Logger = { log: () => {} }
 
-/** What a fabric does among its peers, whoever owns the host. */
+/** The part of a fabric that manages peers and transports, whoever owns the libp2p host. */
 export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricService {
   readonly nodeId: NodeId
   protected readonly deps: Required<FabricDeps>
   readonly #config: MeshConfig
   readonly #table: ConnectionTable
   readonly #dialler: Dialler
-  readonly #life: Life
+  readonly #life: Incarnation
   readonly #twins: DuplicateIdentities
   readonly #clocks: PeerClocks
   readonly #transports = new Map<string, ProtocolTransport>()
@@ -49,7 +49,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     this.nodeId = peerIdFromPrivateKey(config.privateKey).toString() as NodeId
     this.deps = { clock, random, logger }
     this.#config = config
-    const life = Buffer.from(random.bytes(LIFE_BYTES)).toString('hex')
+    const life = Buffer.from(random.bytes(INCARNATION_BYTES)).toString('hex')
     this.#life = { name: life, startedAt: clock.now() }
     const found = (twins: TwinsFound): void => this.#found(twins)
     this.#twins = new DuplicateIdentities({
@@ -111,7 +111,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     return this.#clocks.all
   }
 
-  /** Takes the connections of the host from now on, and answers on them. Only the first counts. */
+  /** Starts tracking the host's connections and handling streams. Later calls do nothing. */
   protected async attach(host: MeshHost): Promise<void> {
     if (this.#host !== undefined) return
     this.#host = host
@@ -131,7 +131,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     await registered
   }
 
-  /** Dials known peers; also after {@link end}. */
+  /** Starts dialling known peers. It may be called again after {@link end}. */
   protected begin(): void {
     if (this.#twins.hasYielded) return
     this.#table.resume()
@@ -139,7 +139,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     this.#dialler.start()
   }
 
-  /** All peers are down when it returns, and no timer is left. */
+  /** Stops dialling. When it returns, all peers are down and no timer is left. */
   protected end(): void {
     this.#dialler.stop()
     this.#table.stop()
@@ -204,7 +204,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
   }
 
   compareClock(known: KnownPeer, options: AbortOptions = {}): Promise<PeerClock | undefined> {
-    return this.#clocks.compare({ ...known, addresses: properAddresses(known.addresses) }, options)
+    return this.#clocks.compare({ ...known, addresses: validAddresses(known.addresses) }, options)
   }
 
   protected mayConnect(peer: NodeId): boolean {
@@ -227,10 +227,10 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     this.emit('peer:down', { peer })
   }
 
-  /** Never rejects. */
+  /** Resolves a duplicate identity. Never rejects. */
   async #part(pair: TwinPair): Promise<void> {
     await this.#twins.part(pair)
-    // The addresses of the younger may have replaced its own. If it has gone, it tells them anew.
+    // The younger twin's addresses may have replaced the older one's, so fetch those again.
     await this.#host?.identify(pair.older.connection).catch(() => {})
   }
 
@@ -274,13 +274,13 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     }
   }
 
-  /** Only a peer that the encrypter and the gate let in gets here. */
+  /** Learns a peer's addresses. Only peers that passed the encrypter and the gate get here. */
   #identified({ peerId, listenAddrs, connection }: IdentifyResult): void {
     const peer = peerId.toString() as NodeId
     if (this.#table.used(peer) === undefined || this.#table.isOfTwin(connection)) return
     const told = listenAddrs.map(String)
-    const addresses = properAddresses(reachableAddresses(told, connection.remoteAddr.toString()))
-    // Who listens nowhere is reached only while it calls.
+    const addresses = validAddresses(reachableAddresses(told, connection.remoteAddr.toString()))
+    // A peer without listen addresses cannot be dialled.
     if (addresses.length === 0) return
     this.#dialler.step({ type: 'learn', peer, addresses })
     this.emit('peer:addresses', { peer, addresses })
@@ -289,7 +289,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
   protected discovered({ id, multiaddrs }: PeerInfo): void {
     const peer = id.toString() as NodeId
     if (peer === this.nodeId || !this.mayConnect(peer)) return
-    const addresses = properAddresses(multiaddrs.map(String))
+    const addresses = validAddresses(multiaddrs.map(String))
     this.#dialler.step({ type: 'discover', peer, addresses })
   }
 }

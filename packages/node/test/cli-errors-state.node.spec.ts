@@ -297,7 +297,7 @@ describe('the configuration', () => {
     [
       'no address for links',
       'linksFrom: [frog]',
-      'linksFrom: must be addresses as 192.0.2.1, got frog',
+      'linksFrom: must be IP addresses such as 192.0.2.1, got frog',
     ],
     [
       'no WebSocket',
@@ -307,7 +307,7 @@ describe('the configuration', () => {
     [
       'a proxy that leads nowhere',
       'webSocketAnnounce: [wss://host]',
-      'webSocketAnnounce: leads nowhere: webSocketPort must be set too',
+      'webSocketAnnounce: requires webSocketPort',
     ],
     ['no yes or no', 'mdns: maybe', 'mdns: must be true or false'],
     ['an alias', 'x: &a 1\ny: *a', 'Alias resolution is disabled'],

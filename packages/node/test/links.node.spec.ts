@@ -113,14 +113,14 @@ describe('links between nodes', { timeout: MS_MAX }, () => {
       expect(Math.min(bytesPerSecond, rttMs ?? 0)).toBeGreaterThan(0)
     }
     expect(await must('links', ...at('first'))).toBe(
-      'no channel is open: links come with what needs them\n',
+      'no channel is open: links are made on demand\n',
     )
   })
 
   it('says in one line what cannot be measured', async () => {
     const self = await idOf('first')
     const stranger = `${self.slice(0, -1)}${self.endsWith('1') ? '2' : '1'}`
-    const unknown = /12D3\w+ is no member that this node knows: see mycelium --data-dir \S+ nodes$/
+    const unknown = /12D3\w+ is not a known member: see mycelium --data-dir \S+ nodes$/
     const cases = [
       [['bench', 'net', 'somebody'], 2, /^mycelium: "somebody" is not a node id$/],
       [['links', 'somebody'], 2, /^mycelium: "somebody" is not a node id$/],
@@ -162,8 +162,8 @@ describe('tasks', { timeout: MS_MAX }, () => {
     await must(...run, '--requires', 'sums')
     const unable = await mycelium(...run, '--requires', 'sums@3,art', '--timeout', '1')
     expect(unable).toMatchObject({ exitCode: EXIT_NOT_READY, stdout: '' })
-    expect(unable.stderr).toMatch(/^mycelium: no worker that suits the task .*\n$/)
-    expect(unable.stderr).toMatch(/is there, .*--requires with taskCapabilities/)
+    expect(unable.stderr).toMatch(/^mycelium: no suitable worker .*\n$/)
+    expect(unable.stderr).toMatch(/is connected, .*--requires with taskCapabilities/)
     const result = place.path('result')
     const line = await must(...run, '--result', result)
     expect(line).toBe(`4 bytes by ${printed.worker} in ${result}\n`)
@@ -291,7 +291,7 @@ describe('endpoints', { timeout: MS_MAX }, () => {
     await expect(get(address)).resolves.toMatchObject({ status: 502 })
     expect((await find()).instances).toMatchObject([{ isHealthy: false }])
     expect(await must('endpoint', ...at('first'))).toMatch(
-      / 0 of 1 healthy\s[^]*dead at 12D3\w+ is not healthy: its service takes no connections\n/,
+      / 0 of 1 healthy\s[^]*dead at 12D3\w+ is not healthy: its service accepts no connections\n/,
     )
   })
 
@@ -299,7 +299,7 @@ describe('endpoints', { timeout: MS_MAX }, () => {
     const open = ['endpoint', 'open', 'web', '--listen']
     const taken = (servers[0]?.address() as AddressInfo).port
     const cases = [
-      [['endpoint', 'open', 'Web', '--listen', '127.0.0.1:0'], 2, /"Web" is no name of a service$/],
+      [['endpoint', 'open', 'Web', '--listen', '127.0.0.1:0'], 2, /"Web" is not a service name$/],
       [[...open, 'somewhere'], 2, /--listen somewhere: must be HOST:PORT or unix:\/PATH$/],
       [[...open, '192.0.2.1:80'], 3, /cannot listen on 192\.0\.2\.1:80/],
       [[...open, `127.0.0.1:${taken}`], 4, /listen on 127.0.0.1:\d+: address already in use$/],

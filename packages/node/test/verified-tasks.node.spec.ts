@@ -29,7 +29,8 @@ async function add(name: string, config: string, type?: string): Promise<void> {
 async function untilWorkers(name: string, words: string): Promise<void> {
   await eventually(async () => {
     const { exitCode, stderr } = await garden.try(name, `${RUN} --liars 15`)
-    expect(stderr).toMatch(new RegExp(`takes 16 workers, and 31 to outvote liars; ${words}`, 's'))
+    const needed = 'takes 16 workers, and 31 to outvote Byzantine ones'
+    expect(stderr).toMatch(new RegExp(`${needed}; ${words}`, 's'))
     expect(exitCode).toBe(EXIT_NOT_READY)
   })
 }
@@ -48,12 +49,12 @@ it('a liar is named and no longer asked; four full nodes take its trust', { time
     exitCode: 0,
     stdout: `${btoa('yes')}\n`,
     stderr:
-      `Verified: 2 nodes computed the same.\n` +
-      `${ids['eve']} lied, and gets no tasks of this node for two days.\n`,
+      `Verified: 2 nodes computed the same result.\n` +
+      `${ids['eve']} is Byzantine. This node excludes it for two days.\n`,
   })
   await ann[Symbol.asyncDispose]()
   await garden.start('ann')
-  await untilWorkers('ann', `it has 2.*left out for lying: ${ids['eve']}`)
+  await untilWorkers('ann', `it has 2.*excluded as Byzantine: ${ids['eve']}`)
 
   await add('dan', `components: ['${LIAR}']`)
   await untilWorkers('ann', 'it has 3')
@@ -63,7 +64,7 @@ it('a liar is named and no longer asked; four full nodes take its trust', { time
     verified: { agreeing, liars: [ids['dan']], isFinal: true },
   })
   // Another member has not met the liar, and knows of it from the decision.
-  await untilWorkers('bob', `.*left out for lying: ${ids['dan']}`)
+  await untilWorkers('bob', `.*excluded as Byzantine: ${ids['dan']}`)
 
   expect(await garden.ask('ann', RUN)).not.toHaveProperty('verified')
   await garden.propose(['ann', 'bob', 'cat'], 'policy tasks.liars 1')

@@ -1,10 +1,10 @@
 /**
- * Bytes of the frames of a session. Little-endian. Every frame: type u8, class u8 (0 control,
- * 1 bulk; 0 where there is none), u16 zero, u32 length of what follows.
+ * The wire format of session frames, in little-endian order. Every frame starts with: type u8,
+ * class u8 (0 control, 1 bulk; 0 if not applicable), u16 zero, u32 length of the rest.
  *
- * Fixed lengths except for `hello` (names and purpose) and `data` (a part of a message). The
- * decoder takes memory only for heads, at most {@link HEAD_BYTES_MAX}; parts of messages are handed
- * on as views of what came in.
+ * All frames have fixed lengths except `hello` (names and purpose) and `data` (a message fragment).
+ * The decoder buffers only headers, at most {@link HEADER_BYTES_MAX} bytes. Message data is passed
+ * on as views of the input.
  */
 import {
   FRAGMENT_BYTES_MAX,
@@ -22,7 +22,7 @@ import type {
 } from './core/session-types.ts'
 import { FrameError } from './errors.ts'
 
-/** Who wants which session with whom; travels in each `hello`. */
+/** The session, its two ends and its purpose, as sent in each `hello`. */
 export interface Introduction {
   readonly sessionId: Uint8Array
   readonly from: string
@@ -31,23 +31,23 @@ export interface Introduction {
 }
 
 type HelloFrame = SessionFrame & { readonly type: 'hello' }
-/** A greeting with the names in it. */
+/** A `hello` frame with its names. */
 export type Hello = HelloFrame & Introduction
 
-/** What the decoder gives, in the order of the stream. */
+/** A frame as the decoder emits it. */
 export type WireFrame = ReceivedFrame | Hello
 
 const MAGIC = 0x4342_796d // 'myBC'
 const VERSION = 2
-const FRAME_HEAD_BYTES = 8
-const DATA_HEAD_BYTES = 16
+const FRAME_HEADER_BYTES = 8
+const DATA_HEADER_BYTES = 16
 const STATE_BYTES = 33
 const TOTALS_BYTES = 16
 const WELCOME_BYTES = 12 + STATE_BYTES
 const HELLO_FIXED_BYTES = 12 + SESSION_ID_BYTES + WELCOME_BYTES + 4
 const HELLO_BYTES_MAX = HELLO_FIXED_BYTES + 2 * NODE_ID_BYTES_MAX + PURPOSE_BYTES_MAX
-/** Longest head that the decoder keeps. */
-export const HEAD_BYTES_MAX: number = FRAME_HEAD_BYTES + HELLO_BYTES_MAX
+/** The longest header that the decoder buffers. */
+export const HEADER_BYTES_MAX: number = FRAME_HEADER_BYTES + HELLO_BYTES_MAX
 
 const TYPES = {
   hello: 1,
@@ -66,7 +66,7 @@ type FrameType = keyof typeof TYPES
 const TYPE_NAMES = new Map<number, FrameType>(
   (Object.entries(TYPES) as [FrameType, number][]).map(([name, code]) => [code, name]),
 )
-/** Lengths of what follows the head; `hello` and `data` are checked apart. */
+/** The body length of each frame type. `hello` and `data` are checked separately. */
 const LENGTHS: Readonly<Record<Exclude<FrameType, 'hello' | 'data'>, number>> = {
   welcome: WELCOME_BYTES,
   refused: 1,
@@ -84,38 +84,38 @@ const REASONS: readonly RefusalReason[] = [
   'not-allowed',
   'unknown-session',
 ]
-/** Two halves of a 64-bit number; above 2^53 - 1 it is no safe integer. */
+/** The largest upper half of a 64-bit number that is still a safe integer (2^53 - 1). */
 const HIGH_MAX: number = 2 ** 21 - 1
 
 // ---- encode
 
-/** A frame as one head and, for data, the parts of the message in place. */
+/** Encodes a frame as a header followed, for data, by uncopied parts of the message. */
 export function encodeFrame(frame: Exclude<SessionFrame, HelloFrame>): Uint8Array[] {
   switch (frame.type) {
     case 'data':
       return encodeData(frame)
     case 'welcome': {
       const bytes = head('welcome', WELCOME_BYTES)
-      writeLimits(bytes, FRAME_HEAD_BYTES, frame)
-      writeState(bytes, FRAME_HEAD_BYTES + 12, frame.state)
+      writeLimits(bytes, FRAME_HEADER_BYTES, frame)
+      writeState(bytes, FRAME_HEADER_BYTES + 12, frame.state)
       return [bytes]
     }
     case 'state': {
       const bytes = head('state', LENGTHS.state)
-      writeNumber(bytes, FRAME_HEAD_BYTES, frame.linkBytes)
-      writeState(bytes, FRAME_HEAD_BYTES + 8, frame.state)
+      writeNumber(bytes, FRAME_HEADER_BYTES, frame.linkBytes)
+      writeState(bytes, FRAME_HEADER_BYTES + 8, frame.state)
       return [bytes]
     }
     case 'end': {
       const bytes = head('end', TOTALS_BYTES)
-      writeNumber(bytes, FRAME_HEAD_BYTES, frame.control)
-      writeNumber(bytes, FRAME_HEAD_BYTES + 8, frame.bulk)
+      writeNumber(bytes, FRAME_HEADER_BYTES, frame.control)
+      writeNumber(bytes, FRAME_HEADER_BYTES + 8, frame.bulk)
       return [bytes]
     }
     case 'ping':
     case 'pong': {
       const bytes = head(frame.type, 8)
-      bytes.writeDoubleLE(frame.token, FRAME_HEAD_BYTES)
+      bytes.writeDoubleLE(frame.token, FRAME_HEADER_BYTES)
       return [bytes]
     }
     case 'close':
@@ -127,7 +127,7 @@ export function encodeFrame(frame: Exclude<SessionFrame, HelloFrame>): Uint8Arra
 
 export function encodeRefusal(reason: RefusalReason): Uint8Array {
   const bytes = head('refused', 1)
-  bytes.writeUInt8(REASONS.indexOf(reason), FRAME_HEAD_BYTES)
+  bytes.writeUInt8(REASONS.indexOf(reason), FRAME_HEADER_BYTES)
   return bytes
 }
 
@@ -137,7 +137,7 @@ export function encodeHello(frame: HelloFrame, introduction: Introduction): Uint
   )
   const length = names.reduce((sum, name) => sum + name.byteLength, HELLO_FIXED_BYTES)
   const bytes = head('hello', length)
-  let at = FRAME_HEAD_BYTES
+  let at = FRAME_HEADER_BYTES
   bytes.writeUInt32LE(MAGIC, at)
   bytes.writeUInt8(VERSION, at + 4)
   bytes.writeUInt8(frame.fresh ? 1 : 0, at + 5)
@@ -163,17 +163,17 @@ export function encodeHello(frame: HelloFrame, introduction: Introduction): Uint
 function encodeData(frame: DataFrame): Uint8Array[] {
   let size = 0
   for (const part of frame.parts) size += part.byteLength
-  const bytes = Buffer.allocUnsafe(FRAME_HEAD_BYTES + DATA_HEAD_BYTES)
-  writeHead(bytes, 'data', DATA_HEAD_BYTES + size)
+  const bytes = Buffer.allocUnsafe(FRAME_HEADER_BYTES + DATA_HEADER_BYTES)
+  writeHead(bytes, 'data', DATA_HEADER_BYTES + size)
   bytes.writeUInt8(frame.priority === 'bulk' ? 1 : 0, 1)
-  writeNumber(bytes, FRAME_HEAD_BYTES, frame.sequence)
-  bytes.writeUInt32LE(frame.offset, FRAME_HEAD_BYTES + 8)
-  bytes.writeUInt32LE(frame.totalBytes, FRAME_HEAD_BYTES + 12)
+  writeNumber(bytes, FRAME_HEADER_BYTES, frame.sequence)
+  bytes.writeUInt32LE(frame.offset, FRAME_HEADER_BYTES + 8)
+  bytes.writeUInt32LE(frame.totalBytes, FRAME_HEADER_BYTES + 12)
   return [bytes, ...frame.parts]
 }
 
 function head(type: FrameType, length: number): Buffer {
-  const bytes = Buffer.alloc(FRAME_HEAD_BYTES + length)
+  const bytes = Buffer.alloc(FRAME_HEADER_BYTES + length)
   writeHead(bytes, type, length)
   return bytes
 }
@@ -208,16 +208,16 @@ function writeState(bytes: Buffer, at: number, { control, bulk, ended }: Session
 // ---- decode
 
 /**
- * Cuts a stream into frames. One per link. After an error it must not be used again: where the next
- * frame begins is unknown.
+ * Splits the byte stream of one link into frames. Do not use it after an error, because the next
+ * frame boundary is then unknown.
  */
 export class ChannelDecoder {
-  readonly #head: Buffer = Buffer.allocUnsafe(HEAD_BYTES_MAX)
+  readonly #head: Buffer = Buffer.allocUnsafe(HEADER_BYTES_MAX)
   #filled = 0
-  /** Bytes of head to gather before anything can be said. */
-  #needed = FRAME_HEAD_BYTES
-  /** The data frame under way. */
-  #data: DataHead | undefined
+  /** The number of header bytes to collect before the next parsing step. */
+  #needed = FRAME_HEADER_BYTES
+  /** The data frame being read. */
+  #data: DataHeader | undefined
 
   /**
    * Takes the next bytes of the stream, in any portions, and calls `onFrame` for each frame or part
@@ -241,7 +241,7 @@ export class ChannelDecoder {
   }
 
   #piece(
-    data: DataHead,
+    data: DataHeader,
     chunk: Uint8Array,
     at: number,
     onFrame: (frame: WireFrame) => void,
@@ -257,20 +257,20 @@ export class ChannelDecoder {
   }
 
   #gathered(onFrame: (frame: WireFrame) => void): void {
-    const { type, length } = readHead(this.#head)
-    const needed = FRAME_HEAD_BYTES + (type === 'data' ? DATA_HEAD_BYTES : length)
+    const { type, length } = readHeader(this.#head)
+    const needed = FRAME_HEADER_BYTES + (type === 'data' ? DATA_HEADER_BYTES : length)
     if (this.#filled < needed) {
       this.#needed = needed
       return
     }
     this.#filled = 0
-    this.#needed = FRAME_HEAD_BYTES
+    this.#needed = FRAME_HEADER_BYTES
     if (type === 'data') this.#data = readData(this.#head, length)
-    else onFrame(readFrame(type, this.#head.subarray(FRAME_HEAD_BYTES, needed)))
+    else onFrame(readFrame(type, this.#head.subarray(FRAME_HEADER_BYTES, needed)))
   }
 }
 
-interface DataHead {
+interface DataHeader {
   readonly priority: 'control' | 'bulk'
   readonly sequence: number
   offset: number
@@ -278,31 +278,31 @@ interface DataHead {
   left: number
 }
 
-function readHead(bytes: Buffer): { type: FrameType; length: number } {
+function readHeader(bytes: Buffer): { type: FrameType; length: number } {
   const type = TYPE_NAMES.get(bytes.readUInt8(0))
   const priority = bytes.readUInt8(1)
   const length = bytes.readUInt32LE(4)
   if (type === undefined) throw new FrameError(`unknown type ${bytes.readUInt8(0)}`)
   if (bytes.readUInt16LE(2) !== 0 || priority > (type === 'data' ? 1 : 0)) {
-    throw new FrameError(`head of ${type} has bits set that must be 0`)
+    throw new FrameError(`header of ${type} has bits set that must be 0`)
   }
   let fits: boolean
   if (type === 'hello') fits = length >= HELLO_FIXED_BYTES && length <= HELLO_BYTES_MAX
   else if (type !== 'data') fits = length === LENGTHS[type]
-  else fits = length > DATA_HEAD_BYTES && length <= DATA_HEAD_BYTES + FRAGMENT_BYTES_MAX
+  else fits = length > DATA_HEADER_BYTES && length <= DATA_HEADER_BYTES + FRAGMENT_BYTES_MAX
   if (!fits) throw new FrameError(`${type} cannot have ${length} bytes`)
   return { type, length }
 }
 
-function readData(bytes: Buffer, length: number): DataHead {
-  const offset = bytes.readUInt32LE(FRAME_HEAD_BYTES + 8)
-  const totalBytes = bytes.readUInt32LE(FRAME_HEAD_BYTES + 12)
-  const left = length - DATA_HEAD_BYTES
+function readData(bytes: Buffer, length: number): DataHeader {
+  const offset = bytes.readUInt32LE(FRAME_HEADER_BYTES + 8)
+  const totalBytes = bytes.readUInt32LE(FRAME_HEADER_BYTES + 12)
+  const left = length - DATA_HEADER_BYTES
   if (offset + left > totalBytes) {
     throw new FrameError(`${left} bytes at ${offset} of a message of ${totalBytes}`)
   }
   const priority = bytes.readUInt8(1) === 1 ? 'bulk' : 'control'
-  return { priority, sequence: readNumber(bytes, FRAME_HEAD_BYTES), offset, totalBytes, left }
+  return { priority, sequence: readNumber(bytes, FRAME_HEADER_BYTES), offset, totalBytes, left }
 }
 
 function readFrame(type: Exclude<FrameType, 'data'>, bytes: Buffer): WireFrame {
@@ -323,7 +323,7 @@ function readFrame(type: Exclude<FrameType, 'data'>, bytes: Buffer): WireFrame {
     case 'ping':
     case 'pong': {
       const token = bytes.readDoubleLE(0)
-      if (!Number.isFinite(token)) throw new FrameError('the token of a ping is no number')
+      if (!Number.isFinite(token)) throw new FrameError('the token of a ping is not a number')
       return { type, token }
     }
     case 'close':

@@ -18,7 +18,7 @@ export function describeEndpoints(
       waiting: waitingCount,
       instances: instances.map((instance) => {
         const { node, activeCount: streams } = instance
-        const why = ailmentOf(instance)
+        const why = problemOf(instance)
         return { node, isHealthy: why === undefined, ...(why !== undefined && { why }), streams }
       }),
     }
@@ -26,8 +26,8 @@ export function describeEndpoints(
   return { endpoints }
 }
 
-/** Why streams go elsewhere; `undefined`: they do not. */
-function ailmentOf({ isHealthy, isSuspended, failure }: InstanceView): string | undefined {
+/** Returns why an instance is unhealthy, or `undefined` if it is healthy. */
+function problemOf({ isHealthy, isSuspended, failure }: InstanceView): string | undefined {
   if (isSuspended) return 'there is no link to it now'
   return isHealthy ? undefined : (failure ?? 'its node is not connected')
 }

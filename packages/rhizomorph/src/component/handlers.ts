@@ -5,7 +5,7 @@ import { describeLinks } from './describe.ts'
 import type { LinksPart } from './link-manager.ts'
 import { benchNet } from './net-bench.ts'
 
-/** A measurement of all links, each for its time. */
+/** The timeout for a whole benchmark of all links. */
 const BENCH_MS_MAX = 10 * 60_000
 
 /** Returns the handlers of the commands that list and measure links. */
@@ -16,7 +16,7 @@ export function linksHandlers(
   const { channels } = links
   const checkMember = (node: string): void => {
     if (context.members().some((member) => member.node === node)) return
-    throw new UsageError(`${node} is no member that this node knows: see mycelium nodes`)
+    throw new UsageError(`${node} is not a known member: see mycelium nodes`)
   }
   return {
     'links.list': ({ node }) => {

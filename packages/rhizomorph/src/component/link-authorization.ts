@@ -9,13 +9,13 @@ import type { Clock, NodeId } from '@mycelium/interface'
 import type { LinkTrust } from '../node-channels.ts'
 
 /**
- * Which nodes may have links: members that proved themselves to this node, until the certificate
- * with which they did expires, or they are revoked. Whether they are connected now does not matter.
+ * Decides which nodes may have links. A member that has authenticated to this node is authorized
+ * until its certificate expires or it is revoked, even while it is disconnected.
  */
 export class LinkAuthorization implements LinkTrust {
   readonly #clock: Clock
   readonly #membership: Pick<Membership, 'node' | 'state' | 'status'>
-  /** When the last certificate that a node showed expires. */
+  /** When each node's most recently presented certificate expires. */
   readonly #until = new Map<NodeId, UnixSeconds>()
 
   constructor(
@@ -24,14 +24,14 @@ export class LinkAuthorization implements LinkTrust {
   ) {
     this.#clock = clock
     this.#membership = membership
-    this.#look()
+    this.#refresh()
     membership.addEventListener('member:proven', ({ detail: { node, certificateUntil } }) => {
       this.#until.set(node, certificateUntil)
     })
   }
 
   get standings(): readonly { readonly node: NodeId; readonly until: number }[] {
-    this.#look()
+    this.#refresh()
     return [...this.#until]
       .filter(([node]) => this.mayLink(node))
       .map(([node, until]) => ({ node, until: until * 1_000 }))
@@ -48,7 +48,7 @@ export class LinkAuthorization implements LinkTrust {
   mayLink(node: NodeId): boolean {
     if (this.#membership.state?.isNodeRevoked(publicKeyOf(node)) !== false) return false
     if (node === this.#membership.node || this.#isValid(node)) return true
-    this.#look() // it may have a new certificate
+    this.#refresh() // it may have a new certificate
     return this.#isValid(node)
   }
 
@@ -56,8 +56,8 @@ export class LinkAuthorization implements LinkTrust {
     return (this.#until.get(node) ?? 0) * 1_000 > this.#clock.unixMs()
   }
 
-  /** Those that are connected now. */
-  #look(): void {
+  /** Records the certificate expiry of each connected member. */
+  #refresh(): void {
     for (const { node, certificateUntil } of this.#membership.status().members) {
       this.#until.set(node, certificateUntil)
     }

@@ -11,12 +11,12 @@ import {
   writeNewFile,
 } from '@mycelium/component/cli'
 import { LIARS_MAX } from '../constants.ts'
-import { carryOut, type CommandResult, TASK_SECONDS_MAX, taskCapability } from './commands.ts'
+import { execute, type CommandResult, TASK_SECONDS_MAX, taskCapability } from './commands.ts'
 
-/** A module and its input, with what is around them, must fit into a request to the daemon. */
+/** The maximum size of a module plus its input, so that both fit in one daemon request. */
 const TASK_BYTES_MAX = 700_000
-/** What a daemon has for its answer, beyond the times of the task. */
-const ANSWER_MS = 60_000
+/** How long to wait for the daemon's response, in addition to the task's own time. */
+const RESPONSE_MS = 60_000
 
 type Answer = CommandResult<'task.run'>
 
@@ -69,8 +69,8 @@ async function runTask(
   const input =
     inputFile === undefined
       ? Buffer.alloc(0)
-      : await readBounded({ file: inputFile, what: 'the input beside the module', bytesMax })
-  const silenceMs = ANSWER_MS + 3 * timeoutSeconds * 1_000
+      : await readBounded({ file: inputFile, what: 'the task input', bytesMax })
+  const silenceMs = RESPONSE_MS + 3 * timeoutSeconds * 1_000
   const liarsMax = options.liars ?? (options.verify ? 1 : 0)
   const task = {
     module: module.toString('base64'),
@@ -81,10 +81,10 @@ async function runTask(
   }
   const init = { paths: pathsOf(options), signal: context.signal, silenceMs }
   const { output, worker, verified } = await into(result, async () => {
-    const answer = await carryOut('task.run', task, init)
+    const answer = await execute('task.run', task, init)
     if (liarsMax === 0 || answer.verified !== undefined) return answer
-    throw new NotReadyError('the daemon is of a version that verifies no results', {
-      fix: 'start it again with this one',
+    throw new NotReadyError('the running daemon is too old to verify results', {
+      fix: 'restart it with this version',
     })
   })
   const bytes = Buffer.from(output, 'base64')
@@ -96,7 +96,7 @@ async function runTask(
   return EXIT_OK
 }
 
-/** The file first: no result is computed, and no liar found, for a name that cannot be written. */
+/** Creates the result file before the task runs, so that an unwritable path wastes no work. */
 async function into(file: string | undefined, run: () => Promise<Answer>): Promise<Answer> {
   if (file === undefined) return await run()
   let answer!: Answer
@@ -108,8 +108,9 @@ async function into(file: string | undefined, run: () => Promise<Answer>): Promi
 }
 
 function linesOf({ agreeing, liars, isFinal }: NonNullable<Answer['verified']>): string[] {
+  const workers = isFinal ? 'consensus members' : 'nodes'
   return [
-    `Verified: ${agreeing.length} ${isFinal ? 'deciding members' : 'nodes'} computed the same.`,
-    ...liars.map((node) => `${node} lied, and gets no tasks of this node for two days.`),
+    `Verified: ${agreeing.length} ${workers} computed the same result.`,
+    ...liars.map((node) => `${node} is Byzantine. This node excludes it for two days.`),
   ]
 }

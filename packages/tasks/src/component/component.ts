@@ -9,16 +9,16 @@ import {
 import { addTask } from './cli.ts'
 import { taskCapabilities, TASKS_COMMANDS } from './commands.ts'
 
-/** Computation for other members, and by them, in a node. */
+/** The component that runs tasks for other members and sends tasks to them. */
 export const tasksComponent: Component = defineComponent({
   name: 'tasks',
   needs: ['links', 'state'],
   isWantedAtStart: ({ taskThreads }) => taskThreads > 0,
   settings: {
     shape: {
-      /** Threads that compute tasks of other members; 0: none. */
+      /** The number of threads that run tasks for other members. 0 disables them. */
       taskThreads: wholeNumber(0, 256).default(0),
-      /** What tasks may require of these threads, as `ffmpeg@6`. */
+      /** The capabilities that this node offers to tasks, such as `ffmpeg@6`. */
       taskCapabilities: taskCapabilities.default([]),
     },
   },
@@ -32,7 +32,7 @@ export const tasksComponent: Component = defineComponent({
     },
     remedyOf: (error) =>
       codeOf(error) === 'ERR_TASKS_UNPLACED'
-        ? 'compare --requires with taskCapabilities of the nodes that lend processors, or try later'
+        ? 'compare --requires with taskCapabilities of the nodes that offer CPU time, or try later'
         : undefined,
   },
   load: async () => (await import('./running.ts')).createTasks,

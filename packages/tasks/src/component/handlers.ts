@@ -8,15 +8,15 @@ import { loadTaskModule } from '../task-module.ts'
 import type { CommandInput, CommandResult, TASKS_COMMANDS } from './commands.ts'
 import { capabilityOf, PREFIX, type TaskManager, TASKS_SERVICE, VERIFIES } from './task-manager.ts'
 
-/** Nodes that are asked for one task: more do not make it faster. */
+/** The maximum number of candidate workers for one task. More would not make it faster. */
 const WORKERS_MAX = 16
-/** Among so many the workers of a verified task are drawn. */
+/** The maximum number of candidates from which a verified task's workers are drawn. */
 const DRAWN_FROM_MAX = 64
-/** To open a channel to a node; whoever takes longer is left out. */
+/** The timeout for opening a channel to a worker. Slower workers are left out. */
 const OPEN_MS_MAX = 5_000
-/** A task that lost its worker begins anew elsewhere: so many times as long it may take in all. */
+/** A task's deadline as a multiple of its timeout. It restarts if its worker is lost. */
 const DEADLINE_FACTOR = 3
-/** A verified task has so much more: a group may have to decide about it. */
+/** The extra time for a verified task, on whose result a BFT group may have to decide. */
 const JUDGING_MS = 30_000
 
 /** Returns the handler of the command that runs a task on other nodes. */
@@ -24,7 +24,7 @@ export function taskHandlers(tasks: TaskManager): Handlers<typeof TASKS_COMMANDS
   return { 'task.run': (input, options) => runTask(tasks, input, options) }
 }
 
-/** Rejects as `TaskDispatcher.run` of the tasks package, and `ERR_NODE_NOT_READY`. */
+/** Runs one task. Rejects like `TaskDispatcher.run`, or with `ERR_NODE_NOT_READY`. */
 async function runTask(
   tasks: TaskManager,
   input: CommandInput<'task.run'>,
@@ -38,10 +38,10 @@ async function runTask(
   )
   const verifier = await tasks.verifierFor(liarsMax)
   await using dispatcher = createTaskDispatcher({ clock, verifier, trust: tasks.trust })
-  const { lenders, fix } = findLenders(tasks, liarsMax > 0)
-  for (const channel of await openAll(tasks, lenders)) dispatcher.add(channel)
+  const { candidates, fix } = findCandidates(tasks, liarsMax > 0)
+  for (const channel of await openAll(tasks, candidates)) dispatcher.add(channel)
   if (dispatcher.workers.length === 0) {
-    throw new NotReadyError('no node lends its processors', { fix })
+    throw new NotReadyError('no node offers CPU time', { fix })
   }
   const timeoutMs = input.timeoutSeconds * 1_000
   const deadlineMs = DEADLINE_FACTOR * timeoutMs + (liarsMax > 0 ? JUDGING_MS : 0)
@@ -66,15 +66,16 @@ function describeResult(
   const answer = { output: Buffer.from(output).toString('base64'), worker }
   if (verified === undefined) return answer
   const { agreeing, liars, isFinal } = verified
-  for (const node of liars) tasks.deps.logger.log('warn', 'a worker lied', { node, isFinal })
+  for (const node of liars)
+    tasks.deps.logger.log('warn', 'a worker is Byzantine', { node, isFinal })
   return { ...answer, verified: { agreeing: [...agreeing], liars: [...liars], isFinal } }
 }
 
-/** The trusted first, and what to do if they are too few. */
-function findLenders(
+/** Returns the candidate workers, trusted ones first, and advice in case they are too few. */
+function findCandidates(
   tasks: TaskManager,
   isVerified: boolean,
-): { readonly lenders: readonly NodeId[]; readonly fix: string } {
+): { readonly candidates: readonly NodeId[]; readonly fix: string } {
   const reached = tasks.deps.directory.offersOf(TASKS_SERVICE).filter(({ isReached }) => isReached)
   const able = reached.filter(
     ({ details }) => !isVerified || details?.['verifies']?.includes(VERIFIES),
@@ -83,11 +84,11 @@ function findLenders(
   const ranks = Object.groupBy(nodes, (node) => tasks.trust.standingOf(node).rank)
   const { trusted = [], unproven = [], barred = [] } = ranks
   const fix =
-    'set taskThreads in the configuration of some' +
+    'set taskThreads in the configuration of more nodes' +
     (able.length < reached.length ? ', or update those that are too old to verify' : '') +
-    (barred.length > 0 ? ` (left out for lying: ${barred.join(', ')})` : '')
+    (barred.length > 0 ? ` (excluded as Byzantine: ${barred.join(', ')})` : '')
   const countMax = isVerified ? DRAWN_FROM_MAX : WORKERS_MAX
-  return { lenders: [...trusted, ...unproven].slice(0, countMax), fix }
+  return { candidates: [...trusted, ...unproven].slice(0, countMax), fix }
 }
 
 async function openAll(tasks: TaskManager, nodes: readonly NodeId[]): Promise<BulkChannel[]> {

@@ -1,4 +1,7 @@
-/** Verified results in a daemon. Loaded only by nodes that lend processors or ask for them. */
+/**
+ * Result verification in a daemon. Only nodes that offer CPU time or request verified results load
+ * it.
+ */
 import type { NodeContext } from '@mycelium/component'
 import {
   createVerifier,
@@ -12,16 +15,17 @@ import { verifiedBy } from '../verified-by.ts'
 import { computeWith } from '../verified-task.ts'
 import type { ExcludedWorkers } from './excluded-workers.ts'
 
-/** A smaller group bears no liar, and so judges nobody. */
+/** The smallest group that tolerates a Byzantine member, and so can judge results. */
 const JUDGES_MIN = 4
-/** Evidence that is being handed in, and for how long: a liar can make any amount. */
+/** Limits on concurrent evidence reports: a Byzantine node can cause any number of them. */
 const REPORTS_MAX = 16
 const REPORT_MS_MAX = 60_000
 
+/** Runs a node's verifier, and reports evidence of Byzantine behavior to the BFT group. */
 export class NodeVerifier implements AsyncDisposable {
   readonly #deps: NodeContext
   readonly #verifier: Verifier
-  readonly #isLending: boolean
+  readonly #isWorker: boolean
   readonly #reports = new Set<AbortController>()
 
   constructor(deps: NodeContext, runner: TaskRunner | undefined) {
@@ -38,14 +42,14 @@ export class NodeVerifier implements AsyncDisposable {
     })
     this.#verifier.addEventListener('evidence', ({ detail }) => void this.#report(detail))
     if (compute !== undefined) trust.compute = compute
-    this.#isLending = compute !== undefined
+    this.#isWorker = compute !== undefined
   }
 
   async start(): Promise<void> {
     await this.#verifier.start()
   }
 
-  bearing(liarsMax: number, { until: shunned }: ExcludedWorkers): ResultVerifier {
+  tolerating(liarsMax: number, { until: shunned }: ExcludedWorkers): ResultVerifier {
     const { clock, random, logger, trust } = this.#deps
     const options = { clock, random, logger, verifier: this.#verifier, liarsMax, shunned }
     return verifiedBy(this.#hasJudges() ? { ...options, judge: trust } : options)
@@ -55,7 +59,7 @@ export class NodeVerifier implements AsyncDisposable {
     return this.#deps.members().filter(({ isAuthority }) => isAuthority).length >= JUDGES_MIN
   }
 
-  /** Never rejects. */
+  /** Submits evidence to the group. Never rejects. */
   async #report(evidence: ResultEvidence): Promise<void> {
     if (this.#reports.size >= REPORTS_MAX || !this.#hasJudges()) return
     const { clock, logger, trust } = this.#deps
@@ -65,7 +69,10 @@ export class NodeVerifier implements AsyncDisposable {
     try {
       await trust.report(encodeEvidence(evidence), { signal: report.signal })
     } catch (error) {
-      logger.log('warn', 'evidence was not taken', { type: evidence.type, error: String(error) })
+      logger.log('warn', 'evidence could not be submitted', {
+        type: evidence.type,
+        error: String(error),
+      })
     } finally {
       cancel()
       this.#reports.delete(report)
@@ -73,7 +80,7 @@ export class NodeVerifier implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#isLending) this.#deps.trust.compute = undefined
+    if (this.#isWorker) this.#deps.trust.compute = undefined
     for (const report of this.#reports) report.abort()
     await this.#verifier.stop()
   }
