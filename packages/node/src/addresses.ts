@@ -3,17 +3,18 @@ import { UsageError } from '@mycelium/component'
 import type { EffectiveConfig } from './config.ts'
 
 const KEYS = ['listen', 'announce', 'peers'] as const
-/** Of a node with an Ed25519 key, at the end. */
+/** Matches the peer id of a node with an Ed25519 key at the end of a multiaddr. */
 const PEER_ID = /\/p2p\/12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/
 
 /**
- * Checks what a configuration says of addresses; apart from the rest, because it takes libp2p.
+ * Validates the addresses in a configuration. It is separate from the other checks because it loads
+ * libp2p.
  *
- * @throws {UsageError} names where it stands, the key and the address
+ * @throws {UsageError} with the source, the key and the invalid address
  */
 export function checkConfigAddresses({ config, sources }: EffectiveConfig): void {
   for (const key of KEYS) {
-    // Those of the option carry its name.
+    // The name of a flag already identifies the key.
     const where = sources[key].startsWith('--') ? sources[key] : `${sources[key]}: ${key}`
     for (const address of config[key]) {
       checkAddress(address, where)
@@ -24,7 +25,10 @@ export function checkConfigAddresses({ config, sources }: EffectiveConfig): void
   }
 }
 
-/** @throws {UsageError} begins with `where` */
+/**
+ * Validates one multiaddr.
+ * @throws {UsageError} with a message that starts with `where`
+ */
 export function checkAddress(address: string, where: string): void {
   try {
     multiaddr(address)

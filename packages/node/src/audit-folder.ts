@@ -1,4 +1,4 @@
-/** The audit log in a data folder, and those beside it that were damaged. */
+/** Opens and verifies the audit log in a data directory. Damaged logs are kept next to it. */
 import { readdir, rename } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import type { NodeCommands, ResultOf } from '@mycelium/component'
@@ -14,7 +14,10 @@ import { remedyOfAudit } from './words.ts'
 
 const ASIDE = '.aside-'
 
-/** A damaged log is evidence: it is put aside as it is, and a new one begins, which says so. */
+/**
+ * Opens the audit log. A damaged log is evidence, so it is moved aside unchanged, and a new log
+ * starts with an entry that records this.
+ */
 export async function openOrBeginAudit(deps: AuditLogDeps, init: AuditLogInit): Promise<AuditLog> {
   try {
     return await createAuditLog(deps, init)
@@ -29,7 +32,10 @@ export async function openOrBeginAudit(deps: AuditLogDeps, init: AuditLogInit): 
   }
 }
 
-/** Fails too while a damaged log lies beside it: a restart must not make a forgery pass. */
+/**
+ * Verifies the audit log. It also fails while a damaged log is kept next to it, so that a restart
+ * cannot hide tampering.
+ */
 export async function judgeAudit(
   folder: string,
   publicKey: Uint8Array,

@@ -10,19 +10,19 @@ import {
   FIRST_STATE,
 } from './core/bootstrap.ts'
 
-/** Longest time of one step; what takes longer has failed and is tried again. */
+/** The time limit of one step. A step that exceeds it fails and is retried. */
 const STEP_MS_MAX = 10_000
 
-/** Does a step. Resolves to what people may read. */
+/** Runs one step and resolves to a status message. */
 export type StepRun = (signal: AbortSignal) => Promise<string>
 
 export interface BootstrapRunnerInit {
-  /** Where the state is kept. */
+  /** The file in which the state is persisted. */
   readonly path: string
   readonly steps: Readonly<Record<BootstrapStep, StepRun>>
 }
 
-/** Carries out a {@link Bootstrap}. */
+/** Drives the {@link Bootstrap} state machine: runs its steps, timers and writes. */
 export class BootstrapRunner implements AsyncDisposable {
   readonly #deps: { readonly clock: Clock; readonly logger: Logger }
   readonly #init: BootstrapRunnerInit
@@ -58,17 +58,17 @@ export class BootstrapRunner implements AsyncDisposable {
     this.#step({ type: 'start' })
   }
 
-  /** Settles when the first step is done, or rejects as it failed: then nothing else can work. */
+  /** Resolves when the first step succeeds. Rejects if it fails, since nothing works without it. */
   async untilFirstOutcome(): Promise<void> {
     await this.#outcome.promise
   }
 
-  /** A member is connected. */
+  /** Reports that a member has connected. */
   met(): void {
     this.#step({ type: 'met' })
   }
 
-  /** The services that manage have gone. */
+  /** Reports that the network's management services are no longer available. */
   lost(message: string): void {
     this.#step({ type: 'lost', message })
   }
@@ -106,7 +106,7 @@ export class BootstrapRunner implements AsyncDisposable {
           })
   }
 
-  /** Never rejects. */
+  /** Runs a step and passes its outcome to the state machine. Never rejects. */
   async #run(step: BootstrapStep): Promise<void> {
     const { clock } = this.#deps
     const createError = (): Error => new Error(`${step} took longer than ${STEP_MS_MAX / 1_000} s`)
@@ -126,13 +126,13 @@ export class BootstrapRunner implements AsyncDisposable {
     this.#writing = this.#writing
       .then(() => writeStateFile(this.#init.path, `${JSON.stringify(state)}\n`))
       .catch((error: unknown) => {
-        // It is told by the status all the same.
+        // The status still reports the state from memory.
         this.#deps.logger.log('warn', 'state of the bootstrap not kept', { error })
       })
   }
 }
 
-/** A file that makes no sense is as good as none: identity is checked anew in any case. */
+/** Parses the persisted state. An invalid file is ignored: the identity is checked again anyway. */
 function stateOf(bytes: Uint8Array | undefined): BootstrapState {
   if (bytes === undefined) return FIRST_STATE
   try {

@@ -1,7 +1,10 @@
 import { examine, UsageError } from '@mycelium/component'
 import type { Composition, NodeCommand } from './composition.ts'
 
-/** With the defaults of its input. @throws {UsageError} there is none such, or it takes another */
+/**
+ * Validates a command's input and applies its defaults.
+ * @throws {UsageError} if the command is unknown or the input is invalid
+ */
 export function checkedCommand(
   { commands }: Composition,
   name: string,

@@ -32,7 +32,7 @@ import { withoutTokens } from './redact.ts'
 import { WaitingNote } from './waiting-note.ts'
 import type { Composition } from './composition.ts'
 
-/** As a shell reports what a signal ended; a reader that left sends SIGPIPE to most programs. */
+/** The exit codes that a shell reports for these signals. Closed output counts as SIGPIPE. */
 const EXIT_CODES_ENDED: Readonly<Record<EndCause, number>> = {
   SIGHUP: EXIT_SIGNAL_BASE + 1,
   SIGINT: EXIT_SIGNAL_BASE + 2,
@@ -48,11 +48,11 @@ interface GlobalOptions {
 }
 
 /**
- * Runs one command line to its end. An error becomes one line on standard error.
+ * Runs one command line. An error is printed as one line on standard error.
  *
- * @param args - without the program's name
- * @param caller - how it was called, for what it says to do next
- * @returns the exit code: see constants.ts
+ * @param args - the arguments, without the program's name
+ * @param caller - how the program was invoked, for use in suggested commands
+ * @returns the exit code (see constants.ts)
  */
 export async function run(
   args: readonly string[],
@@ -74,7 +74,7 @@ export async function run(
         note: (line) => streams.stderr.write(`${typed(line)}\n`),
       })
       const context = await createContext(program, endingAtOutput(streams, waiting), typed)
-      // They were loaded, and their commands do not fit in.
+      // Third-party components were loaded, but their commands could not be added.
       if (unloaded instanceof Error && composition !== BUILT_IN) throw unloaded
       place = (options as NodeOptions).dataDir
       if (seeksNode(command)) found = await findNode(found, context)
@@ -88,18 +88,18 @@ export async function run(
     if (foreign !== undefined) composition = await compositionOf(pathsOf(foreign))
     if (composition !== BUILT_IN) program = createProgram(streams, act, composition)
   } catch (error) {
-    unloaded = error // help and version are given all the same
+    unloaded = error // --help and --version must still work
   }
   try {
     await parse(program, args, unloaded)
-    // What was written last fails a moment later.
+    // An error from the last write is reported asynchronously.
     await setImmediate()
     const ended = untilEnd()
     if (ended.aborted && !isServedToItsEnd()) throw ended.reason
     return exitCode
   } catch (error) {
     const { aborted, reason } = untilEnd() as { aborted: boolean; reason: unknown }
-    // Node's own waits reject with an error of their own, whatever they were ended by.
+    // Node's own timers reject with a generic AbortError, whatever the abort reason was.
     const isEnd = aborted && error instanceof Error && error.name === 'AbortError'
     const { stdout, stderr } = streams
     const told = isEnd ? reason : firstOf(error)
@@ -152,13 +152,16 @@ async function createContext(
   }
 }
 
-/** Of an object for programs. */
+/** Returns the function that formats a result as JSON or YAML. */
 async function rendererOf(format: OutputFormat): Promise<(value: object) => string> {
   if (format !== 'yaml') return (value) => `${JSON.stringify(value)}\n`
   return (await import('@mycelium/component/yaml')).renderYaml
 }
 
-/** A line for people, and under `-o json` an object for programs; the exit code. */
+/**
+ * Prints an error as one line, and also as an object with `-o json` or `-o yaml`. Returns the exit
+ * code.
+ */
 async function report(
   error: unknown,
   program: Command,
@@ -179,13 +182,13 @@ async function report(
   return exitCodeOf(error, composition)
 }
 
-/** Whoever ended the program knows it. */
+/** Returns the error line. It is empty if the user ended the program, since they know why. */
 function lineOf(error: unknown, message: string): string {
   if (!(error instanceof EndedError)) return message
   return error.endedBy === 'output failed' ? 'cannot write the result' : ''
 }
 
-/** With the causes: that is what the option is for. */
+/** Returns the stack traces of an error and its causes, for `--verbose`. */
 function trace(error: unknown): string {
   if (!(error instanceof Error)) return withoutTokens(String(error))
   const cause = error.cause === undefined ? '' : `\ncaused by: ${trace(error.cause)}`

@@ -19,19 +19,21 @@ import type { NodeCommand } from './composition.ts'
 import { renderMetrics } from './core/metrics.ts'
 import { type JudgeSource, trustBy } from './trust.ts'
 
-/** So long a component stays that nobody wants: commands come in bursts. */
+/** How long an unused component keeps running. Commands tend to come in bursts. */
 export const LINGER_MS = 60_000
-/** Between two starts of a component that records want, and that fails. */
+/**
+ * The delay before restarting a component that has records in the shared state but failed to start.
+ */
 export const RETRY_MS = 5_000
-/** How late others hear of an offer. */
+/** How often components are polled. It bounds the delay until their offers are published. */
 const POLL_INTERVAL_MS = 500
 
-/** Runs the components of a daemon, each as long as it is wanted. */
+/** Runs the components of a daemon. It starts them on demand and stops them when they are idle. */
 export class ComponentHost implements AsyncDisposable, JudgeSource {
   readonly trust: Trust = trustBy(this)
   readonly #deps: SlotDeps
   readonly #slots: ComponentSlot[] = []
-  /** Commands wait until the node listens. */
+  /** Resolves when the node listens. Commands wait for it. */
   readonly #begun = Promise.withResolvers<void>()
   #isStopped = false
   #cancel = (): void => {}
@@ -61,7 +63,10 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     })
   }
 
-  /** Makes those that start with the node: their protocols are there when the first peer comes. */
+  /**
+   * Creates the components that start with the node, so that their protocols are registered before
+   * the first peer connects.
+   */
   async prepare(paths: Paths): Promise<void> {
     for (const slot of this.#slots) {
       const { component } = slot
@@ -71,16 +76,18 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     }
   }
 
-  /** Starts those. Rejects as the first that fails. */
+  /** Starts the prepared components. Rejects with the first failure. */
   async start(): Promise<void> {
     this.#begun.resolve()
     for (const slot of this.#slots.filter(({ running }) => running)) {
-      // A slow one further down must not hold up what the network wants.
+      // Watch records at once: a slow later component must not delay those that the network needs.
       if ((await slot.start()).management) this.#follow()
     }
   }
 
-  /** Starts the component if need be. Rejects as that does, or the command. */
+  /**
+   * Executes a component's command, starting the component if necessary. Rejects if either fails.
+   */
   async call(
     owner: Component,
     { name, input }: NodeCommand,
@@ -123,7 +130,9 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     return [...checks, ...this.#slots.flatMap(({ faults }) => [...faults.values()])]
   }
 
-  /** What components have found, and those that the network wants here and that do not start. */
+  /**
+   * Returns the faults that components report, and one for each needed component that cannot start.
+   */
   faults(): readonly Fault[] {
     return this.#slots.flatMap((slot) => {
       const { component, failure, hasRecords } = slot
@@ -152,7 +161,10 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     ]
   }
 
-  /** Never rejects: a status that is a little older is better than none. */
+  /**
+   * Refreshes the status of all running components. Never rejects: a stale status is better than
+   * none.
+   */
   async refresh(): Promise<void> {
     const on = this.#slots.filter(({ phase }) => phase === 'on')
     await Promise.allSettled(on.map(async ({ running }) => await running?.refresh?.()))
@@ -239,11 +251,14 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     if (slot.component.starts === 'always' || slot.calls > 0 || slot.hasRecords) return true
     if (this.#slots.some((one) => (one.running ?? one.phase !== 'off') && one.needs.includes(slot)))
       return true
-    // What cannot say whether it has work is not ended.
+    // A component whose `isBusy` throws is treated as busy.
     return this.#ask(slot, 'isBusy', (one) => one.isBusy?.() ?? false) ?? true
   }
 
-  /** A component that throws fails a check, and takes neither the daemon nor others with it. */
+  /**
+   * Calls a hook of a running component. An exception becomes a failed health check, so that it
+   * affects neither the daemon nor other components.
+   */
   #ask<Answer>(
     slot: ComponentSlot,
     what: string,
@@ -260,7 +275,10 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
   }
 }
 
-/** @throws {RangeError} a name is not one */
+/**
+ * Validates a metric.
+ * @throws {RangeError} if its name or a label name is invalid
+ */
 function checkMetric(metric: Metric): Metric {
   renderMetrics([metric])
   return metric

@@ -9,7 +9,7 @@ import type {
 } from '@mycelium/component'
 import type { Clock, Logger, MonotonicMs } from '@mycelium/interface'
 
-/** So long a node that stops waits for a component that is still starting. */
+/** How long a stopping node waits for a component that is still starting. */
 const LATE_START_MS_MAX = 10_000
 
 export interface SlotDeps {
@@ -19,20 +19,23 @@ export interface SlotDeps {
   readonly config: ConfigOf<SettingsShape>
 }
 
-/** One component in a daemon, through all its runs: each begins when the one before has ended. */
+/**
+ * The lifecycle of one component in a daemon. A new run starts only after the previous one has
+ * ended.
+ */
 export class ComponentSlot {
   readonly component: Component
   readonly needs: readonly ComponentSlot[]
-  /** From its making until its end begins. */
+  /** The instance, from its creation until it begins to stop. */
   running: RunningComponent | undefined
   phase: 'off' | 'starting' | 'on' | 'ending' = 'off'
-  /** Of its last start. */
+  /** The error of the last start, if that failed. */
   failure: { readonly error: unknown; readonly at: MonotonicMs } | undefined
-  /** Commands that are being carried out. */
+  /** The number of commands in progress. */
   calls = 0
   hasRecords = false
   wantedAt: MonotonicMs = 0
-  /** What it threw when it was last asked in this run, by the question. */
+  /** The failed checks of this run, by the name of the hook that threw when it was last called. */
   readonly faults: Map<string, Check> = new Map()
   readonly #deps: SlotDeps
   #run = new AbortController()
@@ -46,7 +49,7 @@ export class ComponentSlot {
     this.needs = needs
   }
 
-  /** Imports and makes it, after those that it needs, and starts none. */
+  /** Imports and creates the component, after its dependencies, without starting any of them. */
   async make(): Promise<RunningComponent> {
     if (this.running) return this.running
     const { contextOf, config } = this.#deps
@@ -64,13 +67,13 @@ export class ComponentSlot {
     return this.running
   }
 
-  /** Unless it runs. Rejects as its start does, or that of one that it needs. */
+  /** Starts the component unless it is running. Rejects if it or a dependency fails to start. */
   start(): Promise<RunningComponent> {
     this.#started ??= this.#start()
     return this.#started
   }
 
-  /** Never rejects: what cannot end well must not keep the others from it. */
+  /** Stops the component. Never rejects, so that one failure does not keep others from stopping. */
   async end(): Promise<void> {
     const { clock } = this.#deps
     this.#run.abort(new Error(`${this.component.name} ends`))

@@ -13,7 +13,9 @@ import { volumesComponent } from '@mycelium/storage/component'
 import { tasksComponent } from '@mycelium/tasks/component'
 import { vmComponents } from '@mycelium/vms'
 
-/** The subsystems of a node, each after those that it needs. No other file here names one. */
+/**
+ * The built-in components, each after its dependencies. No other file in this package names one.
+ */
 export const COMPONENTS: readonly Component[] = [
   stateComponent,
   placesComponent,

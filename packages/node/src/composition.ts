@@ -15,7 +15,10 @@ import { NODE_WORDS } from './words.ts'
 
 const NAME = /^[a-z][a-z0-9-]{0,31}$/
 
-/** What the node itself declares, in the same form. It runs as long as its process does. */
+/**
+ * The node's own settings and commands, declared as a component. It runs for as long as the
+ * process.
+ */
 export const NODE: Component = defineComponent({
   name: 'node',
   settings: NODE_SETTINGS,
@@ -23,28 +26,31 @@ export const NODE: Component = defineComponent({
   words: NODE_WORDS,
 })
 
-/** One thing that a node is asked to do; `input` is what the schema of `name` gave. */
+/** A request to run a command. `input` has been parsed with the schema of `name`. */
 export interface NodeCommand {
   readonly name: string
   readonly input: Record<string, unknown>
 }
 
+/** A command's spec and the component that declares it. */
 export interface OwnedCommand {
   readonly spec: CommandSpec
   readonly owner: Component
 }
 
-/** All that the components of a node declare, put together. */
+/** The combined declarations of all components of a node. */
 export class Composition {
-  /** The node itself first. */
+  /** All components, starting with the node itself. */
   readonly components: readonly Component[]
-  /** Each once: components of one package may share theirs. */
+  /** The settings, without duplicates: components of one package may share theirs. */
   readonly settings: readonly Settings[]
   readonly shape: SettingsShape
   readonly commands: ReadonlyMap<string, OwnedCommand>
   readonly words: readonly Words[]
 
-  /** @throws {UsageError} two declare the same name, or one needs what is not before it */
+  /**
+   * @throws {UsageError} if two components declare the same name, or one precedes its dependency
+   */
   constructor(components: readonly Component[]) {
     this.components = [NODE, ...components]
     checkNames(this.components)
@@ -60,7 +66,10 @@ export class Composition {
     this.words = this.components.flatMap(({ words }) => words ?? [])
   }
 
-  /** @throws {UsageError} there is none */
+  /**
+   * Looks up a command.
+   * @throws {UsageError} if it does not exist
+   */
   command(name: string): OwnedCommand {
     const found = this.commands.get(name)
     if (found === undefined) throw new UsageError(`there is no command ${name}`)
@@ -68,7 +77,7 @@ export class Composition {
   }
 }
 
-/** Of a node whose configuration names no component of others. */
+/** The composition of a node without third-party components. */
 export const BUILT_IN: Composition = new Composition(COMPONENTS)
 
 function checkNames(components: readonly Component[]): void {

@@ -4,20 +4,20 @@ import { type Paths, UsageError } from '@mycelium/component'
 import { decodeText } from '@mycelium/component/core'
 import type { ConfigSource } from './config.ts'
 
-/** In `config.d`. */
+/** The maximum number of files in `config.d`. */
 const FILES_MAX = 64
 
-/** What people call a configuration. */
+/** True if a file name looks like that of a configuration file. */
 const isLikely = (name: string): boolean =>
   /^(?:conf(?:ig(?:uration)?)?|mycelium|settings)(?:\.(?:d|json|txt))?$/i.test(name) ||
   /\.(?:ya?ml|toml|conf|cfg|ini)(?:\.txt)?$/i.test(name)
-/** What editors and package managers leave, and what people have switched off. */
+/** Matches backups left by editors and package managers, and files that users have disabled. */
 const LEFT_OVER = /^[.#]|~$|\.(?:bak|old|orig|disabled|example|sample|md|dpkg-\w+|rpm\w+)$/i
 
 /**
- * `config.yaml`, then `config.d/*.yaml` by name. Files that are not there are no mistake.
+ * Reads `config.yaml`, then `config.d/*.yaml` in name order. Missing files are skipped.
  *
- * Rejects `ERR_NODE_USAGE` with the path of what cannot be read or is no YAML.
+ * Rejects with `ERR_NODE_USAGE` and the path if a file cannot be read or is not valid YAML.
  */
 export async function readConfigFolder(folder: string): Promise<readonly ConfigSource[]> {
   const more = join(folder, 'config.d')
@@ -37,11 +37,11 @@ export async function readConfigFolder(folder: string): Promise<readonly ConfigS
   return sources
 }
 
-/** A line for each file that looks like configuration, and is not read. */
+/** Returns a warning for each file that looks like configuration but is not read. */
 export async function ignoredFiles({ configFolder, dataFolder }: Paths): Promise<string[]> {
   const [main, more] = [join(configFolder, 'config.yaml'), join(configFolder, 'config.d')]
   const pathsIn = async (folder: string, isMeant: (name: string) => boolean): Promise<string[]> => {
-    // What cannot be listed is told by who reads it.
+    // `readConfigFolder` reports directories that cannot be listed.
     const names = await readdir(folder).catch(() => [])
     const meant = names.filter((name) => isMeant(name) && !LEFT_OVER.test(name))
     return meant

@@ -16,24 +16,25 @@ import type { Composition } from './composition.ts'
 /** The settings of the node itself, and those of its components. */
 export type NodeConfig = ConfigOf<NodeShape> & ConfigOf<SettingsShape>
 
-/** Some values, and where they come from: a file's path, an environment variable, a flag. */
+/** Configuration values and their origin: a file path, an environment variable or a flag. */
 export interface ConfigSource {
   readonly name: string
   readonly values: unknown
 }
 
+/** The merged configuration, with the origin of each value. */
 export interface EffectiveConfig {
   readonly config: NodeConfig
-  /** Of each key: who set it last. */
+  /** The name of the source that set each key last. */
   readonly sources: Configured<NodeShape>['sources'] & Configured['sources']
   readonly composition: Composition
 }
 
 /**
- * Puts sources together, later ones over earlier ones, key by key. Keys may be spelt as
- * `log_level` too, and values be given as text.
+ * Merges sources key by key; later sources override earlier ones. Keys may also be spelled like
+ * `log_level`, and values may be given as strings.
  *
- * @throws {UsageError} a key is unknown or a value makes no sense; names source and key
+ * @throws {UsageError} if a key is unknown or a value is invalid; it names the source and the key
  */
 export function resolveConfig(
   given: readonly ConfigSource[],
@@ -55,7 +56,7 @@ export function resolveConfig(
         const keys = settings.map(([one]) => one)
         throw new UsageError(`${name}: ${spelt}: no such key; there are ${keys.join(', ')}`)
       }
-      if (said === undefined || said === null) continue // a key without anything behind it
+      if (said === undefined || said === null) continue // a key without a value
       if (seen.has(key)) throw new UsageError(`${name}: ${spelt}: ${key} is there twice`)
       seen.add(key)
       const { separators } = composition.settings.find(({ shape }) => key in shape) ?? {}
@@ -72,7 +73,10 @@ export function resolveConfig(
   return { config, sources, composition } as EffectiveConfig
 }
 
-/** The key `components` alone: it says which other keys there are. Throws as `resolveConfig`. */
+/**
+ * Resolves only the key `components`, which determines the other valid keys. Throws like
+ * `resolveConfig`.
+ */
 export function componentsIn(given: readonly ConfigSource[]): readonly string[] {
   const sources = given.map(({ name, values }) => {
     const entries = Object.entries(values ?? {}).filter(([key]) => folded(key) === 'components')
@@ -81,7 +85,7 @@ export function componentsIn(given: readonly ConfigSource[]): readonly string[] 
   return resolveConfig(sources).config.components
 }
 
-/** As `config show` tells them. */
+/** Lists the values and their sources for `config show`. */
 export function valuesOf({
   config,
   sources,
@@ -89,12 +93,12 @@ export function valuesOf({
   return Object.entries(config).map(([key, value]) => ({ key, value, source: sources[key] ?? '' }))
 }
 
-/** `MYCELIUM_LOG_LEVEL` for `logLevel`. */
+/** Returns a key's environment variable, such as `MYCELIUM_LOG_LEVEL` for `logLevel`. */
 function variableOf(key: string): string {
   return `MYCELIUM_${key.replaceAll(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase()}`
 }
 
-/** One source for each variable that is set. */
+/** Returns one source for each configuration variable that is set. */
 export function environmentSources(
   environment: Readonly<Record<string, string | undefined>>,
   { shape }: Composition = BUILT_IN,
@@ -106,7 +110,7 @@ export function environmentSources(
   })
 }
 
-/** A line for each variable that is nearly one of the configuration. */
+/** Returns a warning for each variable that looks like a misspelled configuration variable. */
 export function ignoredVariables(
   names: readonly string[],
   { shape }: Composition,
@@ -118,7 +122,7 @@ export function ignoredVariables(
   })
 }
 
-/** What is no value of its type stays as it is, for the message. */
+/** Converts a value to the type of its setting. An invalid one is kept for the error message. */
 function valueOf(schema: z.ZodType, said: unknown, separator = /[,;\s]/): unknown {
   const standard = schema.parse(undefined)
   if (typeof standard === 'boolean' && typeof said === 'number') return switchOf(`${said}`) ?? said
@@ -127,12 +131,12 @@ function valueOf(schema: z.ZodType, said: unknown, separator = /[,;\s]/): unknow
   if (Array.isArray(standard)) return listOf(text, separator)
   if (typeof standard === 'boolean') return switchOf(text) ?? text
   if (typeof standard === 'number') return numberOf(text) ?? text
-  // One of some words may be written in capitals.
+  // Enum values are case-insensitive.
   const isWord = !schema.safeParse(text).success && schema.safeParse(text.toLowerCase()).success
   return isWord ? text.toLowerCase() : text
 }
 
-/** Perhaps in brackets. */
+/** Splits a list, which may be enclosed in brackets. */
 function listOf(text: string, separator: RegExp): readonly string[] {
   const entries = text.replace(/^\[(.*)\]$/s, '$1').split(separator)
   return entries.map(unquoted).filter((entry) => entry !== '')

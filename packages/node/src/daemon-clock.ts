@@ -3,16 +3,16 @@ import type { Clock, Logger, MonotonicMs } from '@mycelium/interface'
 import { createBoottimeClock } from '@mycelium/ram'
 
 /**
- * Longest that a timer waits before it asks the clock again. Timers of the system stand still while
- * the machine sleeps; the clock does not. Longer: what ended in sleep is noticed later after it.
- * Shorter: more wake-ups, one for each timer that waits.
+ * The longest time that a timer waits before it reads the clock again. System timers pause during
+ * suspend, but the clock does not. A longer interval detects expiry later after a resume. A shorter
+ * one causes more wake-ups, one per pending timer.
  */
 export const RECHECK_MS = 1_000
 
 /**
- * The clock of a daemon, and so of its fencing leases: CLOCK_BOOTTIME, by which a lease runs out
- * while its holder sleeps, as it does for who granted it. Without the native addon it is a clock
- * that stands still meanwhile, which a line of the log says.
+ * Creates the clock of a daemon and its fencing leases. It uses CLOCK_BOOTTIME, so a lease expires
+ * while its holder is suspended, just as it does for the grantor. Without the native addon it falls
+ * back to a clock that pauses during suspend, and logs a warning.
  */
 export function createDaemonClock({ logger }: { readonly logger: Logger }): Clock {
   try {
@@ -24,7 +24,9 @@ export function createDaemonClock({ logger }: { readonly logger: Logger }): Cloc
   }
 }
 
-/** @internal A clock whose timers fire soon after the sleep in which their time has come. */
+/**
+ * @internal Wraps a clock so that timers that expired during suspend fire soon after the resume.
+ */
 export function rechecking(clock: Clock): Clock {
   return {
     now: () => clock.now(),

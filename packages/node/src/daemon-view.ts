@@ -1,4 +1,4 @@
-/** A running node as others see it: its status, its checks, its metrics. */
+/** Reports the status, health checks and metrics of a running node. */
 import {
   type Check,
   type MemberStatus,
@@ -21,7 +21,7 @@ import type { NodeParts } from './node-parts.ts'
 import type { PeerExchange } from './peer-exchange.ts'
 import type { WarningWatch } from './warning-watch.ts'
 
-/** What a node is made of while it runs. */
+/** The parts of a running node. */
 export interface Running {
   readonly parts: NodeParts
   readonly fabric: Fabric
@@ -33,17 +33,17 @@ export interface Running {
   readonly faults: FaultExchange
 }
 
-/** What a view looks at. */
+/** The node state that {@link DaemonView} reads. */
 export interface ViewedNode {
   readonly init: { readonly effective: EffectiveConfig; readonly version: string }
   readonly clock: Clock
   readonly startedAt: number
-  /** Absent: it is starting. */
+  /** Undefined while the node is starting. */
   readonly running: Running | undefined
   readonly isRevoked: boolean
-  /** Handshakes refused, by reason. */
+  /** The number of refused handshakes, by reason. */
   readonly refusals: ReadonlyMap<string, number>
-  /** What members were when they were last connected. */
+  /** The type and roles of each member when it was last connected. */
   readonly seen: ReadonlyMap<NodeId, { nodeType: NodeTypeName; roles: readonly string[] }>
 }
 
@@ -59,7 +59,7 @@ export class DaemonView {
     throw new NotReadyError('the node is starting')
   }
 
-  /** A cause that is known goes before what follows from it. */
+  /** Returns the health checks. A known root cause is listed before its consequences. */
   checks(): readonly Check[] {
     const checks = this.#checkParts()
     const { running, isRevoked } = this.#node
@@ -76,7 +76,7 @@ export class DaemonView {
     const { network } = running.parts.membership.status()
     const { state } = running.bootstrap
     const { failure } = running.parts.audit.metrics
-    // A beginning that waits for the network must not hide why this node takes no part.
+    // While startup waits for the network, report the underlying failure if there is one.
     const hold = state.phase === 'monitoring' ? undefined : running.components.management?.failure()
     return [
       {
@@ -228,7 +228,9 @@ export class DaemonView {
   }
 }
 
-/** A full disk fails the checks of those parts that can no longer write; the others go on. */
+/**
+ * Returns the disk check. A full disk passes: it only fails the checks of parts that cannot write.
+ */
 function diskCheckOf({ kind, fault }: DiskWatch): Check {
   return {
     name: 'disk',

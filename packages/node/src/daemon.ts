@@ -1,3 +1,4 @@
+/** Assembles, starts and stops the daemon of a node. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
@@ -46,7 +47,7 @@ import { WarningWatch } from './warning-watch.ts'
 
 export interface DaemonDeps {
   readonly logger: LeveledLogger
-  /** @default that of the machine, which counts suspend */
+  /** @default the machine's clock, which includes time spent in suspend */
   readonly clock?: Clock
 }
 
@@ -54,25 +55,28 @@ export interface DaemonInit {
   readonly paths: Paths
   readonly effective: EffectiveConfig
   readonly version: string
-  /** Nothing of it is to stay: what components run ends with it. @default false */
+  /**
+   * If true, the workloads that components run end with the daemon.
+   * @default false
+   */
   readonly isTemporary?: boolean
 }
 
-/** Addresses are asked for again so often: interfaces come and go. */
+/** How often the node's addresses are polled, since network interfaces come and go. */
 const ADDRESSES_MS = 5_000
 
 /** A running node. */
 export interface Daemon extends AsyncDisposable {
-  /** Settles when the admin interface answers, which is before the node is ready. */
+  /** The path of the admin socket. It accepts requests before the node is ready. */
   readonly socket: string
   readonly status: NodeStatus
 }
 
 /**
- * Starts a node. Resolves when it listens; whether it is ready, its status tells.
+ * Starts a node and resolves when it listens. Its status shows whether it is ready.
  *
- * Rejects `ERR_NODE_ALREADY_RUNNING`, `ERR_NODE_NOT_READY` if it is a member of no network, and as
- * what it is made of does.
+ * Rejects with `ERR_NODE_ALREADY_RUNNING`, with `ERR_NODE_NOT_READY` if the node is not a member of
+ * a network, or with the error of a part that fails to start.
  */
 export async function startDaemon(deps: DaemonDeps, init: DaemonInit): Promise<Daemon> {
   await using opened = new AsyncDisposableStack()
@@ -107,7 +111,7 @@ export async function startDaemon(deps: DaemonDeps, init: DaemonInit): Promise<D
   }
 }
 
-/** The number of a group, if the machine has it (group(5)). */
+/** Looks up the id of a Unix group, if it exists (group(5)). */
 function groupOf(name: string): { readonly groupId?: number } {
   try {
     const line = readFileSync('/etc/group', 'utf8')
@@ -116,11 +120,11 @@ function groupOf(name: string): { readonly groupId?: number } {
     const id = line?.split(':')[2]
     return id === undefined ? {} : { groupId: Number(id) }
   } catch {
-    return {} // no such file: no groups
+    return {} // the machine has no group file
   }
 }
 
-/** The disk of the data folder has one fault at a time, whoever finds it first. */
+/** Returns this machine's faults. Only the first fault of the data directory's disk is included. */
 function ownFaults({ fault }: DiskWatch, components: ComponentHost): readonly Fault[] {
   const all = [...(fault ? [fault] : []), ...components.faults()]
   const ofDisk = all.find(isDiskFault)
@@ -134,10 +138,10 @@ class RunningNode implements AsyncDisposable, ViewedNode {
   readonly startedAt: number
   readonly view: DaemonView = new DaemonView(this)
   readonly #ends = new AsyncDisposableStack()
-  /** What members were when they were last connected. */
+  /** The type and roles of each member when it was last connected. */
   readonly seen = new Map<NodeId, { nodeType: NodeTypeName; roles: readonly string[] }>()
   running: Running | undefined
-  /** Members say so; the fact itself does not come to who is not let in. */
+  /** True if a peer refused this node as revoked. A revoked node never receives the fact itself. */
   isRevoked = false
   readonly refusals = new Map<string, number>()
   #capabilities: { readonly cores: number; readonly memoryBytes: number } | undefined
@@ -161,7 +165,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       isRevoked: () => this.isRevoked,
       tokenAddresses: () => fabric.addresses,
       call: async (owner, command, options) => {
-        // It needs the data folder for itself.
+        // An offline command needs exclusive access to the data directory.
         const isOffline = owner.commands?.[command.name]?.where === 'offline'
         if (isOffline) throw new AlreadyRunningError(parts.paths.socket)
         return await components.call(owner, command, options)
@@ -231,7 +235,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     const { effective, version, isTemporary = false } = this.init
     const { config, composition } = effective
     const deps = { clock: this.clock, logger: this.#deps.logger }
-    // The fabric gives each name once, and a component may start many times.
+    // The fabric creates each named transport only once, but a component may start many times.
     const transports = new Map<string, FabricTransport>()
     const contextOf = (component: Component): NodeContext => ({
       ...offlineContextOf(parts, component),
@@ -273,7 +277,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
           await writeStateFile(path, latest)
         })
         .catch((error: unknown) => {
-          // Only a hint for the next start.
+          // The file is only a hint for the next start.
           this.#deps.logger.log('warn', 'peers not kept', { error })
         })
     }
@@ -299,7 +303,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     return exchange
   }
 
-  /** Multiaddrs of the configuration, which end with `/p2p/<id>`. */
+  /** Passes the configured peers to the fabric. Their multiaddrs end with `/p2p/<id>`. */
   #learnConfigured(fabric: Fabric): void {
     for (const address of this.init.effective.config.peers) {
       const id = /\/p2p\/([^/]+)$/.exec(address)?.[1]
@@ -332,7 +336,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
             try {
               return await discover(fabric, signal)
             } catch (error) {
-              // Alone it can go on if the others are not needed.
+              // The node may continue alone if it does not need other members.
               if (components.management?.isSelfSufficient()) return 'no other member is connected'
               throw error
             }
@@ -379,7 +383,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     membership.addEventListener('member:revoked', ({ detail: { node, reason } }) => {
       if (node === undefined) return
       exchange.forget(node)
-      // One that leaves waits for the answer; the membership cuts it off after that.
+      // A leaving node is waiting for the response. The membership disconnects it afterwards.
       if (node !== membership.node && reason !== 'left') fabric.drop(node, 'revoked')
     })
     membership.addEventListener('member:refused', ({ detail: { reason, isByPeer } }) => {
@@ -388,7 +392,9 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     })
   }
 
-  /** Tells the network what this node is: as soon as it is known, and when it changes. */
+  /**
+   * Publishes this node's record, as soon as its capabilities are known and whenever it changes.
+   */
   #announce(): void {
     const { parts, fabric, components } = this.running ?? {}
     const certificate = parts?.membership.status().network?.certificate

@@ -4,7 +4,7 @@ const ADVICE =
   'if they run at new addresses, start all with --mdns, or this one with --peer ADDRESS, ' +
   'as their status shows it under "listens"'
 
-/** Resolves when a member is connected, or when there is none to look for. */
+/** Resolves when a member is connected, or at once if no other member is known. */
 export async function discover(fabric: Fabric, signal: AbortSignal): Promise<string> {
   if (fabric.known.length === 0) return 'no other member is known'
   if (fabric.peers.length === 0) {

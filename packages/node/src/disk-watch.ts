@@ -12,18 +12,18 @@ const TICK_MS = 1_000
 const CHECK_EVERY_TICKS = 3
 /** A flush on a busy SD card takes seconds. A check that takes this long means a hung disk. */
 const HUNG_TICKS = 10
-/** With less room the logs of a node will soon fail. */
+/** With less free space, the node's logs will soon fail. */
 const FREE_BYTES_MIN = 2 ** 20
 /** `status` waits this long for a new check. */
 const REFRESH_MS_MAX = 100
 
-/** Checks a data folder every few seconds, one check at a time. */
+/** Checks a data directory every few seconds, one check at a time. */
 export class DiskWatch implements Disposable {
   readonly #folder: string
   readonly #timer = setInterval(() => this.#tick(), TICK_MS).unref()
   #found: DiskFaultKind | undefined
   #checking: Promise<void> | undefined
-  /** Since the last check began. */
+  /** The number of ticks since the last check began. */
   #ticks = 1
 
   constructor(folder: string) {

@@ -1,9 +1,9 @@
-/** Settings of V8 for a daemon, which mostly waits. Figures: x86-64, Node 24.21 (ADR 0028). */
+/** Tunes V8 for a mostly idle daemon. The figures are for x86-64 and Node 24.21 (ADR 0028). */
 import { BusyMeter } from './core/busy-meter.ts'
 
 const POLL_INTERVAL_MS = 250
 
-/** Compilers to machine code take 10 MB from their first use on. `busy` is V8's default. */
+/** The JIT compilers use 10 MB once they have run. `busy` is V8's default. */
 const FLAGS = [
   { idle: '--no-sparkplug', busy: '--sparkplug' },
   { idle: '--no-turbofan', busy: '--turbofan' },
@@ -11,18 +11,21 @@ const FLAGS = [
 ] as const
 const MAGLEV_FLAGS = [
   { idle: '--no-maglev', busy: '--maglev' },
-  // Without Maglev, V8 looks at a function again after so many calls, also when it is back by then.
+  // Without Maglev, V8 reconsiders a function after this many calls, even if Maglev is on again.
   { idle: '--invocation-count-for-turbofan=200', busy: '--invocation-count-for-turbofan=3000' },
 ] as const
 
-/** Before anything is loaded, for what a start makes grow stays. */
+/**
+ * Turns the JIT compilers off until the daemon gets busy. Call it before loading other modules,
+ * because memory that grows during startup is not released.
+ */
 export function tuneEngine(): void {
   const { setFlagsFromString } = process.getBuiltinModule('node:v8')
-  // The space for young objects: 12 MB. A busy daemon collects its garbage more often.
+  // Limits the young generation to 12 MB. A busy daemon then collects garbage more often.
   setFlagsFromString('--semi-space-growth-factor=1')
 
   const given = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ')
-  // The user has chosen.
+  // Respect the user's own compiler flags.
   if (/jitless|lite-mode|sparkplug|maglev|turbofan|--(no-)?opt\b/.test(given)) return
   const hasMaglev = Reflect.get(process.config.variables, 'v8_enable_maglev') === 1
   const flags = hasMaglev ? [...FLAGS, ...MAGLEV_FLAGS] : FLAGS

@@ -4,8 +4,9 @@ import { NODE, type NodeCommand } from './composition.ts'
 import { type Executor, NODE_HANDLERS } from './handlers.ts'
 
 /**
- * The one place where commands are carried out. Rejects as what they ask for does. `signal` ends
- * what only its asker has something of: work of others, and measurements.
+ * Executes and audits a command. All commands go through this function. Rejects with the handler's
+ * error. `signal` only aborts work that benefits nobody but the caller, such as remote work and
+ * measurements.
  */
 export async function execute(
   executor: Executor,
@@ -24,10 +25,10 @@ export async function execute(
   )
   const detail = Object.fromEntries(fields.map(([key, value]) => [key, String(value)]))
   const entry = { event, ...(fields.length > 0 && { detail }) }
-  // It may last longer than the daemon.
+  // A stream may outlast the daemon, so its start is audited too.
   if (spec.isAudited && spec.isStreamed) audit.append({ ...entry, reason: 'begun' })
   try {
-    // SAFETY: the handler and the input are of one name.
+    // SAFETY: the handler and the input belong to the same command name.
     const result = await (owner === NODE
       ? NODE_HANDLERS[name as keyof NodeCommands](executor, input as never)
       : executor.call(owner, command, options))

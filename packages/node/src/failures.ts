@@ -1,4 +1,4 @@
-/** What an error comes to for whoever asked: an exit code, and a message. */
+/** Maps errors to exit codes and messages. */
 import {
   codeOf,
   EXIT_CONFLICT,
@@ -12,22 +12,22 @@ import { BUILT_IN } from './composition.ts'
 import { withoutTokens } from './redact.ts'
 import type { Composition } from './composition.ts'
 
-/** Of an error that is not about ending the program. */
+/** Returns the exit code for an error other than a request to end the program. */
 export function exitCodeOf(error: unknown, { words }: Composition = BUILT_IN): number {
   if (error instanceof RemoteError && error.exitCode !== undefined) return error.exitCode
-  // Somebody else listens where the node should.
+  // Another process is listening on the node's address.
   if (error instanceof Error && 'isInUse' in error && error.isInUse === true) return EXIT_CONFLICT
   if (isUnreached(error)) return EXIT_NOT_READY
   const known = words.flatMap(({ exitCodes = {} }) => Object.entries(exitCodes))
   return known.find(([code]) => code === codeOf(error))?.[1] ?? EXIT_FAILED
 }
 
-/** With what to do, where a component knows it. */
+/** Returns an error's message, followed by a fix if a component knows one. */
 export function messageWithRemedy(error: unknown, { words }: Composition = BUILT_IN): string {
   return withRemedy(error, (one) => words.map(({ remedyOf }) => remedyOf?.(one)).find(Boolean))
 }
 
-/** The same without tokens, in one line. */
+/** Like {@link messageWithRemedy}, but on one line and with tokens redacted. */
 export function oneLine(error: unknown, composition: Composition = BUILT_IN): string {
   return withoutTokens(messageWithRemedy(error, composition))
     .replace(/^error: /, '')
@@ -35,7 +35,10 @@ export function oneLine(error: unknown, composition: Composition = BUILT_IN): st
     .trim()
 }
 
-/** The nodes that a token names did not answer, or clocks are in the way: nobody said no. */
+/**
+ * True if a join failed because the token's nodes were unreachable or because of clock skew, rather
+ * than being denied.
+ */
 function isUnreached(error: unknown): boolean {
   if (codeOf(error) !== 'ERR_IDENTITY_JOIN') return false
   const { reason } = error as JoinError

@@ -1,6 +1,6 @@
 /**
- * Members tell each other the faults of their own machines. They do so directly, because a fault
- * may be the reason why the shared state cannot be written.
+ * Exchanges machine faults between members. They are sent directly, because a fault may be the
+ * reason why the shared state cannot be written.
  */
 import { type Fault, isDiskFault } from '@mycelium/component'
 import type { Clock, Logger, MessageTransport, MonotonicMs, NodeId } from '@mycelium/interface'
@@ -15,7 +15,7 @@ export const REPORT_LIFE_MS: number = 3 * REPEAT_EVERY_MS
 export const FAULTS_MAX = 16
 const TEXT_CHARS_MAX = 500
 
-/** A peer's text goes to terminals, so it loses its control characters. */
+/** A peer's text is shown on terminals, so control characters are removed. */
 const text = z
   .string()
   .max(TEXT_CHARS_MAX)
@@ -66,7 +66,7 @@ export class FaultExchange implements Disposable {
     this.#collectLater()
   }
 
-  /** Those of this member come first. */
+  /** All faults, starting with this member's. */
   get all(): readonly NodeFault[] {
     const { transport, own } = this.#deps
     const peers = [...this.#reports.keys()].sort()

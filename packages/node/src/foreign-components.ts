@@ -1,3 +1,4 @@
+/** Loads and validates third-party components. */
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -11,7 +12,7 @@ const callback = z.custom((value) => typeof value === 'function', 'must be a fun
 const anObject = z.object({})
 const COMMAND = /^[a-z][a-z0-9-]*(?:\.[a-z][a-z0-9-]*)*$/
 
-/** What a program without types gets wrong first. */
+/** Validates a component declaration, to catch the usual mistakes of untyped code. */
 const DECLARATION = z.strictObject({
   name: z.string(),
   needs: z.array(z.string()).optional(),
@@ -49,11 +50,11 @@ const DECLARATION = z.strictObject({
 } satisfies Record<Exclude<keyof Component, 'isJudge'>, z.ZodType>)
 
 /**
- * Imports what a module exports as `component`. It runs with all rights of this process.
+ * Imports a module's `component` export. The module runs with all privileges of this process.
  *
- * Rejects `ERR_NODE_USAGE` with what is wrong with it.
+ * Rejects with `ERR_NODE_USAGE` and a description of the problem.
  *
- * @param specifier - as `require` takes it in the folder of the configuration
+ * @param specifier - resolved like `require` from the configuration directory
  */
 export async function importComponent(specifier: string, configFolder: string): Promise<Component> {
   try {
@@ -82,11 +83,11 @@ function fileOf(specifier: string, folder: string): string {
 
 function checkCommands({ name, commands = {} }: Component): void {
   for (const [command, { input, output }] of Object.entries(commands)) {
-    // A command line looks for components of others only if its first word is none of ours.
+    // The CLI loads third-party components only if the first word is not a built-in command.
     if (command.split('.')[0] !== name || !COMMAND.test(command)) {
       throw new Error(`its command ${command} must be as ${name}.do-this, in small letters`)
     }
-    // They throw for what JSON cannot hold, and OpenAPI cannot describe.
+    // These throw for schemas that JSON cannot represent and OpenAPI cannot describe.
     input.toJSONSchema({ io: 'input' })
     output.toJSONSchema()
   }

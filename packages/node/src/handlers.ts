@@ -19,29 +19,32 @@ import { valuesOf } from './config.ts'
 import type { LeveledLogger } from './logger.ts'
 import { type NodeParts, offlineContextOf, rotateNodeKey } from './node-parts.ts'
 
-/** What carries commands out: a daemon, or a process that opened the node for one command. */
+/**
+ * The environment in which commands run: a daemon, or a process that opened the node for one
+ * command.
+ */
 export interface Executor {
   readonly parts: NodeParts
   readonly logger: LeveledLogger
-  /** Absent: no daemon. */
+  /** Returns the node's status. Only a daemon has this method. */
   status?(): NodeStatus
-  /** Lets components look at what their status says. */
+  /** Lets components refresh their status. */
   refresh?(): Promise<void>
-  /** Carries out a command of a component. */
+  /** Executes a component's command. */
   call(owner: Component, command: NodeCommand, options: AbortOptions): Promise<unknown>
-  /** What components say that the network may lose with this node. */
+  /** Lists what the network may lose without this node, according to its components. */
   irreplaceable?(): Promise<readonly string[]>
-  /** What components say that the network loses with any member. Absent: no daemon. */
+  /** Lists what the network loses without the given member. Only a daemon has this method. */
   lostWith?(node: NodeId, options: AbortOptions): Promise<readonly string[]>
-  /** Becomes a member by a token. Absent: not here, not now. */
+  /** Joins a network with a token. It is absent where joining is not possible, as in a daemon. */
   join?(token: string): Promise<void>
-  /** Do other members say that this node is a member no more? Absent: nobody was asked. */
+  /** True if other members report that this node was revoked. Only a daemon has this method. */
   isRevoked?(): boolean
-  /** Multiaddrs for tokens when nobody names any. */
+  /** Returns the default multiaddrs for new tokens. */
   tokenAddresses(): readonly string[]
 }
 
-/** How long `revoke` and `leave` wait to hear what they take away. It outlasts an election. */
+/** How long `revoke` and `leave` wait to learn what would be lost. It outlasts an election. */
 const LOSSES_MS = 8_000
 
 type NodeHandlers = {
@@ -61,7 +64,7 @@ export const NODE_HANDLERS: NodeHandlers = {
         await part?.found?.(offlineContextOf(executor.parts, component))
       }
     } catch (error) {
-      // Half a network could never be completed, and could not be begun again either.
+      // A partly created network could be neither completed nor created again.
       if (diskRefusalOf(error) !== undefined) await membership.leave()
       throw error
     }
@@ -146,7 +149,7 @@ export const NODE_HANDLERS: NodeHandlers = {
     return { backup: Buffer.from(packed).toString('base64') }
   },
   'identity.restore': () => {
-    // Nobody else may be at work on what is replaced: see `offline.ts`.
+    // A restore needs exclusive access to the identity; see `offline.ts`.
     return Promise.reject(new NotReadyError('a backup is restored while the node does not run'))
   },
   'audit.show': async ({ parts }, { last }) => {
@@ -170,7 +173,7 @@ export const NODE_HANDLERS: NodeHandlers = {
   'config.show': async ({ parts }) => ({ values: valuesOf(parts.effective) }),
 }
 
-/** Before this node ceases to be who it is. */
+/** Throws if the network may lose data when this node gives up its identity. */
 async function refuseLoss(executor: Executor): Promise<void> {
   if (executor.isRevoked?.() === true) return
   const [first, ...more] =
@@ -187,7 +190,7 @@ async function refuseLoss(executor: Executor): Promise<void> {
   })
 }
 
-/** Collects what components name within {@link LOSSES_MS}. It never rejects. */
+/** Collects the losses that components report within {@link LOSSES_MS}. It never rejects. */
 async function findLosses(
   ask: (options: AbortOptions) => readonly (Promise<readonly string[]> | undefined)[],
 ): Promise<ResultOf<NodeCommands['revoke']>> {
@@ -205,7 +208,10 @@ async function findLosses(
   }
 }
 
-/** What is on a disk that takes no more can be read; the status tells of the rest. */
+/**
+ * Flushes the audit log but ignores write errors, so that the log stays readable on a failing disk.
+ * The status reports the error.
+ */
 async function flushIfPossible({ audit }: NodeParts): Promise<void> {
   await audit.flush().catch((error: unknown) => {
     if (!(error instanceof IdentityWriteError)) throw error

@@ -3,7 +3,10 @@ import { decodeToken, JoinError, TokenExpiredError } from '@mycelium/identity'
 import type { AbortOptions } from '@mycelium/interface'
 import { clockWarning, sentenceOf } from './core/warnings.ts'
 
-/** The error of a join, or one of its class that names the clock, where that may be the cause. */
+/**
+ * Returns the error of a failed join. If clock skew may be the cause, it returns an error of the
+ * same class that says so.
+ */
 export async function withClockNamed(
   error: unknown,
   { fabric, token, ...options }: { readonly fabric: Fabric; readonly token: string } & AbortOptions,

@@ -1,17 +1,18 @@
-/** Lines of a log that wait for a slow reader; above, they are dropped and counted. */
+/** The maximum backlog of log output for a slow reader. Further lines are dropped and counted. */
 export const WAITING_LOG_BYTES_MAX = 1_048_576
 
-/** What is written to; `process.stderr` fits. */
+/** An output stream, such as `process.stderr`. */
 export interface LineStream {
-  /** Bytes that wait. */
+  /** The number of buffered bytes. */
   readonly writableLength: number
   write(text: string): unknown
 }
 
 /**
- * Writes lines as long as their reader keeps up: Node would keep all that waits in memory.
+ * Creates a line writer that drops lines when the reader falls behind, because Node would buffer
+ * them without limit.
  *
- * @param onDropped - called before the first line that fits again, with how many did not
+ * @param onDropped - called with the number of dropped lines before the next line that is written
  */
 export function createLineSink(
   stream: LineStream,

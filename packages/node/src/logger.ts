@@ -4,34 +4,39 @@ import { eventSentence } from './core/event-sentence.ts'
 
 export const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error'] as const
 export type LogLevel = (typeof LOG_LEVELS)[number]
-/** Whoever wants more than that wants all. */
+/** Below this level, the `sentences` form prints every line as text. */
 const TOLD_FROM = LOG_LEVELS.indexOf('info')
 
 export interface LeveledLogger extends Logger {
   level: LogLevel
-  /** The newest lines, oldest first: at most {@link LOG_LINES_KEPT}. */
+  /** The most recent lines, oldest first: at most {@link LOG_LINES_KEPT}. */
   readonly recent: readonly string[]
 }
 
 export interface LoggerInit {
   readonly level: LogLevel
   /**
-   * `json`: one object a line; `text`: the same for people; `sentences`: what people should know of
-   * it, and all of it as text while the level is `debug` or `trace`.
+   * The output format. `json` is one object per line, and `text` is the same with `key=value`
+   * fields. `sentences` describes the events that matter to users, but equals `text` at the levels
+   * `debug` and `trace`.
    */
   readonly form: 'json' | 'text' | 'sentences'
-  /** For `sentences`. @default none: events as they are named */
+  /**
+   * The sentences for the `sentences` form.
+   * @default none, so events are shown by name
+   */
   readonly words?: readonly EventWords[]
   readonly write: (line: string) => void
   readonly unixMs: () => number
 }
 
-/** Longest text of one field; the rest is cut off. */
+/** The maximum length of a field. Longer values are truncated. */
 const FIELD_CHARACTERS_MAX = 2_048
 
-/** For whoever asks later: some 300 bytes each. More costs memory of every node, all the time. */
+/** The number of lines kept in memory for `log.show`. Each permanently costs about 300 bytes. */
 export const LOG_LINES_KEPT = 500
 
+/** Creates the daemon's logger, whose level can be changed at run time. */
 export function createLogger(init: LoggerInit): LeveledLogger {
   const { level, form, words = [], write, unixMs } = init
   const recent: string[] = []
@@ -57,12 +62,12 @@ export function createLogger(init: LoggerInit): LeveledLogger {
   return logger
 }
 
-/** Of this machine's clock, as `08:05:12`. */
+/** Formats the local time, such as `08:05:12`. */
 function clockTime(unixMs: number): string {
   return new Date(unixMs).toTimeString().slice(0, '08:05:12'.length)
 }
 
-/** What JSON can hold and one line can show. */
+/** Converts a field to a JSON primitive of bounded length. */
 function plain(value: unknown): unknown {
   if (value instanceof Error) return plain(value.message)
   if (typeof value === 'bigint') return value.toString()

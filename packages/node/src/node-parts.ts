@@ -34,19 +34,19 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { openOrBeginAudit } from './audit-folder.ts'
 import type { EffectiveConfig } from './config.ts'
 
-/** The first half of a private key in the form that libp2p takes; the rest is public. */
+/** The length of the seed: the first half of a libp2p private key. The rest is the public key. */
 const SEED_BYTES = 32
 
-/** File of the node key before the last rotation, until the audit log knows of it. */
+/** The file that keeps the previous node key until the audit log has recorded the rotation. */
 const FORMER_KEY = 'former-node.key'
 
-/** What a node is made of while no network is near: its identity and its audit log. */
+/** The parts of a node that need no network: its identity and its audit log. */
 export interface NodeParts extends AsyncDisposable {
   readonly paths: Paths
   readonly effective: EffectiveConfig
   readonly store: IdentityStore
   readonly membership: Membership
-  /** The private key of this node, and what signs with it. */
+  /** This node's private key, and the signer that uses it. */
   readonly seed: Uint8Array
   readonly signer: Signer
   readonly audit: Pick<AuditLog, 'append' | 'flush' | 'metrics'>
@@ -58,8 +58,9 @@ export interface NodePartsInit {
   readonly paths: Paths
   readonly effective: EffectiveConfig
   /**
-   * `mend`: a damaged audit log is put aside. `write`: it is an error. `read`: nothing is locked or
-   * written, nor logged. @default 'mend'
+   * `repair` moves a damaged audit log aside, while `write` fails on it. `read` takes no lock,
+   * writes nothing and audits nothing.
+   * @default 'repair'
    */
   readonly access?: 'mend' | 'write' | 'read'
 }
@@ -71,10 +72,11 @@ const NO_AUDIT: NodeParts['audit'] = {
 }
 
 /**
- * Opens, or makes, the identity in the data folder. One process at a time. Rejects
- * `ERR_IDENTITY_LOCKED` while another has it, and as the store and the audit log do.
+ * Opens or creates the identity in the data directory, which only one process may do at a time.
+ * Rejects with `ERR_IDENTITY_LOCKED` while another process has it open, or with the errors of the
+ * store and the audit log.
  *
- * @param deps - a command is short: it needs no clock that counts suspend
+ * @param deps - the clock is optional, because a short command need not account for suspend
  */
 export async function openNodeParts(
   deps: { readonly logger: Logger; readonly clock?: Clock; readonly trust?: TrustSource },
@@ -130,7 +132,7 @@ export async function openNodeParts(
   }
 }
 
-/** What a component may use of them. */
+/** Returns the subset of the parts that a component may use. */
 export function offlineContextOf(
   { membership, audit, paths }: NodeParts,
   { name }: Component,
@@ -140,8 +142,8 @@ export function offlineContextOf(
 }
 
 /**
- * Gives the node a new key, from the next opening on. The old one stays beside the identity until
- * then: the audit log is handed on by the key that has signed it so far.
+ * Rotates the node key, effective the next time the node is opened. The old key is kept until then,
+ * because it has to sign the audit log over to the new key.
  */
 export async function rotateNodeKey({ paths, store, membership }: NodeParts): Promise<NodeId> {
   const key = await store.read('node-key')
@@ -149,7 +151,7 @@ export async function rotateNodeKey({ paths, store, membership }: NodeParts): Pr
   return await membership.rotateNodeKey()
 }
 
-/** A member without its key would be given a new one, which its certificate is not for. */
+/** Throws if a member lacks its key or genesis. A new key would not match its certificate. */
 async function checkComplete(store: IdentityStore, folder: string): Promise<void> {
   if ((await store.read('certificate')) === undefined) return
   for (const name of ['node-key', 'genesis'] as const) {
@@ -175,7 +177,10 @@ async function formerSignerIn(
   }
 }
 
-/** @param file - with the passphrase of the keys; empty: they have none */
+/**
+ * Opens the membership.
+ * @param file - the passphrase file; empty if the keys are not encrypted
+ */
 async function unlock(
   deps: MembershipDeps,
   file: string,
@@ -187,7 +192,7 @@ async function unlock(
   })
 }
 
-/** Takes entries until the log is open, which needs the key of the membership. */
+/** Buffers audit entries until the log is open. Opening the log needs the membership's key. */
 class EarlyAudit implements AuditSink {
   #sink: AuditSink | undefined
   #waiting: AuditEntry[] = []

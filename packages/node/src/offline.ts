@@ -34,13 +34,13 @@ import {
 import { configOf } from './read-config.ts'
 
 /**
- * Both sides load TLS within their first dial, which a busy machine may not end in time. So the
- * first dial of a join that fails after so long is made once more.
+ * Both sides load TLS during their first dial, which can time out on a busy machine. So a join
+ * retries once if a dial fails after at least this long.
  */
 const SLOW_DIAL_MS = 3_000
 const SILENT: Logger = { log: () => {} }
 
-/** Carries out one command without a daemon, in this process. */
+/** Executes one command in this process, without a daemon. */
 export async function executeOffline(
   name: string,
   options: unknown,
@@ -59,16 +59,16 @@ export async function executeOffline(
   const command = { name, input }
   const run = (access: Required<NodePartsInit>['access']): Promise<unknown> =>
     executeOn({ paths, effective, access }, command, init)
-  // What only reads works on a disk that takes nothing.
+  // Read-only commands must also work on a disk that rejects writes.
   if (spec.authority !== 'read' && name !== 'identity.backup') return await run('mend')
   try {
-    // Who only looks leaves a damaged audit log where it is; a backup belongs into one.
+    // A read leaves a damaged audit log in place, but a backup has to be audited.
     return await run(name === 'identity.backup' ? 'mend' : 'write')
   } catch (thrown) {
     const error = firstOf(thrown)
     if (diskRefusalOf(error) === undefined && !(error instanceof AuditDamagedError)) throw error
     return await run('read').catch((next: unknown) => {
-      // There is no identity yet, and the first error says why none can be made.
+      // There is no identity yet, and the first error explains why none can be created.
       throw next instanceof IdentityWriteError ? error : next
     })
   }
@@ -108,7 +108,10 @@ async function executeOn(
   return await execute(executor, command, signal && { signal })
 }
 
-/** Before anything else is opened, which would make a new identity. */
+/**
+ * Restores an identity backup. It runs before the node is opened, which would create a new
+ * identity.
+ */
 async function restore(
   { dataFolder }: Paths,
   { backup, passphrase }: InputOf<NodeCommands['identity.restore']>,
@@ -117,14 +120,14 @@ async function restore(
   await using store = await createFileStore({ folder: join(dataFolder, 'identity') })
   const packed = Uint8Array.from(Buffer.from(backup, 'base64'))
   await unpackIdentity({ store }, { backup: packed, passphrase }, options)
-  // What this machine logged as somebody else, under another key, begins no log of this node.
+  // The existing audit log was signed by another identity, so it is moved aside.
   const audit = join(dataFolder, 'audit')
   await rename(audit, `${audit}-${Date.now()}`).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error
   })
 }
 
-/** With a fabric of its own, which ends when the node is a member. */
+/** Joins a network through a temporary fabric, which is stopped afterwards. */
 async function joinNetwork(
   { membership }: NodeParts,
   token: string,

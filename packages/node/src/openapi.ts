@@ -3,14 +3,14 @@ import * as z from 'zod'
 import type { Composition } from './composition.ts'
 import { METRICS_TYPE } from './core/metrics.ts'
 
-/** OpenAPI 3.1 of the admin interface, made from the commands: an operation for each. */
+/** Generates the OpenAPI 3.1 document of the admin interface, with one operation per command. */
 export function openApiDocument(version: string, { commands, components }: Composition): object {
   const paths: Record<string, object> = {}
   const fields = components.flatMap(({ status }) => Object.entries(status?.fields ?? {}))
   const status = NODE_COMMANDS.status.output.extend(Object.fromEntries(fields))
   for (const [name, { spec }] of commands) {
     const output = name === 'status' ? status : spec.output
-    // OpenAPI 3.1 has no word for that method.
+    // OpenAPI 3.1 does not support the CONNECT method.
     const method = spec.isStreamed ? 'x-connect' : 'post'
     paths[`/v1/commands/${name}`] = { [method]: operationOf(name, { ...spec, output }) }
   }

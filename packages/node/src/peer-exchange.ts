@@ -20,7 +20,7 @@ const announcement = z.strictObject({
   addresses: z.array(z.string().max(ADDRESS_CHARS_MAX)).max(ADDRESSES_MAX),
 })
 
-/** Of one message, and of what is kept. */
+/** The maximum sizes of a message and of the persisted address book. */
 const MESSAGE_BYTES_MAX = 262_144
 const BOOK_BYTES_MAX = 16 * 1_048_576
 
@@ -30,22 +30,22 @@ const book = z.array(announcement).max(PEERS_MAX)
 export interface PeerExchangeDeps {
   readonly clock: Clock
   readonly transport: MessageTransport
-  /** Connects to a node there, from now on. */
+  /** Makes the fabric dial a node at these addresses from now on. */
   learn(node: NodeId, addresses: readonly string[]): void
-  /** Bytes for the next life. */
+  /** Persists the address book for the next run. */
   keep(bytes: Uint8Array): void
-  /** A peer tells nonsense. */
+  /** Called when a peer sends a malformed message. */
   refused(peer: NodeId, why: string): void
 }
 
-/** Carries out a {@link PeerBook} over a transport. */
+/** Drives a {@link PeerBook} over a message transport. */
 export class PeerExchange implements Disposable {
   readonly #deps: PeerExchangeDeps
   readonly #core: PeerBook
   readonly #over = new AbortController()
   #cancel = (): void => {}
 
-  /** @param kept - what `keep` was given in an earlier life; unreadable: as if there was none */
+  /** @param kept - the bytes passed to `keep` in a previous run; ignored if they are invalid */
   constructor(deps: PeerExchangeDeps, self: NodeId, kept: Uint8Array | undefined) {
     this.#deps = deps
     this.#core = new PeerBook(self, kept && readAnnouncements(kept, book, BOOK_BYTES_MAX))
@@ -149,6 +149,6 @@ function readAnnouncements(
   try {
     return schema.safeParse(decodeCanonical(bytes, { bytesMax })).data
   } catch {
-    return undefined // not canonical: as refused as a wrong shape
+    return undefined // non-canonical CBOR is refused like a wrong shape
   }
 }

@@ -1,4 +1,4 @@
-/** The commands and options that people type, and how words become one of them. */
+/** Builds the Commander program and parses command lines with it. */
 import { UsageError } from '@mycelium/component'
 import { type Act, type NodeOptions, type Streams, untilEnd } from '@mycelium/component/cli'
 import { Command, CommanderError, Option } from 'commander'
@@ -19,7 +19,7 @@ import { arrangeHelp, HELP } from './help.ts'
 import { version } from './version.ts'
 import type { Composition } from './composition.ts'
 
-/** All commands, with what `act` makes of them. */
+/** Creates the program with all its commands. `act` wraps the action of each. */
 export function createProgram(
   streams: Streams,
   act: Act,
@@ -38,10 +38,10 @@ export function createProgram(
     .configureHelp(HELP)
     .configureOutput({
       writeOut: (text) => {
-        untilEnd() // notices whether it could be written
+        untilEnd() // watches for write errors
         streams.stdout.write(text)
       },
-      // The help that is shown in place of an error, and the error: `report` says it in one line.
+      // Silence Commander's errors and the help that it prints for them: `report` prints one line.
       writeErr: () => {},
       outputError: () => {},
     })
@@ -61,8 +61,8 @@ export function createProgram(
 }
 
 /**
- * Where the configuration is, if components of others may have a say in this command line. Other
- * commands neither wait for them nor fail with them.
+ * Returns the options that locate the configuration, if third-party components can affect this
+ * command line. Other commands neither wait for those components nor fail because of them.
  */
 export function foreignPlace(program: Command, args: readonly string[]): NodeOptions | undefined {
   const { command, words } = ordered(args, program)
@@ -73,11 +73,11 @@ export function foreignPlace(program: Command, args: readonly string[]): NodeOpt
 }
 
 /**
- * Has the command carried out that `args` name, wherever its options stand.
+ * Runs the command that `args` name. Options may appear anywhere.
  *
- * Rejects as the command does, `ERR_NODE_USAGE` if they make no sense.
+ * Rejects with the command's error, or with `ERR_NODE_USAGE` if the arguments are invalid.
  *
- * @param unloaded - why commands of others' components may be missing
+ * @param unloaded - the error that kept third-party components from loading, if any
  */
 export async function parse(
   program: Command,
@@ -89,13 +89,13 @@ export async function parse(
     await program.parseAsync(keepingCommand(program, command, words), { from: 'user' })
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error
-    if (error.exitCode === 0) return // help, version
+    if (error.exitCode === 0) return // --help or --version
     const why = unloaded === undefined ? '' : `; ${oneLine(unloaded)}`
     throw new UsageError(complaintOf(error, command) + why, { cause: error })
   }
 }
 
-/** What an argument `command...` gets is left as it is. */
+/** Keeps the words of a `command...` argument from being parsed as options. */
 function keepingCommand(
   program: Command,
   name: string,
@@ -108,7 +108,7 @@ function keepingCommand(
   return withOptionsEnded(words, command.registeredArguments.length, namesOf(valued))
 }
 
-/** Before a command, a name has a value if it has one anywhere. */
+/** Reorders the arguments. An option before the command takes a value if it does in any command. */
 function ordered(args: readonly string[], program: Command): OrderedWords {
   const below = (command: Command): Option[] => [
     ...command.options,
@@ -124,11 +124,11 @@ function namesOf(options: readonly Option[]): ReadonlySet<string> {
   return new Set(options.flatMap(({ long, short }) => [long, short]).filter((name) => name != null))
 }
 
-/** What commander says, in words of ours where its own do not help. */
+/** Returns Commander's error message, reworded where it is unhelpful. */
 function complaintOf(error: CommanderError, command: string): string {
   const text = oneLine(error)
   switch (error.code) {
-    // It shows its help where a command is missing.
+    // Commander shows its help when a command is missing.
     case 'commander.help':
       return 'a command is missing; mycelium --help lists them'
     case 'commander.unknownOption': {

@@ -1,4 +1,4 @@
-/** The configuration of a node as this process finds it, and the components that it names. */
+/** Loads a node's configuration and the third-party components that it names. */
 import type { Paths } from '@mycelium/component'
 import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
 import { COMPONENTS } from './components.ts'
@@ -13,7 +13,7 @@ import {
   resolveConfig,
 } from './config.ts'
 
-/** Files, then the environment, then flags. Rejects with what is wrong in which of them. */
+/** Merges files, the environment and flags, in that order. An error names the invalid source. */
 export async function configOf(
   paths: Paths,
   flags: readonly ConfigSource[] = [],
@@ -24,7 +24,9 @@ export async function configOf(
   return resolveConfig([...files, ...variables, ...flags], composition)
 }
 
-/** Rejects if files cannot be read, or a component cannot be loaded. */
+/**
+ * Loads the node's components. Rejects if a file cannot be read or a component cannot be loaded.
+ */
 export async function compositionOf(paths: Paths): Promise<Composition> {
   return await compose(paths, await readConfigFolder(paths.configFolder))
 }
@@ -37,16 +39,16 @@ async function compose(paths: Paths, files: readonly ConfigSource[]): Promise<Co
   return new Composition([...COMPONENTS, ...(await Promise.all(foreign))])
 }
 
-/** What takes more than the schema of one key. Rejects `ERR_NODE_USAGE`. */
+/** Runs the checks that go beyond the schema of one key. Rejects with `ERR_NODE_USAGE`. */
 export async function checkConfig(effective: EffectiveConfig): Promise<void> {
   const { checkConfigAddresses } = await import('./addresses.ts')
   checkConfigAddresses(effective)
   for (const settings of effective.composition.settings) settings.check?.(effective)
 }
 
-/** What looks like configuration and has no effect, a line each. */
+/** Returns a warning for each file or variable that looks like configuration but has no effect. */
 export async function ignoredConfig(paths: Paths): Promise<readonly string[]> {
-  // What is wrong with the configuration is told by who reads it.
+  // `configOf` reports an invalid configuration.
   const composition = await compositionOf(paths).catch(() => BUILT_IN)
   return [
     ...(await ignoredFiles(paths)),

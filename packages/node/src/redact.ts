@@ -1,4 +1,4 @@
-/** Who gives a token where none belongs must not find it in a log as well. */
+/** Redacts join tokens, so that one passed in the wrong place does not end up in a log. */
 export function withoutTokens(text: string): string {
   return text.replaceAll(/myc1_[\w-]+/g, '[token]')
 }

@@ -9,11 +9,11 @@ import {
   type ResultOf,
 } from '@mycelium/component'
 
-/** Libp2p and what else a node is made of: not for who only asks a daemon. */
+/** Runs a command without a daemon. The import is lazy, so that clients of a daemon skip libp2p. */
 export const offline: Offline = async (name, input, init) =>
   await (await import('./offline.ts')).executeOffline(name, input, init)
 
-/** A command of the node itself, with or without a daemon: see `Client`. */
+/** Runs one of the node's own commands, with or without a daemon. See `Client`. */
 export async function runCommand<Name extends keyof NodeCommands>(
   name: Name,
   input: OptionsOf<NodeCommands[Name]>,

@@ -6,30 +6,34 @@ const addresses = (countMax: number): z.ZodArray<z.ZodString> =>
   textList(z.string().max(256), countMax)
 
 const shape = {
-  /** Multiaddrs to listen on; port 0: any. 7752 is nobody's at IANA. */
+  /** The multiaddrs to listen on. Port 0 picks a free port. IANA has not assigned 7752. */
   listen: addresses(16).default(['/ip4/0.0.0.0/tcp/7752', '/ip6/::/tcp/7752']),
-  /** Multiaddrs under which others reach this node; empty: those it listens on. */
+  /** The multiaddrs at which others reach this node. If empty, the listen addresses are used. */
   announce: addresses(16).default([]),
-  /** Multiaddrs of members to begin with, `/p2p/` included. */
+  /** The multiaddrs of bootstrap peers, including `/p2p/`. */
   peers: addresses(256).default([]),
-  /** Look for members on the local network. */
+  /** Whether to discover members on the LAN. */
   mdns: yesOrNo.default(false),
-  /** Forward connections between members that cannot reach each other. */
+  /** Whether to relay connections between members that cannot reach each other. */
   relay: yesOrNo.default(false),
   logLevel: z.enum(LOG_LEVELS, `must be one of ${LOG_LEVELS.join(', ')}`).default('info'),
-  /** Port of `/metrics` on 127.0.0.1; 0: only on the socket. */
+  /** The port of `/metrics` on 127.0.0.1. With 0, metrics are served only on the socket. */
   metricsPort: wholeNumber(0, 65_535).default(0),
-  /** File with the passphrase under which private keys are encrypted; empty: they are not. */
+  /**
+   * The file with the passphrase that encrypts the private keys. If empty, they are unencrypted.
+   */
   keyPassphraseFile: z.string('must be a path').max(4_096, 'must be a path').default(''),
-  /** Disk for the audit log. */
+  /** The disk space for the audit log. */
   auditMebibytes: wholeNumber(1, 65_536).default(64),
-  /** Components of others: paths of modules, or packages that the configuration's folder finds. */
+  /**
+   * Third-party components: module paths, or packages resolved from the configuration directory.
+   */
   components: textList(z.string().min(1).max(4_096), 64).default([]),
 }
 
 export type NodeShape = typeof shape
 
-/** What can be configured of the node itself, with its defaults. */
+/** The node's own settings, with their defaults. */
 export const NODE_SETTINGS: Settings<NodeShape> = {
   shape,
   flags: {

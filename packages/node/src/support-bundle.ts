@@ -9,23 +9,23 @@ import { compositionOf } from './read-config.ts'
 import { withoutTokens } from './redact.ts'
 import { version } from './version.ts'
 
-/** Newest entries of the audit log. */
+/** The number of recent audit log entries in a bundle. */
 export const AUDIT_ENTRIES_MAX = 1_000
 
 export interface BundleInit extends SupportInit {
   readonly unixMs: number
 }
 
-/** What is in a bundle, by name of the file, and how it is got. */
+/** The functions that collect a bundle's files, by file name. */
 type Parts = NonNullable<Component['support']>
 
 /**
- * Collects what somebody needs to know who is asked for help: an archive of small files. What
- * cannot be had (no daemon runs) says why in its place. Nothing in it is secret: what is collected
- * never held a key, token or passphrase; names, ids and addresses of nodes are in it.
+ * Collects diagnostics into a tar archive. A file that cannot be collected, for example because no
+ * daemon is running, contains the error instead. The sources never hold keys, tokens or
+ * passphrases, but the bundle does contain the names, ids and addresses of nodes.
  */
 export async function supportBundle(init: BundleInit): Promise<Uint8Array> {
-  // What is wrong with the configuration is in the bundle.
+  // The bundle itself reports an invalid configuration.
   const { components } = await compositionOf(init.paths).catch(() => BUILT_IN)
   const parts = [partsOf(init), ...components.map(({ support = {} }) => support)].flatMap((some) =>
     Object.entries(some),

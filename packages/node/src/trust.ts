@@ -1,15 +1,17 @@
 import type { Judge, Trust } from '@mycelium/component'
 import type { TrustSource } from '@mycelium/identity'
 
-/** How a node comes by its judge. */
+/** Gives access to the judge: the component that maintains trust scores and evaluates evidence. */
 export interface JudgeSource {
-  /** Absent: it does not run. */
+  /** The judge, if it is running. */
   readonly judge: Judge | undefined
-  /** Starts it if need be, and keeps it while `work` lasts. */
+  /** Starts the judge if necessary, and keeps it running during `work`. */
   withJudge<Result>(work: (judge: Judge) => Promise<Result>): Promise<Result>
 }
 
-/** Neutral while no judge runs. */
+/**
+ * Creates the `Trust` that components use. Every node is trusted while the judge is not running.
+ */
 export function trustBy(source: JudgeSource): Trust {
   return {
     standingOf: (node) => source.judge?.standingOf(node) ?? { rank: 'trusted' },
@@ -20,7 +22,10 @@ export function trustBy(source: JudgeSource): Trust {
   }
 }
 
-/** For the score of a handshake. Never as history: a liar is let in until the members decide. */
+/**
+ * Supplies the judge's scores to the handshake. They never count as history, so a Byzantine node is
+ * accepted until the members decide otherwise.
+ */
 export function scoresBy(judge: () => Judge | undefined): TrustSource {
   return {
     historyOf: () => undefined,

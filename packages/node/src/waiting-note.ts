@@ -1,12 +1,12 @@
-/** Says what a command waits for, if it has said nothing else after two seconds. */
+/** Prints what a command is waiting for, if it has printed nothing else after two seconds. */
 import { ask, type ClientRequest, codeOf, onRequest } from '@mycelium/component'
 
 const SILENCE_MS = 2_000
-/** A request that begins later than that has this long for its answer. */
+/** A request that starts late gets at least this long before the note is printed. */
 const REQUEST_MS_MIN = 500
-/** A node that runs tells its checks at once. */
+/** The time limit for fetching the health checks. A working node returns them immediately. */
 const CHECKS_MS_MAX = 1_000
-/** A command that has asked for the same thing this often in a row is polling. */
+/** A command that has sent the same request this many times in a row is polling. */
 const POLLING_REQUESTS_MIN = 3
 
 export interface WaitingNoteDeps {
@@ -15,7 +15,7 @@ export interface WaitingNoteDeps {
   readonly note: (line: string) => void
 }
 
-/** It is disposed of when the command ends or writes anything. */
+/** Watches a command's requests. It is disposed of when the command ends or writes any output. */
 export class WaitingNote implements Disposable {
   readonly #deps: WaitingNoteDeps
   readonly #subscription = onRequest((request) => this.#begun(request))

@@ -3,7 +3,10 @@ import type { Membership } from '@mycelium/identity'
 import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
 import { certificateWarning, clockWarning, twinsWarning, type Warning } from './core/warnings.ts'
 
-/** A twin that has yielded is not heard of again, mended or not: so long the others tell of it. */
+/**
+ * How long a duplicate identity is reported. The duplicate disconnects for good, so other nodes
+ * cannot tell when it has been fixed.
+ */
 const TWINS_TOLD_MS = 3_600_000
 
 export interface WarningWatchDeps {
@@ -13,12 +16,12 @@ export interface WarningWatchDeps {
   readonly membership: Membership
 }
 
-/** The warnings of a running node. */
+/** Tracks and logs the warnings of a running node. */
 export class WarningWatch {
-  /** Why this node connects to nobody any more. */
+  /** Set if this node has disconnected because an older node has the same identity. */
   yielded: Warning | undefined
   readonly #deps: WarningWatchDeps
-  /** At most one for each member. */
+  /** The duplicate identity warnings, at most one per member. */
   readonly #twins = new Map<NodeId, { readonly warning: Warning; readonly until: MonotonicMs }>()
   #logged: ReadonlySet<string> = new Set()
 
@@ -27,7 +30,7 @@ export class WarningWatch {
     deps.fabric.addEventListener('twins', ({ detail }) => this.#found(detail))
   }
 
-  /** What may keep members from connecting. */
+  /** The clock or certificate time problem that may keep members from connecting, if any. */
   get ofTime(): Warning | undefined {
     const { clock, fabric, membership } = this.#deps
     const own = membership.status().network?.certificate
@@ -42,7 +45,7 @@ export class WarningWatch {
     return all.filter((warning) => warning !== undefined)
   }
 
-  /** Logs those that have come since the last call; of times the figures may change meanwhile. */
+  /** Logs new warnings. Time warnings are compared by name, because their figures keep changing. */
   logNew(): void {
     const keyOf = ({ name, message }: Warning): string => (name === 'identity' ? message : name)
     const { all } = this

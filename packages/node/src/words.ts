@@ -1,4 +1,4 @@
-/** How the errors and events of the node itself are told to people. */
+/** The exit codes, fixes and terminal sentences for the node's own errors and events. */
 import { basename, dirname, join } from 'node:path'
 import { codeOf, EXIT_CONFLICT, EXIT_NOT_READY, EXIT_USAGE, type Words } from '@mycelium/component'
 
@@ -12,7 +12,7 @@ export const NODE_WORDS: Words = {
     ERR_NODE_ALREADY_RUNNING: EXIT_CONFLICT,
     ERR_NODE_EXISTS: EXIT_CONFLICT,
     ERR_NODE_CONFLICT: EXIT_CONFLICT,
-    // What was given is not what it should be, and nothing was tried.
+    // The input is invalid, and nothing was attempted.
     ERR_IDENTITY_TOKEN: EXIT_USAGE,
     ERR_IDENTITY_NODE_ID: EXIT_USAGE,
     ERR_IDENTITY_PASSPHRASE_MISSING: EXIT_USAGE,
@@ -27,7 +27,7 @@ export const NODE_WORDS: Words = {
     ERR_IDENTITY_TOKEN_FOREIGN: EXIT_CONFLICT,
     ERR_IDENTITY_BACKUP_NOT_EMPTY: EXIT_CONFLICT,
     ERR_IDENTITY_LOCKED: EXIT_CONFLICT,
-    // Of the system: errno(3).
+    // System errors; see errno(3).
     EACCES: EXIT_NOT_READY,
     EPERM: EXIT_NOT_READY,
     EROFS: EXIT_NOT_READY,
@@ -70,6 +70,7 @@ function remedyOfIdentity(path: string): string {
     : `${restore}; without a backup mycelium join with a new token, as another node`
 }
 
+/** Returns the fix for a damaged audit log. */
 export function remedyOfAudit(folder: string): string {
   return `move ${folder} away while the node is stopped, and a new log begins`
 }

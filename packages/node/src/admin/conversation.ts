@@ -1,10 +1,11 @@
+/** Serves streamed commands: framed, two-way exchanges over an HTTP CONNECT request. */
 import type { Socket } from 'node:net'
 import type { HandlerOptions } from '@mycelium/component'
 import { FramedSocket } from '@mycelium/component/conversation'
 
-/** Well below the silence that a caller bears. */
+/** The heartbeat interval. It is well below the client's idle timeout. */
 const PULSE_MS = 3_000
-/** Until the input has come in whole. */
+/** The time limit for receiving the command's input. */
 const INPUT_MS_MAX = 30_000
 
 export interface Conversing {
@@ -13,11 +14,14 @@ export interface Conversing {
   failureOf(error: unknown): object
 }
 
-/** Carries one command out. The caller closes: it may still be sending when the answer goes out. */
+/**
+ * Executes one streamed command. The client closes the socket, because it may still be sending when
+ * the response goes out.
+ */
 export async function serveConversation(socket: Socket, init: Conversing): Promise<void> {
   socket.write('HTTP/1.1 200 OK\r\n\r\n')
   const frames = new FramedSocket(socket, init.head)
-  // Also finds a caller gone whose last bytes nobody reads.
+  // The heartbeat also detects a client that has disconnected while its last bytes are unread.
   const pulse = setInterval(() => {
     if (socket.writableLength === 0) frames.write('pulse', {}).catch(() => {})
   }, PULSE_MS).unref()

@@ -1,3 +1,4 @@
+/** The daemon's admin HTTP server: commands, health checks and metrics. */
 import { chmod, chown, unlink } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
@@ -25,22 +26,24 @@ import { METRICS_TYPE, renderMetrics } from '../core/metrics.ts'
 import { exitCodeOf, messageWithRemedy } from '../failures.ts'
 import type { Composition } from '../composition.ts'
 
-/** Of a request. The largest is a backup of an identity. */
+/** The maximum size of a request body. The largest body is an identity backup. */
 export const BODY_BYTES_MAX = 1_048_576
-/** At once; above, the system lets others wait. */
+/** The maximum number of concurrent connections. */
 const CONNECTIONS_MAX = 64
-/** Half of them: streams must not lock other commands out. */
+/**
+ * The maximum number of streams: half of the connections, so that they cannot block other commands.
+ */
 export const CONVERSATIONS_MAX = 32
-/** Until a request has come in whole. */
+/** The time limit for receiving a whole request. */
 const REQUEST_MS_MAX = 10_000
-/** Errors that are told of one failure: a chain of causes may be a ring. */
+/** The maximum number of errors reported for one failure. A chain of causes can be cyclic. */
 const CAUSES_MAX = 8
 /** Readable and writable for the owner and for the group. */
 const SOCKET_MODE = 0o660
 
 export interface AdminDeps {
   readonly composition: Composition
-  /** `signal` aborts when whoever asked has gone. */
+  /** Executes a command. `signal` aborts when the client disconnects. */
   execute(command: NodeCommand, options: HandlerOptions): Promise<unknown>
   checks(): readonly Check[]
   metrics(): readonly Metric[]
@@ -49,25 +52,25 @@ export interface AdminDeps {
 export interface AdminInit {
   readonly socket: string
   readonly version: string
-  /** Who may use it beside the owner. */
+  /** The group that may use the socket in addition to its owner. */
   readonly groupId?: number
   /** Port of `/metrics`, `/livez` and `/readyz` on 127.0.0.1. */
   readonly metricsPort?: number
 }
 
 /**
- * The admin interface over HTTP on a unix socket. Whoever can open the socket may do everything on
- * this node: its mode is the only guard.
+ * The admin interface: HTTP on a Unix socket. Anyone who can open the socket has full control of
+ * this node, so the file mode is the only access control.
  */
 export interface AdminServer extends AsyncDisposable {
-  /** Where metrics are served, if they are. */
+  /** The port on which metrics are served, if any. */
   readonly metricsPort: number | undefined
 }
 
 /**
- * Listens. A socket that nobody answers on is replaced.
+ * Starts the admin server. A stale socket file is replaced.
  *
- * Rejects `ERR_NODE_ALREADY_RUNNING` if somebody does, or with the system's error.
+ * Rejects with `ERR_NODE_ALREADY_RUNNING` if another process listens on it, or with a system error.
  */
 export async function startAdminServer(deps: AdminDeps, init: AdminInit): Promise<AdminServer> {
   const { socket, version, groupId, metricsPort } = init
@@ -80,7 +83,7 @@ export async function startAdminServer(deps: AdminDeps, init: AdminInit): Promis
     serve(request, response, { ...deps, version, isLocal: true }),
   )
   const conversations = takeConversations(server, deps)
-  const mask = process.umask(0o177) // nobody else gets in before the mode is set
+  const mask = process.umask(0o177) // keeps others out until the mode is set
   try {
     await listening(server, { path: socket })
   } finally {
@@ -112,7 +115,10 @@ export async function startAdminServer(deps: AdminDeps, init: AdminInit): Promis
   }
 }
 
-/** @returns those that are open, which the server does not close */
+/**
+ * Handles CONNECT requests.
+ * @returns the open streams, which closing the server does not close
+ */
 function takeConversations(server: Server, deps: AdminDeps): ReadonlySet<Socket> {
   const open = new Set<Socket>()
   server.on('connect', ({ url = '' }: IncomingMessage, socket: Socket, head: Buffer) => {
@@ -131,12 +137,15 @@ function takeConversations(server: Server, deps: AdminDeps): ReadonlySet<Socket>
       .then(({ serveConversation }) =>
         socket.destroyed ? undefined : serveConversation(socket, init),
       )
-      .catch(() => socket.destroy()) // whoever asked has gone
+      .catch(() => socket.destroy()) // the client has disconnected
   })
   return open
 }
 
-/** A service user cannot give the socket to a group that it is not in: then only it has access. */
+/**
+ * Ignores `EPERM`. A service user cannot assign the socket to a group that it is not in, and then
+ * only that user has access.
+ */
 function ignorePermission({ code, message }: NodeJS.ErrnoException): void {
   if (code !== 'EPERM') throw new Error(message)
 }
@@ -174,7 +183,7 @@ async function closed(server: Server): Promise<void> {
 
 interface Serving extends AdminDeps {
   readonly version: string
-  /** Over the socket, where commands are taken. */
+  /** True on the Unix socket, which is the only listener that accepts commands. */
   readonly isLocal: boolean
 }
 
@@ -221,7 +230,7 @@ function failure(thrown: unknown, { composition }: AdminDeps): { status: number;
   return { status, error: said }
 }
 
-/** Of an error and what led to it. */
+/** Returns the messages of an error and its causes. */
 function messagesOf(error: unknown): string[] {
   const messages: string[] = []
   for (let one = error; one !== undefined && messages.length < CAUSES_MAX;) {

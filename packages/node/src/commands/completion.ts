@@ -16,7 +16,7 @@ export const addCompletion: AddCommand = (program, act) => {
   command.action(
     act((_options: object, { print }) => {
       const [shell = 'bash'] = command.args
-      // SAFETY: commander took one of the choices.
+      // SAFETY: Commander has validated the argument against the choices.
       print(renderCompletion(shell as Shell, treeOf(program), NAMES).trimEnd())
       return Promise.resolve(EXIT_OK)
     }),

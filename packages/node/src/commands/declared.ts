@@ -1,4 +1,4 @@
-/** The command line of a component that brings none: made from what it declares. */
+/** Generates the CLI of a component that has none from its command schemas. */
 import { clientOf, type CommandSpecs, EXIT_OK } from '@mycelium/component'
 import {
   type Action,
@@ -10,17 +10,20 @@ import {
 } from '@mycelium/component/cli'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 
-/** Of every command. */
+/** The options that every command has. */
 const TAKEN: readonly string[] = ['dataDir', 'configDir', 'output', 'verbose', 'help', 'version']
 
-/** JSON Schema, as far as an option shows it. */
+/** The part of a JSON Schema that is needed to define an option. */
 interface Field {
   readonly type?: string
   readonly description?: string
   readonly default?: unknown
 }
 
-/** `mycelium toy greet --first-name TEXT` for `toy.greet`, which takes `{ firstName }`. */
+/**
+ * Creates a CLI command for each spec. For example, `toy.greet` with the input `{ firstName }`
+ * becomes `mycelium toy greet --first-name TEXT`.
+ */
 export function declaredCommands(specs: CommandSpecs = {}): AddCommand {
   return (program, act) => {
     const made = new Set<Command>()

@@ -13,20 +13,20 @@ import type { ConfigSource } from '../config.ts'
 import { devLines } from '../core/up-lines.ts'
 import { configOf } from '../read-config.ts'
 
-/** What `up --dev` has beside its daemon. */
+/** The resources of `up --dev`, other than its daemon. */
 export interface DevNetwork extends AsyncDisposable {
   readonly dataFolder: string
-  /** Of the configuration, below flags. */
+  /** Configuration values for the dev network. Flags override them. */
   readonly source: ConfigSource
-  /** Creates the network, unless it is there. */
+  /** Creates the network if it does not exist yet. */
   found(paths: Paths): Promise<void>
-  /** For whoever looks on, once it is up. */
+  /** Returns the lines to show the user once the network is up. */
   lines(): Promise<readonly string[]>
 }
 
 /**
- * Prepares a node for one developer: reached from this machine, on any port, with what its
- * components add. Rejects as the configuration does.
+ * Prepares a development node, which listens on a free loopback port and has the dev settings of
+ * its components. Rejects if the configuration is invalid.
  */
 export async function openDevNetwork(
   options: NodeOptions,
@@ -37,7 +37,7 @@ export async function openDevNetwork(
   const { dataFolder } = opened.use(await createDevFolder(options.dataDir))
   const effective = await configOf(pathsOf({ ...options, dataDir: dataFolder }), flags)
   const parts: DevPart[] = []
-  // What builds on others is what people came for: it is proposed first.
+  // Higher-level components come first, because their suggestions interest users most.
   for (const component of effective.composition.components.toReversed()) {
     const part = await component.dev?.({ ...effective, keptIn: options.dataDir, signal })
     if (part === undefined) continue

@@ -58,14 +58,19 @@ async function install(options: InstallOptions, context: CommandContext): Promis
   return EXIT_OK
 }
 
-/** The node that other commands mean with these options; that of root for a user who has none. */
+/**
+ * Returns the paths of the node that these options select, or root's paths if it is not a member.
+ */
 async function pathsOfService(options: NodeOptions): Promise<Paths> {
   const paths = pathsOf(options)
   if (await hasMember(paths.dataFolder)) return paths
   return resolvePaths({ ...options, isRoot: true, environment: process.env })
 }
 
-/** This program as it runs now. A unit has neither the environment nor the home of who makes it. */
+/**
+ * Describes a unit that runs this program. Paths are explicit, because a unit has neither the
+ * environment nor the home directory of the user who installs it.
+ */
 async function describeUnit(paths: Paths): Promise<UnitInit> {
   const { dataFolder, configFolder, socket } = paths
   const system = systemPaths()
@@ -81,14 +86,17 @@ async function describeUnit(paths: Paths): Promise<UnitInit> {
   return { command, dataFolder, needs: [...named, ...real], uid }
 }
 
-/** None of a configuration that cannot be read: the daemon says what is wrong with it. */
+/**
+ * Returns the paths named in the configuration. If that cannot be read there are none, and the
+ * daemon reports the error when it starts.
+ */
 async function configuredPaths(paths: Paths): Promise<readonly string[]> {
   const effective = await configOf(paths).catch(() => undefined)
   if (effective === undefined) return []
   return effective.composition.settings.flatMap((one) => one.pathsIn?.(effective.config) ?? [])
 }
 
-/** What would surprise whoever starts the unit. */
+/** Returns warnings about problems that would only appear once the unit is started. */
 async function warningsFor({ dataFolder, socket }: Paths): Promise<readonly string[]> {
   const warnings = [...PROGRAM, dataFolder]
     .filter(isFleeting)

@@ -118,7 +118,7 @@ const addRevoke: AddCommand = (program, act) => {
       const init = { paths: pathsOf(options), signal }
       const { members } = await runCommand('nodes', {}, init)
       const losses = await runCommand('revoke', input, init)
-      // Not refused: a node may be revoked that this one has not met.
+      // An unknown node is not an error: this node may never have met it.
       const wasKnown = members.some((member) => member.node === node)
       context.result('mycelium.revoke/1', { ...input, wasKnown, ...losses }, () => [
         wasKnown

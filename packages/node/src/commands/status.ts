@@ -25,14 +25,14 @@ import { exitCodeOf } from '../failures.ts'
 import { compositionOf } from '../read-config.ts'
 import type { Composition } from '../composition.ts'
 
-/** Between two looks of `--wait`. */
+/** How often `--wait` polls. */
 const POLL_INTERVAL_MS = 200
-/** What the daemon has for its answer also when no time is left. */
+/** The minimum time that the daemon gets to respond, even after the deadline. */
 const LAST_LOOK_MS = 1_000
 
 interface StatusOptions extends NodeOptions {
   readonly wait?: true
-  /** Seconds. */
+  /** The time limit of `--wait`, in seconds. */
   readonly timeout: number
 }
 
@@ -62,11 +62,14 @@ async function look(
   context: CommandContext,
   wait: { readonly silenceMs?: number } = {},
 ): Promise<NodeStatus> {
-  const paths = pathsOf(await findNode(options, context)) // one may have come since
+  const paths = pathsOf(await findNode(options, context)) // a node may have started since
   return await runCommand('status', {}, { paths, signal: context.signal, ...wait })
 }
 
-/** Also while no daemon runs yet, or starts. The last answer, or rejection, at the end. */
+/**
+ * Polls until the node is ready, also while no daemon runs yet. At the deadline it returns the last
+ * status or throws the last error.
+ */
 async function untilReady(options: StatusOptions, context: CommandContext): Promise<NodeStatus> {
   const endMs = performance.now() + options.timeout * 1_000
   let isSaid = false
@@ -89,7 +92,10 @@ async function untilReady(options: StatusOptions, context: CommandContext): Prom
   }
 }
 
-/** Those that have added to a status. The configuration is read only for a field of others. */
+/**
+ * Returns the status parts of the components that contributed fields. The configuration is read
+ * only if a field belongs to a third-party component.
+ */
 async function partsOf(status: NodeStatus, options: NodeOptions): Promise<readonly StatusPart[]> {
   const partsIn = ({ components }: Composition): readonly StatusPart[] =>
     components
@@ -120,7 +126,9 @@ function renderStatus(status: NodeStatus, parts: readonly StatusPart[]): readonl
   ]
 }
 
-/** The one that is the status comes first, and is not said twice. */
+/**
+ * Formats the warnings. For the one that the status line already shows, only the fix is printed.
+ */
 function renderWarnings({
   warnings = [],
   message: said,

@@ -11,7 +11,7 @@ import {
 import { runCommand } from '../run-command.ts'
 import { nodeTypeOption } from './node-type-option.ts'
 
-/** Of a token: who needs longer makes another one. */
+/** The maximum lifetime of a token: 30 days. */
 export const TTL_SECONDS_MAX = 2_592_000
 const HOUR_SECONDS = 3_600
 
@@ -66,7 +66,7 @@ export const addToken: AddCommand = (program, act) => {
   )
 }
 
-/** The token alone on standard output: it goes into a file or a pipe. */
+/** Creates a token and prints nothing else on standard output, so that it can be redirected. */
 async function create(options: CreateOptions, context: CommandContext): Promise<number> {
   const { ttl: ttlSeconds, type: nodeType, role: roles, address: addresses } = options
   const { signal } = context

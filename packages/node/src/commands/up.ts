@@ -19,17 +19,17 @@ import { checkConfig, configOf, ignoredConfig } from '../read-config.ts'
 import { version } from '../version.ts'
 import type { DevNetwork } from './dev-network.ts'
 
-/** For a node to be ready, until it is said that it is not. */
+/** How long `up` waits for the node to be ready before it reports that it is not. */
 const READY_MS_MAX = 5_000
 const POLL_INTERVAL_MS = 50
 
 interface UpOptions extends NodeOptions {
   readonly dev?: true
-  /** Those that set a key of the configuration. */
+  /** The flags that set a configuration key. */
   readonly [flag: string]: unknown
 }
 
-/** Adds `mycelium up`, with the flags of all settings that have one. */
+/** Adds `mycelium up`, with a flag for each setting that declares one. */
 export function upOf({ settings }: Composition): AddCommand {
   return (program, act) => {
     const command = program.command('up').description('Run the node until Ctrl-C or SIGTERM')
@@ -52,7 +52,7 @@ export function upOf({ settings }: Composition): AddCommand {
   }
 }
 
-/** That of a list may be given several times. */
+/** Returns the options for a component's settings. The option of a list is repeatable. */
 function flagsOf({ shape, flags = {} }: Settings): (readonly [key: string, Option])[] {
   return Object.entries(flags).flatMap(([key, flag]) => {
     if (flag === undefined) return []
@@ -69,9 +69,9 @@ async function up(
   flags: readonly ConfigSource[],
   context: CommandContext,
 ): Promise<number> {
-  // What `--dev` makes is to be gone with the terminal that asked for it.
+  // A dev network must end when its terminal closes.
   serveUntilEnd({ isDetached: options.dev !== true })
-  // What it looks at is not for other commands to load.
+  // Imported lazily, so that other commands do not load its dependencies.
   const { openDevNetwork } = options.dev ? await import('./dev-network.ts') : {}
   await using dev = await openDevNetwork?.(options, flags, context)
   const paths = pathsOf({ ...options, ...(dev && { dataDir: dev.dataFolder }) })
@@ -84,8 +84,8 @@ async function up(
 }
 
 /**
- * Log lines go to standard error: standard output has nothing to say until the end. At a terminal
- * both speak in words.
+ * Runs the daemon until the signal aborts. The log goes to standard error: as sentences on a
+ * terminal, otherwise as JSON.
  */
 async function run(
   init: DaemonInit,
@@ -112,12 +112,12 @@ async function run(
     for (const line of lines) (isLive ? progress : hint)(line)
   }
   await untilAborted(signal)
-  if (process.stderr.isTTY) process.stderr.write('\n') // behind the ^C that a terminal shows
+  if (process.stderr.isTTY) process.stderr.write('\n') // ends the line with the terminal's ^C
   const { reason } = signal as { readonly reason: unknown }
   logger.log('info', 'node stops', { socket: daemon.socket, reason })
 }
 
-/** Or until it takes long. */
+/** Waits until the node is ready, for at most {@link READY_MS_MAX}. */
 async function untilReady(daemon: Daemon, signal: AbortSignal): Promise<void> {
   const endMs = performance.now() + READY_MS_MAX
   while (!signal.aborted && !daemon.status.isReady && performance.now() < endMs) {

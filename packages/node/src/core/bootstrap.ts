@@ -1,25 +1,25 @@
 /**
- * How a node comes up, and what it falls back to (spec: "Handoff state machine"). Pure: the shell
- * carries out `run` effects and tells how they ended.
+ * The state machine of a node's startup and fallback (spec: "Handoff state machine"). It has no
+ * I/O: the caller executes `run` effects and reports their outcome.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 
 export type Phase =
-  | 'bootstrap' // who am I? Identity, certificate, network
+  | 'bootstrap' // check the identity, certificate and network
   | 'discovery' // find members
-  | 'registration' // tell capabilities
-  | 'handoff' // give control to the services that manage the network
-  | 'monitoring' // look that all goes well
-  | 'fallback' // manage alone, because that failed
+  | 'registration' // announce capabilities
+  | 'handoff' // hand control to the network's management services
+  | 'monitoring' // normal operation
+  | 'fallback' // self-managed after a failure
 
-/** What the outside does for a phase. */
+/** The work that the caller performs for a phase. */
 export type BootstrapStep = 'bootstrap' | 'discovery' | 'registration' | 'handoff'
 
 export interface BootstrapState {
   readonly phase: Phase
-  /** Who manages: this node alone, or services of the network. */
+  /** Whether the node manages itself or is managed by the network's services. */
   readonly management: 'local' | 'network'
-  /** Failures of the present phase in a row. */
+  /** The number of consecutive failures in the current phase. */
   readonly failures: number
   readonly message: string
 }
@@ -29,22 +29,24 @@ export type BootstrapInput =
   | { readonly type: 'tick' }
   | { readonly type: 'done'; readonly step: BootstrapStep; readonly message: string }
   | { readonly type: 'failed'; readonly step: BootstrapStep; readonly message: string }
-  /** A member is connected: a search for one need not wait for its next try. */
+  /** A member has connected, so discovery can be retried immediately. */
   | { readonly type: 'met' }
-  /** The services that manage have gone. */
+  /** The network's management services are no longer available. */
   | { readonly type: 'lost'; readonly message: string }
 
 export type BootstrapEffect =
   | { readonly type: 'run'; readonly step: BootstrapStep }
-  /** To be durable before anything is told of it. */
+  /** Stores the state. This effect precedes the `changed` effect that reports it. */
   | { readonly type: 'persist'; readonly state: BootstrapState }
   | { readonly type: 'changed'; readonly state: BootstrapState }
 
-/** First retry after so long, then twice as long each time. Shorter wakes more, longer waits. */
+/** The first retry delay. It doubles with each failure. Shorter means more wake-ups. */
 export const RETRY_MS_MIN = 1_000
-/** Longest wait between two tries. */
+/** The maximum retry delay. */
 export const RETRY_MS_MAX = 60_000
-/** After so many failures of one step in a row it falls back; it goes on trying from there. */
+/**
+ * The number of consecutive failures after which the node enters fallback. It keeps retrying there.
+ */
 export const FAILURES_MAX = 5
 
 const NEXT: Readonly<Record<BootstrapStep, Phase>> = {
@@ -61,14 +63,15 @@ export const FIRST_STATE: BootstrapState = Object.freeze({
   message: 'starting',
 })
 
+/** Moves a node through its startup phases, and retries failed steps with exponential backoff. */
 export class Bootstrap {
   #state: BootstrapState
-  /** Under way. */
+  /** The step in progress. */
   #running: BootstrapStep | undefined
-  /** What to try again, and when. */
+  /** The step to retry, and when. */
   #retry: { readonly step: BootstrapStep; readonly at: MonotonicMs } | undefined
 
-  /** @param last - as persisted: whatever it was, identity is checked first */
+  /** @param last - the persisted state; startup always begins with the identity check */
   constructor(last: BootstrapState = FIRST_STATE) {
     this.#state = { ...last, phase: 'bootstrap', management: 'local', failures: 0 }
   }
@@ -134,13 +137,13 @@ export class Bootstrap {
     const wait = Math.min(RETRY_MS_MAX, RETRY_MS_MIN * 2 ** (failures - 1))
     this.#retry = { step, at: now + wait }
     const phase = failures >= FAILURES_MAX ? 'fallback' : this.#state.phase
-    // A node that is alone for days says so once: each time would be a write to its disk.
+    // A repeated failure is not reported again, or an isolated node would keep writing to disk.
     const isNews = failures <= FAILURES_MAX || message !== this.#state.message
     const effects = this.#become({ phase, management: 'local', failures, message })
     return isNews ? effects : []
   }
 
-  /** Control comes back, workloads go on; then it is handed over anew. */
+  /** Takes back control while workloads keep running, and schedules a new handoff. */
   #lost(message: string, now: MonotonicMs): BootstrapEffect[] {
     if (this.#state.management !== 'network') return []
     this.#retry = { step: 'discovery', at: now + RETRY_MS_MIN }

@@ -1,18 +1,21 @@
-/** Of one processor: more than a daemon takes that only keeps in touch. */
+/** The share of one CPU that counts as idle. It exceeds what a daemon needs for heartbeats. */
 const IDLE_SHARE = 0.03
-/** Beyond that share. More: work runs slowly for longer. Less: a new peer counts as work. */
+/**
+ * The CPU time allowed above that share. With more, real work runs unoptimized for longer. With
+ * less, a new peer counts as work.
+ */
 const BURST_MS = 400
-/** What a start may use beside that, and by when it is over. */
+/** The extra CPU time allowed for startup, and the time at which startup counts as finished. */
 const START = { usedMs: 700, nowMs: 5_000 } as const
 
-/** Both since the process began. */
+/** Elapsed time and CPU time since the process started. */
 interface Reading {
   readonly nowMs: number
-  /** Processor time. */
+  /** The CPU time used. */
   readonly usedMs: number
 }
 
-/** Tells work from idling: a leaky bucket of processor time. */
+/** Detects whether the process is busy, using a leaky bucket of CPU time. */
 export class BusyMeter {
   #last: Reading = { nowMs: 0, usedMs: 0 }
   #levelMs = 0

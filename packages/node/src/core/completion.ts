@@ -1,4 +1,4 @@
-/** Scripts by which shells complete the words of the command line. Pure. */
+/** Generates shell completion scripts. */
 
 export type Shell = 'bash' | 'zsh' | 'fish'
 
@@ -10,13 +10,16 @@ export interface CommandTree {
 }
 
 export interface CommandOption {
-  /** The long one, with its dashes. */
+  /** The long name, including its dashes. */
   readonly name: string
   readonly short?: string
   readonly hasValue: boolean
 }
 
-/** @param names - of the program: it has an alias */
+/**
+ * Returns the completion script for a shell.
+ * @param names - the program's name and its aliases
+ */
 export function renderCompletion(
   shell: Shell,
   tree: CommandTree,
@@ -33,10 +36,10 @@ export function renderCompletion(
 }
 
 interface Place {
-  /** The words before. */
+  /** The command words that precede the cursor. */
   readonly path: string
   readonly words: readonly string[]
-  /** Of commands below as well: an option may stand before its command. */
+  /** The options, including those of subcommands, since an option may precede its command. */
   readonly options: readonly string[]
 }
 
@@ -56,7 +59,7 @@ function optionsIn(tree: CommandTree): readonly CommandOption[] {
   return [...tree.options, ...tree.commands.flatMap(optionsIn)]
 }
 
-/** What stands behind one of these is no command. */
+/** Returns the options that take a value. The word after one of them is not a command. */
 function withValue(tree: CommandTree): readonly string[] {
   const names = optionsIn(tree).flatMap(({ name, short, hasValue }) =>
     hasValue ? [name, ...(short === undefined ? [] : [short])] : [],
@@ -140,7 +143,7 @@ function uniqueOf(options: readonly CommandOption[]): readonly CommandOption[] {
   return [...new Map(options.map((option) => [option.name, option])).values()]
 }
 
-/** `-r`: a value follows, which may be a file. */
+/** Formats an option for fish. `-r` means that it requires a value, which may be a file. */
 function fishOption({ name, hasValue }: CommandOption): string {
   return `-l ${name.slice('--'.length)}${hasValue ? ' -r' : ''}`
 }

@@ -1,12 +1,12 @@
-/** Events of a daemon's log, for whoever sits at its terminal. Pure. */
+/** Formats log events as sentences for a terminal. */
 import type { EventWords } from '@mycelium/component/core'
 
 type Fields = Readonly<Record<string, unknown>>
 
 /**
- * An event in words; one that has none of its own as it is logged, with what belongs to it.
+ * Returns the sentence for an event, or its name and fields if it has no sentence.
  *
- * @returns nothing: it is not for people
+ * @returns undefined if the event is hidden on terminals
  */
 export function eventSentence(
   event: string,

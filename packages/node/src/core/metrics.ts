@@ -1,10 +1,10 @@
-/** Text of OpenMetrics 1.0 (openmetrics.io, "Text format"). Pure. */
+/** Renders metrics as OpenMetrics 1.0 text (openmetrics.io, "Text format"). */
 import type { Metric } from '@mycelium/component/core'
 
 const NAME = /^[a-zA-Z_:][a-zA-Z0-9_:]*$/
 const LABEL = /^[a-zA-Z_][a-zA-Z0-9_]*$/
 
-/** @throws {RangeError} a name is not one */
+/** @throws {RangeError} if a metric or label name is invalid */
 export function renderMetrics(metrics: readonly Metric[]): string {
   const lines: string[] = []
   for (const { name, type, help, values } of metrics) {

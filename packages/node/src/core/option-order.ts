@@ -1,6 +1,6 @@
-/** Options may stand anywhere among the words of a command line, also before the command. Pure. */
+/** Reorders arguments so that options may appear anywhere, including before the command. */
 
-/** A program, or one of its commands, which may have some of its own; commander's fit. */
+/** A program or command with its subcommands. Commander's `Command` satisfies this type. */
 export interface CommandNames {
   readonly commands: readonly (CommandNames & NamedCommand)[]
 }
@@ -16,17 +16,17 @@ export function isNamed(command: NamedCommand, word: string): boolean {
 }
 
 export interface OrderedWords {
-  /** Its name, as `vm create`; empty: there is none. */
+  /** The command's full name, such as `vm create`. It is empty if there is no command. */
   readonly command: string
   readonly words: readonly string[]
 }
 
 /**
- * Puts the options that stand before a command, or between its words, behind it: there each command
- * looks for its own. The order of all else stays.
+ * Moves options that precede a command, or appear between its words, to after it, where the command
+ * parses them. Everything else keeps its order.
  *
- * @param valued - options that have a value, with their dashes, of all commands
- * @param bare - those that have none in some command: the name of a command is not their value
+ * @param valued - the options of all commands that take a value, with their dashes
+ * @param bare - the options that take no value in some command; a command name is never their value
  */
 export function optionsLast(
   args: readonly string[],
@@ -57,10 +57,10 @@ export function optionsLast(
 }
 
 /**
- * Ends our options where the command line of another program begins, as in `run IMAGE ls -o`.
+ * Inserts `--` where the command line of another program begins, as in `run IMAGE ls -o`.
  *
- * @param ownCount - so many words that are no options stand before that
- * @param valued - options of this command that have a value
+ * @param ownCount - the number of positional words that precede that command line
+ * @param valued - the options of this command that take a value
  */
 export function withOptionsEnded(
   words: readonly string[],
@@ -77,7 +77,7 @@ export function withOptionsEnded(
   return at >= words.length || words[at] === '--' ? words : words.toSpliced(at, 0, '--')
 }
 
-/** `-dp 80` does, `-p80` does not. */
+/** True if the next word is the option's value, as in `-dp 80` but not in `-p80`. */
 function takesNextWord(option: string, valued: ReadonlySet<string>): boolean {
   if (option.startsWith('--')) return valued.has(option)
   return option.split('').findIndex((letter) => valued.has(`-${letter}`)) === option.length - 1

@@ -1,22 +1,23 @@
 /**
- * Who is where, as members tell each other: each announces its own addresses under a version that
- * only grows, everybody passes on what is newer. Pure.
+ * Gossip of node addresses, without I/O. Each member announces its own addresses with an increasing
+ * version, and all members forward newer announcements.
  *
- * What is told of others is believed without proof: a wrong address leads to a node that cannot
- * prove the identity that was asked for.
+ * Announcements are not authenticated: a wrong address only leads to a node that cannot prove the
+ * expected identity.
  */
 import type { MonotonicMs, NodeId, UnixMs } from '@mycelium/interface'
 
+/** The addresses of one node. */
 export interface Announcement {
   readonly node: NodeId
-  /** Newer ones are larger: milliseconds since 1970 when it was made, at least. */
+  /** Increases with each announcement. It is at least the Unix time of its creation, in ms. */
   readonly version: number
   /** Multiaddrs. */
   readonly addresses: readonly string[]
 }
 
 export type PeerBookInput =
-  /** The own addresses, at the start and when they change. */
+  /** This node's addresses, given at startup and whenever they change. */
   | { readonly type: 'self'; readonly addresses: readonly string[] }
   | { readonly type: 'up'; readonly peer: NodeId }
   | { readonly type: 'down'; readonly peer: NodeId }
@@ -25,31 +26,36 @@ export type PeerBookInput =
       readonly by: NodeId
       readonly announcements: readonly Announcement[]
     }
-  /** It is a member no more. */
+  /** The node is no longer a member. */
   | { readonly type: 'forget'; readonly node: NodeId }
   | { readonly type: 'tick' }
 
 export type PeerBookEffect =
-  /** Best effort: what is lost comes again. */
+  /** Sends announcements, best effort. Lost ones are repeated later. */
   | {
       readonly type: 'tell'
       readonly to: NodeId
       readonly announcements: readonly Announcement[]
     }
   | { readonly type: 'learn'; readonly node: NodeId; readonly addresses: readonly string[] }
-  /** The book has changed: worth keeping. */
+  /** The address book has changed and should be persisted. */
   | { readonly type: 'changed' }
 
-/** Others that are remembered. */
+/** The maximum number of other nodes in the address book. */
 export const PEERS_MAX = 1_024
-/** In one message, of which each has at most {@link ADDRESSES_MAX} of {@link ADDRESS_CHARS_MAX}. */
+/**
+ * The maximum number of announcements in a message. Each has at most {@link ADDRESSES_MAX}
+ * addresses of {@link ADDRESS_CHARS_MAX} characters.
+ */
 export const ANNOUNCEMENTS_MAX = 32
 export const ADDRESSES_MAX = 16
 export const ADDRESS_CHARS_MAX = 256
-/** How often one of the connected peers is told everything. Shorter repairs losses sooner, and
- * costs the whole book each time. */
+/**
+ * The anti-entropy interval: how often one connected peer is sent the whole address book. A shorter
+ * interval repairs losses sooner but uses more bandwidth.
+ */
 export const REPEAT_MS = 10_000
-/** A version so far ahead of our clock was made up: it could never be outdone. */
+/** Versions further ahead of the local clock are rejected, since they could never be superseded. */
 export const AHEAD_MS_MAX = 86_400_000
 
 export interface PeerBookTime {
@@ -57,28 +63,32 @@ export interface PeerBookTime {
   readonly unixMs: UnixMs
 }
 
+/** The address book of a node, and the state machine that gossips it. */
 export class PeerBook {
   readonly #self: NodeId
   readonly #known = new Map<NodeId, Announcement>()
   readonly #connected = new Set<NodeId>()
   #own: Announcement | undefined
   #repeatAt: MonotonicMs | undefined
-  /** Whose turn it is to be told everything. */
+  /** The round-robin index of the peer that receives the whole address book next. */
   #turn = 0
 
-  /** @param kept - {@link others} of an earlier life; above the bound the rest is ignored */
+  /** @param kept - {@link others} from the previous run; entries beyond the limit are ignored */
   constructor(self: NodeId, kept: readonly Announcement[] = []) {
     this.#self = self
     for (const one of kept.slice(0, PEERS_MAX)) this.#known.set(one.node, one)
     this.#known.delete(self)
   }
 
-  /** All, the own one included. */
+  /** All announcements, including this node's. */
   get announcements(): readonly Announcement[] {
     return [...(this.#own ? [this.#own] : []), ...this.#known.values()]
   }
 
-  /** What is worth keeping for the next life, which may have another key and id. */
+  /**
+   * The announcements to persist. This node's is left out: its key and id may change by the next
+   * run.
+   */
   get others(): readonly Announcement[] {
     return [...this.#known.values()]
   }
@@ -114,10 +124,10 @@ export class PeerBook {
 
   #announce(addresses: readonly string[], { unixMs }: PeerBookTime): PeerBookEffect[] {
     const shown = addresses.filter(isAddress).slice(0, ADDRESSES_MAX)
-    // One that was made while the clock was far ahead is taken by nobody.
+    // Peers reject an announcement that was made while the clock was far ahead.
     const last = (this.#own?.version ?? 0) > unixMs + AHEAD_MS_MAX ? undefined : this.#own
     if (last !== undefined && isSame(last.addresses, shown)) return []
-    // Also after the clock was set back.
+    // The version must increase even if the clock was set back.
     const version = Math.max(unixMs, (last?.version ?? 0) + 1)
     this.#own = { node: this.#self, version, addresses: shown }
     return [{ type: 'changed' }, ...this.#flood([this.#own])]
@@ -148,7 +158,7 @@ export class PeerBook {
     return [{ type: 'changed' }, ...effects, ...this.#flood(newer, by)]
   }
 
-  /** Somebody knows an announcement of an earlier life that this one has forgotten. */
+  /** Supersedes an announcement from a previous run of this node that a peer still has. */
   #outdo(version: number): PeerBookEffect[] {
     if (this.#own === undefined || version < this.#own.version) return []
     if (version === this.#own.version) return []

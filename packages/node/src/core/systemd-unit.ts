@@ -1,42 +1,44 @@
-/** The unit of the daemon for systemd (systemd.service(5), systemd.exec(5)). Pure. */
+/** The parameters of the daemon's systemd unit (systemd.service(5), systemd.exec(5)). */
 
 export interface UnitInit {
-  /** The program and its arguments, absolute: systemd runs no shell. */
+  /** The program and its arguments, with absolute paths, because systemd runs no shell. */
   readonly command: readonly string[]
   readonly dataFolder: string
-  /** All else that the daemon opens, by the names that it has and those that links lead to. */
+  /** The other paths that the daemon opens, both as given and with symlinks resolved. */
   readonly needs: readonly string[]
-  /** Whose the data folder is: the daemon refuses that of another. */
+  /** The owner of the data directory. The daemon refuses a directory that another user owns. */
   readonly uid: number
 }
 
-/** What `ProtectHome=yes` hides. */
+/** The paths that `ProtectHome=yes` hides. */
 const HOMES = /^\/(?:home|root|run\/user)(?:\/|$)/
-/** What `PrivateTmp=yes` hides. */
+/** The paths that `PrivateTmp=yes` hides. */
 const TEMPORARY = /^(?:\/var)?\/tmp(?:\/|$)/
 
-/** For root alone: systemd gives these folders, with all in them, to the user of the unit. */
+/** Used only for root, because systemd recursively assigns these directories to the unit's user. */
 const SYSTEM_FOLDERS = `RuntimeDirectory=mycelium
 RuntimeDirectoryMode=0750
 RuntimeDirectoryPreserve=yes
 StateDirectory=mycelium
 StateDirectoryMode=0700`
 
-/** Whether it lies where a boot, a cleaning of the system or npm may remove it. */
+/** True if a reboot, a system cleanup or npm may remove the path. */
 export function isFleeting(path: string): boolean {
   return TEMPORARY.test(path) || path.includes('/_npx/')
 }
 
 /**
- * Hosts of VMs outlive the daemon: `KillMode=process` ends it alone, and the folder of its sockets
- * stays. What it may do is taken from it as far as a fabric, guests and their network allow: with
- * `ProtectClock` some versions of systemd hide /dev/kvm and /dev/net/tun as well, and the processor
- * time of guests is a matter of control groups.
+ * Renders the unit. VM host processes outlive the daemon, so `KillMode=process` ends only the
+ * daemon, and the directory of its sockets is preserved.
+ *
+ * The sandbox is as strict as the fabric, guests and their networking allow. `ProtectClock` is not
+ * set, because some versions of systemd then also hide /dev/kvm and /dev/net/tun. The CPU
+ * controller is delegated, because cgroups limit the CPU time of guests.
  */
 export function renderUnit({ command, dataFolder, needs, uid }: UnitInit): string {
   const isNeeded = (place: RegExp): boolean => [dataFolder, ...needs].some((it) => place.test(it))
   const [program = '', ...args] = command
-  // Variables are replaced in arguments, and nowhere else.
+  // systemd expands variables only in arguments.
   const words = [program, ...args.map((word) => word.replaceAll('$', '$$$$'))]
   return `[Unit]
 Description=Digital Mycelium Network node
@@ -73,7 +75,7 @@ WantedBy=multi-user.target
 `
 }
 
-/** One word, whatever it holds: quotes, and specifiers doubled. */
+/** Quotes a string as one word of a unit file, and escapes `%` specifiers. */
 function quoted(word: string): string {
   const escaped = word
     .replaceAll('\\', '\\\\')

@@ -1,16 +1,16 @@
-/** Commands in what is printed, in the form in which whoever reads it can type them. Pure. */
+/** Rewrites the commands suggested in output so that the user can type them as shown. */
 import { isNamed, type NamedCommand } from './option-order.ts'
 
-/** A program, or one of its commands; commander's fit. */
+/** A program or one of its commands. Commander's `Command` satisfies this type. */
 export interface TypedCommand extends NamedCommand {
   readonly commands: readonly TypedCommand[]
   readonly options: readonly { readonly long?: string | null | undefined }[]
 }
 
-/** Of this project's checkout, where the command is a script. */
+/** The package name of this project's checkout, where the command is an npm script. */
 const WORKSPACE = 'mycelium-workspace'
 
-/** What calls this program, by what npm tells the programs that it runs. */
+/** Returns the command that invokes this program, based on npm's environment variables. */
 export function calledAs(environment: Readonly<Record<string, string | undefined>>): string {
   const {
     npm_command: command,
@@ -25,9 +25,9 @@ export function calledAs(environment: Readonly<Record<string, string | undefined
 }
 
 /**
- * Replaces `mycelium COMMAND` in a text by what does the same where it is typed.
+ * Replaces `mycelium COMMAND` in a text with the equivalent command for this invocation.
  *
- * @param dataDir - of the node that is spoken of, if it must be named
+ * @param dataDir - the node's data directory, if commands have to specify it
  */
 export function typedForm(
   text: string,
@@ -48,7 +48,7 @@ export function typedForm(
   })
 }
 
-/** One word of a shell. */
+/** Quotes a string as one shell word. */
 function quoted(word: string): string {
   return /^[\w./:@%+,=-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`
 }

@@ -1,11 +1,11 @@
-/** What `mycelium up` tells whoever sits at its terminal, once it is up. Pure. */
+/** The status from which `mycelium up` builds its startup message for a terminal. */
 
 export interface UpView {
   readonly networkName: string
   readonly isReady: boolean
-  /** How the node is, in words. */
+  /** The status message. */
   readonly message: string
-  /** This one included. */
+  /** All members, including this node. */
   readonly members: readonly {
     readonly isSelf: boolean
     readonly isAuthority: boolean
@@ -13,9 +13,10 @@ export interface UpView {
   }[]
 }
 
-/** Gives a command the form in which it can be typed. */
+/** Rewrites the commands in a text so that the user can type them as shown. */
 export type Typed = (text: string) => string
 
+/** Returns the startup message, with suggested next steps. */
 export function upLines(
   { networkName, isReady, message, members }: UpView,
   typed: Typed,
@@ -35,16 +36,16 @@ export function upLines(
 }
 
 export interface DevView {
-  /** Where its data stays; absent: it goes with the network. */
+  /** The directory that keeps the data. If absent, the data is deleted on exit. */
   readonly keptIn?: string | undefined
-  /** Of its components: what does not work here, and what to try. */
+  /** For each component, what does not work on this machine and what to try. */
   readonly parts: readonly {
     readonly lack?: string | undefined
     readonly steps?: readonly Step[]
   }[]
 }
 
-/** The same of a dev network. */
+/** Returns the startup message of a dev network. */
 export function devLines({ keptIn, parts }: DevView, typed: Typed): readonly string[] {
   const end = keptIn === undefined ? 'ends it, with all that is in it' : `ends it; ${keptIn} stays`
   return [
@@ -54,7 +55,7 @@ export function devLines({ keptIn, parts }: DevView, typed: Typed): readonly str
   ]
 }
 
-/** Longer ones fill a line alone. */
+/** If a command is longer than this, the commands are printed without comments. */
 const COMMAND_WIDTH_MAX = 60
 
 type Step = readonly [command: string, what: string]
@@ -65,7 +66,7 @@ const JOIN: readonly Step[] = [
   ['mycelium join --token-file token', 'there'],
 ]
 
-/** As a shell takes them, with what is said of them unless that makes them hard to read. */
+/** Formats commands for a shell, each with a comment unless the lines would get too long. */
 function steps(all: readonly Step[], typed: Typed): readonly string[] {
   const commands = all.map(([command]) => typed(command))
   const width = Math.max(...commands.map((command) => command.length))

@@ -1,4 +1,4 @@
-/** What a person has to put right, in words: clocks that differ, two machines as one node. */
+/** A problem that an operator must fix, such as clock skew or a duplicate identity. */
 
 export interface Warning {
   readonly name: 'clock' | 'certificate' | 'identity'
@@ -9,7 +9,7 @@ export interface Warning {
 
 interface ComparedClock {
   readonly peer: string
-  /** Of the peer. */
+  /** How far the peer's clock is ahead of the local one. */
   readonly aheadMs: number
 }
 
@@ -21,7 +21,10 @@ interface SeenTwins {
   readonly youngerHost?: string | undefined
 }
 
-/** Half of what certificates tolerate: it is said before anybody is refused. */
+/**
+ * The clock skew that causes a warning. It is half of what certificates tolerate, so the warning
+ * comes before any node is refused.
+ */
 export const CLOCK_OFF_MS_MIN = 60_000
 
 const UNITS = [
@@ -38,12 +41,14 @@ export const sentenceOf = ({ message, fix }: Warning): string => `${message}: ${
 
 export const isOff = (aheadMs: number): boolean => Math.abs(aheadMs) >= CLOCK_OFF_MS_MIN
 
-/** `10 minutes behind`, `2 hours ahead of`. */
+/** Formats a clock offset, such as `10 minutes behind` or `2 hours ahead of`. */
 export function differenceOf(aheadMs: number): string {
   return `${spanOf(Math.abs(aheadMs))} ${aheadMs < 0 ? 'behind' : 'ahead of'}`
 }
 
-/** Speaks of this machine if it differs from most of the others, or else of them. */
+/**
+ * Returns a clock skew warning. It blames this machine if it differs from most peers, else a peer.
+ */
 export function clockWarning(
   clocks: readonly ComparedClock[],
   unixMs: number,
@@ -60,7 +65,9 @@ export function clockWarning(
   return { name: 'clock', message: first + more, fix }
 }
 
-/** Of the node's own certificate, if it is so far from beginning that peers refuse it. */
+/**
+ * Returns a warning if this node's certificate starts so far in the future that peers refuse it.
+ */
 export function certificateWarning(
   { notBefore }: { readonly notBefore: number },
   unixMs: number,
@@ -76,6 +83,7 @@ export function certificateWarning(
   }
 }
 
+/** Returns the warning for two machines that use the same node identity. */
 export function twinsWarning({ node, witness, role, olderHost, youngerHost }: SeenTwins): Warning {
   const [older, younger] = [olderHost, youngerHost].map((host) => (host ? ` (${host})` : ''))
   const messages = {
@@ -92,7 +100,9 @@ export function twinsWarning({ node, witness, role, olderHost, youngerHost }: Se
   return { name: 'identity', message: messages[role], fix: `on the copy, ${JOIN_ANEW}` }
 }
 
-/** Rounded, for it was measured: a second short of 2 hours is 2 hours. */
+/**
+ * Formats a duration. It is a measurement, so one second short of 2 hours is rounded to 2 hours.
+ */
 function spanOf(ms: number): string {
   const [unitMs, unit] = UNITS.find(([length]) => ms >= 1.95 * length) ?? [1_000, 'seconds']
   return `${Math.round(ms / unitMs)} ${unit}`

@@ -1,4 +1,4 @@
-/** Stands for ../cli.ts in the built `bin.js`. */
+/** Replaces ../cli.ts in the built `bin.js`, and loads it from the pack file. */
 import type * as Cli from '../cli.ts'
 import { openProgram } from './program.ts'
 

@@ -1,21 +1,26 @@
 /**
- * The file that holds the parts of the program (ADR 0028): a line with the length of the
- * index, the index, then entries, each followed by the mark of its build. An entry is a part (a
- * CommonJS module, as the text of a function of {@link PARAMETERS}) or the bytecode of one.
- * For tools that read a package it is valid JavaScript: index and bytecode are comments.
+ * The format of the pack file, which holds the parts of the program (ADR 0028): a line with the
+ * length of the index, the index, and then the entries, each followed by a build marker. An entry
+ * is either a part (a CommonJS module, as the source of a function of {@link PARAMETERS}) or a
+ * part's bytecode. The index and bytecode are comments, so the file is valid JavaScript for tools
+ * that inspect packages.
  */
 
-/** Beside `bin.js`. */
+/** The name of the pack file, which is next to `bin.js`. */
 export const PACK_FILE = 'cli.js'
-/** Where stack traces and coverage see the parts. A checkout has them there, with source maps. */
+/**
+ * The directory of the parts in stack traces and coverage. In a checkout it exists, with source
+ * maps.
+ */
 export const PARTS_FOLDER = 'parts'
-/** What parts call for `import` of a file outside: as long as that word, so source maps hold. */
+/** Replaces `import` of an external file in parts. Its equal length keeps source maps valid. */
 export const IMPORT_NAME = '$mport'
-/** What parts call for `process.dlopen`. */
+/** Replaces `process.dlopen` in parts. */
 export const DLOPEN_NAME = '$dlopen'
-/** What parts read for `import.meta.url`. */
+/** Replaces `import.meta.url` in parts. */
 export const URL_NAME = '$url'
 
+/** The parameters of the function that wraps each part. */
 export const PARAMETERS: readonly string[] = [
   'module',
   'exports',
@@ -25,7 +30,9 @@ export const PARAMETERS: readonly string[] = [
   URL_NAME,
 ]
 
-/** Of the entry with what this V8 compiles from a part. Another V8 finds none. */
+/**
+ * Returns the name of a part's bytecode entry. It is specific to this architecture and V8 version.
+ */
 export function bytecodeName(part: string): string {
   return `${part}.${process.arch}-${process.versions.v8}.bytecode`
 }
@@ -37,11 +44,14 @@ const isBytecode = (name: string): boolean => name.endsWith('.bytecode')
 
 interface Index {
   readonly mark: string
-  /** In bytes, from the end of the index. */
+  /** The byte range of each entry, relative to the end of the index. */
   readonly places: Readonly<Record<string, readonly [start: number, size: number]>>
 }
 
-/** @param build - differs where the entries do */
+/**
+ * Serializes a pack file.
+ * @param build - an id that changes whenever the entries do
+ */
 export function writePack(entries: ReadonlyMap<string, Buffer>, build: string): Buffer {
   const mark = `\n;// ${build}\n`
   const texts = [...entries].map(
@@ -60,7 +70,9 @@ export function writePack(entries: ReadonlyMap<string, Buffer>, build: string): 
   return Buffer.concat([Buffer.from(head + index), ...marked])
 }
 
-/** Reads the index now, and an entry when it is asked for; that throws if the file is another. */
+/**
+ * Reads the index and returns an entry reader, which throws if the file has been overwritten since.
+ */
 export function readPack(
   read: (start: number, size: number) => Buffer,
 ): (name: string) => Buffer | undefined {

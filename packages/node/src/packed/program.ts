@@ -1,6 +1,6 @@
 import { bytecodeName, PACK_FILE, PARTS_FOLDER, readPack } from './format.ts'
 
-// An `import` of one of Node's modules reads all its exports, and loads what stands behind them.
+// Importing a built-in module would evaluate all its exports and load their dependencies.
 const { existsSync, openSync, readdirSync, readSync } = process.getBuiltinModule('node:fs')
 const { fileURLToPath } = process.getBuiltinModule('node:url')
 const { Script } = process.getBuiltinModule('node:vm')
@@ -10,11 +10,11 @@ interface Module {
 }
 
 /**
- * Opens the files of the program for the life of the process, so that what it loads late is of its
- * own version when an update has replaced or removed them.
+ * Opens the program's files and keeps them open, so that lazily loaded code has the same version
+ * even after an update has replaced or removed the files.
  *
- * @param url - of a file beside the pack
- * @returns `require` for its parts, as `./cli.js`
+ * @param url - the URL of a file next to the pack file
+ * @returns a `require` function for parts, such as `./cli.js`
  */
 export function openProgram(url: string): (name: string) => unknown {
   const pack = openSync(new URL(PACK_FILE, url), 'r')
@@ -26,7 +26,7 @@ export function openProgram(url: string): (name: string) => unknown {
   const modules = new Map<string, Module>()
   const importFile = (name: string): Promise<unknown> => import(name)
   const dlopen = openAddons(fileURLToPath(new URL(`../prebuilds/linux-${process.arch}`, url)))
-  // Bytecode from the build counts nothing.
+  // Precompiled bytecode does not collect coverage.
   let takesBytecode = !process.env['NODE_V8_COVERAGE']
 
   function compile(file: string): (...parameters: readonly unknown[]) => void {
@@ -34,7 +34,7 @@ export function openProgram(url: string): (name: string) => unknown {
     if (code === undefined) throw new Error(`${file} is no part of this program`)
     const cachedData = takesBytecode ? entry(bytecodeName(file)) : undefined
     const script = new Script(code, { filename: `${partsUrl}/${file}`, cachedData })
-    // V8 runs with other flags than at the build, as in a daemon.
+    // V8 rejects the bytecode if its flags differ from those of the build, as in a daemon.
     if (script.cachedDataRejected === true) takesBytecode = false
     return script.runInThisContext() as ReturnType<typeof compile>
   }
@@ -42,7 +42,7 @@ export function openProgram(url: string): (name: string) => unknown {
   function load(name: string): unknown {
     if (name.startsWith('./')) return (modules.get(name) ?? run(name)).exports
     const builtin = process.getBuiltinModule(name)
-    // `ws` asks for packages that it does without.
+    // `ws` tries to load optional packages and handles this error.
     if (builtin === undefined) throw new Error(`${name} is no part of this program`)
     return builtin
   }
@@ -63,7 +63,10 @@ export function openProgram(url: string): (name: string) => unknown {
   return load
 }
 
-/** @returns `process.dlopen` for the addons that are in the folder now */
+/**
+ * Opens the native addons in a directory.
+ * @returns a `process.dlopen` that loads the opened files
+ */
 function openAddons(folder: string): (module: Module, path: string) => void {
   const opened = new Map<string, string>()
   const names = existsSync(folder) && existsSync('/proc/self/fd') ? readdirSync(folder) : []
@@ -72,7 +75,7 @@ function openAddons(folder: string): (module: Module, path: string) => void {
     try {
       opened.set(path, `/proc/self/fd/${openSync(path, 'r')}`)
     } catch {
-      // Whoever needs it hears why, by its path.
+      // Loading this addon falls back to its path, which reports the error.
     }
   }
   return (module, path) => process.dlopen(module, opened.get(path) ?? path)
