@@ -18,7 +18,10 @@ const ASIDE = '.aside-'
  * Opens the audit log. A damaged log is evidence, so it is moved aside unchanged, and a new log
  * starts with an entry that records this.
  */
-export async function openOrBeginAudit(deps: AuditLogDeps, init: AuditLogInit): Promise<AuditLog> {
+export async function openOrReplaceAudit(
+  deps: AuditLogDeps,
+  init: AuditLogInit,
+): Promise<AuditLog> {
   try {
     return await createAuditLog(deps, init)
   } catch (error) {
@@ -36,7 +39,7 @@ export async function openOrBeginAudit(deps: AuditLogDeps, init: AuditLogInit): 
  * Verifies the audit log. It also fails while a damaged log is kept next to it, so that a restart
  * cannot hide tampering.
  */
-export async function judgeAudit(
+export async function verifyAuditFolder(
   folder: string,
   publicKey: Uint8Array,
 ): Promise<ResultOf<NodeCommands['audit.verify']>> {
@@ -51,10 +54,10 @@ export async function judgeAudit(
   const names = await readdir(dirname(folder))
   const aside = names.find((name) => name.startsWith(basename(folder) + ASIDE))
   if (aside === undefined) {
-    return { ok: true, message: 'nothing was cut out of the audit log or changed' }
+    return { ok: true, message: 'the audit log is intact: no entry was removed or changed' }
   }
   const message =
-    `an earlier audit log was damaged or changed, and lies in ${join(dirname(folder), aside)}; ` +
-    'the one since is whole. To do: move that out of the data folder when you know why'
+    `an earlier audit log was damaged or changed, and is kept in ${join(dirname(folder), aside)}; ` +
+    'the current log is intact. To do: find the cause, then move it out of the data directory'
   return { ok: false, message }
 }

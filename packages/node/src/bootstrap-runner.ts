@@ -74,7 +74,7 @@ export class BootstrapRunner implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#over.abort(new Error('the node stops'))
+    this.#over.abort(new Error('the node is stopping'))
     this.#cancel()
     await this.#running
     await this.#writing
@@ -127,7 +127,7 @@ export class BootstrapRunner implements AsyncDisposable {
       .then(() => writeStateFile(this.#init.path, `${JSON.stringify(state)}\n`))
       .catch((error: unknown) => {
         // The status still reports the state from memory.
-        this.#deps.logger.log('warn', 'state of the bootstrap not kept', { error })
+        this.#deps.logger.log('warn', 'failed to save the bootstrap state', { error })
       })
   }
 }

@@ -26,7 +26,7 @@ import { offline } from './run-command.ts'
 import { BUILT_IN } from './composition.ts'
 import { typedForm } from './core/typed-form.ts'
 import { exitCodeOf, oneLine } from './failures.ts'
-import { createProgram, foreignPlace, parse } from './program.ts'
+import { createProgram, thirdPartyConfigOptions, parse } from './program.ts'
 import { compositionOf } from './read-config.ts'
 import { withoutTokens } from './redact.ts'
 import { WaitingNote } from './waiting-note.ts'
@@ -84,7 +84,7 @@ export async function run(
   let program = createProgram(streams, act)
   let unloaded: unknown
   try {
-    const foreign = foreignPlace(program, args)
+    const foreign = thirdPartyConfigOptions(program, args)
     if (foreign !== undefined) composition = await compositionOf(pathsOf(foreign))
     if (composition !== BUILT_IN) program = createProgram(streams, act, composition)
   } catch (error) {
@@ -102,8 +102,8 @@ export async function run(
     // Node's own timers reject with a generic AbortError, whatever the abort reason was.
     const isEnd = aborted && error instanceof Error && error.name === 'AbortError'
     const { stdout, stderr } = streams
-    const told = isEnd ? reason : firstOf(error)
-    return await report(told, program, composition, { stdout, stderr, typed })
+    const reported = isEnd ? reason : firstOf(error)
+    return await report(reported, program, composition, { stdout, stderr, typed })
   }
 }
 

@@ -56,7 +56,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
 
   async withJudge<Result>(work: (judge: Judge) => Promise<Result>): Promise<Result> {
     const slot = this.#slots.find(({ component }) => component.isJudge)
-    if (slot === undefined) throw new NotReadyError('no component of this node judges')
+    if (slot === undefined) throw new NotReadyError('no component of this node evaluates trust')
     return await this.#use(slot, async ({ judge }) => {
       if (judge === undefined) throw new Error(`${slot.component.name} has no judge`)
       return await work(judge)
@@ -106,7 +106,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     work: (running: RunningComponent) => Promise<Result>,
   ): Promise<Result> {
     await this.#begun.promise
-    if (this.#isStopped) throw new NotReadyError('the node stops')
+    if (this.#isStopped) throw new NotReadyError('the node is stopping')
     slot.calls++
     try {
       return await work(await slot.start())
@@ -121,7 +121,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
       const { component, failure, hasRecords } = slot
       if (!failure || !hasRecords)
         return (
-          this.#ask(slot, 'checks', (one) =>
+          this.#callHook(slot, 'checks', (one) =>
             one.checks?.().map(({ name, ok, message }) => ({ name, ok, message })),
           ) ?? []
         )
@@ -136,11 +136,12 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
   faults(): readonly Fault[] {
     return this.#slots.flatMap((slot) => {
       const { component, failure, hasRecords } = slot
-      if (!failure || !hasRecords) return this.#ask(slot, 'faults', (one) => one.faults?.()) ?? []
+      if (!failure || !hasRecords)
+        return this.#callHook(slot, 'faults', (one) => one.faults?.()) ?? []
       const [cause, fix = 'read the log of that node'] = withRemedy(failure.error).split(
         '. To do: ',
       )
-      const message = `the component ${component.name} does not start: ${cause}`
+      const message = `the component ${component.name} failed to start: ${cause}`
       return { name: 'component-failed', message, fix }
     })
   }
@@ -153,9 +154,9 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
         labels: { component: component.name },
       }))
     return [
-      { name: 'mycelium_component_running', type: 'gauge', help: '1: it runs.', values },
+      { name: 'mycelium_component_running', type: 'gauge', help: '1 if it is running.', values },
       ...this.#slots.flatMap((slot) => {
-        const now = this.#ask(slot, 'metrics', (one) => one.metrics?.().map(checkMetric))
+        const now = this.#callHook(slot, 'metrics', (one) => one.metrics?.().map(checkMetric))
         return now ?? slot.component.idleMetrics ?? []
       }),
     ]
@@ -187,7 +188,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
   statuses(): readonly ComponentStatus[] {
     return this.#slots.flatMap(
       (slot) =>
-        this.#ask(
+        this.#callHook(
           slot,
           'status',
           (one) => one.status && { fields: {}, ...(one.status() as Partial<ComponentStatus>) },
@@ -208,27 +209,27 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
       if (records === undefined) continue
       this.management?.watch(records, (areThere) => {
         slot.hasRecords = areThere
-        this.#tend(slot)
+        this.#reconcile(slot)
       })
     }
-    this.#lookLater()
+    this.#schedulePoll()
   }
 
-  #lookLater(): void {
+  #schedulePoll(): void {
     const { clock } = this.#deps
     if (this.#isStopped) return
     this.#cancel = clock.schedule(clock.now() + POLL_INTERVAL_MS, () => {
       const on = this.#slots.filter(({ phase }) => phase === 'on')
       const offers = on.flatMap(
-        (slot) => this.#ask(slot, 'offers', (one) => one.offers?.().map(checkOffer)) ?? [],
+        (slot) => this.#callHook(slot, 'offers', (one) => one.offers?.().map(checkOffer)) ?? [],
       )
       this.management?.offer(offers)
-      for (const slot of this.#slots) this.#tend(slot)
-      this.#lookLater()
+      for (const slot of this.#slots) this.#reconcile(slot)
+      this.#schedulePoll()
     })
   }
 
-  #tend(slot: ComponentSlot): void {
+  #reconcile(slot: ComponentSlot): void {
     const { clock, logger } = this.#deps
     const now = clock.now()
     if (this.#isStopped) return
@@ -252,22 +253,22 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     if (this.#slots.some((one) => (one.running ?? one.phase !== 'off') && one.needs.includes(slot)))
       return true
     // A component whose `isBusy` throws is treated as busy.
-    return this.#ask(slot, 'isBusy', (one) => one.isBusy?.() ?? false) ?? true
+    return this.#callHook(slot, 'isBusy', (one) => one.isBusy?.() ?? false) ?? true
   }
 
   /**
    * Calls a hook of a running component. An exception becomes a failed health check, so that it
    * affects neither the daemon nor other components.
    */
-  #ask<Answer>(
+  #callHook<Answer>(
     slot: ComponentSlot,
     what: string,
-    ask: (running: RunningComponent) => Answer,
+    callHook: (running: RunningComponent) => Answer,
   ): Answer | undefined {
     const { name } = slot.component
     try {
       slot.faults.delete(what)
-      return slot.running && ask(slot.running)
+      return slot.running && callHook(slot.running)
     } catch (error) {
       slot.faults.set(what, { name, ok: false, message: `${what}: ${withRemedy(error)}` })
       return undefined

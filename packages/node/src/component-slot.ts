@@ -131,7 +131,7 @@ export class ComponentSlot {
       await running[Symbol.asyncDispose]?.()
       logger.log('debug', 'component ended', { component })
     } catch (error) {
-      logger.log('error', 'component did not end well', { component, error })
+      logger.log('error', 'component failed to stop', { component, error })
     }
     if (this.phase === 'ending') this.phase = 'off'
   }

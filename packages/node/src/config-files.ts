@@ -12,7 +12,8 @@ const isLikely = (name: string): boolean =>
   /^(?:conf(?:ig(?:uration)?)?|mycelium|settings)(?:\.(?:d|json|txt))?$/i.test(name) ||
   /\.(?:ya?ml|toml|conf|cfg|ini)(?:\.txt)?$/i.test(name)
 /** Matches backups left by editors and package managers, and files that users have disabled. */
-const LEFT_OVER = /^[.#]|~$|\.(?:bak|old|orig|disabled|example|sample|md|dpkg-\w+|rpm\w+)$/i
+const BACKUP_OR_DISABLED =
+  /^[.#]|~$|\.(?:bak|old|orig|disabled|example|sample|md|dpkg-\w+|rpm\w+)$/i
 
 /**
  * Reads `config.yaml`, then `config.d/*.yaml` in name order. Missing files are skipped.
@@ -43,7 +44,7 @@ export async function ignoredFiles({ configFolder, dataFolder }: Paths): Promise
   const pathsIn = async (folder: string, isMeant: (name: string) => boolean): Promise<string[]> => {
     // `readConfigFolder` reports directories that cannot be listed.
     const names = await readdir(folder).catch(() => [])
-    const meant = names.filter((name) => isMeant(name) && !LEFT_OVER.test(name))
+    const meant = names.filter((name) => isMeant(name) && !BACKUP_OR_DISABLED.test(name))
     return meant
       .sort()
       .slice(0, FILES_MAX)
@@ -65,7 +66,8 @@ async function unlessMissing<T>(path: string, read: () => Promise<T>): Promise<T
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     if (code === 'ENOENT') return undefined
-    const how = code === 'ENOTDIR' ? '. To do: give --config-dir the folder of config.yaml' : ''
+    const how =
+      code === 'ENOTDIR' ? '. To do: set --config-dir to the directory of config.yaml' : ''
     throw new UsageError(`${path}: ${message}${how}`, { cause })
   }
 }

@@ -50,17 +50,17 @@ export function resolveConfig(
       throw new UsageError(`${name}: must be a mapping of keys to values${how}`)
     }
     const seen = new Set<string>()
-    for (const [spelt, said] of Object.entries(values)) {
+    for (const [spelt, raw] of Object.entries(values)) {
       const [key, schema] = settings.find(([one]) => folded(one) === folded(spelt)) ?? []
       if (key === undefined || schema === undefined) {
         const keys = settings.map(([one]) => one)
         throw new UsageError(`${name}: ${spelt}: no such key; there are ${keys.join(', ')}`)
       }
-      if (said === undefined || said === null) continue // a key without a value
-      if (seen.has(key)) throw new UsageError(`${name}: ${spelt}: ${key} is there twice`)
+      if (raw === undefined || raw === null) continue // a key without a value
+      if (seen.has(key)) throw new UsageError(`${name}: ${spelt}: ${key} is set twice`)
       seen.add(key)
       const { separators } = composition.settings.find(({ shape }) => key in shape) ?? {}
-      const value = valueOf(schema, said, separators?.[key])
+      const value = valueOf(schema, raw, separators?.[key])
       const { complaint } = examine(schema, value)
       if (complaint !== undefined) throw new UsageError(`${name}: ${key}: ${complaint}`)
       merged[key] = value
@@ -123,11 +123,11 @@ export function ignoredVariables(
 }
 
 /** Converts a value to the type of its setting. An invalid one is kept for the error message. */
-function valueOf(schema: z.ZodType, said: unknown, separator = /[,;\s]/): unknown {
+function valueOf(schema: z.ZodType, raw: unknown, separator = /[,;\s]/): unknown {
   const standard = schema.parse(undefined)
-  if (typeof standard === 'boolean' && typeof said === 'number') return switchOf(`${said}`) ?? said
-  if (typeof said !== 'string') return said
-  const text = unquoted(said)
+  if (typeof standard === 'boolean' && typeof raw === 'number') return switchOf(`${raw}`) ?? raw
+  if (typeof raw !== 'string') return raw
+  const text = unquoted(raw)
   if (Array.isArray(standard)) return listOf(text, separator)
   if (typeof standard === 'boolean') return switchOf(text) ?? text
   if (typeof standard === 'number') return numberOf(text) ?? text

@@ -18,8 +18,8 @@ export function createDaemonClock({ logger }: { readonly logger: Logger }): Cloc
   try {
     return rechecking(createBoottimeClock())
   } catch (error) {
-    const effect = 'after a sleep of this machine its leases may seem valid that others hold now'
-    logger.log('warn', 'the clock stands still in suspend', { effect, error: String(error) })
+    const effect = 'after a suspend, this node may still use leases that others now hold'
+    logger.log('warn', 'the clock pauses during suspend', { effect, error: String(error) })
     return createSystemClock()
   }
 }

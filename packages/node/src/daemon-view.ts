@@ -66,7 +66,7 @@ export class DaemonView {
     if (!running || isRevoked) return checks
     const { fabric, warnings } = running
     const isCutOff = fabric.peers.length === 0 && checks.some(({ ok }) => !ok)
-    const cause = warnings.yielded ?? (isCutOff ? warnings.ofTime : undefined)
+    const cause = warnings.yielded ?? (isCutOff ? warnings.timeWarning : undefined)
     return cause ? [{ name: cause.name, ok: false, message: cause.message }, ...checks] : checks
   }
 
@@ -90,7 +90,7 @@ export class DaemonView {
         ok:
           running.fabric.addresses.length > 0 ||
           this.#node.init.effective.config.listen.length === 0,
-        message: running.fabric.addresses.join(' ') || 'listens nowhere',
+        message: running.fabric.addresses.join(' ') || 'not listening',
       },
       {
         name: 'bootstrap',
@@ -103,7 +103,7 @@ export class DaemonView {
   }
 
   #membershipIn(network: ReturnType<Membership['status']>['network']): string {
-    if (network === undefined) return 'member of no network'
+    if (network === undefined) return 'not a member of a network'
     if (this.#node.isRevoked) return `the membership of ${network.name} was revoked`
     return network.isDegraded ? 'the certificate has expired' : `member of ${network.name}`
   }
@@ -191,9 +191,9 @@ export class DaemonView {
     })
     const uptimeS = (this.#node.clock.now() - this.#node.startedAt) / 1_000
     const always = [
-      gauge('uptime_seconds', 'Since the daemon started.', uptimeS),
+      gauge('uptime_seconds', 'Time since the daemon started.', uptimeS),
       gauge('resident_bytes', 'Memory of the daemon.', process.memoryUsage.rss()),
-      gauge('ready', '1: the node serves.', this.checks().every(({ ok }) => ok) ? 1 : 0),
+      gauge('ready', '1 if the node is ready.', this.checks().every(({ ok }) => ok) ? 1 : 0),
     ]
     if (!this.#node.running) return always
     const { parts, fabric, components, faults } = this.#node.running
@@ -211,18 +211,18 @@ export class DaemonView {
       ...always,
       gauge('peers', 'Members connected now.', fabric.peers.length),
       gauge('faults', 'Faults that this and connected members report.', faults.all.length),
-      gauge('audit_entries', 'Number of the last entry.', parts.audit.metrics.entries),
+      gauge('audit_entries', 'Number of the last audit log entry.', parts.audit.metrics.entries),
       {
         name: 'mycelium_peer_round_trip_seconds',
         type: 'gauge',
-        help: 'Median of the last heartbeats.',
+        help: 'Median round trip of recent heartbeats.',
         values: fabric.peers.flatMap(({ peer, roundTripMs }) =>
           roundTripMs === undefined ? [] : [{ value: roundTripMs / 1_000, labels: { peer } }],
         ),
       },
       counter('refusals', 'reason', 'Handshakes refused.', Object.fromEntries(this.#node.refusals)),
       counter('security_events', 'cause', 'Events the monitor counted.', eventsTotal),
-      counter('security_findings', 'rule', 'Rules of the monitor broken.', findingsTotal),
+      counter('security_findings', 'rule', 'Violations of monitor rules.', findingsTotal),
       ...components.metrics(),
     ]
   }
@@ -235,7 +235,7 @@ function diskCheckOf({ kind, fault }: DiskWatch): Check {
   return {
     name: 'disk',
     ok: kind === undefined || kind === 'full',
-    message: fault?.message ?? 'answers',
+    message: fault?.message ?? 'responding',
   }
 }
 

@@ -278,7 +278,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
         })
         .catch((error: unknown) => {
           // The file is only a hint for the next start.
-          this.#deps.logger.log('warn', 'peers not kept', { error })
+          this.#deps.logger.log('warn', 'failed to save peer addresses', { error })
         })
     }
     let latest: Uint8Array = new Uint8Array()

@@ -1,8 +1,8 @@
 import type { Fabric } from '@mycelium/fabric'
 
 const ADVICE =
-  'if they run at new addresses, start all with --mdns, or this one with --peer ADDRESS, ' +
-  'as their status shows it under "listens"'
+  'if their addresses have changed, start all nodes with --mdns, or this one with --peer ADDRESS, ' +
+  'using an address from the "listen" line of their status'
 
 /** Resolves when a member is connected, or at once if no other member is known. */
 export async function discover(fabric: Fabric, signal: AbortSignal): Promise<string> {

@@ -60,7 +60,7 @@ export async function importComponent(specifier: string, configFolder: string): 
   try {
     const file = fileOf(specifier, configFolder)
     const { component } = (await import(pathToFileURL(file).href)) as { component?: Component }
-    if (component === undefined) throw new Error('it exports nothing with the name component')
+    if (component === undefined) throw new Error('it has no export named component')
     const { complaint } = examine(DECLARATION, component)
     if (complaint !== undefined) throw new Error(complaint)
     checkCommands(component)
@@ -77,7 +77,7 @@ function fileOf(specifier: string, folder: string): string {
   } catch (cause) {
     if (codeOf(cause) === 'MODULE_NOT_FOUND') throw new Error(`not found from ${folder}`, { cause })
     if (codeOf(cause) !== 'ERR_PACKAGE_PATH_NOT_EXPORTED') throw cause
-    throw new Error('its package exports it under no condition "default": name its file', { cause })
+    throw new Error('its package has no "default" export condition: give the path of the file', { cause })
   }
 }
 
@@ -85,7 +85,7 @@ function checkCommands({ name, commands = {} }: Component): void {
   for (const [command, { input, output }] of Object.entries(commands)) {
     // The CLI loads third-party components only if the first word is not a built-in command.
     if (command.split('.')[0] !== name || !COMMAND.test(command)) {
-      throw new Error(`its command ${command} must be as ${name}.do-this, in small letters`)
+      throw new Error(`its command ${command} must have the form ${name}.do-this, in lower case`)
     }
     // These throw for schemas that JSON cannot represent and OpenAPI cannot describe.
     input.toJSONSchema({ io: 'input' })

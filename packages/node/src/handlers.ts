@@ -13,7 +13,7 @@ import { diskRefusalOf } from '@mycelium/disk'
 import { createSystemRandom, IdentityWriteError, NotMemberError } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
-import { judgeAudit } from './audit-folder.ts'
+import { verifyAuditFolder } from './audit-folder.ts'
 import type { NodeCommand } from './composition.ts'
 import { valuesOf } from './config.ts'
 import type { LeveledLogger } from './logger.ts'
@@ -79,12 +79,12 @@ export const NODE_HANDLERS: NodeHandlers = {
     const { membership } = executor.parts
     if (membership.status().network === undefined) throw new NotMemberError()
     if (executor.isRevoked?.() === true) {
-      throw new NotReadyError('the membership of this node was revoked: it admits nobody')
+      throw new NotReadyError('the membership of this node was revoked, so it cannot admit nodes')
     }
     const addresses = named.length > 0 ? named : executor.tokenAddresses()
     if (addresses.length === 0) {
       throw new UsageError(
-        'nobody could find this node by the token: start it (mycelium up), or give --address',
+        'the token would have no address: start this node (mycelium up), or give --address',
       )
     }
     const ttlMs = ttlSeconds * 1_000
@@ -123,8 +123,8 @@ export const NODE_HANDLERS: NodeHandlers = {
         ? `. It may have been the only one with ${losses.lost.join(', ')}`
         : ''
       throw new NotReadyError(
-        'the network was left, but no authority heard of it: there this node counts as away ' +
-          `until its certificate runs out${lost}`,
+        'this node left, but could not notify an authority: it stays listed as unreachable ' +
+          `until its certificate expires${lost}`,
       )
     }
     return losses
@@ -150,7 +150,7 @@ export const NODE_HANDLERS: NodeHandlers = {
   },
   'identity.restore': () => {
     // A restore needs exclusive access to the identity; see `offline.ts`.
-    return Promise.reject(new NotReadyError('a backup is restored while the node does not run'))
+    return Promise.reject(new NotReadyError('stop the node before restoring a backup'))
   },
   'audit.show': async ({ parts }, { last }) => {
     await flushIfPossible(parts)
@@ -163,7 +163,7 @@ export const NODE_HANDLERS: NodeHandlers = {
   },
   'audit.verify': async ({ parts }) => {
     await flushIfPossible(parts)
-    return await judgeAudit(parts.auditFolder, parts.membership.publicKey)
+    return await verifyAuditFolder(parts.auditFolder, parts.membership.publicKey)
   },
   'log.level': async ({ logger }, { level }) => {
     if (level !== undefined) logger.level = level
@@ -178,15 +178,15 @@ async function refuseLoss(executor: Executor): Promise<void> {
   if (executor.isRevoked?.() === true) return
   const [first, ...more] =
     (await executor.irreplaceable?.().catch((cause: unknown) => {
-      throw new NotReadyError('the network cannot tell now what it would lose with this node', {
+      throw new NotReadyError('cannot determine now whether data would be lost with this node', {
         cause,
-        fix: 'see mycelium status, or risk that with --force',
+        fix: 'check mycelium status, or accept the risk with --force',
       })
     })) ?? []
   if (first === undefined) return
   const what = more.length > 0 ? `${first} and ${more.length} more` : first
   throw new NotReadyError(`this node may be the only one with ${what}`, {
-    fix: 'run it until another full node has that too, or give that up with --force',
+    fix: 'keep it running until another full node has that too, or accept the loss with --force',
   })
 }
 
@@ -219,7 +219,7 @@ async function flushIfPossible({ audit }: NodeParts): Promise<void> {
 }
 
 function statusOf(executor: Executor): NodeStatus {
-  if (!executor.status) throw new NotReadyError('no daemon runs', { fix: 'mycelium up' })
+  if (!executor.status) throw new NotReadyError('no daemon is running', { fix: 'mycelium up' })
   return executor.status()
 }
 

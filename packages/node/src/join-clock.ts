@@ -7,7 +7,7 @@ import { clockWarning, sentenceOf } from './core/warnings.ts'
  * Returns the error of a failed join. If clock skew may be the cause, it returns an error of the
  * same class that says so.
  */
-export async function withClockNamed(
+export async function withClockSkew(
   error: unknown,
   { fabric, token, ...options }: { readonly fabric: Fabric; readonly token: string } & AbortOptions,
 ): Promise<unknown> {

@@ -5,7 +5,7 @@ import { eventSentence } from './core/event-sentence.ts'
 export const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error'] as const
 export type LogLevel = (typeof LOG_LEVELS)[number]
 /** Below this level, the `sentences` form prints every line as text. */
-const TOLD_FROM = LOG_LEVELS.indexOf('info')
+const SENTENCES_LEVEL_MIN = LOG_LEVELS.indexOf('info')
 
 export interface LeveledLogger extends Logger {
   level: LogLevel
@@ -54,7 +54,8 @@ export function createLogger(init: LoggerInit): LeveledLogger {
           ? JSON.stringify({ time, level: at, event, ...shown })
           : `${time} ${at.padEnd(5)} ${event}${textOf(shown)}`
       if (recent.push(line) > LOG_LINES_KEPT) recent.shift()
-      if (form !== 'sentences' || LOG_LEVELS.indexOf(logger.level) < TOLD_FROM) return write(line)
+      if (form !== 'sentences' || LOG_LEVELS.indexOf(logger.level) < SENTENCES_LEVEL_MIN)
+        return write(line)
       const sentence = eventSentence(event, shown, words)
       if (sentence !== undefined) write(`${clockTime(unixMs())}  ${sentence}`)
     },

@@ -31,7 +31,7 @@ import {
 } from '@mycelium/identity'
 import type { Clock, Logger, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { openOrBeginAudit } from './audit-folder.ts'
+import { openOrReplaceAudit } from './audit-folder.ts'
 import type { EffectiveConfig } from './config.ts'
 
 /** The length of the seed: the first half of a libp2p private key. The rest is the public key. */
@@ -62,7 +62,7 @@ export interface NodePartsInit {
    * writes nothing and audits nothing.
    * @default 'repair'
    */
-  readonly access?: 'mend' | 'write' | 'read'
+  readonly access?: 'repair' | 'write' | 'read'
 }
 
 const NO_AUDIT: NodeParts['audit'] = {
@@ -80,7 +80,7 @@ const NO_AUDIT: NodeParts['audit'] = {
  */
 export async function openNodeParts(
   deps: { readonly logger: Logger; readonly clock?: Clock; readonly trust?: TrustSource },
-  { paths, effective, access = 'mend' }: NodePartsInit,
+  { paths, effective, access = 'repair' }: NodePartsInit,
 ): Promise<NodeParts> {
   const { logger, clock = createSystemClock() } = deps
   const auditFolder = join(paths.dataFolder, 'audit')
@@ -107,7 +107,7 @@ export async function openNodeParts(
   const former = join(paths.dataFolder, FORMER_KEY)
   const formerSigner = await formerSignerIn(former, passphrase, onDropped)
   const auditDeps = { clock, random, signer, logger, ...(formerSigner && { formerSigner }) }
-  const openAudit = access === 'mend' ? openOrBeginAudit : createAuditLog
+  const openAudit = access === 'repair' ? openOrReplaceAudit : createAuditLog
   const audit = isReadOnly
     ? NO_AUDIT
     : opened.use(await openAudit(auditDeps, { folder: auditFolder, bytesMax }))

@@ -23,7 +23,7 @@ import type { AbortOptions, Logger } from '@mycelium/interface'
 import type { NodeCommand } from './composition.ts'
 import { execute } from './execute.ts'
 import type { Executor } from './handlers.ts'
-import { withClockNamed } from './join-clock.ts'
+import { withClockSkew } from './join-clock.ts'
 import { createLogger } from './logger.ts'
 import {
   type NodeParts,
@@ -60,10 +60,10 @@ export async function executeOffline(
   const run = (access: Required<NodePartsInit>['access']): Promise<unknown> =>
     executeOn({ paths, effective, access }, command, init)
   // Read-only commands must also work on a disk that rejects writes.
-  if (spec.authority !== 'read' && name !== 'identity.backup') return await run('mend')
+  if (spec.authority !== 'read' && name !== 'identity.backup') return await run('repair')
   try {
     // A read leaves a damaged audit log in place, but a backup has to be audited.
-    return await run(name === 'identity.backup' ? 'mend' : 'write')
+    return await run(name === 'identity.backup' ? 'repair' : 'write')
   } catch (thrown) {
     const error = firstOf(thrown)
     if (diskRefusalOf(error) === undefined && !(error instanceof AuditDamagedError)) throw error
@@ -156,6 +156,6 @@ async function joinNetwork(
     },
   })
   await joined.catch(async (error: unknown) => {
-    throw await withClockNamed(error, { fabric, token, ...options })
+    throw await withClockSkew(error, { fabric, token, ...options })
   })
 }

@@ -64,7 +64,10 @@ export function createProgram(
  * Returns the options that locate the configuration, if third-party components can affect this
  * command line. Other commands neither wait for those components nor fail because of them.
  */
-export function foreignPlace(program: Command, args: readonly string[]): NodeOptions | undefined {
+export function thirdPartyConfigOptions(
+  program: Command,
+  args: readonly string[],
+): NodeOptions | undefined {
   const { command, words } = ordered(args, program)
   if (!['', 'up', 'config validate', 'completion', 'internal'].includes(command)) return undefined
   const parted = words.flatMap((word) => /^(--config-dir)=(.*)$/s.exec(word)?.slice(1) ?? word)
@@ -91,7 +94,7 @@ export async function parse(
     if (!(error instanceof CommanderError)) throw error
     if (error.exitCode === 0) return // --help or --version
     const why = unloaded === undefined ? '' : `; ${oneLine(unloaded)}`
-    throw new UsageError(complaintOf(error, command) + why, { cause: error })
+    throw new UsageError(usageMessageOf(error, command) + why, { cause: error })
   }
 }
 
@@ -125,7 +128,7 @@ function namesOf(options: readonly Option[]): ReadonlySet<string> {
 }
 
 /** Returns Commander's error message, reworded where it is unhelpful. */
-function complaintOf(error: CommanderError, command: string): string {
+function usageMessageOf(error: CommanderError, command: string): string {
   const text = oneLine(error)
   switch (error.code) {
     // Commander shows its help when a command is missing.

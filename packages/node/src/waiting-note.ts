@@ -45,17 +45,17 @@ export class WaitingNote implements Disposable {
     const ended = (): void => void this.#pending.delete(request)
     answer.then(ended, ended)
     const waitMs = Math.max(this.#dueAt - performance.now(), REQUEST_MS_MIN)
-    this.#timer ??= setTimeout(() => this.#look(), waitMs).unref()
+    this.#timer ??= setTimeout(() => this.#check(), waitMs).unref()
   }
 
-  #look(): void {
+  #check(): void {
     const isPolling = this.#repeated.count >= POLLING_REQUESTS_MIN
     const [request = isPolling ? this.#latest : undefined] = this.#pending
-    if (request !== undefined) void this.#tell(request)
+    if (request !== undefined) void this.#printNote(request)
     else this.#timer = undefined
   }
 
-  async #tell({ socket, name, waitsFor }: ClientRequest): Promise<void> {
+  async #printNote({ socket, name, waitsFor }: ClientRequest): Promise<void> {
     const { signal } = this.#stopped
     const what = waitsFor ?? `the node to finish "${name.replaceAll('.', ' ')}"`
     const line = await ask(

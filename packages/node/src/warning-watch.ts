@@ -7,7 +7,7 @@ import { certificateWarning, clockWarning, twinsWarning, type Warning } from './
  * How long a duplicate identity is reported. The duplicate disconnects for good, so other nodes
  * cannot tell when it has been fixed.
  */
-const TWINS_TOLD_MS = 3_600_000
+const DUPLICATE_WARNING_MS = 3_600_000
 
 export interface WarningWatchDeps {
   readonly clock: Clock
@@ -31,7 +31,7 @@ export class WarningWatch {
   }
 
   /** The clock or certificate time problem that may keep members from connecting, if any. */
-  get ofTime(): Warning | undefined {
+  get timeWarning(): Warning | undefined {
     const { clock, fabric, membership } = this.#deps
     const own = membership.status().network?.certificate
     const unixMs = clock.unixMs()
@@ -41,7 +41,7 @@ export class WarningWatch {
   get all(): Warning[] {
     const now = this.#deps.clock.now()
     const twins = [...this.#twins.values()].filter(({ until }) => now < until)
-    const all = [...twins.map(({ warning }) => warning), this.ofTime]
+    const all = [...twins.map(({ warning }) => warning), this.timeWarning]
     return all.filter((warning) => warning !== undefined)
   }
 
@@ -58,7 +58,8 @@ export class WarningWatch {
   #found(twins: TwinsFound): void {
     const warning = twinsWarning(twins)
     if (twins.role === 'younger') this.yielded = warning
-    const until = twins.role === 'younger' ? Infinity : this.#deps.clock.now() + TWINS_TOLD_MS
+    const until =
+      twins.role === 'younger' ? Infinity : this.#deps.clock.now() + DUPLICATE_WARNING_MS
     this.#twins.set(twins.node, { warning, until })
   }
 }

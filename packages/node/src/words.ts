@@ -48,15 +48,15 @@ export const NODE_WORDS: Words = {
   untold: ['fabric started', 'fabric stopped', 'node started', 'connection cut'],
   sentences: {
     bootstrap: ({ failures, message }) =>
-      Number(failures) > 0 ? `tries again: ${message}` : undefined,
-    'a damaged file is dropped': ({ why }) => `${why}. This node goes on without it`,
+      Number(failures) > 0 ? `retrying: ${message}` : undefined,
+    'a damaged file is dropped': ({ why }) => `${why}. This node continues without it`,
     'the audit log is put aside': ({ why, aside }) =>
-      `${why}. It lies in ${aside} now, and a new one begins`,
+      `${why}. It was moved to ${aside}, and a new log was started`,
     'configuration ignored': ({ why }) => why,
-    'node stops': () => 'this node stops',
+    'node stops': () => 'this node is stopping',
     'peer up': ({ peer }) => `${peer} is connected`,
-    'peer down': ({ peer }) => `${peer} is not connected any more`,
-    'peer dropped': ({ peer, reason }) => `${peer} is kept out: ${reason}`,
+    'peer down': ({ peer }) => `${peer} has disconnected`,
+    'peer dropped': ({ peer, reason }) => `${peer} was dropped: ${reason}`,
   },
 }
 
@@ -66,8 +66,8 @@ function remedyOfIdentity(path: string): string {
     `move ${folder} and ${join(dirname(folder), 'audit')} away while the node is stopped, then ` +
     'mycelium identity restore FILE'
   return basename(path) === 'network-key'
-    ? `${restore}; without a backup remove this file, which only a rotation of this key needs`
-    : `${restore}; without a backup mycelium join with a new token, as another node`
+    ? `${restore}; without a backup, remove this file, which is only needed to rotate this key`
+    : `${restore}; without a backup, run mycelium join with a new token to join as a new node`
 }
 
 /** Returns the fix for a damaged audit log. */

@@ -4,11 +4,11 @@ import type { HandlerOptions } from '@mycelium/component'
 import { FramedSocket } from '@mycelium/component/conversation'
 
 /** The heartbeat interval. It is well below the client's idle timeout. */
-const PULSE_MS = 3_000
+const HEARTBEAT_MS = 3_000
 /** The time limit for receiving the command's input. */
 const INPUT_MS_MAX = 30_000
 
-export interface Conversing {
+export interface ConversationInit {
   readonly head: Uint8Array
   runCommand(input: unknown, options: HandlerOptions): Promise<unknown>
   failureOf(error: unknown): object
@@ -18,13 +18,13 @@ export interface Conversing {
  * Executes one streamed command. The client closes the socket, because it may still be sending when
  * the response goes out.
  */
-export async function serveConversation(socket: Socket, init: Conversing): Promise<void> {
+export async function serveConversation(socket: Socket, init: ConversationInit): Promise<void> {
   socket.write('HTTP/1.1 200 OK\r\n\r\n')
   const frames = new FramedSocket(socket, init.head)
   // The heartbeat also detects a client that has disconnected while its last bytes are unread.
   const pulse = setInterval(() => {
     if (socket.writableLength === 0) frames.write('pulse', {}).catch(() => {})
-  }, PULSE_MS).unref()
+  }, HEARTBEAT_MS).unref()
   frames.closed.addEventListener('abort', () => clearInterval(pulse))
   const late = setTimeout(() => socket.destroy(), INPUT_MS_MAX)
   try {

@@ -126,7 +126,7 @@ function takeConversations(server: Server, deps: AdminDeps): ReadonlySet<Socket>
     socket.on('close', () => open.delete(socket)).on('error', () => {})
     const runCommand = async (input: unknown, options: HandlerOptions): Promise<unknown> => {
       if (!hasRoom) {
-        throw new NotReadyError(`${CONVERSATIONS_MAX} streams are open here`, { fix: 'end one' })
+        throw new NotReadyError(`${CONVERSATIONS_MAX} streams are already open`, { fix: 'close one' })
       }
       const name = url.replace(COMMAND_PATH, '')
       return await deps.execute(checkedCommand(deps.composition, name, input), options)
@@ -207,7 +207,7 @@ async function serve(
   serving: Serving,
 ): Promise<void> {
   const gone = new AbortController()
-  response.once('close', () => gone.abort(new Error('whoever asked has gone')))
+  response.once('close', () => gone.abort(new Error('the client disconnected')))
   let answer: Answer
   try {
     answer = await answerTo(request, serving, { signal: gone.signal })

@@ -71,7 +71,7 @@ export const addConfig: AddCommand = (program, act) => {
     act(async ({ level, ...options }: LogOptions, { signal, result }) => {
       const input = level === undefined ? {} : { level }
       const now = await runCommand('log.level', input, { paths: pathsOf(options), signal })
-      result('mycelium.log/1', now, () => [`the daemon logs from level ${now.level} on`])
+      result('mycelium.log/1', now, () => [`the log level is ${now.level}`])
       return EXIT_OK
     }),
   )

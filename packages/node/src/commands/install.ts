@@ -18,7 +18,7 @@ import {
   type NodeOptions,
   pathsOf,
 } from '@mycelium/component/cli'
-import { isFleeting, renderUnit, type UnitInit } from '../core/systemd-unit.ts'
+import { isTemporaryPath, renderUnit, type UnitInit } from '../core/systemd-unit.ts'
 import { configOf } from '../read-config.ts'
 
 const UNIT_PATH = '/etc/systemd/system/mycelium.service'
@@ -42,7 +42,7 @@ export const addInstall: AddCommand = (program, act) => {
 
 async function install(options: InstallOptions, context: CommandContext): Promise<number> {
   if (options.systemd !== true)
-    throw new UsageError('install needs --systemd: there is no other way')
+    throw new UsageError('install needs --systemd: only systemd is supported')
   const paths = await pathsOfService(options)
   const unit = renderUnit(await describeUnit(paths))
   for (const warning of await warningsFor(paths)) context.note(warning)
@@ -53,7 +53,7 @@ async function install(options: InstallOptions, context: CommandContext): Promis
   await write(UNIT_PATH, unit)
   const next = 'systemctl daemon-reload && systemctl enable --now mycelium'
   context.result('mycelium.install/1', { unit: UNIT_PATH, next }, () => [
-    `${UNIT_PATH} is written. To start it: ${next}`,
+    `Wrote ${UNIT_PATH}. To start it: ${next}`,
   ])
   return EXIT_OK
 }
@@ -99,16 +99,16 @@ async function configuredPaths(paths: Paths): Promise<readonly string[]> {
 /** Returns warnings about problems that would only appear once the unit is started. */
 async function warningsFor({ dataFolder, socket }: Paths): Promise<readonly string[]> {
   const warnings = [...PROGRAM, dataFolder]
-    .filter(isFleeting)
-    .map((path) => `${path} lies in a temporary place: the unit starts only while it is there`)
+    .filter(isTemporaryPath)
+    .map((path) => `${path} is in a temporary place: the unit cannot start once it is removed`)
   if (!(await hasMember(dataFolder))) {
     warnings.push(
-      `${dataFolder} has no member yet: the unit starts after init or join; ` +
-        '--data-dir names a node that is elsewhere, as that of another user',
+      `${dataFolder} has no member yet: run init or join before starting the unit, ` +
+        'or select another node, such as that of another user, with --data-dir',
     )
   }
   if (socket !== systemPaths().socket && socket !== socketIn(dataFolder)) {
-    warnings.push(`commands reach this unit with --data-dir ${dataFolder}`)
+    warnings.push(`to reach this unit, commands need --data-dir ${dataFolder}`)
   }
   return warnings
 }

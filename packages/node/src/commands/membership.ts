@@ -22,7 +22,7 @@ import {
 import { Option } from 'commander'
 import { runCommand } from '../run-command.ts'
 import { warnOfIgnored } from '../read-config.ts'
-import { nodeTypeOption } from './node-type-option.ts'
+import { nodeTypeLabel, nodeTypeOption } from './node-type-option.ts'
 
 interface InitOptions extends NodeOptions {
   readonly name: string
@@ -78,7 +78,7 @@ export const addMembership: AddCommand = (program, act) => {
     act(async (options: JoinOptions, context) => {
       if (join.args.length > 0) {
         throw new UsageError(
-          'a token must not be an argument, which everybody on this machine can read: give ' +
+          'a token must not be an argument, because other users of this machine can read it: use ' +
             '--token-file FILE, or --token-file - for standard input',
         )
       }
@@ -122,8 +122,8 @@ const addRevoke: AddCommand = (program, act) => {
       const wasKnown = members.some((member) => member.node === node)
       context.result('mycelium.revoke/1', { ...input, wasKnown, ...losses }, () => [
         wasKnown
-          ? `${node} is a member no more`
-          : `${node} will be let in nowhere; no such member was known here: look at its id again`,
+          ? `${node} is no longer a member`
+          : `${node} is revoked, but this node did not know that member: check the id`,
         ...renderLosses(losses, context),
       ])
       return EXIT_OK
@@ -229,8 +229,8 @@ async function init(options: InitOptions, context: CommandContext): Promise<numb
   const { signal } = context
   if (authorityThreshold > 1) {
     throw new UsageError(
-      `--authority-threshold ${authorityThreshold} needs as many founders, and init has one: ` +
-        'nobody could ever be admitted',
+      `--authority-threshold ${authorityThreshold} needs that many founding nodes, but init has one: ` +
+        'no other node could ever join',
     )
   }
   await warnOfIgnored(options, context)
@@ -259,7 +259,7 @@ async function leave(options: ForceOptions, context: CommandContext): Promise<nu
   const paths = pathsOf(options)
   const losses = await runCommand('leave', { force: options.force }, { paths, signal })
   context.result('mycelium.leave/1', losses, () => [
-    'this node is a member no more',
+    'this node is no longer a member',
     ...renderLosses(losses, context),
   ])
   return EXIT_OK
@@ -270,7 +270,7 @@ function renderLosses(
   context: CommandContext,
 ): readonly string[] {
   const lines = lost.map((what) => `It may have been the only node with ${what}.`)
-  if (isLossUnknown) lines.push('The network could not tell what it loses with that node.')
+  if (isLossUnknown) lines.push('Could not determine whether data was lost with that node.')
   if (lines.length === 0) return []
   return [...lines, context.typed('To see what is left, run mycelium status on a member.')]
 }
@@ -286,16 +286,16 @@ function show(identity: Identity, context: CommandContext): number {
 
 function renderIdentity(identity: Identity): readonly string[] {
   const { node, network, networkName, nodeType, roles = [], certificateUntil } = identity
-  if (network === undefined) return [`node     ${node}`, 'network  none: mycelium init, or join']
+  if (network === undefined) return [`node     ${node}`, 'network  none; run mycelium init or mycelium join']
   const until =
     certificateUntil === undefined ? '' : new Date(certificateUntil * 1_000).toISOString()
   return [
     `node     ${node}${identity.isAuthority ? ', an authority' : ''}`,
     `network  ${networkName ?? ''} (${network})`,
-    `type     ${nodeType ?? ''}${roles.length > 0 ? `, ${roles.join(', ')}` : ''}`,
-    `member   until ${until}, then renewed`,
+    `type     ${nodeTypeLabel(nodeType)}${roles.length > 0 ? `, ${roles.join(', ')}` : ''}`,
+    `expires  ${until} (the certificate is renewed automatically)`,
     ...(identity.nextNode === undefined
       ? []
-      : [`next     ${identity.nextNode}: from the next start of the node on`]),
+      : [`next     ${identity.nextNode}, the node's id after its next restart`]),
   ]
 }

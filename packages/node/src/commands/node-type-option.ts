@@ -8,6 +8,12 @@ const TYPES: ReadonlyMap<string, NodeTypeName> = new Map([
   ['client', 'hypha'],
 ])
 
+/** Returns a node type as text output shows it, or an empty string if the type is unknown. */
+export function nodeTypeLabel(type: NodeTypeName | undefined): string {
+  if (type === 'sclerotium-dynamic') return 'full (dynamic)'
+  return [...TYPES].find(([, stored]) => stored === type)?.[0] ?? type ?? ''
+}
+
 /** Creates `--type`. It also accepts the stored values, which are the released names. */
 export function nodeTypeOption(description: string): Option {
   const names = [...TYPES.keys()]

@@ -20,6 +20,7 @@ import {
   renderTable,
 } from '@mycelium/component/cli'
 import { runCommand } from '../run-command.ts'
+import { nodeTypeLabel } from './node-type-option.ts'
 import { BUILT_IN } from '../composition.ts'
 import { exitCodeOf } from '../failures.ts'
 import { compositionOf } from '../read-config.ts'
@@ -28,7 +29,7 @@ import type { Composition } from '../composition.ts'
 /** How often `--wait` polls. */
 const POLL_INTERVAL_MS = 200
 /** The minimum time that the daemon gets to respond, even after the deadline. */
-const LAST_LOOK_MS = 1_000
+const LAST_POLL_MS = 1_000
 
 interface StatusOptions extends NodeOptions {
   readonly wait?: true
@@ -51,13 +52,13 @@ export const addStatus: AddCommand = (program, act) => {
 }
 
 async function showStatus(options: StatusOptions, context: CommandContext): Promise<number> {
-  const status = await (options.wait ? untilReady(options, context) : look(options, context))
+  const status = await (options.wait ? untilReady(options, context) : fetchStatus(options, context))
   const parts = context.isForPeople ? await partsOf(status, options) : []
   context.result('mycelium.status/1', status, () => renderStatus(status, parts))
   return status.isReady ? EXIT_OK : EXIT_NOT_READY
 }
 
-async function look(
+async function fetchStatus(
   options: NodeOptions,
   context: CommandContext,
   wait: { readonly silenceMs?: number } = {},
@@ -76,16 +77,16 @@ async function untilReady(options: StatusOptions, context: CommandContext): Prom
   for (;;) {
     const leftMs = endMs - performance.now()
     const isLast = leftMs <= 0
-    const silenceMs = Math.max(leftMs, LAST_LOOK_MS)
+    const silenceMs = Math.max(leftMs, LAST_POLL_MS)
     try {
-      const status = await look(options, context, { silenceMs })
+      const status = await fetchStatus(options, context, { silenceMs })
       if (status.isReady || isLast) return status
     } catch (error) {
       context.signal.throwIfAborted()
       if (performance.now() >= endMs || exitCodeOf(error) !== EXIT_NOT_READY) throw error
       if (!isSaid && codeOf(error) === 'ERR_NODE_NOT_RUNNING') {
         isSaid = true
-        context.note(`waits for a node: nobody answers on ${pathsOf(options).socket}`)
+        context.note(`waiting for a node to listen on ${pathsOf(options).socket}`)
       }
     }
     await setTimeout(POLL_INTERVAL_MS, undefined, { signal: context.signal })
@@ -114,8 +115,8 @@ function renderStatus(status: NodeStatus, parts: readonly StatusPart[]): readonl
   return [
     `network  ${networkName} (${network})`,
     `node     ${node}, ${phase}, up ${renderDuration(uptimeMs)}, ${mebibytes} MiB`,
-    `listens  ${listening.join(', ') || 'nowhere'}`,
-    `members  ${connected} connected of ${members.length - 1} others`,
+    `listen   ${listening.join(', ') || 'none'}`,
+    `members  ${connected} of ${members.length - 1} others connected`,
     ...parts
       .flatMap((part) => part.lines(status))
       .map(([label, text]) => `${label.padEnd(8)} ${text}`),
@@ -156,10 +157,10 @@ function renderMembers(members: readonly MemberStatus[]): readonly string[] {
   const ifTrust = (cell: string): string[] => (hasTrust ? [cell] : [])
   const rows = members.map(({ node, nodeType, isSelf, isAuthority, state, rttMs, ...rest }) => [
     `${node}${isSelf ? ' *' : ''}`,
-    nodeType ?? '',
+    nodeTypeLabel(nodeType),
     isAuthority ? 'yes' : '',
     ...ifTrust(`${rest.trust ?? ''} ${rest.isBarred ? 'barred' : ''}`.trim()),
-    state,
+    state === 'away' ? 'unreachable' : state,
     rttMs === undefined ? '' : `${rttMs.toFixed(1)} ms`,
     rest.message,
   ])

@@ -25,7 +25,7 @@ export const addSupportBundle: AddCommand = (program, act) => {
         gzipSync(await supportBundle({ paths, signal, unixMs: Date.now(), onProgress: progress })),
       )
       result('mycelium.support-bundle/1', { file }, () => [
-        `${file} is written: no keys or tokens, but names, ids and addresses of nodes`,
+        `${file} is written. It contains node names, ids and addresses, but no keys or tokens.`,
       ])
       return EXIT_OK
     }),

@@ -9,7 +9,7 @@ import {
   renderTable,
 } from '@mycelium/component/cli'
 import { runCommand } from '../run-command.ts'
-import { nodeTypeOption } from './node-type-option.ts'
+import { nodeTypeLabel, nodeTypeOption } from './node-type-option.ts'
 
 /** The maximum lifetime of a token: 30 days. */
 export const TTL_SECONDS_MAX = 2_592_000
@@ -86,7 +86,7 @@ async function list(options: NodeOptions, context: CommandContext): Promise<numb
       ['ID', 'TYPE', 'ROLES', 'EXPIRES', 'STATE'],
       tokens.map(({ tokenId, nodeType, roles, expiresAt, state }) => [
         tokenId,
-        nodeType,
+        nodeTypeLabel(nodeType),
         roles.join(','),
         new Date(expiresAt * 1_000).toISOString(),
         state,

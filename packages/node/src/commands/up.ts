@@ -98,7 +98,7 @@ async function run(
     form: process.stderr.isTTY ? 'sentences' : 'json',
     words: init.effective.composition.words,
     write: createLineSink(process.stderr, (count) => {
-      logger.log('warn', 'lines of the log dropped: nobody read them in time', { count })
+      logger.log('warn', 'log lines were dropped because the reader is too slow', { count })
     }),
     unixMs: Date.now,
   })

@@ -35,7 +35,7 @@ export function renderCompletion(
   }
 }
 
-interface Place {
+interface Position {
   /** The command words that precede the cursor. */
   readonly path: string
   readonly words: readonly string[]
@@ -47,7 +47,7 @@ function places(
   tree: CommandTree,
   path: readonly string[] = [],
   inherited: readonly string[] = [],
-): Place[] {
+): Position[] {
   const own = [...new Set([...inherited, ...tree.options.map(({ name }) => name)])]
   const words = [...tree.commands.map(({ name }) => name), ...own]
   const below = tree.commands.flatMap((one) => places(one, [...path, one.name], own))

@@ -108,7 +108,7 @@ export class PeerBook {
       case 'up':
         this.#connected.add(input.peer)
         this.#repeatAt ??= time.now + REPEAT_MS
-        return this.#tellAll(input.peer)
+        return this.#sendAll(input.peer)
       case 'down':
         this.#connected.delete(input.peer)
         if (this.#connected.size === 0) this.#repeatAt = undefined
@@ -143,7 +143,7 @@ export class PeerBook {
     for (const { node, version, addresses } of announcements.slice(0, ANNOUNCEMENTS_MAX)) {
       if (version > unixMs + AHEAD_MS_MAX) continue
       if (node === this.#self) {
-        effects.push(...this.#outdo(version))
+        effects.push(...this.#supersede(version))
         continue
       }
       const known = this.#known.get(node)
@@ -159,7 +159,7 @@ export class PeerBook {
   }
 
   /** Supersedes an announcement from a previous run of this node that a peer still has. */
-  #outdo(version: number): PeerBookEffect[] {
+  #supersede(version: number): PeerBookEffect[] {
     if (this.#own === undefined || version < this.#own.version) return []
     if (version === this.#own.version) return []
     this.#own = { ...this.#own, version: version + 1 }
@@ -171,10 +171,10 @@ export class PeerBook {
     this.#repeatAt = now + REPEAT_MS
     const peers = [...this.#connected]
     const peer = peers[this.#turn++ % Math.max(1, peers.length)]
-    return peer === undefined ? [] : this.#tellAll(peer)
+    return peer === undefined ? [] : this.#sendAll(peer)
   }
 
-  #tellAll(to: NodeId): PeerBookEffect[] {
+  #sendAll(to: NodeId): PeerBookEffect[] {
     return inParts(this.announcements).map((announcements) => ({ type: 'tell', to, announcements }))
   }
 

@@ -23,7 +23,7 @@ StateDirectory=mycelium
 StateDirectoryMode=0700`
 
 /** True if a reboot, a system cleanup or npm may remove the path. */
-export function isFleeting(path: string): boolean {
+export function isTemporaryPath(path: string): boolean {
   return TEMPORARY.test(path) || path.includes('/_npx/')
 }
 

@@ -42,8 +42,8 @@ export function typedForm(
       command = below
     }
     if (command === program && words !== ' --help') return all
-    const hasPlace = command.options.some(({ long }) => long === '--data-dir')
-    const place = hasPlace && dataDir !== undefined ? ` --data-dir ${quoted(dataDir)}` : ''
+    const hasDataDir = command.options.some(({ long }) => long === '--data-dir')
+    const place = hasDataDir && dataDir !== undefined ? ` --data-dir ${quoted(dataDir)}` : ''
     return `${caller}${place}${words}`
   })
 }

@@ -21,17 +21,18 @@ export function upLines(
   { networkName, isReady, message, members }: UpView,
   typed: Typed,
 ): readonly string[] {
-  if (!isReady) return [`${networkName} is not ready yet: ${message}`, ...steps([LOOK], typed)]
+  if (!isReady)
+    return [`${networkName} is not ready yet: ${message}`, ...steps([SHOW_STATUS], typed)]
   const others = members.filter(({ isSelf }) => !isSelf)
   const connected = others.filter(({ state }) => state !== 'away').length
   if (others.length > 0) {
     const how = `${connected} of ${others.length} other ${others.length === 1 ? 'node' : 'nodes'}`
-    return [`${networkName} is up: ${how} connected.`, ...steps([LOOK], typed)]
+    return [`${networkName} is up: ${how} connected.`, ...steps([SHOW_STATUS], typed)]
   }
   const isAuthority = members.some((member) => member.isSelf && member.isAuthority)
   return [
-    `${networkName} is up, on this machine alone: nothing survives its death yet.`,
-    ...steps([...(isAuthority ? JOIN : []), LOOK], typed),
+    `${networkName} is up, on this machine only: it cannot tolerate a failure yet.`,
+    ...steps([...(isAuthority ? JOIN : []), SHOW_STATUS], typed),
   ]
 }
 
@@ -47,11 +48,12 @@ export interface DevView {
 
 /** Returns the startup message of a dev network. */
 export function devLines({ keptIn, parts }: DevView, typed: Typed): readonly string[] {
-  const end = keptIn === undefined ? 'ends it, with all that is in it' : `ends it; ${keptIn} stays`
+  const end =
+    keptIn === undefined ? 'stops it and deletes its data' : `stops it and keeps ${keptIn}`
   return [
-    `a dev network is up, on this machine alone. Ctrl-C ${end}.`,
+    `a dev network is up, on this machine only. Ctrl-C ${end}.`,
     ...parts.flatMap(({ lack }) => lack ?? []),
-    ...steps([...parts.flatMap((part) => part.steps ?? []), LOOK], typed),
+    ...steps([...parts.flatMap((part) => part.steps ?? []), SHOW_STATUS], typed),
   ]
 }
 
@@ -60,10 +62,10 @@ const COMMAND_WIDTH_MAX = 60
 
 type Step = readonly [command: string, what: string]
 
-const LOOK: Step = ['mycelium status', 'how it is']
+const SHOW_STATUS: Step = ['mycelium status', 'show the status']
 const JOIN: readonly Step[] = [
-  ['mycelium token create > token', 'for one more machine: carry the file there'],
-  ['mycelium join --token-file token', 'there'],
+  ['mycelium token create > token', 'to add a machine, copy this file to it'],
+  ['mycelium join --token-file token', 'run this on the new machine'],
 ]
 
 /** Formats commands for a shell, each with a comment unless the lines would get too long. */

@@ -13,7 +13,7 @@ interface ComparedClock {
   readonly aheadMs: number
 }
 
-interface SeenTwins {
+interface DuplicateIdentity {
   readonly node: string
   readonly witness: string
   readonly role: 'witness' | 'older' | 'younger'
@@ -35,7 +35,7 @@ const UNITS = [
 ] as const
 
 const SET_CLOCK = 'sudo timedatectl set-ntp true'
-const JOIN_ANEW = 'stop the node, move its data folder away, and join with a new token'
+const REJOIN = 'stop the node, move its data directory away, and join with a new token'
 
 export const sentenceOf = ({ message, fix }: Warning): string => `${message}: ${fix}`
 
@@ -76,28 +76,34 @@ export function certificateWarning(
   if (earlyMs <= 2 * CLOCK_OFF_MS_MIN) return undefined
   return {
     name: 'certificate',
-    message: `the certificate of this node begins only in ${spanOf(earlyMs)}`,
+    message: `the certificate of this node only becomes valid in ${spanOf(earlyMs)}`,
     fix:
-      `if it is not ${timeOf(unixMs)}, run ${SET_CLOCK}; else an authority replaces it when ` +
-      `one is reached, up to 30 days early; beyond that, ${JOIN_ANEW}`,
+      `if it is not ${timeOf(unixMs)}, run ${SET_CLOCK}; otherwise an authority replaces it once ` +
+      `one is reachable, if it is at most 30 days early; beyond that, ${REJOIN}`,
   }
 }
 
 /** Returns the warning for two machines that use the same node identity. */
-export function twinsWarning({ node, witness, role, olderHost, youngerHost }: SeenTwins): Warning {
+export function twinsWarning({
+  node,
+  witness,
+  role,
+  olderHost,
+  youngerHost,
+}: DuplicateIdentity): Warning {
   const [older, younger] = [olderHost, youngerHost].map((host) => (host ? ` (${host})` : ''))
   const messages = {
     witness:
-      `two machines have the identity of ${node}; the one that started first${older} goes on, ` +
-      `the other${younger} is kept out`,
+      `two machines have the identity of ${node}; the one that started first${older} continues, ` +
+      `and the other${younger} is excluded`,
     older:
-      `another machine${younger} has the identity of this node, says ${witness}; ` +
-      'it started later and is kept out',
+      `another machine${younger} has the identity of this node, according to ${witness}; ` +
+      'it started later and is excluded',
     younger:
       `another machine${older} has the identity of this node and started first, so this one ` +
-      'stays out until it is restarted',
+      'is excluded until it is restarted',
   }
-  return { name: 'identity', message: messages[role], fix: `on the copy, ${JOIN_ANEW}` }
+  return { name: 'identity', message: messages[role], fix: `on the cloned machine, ${REJOIN}` }
 }
 
 /**

@@ -31,7 +31,7 @@ export function openProgram(url: string): (name: string) => unknown {
 
   function compile(file: string): (...parameters: readonly unknown[]) => void {
     const code = entry(file)?.toString()
-    if (code === undefined) throw new Error(`${file} is no part of this program`)
+    if (code === undefined) throw new Error(`${file} is not part of this program`)
     const cachedData = takesBytecode ? entry(bytecodeName(file)) : undefined
     const script = new Script(code, { filename: `${partsUrl}/${file}`, cachedData })
     // V8 rejects the bytecode if its flags differ from those of the build, as in a daemon.
@@ -43,7 +43,7 @@ export function openProgram(url: string): (name: string) => unknown {
     if (name.startsWith('./')) return (modules.get(name) ?? run(name)).exports
     const builtin = process.getBuiltinModule(name)
     // `ws` tries to load optional packages and handles this error.
-    if (builtin === undefined) throw new Error(`${name} is no part of this program`)
+    if (builtin === undefined) throw new Error(`${name} is not part of this program`)
     return builtin
   }
 
