@@ -1,10 +1,10 @@
 /*
- * The guest asks for the time with an Ethernet frame to its own address, which no switch passes on.
- * The host that runs it answers, and from then on tells the time whenever the guest has stood
- * still. The other end is packages/endophyte/src/core/host-time.ts.
+ * Synchronizes the guest's clock with its host. The guest requests the time with an Ethernet frame
+ * to its own address, which no switch forwards. Its host responds, and from then on sends the time
+ * whenever the guest has been paused. The other end is packages/endophyte/src/core/host-time.ts.
  *
- * The clock is led by its speed, so that no program sees it jump; where that is too slow, in steps.
- * Steps are of CLOCK_REALTIME alone: CLOCK_MONOTONIC never goes back.
+ * The clock is slewed, so that programs see no jump, and stepped only if that is too slow. Steps
+ * affect only CLOCK_REALTIME: CLOCK_MONOTONIC never goes back.
  */
 #define _GNU_SOURCE
 #include "clock.h"
@@ -24,21 +24,21 @@
 #include <time.h>
 #include <unistd.h>
 
-/* For experiments in one's own network (IEEE 802). */
+/* The EtherType for local experiments (IEEE 802). */
 #define TYPE_TIME 0x88b5
-/* After so long without a word the guest asks: it has not stood still, or has another host. */
+/* After this long without a message, the guest asks: it has not been paused, or has a new host. */
 #define SILENCE_US 250000
-/* What speed alone does not make up for soon enough. */
+/* Larger offsets are stepped, because slewing would take too long. */
 #define STEP_NS 30000000
 
-/* Microseconds of a tick, of which 100 make a second, and how far the kernel lets them go. */
+/* The length of a tick (100 per second) in microseconds, and the range that the kernel allows. */
 enum { TICK_US = 10000, TICK_US_MIN = 9000, TICK_US_MAX = 11000 };
 
 struct message {
   uint8_t to[6], from[6];
   uint16_t type;
   uint8_t mark[4];  /* "time" */
-  uint64_t host_ns; /* since 1970, big-endian; 0 in a question */
+  uint64_t host_ns; /* since 1970, big-endian; 0 in a request */
   uint8_t padding[34];
 } __attribute__((packed));
 
@@ -48,8 +48,10 @@ static int64_t now(clockid_t clock) {
   return (int64_t)time.tv_sec * 1000000000 + time.tv_nsec;
 }
 
-/* @param question - becomes the one to ask with
- * @returns a socket at eth0, or -1 */
+/*
+ * Opens a raw socket on eth0 and fills in `question`, the time request.
+ * @returns the socket, or -1
+ */
 static int open_card(struct message *question) {
   struct ifreq request = {.ifr_name = "eth0"};
   struct sockaddr_ll address = {.sll_family = AF_PACKET, .sll_protocol = htons(TYPE_TIME)};
@@ -76,7 +78,7 @@ static void set_speed(int64_t tick_us) {
 static void step(int64_t ns) {
   struct timex change = {.modes = ADJ_SETOFFSET | ADJ_NANO};
   change.time.tv_sec = ns / 1000000000;
-  change.time.tv_usec = ns % 1000000000; /* nanoseconds, and from 0 on */
+  change.time.tv_usec = ns % 1000000000; /* in nanoseconds; must not be negative */
   if (change.time.tv_usec < 0) {
     change.time.tv_usec += 1000000000;
     change.time.tv_sec--;
@@ -84,20 +86,20 @@ static void step(int64_t ns) {
   adjtimex(&change);
 }
 
-/* What is known since the host spoke last. */
+/* The measurements taken at the host's last message. */
 struct comparison {
   int64_t host_ns, raw_ns, ahead_ns;
 };
 
-/* Leads the clock to what the host says now. */
+/* Steps or slews the clock towards the host's time. */
 static void correct(struct comparison *last, int64_t host_ns) {
   int64_t raw_ns = now(CLOCK_MONOTONIC_RAW), ahead_ns = host_ns - now(CLOCK_REALTIME);
-  /* An answer is old if the guest has stood still since: one alone never sets the clock back. */
+  /* A message is stale if the guest was paused since, so a single one never sets the clock back. */
   if (ahead_ns > STEP_NS || (ahead_ns < -STEP_NS && last->ahead_ns < -STEP_NS)) {
     step(ahead_ns);
     ahead_ns = 0;
   }
-  /* As fast as the host's clock was since then, and what is missing until it speaks again. */
+  /* Match the rate of the host's clock, and make up the offset by the next message. */
   if (raw_ns > last->raw_ns && last->raw_ns != 0)
     set_speed((host_ns - last->host_ns + ahead_ns) * TICK_US / (raw_ns - last->raw_ns));
   *last = (struct comparison){host_ns, raw_ns, ahead_ns};
@@ -123,10 +125,10 @@ int follow_host_clock(void) {
   setsid();
   prctl(PR_SET_NAME, "host-clock");
   for (int file = 0; file < 3; file++) close(file);
-  /* However busy the guest is. */
+  /* Use real-time priority, so that this runs even in a busy guest. */
   sched_setscheduler(0, SCHED_FIFO, &first);
   int card = open_card(&question);
   if (card >= 0) follow(card, &question);
-  /* There is no card. Whoever started this process would start it anew if it ended. */
+  /* There is no network card. Do not exit, because the parent would restart this process. */
   for (;;) pause();
 }

@@ -1,8 +1,10 @@
 /*
- * Keeps the time of a guest that stands still for each checkpoint, and longer when another host
- * takes it over: its clock would fall behind by all of that.
+ * Clock synchronization for a guest. A guest is paused for each checkpoint, and for longer during a
+ * failover, so its clock would otherwise fall behind.
  */
 
-/* Starts a process that follows the clock of whichever host runs the guest.
- * @returns its number, or -1 */
+/*
+ * Starts a process that follows the clock of the guest's current host.
+ * @returns its pid, or -1
+ */
 int follow_host_clock(void);

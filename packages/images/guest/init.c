@@ -1,23 +1,23 @@
 /*
- * Process 1 of a guest that runs one program: makes ready what the program needs, runs it, and
- * powers off when it has ended.
+ * Process 1 of a single-program guest. It sets up the system, runs the program, and powers off when
+ * the program has ended.
  *
- * The file /guest says what to do, in records KEY=VALUE that each end with a zero:
- *   module=PATH        a kernel module, in the order of insertion, as far as it is known
- *   disk=DEVICE        holds the program's root file system, as ext4; without it: the folder /root
- *   system=PATH        instead of a program: process 1 of the system on the disk, which takes over
- *   arg=TEXT           of the program, the first is its name
- *   env=NAME=VALUE     of its environment, which has nothing else
- *   directory=PATH     in which it starts
- *   uid=N, gid=N, group=N   who runs it; `group` for each further group
- * It is the last file of the archive from which the kernel fills the memory.
- * The kernel's command line gives what may differ from start to start:
- *   guest.name=NAME           of the host
- *   guest.address=A.B.C.D/N   of eth0
- *   guest.gateway=A.B.C.D
- *   guest.dns=A.B.C.D         answers for names
- *   guest.restart=always      or on-failure: the program is started again when it has ended
- *   guest.grow=1              the root file system is grown to the size of its device
+ * The file /guest configures it, with zero-terminated KEY=VALUE records:
+ *   module=PATH        a kernel module, in load order as far as that is known
+ *   disk=DEVICE        the program's ext4 root file system; by default the directory /root
+ *   system=PATH        replaces the program: the init of the system on the disk, which takes over
+ *   arg=TEXT           an argument of the program, starting with its name
+ *   env=NAME=VALUE     a variable of its otherwise empty environment
+ *   directory=PATH     its working directory
+ *   uid=N, gid=N, group=N   its user; `group` is repeated for each supplementary group
+ * /guest is the last file of the initramfs, so it is missing if the files do not fit in memory.
+ * The kernel command line has the settings that may differ at each boot:
+ *   guest.name=NAME           the host name
+ *   guest.address=A.B.C.D/N   the address of eth0
+ *   guest.gateway=A.B.C.D     the default gateway
+ *   guest.dns=A.B.C.D         the DNS server
+ *   guest.restart=always      or on-failure: restarts the program when it ends
+ *   guest.grow=1              grows the root file system to the size of its device
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -45,24 +45,26 @@
 
 #include "clock.h"
 
-/* Of linux/module.h. */
+/* From linux/module.h. */
 #define MODULE_INIT_COMPRESSED_FILE 4
-/* Of linux/ext4.h, which older headers lack: takes the new number of blocks. */
+/* From linux/ext4.h, which older headers lack. The argument is the new number of blocks. */
 #define EXT4_IOC_RESIZE_FS _IOW('f', 16, uint64_t)
 
-/* Devices appear when their module has probed them: milliseconds, under emulation more. */
+/*
+ * A device appears once its module has probed it, which takes milliseconds, or more under
+ * emulation.
+ */
 enum { DEVICE_WAITS_MAX = 1000, DEVICE_WAIT_NS = 10000000 };
 
 enum { GROUPS_MAX = 64 };
 
-/* Between the end of a program and its next start, as Docker has it; from the first on again after
- * it has run so long. */
+/* The restart delay, as in Docker. It is reset once the program has run for RESTART_WELL_S. */
 enum { RESTART_MS_MIN = 100, RESTART_MS_MAX = 60000, RESTART_WELL_S = 10 };
 
 static char *description;
 static size_t description_bytes;
 
-/* Words of the kernel's command line, each with a zero behind it. */
+/* The words of the kernel command line, each terminated by a zero. */
 static char *settings;
 static size_t settings_bytes;
 
@@ -72,9 +74,9 @@ static void end_others(void) {
 }
 
 static void power_off(void) {
-  /* A file system that nobody writes to any more can be left clean. */
+  /* With no writers left, the file system can be left clean. */
   end_others();
-  /* What was printed last may still be on its way through the console. */
+  /* The last output may still be buffered in the console. */
   tcdrain(STDOUT_FILENO);
   sync();
   mount(NULL, "/", NULL, MS_REMOUNT | MS_RDONLY, NULL);
@@ -92,7 +94,7 @@ static void mount_or_fail(const char *type, const char *source, const char *targ
   if (mount(source, target, type, (unsigned long)flags, NULL) < 0) fail("mount", target);
 }
 
-/* All of a file and a zero; those of /proc have no size. */
+/* Reads a whole file and appends a zero. It cannot rely on the size, which files in /proc lack. */
 static char *read_file(const char *path, size_t *length) {
   size_t room = 65536;
   char *text = malloc(room + 1);
@@ -109,7 +111,7 @@ static char *read_file(const char *path, size_t *length) {
   return text;
 }
 
-/* The value of the next record with this key at or after `record`. */
+/* Returns the value of the next record with this key, at or after `record`. */
 static char *find_value(const char *key, char *record, char *end) {
   size_t length = strlen(key);
   for (; record < end; record += strlen(record) + 1)
@@ -117,7 +119,7 @@ static char *find_value(const char *key, char *record, char *end) {
   return NULL;
 }
 
-/* That after `previous`, which is NULL at first. */
+/* Returns the key's next value after `previous`, or its first value if `previous` is NULL. */
 static char *next_value(const char *key, char *previous) {
   char *start = previous ? previous + strlen(previous) + 1 : description;
   return find_value(key, start, description + description_bytes);
@@ -132,7 +134,7 @@ static void read_settings(void) {
   for (char *next = settings; (next = strpbrk(next, " \n")); next++) *next = 0;
 }
 
-/* @returns the values of all records with this key, and a NULL */
+/* @returns a NULL-terminated array of the values of all records with this key */
 static char **all_values(const char *key) {
   size_t count = 0;
   char *value = NULL;
@@ -148,7 +150,10 @@ static unsigned number_of(const char *key) {
   return value ? (unsigned)strtoul(value, NULL, 10) : 0;
 }
 
-/* @returns whether it is inserted; not if it needs another that is not */
+/*
+ * Loads a kernel module.
+ * @returns 0 if it needs another module that is not loaded yet
+ */
 static int insert(const char *path) {
   int file = open(path, O_RDONLY | O_CLOEXEC);
   int flags = strcmp(path + strlen(path) - 3, ".ko") ? MODULE_INIT_COMPRESSED_FILE : 0;
@@ -159,7 +164,9 @@ static int insert(const char *path) {
   return is_inserted;
 }
 
-/* Which needs which changes with the kernel: in rounds, as long as one more goes in. */
+/*
+ * Loads the modules in rounds while there is progress, because dependencies vary between kernels.
+ */
 static void insert_modules(void) {
   char **left = all_values("module");
   for (size_t count = 0, before = SIZE_MAX; left[0]; before = count, count = 0) {
@@ -179,8 +186,10 @@ static void wait_for(const char *path) {
   }
 }
 
-/* Moved over the root of the initramfs, so that the program is not in a chroot: there it could
- * make no user namespace. */
+/*
+ * Moves the new root over the root of the initramfs. In a plain chroot, the program could not
+ * create user namespaces.
+ */
 static void enter_root(void) {
   const char *disk = next_value("disk", NULL);
   if (disk) {
@@ -202,7 +211,7 @@ static void enter_root(void) {
     fail("link", "/dev/fd");
 }
 
-/* The kernel does nothing where the size is the same. A guest that cannot grow runs as it is. */
+/* Grows the root file system to its device, if that is larger. On failure the guest still runs. */
 static void grow_root(const char *disk) {
   int device = open(disk, O_RDONLY | O_CLOEXEC), root = open("/", O_RDONLY | O_CLOEXEC);
   off_t bytes = lseek(device, 0, SEEK_END);
@@ -263,8 +272,10 @@ static void configure_network(void) {
   close(control);
 }
 
-/* Opens a file of /etc that images leave to those who run them.
- * @returns -1: the image has its own, or it cannot be written */
+/*
+ * Opens a file in /etc that images expect the runtime to fill.
+ * @returns -1 if the image has its own content, or the file cannot be written
+ */
 static int open_empty(const char *path) {
   struct stat status;
   int file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
@@ -273,7 +284,10 @@ static int open_empty(const char *path) {
   return -1;
 }
 
-/* @param address - ends where its network's length begins */
+/*
+ * Sets the host name and fills /etc/hosts.
+ * @param address - without its prefix length
+ */
 static void name_host(const char *name, const char *address) {
   if (name && sethostname(name, strlen(name)) < 0) fail("take the name", name);
   mkdir("/etc", 0755);
@@ -286,14 +300,14 @@ static void name_host(const char *name, const char *address) {
 
 static void name_server(const char *address) {
   struct stat status;
-  /* Made for a system that is not started: a link to what that would write. */
+  /* Remove a dangling link to a file that the image's own init system would have written. */
   if (stat("/etc/resolv.conf", &status) < 0) unlink("/etc/resolv.conf");
   int file = open_empty("/etc/resolv.conf");
   if (file >= 0) dprintf(file, "nameserver %s\n", address);
   close(file);
 }
 
-/* As systemd does: programs that ask for more files than select(2) can hold get them. */
+/* Sets the same limits as systemd, so programs can ask for more files than select(2) supports. */
 static void limit_files(void) {
   struct rlimit files = {.rlim_cur = 1024, .rlim_max = 524288};
   if (setrlimit(RLIMIT_NOFILE, &files) < 0) fail("limit", "open files");
@@ -305,12 +319,12 @@ static void become_user(void) {
   for (char *group = NULL; count < GROUPS_MAX && (group = next_value("group", group));)
     groups[count++] = (gid_t)strtoul(group, NULL, 10);
   unsigned uid = number_of("uid"), gid = number_of("gid");
-  /* It may open /dev/stdout anew. */
+  /* The program may reopen /dev/stdout. */
   if (fchown(STDOUT_FILENO, uid, gid) < 0) fail("hand over", "the console");
   if (setgroups(count, groups) < 0 || setgid(gid) < 0 || setuid(uid) < 0) fail("become", "user");
 }
 
-/* A script is not found either if what its first line names is not there. */
+/* Explains an ENOENT that is caused by a script's missing interpreter. */
 static void explain(const char *script) {
   char line[256] = "";
   int file = open(script, O_RDONLY | O_CLOEXEC);
@@ -345,7 +359,7 @@ static time_t time_since_boot(void) {
   return time.tv_sec;
 }
 
-/* @returns its exit code, or 128 and the signal that ended it, as shells say it */
+/* @returns the exit code, or 128 plus the signal number, as in shells */
 static int wait_for_program(pid_t program, const char *name, pid_t *clock) {
   int status;
   for (pid_t ended; (ended = wait(&status)) != program;) {
@@ -360,7 +374,7 @@ static int wait_for_program(pid_t program, const char *name, pid_t *clock) {
   return WEXITSTATUS(status);
 }
 
-/* Runs it again and again, as it is wished, with pauses that grow while it ends soon. */
+/* Runs the program and restarts it according to the restart policy, with exponential backoff. */
 static void keep_running(void) {
   const char *name = next_value("arg", NULL), *restart = setting("guest.restart");
   int is_always = restart && !strcmp(restart, "always");
@@ -373,7 +387,7 @@ static void keep_running(void) {
     if (program < 0) fail("start", "the program");
     int code = wait_for_program(program, name, &clock);
     if (!is_wanted || (code == 0 && !is_always)) return;
-    /* What it has started may have its ports. */
+    /* Its child processes may still hold its ports. */
     end_others();
     clock = follow_host_clock();
     if (time_since_boot() - started >= RESTART_WELL_S) pause_ms = RESTART_MS_MIN;

@@ -1,19 +1,19 @@
 /*
- * The load program of the demo guest: alone in a Linux that has nothing else to do.
+ * The workload of the test guest, and the only program that runs in it.
  *
  * Each tick it writes pages all over its memory, verifies pages that it wrote before, and prints
  * one line on the console: `tick N err E pages P` (P: pages written since the start, modulo 2^64).
  * E counts what must never happen: a page that is not what was written last, or a counter that did
  * not grow by one. Both ends of a page carry a stamp, so that a page torn in the middle is seen.
- * Each processor has a share of the pages, another one in each tick: it verifies what others wrote,
+ * Each CPU works on a different share of the pages in each tick, so it verifies what others wrote,
  * and no tick ends without all of them.
  *
- * Parameters stand on the kernel command line as load.NAME=VALUE:
+ * Parameters are given on the kernel command line as load.NAME=VALUE:
  *   mib=64        working set in MiB, 1 or more
  *   pages=400     pages written per tick
  *   tick=20       milliseconds per tick
- *   seed=1        of the order in which pages are written
- *   corrupt=N     at tick N, damage one page behind the program's own back
+ *   seed=1        seed of the order in which pages are written
+ *   corrupt=N     at tick N, damage one page without recording the write
  *   hang=N        from tick N on, do nothing
  *   exit=HOW@N    at tick N: poweroff, reboot or panic
  * The same words (corrupt, poweroff, reboot, panic) typed on the console work at once.
@@ -41,8 +41,10 @@ struct parameters {
   char exit_how[16];
 };
 
-/* The counter lives twice, each copy on a page of its own: if one of the two pages came back
- * older than the other, they disagree. */
+/*
+ * The counter has two copies on separate pages. They disagree if one page is restored from an older
+ * state than the other.
+ */
 struct counter {
   uint64_t value;
   uint8_t rest[PAGE_BYTES - 8];
@@ -50,7 +52,7 @@ struct counter {
 static struct counter counters[2] __attribute__((aligned(PAGE_BYTES)));
 
 static uint64_t *memory;   /* the working set */
-static uint32_t *expected; /* version written last, per page: kept apart from the pages */
+static uint32_t *expected; /* the last version written to each page, stored separately */
 static uint64_t page_count, processors;
 static _Atomic uint64_t written, errors;
 static pthread_barrier_t all_processors;
@@ -84,7 +86,7 @@ static int page_is_good(uint64_t page) {
   return words[0] == value && words[WORDS - 1] == ~value;
 }
 
-/* A bad page is counted once and then written anew, so that one fault stays one error. */
+/* Counts a bad page and rewrites it, so that one fault causes only one error. */
 static void verify_page(uint64_t page) {
   if (page_is_good(page)) return;
   errors++;
@@ -109,8 +111,10 @@ static void obey(const char *command) {
     leave(command);
 }
 
-/* At most one line per tick (the terminal hands out whole lines); unknown words do nothing. poll
- * instead of O_NONBLOCK, which would hold for the standard output too: it is the same open file. */
+/*
+ * Reads at most one line per tick (the terminal delivers whole lines), and ignores unknown words.
+ * It uses poll, because O_NONBLOCK would also affect standard output, which is the same open file.
+ */
 static void read_commands(void) {
   char line[COMMAND_BYTES_MAX + 1];
   struct pollfd console = {.fd = STDIN_FILENO, .events = POLLIN};
@@ -154,7 +158,7 @@ static void prepare_memory(void) {
   written = page_count;
 }
 
-/* No echo, and no signals from what is typed. */
+/* Turns off echo, and signals from typed characters. */
 static void prepare_console(void) {
   struct termios settings;
   if (tcgetattr(STDIN_FILENO, &settings) == 0) {
@@ -172,8 +176,10 @@ static void count(uint64_t tick) {
   }
 }
 
-/* The next multiple of the tick; after a pause that no clock of the guest saw, or one that it did
- * see, ticks are not made up for in a burst. */
+/*
+ * Sleeps until the next tick. Ticks missed during a pause are not made up in a burst, whether or
+ * not the guest's clock saw the pause.
+ */
 static void wait_for_tick(struct timespec *next) {
   struct timespec now;
   next->tv_nsec += (long)(parameters.tick_ms % 1000) * 1000000;
@@ -187,7 +193,7 @@ static void wait_for_tick(struct timespec *next) {
   clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, next, NULL);
 }
 
-/* What one processor does in a tick. */
+/* Does the work of one CPU for one tick. */
 static void work(uint64_t processor, uint64_t tick) {
   uint64_t share = (processor + tick) % processors;
   uint64_t first = page_count * share / processors;
@@ -210,7 +216,7 @@ static void *follow_ticks(void *processor) {
   return NULL;
 }
 
-/* A thread on each of them; this one stays on the first. */
+/* Pins one thread to each CPU. The calling thread gets the first. */
 static void occupy_processors(void) {
   processors = (uint64_t)sysconf(_SC_NPROCESSORS_ONLN);
   int error = pthread_barrier_init(&all_processors, NULL, (unsigned)processors);

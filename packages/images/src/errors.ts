@@ -1,11 +1,11 @@
 import { KnownError } from '@mycelium/interface/errors'
 import { type ImportHint, Refusal } from './core/refusal.ts'
 
-/** The image of the demo guest could not be made. */
+/** A guest image could not be built, or a required tool is missing. */
 export class GuestImageError extends KnownError<typeof GuestImageError> {
   static readonly kind = { name: 'GuestImageError', code: 'ERR_IMAGES_GUEST' } as const
   readonly reason: string
-  /** What to do, as a command where there is one. */
+  /** The suggested fix, as a command where possible. */
   readonly fix: string
   constructor(fields: { readonly reason: string; readonly fix: string }, options?: ErrorOptions) {
     super(`no guest image: ${fields.reason}. To do: ${fields.fix}`, options)
@@ -14,7 +14,7 @@ export class GuestImageError extends KnownError<typeof GuestImageError> {
   }
 }
 
-/** There is no C compiler for the guest's load program. */
+/** There is no C compiler to build a guest's static program. */
 export class NoCompilerError extends KnownError<typeof NoCompilerError> {
   static readonly kind = { name: 'NoCompilerError', code: 'ERR_IMAGES_NO_COMPILER' } as const
   readonly compiler: string
@@ -32,13 +32,13 @@ export class NoCompilerError extends KnownError<typeof NoCompilerError> {
 
 // ---- Store --------------------------------------------------------------------------------------
 
-/** What should be imported is broken, or does what no image may do. */
+/** The source of an import is damaged, or does something that images may not do. */
 export class ImageRefusedError extends KnownError<typeof ImageRefusedError> {
   static readonly kind = { name: 'ImageRefusedError', code: 'ERR_IMAGES_REFUSED' } as const
-  /** Of the file, or the name in a registry. */
+  /** The path of the file, or the image's name in a registry. */
   readonly path: string
   readonly reason: string
-  /** What to say otherwise in the source, where that is known. */
+  /** The source option to retry with, if one is known. */
   readonly hint: ImportHint | undefined
   constructor(path: string, reason: string, options?: ErrorOptions) {
     super(`${path} is refused: ${reason}`, options)
@@ -49,16 +49,17 @@ export class ImageRefusedError extends KnownError<typeof ImageRefusedError> {
 }
 
 /**
- * - `login`: one is needed, or it is wrong; registries say so of unknown repositories too
- * - `missing`: there is no such tag, or a part of the image is gone
- * - `plain-http`: the registry speaks no TLS
- * - `unreached`: there is no connection, or none that is trusted
- * - `passing`: all tries failed, and a later one may not
- * - `answer`: it is none that a registry should give
+ * Why a pull failed:
+ * - `login`: credentials are missing or wrong; registries also report unknown repositories this way
+ * - `missing`: the tag or a part of the image does not exist
+ * - `plain-http`: the registry does not support TLS
+ * - `unreached`: no connection, or no trusted one, could be made
+ * - `passing`: all attempts failed with transient errors
+ * - `answer`: the response is invalid for a registry
  */
 export type PullProblem = 'login' | 'missing' | 'plain-http' | 'unreached' | 'passing' | 'answer'
 
-/** A registry did not give an image. */
+/** An image could not be pulled from a registry. */
 export class ImagePullError extends KnownError<typeof ImagePullError> {
   static readonly kind = { name: 'ImagePullError', code: 'ERR_IMAGES_PULL' } as const
   readonly image: string
@@ -75,7 +76,7 @@ export class ImagePullError extends KnownError<typeof ImagePullError> {
   }
 }
 
-/** The store has an image of this name. */
+/** The store already has an image of this name. */
 export class ImageExistsError extends KnownError<typeof ImageExistsError> {
   static readonly kind = { name: 'ImageExistsError', code: 'ERR_IMAGES_EXISTS' } as const
   readonly image: string
@@ -95,7 +96,7 @@ export class ImageMissingError extends KnownError<typeof ImageMissingError> {
   }
 }
 
-/** The image would take more than the store may. */
+/** The image would exceed the store's quota. */
 export class StoreFullError extends KnownError<typeof StoreFullError> {
   static readonly kind = { name: 'StoreFullError', code: 'ERR_IMAGES_FULL' } as const
   readonly neededBytes: number
@@ -111,7 +112,7 @@ export class StoreFullError extends KnownError<typeof StoreFullError> {
   }
 }
 
-/** Another has the store open, here or in another process. */
+/** The store is already open, in this or another process. */
 export class StoreLockedError extends KnownError<typeof StoreLockedError> {
   static readonly kind = { name: 'StoreLockedError', code: 'ERR_IMAGES_LOCKED' } as const
   readonly folder: string
@@ -121,7 +122,7 @@ export class StoreLockedError extends KnownError<typeof StoreLockedError> {
   }
 }
 
-/** A file of the store is missing, or not what the store wrote. */
+/** A file of the store is missing or damaged. */
 export class StoreDamagedError extends KnownError<typeof StoreDamagedError> {
   static readonly kind = { name: 'StoreDamagedError', code: 'ERR_IMAGES_DAMAGED' } as const
   readonly path: string

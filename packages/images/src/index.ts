@@ -1,5 +1,5 @@
 /**
- * Images that VMs boot from: kernel, first file system, and what to tell the kernel.
+ * Images that VMs boot from: a kernel, an initramfs and a kernel command line.
  *
  * @packageDocumentation
  */

@@ -7,15 +7,17 @@ import { exists } from './guest/cache.ts'
 import type { GuestMaking } from './guest/making.ts'
 import { runTool } from './guest/tools.ts'
 
-/** The same steps up are right from src/, from dist/, and from a bundle's dist/ when the bundling
- * package ships the folders too. */
+/**
+ * The directory of guest sources. The relative path works from src/, from dist/, and from a
+ * bundle's dist/ if the bundling package also ships these directories.
+ */
 export const SOURCES_FOLDER: string = fileURLToPath(new URL('../guest', import.meta.url))
 const PREBUILDS_FOLDER = fileURLToPath(new URL('../prebuilds', import.meta.url))
 
-/** What each program is made from, in guest/. */
+/** The source files of each program, in guest/. */
 const SOURCES = { init: ['init.c', 'clock.c', 'clock.h'], load: ['load.c'] } as const
 
-/** A static program of ours for guests: shipped, or compiled here where it was not. */
+/** Returns one of our static guest programs: the prebuilt one, or else one compiled here. */
 export async function staticProgram(
   name: keyof typeof SOURCES,
   making: GuestMaking,

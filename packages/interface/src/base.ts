@@ -1,51 +1,69 @@
-/** Milliseconds, CLOCK_BOOTTIME (counts suspend; CLOCK_MONOTONIC does not). Arbitrary zero. */
-export type MonotonicMs = number
 /**
- * Milliseconds since 1970 by the wall clock. Only for certificates, tokens and what people read.
+ * Monotonic time in milliseconds from an arbitrary origin. It follows CLOCK_BOOTTIME, which
+ * includes time in suspend, unlike CLOCK_MONOTONIC.
  */
+export type MonotonicMs = number
+/** Wall clock time in milliseconds since 1970. Use it only for certificates, tokens and display. */
 export type UnixMs = number
 /**
- * Fencing epoch: per name strictly growing for ever, across release, expiry, restart and restore.
+ * The number of a lease grant. For each name it strictly increases, across release, expiry, restart
+ * and restore.
  */
 export type FencingEpoch = bigint
-/** Revision of a key-value state: one per committed transaction that changed something; from 1. */
+/** A revision of a key-value state, starting at 1. Each committed change creates one. */
 export type Revision = bigint
-/** libp2p PeerId as a string (base58btc of the identity multihash of the Ed25519 key). */
+/** A libp2p PeerId as a string (base58btc of the identity multihash of the Ed25519 key). */
 export type NodeId = string & { readonly __nodeId: true }
-/** One message. Several parts are sent as one, without a copy (a `Uint8ArrayList` fits). */
+/**
+ * The bytes of one message. Several parts are sent as one without copying; a `Uint8ArrayList`
+ * works.
+ */
 export type Bytes = Uint8Array | Iterable<Uint8Array>
 
+/** A source of time and timers. It is injected, so that simulations can control time. */
 export interface Clock {
   now(): MonotonicMs
   unixMs(): UnixMs
   /**
-   * Calls `callback` once, never before `at`, never synchronously. Returns its idempotent cancel.
+   * Calls `callback` once, asynchronously and not before `at`. Returns an idempotent cancel
+   * function.
    */
   schedule(at: MonotonicMs, callback: () => void): () => void
 }
+/** A source of randomness. It is injected, so that simulations are reproducible. */
 export interface Random {
-  /** `length` bytes: from the system's CSPRNG in production, from the seed in simulation. */
+  /** Returns random bytes: from the system's CSPRNG in production, from the seed in simulations. */
   bytes(length: number): Uint8Array
-  /** Uniform integer in [0, bound). @throws {RangeError} `bound` is not in 1..2^32 */
+  /**
+   * Returns a uniform integer in [0, bound).
+   * @throws {RangeError} if `bound` is not in 1..2^32
+   */
   below(bound: number): number
-  /** An independent stream; the same name from the same parent gives the same stream. */
+  /** Returns an independent stream. The same parent and name give the same stream. */
   fork(name: string): Random
 }
-/** Dependencies as a factory takes them: without `clock` or `random`, it uses the system's. */
+/**
+ * Makes `clock` and `random` optional in a factory's dependencies. They default to the system's.
+ */
 export type Defaulted<Deps> = Omit<Deps, 'clock' | 'random'> &
   Partial<Pick<Deps, keyof Deps & ('clock' | 'random')>>
+/** A structured logger. */
 export interface Logger {
   log(level: 'trace' | 'debug' | 'info' | 'warn' | 'error', event: string, fields?: object): void
 }
 export interface AbortOptions {
   readonly signal?: AbortSignal
 }
+/** A service with an explicit start and stop. */
 export interface Startable extends AsyncDisposable {
   start(options?: AbortOptions): Promise<void>
-  /** Idempotent, at any moment, also during `start`; settles when the last resource is released. */
+  /**
+   * Stops the service and settles when all resources are released. It is idempotent and may be
+   * called at any time, even during `start`.
+   */
   stop(): Promise<void>
 }
-/** Structural subset of a typed event target: `TypedEventTarget` of libp2p fits. */
+/** A structural subset of a typed event target. libp2p's `TypedEventTarget` satisfies it. */
 export interface EventSource<Events extends object> {
   addEventListener<T extends keyof Events & string>(
     type: T,
@@ -54,8 +72,8 @@ export interface EventSource<Events extends object> {
   ): void
 }
 /**
- * The events of what a library makes, as those of libp2p. Contracts that others implement ask for
- * no more than {@link EventSource}.
+ * The event interface of library objects, compatible with libp2p's. Contracts that third parties
+ * implement require only {@link EventSource}.
  */
 export interface TypedEvents<Events extends object> extends EventSource<Events> {
   removeEventListener<T extends keyof Events & string>(
@@ -63,7 +81,7 @@ export interface TypedEvents<Events extends object> extends EventSource<Events> 
     listener: (event: { readonly detail: Events[T] }) => void,
   ): void
 }
-/** One case of a compliance suite, free of any test runner: `it(c.name, () => c.run(setup))`. */
+/** One case of a compliance suite, for any test runner: `it(c.name, () => c.run(setup))`. */
 export interface ComplianceCase<Setup> {
   readonly name: string
   run(setup: () => Promise<Setup>): Promise<void>

@@ -1,48 +1,58 @@
 import type { AbortOptions, Bytes, FencingEpoch } from './base.ts'
 import type { FencingLease } from './fencing-leases.ts'
 
-/** Offsets and lengths in bytes, multiples of `blockBytes`, inside the volume (else `RangeError`).
- * Up to 256 operations at once, in any order; overlapping writes in flight leave either content per
- * block. Buffers stay the caller's and must not change until the promise settles. Errors:
- * `ERR_VOLUME_FENCED` (a newer epoch writes; final), `ERR_VOLUME_FULL`, `ERR_VOLUME_IO`,
- * `ERR_VOLUME_CORRUPT` (checksum; never returns the bytes), `ERR_VOLUME_READ_ONLY`,
- * `ERR_VOLUME_CLOSED`. After a failed `flush` all un-flushed writes are in doubt and every later
- * `flush` fails too. */
+/**
+ * A block device. Offsets and lengths are in bytes, and must be multiples of `blockBytes` inside
+ * the volume (else `RangeError`). Up to 256 operations may run at once, in any order. Concurrent
+ * overlapping writes leave either content in each block. The caller owns its buffers, and must not
+ * change them until the promise settles.
+ *
+ * Errors: `ERR_VOLUME_FENCED` (a newer epoch is writing; permanent), `ERR_VOLUME_FULL`,
+ * `ERR_VOLUME_IO`, `ERR_VOLUME_CORRUPT` (checksum mismatch; the bytes are never returned),
+ * `ERR_VOLUME_READ_ONLY`, `ERR_VOLUME_CLOSED`. After a failed `flush`, all unflushed writes may be
+ * lost and every later `flush` fails too.
+ */
 export interface BlockVolume extends AsyncDisposable {
   readonly id: string
   readonly sizeBytes: number
   readonly blockBytes: number
-  readonly writer?: FencingEpoch // absent: read-only
+  readonly writer?: FencingEpoch // absent if the volume is read-only
   read(offset: number, target: Uint8Array, options?: AbortOptions): Promise<void>
-  /** Resolved: readers see it. Durable only with `fua` or a later `flush`. */
+  /** Resolves when reads see the data. It is durable only with `fua` or after a later `flush`. */
   write(
     offset: number,
     source: Bytes,
     options?: AbortOptions & { readonly fua?: boolean },
   ): Promise<void>
-  /** Resolved: all writes that resolved before the call survive power loss, as far as the volume's
-   * durability rule says. */
+  /**
+   * Resolves when all previously completed writes survive power loss, to the extent of the volume's
+   * durability rule.
+   */
   flush(options?: AbortOptions): Promise<void>
-  /** Reads zero afterwards; `unmap` (default true) allows a hole. */
+  /** Makes a range read as zeroes. `unmap` (default true) allows it to be deallocated. */
   writeZeroes(
     offset: number,
     length: number,
     options?: AbortOptions & { readonly fua?: boolean; readonly unmap?: boolean },
   ): Promise<void>
-  /** Content becomes undefined until written. A hint. */
+  /** Hints that a range is unused. Its content is undefined until it is written again. */
   discard(offset: number, length: number, options?: AbortOptions): Promise<void>
-  /** Ascending, without gap; at most 4,096 entries, so it may cover less than asked. `zero` and
-   * `hole` read as zeroes, and a `hole` takes no room; `data` may be anything. */
+  /**
+   * Returns contiguous extents in ascending order. There are at most 4,096, so they may cover less
+   * than the requested range. `zero` and `hole` read as zeroes, and a `hole` uses no space. `data`
+   * may contain anything.
+   */
   extents(
     offset: number,
     length: number,
     options?: AbortOptions,
   ): Promise<readonly { readonly length: number; readonly kind: 'data' | 'zero' | 'hole' }[]>
-  /** Grows only, while open. */
+  /** Grows the open volume. It cannot shrink. */
   resize(sizeBytes: number, options?: AbortOptions): Promise<void>
 }
+/** Opens block volumes by id. */
 export interface BlockVolumeProvider {
-  /** A writer names its lease: from then on older epochs are refused everywhere, durably. */
+  /** Opens a volume. A writer passes its lease, which durably fences older epochs everywhere. */
   open(
     id: string,
     init: { readonly writer?: FencingLease },
@@ -51,9 +61,9 @@ export interface BlockVolumeProvider {
 }
 
 /**
- * For implementations: what the contract says of offsets and lengths.
+ * Validates an offset and a length, for implementations of the contract.
  *
- * @throws {RangeError} the range is not made of whole blocks of the volume
+ * @throws {RangeError} if the range does not consist of whole blocks of the volume
  */
 export function checkBlockRange(
   { sizeBytes, blockBytes }: Pick<BlockVolume, 'sizeBytes' | 'blockBytes'>,

@@ -1,12 +1,11 @@
 /**
- * What the oldest promised Node lacks of explicit resource management (ECMAScript 2026).
+ * The parts of explicit resource management (ECMAScript 2026) that the oldest supported Node lacks.
  *
  * @packageDocumentation
  */
 
 /**
- * Disposes of what is put on it, the last one first: the global of this name that newer versions of
- * Node have.
+ * Disposes of resources in reverse order, like the global of the same name in newer Node versions.
  */
 export class AsyncDisposableStack implements AsyncDisposable {
   #disposals: (() => unknown)[] = []
@@ -21,10 +20,11 @@ export class AsyncDisposableStack implements AsyncDisposable {
   }
 
   /**
-   * Disposes of `value` in its turn. `null` and `undefined` are taken too.
+   * Adds a resource to the stack. `null` and `undefined` are ignored.
    *
-   * @throws {TypeError} it cannot be disposed of
-   * @throws {ReferenceError} the stack was disposed of or moved; so do `adopt`, `defer` and `move`
+   * @throws {TypeError} if it is not disposable
+   * @throws {ReferenceError} if the stack was disposed of or moved, as do `adopt`, `defer` and
+   * `move`
    */
   use<T extends AsyncDisposable | Disposable | null | undefined>(value: T): T {
     this.#checkUsable()
@@ -32,7 +32,7 @@ export class AsyncDisposableStack implements AsyncDisposable {
     return value
   }
 
-  /** Calls `onDispose` with `value` in its turn. */
+  /** Adds a value that is disposed of by calling `onDispose` with it. */
   adopt<T>(value: T, onDispose: (value: T) => PromiseLike<void> | void): T {
     this.#checkUsable()
     checkCallable(onDispose)
@@ -40,14 +40,14 @@ export class AsyncDisposableStack implements AsyncDisposable {
     return value
   }
 
-  /** Calls `onDispose` in its turn. */
+  /** Adds a callback to run on disposal. */
   defer(onDispose: () => PromiseLike<void> | void): void {
     this.#checkUsable()
     checkCallable(onDispose)
     this.#disposals.push(() => onDispose())
   }
 
-  /** A new stack with all that was on this one, which counts as disposed of. */
+  /** Moves all resources to a new stack, and marks this one as disposed of. */
   move(): AsyncDisposableStack {
     this.#checkUsable()
     const moved = new AsyncDisposableStack()
@@ -56,8 +56,8 @@ export class AsyncDisposableStack implements AsyncDisposable {
   }
 
   /**
-   * Disposes of all, one after the other, whichever of them fails. Rejects with what one threw, or
-   * with a `SuppressedError` if several did. Later calls do nothing.
+   * Disposes of all resources in sequence, even if some fail. Rejects with the error, or with a
+   * `SuppressedError` if there are several. Later calls do nothing.
    */
   async disposeAsync(): Promise<void> {
     let thrown: { readonly error: unknown } | undefined
@@ -90,18 +90,18 @@ function checkCallable(onDispose: unknown): void {
   throw new TypeError(`onDispose must be a function, got ${typeof onDispose}`)
 }
 
-/** The method is looked up now: one that comes later is not called. */
+/** Returns a value's dispose function. The method is looked up now, not at disposal. */
 function disposalOf(value: AsyncDisposable | Disposable): () => unknown {
   const disposeAsync = (value as Partial<AsyncDisposable>)[Symbol.asyncDispose]
   const dispose = disposeAsync ?? (value as Partial<Disposable>)[Symbol.dispose]
   if (typeof dispose !== 'function') {
     throw new TypeError('value must have a method [Symbol.asyncDispose] or [Symbol.dispose]')
   }
-  // Nobody waits for what a synchronous one returns.
+  // The result of a synchronous method is not awaited.
   return disposeAsync ? () => dispose.call(value) : () => void dispose.call(value)
 }
 
-/** What `using` throws where one error follows another. */
+/** Creates the error that `using` throws when one error follows another. */
 function suppress(suppressed: unknown, error: unknown): Error {
   const { SuppressedError } = globalThis as {
     readonly SuppressedError?: new (error: unknown, suppressed: unknown, message: string) => Error

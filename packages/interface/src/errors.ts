@@ -6,13 +6,13 @@ export abstract class CodedError<Code extends string = string> extends Error {
   abstract readonly code: Code
 }
 
-/** A class of errors that all have one name and one code. */
+/** An error class whose instances all have the same name and code. */
 export interface KnownErrorClass {
   readonly kind: { readonly name: string; readonly code: string }
 }
 
 /**
- * The base of a class for one cause, which says its name and its code in one line:
+ * The base class for an error with one cause. A subclass declares its name and code in one line:
  *
  * ```ts
  * class FullError extends KnownError<typeof FullError> {
@@ -20,7 +20,7 @@ export interface KnownErrorClass {
  * }
  * ```
  *
- * The name is spelt out because a minifier renames classes. This is no function that makes a class
+ * The name is spelt out because a minifier renames classes. This is not a class factory,
  * because `isolatedDeclarations` allows no call after `extends`.
  */
 export abstract class KnownError<Class extends KnownErrorClass> extends CodedError<
@@ -28,7 +28,7 @@ export abstract class KnownError<Class extends KnownErrorClass> extends CodedErr
 > {
   readonly code: Class['kind']['code'] = kindOf(this).code
 
-  /** No field: the first line of `stack` is written before fields are set. */
+  /** This is a getter because the first line of `stack` is written before fields are set. */
   override get name(): Class['kind']['name'] {
     return kindOf(this).name
   }
@@ -45,11 +45,13 @@ export function errorOf(error: unknown): Error {
 }
 
 function kindOf(error: Error): KnownErrorClass['kind'] {
-  // The prototype of `KnownError` itself has none, and is asked by whoever inspects it.
+  // `KnownError` itself has no `kind`, but inspecting its prototype still calls the getter.
   return (error.constructor as Partial<KnownErrorClass>).kind ?? { name: 'KnownError', code: '' }
 }
 
-/** The peer's process died, or the gap outlived the grace time: what was in flight is in doubt. */
+/**
+ * The peer's process died, or an outage outlasted the grace period. Messages in flight may be lost.
+ */
 export class BulkSessionLostError extends KnownError<typeof BulkSessionLostError> {
   static readonly kind = { name: 'BulkSessionLostError', code: 'ERR_BULK_SESSION_LOST' } as const
   readonly remote: NodeId
@@ -80,7 +82,7 @@ export class BulkConsumedError extends KnownError<typeof BulkConsumedError> {
   }
 }
 
-/** More calls of `send` wait for room than the channel keeps. */
+/** Too many `send` calls are waiting for buffer space. */
 export class BulkQueueFullError extends KnownError<typeof BulkQueueFullError> {
   static readonly kind = { name: 'BulkQueueFullError', code: 'ERR_BULK_QUEUE_FULL' } as const
   readonly waitingMax: number
@@ -113,7 +115,7 @@ export class BulkUnreachableError extends KnownError<typeof BulkUnreachableError
   }
 }
 
-/** The peer answered and did not want the channel: no listener for the purpose, or not allowed. */
+/** The peer refused the channel: it has no listener for the purpose, or does not allow it. */
 export class BulkRefusedError extends KnownError<typeof BulkRefusedError> {
   static readonly kind = { name: 'BulkRefusedError', code: 'ERR_BULK_REFUSED' } as const
   readonly remote: NodeId
@@ -126,7 +128,9 @@ export class BulkRefusedError extends KnownError<typeof BulkRefusedError> {
   }
 }
 
-/** The message was surely not delivered: no connection, or no room in the queue of the peer. */
+/**
+ * The message was definitely not delivered: there is no connection, or the peer's queue is full.
+ */
 export class TransportUnreachableError extends KnownError<typeof TransportUnreachableError> {
   static readonly kind = {
     name: 'TransportUnreachableError',
@@ -140,7 +144,7 @@ export class TransportUnreachableError extends KnownError<typeof TransportUnreac
   }
 }
 
-/** No answer came: the peer may have had the question, and may have acted on it. */
+/** No response arrived. The peer may have received the request and acted on it. */
 export class TransportLostError extends KnownError<typeof TransportLostError> {
   static readonly kind = { name: 'TransportLostError', code: 'ERR_TRANSPORT_LOST' } as const
   readonly remote: NodeId
@@ -151,13 +155,14 @@ export class TransportLostError extends KnownError<typeof TransportLostError> {
   }
 }
 
-/** The peer had the question and said no. */
+/** The peer received the request and refused it. */
 export class TransportRefusedError extends KnownError<typeof TransportRefusedError> {
   static readonly kind = { name: 'TransportRefusedError', code: 'ERR_TRANSPORT_REFUSED' } as const
   readonly remote: NodeId
   /**
-   * `code` of what the peer's handler threw, or `ERR_TRANSPORT_HANDLER` where that had none,
-   * `ERR_TRANSPORT_NO_HANDLER`, `ERR_TRANSPORT_BUSY`, `ERR_TRANSPORT_ANSWER_TOO_LONG`.
+   * The `code` of the error that the peer's handler threw, or `ERR_TRANSPORT_HANDLER` if it had
+   * none. It may also be `ERR_TRANSPORT_NO_HANDLER`, `ERR_TRANSPORT_BUSY` or
+   * `ERR_TRANSPORT_ANSWER_TOO_LONG`.
    */
   readonly remoteCode: string
 
@@ -168,7 +173,10 @@ export class TransportRefusedError extends KnownError<typeof TransportRefusedErr
   }
 }
 
-/** Surely not executed: no connection to the state, no majority, or too much already waits. */
+/**
+ * The request was definitely not executed: no connection, no majority, or too many pending
+ * requests.
+ */
 export class KeyValueUnavailableError extends KnownError<typeof KeyValueUnavailableError> {
   static readonly kind = { name: 'KeyValueUnavailableError', code: 'ERR_KV_UNAVAILABLE' } as const
 
@@ -177,7 +185,7 @@ export class KeyValueUnavailableError extends KnownError<typeof KeyValueUnavaila
   }
 }
 
-/** Perhaps executed, perhaps not: read before relying on either. */
+/** The request may or may not have been executed. Read the state to find out. */
 export class KeyValueOutcomeUnknownError extends KnownError<typeof KeyValueOutcomeUnknownError> {
   static readonly kind = {
     name: 'KeyValueOutcomeUnknownError',
@@ -207,7 +215,7 @@ export class KeyValueFutureRevisionError extends KnownError<typeof KeyValueFutur
     name: 'KeyValueFutureRevisionError',
     code: 'ERR_KV_FUTURE_REVISION',
   } as const
-  /** The newest when it was asked. */
+  /** The newest revision at the time of the request. */
   readonly newestRevision: Revision
 
   constructor(revision: Revision, newestRevision: Revision, options?: ErrorOptions) {
@@ -216,13 +224,13 @@ export class KeyValueFutureRevisionError extends KnownError<typeof KeyValueFutur
   }
 }
 
-/** What is too large: bytes of the first three, how many of the others. */
+/** Which limit was exceeded. The first three are sizes in bytes, and the others are counts. */
 export type KeyValueTooLargeWhat = 'key' | 'value' | 'transaction' | 'compares' | 'mutations'
 
-/** More bytes, or more compares or mutations, than the contract allows. */
+/** A request has more bytes, compares or mutations than the contract allows. */
 export class KeyValueTooLargeError extends KnownError<typeof KeyValueTooLargeError> {
   static readonly kind = { name: 'KeyValueTooLargeError', code: 'ERR_KV_TOO_LARGE' } as const
-  /** `key` also stands for the prefix and the bounds of a range. */
+  /** The exceeded limit. `key` also covers the prefix and the bounds of a range. */
   readonly what: KeyValueTooLargeWhat
   readonly got: number
   readonly max: number
@@ -235,7 +243,7 @@ export class KeyValueTooLargeError extends KnownError<typeof KeyValueTooLargeErr
   }
 }
 
-/** The caller may not do this. */
+/** The caller is not authorised for this operation. */
 export class KeyValueDeniedError extends KnownError<typeof KeyValueDeniedError> {
   static readonly kind = { name: 'KeyValueDeniedError', code: 'ERR_KV_DENIED' } as const
 
@@ -244,10 +252,10 @@ export class KeyValueDeniedError extends KnownError<typeof KeyValueDeniedError> 
   }
 }
 
-/** The reader of a watch was so slow that too much waited for it. */
+/** The reader of a watch fell too far behind. */
 export class KeyValueWatchSlowError extends KnownError<typeof KeyValueWatchSlowError> {
   static readonly kind = { name: 'KeyValueWatchSlowError', code: 'ERR_KV_WATCH_SLOW' } as const
-  /** A new watch from here goes on without gap after the last batch that was read. */
+  /** A new watch from this revision continues without a gap after the last batch that was read. */
   readonly resumeRevision: Revision
 
   constructor(resumeRevision: Revision, options?: ErrorOptions) {
@@ -256,7 +264,7 @@ export class KeyValueWatchSlowError extends KnownError<typeof KeyValueWatchSlowE
   }
 }
 
-/** A put or a keep-alive names a time-to-live lease that does not exist, or no more. */
+/** A put or a keep-alive names a TTL lease that does not exist or has ended. */
 export class KeyValueLeaseNotFoundError extends KnownError<typeof KeyValueLeaseNotFoundError> {
   static readonly kind = {
     name: 'KeyValueLeaseNotFoundError',
@@ -270,7 +278,7 @@ export class KeyValueLeaseNotFoundError extends KnownError<typeof KeyValueLeaseN
   }
 }
 
-/** The quota of the state is reached: only what does not make it larger goes on. */
+/** The state has reached its quota. Only operations that do not grow it succeed. */
 export class KeyValueFullError extends KnownError<typeof KeyValueFullError> {
   static readonly kind = { name: 'KeyValueFullError', code: 'ERR_KV_FULL' } as const
 
@@ -279,7 +287,7 @@ export class KeyValueFullError extends KnownError<typeof KeyValueFullError> {
   }
 }
 
-/** This side was closed. */
+/** This client was closed. */
 export class KeyValueClosedError extends KnownError<typeof KeyValueClosedError> {
   static readonly kind = { name: 'KeyValueClosedError', code: 'ERR_KV_CLOSED' } as const
 
@@ -288,7 +296,7 @@ export class KeyValueClosedError extends KnownError<typeof KeyValueClosedError> 
   }
 }
 
-/** The network of a VM belongs to a host with a newer lease: the guest must not run here. */
+/** A host with a newer lease owns the VM's network, so the guest must not run here. */
 export class VmPortFencedError extends KnownError<typeof VmPortFencedError> {
   static readonly kind = { name: 'VmPortFencedError', code: 'ERR_VM_PORT_FENCED' } as const
   /** The newer epoch. */
@@ -300,7 +308,7 @@ export class VmPortFencedError extends KnownError<typeof VmPortFencedError> {
   }
 }
 
-/** A newer epoch writes to the volume: this writer never will again. */
+/** A newer epoch is writing to the volume, so this writer is permanently fenced. */
 export class VolumeFencedError extends KnownError<typeof VolumeFencedError> {
   static readonly kind = { name: 'VolumeFencedError', code: 'ERR_VOLUME_FENCED' } as const
   /** The id of the volume. */
@@ -312,7 +320,7 @@ export class VolumeFencedError extends KnownError<typeof VolumeFencedError> {
   }
 }
 
-/** There is no room for what was to be written. */
+/** There is no space left for the write. */
 export class VolumeFullError extends KnownError<typeof VolumeFullError> {
   static readonly kind = { name: 'VolumeFullError', code: 'ERR_VOLUME_FULL' } as const
   /** The id of the volume. */
@@ -324,7 +332,7 @@ export class VolumeFullError extends KnownError<typeof VolumeFullError> {
   }
 }
 
-/** What holds the volume failed, or did when un-flushed writes were to be made durable. */
+/** The volume's storage failed, either now or during an earlier flush. */
 export class VolumeIoError extends KnownError<typeof VolumeIoError> {
   static readonly kind = { name: 'VolumeIoError', code: 'ERR_VOLUME_IO' } as const
   /** The id of the volume. */
@@ -336,12 +344,12 @@ export class VolumeIoError extends KnownError<typeof VolumeIoError> {
   }
 }
 
-/** What is stored is not what was written. */
+/** The stored data differs from what was written. */
 export class VolumeCorruptError extends KnownError<typeof VolumeCorruptError> {
   static readonly kind = { name: 'VolumeCorruptError', code: 'ERR_VOLUME_CORRUPT' } as const
   /** The id of the volume. */
   readonly volume: string
-  /** Of the first block found so, in bytes. */
+  /** The byte offset of the first corrupt block that was found. */
   readonly offset: number
 
   constructor(volume: string, offset: number, options?: ErrorOptions) {
@@ -363,7 +371,7 @@ export class VolumeReadOnlyError extends KnownError<typeof VolumeReadOnlyError> 
   }
 }
 
-/** This object was disposed. */
+/** The volume has been disposed of. */
 export class VolumeClosedError extends KnownError<typeof VolumeClosedError> {
   static readonly kind = { name: 'VolumeClosedError', code: 'ERR_VOLUME_CLOSED' } as const
   /** The id of the volume. */
@@ -375,7 +383,7 @@ export class VolumeClosedError extends KnownError<typeof VolumeClosedError> {
   }
 }
 
-/** The place gave no answer, or none that says what happened. */
+/** The witness did not respond, or its response does not show the outcome. */
 export class PlaceUnavailableError extends KnownError<typeof PlaceUnavailableError> {
   static readonly kind = { name: 'PlaceUnavailableError', code: 'ERR_PLACE_UNAVAILABLE' } as const
 
@@ -384,7 +392,7 @@ export class PlaceUnavailableError extends KnownError<typeof PlaceUnavailableErr
   }
 }
 
-/** The place does not take the log-in, or does not allow this. */
+/** The witness rejected the credentials, or does not allow this operation. */
 export class PlaceDeniedError extends KnownError<typeof PlaceDeniedError> {
   static readonly kind = { name: 'PlaceDeniedError', code: 'ERR_PLACE_DENIED' } as const
 
@@ -393,7 +401,7 @@ export class PlaceDeniedError extends KnownError<typeof PlaceDeniedError> {
   }
 }
 
-/** The place has no room. */
+/** The witness has no space left. */
 export class PlaceFullError extends KnownError<typeof PlaceFullError> {
   static readonly kind = { name: 'PlaceFullError', code: 'ERR_PLACE_FULL' } as const
 
@@ -402,7 +410,7 @@ export class PlaceFullError extends KnownError<typeof PlaceFullError> {
   }
 }
 
-/** A file by which a folder is known is missing or differs. */
+/** One of the files that identify a witness's directory is missing or has changed. */
 export class PlaceChangedError extends KnownError<typeof PlaceChangedError> {
   static readonly kind = { name: 'PlaceChangedError', code: 'ERR_PLACE_CHANGED' } as const
   readonly path: string
@@ -416,7 +424,7 @@ export class PlaceChangedError extends KnownError<typeof PlaceChangedError> {
   }
 }
 
-/** This object was disposed. */
+/** The witness client has been disposed of. */
 export class PlaceClosedError extends KnownError<typeof PlaceClosedError> {
   static readonly kind = { name: 'PlaceClosedError', code: 'ERR_PLACE_CLOSED' } as const
 

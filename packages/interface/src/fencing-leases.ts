@@ -1,13 +1,19 @@
 import type { AbortOptions, FencingEpoch, MonotonicMs, NodeId } from './base.ts'
 
+/** The state of a fencing lease as any node can read it. */
 export interface LeaseView {
   readonly name: string
-  /** Highest epoch ever granted; 0n: never, or forgotten after a release without a record. */
+  /**
+   * The highest epoch granted. It is 0n if there was no grant, or if the lease was forgotten after
+   * a release without a record.
+   */
   readonly epoch: FencingEpoch
-  readonly holder?: NodeId // absent: free
-  /** The holder's small public record, at most 4 KiB (for a VM: in-sync backups, state). */
+  readonly holder?: NodeId // absent if the lease is free
+  /**
+   * The lease record that the holder publishes, at most 4 KiB (for a VM: in-sync standbys, state).
+   */
   readonly record: Uint8Array
-  /** Grows with every change of holder or record. */
+  /** Increases with every change of holder or record. */
   readonly version: bigint
 }
 export interface LeaseInit {
@@ -17,47 +23,62 @@ export interface LeaseInit {
   readonly wait?: boolean
 }
 /**
- * Timing. Holder: valid until `sentAt + ttlMs * (1 - driftMax) - stopBudgetMs`, `sentAt` read
- * BEFORE the request left. Grantor: grants to another only `ttlMs` after it PROCESSED the last
- * renewal, by its own clock; after its restart, leader change or restore it treats every lease as
- * renewed at that moment; it answers a renewal only when surely still in charge (a quorum round
- * begun afterwards).
+ * Grants exclusive, time-limited leases with fencing epochs.
+ *
+ * The holder treats a lease as valid until `sentAt + ttlMs * (1 - driftMax) - stopBudgetMs`, where
+ * `sentAt` is read before the request is sent. The grantor grants it to another node only `ttlMs`
+ * after it processed the last renewal, by its own clock. After a restart, leader change or restore,
+ * the grantor treats every lease as just renewed. It confirms a renewal only after a quorum round,
+ * begun after the request, has proved that it is still the leader.
  */
 export interface FencingLeases {
   /**
-   * Resolves when granted; waits while another holds it (`wait`, default true) until aborted.
-   * `expectVersion` makes it conditional: a candidate reads the view, decides that it may take
-   * over, and wins only if nothing changed since. Epoch = previous + 1 at least. Rejects
-   * `ERR_LEASE_HELD` (`wait: false`), `ERR_LEASE_CHANGED`, `ERR_LEASE_UNAVAILABLE`.
+   * Resolves when the lease is granted. While another node holds it, the call waits (`wait`,
+   * default true) until aborted. `expectVersion` makes it conditional: a candidate reads the view,
+   * decides that it may take over, and wins only if nothing has changed since. The epoch exceeds
+   * the previous one. Rejects with `ERR_LEASE_HELD` (`wait: false`), `ERR_LEASE_CHANGED` or
+   * `ERR_LEASE_UNAVAILABLE`.
    */
   acquire(name: string, init: LeaseInit, options?: AbortOptions): Promise<FencingLease>
-  /** Linearizable. */
+  /** Reads a lease's state. The read is linearizable. */
   read(name: string, options?: AbortOptions): Promise<LeaseView>
   /**
-   * Views in order; may skip to the newest. Ends without an error when the leases are stopped, and
-   * with `signal.reason` by abort.
+   * Yields views in order, and may skip to the newest. It ends normally when the leases are
+   * stopped, and throws `signal.reason` on abort.
    */
   watch(name: string, options?: AbortOptions): AsyncIterable<LeaseView>
 }
-/** Renews itself at a third of the time to live. The holder acts only while `now < validUntil`, and
- * its own guard (not this object's timers, which a stopped process does not run) enforces it. */
+/**
+ * A held lease, which renews itself after a third of its TTL. The holder may act only while `now <
+ * validUntil`. Its own guard must enforce that, because this object's timers do not run in a paused
+ * process.
+ */
 export interface FencingLease extends AsyncDisposable {
   readonly name: string
   readonly epoch: FencingEpoch
-  /** Already reduced by drift and stop budget. Only grows. Read it before each effect. */
+  /**
+   * The expiry, with drift and stop budget subtracted. It only grows. Check it before each effect.
+   */
   readonly validUntil: MonotonicMs
-  /** Aborts once, at `validUntil` or when the grantor refuses, reason `ERR_LEASE_LOST`. Final. */
+  /**
+   * Aborts with `ERR_LEASE_LOST` at `validUntil`, or when the grantor refuses. The loss is final.
+   */
   readonly lost: AbortSignal
-  /** Replaces the record. Resolved: every later `acquire` sees it. Rejected with
-   * `ERR_LEASE_OUTCOME_UNKNOWN`: read before relying on either. One at a time. */
+  /**
+   * Replaces the record. Once it resolves, every later `acquire` sees it. After
+   * `ERR_LEASE_OUTCOME_UNKNOWN`, read the lease to learn which record it has. Calls must not
+   * overlap.
+   */
   update(record: Uint8Array, options?: AbortOptions): Promise<void>
   /**
-   * Atomic hand-over (planned migration): no third node can win between. Call only after the
-   * holder has stopped acting. Outcome unknown: keep stopped until `read` tells. The object is
-   * then lost.
+   * Hands the lease over atomically for a planned migration, so that no third node can win in
+   * between. Call it only after the holder has stopped acting. If the outcome is unknown, stay
+   * stopped until `read` shows it. Afterwards this lease counts as lost.
    */
   transfer(to: NodeId, options?: AbortOptions): Promise<FencingEpoch>
-  /** Only after what it protects has provably stopped. Disposing never releases: it stops renewing
-   * and lets the lease run out. */
+  /**
+   * Releases the lease. Call it only after what it protects has provably stopped. Disposing never
+   * releases: it stops renewing and lets the lease expire.
+   */
   release(options?: AbortOptions): Promise<void>
 }

@@ -4,13 +4,13 @@ import type { KeyRange } from './key-value-state.ts'
 const LAST_CODE_POINT = 0x10ffff
 const LAST_CODE_POINT_BYTES = 4
 
-/** Longer by one byte than the last key that there can be. */
+/** A bound that sorts after every key: the last possible key plus one byte. */
 const AFTER_ALL_KEYS: string =
   String.fromCodePoint(LAST_CODE_POINT).repeat(KEY_BYTES_MAX / LAST_CODE_POINT_BYTES) + '\0'
 
 /**
- * What of `range` lies after `key`: the next page of a range that said there is more. Its bounds
- * are at most as long as the contract allows, as long as `key` and the prefix are.
+ * Returns the part of `range` after `key`, to fetch the next page. Its bounds are within the
+ * contract's limits if `key` and the prefix are.
  */
 export function keyRangeAfter(range: KeyRange, key: string): KeyRange {
   const start = `${key}\0`
@@ -18,13 +18,13 @@ export function keyRangeAfter(range: KeyRange, key: string): KeyRange {
   return { start, end: 'prefix' in range ? prefixEnd(range.prefix) : range.end }
 }
 
-/** The first text after all that begin with `prefix`, in order of UTF-8 bytes. */
+/** Returns the first string after all that start with `prefix`, in UTF-8 byte order. */
 function prefixEnd(prefix: string): string {
   const characters = [...prefix]
   for (;;) {
     const last = characters.pop()?.codePointAt(0)
     if (last === undefined) return AFTER_ALL_KEYS
-    // What the last code point of all begins is followed by what follows the character before it.
+    // The highest code point cannot be incremented, so carry over to the previous character.
     if (last === LAST_CODE_POINT) continue
     return characters.join('') + String.fromCodePoint(last === 0xd7ff ? 0xe000 : last + 1)
   }

@@ -1,40 +1,43 @@
 import type { AbortOptions, Revision } from './base.ts'
 
-/** A key as it stands at one revision. */
+/** A key and its value at one revision. */
 export interface KeyValue {
   /**
-   * Well-formed text of 1 to 1,024 bytes of UTF-8 (`KEY_BYTES_MAX`), else `RangeError` (empty, or
-   * half of a surrogate pair) or `ERR_KV_TOO_LARGE`. Compared byte by byte, never normalised.
+   * A well-formed string of 1 to 1,024 UTF-8 bytes (`KEY_BYTES_MAX`). An empty key or a lone
+   * surrogate causes a `RangeError`, and a longer key `ERR_KV_TOO_LARGE`. Keys are compared
+   * bytewise and never normalised.
    */
   readonly key: string
-  /** 0 to 1,048,576 bytes (`VALUE_BYTES_MAX`). Not to be changed: others may hold the same. */
+  /**
+   * The value: 0 to 1,048,576 bytes (`VALUE_BYTES_MAX`). Do not modify it, since it may be shared.
+   */
   readonly value: Uint8Array
-  /** Of the put that brought the key into being, since it last did not exist. */
+  /** The revision at which the key was last created. */
   readonly createRevision: Revision
-  /** Of the newest put. */
+  /** The revision of the latest put. */
   readonly modRevision: Revision
 }
 /**
- * One key, those that begin with `prefix` (`''`: all), or those in [start, end). Order is that of
- * UTF-8 bytes, which is that of code points and not that of `<` on strings. `start` and `end` need
- * not be keys: they have up to 1,025 bytes (`RANGE_BOUND_BYTES_MAX`), may be empty, and hold
- * nothing between them where `end` is not after `start`. {@link keyRangeAfter} makes the range of
- * the next page.
+ * A single key, all keys that start with `prefix` (`''` matches all), or the keys in [start, end).
+ * Keys are ordered by UTF-8 bytes, which is code point order and differs from `<` on strings.
+ * `start` and `end` need not be valid keys: they may be empty or have up to 1,025 bytes
+ * (`RANGE_BOUND_BYTES_MAX`). The range is empty unless `end` is after `start`.
+ * {@link keyRangeAfter} returns the range of the next page.
  */
 export type KeyRange =
   | { readonly key: string }
   | { readonly prefix: string }
   | { readonly start: string; readonly end: string }
 /**
- * True while the key's newest put is of that revision (0n: while it does not exist; below:
- * `RangeError`), or while it exists with exactly these bytes.
+ * A condition on a key: its latest put has this revision, or it exists with exactly this value. A
+ * negative revision causes a `RangeError`.
  */
 export type Compare =
-  | { readonly key: string; readonly modRevision: Revision } // 0n: does not exist
+  | { readonly key: string; readonly modRevision: Revision } // 0n means that the key does not exist
   | { readonly key: string; readonly value: Uint8Array }
 /**
- * `leaseId`: the key is deleted when that time-to-live lease ends. Each put says anew on which
- * lease the key hangs: one without `leaseId` takes it off.
+ * A put or a delete. With `leaseId`, the key is deleted when that TTL lease ends. Each put replaces
+ * the key's lease, so a put without `leaseId` detaches it.
  */
 export type Mutation =
   | {
@@ -45,137 +48,143 @@ export type Mutation =
     }
   | { readonly type: 'delete'; readonly range: KeyRange }
 /**
- * At most 128 compares (`TRANSACTION_COMPARES_MAX`), 128 mutations in each branch
- * (`TRANSACTION_MUTATIONS_MAX`) and 1,572,864 bytes in all (`TRANSACTION_BYTES_MAX`: keys, bounds
- * of ranges and values, also those of the branch that is not run). Its values are copied before
- * the call returns.
+ * An atomic, conditional update. It has at most 128 compares (`TRANSACTION_COMPARES_MAX`), 128
+ * mutations per branch (`TRANSACTION_MUTATIONS_MAX`) and 1,572,864 bytes in total
+ * (`TRANSACTION_BYTES_MAX`: the keys, range bounds and values, including those of the branch that
+ * does not run). Its values are copied before the call returns.
  */
 export interface Transaction {
-  /** Asked of the state before. All must be true; none: they are. */
+  /** The conditions, evaluated before any mutation. All must hold; an empty list succeeds. */
   readonly compare: readonly Compare[]
   /**
-   * In order, each upon what the one before left: of two for one key the last counts, and a key
-   * that is deleted and then put is a new one. A put of the value that stands is a change.
+   * The mutations to apply in order if the conditions hold. The last one for a key wins, and a key
+   * that is deleted and then put is a new key. Putting the current value counts as a change.
    */
   readonly success: readonly Mutation[]
-  /** Run instead when a compare is false. @default [] */
+  /**
+   * The mutations to apply instead if a condition fails.
+   * @default []
+   */
   readonly failure?: readonly Mutation[]
 }
 export interface TransactionResult {
-  /** Which branch ran. */
+  /** True if the `success` branch ran. */
   readonly succeeded: boolean
   /**
-   * Of the state right after it: its own, one above the one before, if it changed something, else
-   * the newest (a delete of nothing, a put and delete of a key that was not there).
+   * The revision right after the transaction. It is the previous one plus one if anything changed.
+   * Otherwise it is unchanged, as after deleting nothing, or putting and deleting a new key.
    */
   readonly revision: Revision
 }
 export interface ReadOptions extends AbortOptions {
   /**
-   * `linearizable` sees every transaction acknowledged to anybody before the call. `stale` may
-   * lag, and never goes back within one KeyValueState: not behind what that gave before, by a
-   * read, a transaction or a watch. @default 'linearizable'
+   * A `linearizable` read sees every transaction that was acknowledged to any client before the
+   * call. A `stale` read may lag, but is never older than what this KeyValueState has already
+   * returned from a read, a transaction or a watch.
+   * @default 'linearizable'
    */
   readonly consistency?: 'linearizable' | 'stale'
   /**
-   * Reads the state as of that revision; 0n: before the first; below: `RangeError`. Rejects
-   * `ERR_KV_COMPACTED`, and `ERR_KV_FUTURE_REVISION` above the newest.
+   * Reads the state at this revision. 0n is the state before the first, and a negative one causes a
+   * `RangeError`. Rejects with `ERR_KV_COMPACTED` or `ERR_KV_FUTURE_REVISION`.
    */
   readonly revision?: Revision
-  /** Of `range`: items of a page, else `RangeError`. @default 1_000, at most 10_000 */
+  /**
+   * The page size for `range`. An invalid one causes a `RangeError`.
+   * @default 1_000, at most 10_000
+   */
   readonly limit?: number
 }
-/** Part of a range, in order, all as of one revision. */
+/** One page of a range, in key order and at a single revision. */
 export interface RangePage {
   /**
-   * From the range's begin on: as many as `limit` allows and as fit into 1,048,576 bytes of keys
-   * and values (`RANGE_BYTES_MAX`), but one in any case.
+   * The first items of the range: as many as `limit` allows and as fit into 1,048,576 bytes of keys
+   * and values (`RANGE_BYTES_MAX`). The first item is included whatever its size.
    */
   readonly items: readonly KeyValue[]
-  /** Whether the range holds more after these. */
+  /** True if the range has more items after these. */
   readonly more: boolean
-  /** Of the state that was read. The next page asks for it by `revision`. */
+  /** The revision that was read. Pass it as `revision` to read the next page. */
   readonly revision: Revision
 }
 export interface KeyChange {
   readonly key: string
-  /** What the revision left. Absent: deleted. */
+  /** The key after the revision. It is absent if the key was deleted. */
   readonly current?: KeyValue
 }
-/** All changes of one revision inside the range of a watch, or progress. */
+/** All changes of one revision within a watched range, or a progress notification. */
 export interface WatchBatch {
-  /** Everything up to here has come: a new watch from the next revision goes on without gap. */
+  /** All changes up to this revision have been delivered. A watch from the next one has no gap. */
   readonly revision: Revision
-  /** In order of keys, each key once. Empty: progress, which is no change. */
+  /** The changes in key order, one per key. It is empty in a progress notification. */
   readonly changes: readonly KeyChange[]
 }
 export interface WatchOptions extends AbortOptions {
   /**
-   * First revision that is wanted, from 1n on, else `RangeError`; one of the future is waited for.
-   * Absent: the first batch is progress and names the revision after which the watch begins, the
-   * newest at some moment since the first `next`.
+   * The first revision to deliver, at least 1n (else `RangeError`). A future revision is waited
+   * for. If absent, the first batch is a progress notification with the revision after which the
+   * watch starts. That revision was the newest at some time since the first `next`.
    */
   readonly from?: Revision
 }
 /**
- * Small linearizable state. Each transaction that changes something makes a revision, one above
- * the one before; revisions never go back and never repeat, not even after a restart. Revisions
- * below the oldest that is kept are compacted: neither read nor watched from. An implementation
- * states which it keeps.
+ * A small, linearizable key-value store. Each transaction that changes something increments the
+ * revision. Revisions never decrease or repeat, even after a restart. Compacted revisions can be
+ * neither read nor watched from, and each implementation documents which it keeps.
  *
- * Errors: `ERR_KV_UNAVAILABLE` surely not executed; `ERR_KV_OUTCOME_UNKNOWN` perhaps executed,
- * after the implementation's own exactly-once retries gave up; `ERR_KV_COMPACTED` with
- * `compactRevision`, the oldest that is kept; `ERR_KV_FUTURE_REVISION`; `ERR_KV_TOO_LARGE`;
- * `ERR_KV_DENIED`; `ERR_KV_LEASE_NOT_FOUND`; `ERR_KV_FULL`; `ERR_KV_CLOSED`. What rejects
- * otherwise than with `ERR_KV_OUTCOME_UNKNOWN` or `signal.reason` has changed nothing; with the
- * reason of a signal that was aborted before the call, nothing either. Arguments are checked
- * first, whatever the state of the connection.
+ * Errors: `ERR_KV_UNAVAILABLE` (definitely not executed); `ERR_KV_OUTCOME_UNKNOWN` (possibly
+ * executed, after the implementation's own exactly-once retries gave up); `ERR_KV_COMPACTED` (with
+ * `compactRevision`, the oldest one kept); `ERR_KV_FUTURE_REVISION`; `ERR_KV_TOO_LARGE`;
+ * `ERR_KV_DENIED`; `ERR_KV_LEASE_NOT_FOUND`; `ERR_KV_FULL`; `ERR_KV_CLOSED`. A rejected call has
+ * changed nothing, unless it rejects with `ERR_KV_OUTCOME_UNKNOWN` or was aborted after it began.
+ * Arguments are checked first, regardless of the connection.
  *
- * Without a connection a call waits, or rejects: `ERR_KV_OUTCOME_UNKNOWN` if it changes something
- * and may have left before the loss was known, else `ERR_KV_UNAVAILABLE`.
+ * Without a connection, a call waits or rejects. It rejects with `ERR_KV_OUTCOME_UNKNOWN` if it is
+ * a write that may have been sent before the loss was noticed, and otherwise with
+ * `ERR_KV_UNAVAILABLE`.
  */
 export interface KeyValueState {
   get(key: string, options?: ReadOptions): Promise<KeyValue | undefined>
-  /** A snapshot: what one transaction wrote is there as a whole or not at all. */
+  /** Reads a page from a snapshot, so a transaction's writes are visible entirely or not at all. */
   range(range: KeyRange, options?: ReadOptions): Promise<RangePage>
   /**
-   * Atomic and durable on a majority when it resolves. Executed at most once, however often the
-   * implementation has to ask. Abort does not undo: the outcome is unknown.
+   * Executes a transaction atomically, and resolves when it is durable on a majority. It runs at
+   * most once, however often the implementation retries. After an abort, the outcome is unknown.
    *
-   * `ERR_KV_TOO_LARGE`: over a limit of {@link Transaction}, or over one of the implementation on
-   * what one revision changes, deleted keys included, or hangs on one lease (`transaction`).
-   * `ERR_KV_LEASE_NOT_FOUND`: a put of the branch that runs names a lease that does not exist, or
-   * no more. `ERR_KV_FULL`: it would leave the state above its quota, and larger than before;
-   * what only deletes goes on.
+   * - `ERR_KV_TOO_LARGE`: it exceeds a limit of {@link Transaction}, or (as `transaction`) the
+   *   implementation's limit on what one revision changes, including deleted keys, or on what is
+   *   attached to one lease.
+   * - `ERR_KV_LEASE_NOT_FOUND`: a put in the executed branch names a lease that does not exist.
+   * - `ERR_KV_FULL`: it would grow the state and leave it above its quota. Deletes still succeed.
    */
   transact(transaction: Transaction, options?: AbortOptions): Promise<TransactionResult>
   /**
-   * Every change from `from` on, one batch per revision that changed something in the range,
-   * growing, without gap. Progress may come at any time, never below `from - 1n`; what nobody has
-   * read of it is replaced by what follows.
+   * Yields every change since `from`, in order and without gaps: one batch per revision that
+   * changed the range. Progress notifications may come at any time, but never below `from - 1n`. An
+   * unread one is replaced by the next batch.
    *
-   * Ends by abort, with `signal.reason`, when the reader leaves its loop, or when this state is
-   * closed: without an error, after what waits for the reader. A reconnect inside is invisible.
-   * History, also that of a gap, comes at the reader's pace. Of what happens afterwards up to 1,024
-   * batches (`WATCH_UNREAD_MAX`, fewer if an implementation bounds their bytes as well) wait for
-   * the reader; then the watch throws `ERR_KV_WATCH_SLOW`, from whose `resumeRevision` a new one
-   * goes on without gap. Throws `ERR_KV_COMPACTED` when the next revision that it needs is
+   * The watch throws `signal.reason` on abort. It ends normally when the reader leaves its loop, or
+   * after the buffered batches when this state is closed. Reconnects are invisible. History,
+   * including changes missed while disconnected, is delivered at the reader's pace. Live changes
+   * are buffered up to 1,024 batches (`WATCH_UNREAD_MAX`, or fewer if the implementation also
+   * limits bytes). Beyond that the watch throws `ERR_KV_WATCH_SLOW`, and a new one can continue
+   * from its `resumeRevision`. It throws `ERR_KV_COMPACTED` if the next revision it needs is
    * compacted.
    */
   watch(range: KeyRange, options?: WatchOptions): AsyncIterable<WatchBatch>
   /**
-   * A time-to-live lease for keys. NOT for fencing: use {@link FencingLeases}. Its id is above 0n
-   * and never given again.
+   * Grants a TTL lease for keys. It is not suitable for fencing: use {@link FencingLeases}. Its id
+   * is above 0n and never reused.
    *
-   * `ttlMs`: an integer, 1,000 to 86,400,000 (`KV_TTL_MS_MIN`, `KV_TTL_MS_MAX`), else `RangeError`.
-   * The grantor counts it by its clock from when it processed the grant or the newest keep-alive,
-   * and anew after its restart or change: a lease never ends early, and may end late. At its end
-   * all its keys are deleted in one revision; without keys there is none. `ERR_KV_FULL`: as many
-   * leases as the state allows.
+   * `ttlMs` must be an integer from 1,000 to 86,400,000 (`KV_TTL_MS_MIN`, `KV_TTL_MS_MAX`), else
+   * `RangeError`. The grantor measures it on its own clock from when it processed the grant or the
+   * latest keep-alive, and starts over after a restart or leader change. So a lease may end late,
+   * but never early. When it ends, all its keys are deleted in one revision; without keys, no
+   * revision is created. Rejects with `ERR_KV_FULL` if the state has its maximum number of leases.
    */
   grant(ttlMs: number, options?: AbortOptions): Promise<{ readonly leaseId: bigint }>
-  /** Rejects `ERR_KV_LEASE_NOT_FOUND` when the lease does not exist, or no more. */
+  /** Renews a lease. Rejects with `ERR_KV_LEASE_NOT_FOUND` if it does not exist or has ended. */
   keepAlive(leaseId: bigint, options?: AbortOptions): Promise<void>
-  /** Ends the lease now, with its keys. Of a lease that does not exist: nothing to do. */
+  /** Ends a lease and deletes its keys. It does nothing if the lease does not exist. */
   revoke(leaseId: bigint, options?: AbortOptions): Promise<void>
 }

@@ -1,23 +1,32 @@
 import type { AbortOptions, Bytes, EventSource, NodeId } from './base.ts'
 
-/** Best effort: a message arrives at most once, uncorrupted, from the authenticated `from`; two to
- * one peer on one connection arrive in order; anything may be lost. Only peers whose membership
- * handshake has passed are ever seen here, and none after its revocation was applied. */
+/**
+ * Best-effort messaging between members. Any message may be lost, but it arrives at most once,
+ * uncorrupted and from the authenticated `from`. Messages to a peer on one connection arrive in
+ * order. A peer is visible only after its membership handshake, and until its revocation is
+ * applied.
+ */
 export interface MessageTransport extends EventSource<MessageTransportEvents> {
   readonly self: NodeId
   readonly messageBytesMax: number
-  /** Members connected now. A hint: `send` may fail the next moment. */
+  /** Returns the connected members. This is only a hint: `send` may still fail. */
   peers(): readonly NodeId[]
-  /** Queues a copy and returns at once. False: dropped (no connection, queue of the peer full).
-   * @throws {RangeError} longer than `messageBytesMax` */
+  /**
+   * Queues a copy of the message and returns immediately. Returns false if it was dropped, because
+   * there is no connection or the peer's queue is full.
+   * @throws {RangeError} if it is longer than `messageBytesMax`
+   */
   send(to: NodeId, message: Bytes): boolean
-  /** One answer to one question. Rejects `ERR_TRANSPORT_UNREACHABLE` (surely not delivered),
-   * `ERR_TRANSPORT_LOST` (perhaps delivered) or `ERR_TRANSPORT_REFUSED` (peer's handler said no,
-   * its `code` as `remoteCode`). Without a signal the limit is 10 s. */
+  /**
+   * Sends a request and resolves with the response. Rejects with `ERR_TRANSPORT_UNREACHABLE`
+   * (definitely not delivered), `ERR_TRANSPORT_LOST` (possibly delivered) or
+   * `ERR_TRANSPORT_REFUSED` (the peer's handler threw; its `code` is in `remoteCode`). Without a
+   * signal, the timeout is 10 s.
+   */
   request(to: NodeId, message: Bytes, options?: AbortOptions): Promise<Uint8Array>
   /**
-   * At most one handler. `signal` aborts when the asker has gone. Bounded per peer; above:
-   * refused.
+   * Registers the only request handler. `signal` aborts when the requester has gone. Concurrent
+   * requests are limited per peer, and further ones are refused.
    */
   handle(
     handler: (

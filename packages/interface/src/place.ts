@@ -2,32 +2,32 @@ import type { AbortOptions } from './base.ts'
 import { PLACE_BESIDE_MAX, PLACE_FILE_BYTES_MAX, PLACE_PATH_LENGTH_MAX } from './constants.ts'
 
 /**
- * Keeps small files for several machines and runs no program of theirs: a folder on a NAS, a
- * bucket. Calls may run concurrently.
+ * A witness: passive storage in which several machines keep small files, such as a directory on a
+ * NAS or a bucket. Calls may run concurrently.
  *
- * A path is names with `/` between them. A name has letters of ASCII, digits, `_`, `-` and, but at
- * its ends, `.`. Some places take capitals for small letters. A path is used with `create`, or with
- * `write`, or as a folder of others: never in two of these ways. The place itself is never made.
+ * A path consists of names separated by `/`. A name may contain ASCII letters, digits, `_`, `-`
+ * and, except at its ends, `.`. Some witnesses are case-insensitive. Use each path in only one way:
+ * with `create`, with `write`, or as a directory. The witness's root is never created.
  *
- * **A change that rejects, by abort too, may have been made, or be made later.** Ask again.
- * Failures are `ERR_PLACE_UNAVAILABLE`, `ERR_PLACE_DENIED`, `ERR_PLACE_FULL`, `ERR_PLACE_CLOSED`.
+ * **A rejected or aborted change may have been applied, or may be applied later.** Retry it.
+ * Errors: `ERR_PLACE_UNAVAILABLE`, `ERR_PLACE_DENIED`, `ERR_PLACE_FULL`, `ERR_PLACE_CLOSED`.
  */
 export interface Place extends AsyncDisposable {
   /**
-   * Makes a file, whole and durable, unless there is one. Of all who try a path, one at most gets
-   * `true`. `false`: there is one, which may be the caller's own. `read` tells.
+   * Creates a file atomically and durably, unless it exists. At most one caller per path gets
+   * `true`. `false` means that the file exists; it may be the caller's own, which `read` shows.
    *
-   * @throws {PlaceChangedError} a file of `beside` is missing or differs; this call made nothing
+   * @throws {PlaceChangedError} if a file in `beside` is missing or differs; nothing was created
    */
   create(path: string, data: Uint8Array, options?: PlaceCreateOptions): Promise<boolean>
   /**
-   * All of a file. `undefined`: none is seen. That proves nothing, for a client of NFS remembers
-   * for a while that a name was missing: only `create` decides.
+   * Reads a whole file, or returns `undefined` if none is visible. That does not prove its absence,
+   * because NFS clients cache failed lookups. Only `create` is authoritative.
    */
   read(path: string, options?: AbortOptions): Promise<Uint8Array | undefined>
-  /** Makes or replaces a file, and makes the folders of its path. */
+  /** Creates or replaces a file, and creates its parent directories. */
   write(path: string, data: Uint8Array, options?: AbortOptions): Promise<void>
-  /** Removes a file, if there is one. Not while somebody may still try to create it. */
+  /** Removes a file if it exists. Do not call it while another node may still try to create it. */
   remove(path: string, options?: AbortOptions): Promise<void>
 }
 
@@ -38,16 +38,20 @@ export interface PlaceFile {
 
 export interface PlaceCreateOptions extends AbortOptions {
   /**
-   * Created files of the same folder, by which it is known. They are read first, through the
-   * opened folder in which the new file is made, and no folder is made: so nothing lands in the
-   * empty folder on which a NAS is not mounted yet. Without any, the folders of the path are made.
+   * Files created earlier in the same directory, which identify it. They are read first, through
+   * the same directory handle in which the new file is created, and no directory is created. So
+   * nothing is written to the empty mount point of an unmounted NAS. Without any, the parent
+   * directories are created.
    */
   readonly beside?: readonly PlaceFile[]
 }
 
 const NAME = /^[\w-](?:[\w.-]*[\w-])?$/
 
-/** @throws {RangeError} as every {@link Place} does for these arguments */
+/**
+ * Validates the arguments of a witness call.
+ * @throws {RangeError} as every {@link Place} does
+ */
 export function checkPlaceCall(
   path: string,
   data?: Uint8Array,

@@ -1,10 +1,10 @@
-/** Runs asynchronous work one after the other, in the order of the calls. */
+/** Runs asynchronous tasks one at a time, in call order. */
 export class Serial {
   #last: Promise<unknown> = Promise.resolve()
 
   run<T>(work: () => Promise<T> | T): Promise<T> {
     const result = this.#last.then(work)
-    // The failure is the caller's; what follows runs all the same.
+    // Only the caller sees a failure. Later tasks still run.
     this.#last = result.catch(() => {})
     return result
   }

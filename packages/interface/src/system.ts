@@ -1,5 +1,5 @@
 /**
- * The clocks and the random source of the machine: what factories take where they are given none.
+ * The system clocks and random source, which factories use by default.
  *
  * @packageDocumentation
  */
@@ -7,33 +7,32 @@ import { randomBytes, randomInt } from 'node:crypto'
 import { uptime } from 'node:os'
 import type { Clock, MonotonicMs, Random } from './base.ts'
 
-/** Longest wait of `setTimeout`; a longer one would fire at once. */
+/** The maximum delay of `setTimeout`. A longer one would fire immediately. */
 const TIMEOUT_MS_MAX: number = 2 ** 31 - 1
-/** Of `randomInt`, and of the contract. */
+/** The maximum bound of `Random.below`. */
 const BOUND_MAX: number = 2 ** 32
-/** Linux tells its uptime in hundredths of a second. */
+/** Linux reports its uptime in hundredths of a second. */
 const UPTIME_STEP_MS = 10
 
 /**
- * Time by `performance.now()`, for programs without another {@link Clock}. It stands still while
- * the machine sleeps: handshakes, sessions and retries may well last as long as it was awake.
- * Timers keep the process alive until they are cancelled.
+ * Creates a {@link Clock} based on `performance.now()`. It pauses during suspend, which is
+ * acceptable for handshakes, sessions and retries. Pending timers keep the process alive.
  */
 export function createSystemClock(): Clock {
   return createClockOver(() => performance.now())
 }
 
 /**
- * Time since the machine started, its sleep included: a lease must run out meanwhile. On Linux it
- * is at most 20 ms behind CLOCK_BOOTTIME, without native code.
+ * Creates a clock of the time since boot, including suspend, during which leases must expire. On
+ * Linux it is at most 20 ms behind CLOCK_BOOTTIME, without native code.
  *
- * @param uptimeSeconds - asked at most once in a millisecond, for it reads a file
+ * @param uptimeSeconds - called at most once per millisecond, because it reads a file
  */
 export function createUptimeClock(uptimeSeconds: () => number = uptime): Clock {
   let offsetMs = -Infinity
   let askedAt: number | undefined
   return createClockOver(() => {
-    // The wall clock moves in a sleep.
+    // The wall clock advances during suspend.
     const unixMs = Date.now()
     if (unixMs !== askedAt) {
       askedAt = unixMs
@@ -44,7 +43,7 @@ export function createUptimeClock(uptimeSeconds: () => number = uptime): Clock {
   })
 }
 
-/** A clock with the timers of Node, whose time is told by `now`. */
+/** Creates a clock that reads the time from `now` and uses Node's timers. */
 export function createClockOver(now: () => MonotonicMs): Clock {
   return {
     now,
@@ -53,7 +52,7 @@ export function createClockOver(now: () => MonotonicMs): Clock {
       if (Number.isNaN(at)) throw new RangeError('at must be a time, got NaN')
       let timer: NodeJS.Timeout | undefined
       const arm = (): void => {
-        // Timers are cut to whole milliseconds and so fire early: rounded up, and looked at again.
+        // Node truncates delays to milliseconds and may fire early, so round up and check again.
         const wait = Math.min(Math.max(0, Math.ceil(at - now())), TIMEOUT_MS_MAX)
         timer = setTimeout(() => (now() < at ? arm() : callback()), wait)
       }
@@ -63,7 +62,7 @@ export function createClockOver(now: () => MonotonicMs): Clock {
   }
 }
 
-/** Random numbers of the system's CSPRNG. All streams are independent: `fork` names nothing. */
+/** Creates a random source from the system's CSPRNG. `fork` ignores its name. */
 export function createSystemRandom(): Random {
   const random: Random = {
     bytes: (length) => Uint8Array.from(randomBytes(length)),
@@ -81,7 +80,7 @@ export function createSystemRandom(): Random {
 type WithClock<Deps> = Deps & { readonly clock: Clock }
 type WithClockAndRandom<Deps> = WithClock<Deps> & { readonly random: Random }
 
-/** `deps` itself where it has a clock, else a copy with one. */
+/** Returns `deps` if it has a clock, or else a copy with one. */
 export function withClock<Deps extends { readonly clock?: Clock }>(
   deps: Deps,
   createClock: () => Clock = createSystemClock,
@@ -89,7 +88,7 @@ export function withClock<Deps extends { readonly clock?: Clock }>(
   return deps.clock === undefined ? { ...deps, clock: createClock() } : (deps as WithClock<Deps>)
 }
 
-/** As {@link withClock}, and with a random source. */
+/** Like {@link withClock}, but also adds a random source. */
 export function withClockAndRandom<
   Deps extends { readonly clock?: Clock; readonly random?: Random },
 >(deps: Deps, createClock?: () => Clock): WithClockAndRandom<Deps> {

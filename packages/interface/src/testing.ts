@@ -1,6 +1,6 @@
 /**
- * For tests of what implements or uses the contracts: channels, transports, key-value states and
- * disks in this process, and the compliance suites, free of any test runner.
+ * Test support for code that implements or uses the contracts: in-memory channels, transports,
+ * key-value states and disks, and compliance suites for any test runner.
  *
  * @packageDocumentation
  */

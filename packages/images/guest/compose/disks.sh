@@ -3,7 +3,7 @@
 # superblock DEVICE OFFSET BYTES: a field of ext4's superblock, in hexadecimal digits
 superblock() { xxd -p -s $((1024 + $2)) -l "$3" "$1"; }
 
-# Makes a file system where there is none, and else mends it. e2fsck ends below 4 if it is sound.
+# Creates a file system, or repairs an existing one. e2fsck exits below 4 if it is sound.
 check_disk() {
   magic=$(superblock "$1" 56 2)
   if [ "$magic" = 53ef ]; then
@@ -11,10 +11,10 @@ check_disk() {
     [ $? -lt 4 ] && return
     e2fsck -y "$1"
   elif [ "$(xxd -p -s $((32768 * 4096 + 56)) -l 2 "$1")" = 53ef ]; then
-    # Not blank: the superblock has a copy.
+    # The disk is not blank if it has a backup superblock.
     e2fsck -y -B 4096 -b 32768 "$1"
   else
-    # Prezeroed: else the kernel writes zeroes for minutes, all of which go to the backups.
+    # Without prezeroed, the kernel writes zeroes for minutes, and all go to the standbys.
     [ "$magic" = 0000 ] &&
       /usr/sbin/mke2fs -q -F -t ext4 -T default -m 0 -E nodiscard,assume_storage_prezeroed=1 "$1"
     return

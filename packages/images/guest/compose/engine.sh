@@ -1,6 +1,6 @@
-# The engine from its start to its end. The other end is ../../src/core/compose-guest.ts.
+# Starts, supervises and stops the engine. The other end is ../../src/core/compose-guest.ts.
 
-# Key and certificate in one file, which is whole or not there. The key never leaves the guest.
+# The key and certificate share one atomically written file. The key never leaves the guest.
 identity=/data/guest/engine.pem
 
 make_identity() {
@@ -11,7 +11,7 @@ make_identity() {
     fail "cannot make the engine's key: $(tail -n 1 /run/check)"
 }
 
-# ask METHOD PATH [FILE]: prints the engine's answer, and fails unless that is a success
+# ask METHOD PATH [FILE]: prints the engine's response, and fails on an error status
 ask() {
   body=${3-/dev/null}
   {
@@ -21,7 +21,7 @@ ask() {
     awk 'NR == 1 { status = $2 } { print } END { exit status !~ /^2/ }'
 }
 
-# keep_running PROGRAM ARGUMENT...: with pauses that grow to 32 s while it ends within a minute
+# keep_running PROGRAM ARGUMENT...: restarts it, backing off to 32 s if it ends within a minute
 keep_running() {
   pause=1
   until [ -e /run/stopping ]; do
@@ -39,7 +39,7 @@ keep_running() {
   done
 }
 
-# keep_containers true|false: whether they run on when the engine ends
+# keep_containers true|false: whether containers keep running when the engine stops
 keep_containers() {
   sed "s/^{/{\"live-restore\":$1,/" /etc/docker/daemon.json > /run/daemon.json
 }
@@ -56,7 +56,7 @@ start_engine() {
   engine=$!
 }
 
-# The engine ends the containers, each with its own signal and patience. Stopped one by one, they
+# The engine ends the containers, each with its own signal and timeout. Stopped one by one, they
 # would count as stopped by their owner.
 stop_engine() {
   touch /run/stopping
@@ -69,7 +69,7 @@ stop_engine() {
   [ -s /run/dockerd.pid ] && kill "$(cat /run/dockerd.pid)" && wait $engine
 }
 
-# On another scratch disk than the last, containers lack their volumes: Compose makes both anew.
+# On a different scratch disk, containers lack their volumes, so Compose recreates both.
 forget_containers_of_other_disk() {
   [ -b /dev/vdc ] || return 0
   uuid=$(superblock /dev/vdc 104 16)

@@ -5,7 +5,7 @@ set -u
 . /etc/guest/disks.sh
 . /etc/guest/engine.sh
 
-# The console is public, and trusted: nothing that the project says gets there.
+# The console is public, and trusted: the project's output must never reach it.
 say() { echo "guest: $*"; }
 
 fail() {
@@ -13,11 +13,11 @@ fail() {
   power_off
 }
 
-# Not by ending: init may have been told to start this again.
+# Do not just exit, because init may be configured to restart this script.
 power_off() {
   kill -KILL -1
   sync
-  # Frozen, a file system is clean, whoever still has it mounted.
+  # A frozen file system is clean even while it is still mounted.
   for folder in /scratch /data; do fsfreeze --freeze $folder 2> /dev/null; done
   say 'has shut down'
   poweroff -f
@@ -38,7 +38,7 @@ prepare_system() {
   mount -t tmpfs -o mode=755 tmpfs /run
   mount -t cgroup2 cgroup2 /sys/fs/cgroup
   mount --make-rshared /
-  # What Redis and Elasticsearch ask of their host, which nobody can log in to here.
+  # Redis and Elasticsearch need these host settings, and users cannot log in to set them.
   echo 1 > /proc/sys/vm/overcommit_memory
   echo 1048576 > /proc/sys/vm/max_map_count
   # When memory runs out, containers go first.
@@ -79,7 +79,7 @@ wait_for_power_button() {
 
 prepare_system
 fix_addresses
-# A press during the start is heeded when the disks are mounted.
+# A power button press during startup is handled once the disks are mounted.
 (wait_for_power_button || { say 'has no power button' && sleep 3650d; }) &
 button=$!
 write_boot_files

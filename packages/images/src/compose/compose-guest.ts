@@ -11,27 +11,27 @@ import { type ComposeGuestInit, prepareSystem, rootEntries } from './compose-tre
 import { folderEntry } from './root-folder.ts'
 
 export interface ComposeGuest extends GuestImage {
-  /** The first disk, for data: blank. The guest takes it at whatever size it has, from 256 MiB. */
+  /** The first disk, a blank data disk. The guest accepts any size from 256 MiB. */
   readonly diskPath: string
-  /** The second disk, only read: the engine, and the modules of this very kernel. */
+  /** The second disk, read-only. It holds the engine and the modules for this exact kernel. */
   readonly systemDiskPath: string
 }
 
 const BLANK_BYTES = 1_048_576
 
 const KERNEL_SETTINGS = [
-  // One byte written would take 2 MiB, on the backups too.
+  // Otherwise a one-byte write could allocate 2 MiB, also on the standbys.
   'transparent_hugepage=madvise',
-  // Seconds of each boot under emulation.
+  // The self-tests add seconds to each boot under emulation.
   'cryptomgr.notests',
 ]
 
 /**
- * A guest that runs Debian 13's Docker engine and Compose, for one project. It needs the file
- * `ca.pem` among its settings, and is ready when it prints `guest: engine is ready`. A third disk,
- * if it has one, takes the containers' volumes.
+ * Prepares a guest that runs Debian 13's Docker engine and Compose for one project. It needs the
+ * file `ca.pem` among its settings, and is ready when it prints `guest: engine is ready`. An
+ * optional third disk holds the containers' volumes.
  *
- * Rejects with `ERR_IMAGES_GUEST` or `ERR_IMAGES_NO_COMPILER`, each with what to do.
+ * Rejects with `ERR_IMAGES_GUEST` or `ERR_IMAGES_NO_COMPILER`, each with a suggested fix.
  */
 export async function prepareComposeGuest(init: ComposeGuestInit = {}): Promise<ComposeGuest> {
   await using making = await beginMaking(init)

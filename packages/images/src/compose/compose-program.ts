@@ -5,15 +5,15 @@ import { beginMaking, type GuestImageInit, unpackPackages } from '../guest/makin
 import { newestSystem } from './compose-tree.ts'
 import { createDebianDownloads } from './debian-downloads.ts'
 
-/** Changes when the content of the folder changes its form. */
+/** The version of the cached directory. Increase it when the layout changes. */
 const FORMAT = 1
 const path = 'usr/libexec/docker/cli-plugins/docker-compose'
 
 /**
- * The guest's Compose, to be run on this machine: its arguments go behind `command`. Where no guest
- * is made, only Compose is downloaded.
+ * Prepares the guest's Compose binary to run on this machine. Append its arguments to `command`. If
+ * no Compose guest has been built, only Compose is downloaded.
  *
- * Rejects with `ERR_IMAGES_GUEST`, with what to do.
+ * Rejects with `ERR_IMAGES_GUEST` and a suggested fix.
  */
 export async function prepareComposeProgram(
   init: Omit<GuestImageInit, 'architecture'> = {},

@@ -1,4 +1,4 @@
-/** The system of the Compose guest: Debian's packages, and what installing them would have done. */
+/** Builds the Compose guest's system: it unpacks Debian packages and replays their installation. */
 import { copyFile, mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { hostArchitecture } from '../architecture.ts'
@@ -27,21 +27,24 @@ import {
 } from './root-folder.ts'
 
 export interface ComposeGuestInit extends GuestImageInit {
-  /** Downloads the packages again, and makes it anew if one of them is newer. @default false */
+  /**
+   * Downloads the packages again, and rebuilds the guest if any is newer.
+   * @default false
+   */
   readonly renew?: boolean
 }
 
-/** Changes when the content of the folder changes. */
+/** The version of the cached directory. Increase it when the content changes. */
 const FORMAT = 1
 
-/** Each with its libraries. */
+/** The packages to unpack. Their libraries are added automatically. */
 const PACKAGES = [
   ...['docker.io', 'docker-compose', 'containerd', 'crun', 'runc', 'tini', 'iptables', 'netbase'],
   ...['busybox-static', 'e2fsprogs', 'kmod', 'liblzma5', 'netcat-openbsd', 'gpiod'],
   ...['openssl', 'ca-certificates', 'tzdata'],
 ]
 
-/** Below /usr. */
+/** The paths under /usr that are removed. */
 const UNUSED = [
   'bin/ctr',
   'bin/containerd-shim',
@@ -49,7 +52,7 @@ const UNUSED = [
   'share',
   'lib/systemd',
 ]
-/** Modules of other drivers are for hardware that the guest has not. */
+/** The driver directories to keep. The others are for hardware that the guest lacks. */
 const DRIVERS = new Set(['acpi', 'block', 'char', 'input', 'net', 'virtio'])
 const OWN = 'usr/lib/mycelium'
 
@@ -63,7 +66,7 @@ const ENGINE_SETTINGS = {
   'userland-proxy': false,
 }
 
-/** The guest's root but for what is in /usr. */
+/** Returns the entries of the guest's root file system outside /usr. */
 export function rootEntries(): RootEntry[] {
   return [
     ...baseEntries(),
@@ -75,10 +78,10 @@ export function rootEntries(): RootEntry[] {
 }
 
 /**
- * The root file system of the Compose guest as a folder, only to be read: to run the same engine
- * without a guest.
+ * Prepares the Compose guest's root file system as a directory, to run the same engine without a
+ * guest. Do not modify it.
  *
- * Rejects with `ERR_IMAGES_GUEST`, with what to do.
+ * Rejects with `ERR_IMAGES_GUEST` and a suggested fix.
  */
 export async function prepareComposeTree(
   init: ComposeGuestInit = {},
@@ -87,7 +90,10 @@ export async function prepareComposeTree(
   return { treePath: join(await prepareSystem(making, init), 'tree') }
 }
 
-/** @returns a folder with a kernel and `tree`, whose name ends with what stands for the versions */
+/**
+ * @returns a directory with a kernel and `tree`, whose name ends with a hash of the package
+ * versions
+ */
 export async function prepareSystem(
   making: GuestMaking,
   { renew = false }: ComposeGuestInit,
@@ -115,6 +121,7 @@ export async function prepareSystem(
   }
 }
 
+/** Returns the directory of the most recently built system, if there is one. */
 export async function newestSystem(making: GuestMaking): Promise<string | undefined> {
   return await making.cache.newest(prefixOf(making))
 }
@@ -123,7 +130,7 @@ function prefixOf({ architecture }: GuestMaking): string {
   return `compose-system-${architecture}-${FORMAT}.`
 }
 
-/** The first is the kernel. */
+/** Downloads the packages. The first one in the result is the kernel. */
 async function download(folder: string, making: GuestMaking): Promise<AptDownload> {
   await using apt = createDebianDownloads(making)
   const { kernelMetaPackage } = debianNames(making.architecture, 'debian', false)
@@ -134,7 +141,7 @@ async function download(folder: string, making: GuestMaking): Promise<AptDownloa
   })
 }
 
-/** All that the guest needs moves into /usr. */
+/** Moves everything that the guest needs into /usr. */
 async function install(tree: string, { names }: GuestMaking): Promise<void> {
   await mkdir(join(tree, OWN))
   for (const name of ['protocols', 'mke2fs.conf']) {
@@ -167,7 +174,7 @@ async function indexModules(tree: string, making: GuestMaking): Promise<void> {
     if (!DRIVERS.has(name)) await rm(join(drivers, name), { recursive: true })
   }
   await rm(join(drivers, 'net/ethernet'), { recursive: true, force: true })
-  // The guest's own, where it runs here: this machine need not have one.
+  // Use the guest's own depmod if it can run here, since this machine may not have one.
   const depmod =
     making.architecture === hostArchitecture()
       ? await keptCommand({ kept: tree, path: 'usr/sbin/depmod' }, making)

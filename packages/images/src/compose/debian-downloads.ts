@@ -13,13 +13,15 @@ import { exists } from '../guest/cache.ts'
 import { type GuestMaking, unpackPackages } from '../guest/making.ts'
 import { runTool } from '../guest/tools.ts'
 
-/** Files by the packages that hold them, in Debian and in Ubuntu. */
+/** The required files, by the Debian or Ubuntu package that contains them. */
 const FILES = {
   'debian-archive-keyring': '/usr/share/keyrings/debian-archive-keyring.gpg',
   'python-apt-common': '/usr/share/python-apt/templates/Debian.info',
 } as const
 
-/** Packages of Debian 13 with its security updates. Nothing is fetched before the first. */
+/**
+ * Creates a downloader for Debian 13 and its security updates. It fetches nothing until first used.
+ */
 export function createDebianDownloads(making: GuestMaking): AptDownloads {
   return createAptDownloads(making.cache, making.names.architecture, {
     ...making.init,
@@ -45,7 +47,7 @@ async function findServers(folder: string, making: GuestMaking): Promise<DebianS
   })
 }
 
-/** Installed, or else downloaded from this machine's distribution, which so vouches for it. */
+/** Returns the installed file, or downloads it from this machine's distribution, which signs it. */
 async function fileOf(
   name: keyof typeof FILES,
   folder: string,

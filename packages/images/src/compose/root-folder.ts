@@ -1,4 +1,4 @@
-/** Root file systems in a folder of this machine, and container images of them. */
+/** Builds root file systems in a local directory, and container images from them. */
 import { chmod, mkdir, rm, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { CpioEntry } from '../core/cpio.ts'
@@ -20,7 +20,7 @@ export function linkEntry(path: string, target: string): RootEntry {
   return { type: 'symlink', path, target }
 }
 
-/** What every root has whose programs lie in /usr. */
+/** Returns the base entries of a root file system with a merged /usr. */
 export function baseEntries(): RootEntry[] {
   return [
     ...['usr', 'usr/bin', 'usr/sbin', 'etc', 'root', 'run', 'srv', 'var'].map((path) =>
@@ -34,7 +34,7 @@ export function baseEntries(): RootEntry[] {
   ]
 }
 
-/** Those that others than its own shell start: that finds all without a link. */
+/** The BusyBox applets that other programs run. BusyBox's own shell needs no links. */
 const APPLETS = `[ ash awk base64 basename cat chmod chown cmp cp cut date dd df diff dirname du
   echo env false find free grep gzip head hostname httpd id ip kill ln ls mkdir mktemp mount mv nc
   netstat nslookup ping printf ps pwd readlink realpath rm rmdir sed seq sh sha256sum sleep sort
@@ -45,7 +45,7 @@ export function busyboxEntries(): RootEntry[] {
   return APPLETS.split(/\s+/).map((name) => linkEntry(`usr/bin/${name}`, 'busybox'))
 }
 
-/** No link takes the place of what is there. */
+/** Writes entries under `root`. A symlink never replaces an existing file. */
 export async function writeEntries(root: string, entries: readonly RootEntry[]): Promise<void> {
   for (const entry of entries) {
     const path = join(root, entry.path)
@@ -60,11 +60,11 @@ interface Archiving {
   readonly root: string
   readonly archivePath: string
   readonly tag: string
-  /** `config` of the image's configuration. */
+  /** The `config` field of the image configuration. */
   readonly config: object
 }
 
-/** Writes an image of one layer, as `docker save` does. Equal files give equal bytes. */
+/** Writes a single-layer image in the format of `docker save`. The output is reproducible. */
 export async function archiveRoot(
   { root, archivePath, tag, config }: Archiving,
   making: GuestMaking,

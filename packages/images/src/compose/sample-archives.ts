@@ -24,7 +24,7 @@ export interface ContainerArchiveInit extends GuestImageInit {
   readonly tag?: string
 }
 
-/** Changes when the content of the images changes. */
+/** The version of the cached images. Increase it when their content changes. */
 const FORMAT = 2
 
 const NGINX_CONFIG = `user nobody nogroup;
@@ -56,11 +56,11 @@ const SAMPLES = {
 } as const
 
 /**
- * A container image as `docker save` writes it, made of this distribution's packages: for drills
- * and tests, which ask no public registry. All kinds have BusyBox, with `sh`, `httpd`, `nc` and
- * `wget`.
+ * Builds a container image in the format of `docker save` from this distribution's packages, so
+ * that drills and tests need no public registry. Every kind includes BusyBox with `sh`, `httpd`,
+ * `nc` and `wget`.
  *
- * Rejects with `ERR_IMAGES_GUEST`, with what to do.
+ * Rejects with `ERR_IMAGES_GUEST` and a suggested fix.
  */
 export async function prepareContainerArchive(
   kind: 'busybox' | 'redis' | 'nginx',

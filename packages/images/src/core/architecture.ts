@@ -1,7 +1,7 @@
-/** The kernel's name of a guest's architecture; QEMU's too. */
+/** A guest's architecture, as the kernel and QEMU name it. */
 export type GuestArchitecture = 'x86_64' | 'aarch64'
 
-/** The kernel's name for the first serial port. */
+/** Returns the kernel's name for the first serial port. */
 export function consoleDevice(architecture: GuestArchitecture): string {
   return architecture === 'x86_64' ? 'ttyS0' : 'ttyAMA0'
 }

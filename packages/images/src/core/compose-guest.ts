@@ -1,11 +1,11 @@
-/** What those outside need to know of the Compose guest. The other end is guest/compose/. */
+/** The external interface of the Compose guest. The other end is guest/compose/. */
 
-/** Where the engine answers, over TLS, to those whose certificate the file `ca.pem` vouches for. */
+/** The engine's TLS port. It accepts clients whose certificate is signed by `ca.pem`. */
 export const ENGINE_PORT = 2376
 
 /**
- * SHA-256 of the engine's certificate, in hexadecimal digits, as the guest said it last. It says so
- * when the engine is ready, and every 5 s while it has no project.
+ * Returns the SHA-256 of the engine's certificate in hex, as last printed by the guest. The guest
+ * prints it when the engine is ready, and every 5 s while it has no project.
  */
 export function engineFingerprint(consoleLines: readonly string[]): string | undefined {
   return consoleLines

@@ -1,20 +1,23 @@
-/** What a container image runs, as a guest runs it. */
+/** Derives a guest's program from the configuration of a container image. */
 import type { GuestProgram } from './guest.ts'
 import type { ContainerConfig } from './oci.ts'
 import { quoted, Refusal } from './refusal.ts'
 
-/** What Docker gives a program whose image says nothing of it. */
+/** Docker's default for an image that sets no PATH. */
 const SEARCH_PATH = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
-/** Texts of the image's own /etc; empty where there is none. */
+/** The contents of the image's /etc files. A missing file is an empty string. */
 export interface UserFiles {
   readonly passwd: string
   readonly group: string
 }
 
-/** @throws {Refusal} it runs nothing, or as somebody whom the image does not know */
+/**
+ * Returns the program to run.
+ * @throws {Refusal} if the image has no command or its user is unknown
+ */
 export function programOf(config: ContainerConfig, files: UserFiles): GuestProgram {
-  // `ENTRYPOINT [""]` takes back that of the image below.
+  // `ENTRYPOINT [""]` resets the entrypoint of the base image.
   const entrypoint = config.entrypoint.join(' ') === '' ? [] : config.entrypoint
   const words = [...entrypoint, ...config.command]
   if (words.length === 0) throw new Refusal('it does not say what to run')
@@ -39,7 +42,10 @@ interface User {
   readonly home: string
 }
 
-/** @param wanted - `USER`, `USER:GROUP`, each a name or a number; empty: root */
+/**
+ * Resolves a user.
+ * @param wanted - `USER` or `USER:GROUP`, as names or numbers; empty means root
+ */
 function findUser(wanted: string, { passwd, group }: UserFiles): User {
   const [userName = '', groupName] = (wanted === '' ? '0' : wanted).split(':')
   const users = passwd.split('\n').map((line) => line.split(':'))

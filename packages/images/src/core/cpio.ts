@@ -2,7 +2,7 @@ import { encodePath } from './file-name.ts'
 import { type FolderNode, type TreeNode, walkTree } from './file-tree.ts'
 import { quoted, Refusal } from './refusal.ts'
 
-/** What goes into an archive. `mode` holds the permission bits only. */
+/** An entry of a cpio archive. `mode` holds only the permission bits. */
 export type CpioEntry =
   | { readonly type: 'directory'; readonly path: string; readonly mode: number }
   | {
@@ -25,7 +25,7 @@ const CPIO_FILE_BYTES_MAX = 0xffff_ffff
 /** PATH_MAX of Linux without its final zero. */
 export const CPIO_PATH_BYTES_MAX = 4_095
 
-/** Of a file's mode: inode(7). */
+/** The file type bits of a mode; see inode(7). */
 export const TYPE_BITS = {
   directory: 0o040_000,
   file: 0o100_000,
@@ -36,18 +36,18 @@ export const TYPE_BITS = {
 } as const
 
 /**
- * A cpio archive in the "newc" format, as the kernel reads it for an initramfs
- * (Documentation/driver-api/early-userspace/buffer-format.rst). All owners are root, all times 0,
- * so that equal entries give equal bytes. Parents must stand before their children.
+ * Writes a cpio archive in the "newc" format of an initramfs
+ * (Documentation/driver-api/early-userspace/buffer-format.rst). All owners are root and all times
+ * are 0, so the output is reproducible. Parents must precede their children.
  *
- * @throws {RangeError} a path is empty, absolute, longer than {@link CPIO_PATH_BYTES_MAX}, or
- *   there twice
+ * @throws {RangeError} if a path is empty, absolute, longer than {@link CPIO_PATH_BYTES_MAX} or
+ * duplicated
  */
 export function writeCpio(entries: readonly CpioEntry[]): Uint8Array {
   return concat([...cpioEntries(entries), cpioTrailer()])
 }
 
-/** The records of {@link writeCpio} without the end, for an archive that goes on. */
+/** Returns the records of {@link writeCpio} without the trailer, so that more can follow. */
 export function cpioEntries(entries: readonly CpioEntry[]): Uint8Array[] {
   const seen = new Set<string>()
   return entries.flatMap((entry, index) => {
@@ -57,18 +57,18 @@ export function cpioEntries(entries: readonly CpioEntry[]): Uint8Array[] {
   })
 }
 
-/** A file's content, where its caller keeps it. */
+/** A reference to a file's content, which the caller stores. */
 export interface KeptContent {
   readonly content: number
   readonly bytes: number
 }
 
 /**
- * The records of a tree without its root, for an archive that goes on.
+ * Yields the records of a tree, without its root and without the trailer.
  *
- * @param path - of the root in the archive
- * @param inode - the first number that no entry before has
- * @throws {Refusal} a file is too large for the format
+ * @param path - the path of the root in the archive
+ * @param inode - the first unused inode number
+ * @throws {Refusal} if a file is too large for the format
  */
 export function* cpioTree(
   root: FolderNode,
@@ -94,7 +94,7 @@ export function* cpioTree(
   }
 }
 
-/** How many names has each file? */
+/** Counts the hard links of each file. */
 export function countLinks(root: FolderNode): ReadonlyMap<TreeNode, number> {
   const links = new Map<TreeNode, number>()
   for (const { node } of walkTree(root)) {
@@ -103,7 +103,7 @@ export function countLinks(root: FolderNode): ReadonlyMap<TreeNode, number> {
   return links
 }
 
-/** Without it the kernel takes an archive for cut off. */
+/** Returns the trailer, without which the kernel treats an archive as truncated. */
 export function cpioTrailer(): Uint8Array {
   return concat(record('TRAILER!!!', { inode: 0, mode: 0, links: 1 }, EMPTY))
 }
@@ -113,7 +113,7 @@ interface TreeRecord {
   readonly node: TreeNode
   readonly inode: number
   readonly links: number
-  /** Its content stands at its first name, from which the kernel links the others. */
+  /** True for a further hard link. The content is stored only with the first name. */
   readonly isWritten: boolean
 }
 
@@ -158,7 +158,7 @@ function writeEntry(entry: CpioEntry, inode: number): Uint8Array[] {
   }
 }
 
-/** Header, name with its zero, padding to 4 bytes, content, padding to 4 bytes. */
+/** Returns a record: the header, the zero-terminated name and the content, padded to 4 bytes. */
 function record(path: string, fields: Fields, content: Uint8Array): Uint8Array[] {
   return [...head(path, fields, content.length), content, padding(content.length)]
 }

@@ -1,4 +1,4 @@
-/** Where the packages of Debian 13 come from, whatever this machine runs. */
+/** Finds the servers for Debian 13 packages, whichever distribution this machine runs. */
 
 const SUITE = 'trixie'
 
@@ -7,17 +7,17 @@ export interface DebianServers {
   readonly security: string
 }
 
-/** A mirror has the security updates beside the rest. */
+/** Returns a mirror's servers. Its security updates are next to its main archive. */
 export function serversOfMirror(mirror: string): DebianServers {
   const main = mirror.replace(/\/+$/, '')
   return { main, security: `${main}-security` }
 }
 
 /**
- * Those of a machine that runs Debian. Other makers name their folders and releases as Debian does,
- * but have no release of updates.
+ * Returns the servers that a Debian machine uses. Third-party repositories copy Debian's directory
+ * and release names, but have no updates release.
  *
- * @param targets - a line `RELEASE COMPONENT URI` for each source of apt
+ * @param targets - one line `RELEASE COMPONENT URI` for each apt source
  */
 export function serversOfTargets(targets: string): DebianServers | undefined {
   const find = (suffix: string): string | undefined => {
@@ -28,15 +28,15 @@ export function serversOfTargets(targets: string): DebianServers | undefined {
   return main === undefined || security === undefined ? undefined : { main, security }
 }
 
-/** @param template - Debian.info of python-apt-common, which Ubuntu has too */
+/** @param template - Debian.info from python-apt-common, which Ubuntu also has */
 export function serversOfTemplate(template: string): DebianServers | undefined {
   const mirror = /^BaseURI: (\S+\/debian)\/?$/m.exec(template)?.[1]
   return mirror === undefined ? undefined : serversOfMirror(mirror)
 }
 
-/** A sources.list(5) by which apt takes only what one of the keys has signed. */
+/** Returns a sources.list(5) that makes apt accept only packages signed by one of the keys. */
 export function debianSources({ main, security }: DebianServers, keysPath: string): string {
-  // Target: none of the indexes that other programs have asked apt for.
+  // `target` skips the extra indexes that other programs have configured in apt.
   const start = `deb [signed-by=${encodeURI(keysPath)} target=Packages]`
   return `${start} ${main} ${SUITE} main\n${start} ${security} ${SUITE}-security main\n`
 }

@@ -1,13 +1,13 @@
-/** What guests are made from: packages of Debian and Ubuntu, by architecture. */
+/** Selects the Debian and Ubuntu packages from which guests are built. */
 import type { GuestArchitecture } from './architecture.ts'
 
 export interface DebianNames {
   readonly architecture: string
-  /** Folder of the libraries of this architecture, below /lib and /usr/lib. */
+  /** The library directory of this architecture, under /lib and /usr/lib. */
   readonly libraryFolder: string
   /** An empty package that depends on the newest kernel. */
   readonly kernelMetaPackage: string
-  /** Makes static programs for the guest. */
+  /** The compiler that builds static programs for the guest. */
   readonly compiler: string
   readonly compilerPackage: string
 }
@@ -15,8 +15,8 @@ export interface DebianNames {
 const ARCHITECTURES = { x86_64: 'amd64', aarch64: 'arm64' } as const
 
 /**
- * @param distribution - ID of /etc/os-release
- * @param foreign - the guest has another architecture than this machine
+ * @param distribution - the ID in /etc/os-release
+ * @param foreign - true if the guest's architecture differs from this machine's
  */
 export function debianNames(
   architecture: GuestArchitecture,
@@ -28,7 +28,7 @@ export function debianNames(
   return {
     architecture: debianArchitecture,
     libraryFolder: triple,
-    // Both are small kernels for VMs: less to read, to check and to boot.
+    // Both are small kernels for VMs, which are faster to read, verify and boot.
     kernelMetaPackage:
       distribution === 'ubuntu' ? 'linux-image-virtual' : `linux-image-cloud-${debianArchitecture}`,
     compiler: foreign ? `${triple}-gcc` : 'cc',
@@ -36,14 +36,16 @@ export function debianNames(
   }
 }
 
-/** At most this many kernels are tried: the newest may be gone from the server since the last
- * `apt-get update`. */
+/**
+ * The maximum number of kernels to try. The newest may have been removed from the server since the
+ * last `apt-get update`.
+ */
 export const KERNELS_TRIED_MAX = 3
 
 /**
- * The kernels that a meta package depends on, newest first.
+ * Returns the kernels that a meta package depends on, newest first.
  *
- * @param records - what `apt-cache show` prints
+ * @param records - the output of `apt-cache show`
  */
 export function kernelPackages(records: string): string[] {
   const names = [...records.matchAll(/^Depends:(.*)$/gm)]
@@ -53,15 +55,14 @@ export function kernelPackages(records: string): string[] {
   return [...new Set(names)].slice(0, KERNELS_TRIED_MAX)
 }
 
-/** @param uris - what `apt-get download --print-uris` prints: address, file, bytes, digest */
+/** @param uris - the output of `apt-get download --print-uris`: URI, file, size and digest */
 export function downloadBytes(uris: string): number {
   return [...uris.matchAll(/^'[^']*' \S+ (\d+) /gm)].reduce((sum, [, one]) => sum + Number(one), 0)
 }
 
 /**
- * What a guest needs to reach its network card and its disk. In this order each finds what it needs
- * in the kernels that are known; another order costs complaints of the kernel. A kernel that has
- * some of them built in has no file of these names.
+ * The modules for a guest's network card and disk, in dependency order for the known kernels.
+ * Another order only causes kernel warnings. Built-in modules have no file.
  */
 export const KERNEL_MODULES: readonly string[] = [
   ...['virtio_ring', 'virtio', 'virtio_pci_legacy_dev', 'virtio_pci_modern_dev', 'virtio_pci'],
@@ -70,11 +71,11 @@ export const KERNEL_MODULES: readonly string[] = [
 ]
 
 /**
- * Packages and the libraries beneath them. Other packages that they depend on set up a machine
- * (users, services, scripts), which a guest of one program has not.
+ * Returns the packages and the libraries that they depend on. Other dependencies set up a machine
+ * (users, services, scripts), which a single-program guest does not need.
  *
- * @param graph - what `apt-cache depends --recurse` prints
- * @param without - how the names of libraries begin that are left out with all beneath them
+ * @param graph - the output of `apt-cache depends --recurse`
+ * @param without - name prefixes of libraries to leave out, along with their dependencies
  */
 export function withLibraries(
   names: readonly string[],
@@ -83,7 +84,7 @@ export function withLibraries(
 ): string[] {
   const found = new Set(names)
   const dependencies = parseDependencies(graph)
-  // A set visits what is added to it while it is walked through.
+  // Iterating over a set also visits the elements that are added meanwhile.
   for (const one of found) {
     for (const dependency of dependencies.get(one) ?? []) {
       const isLeftOut = without.some((start) => dependency.startsWith(start))
@@ -93,7 +94,7 @@ export function withLibraries(
   return [...found]
 }
 
-/** The first of each group of alternatives is what apt would install. */
+/** Parses the graph. Of several alternatives it takes the first, as apt would. */
 function parseDependencies(graph: string): ReadonlyMap<string, readonly string[]> {
   const dependencies = new Map<string, string[]>()
   let current: string[] = []

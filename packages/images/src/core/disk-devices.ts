@@ -1,26 +1,30 @@
-/** What a guest finds on its disk, and what to say when that is not its root file system. */
+/** Lists the devices that a guest sees on its disk, and explains a missing root file system. */
 import { findMark, type Mark } from './marks.ts'
 import { type ReadDisk, readPartitions, viewOf } from './partitions.ts'
 import { Refusal } from './refusal.ts'
 
 export const WHOLE_DISK = '/dev/vda'
-/** In one message. */
+/** The maximum number of partitions listed in one error message. */
 export const DEVICES_TOLD_MAX = 16
 
 export interface Device {
-  /** In the guest. */
+  /** The device path in the guest. */
   readonly path: string
   readonly start: number
   readonly bytes: number
-  /** For people; `ext4` if a guest can mount it, which it can ext2 and ext3 too. */
+  /**
+   * A description for users. It is `ext4` if a guest can mount it, which includes ext2 and ext3.
+   */
   readonly content: string
-  /** Of ext4: it was in use when it was copied, and has files that only its journal knows. */
+  /**
+   * True if an ext4 file system was copied while mounted, so some files exist only in its journal.
+   */
   readonly isInUse: boolean
 }
 
 const SUPERBLOCK_AT = 1_024
 const INCOMPATIBLE_RECOVER = 4
-/** Up to the last of the marks. */
+/** The number of bytes that covers all magic numbers. */
 const HEAD_BYTES = 66_048
 const CONTENTS: readonly Mark[] = [
   ['ext4', SUPERBLOCK_AT + 0x38, '\x53\xef'],
@@ -53,7 +57,10 @@ export function readDevices(read: ReadDisk, diskBytes: number): readonly Device[
   })
 }
 
-/** @param devices - as {@link readDevices} gives them; `root` is none of them that holds `ext4` */
+/**
+ * Explains why `root` is not an ext4 device.
+ * @param devices - the result of {@link readDevices}
+ */
 export function noRootOn(root: string, devices: readonly Device[]): Refusal {
   const [whole, ...partitions] = devices
   const isThere = devices.some(({ path }) => path === root)

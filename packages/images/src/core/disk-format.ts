@@ -1,12 +1,14 @@
-/** What the first bytes of a disk image say of it. */
+/** Detects and validates the format of a disk image from its first bytes. */
 import { findMark, isTar, type Mark } from './marks.ts'
 import { quoted, Refusal } from './refusal.ts'
 
-/** So many bytes of a file are enough for everything here: a cluster of qcow2, where its header and
- * what extends it must end. */
+/**
+ * The number of bytes that these checks need: one qcow2 cluster, which must contain the header and
+ * its extensions.
+ */
 export const DISK_HEAD_BYTES = 65_536
 
-/** Formats other than raw, by what their files begin with. */
+/** The magic numbers of formats other than raw. */
 const MARKS: readonly Mark[] = [
   ['qcow2', 0, 'QFI\xfb'],
   ['vmdk', 0, 'KDMV'],
@@ -20,7 +22,7 @@ const MARKS: readonly Mark[] = [
   ['parallels', 0, 'WithouFreSpacExt'],
 ]
 
-/** A table of partitions, or ext4 without one. */
+/** The magic numbers of a raw disk: a partition table, or ext4 without one. */
 const RAW_MARKS: readonly Mark[] = [
   ['raw', 510, '\x55\xaa'],
   ['raw', 1_080, '\x53\xef'],
@@ -30,11 +32,11 @@ const CONVERSION = 'convert it by qemu-img convert -O qcow2'
 export const DISK_IN_ARCHIVE: string = `take the disk out by tar -xf; if a vmdk, ${CONVERSION}`
 
 /**
- * What is no raw disk, whatever its name says: a program that guesses the format would follow what
- * such a file says, as to other files of the host.
+ * Checks that a disk is raw, regardless of its name. A program that probes the format would follow
+ * references in other formats, which can point to files of the host.
  *
  * @param head - the file's first {@link DISK_HEAD_BYTES}, or all of it
- * @throws {Refusal} it is of another format
+ * @throws {Refusal} if it has another format
  */
 export function checkRawDisk(head: Uint8Array): void {
   const format = findMark(head, MARKS)
@@ -42,8 +44,8 @@ export function checkRawDisk(head: Uint8Array): void {
 }
 
 /**
- * @param wanted - what the file is known not to be
- * @throws {Refusal} it is a disk, and of which format
+ * @param wanted - the expected kind of file, which this one is known not to be
+ * @throws {Refusal} if it is a disk image, naming its format
  */
 export function checkNoDisk(head: Uint8Array, wanted: string): void {
   const format = findMark(head, [...MARKS, ...RAW_MARKS])
@@ -56,7 +58,7 @@ function wrongFormat(wanted: string, format: string): Refusal {
   return new Refusal(`${reason}: ${CONVERSION}`)
 }
 
-/** @throws {Refusal} it is an archive, as an .ova is and what some clouds publish */
+/** @throws {Refusal} if the file is a tar archive, like an .ova or some cloud images */
 export function checkNoArchive(head: Uint8Array): void {
   if (!isTar(head)) return
   throw new Refusal(`it is a tar archive, as an .ova is: ${DISK_IN_ARCHIVE}`)
@@ -67,11 +69,11 @@ const EXTENSION = { end: 0, dataFile: 0x44_41_54_41 } as const
 const HEADER_BYTES = { 2: 72, 3: 104 } as const
 
 /**
- * The header of a qcow2 image (docs/interop/qcow2.txt in QEMU).
+ * Validates the header of a qcow2 image (docs/interop/qcow2.txt in QEMU).
  *
  * @param head - the file's first {@link DISK_HEAD_BYTES}, or all of it
- * @returns the size of the disk in it
- * @throws {Refusal} it is none, or rests on other files
+ * @returns the virtual size of the disk
+ * @throws {Refusal} if it is not qcow2, or depends on other files
  */
 export function readQcow2Bytes(head: Uint8Array): number {
   const view = new DataView(head.buffer, head.byteOffset, head.length)

@@ -1,15 +1,15 @@
-/** What a program needs to run, as its ELF file says (elf(5)); 64 bits, little end first. */
+/** The runtime dependencies in a 64-bit, little-endian ELF file (elf(5)). */
 
 export interface ElfNeeds {
-  /** Absolute path of what loads the program; absent: it is a library, or static. */
+  /** The absolute path of the dynamic loader. It is absent for libraries and static programs. */
   readonly interpreter?: string
-  /** Names of the libraries that it asks for itself. */
+  /** The names of the libraries that it depends on directly. */
   readonly libraries: readonly string[]
 }
 
-/** Bound on what one file may ask for; the largest programs of a distribution ask for some 100. */
+/** The maximum number of libraries per file. A distribution's largest programs need about 100. */
 export const ELF_LIBRARIES_MAX = 1_024
-/** Bound on one name; PATH_MAX of Linux. */
+/** The maximum length of a name: PATH_MAX of Linux. */
 const NAME_BYTES_MAX = 4_095
 
 const MAGIC = [0x7f, 0x45, 0x4c, 0x46, 2, 1]
@@ -24,8 +24,8 @@ interface Segment {
 }
 
 /**
- * @returns undefined if this is no such file
- * @throws {RangeError} it is one, and what it says leads out of it
+ * @returns undefined if this is not such an ELF file
+ * @throws {RangeError} if it is one, but points outside the file
  */
 export function readElfNeeds(file: Uint8Array): ElfNeeds | undefined {
   if (MAGIC.some((byte, index) => file[index] !== byte)) return undefined
@@ -72,7 +72,7 @@ function readLibraries(view: DataView, dynamic: Segment, segments: readonly Segm
   return names.map((name) => readName(file, (table ?? 0) + name))
 }
 
-/** Where in the file lies what the program will find at this address? */
+/** Converts a virtual address to a file offset. */
 function fileOffset(address: number, segments: readonly Segment[]): number {
   const segment = segments.find(
     (one) =>
@@ -82,7 +82,7 @@ function fileOffset(address: number, segments: readonly Segment[]): number {
   return segment.offset + address - segment.address
 }
 
-/** A number of 8 bytes that a file of Linux cannot exceed. */
+/** Reads a 64-bit offset, which must be a safe integer. */
 function readOffset(view: DataView, at: number): number {
   const value = view.getBigUint64(at, true)
   if (value > Number.MAX_SAFE_INTEGER) throw new RangeError(`offset ${value} is too large`)

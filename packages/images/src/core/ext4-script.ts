@@ -1,20 +1,20 @@
-/** Fills an empty ext4 file system by commands of debugfs(8): no mount, no root. */
+/** Generates debugfs(8) commands that fill an empty ext4 file system without mounting or root. */
 import { countLinks, TYPE_BITS } from './cpio.ts'
 import { encodePath } from './file-name.ts'
 import { type FolderNode, type TreeNode, walkTree } from './file-tree.ts'
 import { quoted, Refusal } from './refusal.ts'
 
-/** debugfs reads lines of 8 KiB, and takes the rest of a longer one for the next command. */
+/** debugfs reads lines of 8 KiB, and treats the rest of a longer one as the next command. */
 const LINE_BYTES_MAX = 8_000
 
-/** What folders and links have if nothing is said. */
+/** The modes that debugfs gives directories and symlinks by default. */
 const PLAIN_MODES: Partial<Record<TreeNode['type'], number>> = { directory: 0o755, symlink: 0o777 }
 
 /**
- * One command a line.
+ * Yields the commands, one per line.
  *
- * @param pathOf - the file of this machine that holds a content
- * @throws {Refusal} a name does not fit into a line
+ * @param pathOf - returns the local file that holds a content
+ * @throws {Refusal} if a name does not fit into a line
  */
 export function* ext4Script(
   root: FolderNode,
@@ -23,19 +23,19 @@ export function* ext4Script(
   const links = countLinks(root)
   const written = new Map<TreeNode, string>()
   let folder = ''
-  yield line('rmdir', '/lost+found') // a program may want an empty folder for its data
+  yield line('rmdir', '/lost+found') // a program may require an empty data directory
   yield line('cd', '/')
   yield* attributes('/', root)
   for (const { path, node } of walkTree(root)) {
     const slash = path.lastIndexOf('/')
     const parent = path.slice(0, Math.max(slash, 0))
-    // What makes a file takes a name in the folder where debugfs is, not a path.
+    // Commands that create files take a name in the current directory, not a path.
     if (parent !== folder) yield line('cd', quote(`/${parent}`))
     folder = parent
     const name = quote(path.slice(slash + 1))
     const first = written.get(node)
     if (first !== undefined) {
-      // `ln` alone lets no full folder grow: a file that comes and goes leaves room for the name.
+      // `ln` cannot grow a full directory, so create and remove a file to make room.
       yield line('mknod', name, 'p')
       yield line('rm', quote(`/${path}`))
       yield line('ln', first, name)
@@ -47,7 +47,7 @@ export function* ext4Script(
     const count = links.get(node) ?? 1
     if (count === 1) continue
     written.set(node, whole)
-    // `ln` does not count.
+    // `ln` does not update the link count.
     yield line('set_inode_field', whole, 'links_count', `${count}`)
   }
 }
@@ -65,7 +65,7 @@ function making(name: string, node: TreeNode, pathOf: (content: number) => strin
     case 'character-device':
     case 'block-device': {
       const { type, major, minor } = node
-      // The bound of debugfs.
+      // This is a limit of debugfs.
       if (minor > 0xffff) throw new Refusal(`${name} is a device with a number above 65535`)
       return line('mknod', name, type === 'block-device' ? 'b' : 'c', `${major}`, `${minor}`)
     }
@@ -87,7 +87,7 @@ function line(...words: readonly string[]): string {
   throw new Refusal(`${quoted(text)} is too long a name`)
 }
 
-/** What follows a line break would be a command of its own. */
+/** Quotes a name. Line breaks are refused, because the rest would run as another command. */
 function quote(name: string): string {
   if (/[\n\r]/.test(name)) {
     throw new Refusal(`${quoted(name)} has a line break, which only names in memory may have`)

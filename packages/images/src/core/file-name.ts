@@ -1,13 +1,13 @@
 /**
- * Names of files are bytes for Linux, and texts here. In a name that is not UTF-8, each byte above
- * 127 stands as half of a surrogate pair, which no UTF-8 can give.
+ * Converts between Linux file names, which are bytes, and strings. In a name that is not UTF-8,
+ * each byte above 127 becomes a lone surrogate, which valid UTF-8 never produces.
  */
 const ESCAPE = 0xdc00
 const ESCAPED = /([\udc80-\udcff])/u
 const SLASH = 0x2f
 
 export function decodePath(bytes: Uint8Array): string {
-  // Name by name: a folder is the same, whatever the files in it are called.
+  // Decode each name separately, so that a directory's name does not depend on its files.
   const names: string[] = []
   for (let at = 0; at <= bytes.length;) {
     const slash = bytes.indexOf(SLASH, at)
@@ -18,7 +18,7 @@ export function decodePath(bytes: Uint8Array): string {
   return names.join('/')
 }
 
-/** The bytes of a text that has paths of {@link decodePath} in it. */
+/** Encodes a string that may contain paths from {@link decodePath}. */
 export function encodePath(text: string): Uint8Array {
   const encoder = new TextEncoder()
   if (!ESCAPED.test(text)) return encoder.encode(text)

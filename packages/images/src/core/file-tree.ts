@@ -1,6 +1,6 @@
 /**
- * The file system of an image, put together from layers. Names of an image are names in this tree
- * and nowhere else: what is hostile in them meets no file system of this machine.
+ * An in-memory model of an image's file system, built from its layers. Paths are resolved only
+ * within this tree, so hostile names never reach this machine's file system.
  */
 import { encodePath } from './file-name.ts'
 import { quoted, Refusal } from './refusal.ts'
@@ -14,7 +14,7 @@ interface Owned {
 
 export interface FileNode extends Owned {
   readonly type: 'file'
-  /** Where the caller keeps the content. */
+  /** The caller's id for the content. */
   readonly content: number
   readonly bytes: number
 }
@@ -35,29 +35,29 @@ export interface FolderNode extends Owned {
   readonly children: ReadonlyMap<string, TreeNode>
 }
 
-/** Two names of one file (hard links) have the same object. */
+/** A node of the tree. Hard links to one file share the same object. */
 export type TreeNode = FileNode | LinkNode | SpecialNode | FolderNode
 
-/** Bounds of one tree. */
+/** The limits of one tree. */
 export interface TreeLimits {
   readonly entriesMax: number
 }
 
-/** Ten times what large images hold; a tree of so many takes some 500 MB of memory. */
+/** Ten times the entries of a large image. A tree of this size uses about 500 MB of memory. */
 export const TREE_ENTRIES_MAX = 1_000_000
 /** NAME_MAX and PATH_MAX of Linux, without the final zero. */
 export const NAME_BYTES_MAX = 255
 export const PATH_BYTES_MAX = 4_095
-/** As many links as Linux follows on the way to one file. */
+/** The maximum number of symlinks followed in one path, as in Linux. */
 const LINKS_MAX = 40
-/** Folders in each other; deeper ones would not fit into a path of any use. */
+/** The maximum directory depth. Deeper nesting would not fit into any useful path. */
 export const DEPTH_MAX = 512
 
-/** Of owners and devices. */
+/** The maximum uid, gid and device number. */
 const NUMBER_MAX = 0xffff_ffff
 
 const WHITEOUT = '.wh.'
-/** Hides all that lower layers have in its folder. */
+/** The whiteout that hides everything that lower layers have in its directory. */
 const OPAQUE = '.wh..wh..opq'
 
 /** A node and the layer that set it last. */
@@ -73,6 +73,7 @@ interface Folder extends Owned {
 
 const ROOT_FOLDER = { type: 'directory', mode: 0o755, uid: 0, gid: 0 } as const
 
+/** Applies the tar entries of an image's layers, including whiteouts, to a tree. */
 export class FileTree {
   readonly #root: Place = { node: { ...ROOT_FOLDER, places: new Map() }, layer: 0 }
   readonly #entriesMax: number
@@ -83,14 +84,15 @@ export class FileTree {
     this.#entriesMax = entriesMax
   }
 
-  /** What follows is of the next layer: its whiteouts hide what came before, and nothing else. */
+  /** Starts the next layer. Its whiteouts hide only entries of earlier layers. */
   beginLayer(): void {
     this.#layer++
   }
 
   /**
-   * @param content - where the caller keeps the content of a file
-   * @throws {Refusal} the entry is none that a file system can hold
+   * Adds an entry.
+   * @param content - the caller's id for a file's content
+   * @throws {Refusal} if no file system could hold the entry
    */
   add(entry: TarEntry, content: number): void {
     if (++this.#entries > this.#entriesMax) {
@@ -108,7 +110,7 @@ export class FileTree {
       }
       return
     }
-    // Old tools kept files of their own in such folders.
+    // Old tools kept their own files in such directories.
     if (names.some((one) => one.startsWith(WHITEOUT))) return
     const parent = this.#find(names, entry.path, 'make')
     if (parent?.type !== 'directory') throw new Refusal(`${quoted(entry.path)} lies in no folder`)
@@ -116,19 +118,22 @@ export class FileTree {
     else this.#set(parent, name, this.#nodeOf(entry, content))
   }
 
-  /** @throws {Refusal} the path leads to a file */
+  /**
+   * Creates a directory and its parents.
+   * @throws {Refusal} if the path leads to a file
+   */
   makeFolder(path: string): void {
     const node = this.#find(splitPath(path), path, 'make')
     if (node?.type !== 'directory') throw new Refusal(`${quoted(path)} is no folder`)
   }
 
-  /** The file of this name, through links. */
+  /** Returns the regular file at a path, following symlinks. */
   file(path: string): FileNode | undefined {
     const node = this.#find(splitPath(path), path)
     return node?.type === 'file' ? node : undefined
   }
 
-  /** The file system as it is now. */
+  /** Returns a snapshot of the tree. */
   root(): FolderNode {
     return freeze(folderOf(this.#root))
   }
@@ -163,7 +168,7 @@ export class FileTree {
 
   #set(parent: Folder, name: string, node: Place['node']): void {
     const old = parent.places.get(name)?.node
-    // A folder that is stated again keeps what lies in it.
+    // A directory that is listed again keeps its contents.
     const isSame = node.type === 'directory' && old?.type === 'directory'
     const set = isSame ? { ...node, places: old.places } : node
     parent.places.set(name, { node: set, layer: this.#layer })
@@ -175,7 +180,7 @@ export class FileTree {
       return
     }
     const hidden = name.slice(WHITEOUT.length)
-    // Marks of old tools about themselves.
+    // These are metadata markers of old tools.
     if (hidden.startsWith(WHITEOUT)) return
     if (hidden === '' || hidden === '.' || hidden === '..') {
       throw new Refusal(`${quoted(name)} hides no file`)
@@ -183,7 +188,9 @@ export class FileTree {
     this.#hideLower(parent, hidden)
   }
 
-  /** Whatever order a layer has: what it brings itself stays. */
+  /**
+   * Removes what lower layers put there. The current layer's entries stay, whatever their order.
+   */
   #hideLower(parent: Folder, name: string): void {
     const place = parent.places.get(name)
     if (!place) return
@@ -195,11 +202,11 @@ export class FileTree {
   }
 
   /**
-   * Follows links as the guest will: absolute ones begin at the root of the tree, and above the
-   * root lies the root.
+   * Resolves a path as the guest will: absolute symlinks start at the root of the tree, and the
+   * parent of the root is the root.
    *
-   * @param missing - make folders that are missing, as an archive need not state them
-   * @returns what the names lead to, if anything
+   * @param missing - whether to create missing directories, which an archive need not list
+   * @returns the node at the path, if any
    */
   #find(
     names: readonly string[],
@@ -216,7 +223,7 @@ export class FileTree {
         continue
       }
       const here = way.at(-1) ?? root
-      // A link may have the name of a mark for its target: no folder has it.
+      // A symlink may point to a whiteout name, which must not become a directory.
       if (missing === 'make' && !here.places.has(name) && !name.startsWith(WHITEOUT)) {
         here.places.set(name, { node: { ...ROOT_FOLDER, places: new Map() }, layer: this.#layer })
       }
@@ -234,9 +241,9 @@ export class FileTree {
 }
 
 /**
- * All nodes but the root, parents first.
+ * Yields all nodes except the root, parents first.
  *
- * @throws {Refusal} a path is longer than Linux can name
+ * @throws {Refusal} if a path is too long for Linux
  */
 export function* walkTree(
   folder: FolderNode,
@@ -260,10 +267,10 @@ function ownedBy({ mode, uid, gid }: TarEntry): Owned {
 }
 
 /**
- * From the root, however it begins. `..` takes back the name before it, link or not, as Docker and
- * containerd read the names of entries.
+ * Splits a path, which is always taken from the root. `..` removes the previous name even if that
+ * is a symlink, as in Docker and containerd.
  *
- * @throws {Refusal} the path has what no name may have
+ * @throws {Refusal} if the path is invalid
  */
 function splitPath(path: string): string[] {
   checkText(path)

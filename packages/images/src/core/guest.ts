@@ -1,12 +1,17 @@
-/** A guest that runs one program: what its first file system holds. See guest/init.c. */
+/**
+ * Builds the initramfs entries and kernel arguments of a single-program guest. See guest/init.c.
+ */
 import { parseIpv4Lenient } from '@mycelium/interface/ipv4'
 import { consoleDevice, type GuestArchitecture } from './architecture.ts'
 import type { CpioEntry } from './cpio.ts'
 
 export interface GuestProgram {
-  /** Its command line; the first is the program. */
+  /** The command line, starting with the program. */
   readonly arguments: readonly string[]
-  /** NAME=value; nothing else is in its environment. @default [] */
+  /**
+   * The complete environment, as NAME=value.
+   * @default []
+   */
   readonly environment?: readonly string[]
   /** @default '/' */
   readonly directory?: string
@@ -14,7 +19,7 @@ export interface GuestProgram {
   readonly user?: {
     readonly uid: number
     readonly gid: number
-    /** Further groups. */
+    /** The supplementary groups. */
     readonly groups?: readonly number[]
   }
 }
@@ -25,26 +30,32 @@ export interface KernelModule {
 }
 
 export interface GuestParts {
-  /** Process 1. */
+  /** The binary that runs as process 1. */
   readonly init: Uint8Array
-  /** `system`: the disk holds a whole system, which is started as on any machine. */
+  /** The program to run, or `system` to boot the full system on the disk. */
   readonly program: GuestProgram | 'system'
-  /** In the order of insertion. @default [] */
+  /**
+   * The kernel modules, in load order.
+   * @default []
+   */
   readonly modules?: readonly KernelModule[]
-  /** A device with the program's root file system; without it, that lies below `root/`. */
+  /**
+   * The device with the program's root file system. By default the root is `root/` in the
+   * initramfs.
+   */
   readonly disk?: string
 }
 
 /**
- * What every guest of ours has beside the entries below `root/`. Where these may be more than its
- * memory takes, the last comes behind them: without it nothing is run.
+ * Returns the initramfs entries that every guest has outside `root/`. If the files may exceed the
+ * guest's memory, write the last entry after all others: init runs nothing without it.
  */
 export function guestEntries({ init, program, modules = [], disk }: GuestParts): CpioEntry[] {
   const folder = (path: string): CpioEntry => ({ type: 'directory', path, mode: 0o755 })
   const description = describe(program, modules, disk)
   return [
     ...['dev', 'modules', 'root'].map(folder),
-    // The kernel opens it for process 1 before anything is mounted.
+    // The kernel opens the console for process 1 before anything is mounted.
     { type: 'character-device', path: 'dev/console', mode: 0o600, major: 5, minor: 1 },
     { type: 'file', path: 'init', mode: 0o755, content: init },
     ...modules.map(({ name, content }): CpioEntry => {
@@ -54,7 +65,10 @@ export function guestEntries({ init, program, modules = [], disk }: GuestParts):
   ]
 }
 
-/** @throws {TypeError} a text holds a zero, which would end it */
+/**
+ * Encodes the file /guest.
+ * @throws {TypeError} if a string contains a zero, which ends a record
+ */
 function describe(
   program: GuestParts['program'],
   modules: readonly KernelModule[],
@@ -82,24 +96,33 @@ function describeProgram(program: GuestProgram): string[] {
   ]
 }
 
-/** What a guest does when its program has ended. `on-failure`: unless its exit code is 0. */
+/** The restart policy for a guest's program. `on-failure` restarts it unless its exit code is 0. */
 export type GuestRestart = 'always' | 'on-failure' | 'no'
 
-/** In what guests of one image differ. */
+/** The settings that can differ between guests of one image. */
 export interface GuestSettings {
-  /** Of the host, as `shop`. @default none */
+  /**
+   * The host name, such as `shop`.
+   * @default none
+   */
   readonly name?: string
   /** @default none */
   readonly network?: GuestNetwork
-  /** Its address. @default none */
+  /**
+   * The address of the DNS server.
+   * @default none
+   */
   readonly nameServer?: string
-  /** @default 'no': it powers off */
+  /** @default 'no', so the guest powers off */
   readonly restart?: GuestRestart
-  /** Its root file system is grown to the size of its device. @default false */
+  /**
+   * Whether to grow the root file system to the size of its device.
+   * @default false
+   */
   readonly growsDisk?: boolean
   /**
-   * Texts by their names, for the Compose guest. No secrets: they stand in the kernel's command
-   * line, which has room for about 1,000 bytes of them.
+   * Text files by name, for the Compose guest. They must not hold secrets, because they are passed
+   * on the kernel command line, which has room for about 1,000 bytes of them.
    *
    * @default none
    */
@@ -107,10 +130,10 @@ export interface GuestSettings {
 }
 
 /**
- * What tells a guest who it is, behind the image's own `kernelArguments`. It may differ from start
- * to start.
+ * Returns the kernel arguments for a guest's settings, to append to the image's `kernelArguments`.
+ * They may differ at each boot.
  *
- * @throws {TypeError} a name or an address is none
+ * @throws {TypeError} if a name or an address is invalid
  */
 export function guestSettingArguments(settings: GuestSettings): string {
   const { name, network, nameServer, restart, growsDisk = false } = settings
@@ -130,7 +153,7 @@ export function guestSettingArguments(settings: GuestSettings): string {
 
 function fileArgument([name, text]: readonly [string, string]): string {
   if (!/^\w[\w.-]*$/.test(name)) throw new TypeError(`files must have plain names, got ${name}`)
-  // As `printf %b` reads it.
+  // Escape the text for `printf %b`.
   const escaped = Array.from(new TextEncoder().encode(text), (byte) => {
     const letter = String.fromCharCode(byte)
     return /[\w+/=.-]/.test(letter) ? letter : `\\0${byte.toString(8).padStart(3, '0')}`
@@ -138,18 +161,21 @@ function fileArgument([name, text]: readonly [string, string]): string {
   return `guest.file=${name}:${escaped.join('')}`
 }
 
-/** The network card of a guest, eth0. */
+/** The configuration of a guest's network card, eth0. */
 export interface GuestNetwork {
-  /** IPv4 address and length of the network's part, as in `10.0.2.15/24`. */
+  /** The IPv4 address and prefix length, as in `10.0.2.15/24`. */
   readonly address: string
-  /** Address of the way out. @default none */
+  /**
+   * The address of the default gateway.
+   * @default none
+   */
   readonly gateway?: string
 }
 
 /**
- * What tells the guest its network alone, as {@link guestSettingArguments} does.
+ * Returns only the network arguments of {@link guestSettingArguments}.
  *
- * @throws {TypeError} an address is none
+ * @throws {TypeError} if an address is invalid
  */
 export function networkKernelArguments({ address, gateway }: GuestNetwork): string {
   const [, host = ''] = /^(.*)\/\d{1,2}$/.exec(address) ?? []
@@ -165,7 +191,7 @@ function checkAddress(name: string, address: string | undefined): void {
   throw new TypeError(`${name} must be like 10.0.2.2, got ${address}`)
 }
 
-/** The kernel's command line for every guest that runs one program. */
+/** Returns the kernel command line of a single-program guest. */
 export function programKernelArguments(
   architecture: GuestArchitecture,
   settings: readonly string[] = [],
@@ -174,9 +200,9 @@ export function programKernelArguments(
     `console=${consoleDevice(architecture)}`,
     'quiet',
     'loglevel=1',
-    // A panic resets the machine, so that it is seen.
+    // Reset the machine on a panic, so that the host notices.
     'panic=-1',
-    // A guest that moves to another host must not doubt its clock because of the jump.
+    // The kernel must not distrust the TSC when it jumps after a move to another host.
     ...(architecture === 'x86_64' ? ['tsc=reliable'] : []),
     ...settings,
   ].join(' ')

@@ -1,8 +1,8 @@
-/** Names of images in registries, as `docker pull` takes them. */
+/** Parses image references as `docker pull` does. */
 import { quoted } from './refusal.ts'
 
 export interface ImageReference {
-  /** Host, with a port or not; `docker.io` where the name has none. */
+  /** The registry's host, with an optional port. It is `docker.io` if the name has none. */
   readonly registry: string
   readonly repository: string
   /** A tag, or a digest that begins with `sha256:`. */
@@ -12,15 +12,18 @@ export interface ImageReference {
 const HUB = 'docker.io'
 const HUB_API = 'registry-1.docker.io'
 const HUB_ALIASES: readonly string[] = [HUB_API, 'index.docker.io', 'registry.hub.docker.com']
-/** Host and path have 255 together, a tag 128, a digest 71. */
+/** Host and path have at most 255 characters together, a tag 128 and a digest 71. */
 const LENGTH_MAX = 512
 const PORT_MAX = 65_535
 const HOST = /^(?:[a-z\d][a-z\d.-]*|\[[\da-f:]+\])(?::(\d{1,5}))?$/
-/** Repository, tag and digest, by the grammar of the OCI's distribution-spec. */
+/** Matches repository, tag and digest, following the OCI distribution spec. */
 const PATH =
   /^([a-z\d]+(?:(?:[./_]|__|-+)[a-z\d]+)*)(?::(\w[\w.-]{0,127}))?(?:@(sha256:[\da-f]{64}))?$/
 
-/** @throws {TypeError} it is no such name */
+/**
+ * Parses an image name.
+ * @throws {TypeError} if it is not a valid reference
+ */
 export function parseImageReference(name: string): ImageReference {
   const bare = name.replace(/^(?:docker|https):\/\//, '')
   const [first = '', ...rest] = bare.split('/')
@@ -41,7 +44,7 @@ export function parseImageReference(name: string): ImageReference {
   return { registry, repository: isOfficial ? `library/${path}` : path, version: digest ?? tag }
 }
 
-/** Where a registry answers. */
+/** Returns the host that serves a registry's API. */
 export function apiHostOf(registry: string): string {
   return registry === HUB ? HUB_API : registry
 }

@@ -1,24 +1,36 @@
-/** The test guest: what it does, and what it prints. */
+/** The parameters and console output of the test guest. */
 import { consoleDevice, type GuestArchitecture } from './architecture.ts'
 
-/** What the guest does. See guest/load.c. */
+/** The workload of the test guest. See guest/load.c. */
 export interface GuestLoad {
-  /** Working set. @default 64 */
+  /**
+   * The size of the working set.
+   * @default 64
+   */
   readonly memoryMebibytes?: number
-  /** Pages written per tick. @default 400, with the default tick 2,000 in 100 ms */
+  /**
+   * The pages written per tick.
+   * @default 400, which is 2,000 per 100 ms with the default tick
+   */
   readonly pagesPerTick?: number
   /** @default 20 */
   readonly tickMs?: number
-  /** Order in which pages are written. @default 1 */
+  /**
+   * The seed for the order in which pages are written.
+   * @default 1
+   */
   readonly seed?: number
   /** The tick at which the guest damages one of its own pages. */
   readonly corruptAtTick?: number
-  /** The tick after which the guest does nothing any more. */
+  /** The tick after which the guest hangs. */
   readonly hangAtTick?: number
   readonly exit?: { readonly how: 'poweroff' | 'reboot' | 'panic'; readonly atTick: number }
 }
 
-/** The kernel's command line for the demo guest. @throws {RangeError} a number is out of bounds */
+/**
+ * Returns the test guest's kernel command line.
+ * @throws {RangeError} if a number is out of range
+ */
 export function guestKernelArguments(
   architecture: GuestArchitecture,
   load: GuestLoad = {},
@@ -48,7 +60,7 @@ export function guestKernelArguments(
     }
   }
   return [
-    // No console output but the load's own; a panic resets the machine, so that it is seen.
+    // Only the load program prints to the console. A panic resets the machine, so it is noticed.
     `console=${consoleDevice(architecture)}`,
     'quiet',
     'loglevel=1',
@@ -64,7 +76,7 @@ export function guestKernelArguments(
   ].join(' ')
 }
 
-/** What the guest prints each tick. */
+/** The line that the guest prints on each tick. */
 export interface GuestTick {
   readonly tick: number
   /** Errors seen by the guest since it booted. */
@@ -73,14 +85,17 @@ export interface GuestTick {
   readonly pages: number
 }
 
-/** @returns undefined if the line is something else */
+/**
+ * Parses a tick line.
+ * @returns undefined for any other line
+ */
 export function parseGuestTick(line: string): GuestTick | undefined {
   const match = /^tick (\d+) err (\d+) pages (\d+)$/.exec(line)
   if (!match) return undefined
   return { tick: Number(match[1]), errors: Number(match[2]), pages: Number(match[3]) }
 }
 
-/** The guest's first line, once its memory is filled. */
+/** True for the guest's first line, which it prints once its memory is filled. */
 export function isGuestReady(line: string): boolean {
   return line.startsWith('READY ')
 }

@@ -1,21 +1,22 @@
-/** What the first bytes of a file say that it is. */
+/** Detects file formats by their magic numbers. */
 import { Refusal } from './refusal.ts'
 
-/** A format has these bytes, a letter for each, at this offset. */
+/** A format's magic number: its offset, and its bytes as one character each. */
 export type Mark<Name extends string = string> = readonly [name: Name, at: number, bytes: string]
 
+/** A supported compression format. */
 export type Packing = 'gzip' | 'zstd' | 'xz' | 'bzip2'
 
 const PACKINGS: readonly Mark<Packing>[] = [
   ['gzip', 0, '\x1f\x8b\x08'],
   ['zstd', 0, '\x28\xb5\x2f\xfd'],
-  // A frame to be skipped, with which pzstd begins.
+  // pzstd starts with a skippable frame.
   ['zstd', 1, '\x2a\x4d\x18'],
   ['xz', 0, '\xfd7zXZ\0'],
   ['bzip2', 0, 'BZh'],
 ]
 
-/** Neither Docker nor podman load these. */
+/** Unsupported formats, which neither Docker nor podman load. */
 const OTHER_PACKINGS: readonly Mark[] = [
   ['zip', 0, 'PK\x03\x04'],
   ['7z', 0, '7z\xbc\xaf\x27\x1c'],
@@ -25,6 +26,7 @@ const OTHER_PACKINGS: readonly Mark[] = [
   ['lzop', 0, '\x89LZO\0'],
 ]
 
+/** Returns the name of the first format whose magic number matches. */
 export function findMark<Name extends string>(
   head: Uint8Array,
   marks: readonly Mark<Name>[],
@@ -38,9 +40,12 @@ export function isTar(head: Uint8Array): boolean {
   return findMark(head, [['tar', 257, 'ustar']]) !== undefined
 }
 
-/** @throws {Refusal} it is packed in a way that is not read here */
+/**
+ * Detects a file's compression.
+ * @throws {Refusal} if it is unsupported
+ */
 export function packingOf(head: Uint8Array): Packing | undefined {
-  // An archive begins with a name, which may look like any mark.
+  // A tar archive starts with a file name, which may look like any magic number.
   if (isTar(head)) return undefined
   const other = findMark(head, OTHER_PACKINGS)
   if (other !== undefined) throw new Refusal(`it is packed with ${other}: unpack it first`)

@@ -1,16 +1,16 @@
 /**
- * What the documents of a container image say: those of the OCI (image-spec 1.1) and the
+ * Parses the JSON documents of a container image: those of the OCI (image-spec 1.1), and the
  * `manifest.json` of `docker save`.
  */
 import type { GuestArchitecture } from './architecture.ts'
 import { Refusal } from './refusal.ts'
 
-/** Of one document; registries take no larger ones. */
+/** The maximum size of a document. Registries accept no larger ones. */
 export const DOCUMENT_BYTES_MAX = 4_194_304
-/** Docker itself refuses more than 127. */
+/** The maximum number of layers. Docker itself refuses more than 127. */
 export const LAYERS_MAX = 512
 
-/** Where a part of the image lies, and what it must be. */
+/** An OCI descriptor: the type, digest and size of a part of the image. */
 export interface Descriptor {
   readonly mediaType: string
   /** SHA-256 in hexadecimal. */
@@ -19,37 +19,37 @@ export interface Descriptor {
 }
 
 export interface ContainerConfig {
-  /** SHA-256 of each layer, not compressed, in hexadecimal. */
+  /** The SHA-256 of each uncompressed layer, in hexadecimal. */
   readonly layerDigests: readonly string[]
   readonly entrypoint: readonly string[]
   readonly command: readonly string[]
   readonly environment: readonly string[]
-  /** As `USER` of a Dockerfile; may be empty. */
+  /** The `USER` of the Dockerfile. It may be empty. */
   readonly user: string
-  /** May be empty. */
+  /** The working directory. It may be empty. */
   readonly directory: string
 }
 
-/** The names that Go has for architectures. */
+/** Go's names for the architectures. */
 const ARCHITECTURES = { x86_64: 'amd64', aarch64: 'arm64' } as const
 
-/** As registries and messages call the machine of a guest. */
+/** Returns a guest's platform as registries and messages name it. */
 export function platformOf(architecture: GuestArchitecture): string {
   return `linux/${ARCHITECTURES[architecture]}`
 }
 
-/** An image that an index names, or a further index. */
+/** An entry of an index: an image or a nested index. */
 export interface IndexEntry extends Descriptor {
-  /** As {@link platformOf}; absent: only its configuration says it. */
+  /** The platform, as in {@link platformOf}. If absent, only the image's configuration has it. */
   readonly platform?: string
-  /** Of processors, as in amd64/v3: the higher, the fewer can run it. */
+  /** The CPU feature level, as in amd64/v3. Fewer CPUs support higher levels. */
   readonly level: number
-  /** What people call it; may be empty. */
+  /** The image's name. It may be empty. */
   readonly tag: string
 }
 
 /**
- * @returns nothing: the document is no index
+ * @returns undefined if the document is not an index
  * @throws {Refusal}
  */
 export function readIndex(bytes: Uint8Array): readonly IndexEntry[] | undefined {
@@ -65,7 +65,7 @@ export function readIndex(bytes: Uint8Array): readonly IndexEntry[] | undefined 
     return {
       ...descriptor(one, 'manifests'),
       ...(name !== undefined && { platform: name }),
-      // The first of amd64 and of arm64 go without saying.
+      // amd64/v1 and arm64/v8 are the baselines.
       level: /^v[18]$/.test(variant) ? 0 : Number(variant.slice(1)) || 0,
       tag: text(tag ?? '', 'annotations'),
     }
@@ -73,7 +73,7 @@ export function readIndex(bytes: Uint8Array): readonly IndexEntry[] | undefined 
 }
 
 /**
- * @returns as {@link platformOf}, of a configuration; nothing: it does not say
+ * @returns a configuration's platform, as in {@link platformOf}, if it has one
  * @throws {Refusal}
  */
 export function readPlatform(config: Uint8Array): string | undefined {
@@ -87,7 +87,7 @@ function platformIn({ os, architecture }: Fields): string | undefined {
   return `${text(os ?? '', 'os') || 'linux'}/${known}`
 }
 
-/** Signatures, charts and lists of parts lie in registries and indexes as images do. */
+/** False for signatures, charts and SBOMs, which registries and indexes store like images. */
 export function isImage({ config, layers }: Manifest): boolean {
   const isOfOthers = /^application\/vnd\.(?!oci\.image\.|docker\.)/.test(config.mediaType)
   return !isOfOthers && !layers.some(({ mediaType }) => mediaType.endsWith('json'))
@@ -108,16 +108,16 @@ export function readManifest(bytes: Uint8Array): Manifest {
   }
 }
 
-/** The names of files in the archive. */
+/** An entry of `manifest.json`, with the names of an image's files in the archive. */
 export interface DockerManifest {
   readonly config: string
   readonly layers: readonly string[]
-  /** What people call it; may be empty. */
+  /** The image's name. It may be empty. */
   readonly tag: string
 }
 
 /**
- * @returns nothing: it is no list, as the file of that name in podman's `docker-dir`
+ * @returns undefined if the document is not a list, as in podman's `docker-dir`
  * @throws {Refusal}
  */
 export function readDockerManifest(bytes: Uint8Array): readonly DockerManifest[] | undefined {
@@ -184,7 +184,7 @@ function text(value: unknown, name: string): string {
   throw new Refusal(`${name} is no text`)
 }
 
-/** Absent and null mean: none. */
+/** Reads a list of strings. An absent or null value is an empty list. */
 function texts(value: unknown, name: string): string[] {
   return list(value ?? [], name).map((one) => text(one, name))
 }

@@ -1,19 +1,19 @@
-/** The partitions of a disk with the numbers that Linux gives them: MBR, and GPT (UEFI, 5.3). */
+/** Reads MBR and GPT (UEFI, 5.3) partition tables, and numbers partitions as Linux does. */
 import { findMark } from './marks.ts'
 
-/** Gives so many bytes of a disk; behind its end they are zeros. */
+/** Reads a range of a disk. Bytes beyond its end are zero. */
 export type ReadDisk = (at: number, bytes: number) => Uint8Array
 
 export interface Partition {
   readonly number: number
-  /** In bytes. */
+  /** The offset in bytes. */
   readonly start: number
   readonly bytes: number
 }
 
-/** As many as Linux knows of one disk. */
+/** The most partitions that Linux supports on one disk. */
 const PARTITIONS_MAX = 255
-/** Of the disk that a guest gets. */
+/** The sector size of a guest's disk. */
 const SECTOR_BYTES = 512
 const GPT_ENTRY_BYTES = 128
 const TYPE_GPT = 0xee
@@ -43,7 +43,7 @@ function isExtended({ type }: MbrEntry): boolean {
 function readMbr(read: ReadDisk, start: number): readonly MbrEntry[] {
   const view = viewOf(read(start, SECTOR_BYTES))
   const places = [446, 462, 478, 494]
-  // The first sector of FAT and NTFS ends alike, and has code where the flags for booting are.
+  // FAT and NTFS boot sectors have the same signature, but code in place of the boot flags.
   const hasFlags = start > 0 || places.every((at) => (view.getUint8(at) & 0x7f) === 0)
   if (view.getUint16(510) !== 0x55aa || !hasFlags) return []
   return places
@@ -56,7 +56,10 @@ function readMbr(read: ReadDisk, start: number): readonly MbrEntry[] {
     .filter(({ bytes }) => bytes > 0)
 }
 
-/** A chain of tables: each counts its partition from itself, and the next from the first. */
+/**
+ * Follows the chain of extended boot records. Each gives its partition's offset relative to itself,
+ * and the next record's relative to the first.
+ */
 function readLogical(read: ReadDisk, first: number): readonly Partition[] {
   const found: Partition[] = []
   const seen = new Set<number>()

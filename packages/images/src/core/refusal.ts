@@ -1,7 +1,7 @@
-/** With what a source that was refused is worth another try. */
+/** An option with which a refused import is worth retrying. */
 export type ImportHint = { readonly format: 'raw' | 'qcow2' } | { readonly rootDevice: string }
 
-/** What was read is broken or hostile. The caller knows its name, and adds it. */
+/** Thrown for broken or hostile input. The caller adds the input's name. */
 export class Refusal extends Error {
   override get name(): 'Refusal' {
     return 'Refusal'
@@ -13,12 +13,12 @@ export class Refusal extends Error {
   }
 }
 
-/** Text of somebody else in a message: short, on one line. */
+/** Quotes untrusted text for a message, truncated and on one line. */
 export function quoted(text: string): string {
   return JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}...` : text)
 }
 
-/** Several such texts: the first ones. */
+/** Quotes the first few of several untrusted texts. */
 export function listed(texts: readonly string[]): string {
   const first = texts.slice(0, 8).map(quoted)
   return [...first, ...(texts.length > first.length ? ['...'] : [])].join(', ')

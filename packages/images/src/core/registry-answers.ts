@@ -1,14 +1,14 @@
-/** What registries and their token services say beside images. */
+/** Parses the challenges, tokens and errors that registries and their token services return. */
 import { quoted } from './refusal.ts'
 
 export type Challenge =
   | { readonly scheme: 'basic' }
   | { readonly scheme: 'bearer'; readonly realm: string; readonly service: string | undefined }
 
-/** A scheme, or one of its parameters: RFC 9110, 11.6.1. */
+/** Matches a scheme or one of its parameters (RFC 9110, 11.6.1). */
 const CHALLENGE_PART = /([\w-]+)(?:\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,]*)))?/g
 
-/** @param header - `WWW-Authenticate`, which may offer several */
+/** @param header - the `WWW-Authenticate` header, which may offer several challenges */
 export function readChallenge(header: string): Challenge | undefined {
   const schemes: string[] = []
   const ofBearer = new Map<string, string>()
@@ -22,7 +22,7 @@ export function readChallenge(header: string): Challenge | undefined {
   return schemes.includes('basic') ? { scheme: 'basic' } : undefined
 }
 
-/** @returns nothing: it has none that fits into a header */
+/** @returns undefined if the body has no token that is valid in a header */
 export function readToken(body: Uint8Array): string | undefined {
   const fields = fieldsOf(body)
   return [fields?.token, fields?.access_token].find((one): one is string => {
@@ -30,7 +30,7 @@ export function readToken(body: Uint8Array): string | undefined {
   })
 }
 
-/** A status, with what the registry says of it. */
+/** Formats an HTTP status with the registry's error message. */
 export function describeFailure(status: number, body: Uint8Array): string {
   const message = fieldsOf(body)?.errors?.[0]?.message
   return `HTTP ${status}${typeof message === 'string' ? `, ${quoted(message)}` : ''}`
@@ -46,6 +46,6 @@ function fieldsOf(body: Uint8Array): Fields | null {
   try {
     return JSON.parse(new TextDecoder().decode(body)) as Fields | null
   } catch {
-    return null // Proxies answer with pages.
+    return null // Proxies respond with HTML.
   }
 }

@@ -1,17 +1,17 @@
 /**
- * The content of a file with holes in a tar archive, format 1.0 of GNU tar, which bsdtar writes
- * unasked: decimal lines (a count, then offset and length of each piece) that fill whole blocks,
- * then the pieces.
+ * Decodes a sparse file in GNU tar's format 1.0, which bsdtar writes by default. A map of decimal
+ * lines (a count, then each piece's offset and length) is padded to whole blocks and followed by
+ * the pieces.
  */
 import { Refusal } from './refusal.ts'
 
-/** As Go's archive/tar, and so Docker, has it. */
+/** The maximum size of the map, as in Go's archive/tar and therefore Docker. */
 export const SPARSE_MAP_BYTES_MAX = 1_048_576
 const BLOCK_BYTES = 512
 const DAMAGED = 'it has a sparse file that is damaged'
 
 export interface FilePiece {
-  /** In the file. */
+  /** The offset in the file. */
   readonly at: number
   readonly bytes: Uint8Array
 }
@@ -22,10 +22,10 @@ export class SparseFile {
   #digits = ''
   #mapBytes = 0
   #pieceIndex = 0
-  /** What has come of that piece. */
+  /** The number of bytes received of the current piece. */
   #pieceBytes = 0
 
-  /** @param fileBytes - with the holes */
+  /** @param fileBytes - the file's size, including holes */
   constructor(fileBytes: number) {
     this.#fileBytes = fileBytes
   }
@@ -46,7 +46,10 @@ export class SparseFile {
     }
   }
 
-  /** @returns what lies behind the map */
+  /**
+   * Consumes the map.
+   * @returns the part of the chunk after it
+   */
   #readMap(chunk: Uint8Array): Uint8Array {
     for (const [at, byte] of chunk.entries()) {
       const isWhole = this.#numbers.length > 2 * (this.#numbers[0] ?? 0)

@@ -1,4 +1,4 @@
-/** What a store of images holds, as its file `manifest.json` says. */
+/** The format of `manifest.json`, which lists the images of a store. */
 
 /** A file of the store, named by its SHA-256 in hexadecimal. */
 export interface StoredFile {
@@ -18,7 +18,7 @@ export interface StoredImage {
 export type StoreManifest = ReadonlyMap<string, StoredImage>
 
 const VERSION = 1
-/** Also the bound of the file: an image takes some 500 bytes. */
+/** The maximum number of images. It also bounds the manifest, at about 500 bytes per image. */
 export const IMAGES_MAX = 1_000
 export const MANIFEST_BYTES_MAX = 4_194_304
 
@@ -27,7 +27,7 @@ export function writeManifest(images: StoreManifest): Uint8Array {
   return new TextEncoder().encode(`${JSON.stringify(content, null, 2)}\n`)
 }
 
-/** @returns undefined if this is no manifest of this version */
+/** @returns undefined if this is not a valid manifest of this version */
 export function readManifest(bytes: Uint8Array): StoreManifest | undefined {
   let content: unknown
   try {
@@ -44,7 +44,7 @@ export function readManifest(bytes: Uint8Array): StoreManifest | undefined {
     : undefined
 }
 
-/** All files of these images, each once. */
+/** Returns the distinct files of these images. */
 export function filesOf(images: StoreManifest): ReadonlyMap<string, StoredFile> {
   const files = [...images.values()].flatMap(({ kernel, initrd, disk }) => [
     ...[kernel, initrd],

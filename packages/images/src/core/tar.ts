@@ -3,25 +3,25 @@ import { decodePath } from './file-name.ts'
 import { quoted, Refusal } from './refusal.ts'
 import { type FilePiece, SparseFile } from './sparse-file.ts'
 
-/** Files without a content. */
+/** The file types that have no content. */
 export type SpecialType = 'character-device' | 'block-device' | 'pipe'
 
 export interface TarEntry {
-  /** As it stands in the archive: nothing has been checked. */
+  /** The path exactly as in the archive, unvalidated. */
   readonly path: string
   readonly type: 'file' | 'directory' | 'symlink' | 'hardlink' | SpecialType | 'other'
   /** Permission bits. */
   readonly mode: number
   readonly uid: number
   readonly gid: number
-  /** Of a file's content, which follows. */
+  /** The size of the file's content, which follows. */
   readonly bytes: number
-  /** Of a link. */
+  /** The target of a link. */
   readonly target: string
-  /** Of a device. */
+  /** The major number of a device. */
   readonly major?: number
   readonly minor?: number
-  /** Of a file with holes, of whose content only the rest follows: what the archive has of it. */
+  /** For a sparse file, the number of bytes that the archive stores. Its holes are left out. */
   readonly storedBytes?: number
 }
 
@@ -29,18 +29,18 @@ export type TarPart =
   | {
       readonly type: 'entry'
       readonly entry: TarEntry
-      /** Where in the archive its content begins. */
+      /** The offset of the entry's content in the archive. */
       readonly contentAt: number
     }
-  /** Belongs to the entry before; valid as long as the chunk that was pushed. */
+  /** Content of the previous entry. It is a view of the chunk that was pushed. */
   | ({ readonly type: 'content' } & FilePiece)
 
-/** Of a record beside an entry (long names, attributes): more is no name of any file. */
+/** The maximum size of a metadata record (long names, attributes). No real file needs more. */
 export const TAR_RECORD_BYTES_MAX = 1_048_576
 
 const BLOCK_BYTES = 512
 const NO_ARCHIVE = 'it is no tar archive, or damaged'
-/** Type flags of entries. Of these only files have a content, whatever size others state. */
+/** The type flags of entries. Only files have content, whatever size the others declare. */
 const TYPES: Readonly<Record<string, TarEntry['type']>> = {
   '\0': 'file',
   '0': 'file',
@@ -52,14 +52,14 @@ const TYPES: Readonly<Record<string, TarEntry['type']>> = {
   '5': 'directory',
   '6': 'pipe',
 }
-/** Type flags of records about the next entry; `g` is about all, and says nothing of use. */
+/** The type flags of metadata records for the next entry. `g` is global and is ignored. */
 const RECORDS = 'xgLK'
 
 interface Header extends TarEntry {
   readonly flag: string
 }
 
-/** What the records before an entry say of it. */
+/** The fields that preceding metadata records set for an entry. */
 interface Overrides {
   path?: string
   target?: string
@@ -70,12 +70,12 @@ interface Overrides {
   sparseBytes?: number
 }
 
-/** A reader for chunks of any size, which holds a record or a block at most. */
+/** A streaming tar reader for chunks of any size. It buffers at most one record or block. */
 export class TarReader {
   readonly #block = new Uint8Array(BLOCK_BYTES)
   #blockBytes = 0
   #position = 0
-  /** Still to come: of a content or a record, then of what fills its last block. */
+  /** The remaining bytes of the current content or record, and then of its padding. */
   #contentBytes = 0
   #paddingBytes = 0
   #record: { readonly flag: string; readonly content: Uint8Array; bytes: number } | undefined
@@ -85,9 +85,10 @@ export class TarReader {
   #isEnded = false
 
   /**
-   * @param mark - whether the archive must end with the blocks that say so: some tools leave them
-   *   out, and a digest proves as much
-   * @throws {Refusal} the archive is cut off
+   * Checks that the archive is complete.
+   * @param mark - whether the end-of-archive blocks are required; some tools omit them, and a
+   * digest also proves completeness
+   * @throws {Refusal} if the archive is truncated
    */
   end(mark: 'needed' | 'optional' = 'needed'): void {
     const isWhole = this.#contentBytes === 0 && this.#blockBytes === 0
@@ -95,7 +96,10 @@ export class TarReader {
     throw new Refusal('it is cut off')
   }
 
-  /** @throws {Refusal} this is no such archive */
+  /**
+   * Yields the entries and content in a chunk.
+   * @throws {Refusal} if this is not a valid archive
+   */
   *push(chunk: Uint8Array): Generator<TarPart> {
     let rest = chunk
     const take = (bytes: number): Uint8Array => {
@@ -176,13 +180,13 @@ function readHeader(block: Uint8Array, overrides: Overrides): Header {
   const sum = block.reduce((total, byte, at) => total + (at >= 148 && at < 156 ? 32 : byte), 0)
   if (readNumber(field(148, 8)) !== sum) throw new Refusal(NO_ARCHIVE)
   const flag = String.fromCharCode(block[156] ?? 0)
-  // Of a name that a record gives, the header has a part, which may end within a letter.
+  // If a record gives the name, the header holds a prefix that may end inside a character.
   const path = overrides.path ?? readPath(block)
   const type = TYPES[flag] ?? 'other'
   return {
     flag,
     path,
-    // Before POSIX a folder was known by its last letter.
+    // Before POSIX, a trailing slash marked a directory.
     type: type === 'file' && path.endsWith('/') ? 'directory' : type,
     mode: readNumber(field(100, 8)) & 0o7777,
     uid: readNumber(field(108, 8)),
@@ -198,13 +202,13 @@ function readHeader(block: Uint8Array, overrides: Overrides): Header {
 
 function readPath(block: Uint8Array): string {
   const name = text(block.subarray(0, 100))
-  // GNU's own format has other things there, and says so by a space.
+  // GNU's format has other fields in place of the prefix, and a space in its magic.
   const isPosix = text(block.subarray(257, 263)) === 'ustar'
   const prefix = isPosix ? text(block.subarray(345, 500)) : ''
   return prefix === '' ? name : `${prefix}/${name}`
 }
 
-/** Octal digits, or GNU's binary form for what has more. */
+/** Reads an octal number, or GNU's binary form for larger values. */
 function readNumber(field: Uint8Array): number {
   const [first = 0, ...others] = field
   if (first === 0x80) {
@@ -216,7 +220,9 @@ function readNumber(field: Uint8Array): number {
   return digits === '' ? 0 : Number.parseInt(digits, 8)
 }
 
-/** Attributes of pax: `LENGTH KEY=VALUE` and a line feed, the length counting all of it. */
+/**
+ * Parses pax attributes: `LENGTH KEY=VALUE` and a line feed, where the length counts everything.
+ */
 function readAttributes(content: Uint8Array): Overrides {
   const overrides: Overrides = {}
   for (let at = 0; at < content.length;) {
@@ -249,7 +255,7 @@ function readDecimal(digits: string): number {
   return value
 }
 
-/** Up to the first zero. */
+/** Decodes a zero-terminated string. */
 function text(bytes: Uint8Array): string {
   const end = bytes.indexOf(0)
   return decodePath(end < 0 ? bytes : bytes.subarray(0, end))

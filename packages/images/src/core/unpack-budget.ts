@@ -1,19 +1,20 @@
 import { Refusal } from './refusal.ts'
 
-/** How far what is packed may grow. A few kilobytes can be packed so that they fill any disk. */
+/** Limits on decompression. Without them, a few kilobytes of input could fill any disk. */
 export interface UnpackLimits {
-  /** Of everything together. */
+  /** The maximum total output. */
   readonly bytesMax: number
-  /** Of what comes out to what went in, beyond {@link freeBytes}. */
+  /** The maximum ratio of output to input, beyond {@link freeBytes}. */
   readonly ratioMax: number
-  /** So much may come out whatever went in: files of zeros are common, and harmless. */
+  /** The output allowed regardless of the ratio. Files of zeros are common and harmless. */
   readonly freeBytes: number
 }
 
-/** Programs and texts shrink to a third or a tenth; deflate can do 1:1032, zstd much more. */
+/** Programs and text compress 3 to 10 times. Deflate can reach 1:1032, and zstd much more. */
 export const UNPACK_RATIO_MAX = 200
 export const UNPACK_FREE_BYTES = 67_108_864
 
+/** Counts compressed and decompressed bytes, to stop decompression bombs. */
 export class UnpackBudget {
   readonly #limits: UnpackLimits
   #packed = 0
@@ -23,12 +24,15 @@ export class UnpackBudget {
     this.#limits = limits
   }
 
-  /** So many packed bytes were read. */
+  /** Counts compressed input. */
   read(bytes: number): void {
     this.#packed += bytes
   }
 
-  /** @throws {Refusal} so many bytes more are too many */
+  /**
+   * Counts decompressed output.
+   * @throws {Refusal} if it exceeds a limit
+   */
   unpack(bytes: number): void {
     this.#unpacked += bytes
     const { bytesMax, ratioMax, freeBytes } = this.#limits

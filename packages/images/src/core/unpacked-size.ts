@@ -1,20 +1,20 @@
-/** How much memory a guest needs that holds its files there. */
+/** Estimates the memory that a guest needs for an in-memory root file system. */
 
-/** Of Linux on x86-64 and arm64, where files begin. */
+/** Linux's page size on x86-64 and arm64. Each file takes whole pages. */
 const PAGE_BYTES = 4_096
 const HEAD_BYTES = 110
 const MAGIC = '070701'
-/** Where the head has them, as 8 hexadecimal digits each. */
+/** The offsets of the size fields in a header. Each has 8 hexadecimal digits. */
 const FILE_BYTES_AT = 54
 const NAME_BYTES_AT = 94
 
-/** Adds up what the files of a cpio archive take in memory, as {@link writeCpio} writes it. */
+/** Sums the memory that the files of a cpio archive from {@link writeCpio} will use. */
 export class UnpackedSize {
   #head: Uint8Array = new Uint8Array()
-  /** Of names, contents and what pads them, to come before the next head. */
+  /** The bytes of name, content and padding that remain before the next header. */
   #skip = 0
   #bytes = 0
-  /** It is no such archive, or another follows it. */
+  /** True if this is not such an archive, or if another archive follows it. */
   #isUnknown = false
 
   push(chunk: Uint8Array): void {
@@ -35,7 +35,7 @@ export class UnpackedSize {
     }
   }
 
-  /** Nothing: it could not be read. */
+  /** The total, or undefined if the archive could not be read. */
   get bytes(): number | undefined {
     return this.#isUnknown ? undefined : this.#bytes
   }
@@ -54,15 +54,15 @@ function align(bytes: number): number {
   return Math.ceil(bytes / 4) * 4
 }
 
-/** What the smallest kernel of a guest keeps for itself: 42 MiB of Debian 12's. */
+/** The memory that the smallest guest kernel reserves. Debian 12's reserves 42 MiB. */
 const KERNEL_BYTES = 40 * 2 ** 20
-/** Of the memory, what the kernel does not need to keep account of the rest. */
+/** The share of memory that remains after the kernel's page bookkeeping. */
 const USABLE_SHARE = 0.983
 
 /**
- * The least memory into which the files fit: the kernel gives them half of what it has when it
- * begins, which is without the archive itself. With a little less a guest may still start; with
- * much less it never does.
+ * Returns the minimum memory in which the files fit. The kernel gives them half of the memory that
+ * is free at boot, which excludes the archive itself. A guest may still start with slightly less,
+ * but never with much less.
  */
 export function leastMemoryBytes(unpackedBytes: number, archiveBytes: number): number {
   return (2 * unpackedBytes + archiveBytes + KERNEL_BYTES) / USABLE_SHARE

@@ -1,11 +1,11 @@
 /**
- * Finds where the frames of zstd end (RFC 8878, 3.1). Node's decoder drops what follows a frame in
- * the same chunk, and takes a frame that is cut off for whole.
+ * Finds the ends of zstd frames (RFC 8878, 3.1). Node's decoder drops data that follows a frame in
+ * the same chunk, and accepts a truncated frame as complete.
  */
 import { Refusal } from './refusal.ts'
 
 const MAGIC = 0xfd2f_b528
-/** Without its last four bits, which are free. */
+/** The magic number of a skippable frame, without its four variable low bits. */
 const SKIPPABLE_MAGIC = 0x184_d2a5
 const BLOCK_OF_ONE_BYTE = 1
 const FIELD_BYTES = { magic: 4, skippable: 4, descriptor: 1, block: 3 } as const
@@ -14,13 +14,13 @@ export class ZstdFrames {
   #field: keyof typeof FIELD_BYTES = 'magic'
   #value = 0
   #valueBytes = 0
-  /** Before that field. */
+  /** The number of bytes to skip before the next field. */
   #skipBytes = 0
   #checksumBytes = 0;
 
   /**
-   * @returns all of the chunk, cut behind each frame
-   * @throws {Refusal} something else follows a frame
+   * Yields the whole chunk, split after each frame.
+   * @throws {Refusal} if other data follows a frame
    */
   *push(chunk: Uint8Array): Generator<Uint8Array> {
     let start = 0
@@ -35,7 +35,7 @@ export class ZstdFrames {
     }
   }
 
-  /** @throws {Refusal} it ends within a frame */
+  /** @throws {Refusal} if the input ends inside a frame */
   end(): void {
     if (!this.#isBetweenFrames) throw new Refusal('it is cut off')
   }

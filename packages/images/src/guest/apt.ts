@@ -9,35 +9,35 @@ import { runTool, type ToolOptions, type ToolResult } from './tools.ts'
 export interface AptInit extends AbortOptions {
   readonly searchPath?: string
   readonly onProgress?: (line: string) => void
-  /** Gives a sources.list(5) in place of the system's; `folder` is for files that it names. */
+  /** Returns a sources.list(5) to replace the system's. `folder` is for files that it refers to. */
   readonly sources?: (folder: string) => Promise<string>
 }
 
-/** What apt knows of a package; empty if it does not know it. */
+/** Queries apt's package lists. The result is empty for an unknown package. */
 export interface AptKnowledge {
-  /** What `apt-cache show NAME` prints. */
+  /** Returns the output of `apt-cache show NAME`. */
   show(name: string): Promise<string>
-  /** What `apt-cache depends --recurse NAME` prints, without what is only recommended. */
+  /** Returns the output of `apt-cache depends --recurse NAME`, with hard dependencies only. */
   depends(...names: readonly string[]): Promise<string>
 }
 
-/** Sets of packages, the best first; of a set, all are needed. */
+/** Alternative sets of packages, in order of preference. All packages of a set are required. */
 type Choice = readonly (readonly string[])[]
 
 export interface AptDownload {
   readonly names: readonly string[]
-  /** Absolute paths, in no order. */
+  /** The absolute paths of the downloaded files, in no particular order. */
   readonly files: readonly string[]
 }
 
-/** Disposing removes the lists that were fetched, if any. */
+/** Downloads packages with apt. Disposing removes any package lists that it fetched. */
 export interface AptDownloads extends AsyncDisposable {
   /**
-   * Downloads the first set of packages that the server has, into `folder`. apt verifies them.
+   * Downloads the first available set of packages into `folder`. apt verifies them.
    *
    * Rejects with `ERR_IMAGES_GUEST`.
    *
-   * @param what - for people
+   * @param what - a description for messages
    */
   download(
     what: string,
@@ -51,7 +51,7 @@ const DEPENDS = [
   ...['--no-conflicts', '--no-breaks', '--no-replaces'],
 ]
 
-/** What the system says of its own sources does not hold for others; its proxies do. */
+/** For custom sources, ignore the system's source settings but keep its proxies. */
 const OTHER_SOURCES = `#clear APT::Update;
 #clear APT::Default-Release;
 APT::Update::Error-Mode "any";
@@ -67,13 +67,13 @@ Dir::State::status "/dev/null";
 `
 
 /**
- * Packages of this machine's distribution, downloaded and never installed. The system's lists of
- * packages serve if they can; where they are missing (`apt-get update` never ran), older than the
- * server, or of another architecture, private lists are fetched, once. So this needs no root, and
- * changes nothing in the system.
+ * Creates a downloader for this distribution's packages, which are never installed. It uses the
+ * system's package lists if possible. If those are missing (`apt-get update` never ran), outdated
+ * or for another architecture, it fetches private lists once. So it needs no root and does not
+ * change the system.
  *
- * @param cache - where the private lists are, for as long as they are needed
- * @param architecture - by Debian's name
+ * @param cache - holds the private lists while they are needed
+ * @param architecture - Debian's name for the architecture
  */
 export function createAptDownloads(
   cache: GuestCache,
@@ -87,9 +87,9 @@ class Apt implements AptDownloads {
   readonly #cache: GuestCache
   readonly #architecture: string
   readonly #init: AptInit
-  /** As root, apt would drop to a user who may not write into a private folder. */
+  /** As root, apt would switch to a user that cannot write to a private directory. */
   #options: readonly string[] = ['-o', 'APT::Sandbox::User=']
-  /** Folder of the private lists. */
+  /** The directory of the private lists. */
   #private: string | undefined
   #isChecked = false
 
@@ -135,7 +135,9 @@ class Apt implements AptDownloads {
     if (this.#private !== undefined) await rm(this.#private, { recursive: true, force: true })
   }
 
-  /** Is there an apt at all, and is the guest's architecture its own? */
+  /**
+   * Checks that apt exists, and fetches private lists for custom sources or another architecture.
+   */
   async #check(): Promise<void> {
     if (this.#isChecked) return
     const own = await this.#run('dpkg', ['--print-architecture'])
@@ -151,7 +153,7 @@ class Apt implements AptDownloads {
     this.#isChecked = true
   }
 
-  /** In words that follow others; none if apt does not know it. */
+  /** Returns the download size as a message suffix, or an empty string if apt does not know it. */
   async #size(names: readonly string[]): Promise<string> {
     const { output } = await this.#run('apt-get', ['download', '--print-uris', ...names])
     const bytes = downloadBytes(output)

@@ -3,27 +3,28 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { makeFolders } from '@mycelium/disk'
 
-/** Complete folders of one kind that are kept; the oldest go. */
+/** The number of directories of one kind that are kept. The oldest are removed. */
 export const FOLDERS_MAX = 3
 const TEMPORARY = 'temporary-'
-/** A temporary folder older than this was left by somebody who was killed, in milliseconds. */
+/** A temporary directory older than this was left by a process that was killed. */
 export const TEMPORARY_AGE_MAX_MS = 3_600_000
 
 /**
- * Folders that are made once and then only read. Callers may run at the same time, also in other
- * processes: each works in a folder of its own, and the first to rename it wins.
+ * A cache of directories that are built once and then only read. It is safe for concurrent use,
+ * also across processes: each caller builds in its own directory, and the first rename wins.
  */
 export interface GuestCache {
   readonly folder: string
   /**
-   * @param name - ends with `-` and what tells folders of one kind apart
-   * @param make - fills an empty folder
-   * @returns the absolute path of the folder
+   * Returns a cached directory, and builds it if it is missing.
+   * @param name - the kind, then `-` and a suffix that distinguishes directories of that kind
+   * @param make - fills an empty directory
+   * @returns the absolute path of the directory
    */
   madeOnce(name: string, make: (folder: string) => Promise<void>): Promise<string>
-  /** The absolute path of the folder that was made last of those whose names begin so. */
+  /** Returns the absolute path of the newest directory whose name has this prefix. */
   newest(prefix: string): Promise<string | undefined>
-  /** Makes an empty folder that the caller removes; if it is killed, a later one does. */
+  /** Creates an empty directory that the caller must remove. If it is killed, a later run does. */
   makeTemporary(): Promise<string>
 }
 
@@ -61,7 +62,7 @@ async function madeOnce(
     await rename(temporary, folder)
   } catch (error) {
     await rm(temporary, { recursive: true, force: true })
-    // Somebody else was faster: theirs is as good.
+    // Another caller finished first, and its result is equivalent.
     if (await exists(folder)) return folder
     throw error
   }
@@ -69,7 +70,7 @@ async function madeOnce(
   return folder
 }
 
-/** Removes what killed runs left. */
+/** Removes the temporary directories of killed runs. */
 async function sweep(cache: string): Promise<void> {
   for (const name of await readdir(cache)) {
     if (!name.startsWith(TEMPORARY)) continue

@@ -5,14 +5,14 @@ import type { TarEntry } from '../core/tar.ts'
 
 interface FolderTree {
   readonly root: FolderNode
-  /** Absolute path of the file that holds a content. */
+  /** Returns the absolute path of the file that holds a content. */
   readonly pathOf: (content: number) => string
 }
 
 /**
- * A folder of this machine as the file system of a guest.
+ * Reads a local directory as a guest's file system.
  *
- * @param ownerOf - of a relative path, in the guest
+ * @param ownerOf - returns the owner in the guest for a relative path
  */
 export async function treeOfFolder(
   folder: string,

@@ -3,21 +3,21 @@ import { dirname, join, resolve } from 'node:path'
 import { type ElfNeeds, readElfNeeds } from '../core/elf.ts'
 import { brokenPackage, type GuestMaking } from './making.ts'
 
-/** Links on the way to one file; Linux follows as many. */
+/** The maximum number of symlinks followed in one path, as in Linux. */
 const LINKS_MAX = 40
 
 export interface Keeping {
-  /** Where packages are unpacked. */
+  /** The directory in which the packages are unpacked. */
   readonly tree: string
-  /** Of programs and libraries in it. */
+  /** The programs and libraries to copy, relative to `tree`. */
   readonly paths: readonly string[]
-  /** Where they and their libraries go. */
+  /** The destination for them and their libraries. */
   readonly kept: string
 }
 
 /**
- * Copies programs and all libraries that they ask for. What they ask for is read in their files:
- * `ldd` would find those of this machine, and runs what it is asked about.
+ * Copies programs and all libraries that they need. Dependencies are read from the ELF files,
+ * because `ldd` would find this machine's libraries and may run the program.
  */
 export async function keepPrograms(
   { tree, paths, kept }: Keeping,
@@ -40,7 +40,7 @@ export async function keepPrograms(
     for (const library of libraries) wanted.add(library)
     if (interpreter !== undefined) await keep([interpreter, join('usr', interpreter)], interpreter)
   }
-  // A set visits what is added to it while it is walked through.
+  // Iterating over a set also visits the elements that are added meanwhile.
   for (const library of wanted) {
     const from = places.map((place) => join(place, library))
     const needs = await keep(from, join('lib', libraryFolder, library))
@@ -48,7 +48,10 @@ export async function keepPrograms(
   }
 }
 
-/** Absolute path of the first of the files that is in the tree; there, links begin at its root. */
+/**
+ * Returns the absolute path of the first file that exists in the tree. Symlinks are resolved from
+ * the tree's root.
+ */
 async function firstInside(tree: string, paths: readonly string[]): Promise<string | undefined> {
   for (let path of paths) {
     for (let links = 0; links < LINKS_MAX; links++) {
@@ -61,13 +64,15 @@ async function firstInside(tree: string, paths: readonly string[]): Promise<stri
   return undefined
 }
 
-/** The command that runs a kept program with the libraries beside it, not those of this machine. */
+/**
+ * Returns a command that runs a copied program with its own libraries instead of this machine's.
+ */
 export async function keptCommand(
   { kept, path }: { readonly kept: string; readonly path: string },
   { names }: GuestMaking,
 ): Promise<[string, ...string[]]> {
   const libraries = join(kept, 'lib', names.libraryFolder)
-  // The C library names its loader too, and is read sooner than a large program.
+  // The C library also names the loader, and is quicker to read than a large program.
   const { interpreter = '' } = readElfNeeds(await readFile(join(libraries, 'libc.so.6'))) ?? {}
   return [join(kept, interpreter), '--library-path', libraries, join(kept, path)]
 }

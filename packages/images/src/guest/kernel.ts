@@ -7,20 +7,20 @@ import { brokenPackage, type GuestMaking, unpackPackages } from './making.ts'
 export interface Kernel {
   readonly kernelPath: string
   readonly kernelPackage: string
-  /** For network card and disk, in the order of insertion. */
+  /** Returns the modules for the network card and the disk, in load order. */
   modules(): Promise<readonly KernelModule[]>
 }
 
-/** Changes when the content of the folder changes its form. */
+/** The version of the cached directory. Increase it when the layout changes. */
 const FORMAT = 1
 
-/** The distribution's kernel for VMs, from the cache or downloaded. */
+/** Returns the distribution's kernel for VMs, and downloads it if it is not cached. */
 export async function prepareKernel(making: GuestMaking): Promise<Kernel> {
   const name = `guest-kernel-${FORMAT}-${making.architecture}`
   return await readKernel(await making.cache.madeOnce(name, (empty) => fetchKernel(empty, making)))
 }
 
-/** @param folder - filled by {@link keepKernel} */
+/** @param folder - a directory filled by {@link keepKernel} */
 export async function readKernel(folder: string): Promise<Kernel> {
   const modulesFolder = join(folder, 'modules')
   return {
@@ -52,7 +52,7 @@ async function fetchKernel(folder: string, making: GuestMaking): Promise<void> {
   await rm(download, { recursive: true })
 }
 
-/** Copies what a guest boots from out of the `tree` in which the package is unpacked. */
+/** Copies the kernel and its modules from the `tree` in which the package is unpacked. */
 export async function keepKernel(
   { tree, folder, kernelPackage }: Readonly<Record<'tree' | 'folder' | 'kernelPackage', string>>,
   making: GuestMaking,
@@ -62,7 +62,7 @@ export async function keepKernel(
   if (image === undefined) throw brokenPackage(making, `${kernelPackage} holds no kernel`)
   await copyReadable(join(boot, image), join(folder, 'vmlinuz'))
   await mkdir(join(folder, 'modules'))
-  // Without their types Node follows links, and those of packages lead into this machine's /etc.
+  // Without `withFileTypes`, Node follows symlinks, some of which lead into this machine's /etc.
   for (const { name, parentPath } of await readdir(tree, {
     recursive: true,
     withFileTypes: true,
@@ -73,7 +73,7 @@ export async function keepKernel(
   await writeFile(join(folder, 'kernel-package'), `${kernelPackage}\n`)
 }
 
-/** Distributions pack them or not: `virtio.ko`, `virtio.ko.xz`. */
+/** Returns a module's name. Its file may be compressed: `virtio.ko` or `virtio.ko.xz`. */
 function moduleName(path: string): string {
   return basename(path).replace(/\.ko(\.\w+)?$/, '')
 }

@@ -6,10 +6,11 @@ import { prepareKernel } from './kernel.ts'
 import { beginMaking, type GuestImage, type GuestImageInit, packInitramfs } from './making.ts'
 
 /**
- * The image of the test guest, from the cache or made now: the distribution's kernel (downloaded
- * and unpacked, never installed; no root needed) and a program that loads the guest's memory.
+ * Builds the test guest, or takes it from the cache. It consists of the distribution's kernel
+ * (downloaded and unpacked without root, never installed) and a program that exercises the guest's
+ * memory.
  *
- * Rejects with `ERR_IMAGES_GUEST` or `ERR_IMAGES_NO_COMPILER`, each with what to do.
+ * Rejects with `ERR_IMAGES_GUEST` or `ERR_IMAGES_NO_COMPILER`, each with a suggested fix.
  */
 export async function prepareGuestImage(init: GuestImageInit = {}): Promise<GuestImage> {
   await using making = await beginMaking(init)

@@ -1,3 +1,4 @@
+/** The context and helpers that all guest builders share. */
 import { createHash } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -13,13 +14,13 @@ import { type AptDownloads, createAptDownloads } from './apt.ts'
 import { type GuestCache, openGuestCache } from './cache.ts'
 import { runTool } from './tools.ts'
 
-/** Files of a guest; readable by everybody, so that an unprivileged QEMU can open them. */
+/** The files of a guest. They are world-readable, so that an unprivileged QEMU can open them. */
 export interface GuestImage {
   readonly kernelPath: string
   readonly initrdPath: string
   /** The kernel's command line. */
   readonly kernelArguments: string
-  /** Of the kernel: the name of its package. */
+  /** The name of the kernel's package. */
   readonly kernelPackage: string
 }
 
@@ -28,15 +29,21 @@ export interface GuestImageInit extends AbortOptions {
   readonly architecture?: GuestArchitecture
   /** @default $XDG_CACHE_HOME/mycelium or ~/.cache/mycelium */
   readonly cacheFolder?: string
-  /** Where the tools are, as in $PATH. @default $PATH */
+  /**
+   * The search path for tools.
+   * @default $PATH
+   */
   readonly searchPath?: string
-  /** Where our programs for guests lie compiled; others are compiled here. @default our own */
+  /**
+   * The directory of prebuilt guest programs. Missing ones are compiled.
+   * @default this package's
+   */
   readonly prebuildsFolder?: string
-  /** Called with one line when something slow begins. */
+  /** Called with a one-line message when a slow step begins. */
   readonly onProgress?: (line: string) => void
 }
 
-/** What the makers of all guests share. */
+/** The context of a guest build. */
 export interface GuestMaking extends AsyncDisposable {
   readonly architecture: GuestArchitecture
   readonly names: DebianNames
@@ -66,24 +73,27 @@ async function distribution(): Promise<string> {
   return /^ID="?([\w-]+)"?$/m.exec(text)?.[1] ?? 'debian'
 }
 
-/** @returns the path of the packed file system, made now or before */
+/**
+ * Writes a compressed initramfs, unless it is cached.
+ * @returns its path
+ */
 export async function packInitramfs(
   { architecture, cache }: GuestMaking,
   kind: string,
   entries: readonly CpioEntry[],
 ): Promise<string> {
   const content = writeCpio(entries)
-  // What it holds names it: a changed part means another folder.
+  // The name is a hash of the content, so any change gives a new directory.
   const name = nameOfContent(content)
   const folder = await cache.madeOnce(`${kind}-image-${architecture}-${name}`, async (making) => {
-    // A guest reads it once: better packed in a third of the time than smaller by a tenth.
+    // A guest reads it only once, so compressing three times faster is worth a tenth more size.
     const packed = await promisify(gzip)(content, { level: constants.Z_BEST_SPEED })
     await writeFile(join(making, 'initrd.gz'), packed, { mode: 0o644 })
   })
   return join(folder, 'initrd.gz')
 }
 
-/** Unpacks packages over each other; nothing of them is run. */
+/** Unpacks packages into one directory, without running any of their code. */
 export async function unpackPackages(
   files: readonly string[],
   folder: string,
@@ -98,7 +108,7 @@ export function brokenPackage({ cache }: GuestMaking, reason: string): GuestImag
   return new GuestImageError({ reason, fix: `remove ${cache.folder}` })
 }
 
-/** Runs a tool that has no reason to fail. */
+/** Runs a tool that is expected to succeed. */
 export async function runOrFail(
   [command = '', ...args]: readonly string[],
   making: GuestMaking,
@@ -107,7 +117,7 @@ export async function runOrFail(
   if (exitCode !== 0) throw brokenPackage(making, `${basename(command)}: ${complaint}`)
 }
 
-/** What tells a folder of the cache from others of its kind. */
+/** Returns a short content hash that distinguishes cached directories of one kind. */
 export function nameOfContent(content: string | Uint8Array): string {
   return createHash('sha256').update(content).digest('hex').slice(0, 16)
 }

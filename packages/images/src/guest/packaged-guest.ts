@@ -8,19 +8,22 @@ import { prepareKernel } from './kernel.ts'
 import { keepPrograms } from './keep-programs.ts'
 import { type GuestImage, type GuestMaking, packInitramfs, unpackPackages } from './making.ts'
 
-/** A guest that runs one program of the distribution, and holds it and its libraries alone. */
+/** A guest that runs one of the distribution's programs, and contains only it and its libraries. */
 export interface PackagedGuest {
-  /** Of the guest, for the cache. */
+  /** The guest's name in the cache. */
   readonly name: string
-  /** Where the program may lie; the packages of its libraries are found. */
+  /** The packages that may contain the program. Those of its libraries are found automatically. */
   readonly packageNames: readonly [string, ...string[]]
-  /** Its first argument is the absolute path of the program. */
+  /** The program to run. Its first argument is its absolute path. */
   readonly program: GuestProgram
-  /** Further words for the kernel's command line. @default none */
+  /**
+   * Additional kernel arguments.
+   * @default none
+   */
   readonly kernelSettings?: readonly string[]
 }
 
-/** Changes when the content of the folder changes its form. */
+/** The version of the cached directory. Increase it when the layout changes. */
 const FORMAT = 1
 
 export async function preparePackagedGuest(
@@ -63,11 +66,11 @@ async function fetchProgram(
   await rm(download, { recursive: true })
 }
 
-/** The files of a folder as entries of an archive, below `prefix`. */
+/** Reads a directory as archive entries under `prefix`. */
 export async function readTree(folder: string, prefix: string): Promise<CpioEntry[]> {
   const found = await readdir(folder, { recursive: true, withFileTypes: true })
   const paths = found.map((entry) => ({ entry, path: join(entry.parentPath, entry.name) }))
-  // Parents first, and the same order everywhere.
+  // Sort, so that parents come first and the order is reproducible.
   paths.sort((left, right) => (left.path < right.path ? -1 : 1))
   return await Promise.all(
     paths.map(async ({ entry, path }): Promise<CpioEntry> => {

@@ -34,12 +34,12 @@ import {
 } from './making.ts'
 import { runTool } from './tools.ts'
 
-/** Changes when the content of the disk changes. */
+/** The version of the cached disk. Increase it when the content changes. */
 const FORMAT = 2
 /** Debian's and Ubuntu's nobody and nogroup. PostgreSQL does not run as root. */
 const NOBODY = 65_534
 const DATA = 'var/lib/postgresql'
-/** Free on the disk. */
+/** The free space on the disk. */
 const SPARE_BYTES = 268_435_456
 
 const SETTINGS = `
@@ -57,13 +57,14 @@ recovery_init_sync_method = syncfs
 const ACCESS = 'local all all trust\nhost all all all trust\n'
 
 /**
- * A guest that runs the distribution's unmodified PostgreSQL, with its files on a disk, on port
- * 5432 of all its addresses, as `postgres` for everybody who reaches it. It is ready when it prints
- * `database system is ready to accept connections`. 256 MiB of memory are enough to begin with.
+ * Prepares a guest that runs the distribution's unmodified PostgreSQL, with its files on a disk. It
+ * listens on port 5432 of all its addresses, and anyone who can reach it may connect as `postgres`.
+ * It is ready when it prints `database system is ready to accept connections`. 256 MiB of memory
+ * are enough to start with.
  *
- * For this machine's architecture alone: its database is made here.
+ * Only this machine's architecture is supported, because the database is initialized here.
  *
- * Rejects with `ERR_IMAGES_GUEST` or `ERR_IMAGES_NO_COMPILER`, each with what to do.
+ * Rejects with `ERR_IMAGES_GUEST` or `ERR_IMAGES_NO_COMPILER`, each with a suggested fix.
  */
 export async function preparePostgresGuest(
   init: GuestImageInit = {},
@@ -76,7 +77,7 @@ export async function preparePostgresGuest(
   const folder = await making.cache.madeOnce(
     `postgres-disk-${FORMAT}-${making.architecture}`,
     async (empty) => {
-      // Not in the cache: nobody reaches it, and has to make the database.
+      // Work outside the cache, which the user `nobody`, who creates the database, cannot access.
       const work = await mkdtemp(join(tmpdir(), 'mycelium-postgres-'))
       try {
         await chmod(work, 0o755)
@@ -139,15 +140,15 @@ async function fetchPackages(work: string, tree: string, making: GuestMaking): P
   const { files } = await making.apt.download(what, download, async (known) => {
     const name = /^Depends: (postgresql-\d+)/m.exec(await known.show('postgresql'))?.[1]
     if (name === undefined) return []
-    // The compiler for queries pays for long ones, and is larger than all the rest.
+    // The JIT compiler only helps long queries, and is larger than everything else.
     return [withLibraries([name, 'tzdata'], await known.depends(name), ['libllvm'])]
   })
   await unpackPackages(files, tree, making)
 }
 
 /**
- * Makes an empty database with the guest's own programs and libraries, which this machine need not
- * have: their loader is told where they lie.
+ * Creates an empty database with the guest's own programs and libraries, which this machine may
+ * lack. They are run through the guest's loader, with an explicit library path.
  */
 async function makeDatabase(root: string, home: string, making: GuestMaking): Promise<void> {
   const [initdb, postgres] = ['initdb', 'postgres'].map((name) => join(root, home, 'bin', name))
@@ -156,7 +157,7 @@ async function makeDatabase(root: string, home: string, making: GuestMaking): Pr
   const { interpreter = '' } = readElfNeeds(await readFile(postgres)) ?? {}
   const libraries = join(root, 'lib', making.names.libraryFolder)
   const load = [join(root, interpreter), '--library-path', libraries, '--argv0']
-  // initdb starts what is called postgres beside it.
+  // initdb runs the file named postgres next to it, so replace that with a wrapper.
   await rename(postgres, `${postgres}.kept`)
   const script = `#!/bin/sh\nexec ${load.join(' ')} "$0" "$0.kept" "$@"\n`
   await writeFile(postgres, script, { mode: 0o755 })

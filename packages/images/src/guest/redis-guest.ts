@@ -2,11 +2,11 @@ import { beginMaking, type GuestImage, type GuestImageInit } from './making.ts'
 import { preparePackagedGuest } from './packaged-guest.ts'
 
 /**
- * A guest that runs the distribution's unmodified Redis, in memory only, on port 6379 of all its
- * addresses, for everybody who reaches it. It is ready when it prints `Ready to accept
- * connections`. 256 MiB of memory are enough to begin with.
+ * Prepares a guest that runs the distribution's unmodified Redis, in memory only. It listens on
+ * port 6379 of all its addresses, without authentication. It is ready when it prints `Ready to
+ * accept connections`. 256 MiB of memory are enough to start with.
  *
- * Rejects with `ERR_IMAGES_GUEST` or `ERR_IMAGES_NO_COMPILER`, each with what to do.
+ * Rejects with `ERR_IMAGES_GUEST` or `ERR_IMAGES_NO_COMPILER`, each with a suggested fix.
  */
 export async function prepareRedisGuest(init: GuestImageInit = {}): Promise<GuestImage> {
   await using making = await beginMaking(init)
@@ -20,10 +20,10 @@ export async function prepareRedisGuest(init: GuestImageInit = {}): Promise<Gues
       ],
       user: NOBODY,
     },
-    // What Redis asks for when it starts.
+    // Redis asks for this setting at startup.
     kernelSettings: ['sysctl.vm.overcommit_memory=1'],
   })
 }
 
-/** Debian's and Ubuntu's nobody and nogroup: owns no file. */
+/** Debian's and Ubuntu's nobody and nogroup, which own no files. */
 const NOBODY = { uid: 65_534, gid: 65_534 }

@@ -1,22 +1,28 @@
 import { execFile } from 'node:child_process'
 import type { AbortOptions } from '@mycelium/interface'
 
-/** What a tool may print; more ends it with an error. `apt-cache show` prints some 20 KB. */
+/** The maximum output of a tool; more is an error. `apt-cache show` prints about 20 KB. */
 const TOOL_OUTPUT_BYTES_MAX = 4_194_304
 
 export interface ToolResult {
-  /** Absent: the tool is not there. */
+  /** The exit code. It is absent if the tool is not installed. */
   readonly exitCode?: number
   readonly output: string
-  /** The last line of the error output that says something. */
+  /** The last meaningful line of the error output. */
   readonly complaint: string
 }
 
 export interface ToolOptions extends AbortOptions {
   readonly cwd?: string
-  /** Then it is killed. @default never */
+  /**
+   * The time after which the tool is killed.
+   * @default never
+   */
   readonly timeoutMs?: number
-  /** As in $PATH. @default $PATH */
+  /**
+   * The search path for the tool.
+   * @default $PATH
+   */
   readonly searchPath?: string
 }
 
@@ -53,7 +59,7 @@ export async function runTool(
   })
 }
 
-/** Errors of apt begin with `E: `; what comes after them is advice. */
+/** Returns the last error line. apt's errors start with `E: `, and any later lines are advice. */
 function lastWord(text: string): string | undefined {
   const lines = text
     .split('\n')

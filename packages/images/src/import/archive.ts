@@ -1,4 +1,4 @@
-/** The files of a container image, in a tar archive or a folder, found by their names there. */
+/** Indexes the files of a container image in a tar archive or a directory. */
 import { opendir, stat } from 'node:fs/promises'
 import { join, posix } from 'node:path'
 import { checkNoDisk } from '../core/disk-format.ts'
@@ -12,20 +12,23 @@ import { type FilePart, readHead, readPart } from './file-part.ts'
 import { unpackFile } from './unpack.ts'
 import { measure, type Workplace } from './workplace.ts'
 
-/** Each layer of an image comes with two documents at most, and all with their folders. */
+/** Each layer of an image comes with at most two documents, plus their directories. */
 const ENTRIES_MAX: number = 8 * LAYERS_MAX
 export const NO_IMAGE = 'an image is what docker save writes, not docker export'
 const TOO_MANY = `it has more than ${ENTRIES_MAX} entries: ${NO_IMAGE}`
 
-/** By {@link archivedName}. A name is only looked up here, and never becomes a path. */
+/** The files by {@link archivedName}. A name is only a key, and is never used as a local path. */
 export type Archive = ReadonlyMap<string, FilePart>
 
-/** One for all ways to write it. */
+/** Normalizes the name of a file in an archive. */
 export function archivedName(path: string): string {
   return posix.join('/', path).slice(1)
 }
 
-/** @throws {Refusal} it is no such archive */
+/**
+ * Opens an archive or a directory.
+ * @throws {Refusal} if it is not a supported archive
+ */
 export async function openArchive(path: string, place: Workplace): Promise<Archive> {
   const found = await stat(path)
   if (found.isDirectory()) {
@@ -46,10 +49,10 @@ export async function openArchive(path: string, place: Workplace): Promise<Archi
 }
 
 /**
- * The files that an import reads of a folder with an image, relative to it. Of links only those
- * count that are named by a digest, which proves what they lead to: bazel writes such.
+ * Lists the files that an import reads from an image directory, relative to it. A symlink, as Bazel
+ * writes them, counts only if it is named by a digest that its target matches.
  *
- * Rejects with `ERR_IMAGES_REFUSED` if the folder holds no image.
+ * Rejects with `ERR_IMAGES_REFUSED` if the directory holds no image.
  */
 export async function listImageFolder(folder: string): Promise<readonly string[]> {
   const names: string[] = []
@@ -70,13 +73,13 @@ export async function listImageFolder(folder: string): Promise<readonly string[]
   return names
 }
 
-/** A link that does not is missed by its name, if the image needs it. */
+/** True if a symlink's target matches its digest. Other links are reported as missing if needed. */
 async function leadsToBlob(folder: string, name: string): Promise<boolean> {
   const digest = /^blobs\/sha256\/([\da-f]{64})$/.exec(name)?.[1]
   if (digest === undefined) return false
   const path = join(folder, name)
   const found = await stat(path).catch(() => undefined)
-  // Files of the kernel have no size, and some no end.
+  // The kernel's virtual files have size 0, and some never end.
   return found?.isFile() === true && found.size > 0 && (await measure(path)).digest === digest
 }
 
@@ -86,7 +89,7 @@ async function wholeFile(path: string): Promise<FilePart> {
 
 async function readTar(whole: FilePart, { signal }: Workplace): Promise<Archive> {
   const files = new Map<string, FilePart>()
-  // Equal layers are one file, and links to it.
+  // Identical layers are stored as one file and links to it.
   const links = new Map<string, string>()
   const reader = new TarReader()
   let count = 0

@@ -1,4 +1,4 @@
-/** Which files of an archive are the image. */
+/** Finds the configuration and layers of the image in an archive. */
 import { buffer } from 'node:stream/consumers'
 import type { GuestArchitecture } from '../core/architecture.ts'
 import { DISK_IN_ARCHIVE } from '../core/disk-format.ts'
@@ -15,7 +15,7 @@ import { type FilePart, readPart, sha256Of } from './file-part.ts'
 import { DOCUMENTS_MAX, type FoundImage, ImageSearch } from './image-search.ts'
 
 export interface Layer extends FilePart {
-  /** SHA-256 as it lies there; absent: only that of its content is known. */
+  /** The SHA-256 of the layer as stored. It is absent if only the uncompressed digest is known. */
   readonly digest?: string
 }
 
@@ -26,10 +26,10 @@ export interface ArchivedImage {
 }
 
 /**
- * `manifest.json` goes first, as for `docker load`. The `index.json` beside it is empty or has the
- * layers in any order where Docker 25.0 wrote it, and leads to no files where apko did.
+ * Finds the image. As in `docker load`, `manifest.json` takes precedence. The `index.json` of
+ * Docker 25.0 is empty or has unordered layers, and that of apko refers to missing files.
  *
- * @throws {Refusal} it holds none for this architecture, or several
+ * @throws {Refusal} if there is no image for this architecture, or more than one
  */
 export async function findImage(
   archive: Archive,
@@ -43,7 +43,7 @@ export async function findImage(
   const search = new ImageSearch(architecture, (one) => buffer(readPart(blobOf(archive, one))))
   let found = archive.has('manifest.json') ? await byManifest(archive, search) : []
   if (found.length === 0 && archive.has('index.json')) found = await byIndex(archive, search)
-  // One image under several tags, or packed in several ways, has one configuration.
+  // An image with several tags or compressions still has one configuration.
   const distinct = new Map(found.map((one) => [sha256Of(one.configBytes), one]))
   const [image] = found
   if (!image) throw search.refusal()

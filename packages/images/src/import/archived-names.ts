@@ -8,14 +8,14 @@ import { archivedName, NO_IMAGE } from './archive.ts'
 import { readHead, readPart } from './file-part.ts'
 import { unpacked } from './unpack.ts'
 
-/** An image takes some kilobytes of it. */
+/** The maximum size of `manifest.json`. Each image takes a few kilobytes. */
 const MANIFEST_BYTES_MAX = 4_194_304
 
 /**
- * The names that `docker load` gives the images of an archive, packed or not: their tags, or the
- * digest of one that has none. Nothing is written.
+ * Returns the names that `docker load` would give the images in an archive, which may be
+ * compressed: their tags, or the digest of an untagged image. It writes nothing.
  *
- * Rejects with `ERR_IMAGES_REFUSED` if `docker save` has not written it, or it is cut off.
+ * Rejects with `ERR_IMAGES_REFUSED` if the archive is truncated or not from `docker save`.
  */
 export async function listArchivedImages(
   path: string,

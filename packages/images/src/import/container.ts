@@ -16,21 +16,21 @@ import { checkedLayer, type Chunks, readHead, readPart } from './file-part.ts'
 import { unpacked } from './unpack.ts'
 import type { Workplace } from './workplace.ts'
 
-/** Of /etc/passwd and /etc/group: what is longer is not read for names. */
+/** The maximum size of /etc/passwd and /etc/group. Larger files are ignored. */
 const USER_FILE_BYTES_MAX = 1_048_576
 
 export interface Container {
   readonly root: FolderNode
   readonly program: GuestProgram
-  /** Absolute path of the file that holds a content. */
+  /** Returns the absolute path of the file that holds a content. */
   readonly pathOf: (content: number) => string
 }
 
 /**
- * Reads an image as `docker save` and the OCI's tools write it, with the contents of its files in
- * the workplace, named by numbers.
+ * Reads an image in the format of `docker save` or the OCI. The contents of its files are written
+ * to numbered files in the workspace.
  *
- * @throws {Refusal} it is broken or hostile
+ * @throws {Refusal} if it is broken or hostile
  */
 export async function readContainer(path: string, place: Workplace): Promise<Container> {
   const archive = await openArchive(path, place)
@@ -48,7 +48,7 @@ export async function readContainer(path: string, place: Workplace): Promise<Con
   return await unpacking.finish(config)
 }
 
-/** Layers on their way into a tree. */
+/** Unpacks layers into a file tree. */
 class Unpacking {
   readonly #tree = new FileTree()
   readonly #folder: string
@@ -61,9 +61,9 @@ class Unpacking {
     this.#budget = new UnpackBudget({ bytesMax, ratioMax, freeBytes })
   }
 
-  /** @param layerDigest - of the layer when it is not packed any more */
+  /** @param layerDigest - the digest of the uncompressed layer */
   async addLayer(layer: Layer, layerDigest: string, place: Workplace): Promise<void> {
-    // Its first bytes say it, whatever its media type says.
+    // Detect the compression from the first bytes, regardless of the media type.
     const packing = packingOf(await readHead(layer.path, layer.start, layer.bytes))
     const packed = checkedLayer(readPart(layer), layer.digest)
     this.#budget.read(layer.bytes)

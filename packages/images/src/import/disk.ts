@@ -10,32 +10,32 @@ import { checkRoom, measure, runInstalled, type Workplace } from './workplace.ts
 
 export type DiskFormat = 'raw' | 'qcow2'
 
-/** Of `qemu-img check`: the image takes more space than it needs, and is good. */
+/** The exit code of `qemu-img check` for a valid image that only wastes space. */
 const EXIT_LEAKS = 3
 const OURS = [process.geteuid?.() ?? -1, process.getegid?.() ?? -1] as const
 
 export interface ForeignDisk {
-  /** Absolute. */
+  /** The absolute path of the file. */
   readonly path: string
   readonly format: DiskFormat
   /** SHA-256 of the file, in hexadecimal. */
   readonly sha256?: string
-  /** The file is the disk, even if it looks packed. */
+  /** True if the file is the disk itself, even if it looks compressed. */
   readonly isLiteral: boolean
 }
 
 /**
- * Brings a disk into the workplace, as raw.
+ * Copies a disk into the workspace and converts it to raw.
  *
  * @returns its path
- * @throws {Refusal} it is not of this format, or rests on other files
+ * @throws {Refusal} if it has another format or depends on other files
  */
 export async function importDisk(foreign: ForeignDisk, place: Workplace): Promise<string> {
   const { path, format, sha256, isLiteral } = foreign
   const found = await stat(path)
   if (!found.isFile()) throw new Refusal('it is no file')
   checkRoom(place, found.size)
-  // A copy: what is checked is what is used, whatever happens to the file meanwhile.
+  // Work on a copy, so that the file cannot change between check and use.
   const folder = join(place.folder, 'disk')
   const copy = join(folder, 'source')
   await mkdir(folder)
@@ -49,7 +49,7 @@ export async function importDisk(foreign: ForeignDisk, place: Workplace): Promis
     if (digest !== sha256.toLowerCase()) throw new Refusal(`its SHA-256 is ${digest}`)
   }
   if (!isLiteral) {
-    // Most of a disk is empty, and shrinks to nothing.
+    // A disk is mostly empty, so any compression ratio is plausible.
     const files = { from: copy, to: join(folder, 'unpacked'), ratioMax: Infinity }
     await rename(await unpackFile(files, place), copy)
     checkNoArchive(await readHead(copy))
@@ -61,7 +61,8 @@ export async function importDisk(foreign: ForeignDisk, place: Workplace): Promis
 }
 
 /**
- * By a program that is nobody where this process is root: it owns what it needs for so long.
+ * Converts qcow2 to raw. If this process is root, the converter runs as `nobody`, who temporarily
+ * owns the files.
  *
  * @returns the path of the raw disk
  */
@@ -70,7 +71,7 @@ async function convert(place: Workplace, folder: string, bytes: number): Promise
   const [copy, disk] = [join(folder, 'source'), join(folder, 'disk')]
   if (isRoot()) for (const path of [folder, copy]) await chown(path, NOBODY, NOBODY)
   const qemuImg = [...confined(bytes), 'qemu-img']
-  // It would take what is missing at the end of a file for zeros.
+  // Check first, because `convert` would treat the missing end of a truncated file as zeros.
   await run(place, folder, [...qemuImg, 'check', '-q', '-f', 'qcow2', 'source'], EXIT_LEAKS)
   await run(place, folder, [...qemuImg, 'convert', '-f', 'qcow2', '-O', 'raw', 'source', 'disk'])
   for (const path of [folder, disk]) await chown(path, ...OURS)
@@ -80,7 +81,7 @@ async function convert(place: Workplace, folder: string, bytes: number): Promise
   return disk
 }
 
-/** @param harmless - an exit code beside 0 that is none of our concern */
+/** @param harmless - a nonzero exit code that also counts as success */
 async function run(
   place: Workplace,
   cwd: string,

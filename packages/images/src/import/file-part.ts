@@ -8,14 +8,17 @@ const CHUNK_BYTES = 1_048_576
 
 export type Chunks = AsyncIterable<Uint8Array>
 
-/** Of a file of this machine. */
+/** A byte range of a local file. */
 export interface FilePart {
   readonly path: string
   readonly start: number
   readonly bytes: number
 }
 
-/** @throws {Refusal} the file is shorter */
+/**
+ * Yields a range in chunks.
+ * @throws {Refusal} if the file is too short
+ */
 export async function* readPart({ path, start, bytes }: FilePart): AsyncGenerator<Uint8Array> {
   await using file = await open(path)
   for (let at = 0; at < bytes; at += CHUNK_BYTES) {
@@ -25,7 +28,7 @@ export async function* readPart({ path, start, bytes }: FilePart): AsyncGenerato
   }
 }
 
-/** Enough to know any format by. */
+/** Reads enough bytes to detect any format. */
 export async function readHead(
   path: string,
   start = 0,
@@ -36,12 +39,15 @@ export async function readHead(
   return head.subarray(0, await readAll(file, head, start))
 }
 
-/** In hexadecimal. */
+/** Returns the SHA-256 in hexadecimal. */
 export function sha256Of(content: Uint8Array): string {
   return createHash('sha256').update(content).digest('hex')
 }
 
-/** @throws {Refusal} at its end, if this is not what the digest says */
+/**
+ * Passes chunks through.
+ * @throws {Refusal} at the end, if they do not match the digest
+ */
 export async function* checkedLayer(chunks: Chunks, digest: string | undefined): Chunks {
   const hash = createHash('sha256')
   for await (const chunk of chunks) {

@@ -1,4 +1,4 @@
-/** Finds the image for one architecture among those of an archive or a registry. */
+/** Finds the image for one architecture in an archive or a registry. */
 import type { GuestArchitecture } from '../core/architecture.ts'
 import {
   type Descriptor,
@@ -14,10 +14,10 @@ import {
 import { listed, Refusal } from '../core/refusal.ts'
 import { sha256Of } from './file-part.ts'
 
-/** That one search reads: an image has three or four. */
+/** The maximum number of documents that one search reads. An image has three or four. */
 export const DOCUMENTS_MAX = 256
 
-/** What it gives need not be checked. */
+/** Reads a document. The search verifies the result itself. */
 export type ReadDocument = (
   descriptor: Descriptor,
   kind: 'manifests' | 'blobs',
@@ -28,11 +28,11 @@ export interface FoundImage extends Manifest {
   readonly configBytes: Uint8Array
 }
 
-/** All that reads throws a {@link Refusal} for what is damaged. */
+/** One search through indexes and manifests. It throws a {@link Refusal} for damaged documents. */
 export class ImageSearch {
   readonly #platform: string
   readonly #readDocument: ReadDocument
-  /** What was passed over: platforms, and types of what is no image. */
+  /** The platforms and non-image media types that were skipped, for the error message. */
   readonly #others = new Set<string>()
   #documents = 0
 
@@ -41,7 +41,7 @@ export class ImageSearch {
     this.#readDocument = readDocument
   }
 
-  /** In a manifest, or in an index: the first that fits, as image-spec says. */
+  /** Searches a manifest or an index. The first match wins, as image-spec requires. */
   async within(document: Uint8Array): Promise<FoundImage | undefined> {
     const entries = readIndex(document)
     if (!entries) return await this.#imageOf(document)
@@ -56,7 +56,7 @@ export class ImageSearch {
     return await this.within(await this.#read(entry, 'manifests'))
   }
 
-  /** Each once, and first what asks least of a processor. */
+  /** Returns the distinct entries for this platform, lowest CPU feature level first. */
   fitting(entries: readonly IndexEntry[]): readonly IndexEntry[] {
     const fit = entries.filter(({ platform }) => this.fits(platform))
     const distinct = new Map(fit.map((one) => [one.digest, one]))
@@ -65,12 +65,12 @@ export class ImageSearch {
 
   fits(platform: string | undefined): boolean {
     if (platform === undefined || platform === this.#platform) return true
-    // So buildx marks what it attests of the others.
+    // buildx gives attestations this platform.
     if (platform !== 'unknown/unknown') this.#others.add(platform)
     return false
   }
 
-  /** What to say when nothing was found. */
+  /** Returns the error for a search that found nothing. */
   refusal(): Refusal {
     const others = this.#others.size === 0 ? '' : `, only ${listed([...this.#others])}`
     return new Refusal(`it holds no image for ${this.#platform}${others}`)

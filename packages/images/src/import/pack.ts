@@ -13,9 +13,9 @@ import type { Container } from './container.ts'
 import { checkRoom, runInstalled, systemSearchPath, type Workplace } from './workplace.ts'
 
 /**
- * Packs what a guest needs as its first file system.
+ * Writes a guest's initramfs.
  *
- * @param container - whose root goes with it; without it, that lies on a disk
+ * @param container - the root file system to include; omit it if the root is on a disk
  * @returns the path of the file
  */
 export async function packGuest(
@@ -36,7 +36,7 @@ export async function packGuest(
     yield* cpioEntries(entries.slice(-1))
     yield cpioTrailer()
   }
-  // A guest reads it once: better packed in a third of the time than smaller by a tenth.
+  // A guest reads it only once, so compressing three times faster is worth a tenth more size.
   const gzip = createGzip({ level: constants.Z_BEST_SPEED })
   const { signal } = place
   await pipeline(records(), gzip, createWriteStream(path), { ...(signal && { signal }) })
@@ -45,15 +45,15 @@ export async function packGuest(
 
 const BLOCK_BYTES = 4_096
 const INODE_BYTES = 256
-/** What mkfs.ext4 takes for its journal and its tables, at most, of a small file system. */
+/** The most that mkfs.ext4 uses for the journal and tables of a small file system. */
 const TABLES_BYTES = 67_108_864
-/** One file for so many bytes that are free: what mkfs.ext4 plans for. */
+/** The bytes per inode for the free space, as mkfs.ext4 plans by default. */
 const BYTES_PER_FILE = 16_384
 
 /**
- * Packs a root file system as an ext4 disk, without a partition table.
+ * Packs a root file system as an ext4 disk without a partition table.
  *
- * @param spareBytes - for what the guest will write
+ * @param spareBytes - the free space for the guest's writes
  * @returns the path of the file
  */
 export async function packDisk(
@@ -69,13 +69,13 @@ export async function packDisk(
   await run(place, [
     ...['mkfs.ext4', '-q', '-F', '-b', `${BLOCK_BYTES}`, '-I', `${INODE_BYTES}`],
     ...['-N', `${files}`, '-m', '0'],
-    // Nothing is left for the guest to do on its first start.
+    // Initialize everything now, so that the guest need not do it on its first boot.
     ...['-E', 'lazy_itable_init=0,lazy_journal_init=0,nodiscard', path],
   ])
   const script = join(place.folder, 'script')
   const lines = Array.from(ext4Script(root, pathOf), (line) => encodePath(`${line}\n`))
   await writeFile(script, Buffer.concat(lines))
-  // It repeats every command that it reads.
+  // debugfs echoes every command that it reads.
   await run(place, ['sh', '-c', 'exec debugfs -w -f "$0" "$1" >/dev/null', script, path])
   await rm(script)
   return path
@@ -89,12 +89,12 @@ function measure(root: FolderNode, spareBytes: number): { bytes: number; files: 
     files++
   }
   const content = blocks * BLOCK_BYTES + files * INODE_BYTES
-  // A hundredth for the maps of large files.
+  // Add 1 % for the extent maps of large files.
   const bytes = TABLES_BYTES + spareBytes + Math.ceil(content * 1.01)
   return { bytes: Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES, files }
 }
 
-/** debugfs goes on when a command fails, and ends with 0: what it says there is all there is. */
+/** Runs an e2fsprogs tool. debugfs exits with 0 even after errors, so its error output decides. */
 async function run(place: Workplace, command: readonly string[]): Promise<void> {
   const options = { packageName: 'e2fsprogs', searchPath: systemSearchPath() }
   const { exitCode, complaint } = await runInstalled(place, command, options)

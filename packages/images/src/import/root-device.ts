@@ -6,19 +6,20 @@ import { runTool } from '../guest/tools.ts'
 import { confined } from './confined.ts'
 import { systemSearchPath, type Workplace } from './workplace.ts'
 
-/** To look one name up, which takes milliseconds. */
+/** The time limit for looking up one name, which normally takes milliseconds. */
 const LOOK_TIMEOUT_MS = 60_000
 
 /**
- * @param diskPath - of a raw disk, in a folder of its own in the workplace
- * @throws {Refusal} a guest would find no system on this device
+ * Checks that a disk can boot from a device.
+ * @param diskPath - a raw disk, in its own directory in the workspace
+ * @throws {Refusal} if a guest would find no system on the device
  */
 export async function checkRootDevice(
   { diskPath, rootDevice }: { readonly diskPath: string; readonly rootDevice: string },
   place: Workplace,
 ): Promise<void> {
   const devices = await devicesOf(diskPath)
-  // For nobody, who is started in this folder; those above it stay closed.
+  // The user `nobody` starts in this directory. Its parents stay inaccessible.
   await chmod(dirname(diskPath), 0o711)
   await chmod(diskPath, 0o444)
   const examined: Device[] = []
@@ -41,7 +42,7 @@ async function devicesOf(path: string): Promise<readonly Device[]> {
   }, size)
 }
 
-/** Only what is sure: debugfs may be missing, or older than the file system. */
+/** True only if /sbin/init is surely absent. debugfs may be missing or too old for the disk. */
 async function lacksSystem(path: string, device: Device, { signal }: Workplace): Promise<boolean> {
   if (device.content !== 'ext4' || device.isInUse) return false
   const file = `${basename(path)}?offset=${device.start}`

@@ -11,48 +11,56 @@ import { packDisk, packGuest } from './pack.ts'
 import { checkRootDevice } from './root-device.ts'
 import { type ImportedImage, type Workplace } from './workplace.ts'
 
-/** A kernel with its first file system, as the guests of this package are too. */
+/** A kernel and its initramfs, the form that this package's guests also have. */
 export interface KernelFiles {
   readonly kernelPath: string
   readonly initrdPath: string
   readonly kernelArguments: string
 }
 
-/** Boots from memory. */
+/** A source that boots from memory. */
 export interface KernelSource extends Omit<KernelFiles, 'kernelArguments'> {
   readonly format: 'kernel'
-  /** @default a console, and what a guest needs that goes on elsewhere */
+  /** @default a console, and the settings that a guest needs for failover */
   readonly kernelArguments?: string
 }
 
-/** A disk. The format is never guessed: what a disk says of itself, its guest may have written. */
+/** A disk image. Its format is never guessed, because a guest may have written a forged header. */
 export interface DiskSource {
   readonly format: DiskFormat
-  /** May be packed, unless it is raw and comes with a `kernel`: that may hold any bytes. */
+  /**
+   * The file may be compressed, except for a raw disk with a `kernel`, which may hold any bytes.
+   */
   readonly diskPath: string
-  /** What the file must be, in hexadecimal, as who publishes it says. @default not checked */
+  /**
+   * The expected SHA-256 of the file, in hexadecimal.
+   * @default not checked
+   */
   readonly sha256?: string
-  /** @default that of the distribution, which starts the system on the disk */
+  /** @default the distribution's kernel, which boots the system on the disk */
   readonly kernel?: KernelFiles
-  /** For that kernel: what holds the root file system, as ext4. @default '/dev/vda' */
+  /**
+   * The ext4 device from which the default kernel mounts the root.
+   * @default '/dev/vda'
+   */
   readonly rootDevice?: string
 }
 
-/** What `docker save` and the tools of the OCI write: its program, as it says. */
+/** A container image from `docker save` or OCI tools. The guest runs its configured program. */
 export interface ContainerSource {
   readonly format: 'container'
-  /** A tar archive, packed or not, or a folder. */
+  /** A directory, or a tar archive that may be compressed. */
   readonly archivePath: string
   /**
-   * Its files lie on a disk, with so many bytes free for more. Absent: the guest holds them in
-   * memory, and forgets what it wrote.
+   * Puts the files on a disk with this much free space. Without it, the guest keeps them in memory
+   * and loses its writes.
    */
   readonly disk?: { readonly spareBytes: number }
 }
 
 export type ImageSource = KernelSource | DiskSource | ContainerSource
 
-/** The file that an error is about. */
+/** Returns the path to name in errors about a source. */
 export function sourcePath(source: ImageSource): string {
   switch (source.format) {
     case 'kernel':
@@ -65,7 +73,10 @@ export function sourcePath(source: ImageSource): string {
   }
 }
 
-/** @throws {Refusal} the source is broken or hostile */
+/**
+ * Converts a source to boot files.
+ * @throws {Refusal} if it is broken or hostile
+ */
 export async function importSource(source: ImageSource, place: Workplace): Promise<ImportedImage> {
   switch (source.format) {
     case 'kernel':
@@ -116,7 +127,7 @@ async function copyKernel(
   return { kernelPath, initrdPath, kernelArguments }
 }
 
-/** The distribution's kernel, with a first file system for it. */
+/** Copies the distribution's kernel and builds an initramfs for it. */
 async function makeKernel(
   place: Workplace,
   parts: Pick<GuestParts, 'program' | 'disk'>,

@@ -1,4 +1,4 @@
-/** Undoes gzip, zstd, xz and bzip2: of whole files, and of layers. */
+/** Decompresses gzip, zstd, xz and bzip2 files and layers. */
 import { spawn } from 'node:child_process'
 import { open, stat } from 'node:fs/promises'
 import type { Transform, Writable } from 'node:stream'
@@ -13,21 +13,22 @@ import { confined, CONVERT_MEMORY_BYTES } from './confined.ts'
 import { type Chunks, readHead, readPart } from './file-part.ts'
 import { EXIT_NO_PROGRAM, notInstalled, type Workplace } from './workplace.ts'
 
-/** Debian's, of the programs for which Node has no library. */
+/** The Debian packages of the decompressors that Node has no library for. */
 const PACKAGES = { xz: 'xz-utils', bzip2: 'bzip2' } as const
 const COMPLAINT_LENGTH_MAX = 1_024
-/** Of what comes out at once, and so of the holes that zeros leave in a file. */
+/** The size of output chunks, and so the granularity of the holes that zeros leave in a file. */
 const PIECE_BYTES = 65_536
 
 type Unpacking = Partial<Pick<Workplace, 'making' | 'signal'>>
 
-/** What a decoder says of its input. */
+/** An error that a decompressor reports about its input. */
 class PackingRefusal extends Refusal {}
 
 /**
- * @param ratioMax - of what comes out to what goes in
- * @returns `to`, where the file now lies unpacked; `from` if it is not packed
- * @throws {Refusal} it is damaged, or grows too much
+ * Decompresses a file.
+ * @param ratioMax - the maximum ratio of output to input
+ * @returns `to`, or `from` if the file is not compressed
+ * @throws {Refusal} if it is damaged or expands too much
  */
 export async function unpackFile(
   { from, to, ratioMax }: { readonly from: string; readonly to: string; readonly ratioMax: number },
@@ -53,9 +54,10 @@ export async function unpackFile(
 }
 
 /**
- * @param what - is packed, for messages
- * @throws {Refusal} it is damaged
- * @throws {GuestImageError} the program for this packing is not installed
+ * Decompresses a stream.
+ * @param what - the name of the input, for messages
+ * @throws {Refusal} if it is damaged
+ * @throws {GuestImageError} if the decompressor is not installed
  */
 export async function* unpacked(
   chunks: Chunks,
@@ -141,7 +143,10 @@ async function* byProgram(chunks: Chunks, name: keyof typeof PACKAGES, place: Un
   if (child.exitCode !== 0) throw new PackingRefusal(line.replace('(stdin): ', ''))
 }
 
-/** @returns why not all went in; a decoder that has had enough says why by itself */
+/**
+ * Pipes the input into a decoder.
+ * @returns the error, if any; a failing decoder reports its own
+ */
 async function feed(chunks: Chunks, decoder: Writable): Promise<unknown> {
   return await pipeline(chunks, decoder).catch((error: unknown) => error)
 }

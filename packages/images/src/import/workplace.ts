@@ -6,19 +6,19 @@ import { GuestImageError, StoreFullError } from '../errors.ts'
 import type { GuestMaking } from '../guest/making.ts'
 import { runTool, type ToolOptions, type ToolResult } from '../guest/tools.ts'
 
-/** Of a program that starts another, which is not there. */
+/** The exit code of a wrapper whose target program does not exist. */
 export const EXIT_NO_PROGRAM = 127
 
-/** Where one import works, and how much it may take. */
+/** The scratch directory and the space limit of one import. */
 export interface Workplace extends AbortOptions {
-  /** Empty, private, and removed afterwards. */
+  /** An empty, private directory that is removed afterwards. */
   readonly folder: string
-  /** What the store may still take. */
+  /** The remaining quota of the store. */
   readonly freeBytes: number
   readonly making: GuestMaking
 }
 
-/** Files in the workplace, and what to tell the kernel. */
+/** The result of an import: files in the workspace, and the kernel command line. */
 export interface ImportedImage {
   readonly kernelPath: string
   readonly initrdPath: string
@@ -32,10 +32,10 @@ export function checkRoom({ freeBytes }: Workplace, neededBytes: number): void {
 }
 
 /**
- * Runs a tool of the system in the workplace.
+ * Runs a system tool in the workspace.
  *
- * @param packageName - Debian's, of the tool
- * @throws {GuestImageError} the tool is not installed
+ * @param packageName - the tool's Debian package
+ * @throws {GuestImageError} if the tool is not installed
  */
 export async function runInstalled(
   { folder, making, signal }: Workplace,
@@ -52,11 +52,12 @@ export function notInstalled(reason: string, packageName: string): GuestImageErr
   return new GuestImageError({ reason, fix: `sudo apt-get install ${packageName}` })
 }
 
-/** With the folders that only root has in its $PATH, on Debian. */
+/** Returns $PATH plus the directories that only root's $PATH has on Debian. */
 export function systemSearchPath(): string {
   return `${process.env['PATH']}:/usr/sbin:/sbin`
 }
 
+/** Returns a file's SHA-256 and size. */
 export async function measure(path: string): Promise<StoredFile> {
   const hash = createHash('sha256')
   let bytes = 0

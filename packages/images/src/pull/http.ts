@@ -1,4 +1,6 @@
-/** Requests to strangers. Messages name hosts alone: the rest of a URL may be a secret. */
+/**
+ * HTTP requests to untrusted servers. Messages name only hosts, because a URL may hold a secret.
+ */
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import type { AbortOptions } from '@mycelium/interface'
@@ -6,12 +8,12 @@ import { DOCUMENT_BYTES_MAX } from '../core/oci.ts'
 import type { PullProblem } from '../errors.ts'
 import type { Chunks } from '../import/file-part.ts'
 
-/** As many as Docker follows. */
+/** The maximum number of redirects, as in Docker. */
 export const REDIRECTS_MAX = 10
 const REDIRECTS: readonly number[] = [301, 302, 303, 307, 308]
 const PASSING_CODES: readonly string[] = ['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN']
 
-/** The caller knows the name of the image, and adds it. */
+/** An internal pull error. The caller adds the name of the image. */
 export class PullFailure extends Error {
   readonly problem: PullProblem
   constructor(problem: PullProblem, message: string, options?: ErrorOptions) {
@@ -26,21 +28,26 @@ export interface Patience extends AbortOptions {
 
 export interface Question extends Patience {
   readonly headers?: Readonly<Record<string, string>>
-  /** For the origin that is asked, and for no other to which that leads. */
+  /**
+   * The Authorization header. It is sent only to the original origin, never after a redirect away.
+   */
   readonly authorization?: string | undefined
-  /** Is posted, to that origin alone. */
+  /** A form to POST. It is sent only to the original origin. */
   readonly form?: URLSearchParams
 }
 
 export interface Answer {
-  /** Who gave it. */
+  /** The URL that responded, after redirects. */
   readonly url: URL
   readonly status: number
-  /** To be read to its end, or destroyed. */
+  /** The caller must read it to the end or destroy it. */
   readonly response: IncomingMessage
 }
 
-/** Follows redirects. @throws {PullFailure} */
+/**
+ * Sends a request and follows redirects.
+ * @throws {PullFailure}
+ */
 export async function ask(first: URL, question: Question): Promise<Answer> {
   const { authorization: _authorization, form: _form, ...open } = question
   let url = first
@@ -57,14 +64,20 @@ export async function ask(first: URL, question: Question): Promise<Answer> {
   throw new PullFailure('answer', `${first.host} redirects more than ${REDIRECTS_MAX} times`)
 }
 
-/** @throws {PullFailure} where `from` leads is no URL, or less safe than itself */
+/**
+ * Resolves a location.
+ * @throws {PullFailure} if it is invalid or less secure than `from`
+ */
 export function nextUrl(from: URL, location: string): URL {
   const url = URL.parse(location, from.href)
   if (url && ['https:', from.protocol].includes(url.protocol)) return url
   throw new PullFailure('answer', `${from.host} leads to an address without HTTPS`)
 }
 
-/** @throws {PullFailure} it breaks off, or is longer */
+/**
+ * Yields a response body.
+ * @throws {PullFailure} if it is interrupted or too long
+ */
 export async function* bodyOf(
   { url, response }: Answer,
   bytesMax: number = DOCUMENT_BYTES_MAX,

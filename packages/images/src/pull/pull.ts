@@ -18,32 +18,46 @@ import { bodyOf, PullFailure } from './http.ts'
 import { type RegistryLogin, Repository } from './repository.ts'
 
 export interface PullInit extends AbortOptions {
-  /** Is made, and must not be there. A pull that fails removes it. */
+  /** The directory to create, which must not exist. A failed pull removes it. */
   readonly folder: string
   /** @default none */
   readonly login?: RegistryLogin
-  /** Without TLS, the log-in too. @default false; true on the loopback where it speaks no TLS */
+  /**
+   * Disables TLS, also for credentials.
+   * @default false, but true for a loopback host without TLS
+   */
   readonly isPlainHttp?: boolean
-  /** @default that of this machine */
+  /** @default this machine's architecture */
   readonly architecture?: GuestArchitecture
-  /** Of all layers, as they are packed. @default 64 GiB */
+  /**
+   * The maximum compressed size of all layers.
+   * @default 64 GiB
+   */
   readonly bytesMax?: number
-  /** How long a server may say nothing. @default 60_000 */
+  /**
+   * The idle timeout of a request.
+   * @default 60_000
+   */
   readonly silenceMs?: number
-  /** Before the second try of a request, and twice as long before each further. @default 1_000 */
+  /**
+   * The delay before a request's first retry. It doubles for each further one.
+   * @default 1_000
+   */
   readonly pauseMs?: number
-  /** Called with one line when something slow begins. */
+  /** Called with a one-line message when a slow step begins. */
   readonly onProgress?: (line: string) => void
 }
 
 export interface PulledImage {
-  /** Of what the name stood for, as `sha256:...`: behind `@` it names the same image for ever. */
+  /**
+   * The digest that the name resolved to, as `sha256:...`. Append it after `@` to pin the image.
+   */
   readonly digest: string
 }
 
-/** Of one document or layer, as Docker has it. */
+/** The maximum number of attempts per document or layer, as in Docker. */
 export const TRIES_MAX = 5
-/** A registry that caches another may fetch a layer before it answers. */
+/** The timeout is long because a caching registry may fetch a layer before it responds. */
 export const SILENCE_MS_DEFAULT = 60_000
 const PAUSE_MS_DEFAULT = 1_000
 const OCI_MANIFEST = 'application/vnd.oci.image.manifest.v1+json'
@@ -57,10 +71,10 @@ const ACCEPTED = [
 const BLOBS = 'blobs/sha256'
 
 /**
- * Fetches a container from a registry into a folder in the OCI's layout, which a store imports.
+ * Pulls a container image into a directory in the OCI layout, which a store can import.
  *
- * Rejects with `ERR_IMAGES_PULL`, with `ERR_IMAGES_REFUSED` for what is damaged, too large or for
- * other machines, or as {@link parseImageReference} throws.
+ * Rejects with `ERR_IMAGES_PULL`, with `ERR_IMAGES_REFUSED` if the image is damaged, too large or
+ * for another platform, or with the error of {@link parseImageReference}.
  */
 export async function pullImage(name: string, init: PullInit): Promise<PulledImage> {
   const { folder, login, isPlainHttp = false, silenceMs = SILENCE_MS_DEFAULT, signal } = init
@@ -131,7 +145,7 @@ async function fetchLayers(
   }
 }
 
-/** Goes on where a connection broke, if the registry can. */
+/** Downloads a layer, and resumes after a broken connection if the registry supports ranges. */
 async function fetchLayer(
   repository: Repository,
   layer: Descriptor,

@@ -1,4 +1,4 @@
-/** One repository of a registry, and the log-in to it: the OCI's distribution-spec 1.1. */
+/** An authenticating client for one repository of a registry (OCI distribution spec 1.1). */
 import { buffer } from 'node:stream/consumers'
 import { apiHostOf, type ImageReference, isLoopback } from '../core/image-reference.ts'
 import {
@@ -9,7 +9,10 @@ import {
 } from '../core/registry-answers.ts'
 import { type Answer, ask, bodyOf, nextUrl, type Patience, PullFailure } from './http.ts'
 
-/** An access token is a password. An identity token is what `docker login` keeps of some. */
+/**
+ * Registry credentials. Pass an access token as the password. An identity token is what `docker
+ * login` stores for some registries.
+ */
 export type RegistryLogin =
   { readonly user: string; readonly password: string } | { readonly identityToken: string }
 
@@ -28,7 +31,7 @@ export class Repository {
   #authorization: string | undefined
   #hasAnswered = false
 
-  /** @throws {PullFailure} its host is none */
+  /** @throws {PullFailure} if the registry's host is invalid */
   constructor({ registry, repository }: ImageReference, init: RepositoryInit) {
     const { login, isPlainHttp, ...patience } = init
     const scheme = isPlainHttp ? 'http' : 'https'
@@ -41,13 +44,14 @@ export class Repository {
   }
 
   /**
-   * Logs in whenever the registry asks for it: a token may last shorter than a layer takes.
+   * Fetches a path. It authenticates whenever the registry asks, because a token may expire while a
+   * layer is downloaded.
    *
    * @throws {PullFailure}
    */
   async get(path: string, headers: Headers): Promise<Answer> {
     let answer = await this.#ask(path, headers)
-    // Where it only leads to, nobody may name a place for the password.
+    // Only the registry itself, not a redirect target, may say where the password is sent.
     const isAsked = answer.status === 401 && answer.url.origin === this.#base.origin
     const challenge = isAsked && readChallenge(answer.response.headers['www-authenticate'] ?? '')
     if (challenge) {

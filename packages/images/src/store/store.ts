@@ -39,11 +39,11 @@ import { beginMaking, type GuestImageInit } from '../guest/making.ts'
 import { importSource, type ImageSource, sourcePath } from '../import/source.ts'
 import { type ImportedImage, measure } from '../import/workplace.ts'
 
-/** What a VM boots from. Nobody may write to these files, which other images may share. */
+/** The files that a VM boots from. Never write to them, because other images may share them. */
 export interface BootImage {
   readonly kernelPath: string
   readonly initrdPath: string
-  /** Always of the format raw. A VM that writes needs a copy, or a layer of its own above. */
+  /** The disk, always in raw format. A VM that writes needs a copy or an overlay. */
   readonly diskPath?: string
   /** The kernel's command line. */
   readonly kernelArguments: string
@@ -51,9 +51,9 @@ export interface BootImage {
 
 export interface ImageInfo {
   readonly name: string
-  /** SHA-256 in hexadecimal: images with the same boot the same. */
+  /** A SHA-256 in hexadecimal. Images with the same digest boot identically. */
   readonly digest: string
-  /** Of all its files, of which other images may share some. */
+  /** The total size of its files, some of which other images may share. */
   readonly bytes: number
   readonly hasDisk: boolean
   /** Milliseconds since 1970. */
@@ -61,39 +61,43 @@ export interface ImageInfo {
 }
 
 export interface ImageStoreInit {
-  /** Of this user alone; made if it is missing. */
+  /** A directory that only this user can access. It is created if it is missing. */
   readonly folder: string
   /**
-   * What all images together may take, disks counted with what is empty in them. An import needs as
+   * The maximum total size of all images, counting disks at their full size. An import needs as
    * much again while it runs.
    *
    * @default 64 GiB
    */
   readonly quotaBytes?: number
-  /** How kernels are found for images that have none. */
+  /** The options for getting a kernel for images that have none. */
   readonly guest?: Omit<GuestImageInit, 'signal'>
 }
 
-/** Images in a folder. Changes happen one after the other, whole or not at all. */
+/** A directory of images. Changes are serialized and atomic. */
 export interface ImageStore extends AsyncDisposable {
   /**
-   * Rejects with `ERR_IMAGES_REFUSED`, `ERR_IMAGES_EXISTS`, `ERR_IMAGES_FULL`, or as the making of
-   * a guest does. An image that lacks one of its files is replaced.
+   * Imports an image, and replaces one of the same name only if a file of it is missing. Rejects
+   * with `ERR_IMAGES_REFUSED`, `ERR_IMAGES_EXISTS`, `ERR_IMAGES_FULL` or the error of a guest
+   * build.
    *
-   * @param name - letters, digits, `.`, `_`, `-`, at most 64
+   * @param name - at most 64 letters, digits, `.`, `_` and `-`
    */
   importImage(name: string, source: ImageSource, options?: AbortOptions): Promise<ImageInfo>
   listImages(): readonly ImageInfo[]
-  /** Rejects with `ERR_IMAGES_MISSING`. A VM that has its files open goes on with them. */
+  /**
+   * Removes an image. A VM that has its files open keeps running. Rejects with
+   * `ERR_IMAGES_MISSING`.
+   */
   removeImage(name: string): Promise<void>
-  /** Rejects with `ERR_IMAGES_MISSING` or `ERR_IMAGES_DAMAGED`. */
+  /** Returns an image's files. Rejects with `ERR_IMAGES_MISSING` or `ERR_IMAGES_DAMAGED`. */
   openImage(name: string): Promise<BootImage>
   /**
-   * The least memory of a guest into which the files of an image fit that it holds there, in bytes;
-   * 0 for what others have packed in ways of their own. Reads all of them. Rejects as `openImage`.
+   * Returns the minimum guest memory for an image's in-memory files, in bytes, or 0 if its
+   * initramfs has an unknown format. It reads the whole initramfs. Rejects like `openImage`.
    */
   leastMemoryOf(name: string): Promise<number>
-  /** Waits for what is under way. Idempotent. */
+  /** Waits for pending changes and unlocks the store. It is idempotent. */
   stop(): Promise<void>
 }
 
@@ -104,9 +108,9 @@ const FILES = 'files'
 const WORK = 'work'
 
 /**
- * Opens a folder of images, and locks it until it is stopped.
+ * Opens a directory of images and locks it until the store is stopped.
  *
- * Rejects with `ERR_IMAGES_LOCKED`, `ERR_IMAGES_DAMAGED`, or `ERR_DISK_UNSAFE_PATH`.
+ * Rejects with `ERR_IMAGES_LOCKED`, `ERR_IMAGES_DAMAGED` or `ERR_DISK_UNSAFE_PATH`.
  */
 export async function openImageStore(init: ImageStoreInit): Promise<ImageStore> {
   const { quotaBytes = QUOTA_BYTES_DEFAULT, guest = {} } = init
@@ -137,7 +141,7 @@ interface StoreParts extends Required<ImageStoreInit> {
 class FolderStore implements ImageStore {
   readonly #parts: StoreParts
   #images: StoreManifest
-  /** One change at a time. */
+  /** Serializes changes. */
   readonly #serial = new Serial()
   #stopped: Promise<void> | undefined
 
@@ -228,7 +232,7 @@ class FolderStore implements ImageStore {
     await this.stop()
   }
 
-  /** Removes what no image has: a crash left it, or the last image with it is gone. */
+  /** Removes files that no image uses, which are left by crashes and removed images. */
   async sweep(): Promise<void> {
     const { folder } = this.#parts
     await rm(join(folder, WORK), { recursive: true, force: true })
@@ -239,7 +243,7 @@ class FolderStore implements ImageStore {
     }
   }
 
-  /** Somebody may have removed them while the store was open. */
+  /** Creates the store's directories, which may have been removed while it was open. */
   async #makeFolders(): Promise<void> {
     const folder = await openPrivateFolder(this.#parts.folder)
     for (const name of [WORK, FILES]) await makeFolders(join(folder, name), 0o777)
@@ -296,7 +300,7 @@ class FolderStore implements ImageStore {
   }
 
   async #keep(path: string, { digest }: StoredFile): Promise<void> {
-    // QEMU opens it as another user, by a descriptor; the folder keeps everybody else out.
+    // QEMU opens it as another user through a descriptor. The directory keeps everyone else out.
     await chmod(path, 0o444)
     const file = await open(path)
     await file.sync().finally(() => file.close())
@@ -312,7 +316,7 @@ class FolderStore implements ImageStore {
     return join(this.#parts.folder, FILES, digest)
   }
 
-  /** Its length alone: to read all of a disk at each start would take longer than the start. */
+  /** Checks only a file's size, because hashing a disk would take longer than booting it. */
   async #check({ digest, bytes }: StoredFile): Promise<string> {
     const path = this.#pathOf(digest)
     const found = await stat(path).catch(() => undefined)

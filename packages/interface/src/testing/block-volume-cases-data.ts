@@ -6,7 +6,7 @@ import { assertSame, blocksOf, expectBlocks, readBlocks, volumeCase } from './bl
 import type { BlockVolumeSetup } from './block-volume-setup.ts'
 import { range } from './bulk-channel-kit.ts'
 
-/** All operations that name a range. */
+/** Returns all operations that take a range. */
 function rangeOperations(
   volume: BlockVolume,
 ): Readonly<Record<string, (offset: number, length: number) => Promise<unknown>>> {
@@ -118,7 +118,7 @@ const contents = [
     const { blockBytes } = volume
     const count = 16
     const tags = range(1, 8)
-    // While they are under way, a read sees blocks of before or of any of them.
+    // During the writes, a read sees each block's old content or that of any write.
     const [seen] = await Promise.all([
       readBlocks(volume, 0, count),
       ...tags.map((tag) => volume.write(0, blocksOf(volume, tag, count))),

@@ -5,7 +5,7 @@ import { assertSame, blocksOf, expectBlocks, readBlocks, volumeCase } from './bl
 import type { BlockVolumeSetup } from './block-volume-setup.ts'
 import { expectCode, range, rest } from './bulk-channel-kit.ts'
 
-/** Everything that changes a volume, on its first block. */
+/** Returns all operations that modify a volume, applied to its first block. */
 const changes = (volume: BlockVolume): (() => Promise<void>)[] => [
   () => volume.write(0, blocksOf(volume, 9)),
   () => volume.writeZeroes(0, volume.blockBytes),
@@ -27,7 +27,7 @@ const durability = [
     assert.equal(again.id, volume.id)
     assert.equal(again.sizeBytes, sizeBytes + blockBytes)
     const found = await readBlocks(again, 0, 64)
-    // Disks write smaller parts than blocks as a whole: a block may be both.
+    // A disk's atomic write unit may be smaller than a block, so a block may be torn.
     const changed = blocksOf(volume, 2, 20)
     const wrong = found.findIndex(
       (byte, at) => byte !== old[at] && byte !== changed[at - 20 * blockBytes],

@@ -1,23 +1,23 @@
 import type { BlockVolume } from '../block-volume.ts'
 
-/** Blocks that a volume for {@link blockVolumeCases} has at least: more extents than one answer. */
+/** The minimum volume size for {@link blockVolumeCases}: more extents than one call returns. */
 export const VOLUME_BLOCKS_MIN = 8_256
 
-/** What a case of {@link blockVolumeCases} gets: one new volume, and what can happen to it. */
+/** The fixture of {@link blockVolumeCases}: a new volume, and ways to inject faults. */
 export interface BlockVolumeSetup extends AsyncDisposable {
-  /** Writable, never written to, of at least {@link VOLUME_BLOCKS_MIN} blocks. */
+  /** A blank, writable volume of at least {@link VOLUME_BLOCKS_MIN} blocks. */
   readonly volume: BlockVolume
   /**
-   * Loses the power and opens the volume again, for the next writer or for reading. What was not
-   * durable may be gone.
+   * Simulates a power loss and reopens the volume, for the next writer or read-only. Data that was
+   * not durable may be lost.
    */
   restart(init?: { readonly isReadOnly?: boolean }): Promise<BlockVolume>
-  /** A newer epoch begins to write: settles when `volume` can know. */
+  /** Starts a writer with a newer epoch, and resolves when `volume` can detect it. */
   fence(): Promise<void>
-  /** While it is so, nothing can be made durable. */
+  /** Makes flushes fail, or work again. */
   setFlushFailing(isFailing: boolean): void
-  /** From now on there is no room for a block that was never written. */
+  /** Fills the storage, so that there is no space for a block that was never written. */
   fill(): void
-  /** Turns one bit of what is stored of the block at `offset`, which was written and flushed. */
+  /** Flips one stored bit of the block at `offset`, which must have been written and flushed. */
   rot(offset: number): Promise<void>
 }

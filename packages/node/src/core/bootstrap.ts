@@ -138,9 +138,9 @@ export class Bootstrap {
     this.#retry = { step, at: now + wait }
     const phase = failures >= FAILURES_MAX ? 'fallback' : this.#state.phase
     // A repeated failure is not reported again, or an isolated node would keep writing to disk.
-    const isNews = failures <= FAILURES_MAX || message !== this.#state.message
+    const isReported = failures <= FAILURES_MAX || message !== this.#state.message
     const effects = this.#become({ phase, management: 'local', failures, message })
-    return isNews ? effects : []
+    return isReported ? effects : []
   }
 
   /** Takes back control while workloads keep running, and schedules a new handoff. */
