@@ -1,57 +1,59 @@
 import type { AbortOptions, EventSource, FencingEpoch } from './base.ts'
 
-/** One checkpoint of a VM: the `counter`th, from 1 on, taken under the lease `fencing`. */
+/** Identifies a VM's checkpoint by the lease's fencing epoch and a counter that starts at 1. */
 export interface CheckpointName {
   readonly fencing: FencingEpoch
   readonly counter: number
 }
 
 export interface VmPortActivation {
-  /** Of the lease under which the guest runs. */
+  /** The epoch of the lease under which the guest runs. */
   readonly fencing: FencingEpoch
-  /** What the guest runs on from. Absent: it boots from nothing. */
+  /** The checkpoint from which the guest resumes. It is absent if the guest boots. */
   readonly from?: CheckpointName
 }
 
 /**
- * The network cable of one VM, as the host that runs the VM, or may have to, holds it. What is at
- * its other end keeps what the guest sends until the host says that no failover will undo it, and
- * what comes for the guest until a checkpoint contains it.
+ * A VM's network connection, as seen by its active host or a standby. The other end holds the
+ * guest's output until the host confirms that no failover can undo it, and keeps the guest's input
+ * until a checkpoint contains it.
  *
- * Frames are whole Ethernet frames without their checksum, several in one array, each behind its
- * length (4 bytes, big-endian). They may be lost, as in any network.
+ * Frames are whole Ethernet frames without the checksum. An array may hold several, each prefixed
+ * with its length (4 bytes, big-endian). They may be lost, as in any network.
  *
- * Checkpoints are counted by {@link VmPort.capture}, from 1 on with each activation.
+ * {@link VmPort.capture} counts checkpoints, starting at 1 with each activation.
  */
 export interface VmPort extends AsyncDisposable, EventSource<VmPortEvents> {
   /**
-   * The guest is this host's from now on, and nobody else's: what comes from hosts of older epochs
-   * is refused, and what they sent after `from` is dropped. What the guest sends is held. Call it
-   * before the guest runs. Resolves when that is agreed, or when nobody has answered for so long
-   * that the guest had better run without a network until somebody does.
+   * Makes this the guest's only host. Traffic from hosts with older epochs is refused, and what
+   * they sent after `from` is dropped. The guest's output is held. Call it before the guest runs.
+   * Resolves when the other end agrees, or after a timeout, in which case the guest runs without a
+   * network until the other end responds.
    *
-   * Rejects `ERR_VM_PORT_FENCED` if a newer epoch is known there.
+   * Rejects with `ERR_VM_PORT_FENCED` if the other end knows a newer epoch.
    */
   activate(activation: VmPortActivation, options?: AbortOptions): Promise<void>
   /**
-   * The guest runs: `deliver` gets what comes for it, first of all what it may have missed. An
-   * array is the receiver's.
+   * Starts delivering frames to the running guest, beginning with those that it may have missed.
+   * The receiver owns each array.
    */
   receive(deliver: (frames: Uint8Array) => void): void
-  /** The guest has sent this. The array must not change any more. */
+  /** Sends frames from the guest. The array must not be modified afterwards. */
   send(frames: Uint8Array): void
-  /** The guest stands still, and all that it has sent was given to {@link VmPort.send}: that is
-   * part of the checkpoint that is being taken. */
+  /**
+   * Marks a checkpoint. Call it while the guest is paused and after all its output has been passed
+   * to {@link VmPort.send}. That output belongs to this checkpoint.
+   */
   capture(): void
-  /** From now on what the guest sends waits for {@link VmPort.release}. */
+  /** Holds the guest's further output until {@link VmPort.release}. */
   hold(): void
-  /** What belongs to this checkpoint, or to one before, may be seen outside. */
+  /** Releases the output of this checkpoint and all earlier ones. */
   release(checkpoint: number): void
-  /** Nobody could take over: everything held may be seen, and what comes passes at once. */
+  /** Releases all held output and stops holding more, for when no standby could take over. */
   open(): void
 }
 
 export interface VmPortEvents {
-  /** The VM belongs to a host with this newer epoch: the guest must not run here any more. */
+  /** A host with this newer epoch owns the VM, so the guest must stop running here. */
   fenced: { readonly fencing: FencingEpoch }
 }

@@ -100,7 +100,7 @@ const suspending = [
   }),
 ]
 
-/** `count` messages of each class, checked at the receiver. */
+/** Sends `count` messages of each class and verifies them at the receiver. */
 async function exchange(from: BulkChannel, to: BulkChannel, count: number): Promise<void> {
   const send = async (priority: 'control' | 'bulk'): Promise<void> => {
     for (const number of range(0, count)) await from.send(numbered(number, 1_024), { priority })

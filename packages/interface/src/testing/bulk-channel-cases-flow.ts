@@ -117,7 +117,7 @@ const bounds = [
     for (let count = 0; count < sent.length; count++) {
       const [message] = await take(messages, 1)
       const { buffer, byteLength } = message?.bytes ?? new Uint8Array()
-      // It belongs to the receiver, who may pass it on to a thread; not what lies beside it.
+      // The receiver owns the message and may transfer it to a thread, unless it shares its buffer.
       if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)
     }
     await Promise.all(sent)

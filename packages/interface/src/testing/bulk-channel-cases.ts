@@ -4,7 +4,7 @@ import { faultCases } from './bulk-channel-cases-faults.ts'
 import { flowCases } from './bulk-channel-cases-flow.ts'
 import type { BulkChannelSetup } from './bulk-channel-setup.ts'
 
-/** Every sentence of {@link BulkChannel} that a test can see. Run by each implementation. */
+/** The compliance suite for {@link BulkChannel}. Every implementation runs it. */
 export const bulkChannelCases: readonly ComplianceCase<BulkChannelSetup>[] = [
   ...flowCases,
   ...endCases,

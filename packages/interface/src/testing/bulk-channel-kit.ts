@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import type { BulkChannel, BulkMessage } from '../bulk-channel.ts'
 import type { BulkChannelSetup } from './bulk-channel-setup.ts'
 
-/** Turns of the event loop: more than any channel needs to do something wrong. */
+/** The event loop turns that {@link rest} waits: more than any channel needs to misbehave. */
 const TURNS_OF_REST = 200
 
-/** A message of `bytes` that says its number in every 4 bytes, so that any mix-up shows. */
+/** Returns a message that repeats its number every 4 bytes, so that any mix-up is detected. */
 export function numbered(number: number, bytes = 64): Uint8Array {
   const message = new Uint8Array(bytes)
   const view = new DataView(message.buffer)
@@ -13,7 +13,7 @@ export function numbered(number: number, bytes = 64): Uint8Array {
   return message
 }
 
-/** The number of a message of {@link numbered}, after checking every byte of it. */
+/** Verifies every byte of a {@link numbered} message and returns its number. */
 export function numberOf(message: Uint8Array): number {
   const view = new DataView(message.buffer, message.byteOffset, message.byteLength)
   const number = view.getUint32(0)
@@ -42,17 +42,17 @@ export async function takeNumbers(
   return (await take(messages, count)).map(({ bytes }) => numberOf(bytes))
 }
 
-/** `first`, `first + 1`, ... */
+/** Returns `count` consecutive integers, starting at `first`. */
 export function range(first: number, count: number): number[] {
   return Array.from({ length: count }, (_, index) => first + index)
 }
 
-/** Waits until `holds()`, which must come true: the runner's time limit is the deadline. */
+/** Waits until `holds()` is true. The test runner's timeout is the only deadline. */
 export async function until(holds: () => boolean): Promise<void> {
   while (!holds()) await turn()
 }
 
-/** Gives a channel the chance to do what it must not do. */
+/** Waits long enough for a faulty channel to misbehave. */
 export async function rest(): Promise<void> {
   for (let turns = 0; turns < TURNS_OF_REST; turns++) await turn()
 }
@@ -63,13 +63,13 @@ async function turn(): Promise<void> {
   })
 }
 
-/** Bytes of the longest bulk messages that fit a buffer beside the reserve for control. */
+/** Returns the total size of the largest bulk messages that fit beside the control reserve. */
 export function fullBytes({ messageBytesMax, bufferBytesMax }: BulkChannel): number {
   const windowBytes = bufferBytesMax - Math.floor(bufferBytesMax / 16)
   return Math.floor(windowBytes / messageBytesMax) * messageBytesMax
 }
 
-/** After {@link sendUntilFull}, nobody reading: waits until both buffers are full. */
+/** Waits until both buffers are full, after {@link sendUntilFull} and with no reader. */
 export async function untilFull(channel: BulkChannel): Promise<void> {
   const bytes = fullBytes(channel)
   await until(() => {
@@ -78,12 +78,12 @@ export async function untilFull(channel: BulkChannel): Promise<void> {
   })
 }
 
-/** The longest control message. */
+/** Returns the maximum size of a control message. */
 export function controlBytesMax({ messageBytesMax, bufferBytesMax }: BulkChannel): number {
   return Math.min(messageBytesMax, Math.floor(bufferBytesMax / 16))
 }
 
-/** Sends until calls wait for room. Returns the promises of all calls, in order. */
+/** Sends until calls block on a full buffer. Returns the promises of all calls, in order. */
 export function sendUntilFull(channel: BulkChannel): Promise<void>[] {
   const bytes = channel.messageBytesMax
   const count = Math.ceil((3 * channel.bufferBytesMax) / bytes)
@@ -108,7 +108,7 @@ export function nextEvent<Type extends 'suspended' | 'resumed' | 'closed'>(
   })
 }
 
-/** A case whose body gets the setup, disposed afterwards. */
+/** Creates a case that passes the setup to `body` and disposes of it afterwards. */
 export function caseOf(
   name: string,
   body: (setup: BulkChannelSetup) => Promise<void>,

@@ -1,14 +1,16 @@
 import type { BulkChannel } from '../bulk-channel.ts'
 
-/** What a case of {@link bulkChannelCases} gets: both ends of one new channel, and its faults. */
+/**
+ * The fixture of {@link bulkChannelCases}: both ends of a new channel, and ways to inject faults.
+ */
 export interface BulkChannelSetup extends AsyncDisposable {
-  /** The end that asked for the channel. `bufferBytesMax` of both ends: 1 MiB at most. */
+  /** The end that opened the channel. `bufferBytesMax` must be at most 1 MiB on both ends. */
   readonly opener: BulkChannel
   readonly acceptor: BulkChannel
-  /** Cuts every link, losing what was under way; settles when both ends are `suspended`. */
+  /** Cuts all links and loses data in flight. Resolves when both ends are `suspended`. */
   suspend(): Promise<void>
-  /** Lets the ends connect again; settles when both are `open`. */
+  /** Lets the ends reconnect. Resolves when both are `open`. */
   resume(): Promise<void>
-  /** Makes the gap longer than the grace time; settles when both ends are `closed`. */
+  /** Makes the outage outlast the grace period. Resolves when both ends are `closed`. */
   lose(): Promise<void>
 }

@@ -91,7 +91,7 @@ const granting = [
     await assert.rejects(waited, reason)
     const signal = AbortSignal.abort(reason)
     await assert.rejects(cast.b.acquire(NAME, atOnce(cast), { signal }), reason)
-    await cast.b.read(NAME) // what b said before has arrived
+    await cast.b.read(NAME) // b's earlier requests have arrived
     await held.release()
     await cast.c.acquire(NAME, atOnce(cast))
   }),

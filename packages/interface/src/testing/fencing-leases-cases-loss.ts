@@ -37,7 +37,7 @@ const time = [
       losses++
     })
     const waited = cast.b.acquire(NAME, waiting(cast)).then((next) => {
-      // Read together: this is the moment of the grant or a later one.
+      // Read both together, at or after the moment of the grant.
       return { next, at: setup.clock.now(), validUntil: lease.validUntil }
     })
     await cast.b.read(NAME)
@@ -94,7 +94,7 @@ const fencing = [
     await elapseUntil(cast, cast.a.read(NAME))
     await assert.rejects(old.update(record('a again')))
     await assert.rejects(old.transfer(cast.third))
-    await old.release().catch(() => {}) // refused or nothing to do: the view below decides
+    await old.release().catch(() => {}) // may be refused or do nothing; the view below decides
     const view = await cast.c.read(NAME)
     assert.equal(view.epoch, next.epoch)
     assert.equal(view.holder, setup.clients[1]?.self)

@@ -3,14 +3,14 @@ import type { ComplianceCase, NodeId } from '../base.ts'
 import type { FencingLease, FencingLeases, LeaseInit, LeaseView } from '../fencing-leases.ts'
 import type { FencingLeasesSetup } from './fencing-leases-setup.ts'
 
-/** What most cases work with: three nodes and what they write into the record. */
+/** The context of most cases: the setup and three clients. */
 export interface LeaseCast {
   readonly setup: FencingLeasesSetup
   readonly ttlMs: number
   readonly a: FencingLeases
   readonly b: FencingLeases
   readonly c: FencingLeases
-  /** Name of the node of `c`. */
+  /** The node id of `c`. */
   readonly third: NodeId
 }
 
@@ -41,7 +41,7 @@ export function textOf({ record: bytes }: Pick<LeaseView, 'record'>): string {
 
 export const NAME = 'vm/one'
 
-/** `init` of an acquire that does not wait. */
+/** Returns the `init` for an acquire that does not wait. */
 export function atOnce({ ttlMs }: LeaseCast, text = ''): LeaseInit {
   return { ttlMs, record: record(text), wait: false }
 }
@@ -72,7 +72,7 @@ export function codeOf(error: unknown): unknown {
   return error instanceof Error && 'code' in error ? error.code : error
 }
 
-/** Lets time pass in small steps until `promise` settles; fails after `ttlsMax` times to live. */
+/** Advances time in small steps until `promise` settles. Fails after `ttlsMax` TTLs. */
 export async function elapseUntil<T>(
   { setup, ttlMs }: LeaseCast,
   promise: Promise<T>,

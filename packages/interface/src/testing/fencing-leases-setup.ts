@@ -1,26 +1,28 @@
 import type { Clock, NodeId } from '../base.ts'
 import type { FencingLeases } from '../fencing-leases.ts'
 
-/** What a case of {@link fencingLeasesCases} gets: one grantor and nodes that ask it for leases. */
+/** The fixture of {@link fencingLeasesCases}: one grantor and its clients. */
 export interface FencingLeasesSetup extends AsyncDisposable {
-  /** At least three, each a node of its own, all connected. No name has ever been granted. */
+  /** At least three connected clients, each on its own node. No lease has been granted yet. */
   readonly clients: readonly { readonly self: NodeId; readonly leases: FencingLeases }[]
   /** The clock of clients and grantor, real or virtual. */
   readonly clock: Clock
-  /** The time to live that the cases ask for; short on a real clock (but at least 100). */
+  /** The TTL that the cases request. Keep it short on a real clock, but at least 100. */
   readonly ttlMs: number
-  /** Lets time pass: waits on a real clock, moves a virtual one and lets what fell due happen. */
+  /**
+   * Advances time: waits on a real clock, or moves a virtual one and runs the timers that are due.
+   */
   elapse(ms: number): Promise<void>
   /**
-   * Cuts client `index` off from the grantor, or connects it again. While cut off, requests of the
-   * client fail or wait; none reaches the grantor.
+   * Disconnects client `index` from the grantor, or reconnects it. While it is disconnected, its
+   * requests fail or wait, and none reaches the grantor.
    */
   setConnected(index: number, connected: boolean): Promise<void>
-  /** Kills the grantor and starts it with what it had made durable; clients connect again. */
+  /** Crashes the grantor and restarts it from its durable state. Clients reconnect. */
   restartGrantor(): Promise<void>
   /**
-   * Stops the leases of client `index` in order, as a program does at its end. The contract has no
-   * method for it: absent where there is none.
+   * Stops the leases of client `index` gracefully. It is optional, because the contract has no such
+   * method.
    */
   stop?(index: number): Promise<void>
 }

@@ -19,13 +19,19 @@ import type {
   WatchOptions,
 } from '../key-value-state.ts'
 
-/** Bytes of the key. @throws {RangeError} empty or ill-formed; `ERR_KV_TOO_LARGE` */
+/**
+ * Validates a key and returns its size.
+ * @throws {RangeError} if it is empty or ill-formed; `ERR_KV_TOO_LARGE` if it is too long
+ */
 export function checkKey(key: string): number {
   if (key === '') throw new RangeError("key must not be empty, got ''")
   return checkText('key', key, KEY_BYTES_MAX)
 }
 
-/** Bytes of the key, the prefix or the bounds. Throws as {@link checkKey} does. */
+/**
+ * Validates a range and returns the size of its key, prefix or bounds. Throws like
+ * {@link checkKey}.
+ */
 export function checkKeyRange(range: KeyRange): number {
   if ('key' in range) return checkKey(range.key)
   if ('prefix' in range) return checkText('prefix', range.prefix, KEY_BYTES_MAX)
@@ -42,7 +48,7 @@ function checkText(name: string, text: string, bytesMax: number): number {
   return bytes
 }
 
-/** @throws {RangeError} a limit or revision that there is not */
+/** @throws {RangeError} if the limit or revision is invalid */
 export function checkReadOptions({ limit, revision }: ReadOptions): void {
   if (limit !== undefined && !(Number.isInteger(limit) && limit >= 1 && limit <= RANGE_LIMIT_MAX)) {
     throw new RangeError(`limit must be an integer in 1..${RANGE_LIMIT_MAX}, got ${limit}`)
@@ -50,12 +56,12 @@ export function checkReadOptions({ limit, revision }: ReadOptions): void {
   if (revision !== undefined) checkNotNegative('revision', revision)
 }
 
-/** @throws {RangeError} a revision that there is not */
+/** @throws {RangeError} if the revision is invalid */
 export function checkWatchOptions({ from }: WatchOptions): void {
   if (from !== undefined && from < 1n) throw new RangeError(`from must be 1n or more, got ${from}`)
 }
 
-/** @throws {RangeError} out of bounds */
+/** @throws {RangeError} if the TTL is out of range */
 export function checkTtl(ttlMs: number): void {
   if (!(Number.isInteger(ttlMs) && ttlMs >= KV_TTL_MS_MIN && ttlMs <= KV_TTL_MS_MAX)) {
     const bounds = `${KV_TTL_MS_MIN}..${KV_TTL_MS_MAX}`
@@ -63,7 +69,7 @@ export function checkTtl(ttlMs: number): void {
   }
 }
 
-/** The same transaction with values of its own. Throws as the contract says. */
+/** Validates a transaction as the contract specifies, and returns it with copies of its values. */
 export function checkedTransaction({ compare, success, failure = [] }: Transaction): Transaction {
   checkMax('compares', compare.length, TRANSACTION_COMPARES_MAX)
   checkMax('mutations', success.length, TRANSACTION_MUTATIONS_MAX)

@@ -2,7 +2,7 @@ import type { Clock, MonotonicMs, Revision } from '../base.ts'
 import type { MemoryWatch } from './key-value-memory-watch.ts'
 import type { KeyValueModel } from './key-value-model.ts'
 
-/** The one state behind all clients, with its clock and all watches. */
+/** The state that all clients share, with its clock and all watches. */
 export class MemoryKeyValueGroup {
   readonly model: KeyValueModel
   readonly #clock: Pick<Clock, 'now' | 'schedule'>
@@ -16,7 +16,7 @@ export class MemoryKeyValueGroup {
     this.#revisionsMax = BigInt(revisionsMax)
   }
 
-  /** Runs what changes the model, then tells all that wait for a change. */
+  /** Applies a change to the model, then notifies the watches. */
   change<T>(work: (model: KeyValueModel, now: MonotonicMs) => T): T {
     const value = work(this.model, this.#clock.now())
     const oldest = this.model.revision - this.#revisionsMax + 1n

@@ -4,23 +4,23 @@ import {
   KeyValueUnavailableError,
 } from '../errors.ts'
 
-/** Calls of one client under way; one more is unavailable. */
+/** The maximum number of pending calls per client. Further ones fail as unavailable. */
 const CALLS_MAX = 4_096
 
 export interface CallOptions {
-  /** Only a write whose answer is lost is in doubt. */
+  /** Only a write has an unknown outcome when its response is lost. */
   readonly kind: 'read' | 'write'
   readonly signal: AbortSignal | undefined
 }
 
-/** What a link tells the watches that go through it. */
+/** The notifications that a link sends to its watches. */
 interface LinkedWatch {
   feed(): void
   cutOff(): void
   end(): void
 }
 
-/** What connects one client with the state: calls, their answers, and watches. */
+/** The simulated connection between one client and the state, for calls and watches. */
 export class MemoryKeyValueLink {
   readonly #rejects: boolean
   readonly #calls = new Set<Call>()
@@ -28,7 +28,7 @@ export class MemoryKeyValueLink {
   #isConnected = true
   #isClosed = false
 
-  /** `rejects`: calls end with the connection instead of waiting for the next. */
+  /** @param rejects - whether calls fail on a disconnect instead of waiting for a reconnect */
   constructor(rejects: boolean) {
     this.#rejects = rejects
   }
@@ -37,7 +37,7 @@ export class MemoryKeyValueLink {
     return this.#isConnected
   }
 
-  /** Executes `work` once, at the state: in a later microtask, while connected. */
+  /** Executes `work` on the state exactly once, in a later microtask and while connected. */
   async call<T>(work: () => T, { kind, signal }: CallOptions): Promise<T> {
     signal?.throwIfAborted()
     this.throwIfClosed()
@@ -93,7 +93,7 @@ export class MemoryKeyValueLink {
     for (const watch of this.#watches) watch.end()
   }
 
-  /** `error` is for those that have changed nothing. */
+  /** Fails all pending calls. Those that have changed nothing get `error`. */
   #failAll(error: Error): void {
     for (const call of this.#calls) {
       const isInDoubt = call.kind === 'write' && call.isExecuted
@@ -102,7 +102,7 @@ export class MemoryKeyValueLink {
     this.#calls.clear()
   }
 
-  /** May be called again for the same call, as one sends again what was not answered. */
+  /** Sends a call. It may be called again for the same call, like a retransmission. */
   #send(call: Call): void {
     queueMicrotask(() => {
       if (!this.#isConnected || !this.#calls.has(call)) return
@@ -120,7 +120,7 @@ class Call {
   readonly #execute: () => () => void
   #answer: (() => void) | undefined
 
-  /** `execute` returns what hands the answer over; `fail` hands over an error. */
+  /** `execute` returns a function that delivers the response. `fail` delivers an error. */
   constructor(
     kind: CallOptions['kind'],
     execute: () => () => void,
@@ -135,7 +135,7 @@ class Call {
     return this.#answer !== undefined
   }
 
-  /** Once, however often it arrives. */
+  /** Executes the call only once, however often it arrives. */
   execute(): void {
     if (this.isExecuted) return
     try {

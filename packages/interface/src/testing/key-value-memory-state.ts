@@ -22,7 +22,7 @@ import type { MemoryKeyValueGroup } from './key-value-memory-group.ts'
 import type { MemoryKeyValueLink } from './key-value-memory-link.ts'
 import { MemoryWatch } from './key-value-memory-watch.ts'
 
-/** One client. Its `stale` reads ask the state as well, and so never lag. */
+/** One client. Its `stale` reads also go to the state, so they never lag. */
 export class MemoryKeyValueState implements KeyValueState {
   readonly #link: MemoryKeyValueLink
   readonly #group: MemoryKeyValueGroup

@@ -5,15 +5,15 @@ import type { KeyRange, WatchBatch } from '../key-value-state.ts'
 import type { MemoryKeyValueLink } from './key-value-memory-link.ts'
 import type { KeyValueModel } from './key-value-model.ts'
 
-/** One watch: takes what the model has become, and keeps it for the reader. */
+/** One watch. It reads new revisions from the model and buffers them for the reader. */
 export class MemoryWatch {
   readonly #link: MemoryKeyValueLink
   readonly #model: KeyValueModel
   readonly #range: KeyRange
   readonly #unread: WatchBatch[] = []
-  /** First revision that was not looked at. Absent: it begins with the next look. */
+  /** The next revision to read. If undefined, the watch starts at the next `feed`. */
   #next: Revision | undefined
-  /** Has caught up: from here on the reader must keep pace. */
+  /** True once the watch has caught up. From then on the reader must keep pace. */
   #isLive = false
   #end: { readonly error?: Error } | undefined
   #wake: (() => void) | undefined
@@ -29,7 +29,7 @@ export class MemoryWatch {
     this.#next = from
   }
 
-  /** The next batch, in order; none after the end. One reader at a time. */
+  /** Returns the next batch, or undefined after the end. Calls must not overlap. */
   async read(signal: AbortSignal | undefined): Promise<WatchBatch | undefined> {
     for (;;) {
       signal?.throwIfAborted()
@@ -46,7 +46,7 @@ export class MemoryWatch {
     }
   }
 
-  /** Looks at the revisions that came since, as far as there is room. */
+  /** Buffers new revisions, as far as there is space. */
   feed(): void {
     if (!this.#link.isConnected || this.#end !== undefined) return
     const { revision: newest, compactRevision } = this.#model
@@ -69,12 +69,12 @@ export class MemoryWatch {
     this.#isLive = true
   }
 
-  /** What happens until the next `feed` is history again. */
+  /** Marks the watch as disconnected, so changes until the next `feed` count as history. */
   cutOff(): void {
     this.#isLive = false
   }
 
-  /** The reader gets what waits, then the error, if there is one. */
+  /** Ends the watch. The reader gets the buffered batches and then the error, if any. */
   end(error?: Error): void {
     this.#end ??= error === undefined ? {} : { error }
     this.#wake?.()
@@ -85,7 +85,7 @@ export class MemoryWatch {
   }
 
   #keep(batch: WatchBatch): void {
-    // Progress that nobody has read says less than what follows.
+    // An unread progress notification is superseded by the next batch.
     if (this.#unread.at(-1)?.changes.length === 0) this.#unread.pop()
     this.#unread.push(batch)
     this.#wake?.()

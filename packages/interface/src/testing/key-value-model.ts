@@ -19,7 +19,10 @@ import type {
 } from '../key-value-state.ts'
 
 export interface KeyValueModelInit {
-  /** Bytes of all keys and values. @default 16 MiB */
+  /**
+   * The maximum size of all keys and values.
+   * @default 16 MiB
+   */
   readonly quotaBytes?: number
   /** @default 1_024 */
   readonly leasesMax?: number
@@ -33,12 +36,12 @@ interface Item extends KeyValue {
   readonly leaseId: bigint | undefined
 }
 
-/** The whole state as one revision left it. */
+/** A snapshot of the whole state at one revision. */
 interface Entry {
   readonly revision: Revision
-  /** In order of keys. */
+  /** All items, in key order. */
   readonly items: readonly Item[]
-  /** What the revision changed, in order of keys. */
+  /** The changes of this revision, in key order. */
   readonly changes: readonly KeyChange[]
 }
 
@@ -48,17 +51,17 @@ interface Lease {
 }
 
 /**
- * What a `KeyValueState` holds, without clients, connections or clocks, and slow on purpose: a
- * full copy per revision, so that a reader sees that it is right. The reference for tests of
- * others. Takes arguments as already checked, and keeps the values that it is given.
+ * A reference model of a `KeyValueState`, without clients, connections or clocks, for testing other
+ * implementations. It keeps a full copy per revision, which is slow but obviously correct. It
+ * expects validated arguments and does not copy values.
  *
- * Methods throw the errors that the contract gives to them, and have then changed nothing.
+ * Its methods throw the errors that the contract specifies, and change nothing in that case.
  */
 export class KeyValueModel {
   readonly #quotaBytes: number
   readonly #leasesMax: number
   readonly #leases = new Map<bigint, Lease>()
-  /** Of revisions without gap, from the oldest that is kept to the newest. Never empty. */
+  /** The snapshots of consecutive revisions, oldest first. It is never empty. */
   #entries: Entry[] = [{ revision: 0n, items: [], changes: [] }]
   #leaseIdLast = 0n
 
@@ -67,12 +70,12 @@ export class KeyValueModel {
     this.#leasesMax = init.leasesMax ?? LEASES_DEFAULT
   }
 
-  /** The newest; 0n: nothing has changed yet. */
+  /** The newest revision, or 0n before the first change. */
   get revision(): Revision {
     return this.#newest.revision
   }
 
-  /** The oldest that is kept. */
+  /** The oldest revision that is kept. */
   get compactRevision(): Revision {
     return this.#oldest.revision
   }
@@ -96,7 +99,7 @@ export class KeyValueModel {
     return { items: page.map(keyValueOf), more: page.length < inside.length, revision }
   }
 
-  /** What that revision changed in the range, in order of keys. */
+  /** Returns a revision's changes within a range, in key order. */
   changes(range: KeyRange, revision: Revision): readonly KeyChange[] {
     return this.#at(revision).changes.filter(({ key }) => isInRange(range, key))
   }
@@ -110,7 +113,7 @@ export class KeyValueModel {
     return { succeeded, revision: this.revision }
   }
 
-  /** Forgets what came before `revision`. Nothing to do when that is forgotten already. */
+  /** Discards the revisions before `revision`, if they still exist. */
   compact(revision: Revision): void {
     if (revision > this.revision) throw new KeyValueFutureRevisionError(revision, this.revision)
     this.#entries = this.#entries.filter((entry) => entry.revision >= revision)
@@ -141,19 +144,19 @@ export class KeyValueModel {
     this.#commit(next)
   }
 
-  /** When the next lease ends, unless it is kept alive. Absent: there is none. */
+  /** Returns when the next lease expires unless it is renewed, or undefined if there is none. */
   nextDeadline(): MonotonicMs | undefined {
     const deadlines = [...this.#leases.values()].map(({ deadline }) => deadline)
     return deadlines.length === 0 ? undefined : Math.min(...deadlines)
   }
 
-  /** Ends the leases that are due, the first granted first. */
+  /** Ends the expired leases, in the order in which they were granted. */
   expire(now: MonotonicMs): void {
     const due = [...this.#leases].filter(([, { deadline }]) => deadline <= now)
     for (const [leaseId] of due) this.revoke(leaseId)
   }
 
-  /** What a grantor that has just taken over does: it cannot know what was kept alive before. */
+  /** Renews all leases, as a new grantor must, because it cannot know of earlier keep-alives. */
   renewAll(now: MonotonicMs): void {
     for (const leaseId of this.#leases.keys()) this.keepAlive(leaseId, now)
   }

@@ -104,7 +104,7 @@ function revisionsOf(found: KeyValue | undefined): readonly unknown[] {
   return [found?.createRevision, found?.modRevision]
 }
 
-/** Where an order of UTF-16, of signed bytes or of the next byte goes wrong. */
+/** Keys that expose ordering by UTF-16 or signed bytes, or a wrongly computed next byte. */
 const EDGES = [
   'a',
   '\x7f',
@@ -233,10 +233,10 @@ const pages = [
   }),
 ]
 
-/** More than the cases here put. */
+/** More keys than these cases write. */
 const KEYS_MAX = 1_000
 
-/** The keys of a range, read in pages of 2, with writes of another client between the pages. */
+/** Reads a range's keys in pages of 2, while another client writes between the pages. */
 async function pagesOf(
   reader: KeyValueActor,
   writer: KeyValueActor,

@@ -12,12 +12,12 @@ import {
 import { ALL, put } from './key-value-state-lines.ts'
 import type { KeyValueStateSetup } from './key-value-state-setup.ts'
 
-/** A call that is given so much time without a connection waits, and does not reject. */
+/** A call that is still pending after this long without a connection counts as waiting. */
 const WITHOUT_CONNECTION_MS = 15_000
 
 const [READ, WRITE] = [false, true]
 
-/** Surely not executed; or perhaps, if it left before the loss was known. */
+/** Asserts that a call failed as unavailable or, if it is a write, with an unknown outcome. */
 function assertWithoutConnection(error: unknown, isWrite: boolean): void {
   const possible = ['ERR_KV_UNAVAILABLE', ...(isWrite ? ['ERR_KV_OUTCOME_UNKNOWN'] : [])]
   assert.ok(possible.includes(String(codeOf(error))), String(error))
@@ -166,15 +166,15 @@ const unconnected = [
   }),
 ]
 
-/** What became of calls whose connection was cut: what must be, and what may be. */
+/** Counts the interrupted calls that definitely took effect, and those that may have. */
 interface Tally {
   acknowledged: number
   unknown: number
 }
 
-/** Cuts the first client off at a moment that is another in each round, then connects it again. */
+/** Disconnects the first client at a different moment in each round, then reconnects it. */
 async function interrupt(cast: KeyValueCast, round: number): Promise<void> {
-  // At once, after some microtasks, after a turn, after some time.
+  // Disconnect immediately, after some microtasks, after an event loop turn or after a delay.
   if (round % 3 === 0) for (let left = round / 3; left > 0; left--) await Promise.resolve()
   else if (round % 3 === 1) await turn()
   else await cast.elapse(round)
@@ -189,7 +189,7 @@ async function restart(cast: KeyValueCast, round: number): Promise<void> {
   await cast.restart()
 }
 
-/** Executed and acknowledged, surely not executed, or unknown. */
+/** Tallies a call as acknowledged, definitely not executed, or unknown. */
 async function count(
   cast: KeyValueCast,
   asked: Promise<{ readonly succeeded: boolean }>,
@@ -240,7 +240,7 @@ const once = [
     const outcomes: string[] = []
     for (let round = 0; round < 36; round++) {
       const asked = a.state.transact(unconditional('k', `${round}`))
-      asked.catch(() => {}) // judged below
+      asked.catch(() => {}) // checked below
       await interrupt(cast, round)
       const tally: Tally = { acknowledged: 0, unknown: 0 }
       await count(cast, asked, tally)
@@ -375,7 +375,7 @@ const closing = [
     const { a, b, c } = cast
     for (const [index, client] of [a, b].entries()) {
       const asked = client.state.transact(unconditional(`k${index}`, '1'))
-      asked.catch(() => {}) // judged below
+      asked.catch(() => {}) // checked below
       for (let left = index; left > 0; left--) await Promise.resolve()
       await cast.close(index)
       const outcome: unknown = await cast.drive(asked).catch(codeOf)
@@ -388,7 +388,7 @@ const closing = [
   }),
 ]
 
-/** How calls end that are under way when their client is closed. */
+/** The errors with which pending calls may fail when their client is closed. */
 const CODES_WHEN_CLOSED = ['ERR_KV_CLOSED', 'ERR_KV_UNAVAILABLE', 'ERR_KV_OUTCOME_UNKNOWN']
 
 export const faultCases: readonly ComplianceCase<KeyValueStateSetup>[] = [

@@ -76,7 +76,7 @@ interface Moment {
   readonly lines: readonly string[]
 }
 
-/** A short history with puts, deletes and ranges; what each revision left. */
+/** Writes a short history of puts, deletes and ranges, and returns the state at each revision. */
 async function makeHistory({ a, b }: KeyValueCast): Promise<readonly Moment[]> {
   const { revision } = await b.range(ALL)
   const moments: Moment[] = [{ revision, lines: [] }]

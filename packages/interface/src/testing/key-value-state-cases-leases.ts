@@ -6,19 +6,18 @@ import { ALL, put, remove } from './key-value-state-lines.ts'
 import type { KeyValueStateSetup } from './key-value-state-setup.ts'
 import type { WatchLog } from './key-value-state-watch-log.ts'
 
-/** What the cases ask for: the shortest, so that a real clock need not wait for long. */
+/** The cases use the minimum TTL, to keep waits short on a real clock. */
 const TTL_MS = KV_TTL_MS_MIN
 
-/** How often a wait looks: also around the moment at which a lease may end. */
+/** The polling interval of waits, including around the time at which a lease may end. */
 const POLL_INTERVAL_MS = 50
 
-/** A lease ends within so many times to live; the contract only says that it does. */
+/** A lease must end within this many TTLs. The contract itself sets no bound. */
 const TTLS_MAX = 20
 
 /**
- * Waits for the end of a lease whose keys a watch sees deleted, and holds it to the sentence that
- * it never ends early: not before a time to live has passed since `since`, which was read before
- * the grant or the keep-alive left.
+ * Waits until a watch sees a lease's keys deleted, and asserts that this was at least one TTL after
+ * `since`, which was read before the grant or keep-alive was sent.
  */
 async function assertEndsInTime(
   cast: KeyValueCast,
@@ -33,13 +32,13 @@ async function assertEndsInTime(
     await cast.elapse(
       rest >= 1 ? Math.min(rest, ttlMs / 4) : cast.now < due + 5 ? 1 : POLL_INTERVAL_MS,
     )
-    await turn() // what ended now is heard of now
+    await turn() // lets an expiry be reported before time advances
   }
   const endedAt = log.times[before] ?? 0
   assert.ok(endedAt >= due, `ended ${due - endedAt} ms early`)
 }
 
-/** Lets time pass with a keep-alive in every quarter of a time to live. */
+/** Advances time, and sends a keep-alive every quarter of a TTL. */
 async function keepFor(cast: KeyValueCast, client: KeyValueActor, leaseId: bigint, ms: number) {
   const end = cast.now + ms
   let renewedAt = cast.now
@@ -139,11 +138,11 @@ const ending = [
   }),
 ]
 
-/** Lets time pass until a put on the lease is refused. A refused put changes nothing. */
+/** Advances time until a put with the lease is refused. A refused put changes nothing. */
 async function untilEnded(cast: KeyValueCast, leaseId: bigint): Promise<void> {
   const end = cast.now + TTLS_MAX * TTL_MS
   for (;;) {
-    // The compare is false, so the put of this branch is the one that is looked at.
+    // The compare fails, so the put in the failure branch is the one that is checked.
     const compare = [{ key: 'none', modRevision: 1n }]
     const failure = [put('on the lease', '', leaseId), remove({ key: 'on the lease' })]
     const asked = cast.a.state.transact({ compare, success: [], failure })

@@ -25,7 +25,7 @@ import {
 import { ALL, put, remove } from './key-value-state-lines.ts'
 import type { KeyValueStateSetup } from './key-value-state-setup.ts'
 
-/** `ask` rejects with ERR_KV_TOO_LARGE and these fields, or throws it. */
+/** Asserts that `ask` throws or rejects with ERR_KV_TOO_LARGE and these fields. */
 async function tooLarge(
   cast: KeyValueCast,
   ask: () => Promise<unknown>,
@@ -35,7 +35,7 @@ async function tooLarge(
   assertFields(error, { code: 'ERR_KV_TOO_LARGE', ...fields })
 }
 
-/** `ask` rejects with a RangeError that begins with the argument's name, or throws it. */
+/** Asserts that `ask` throws or rejects with a RangeError that starts with the argument's name. */
 async function misused(
   cast: KeyValueCast,
   ask: () => Promise<unknown>,
@@ -46,7 +46,7 @@ async function misused(
   assert.ok(error.message.startsWith(argument), error.message)
 }
 
-/** The calls that take a key, with `key` as theirs. */
+/** Returns all calls that take a key, applied to `key`. */
 function callsWithKey({ state }: KeyValueActor, key: string): readonly (() => Promise<unknown>)[] {
   const transact = (part: Partial<Transaction>) => async () => {
     return await state.transact({ compare: [], success: [], ...part })

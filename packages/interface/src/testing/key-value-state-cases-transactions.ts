@@ -5,7 +5,7 @@ import { keyValueCase, type KeyValueActor, type KeyValueCast } from './key-value
 import { ALL, bytesOf, put, remove } from './key-value-state-lines.ts'
 import type { KeyValueStateSetup } from './key-value-state-setup.ts'
 
-/** Which branch runs under these compares; the state is left as it is. */
+/** Returns whether the compares hold, without changing the state. */
 async function holds(client: KeyValueActor, ...compare: readonly Compare[]): Promise<boolean> {
   return (await client.transact({ compare, success: [] })).succeeded
 }
@@ -120,7 +120,7 @@ const branches = [
 
 const ROUNDS = 12
 
-/** Adds one to a counter, reading again whenever another was faster: as often as others add. */
+/** Increments a counter with compare-and-swap. It retries at most as often as others increment. */
 async function increment(client: KeyValueActor, key: string): Promise<void> {
   for (let attempts = 0; attempts <= 2 * ROUNDS; attempts++) {
     const found = await client.get(key)

@@ -112,7 +112,7 @@ async function putMany(
   return revisions.toSorted((one, other) => (one < other ? -1 : 1))
 }
 
-/** More than the cases read, progress included. */
+/** More batches than any case reads, including progress notifications. */
 const READS_MAX = 100_000
 
 /** Reads a watch until `count` batches with changes came, or an error. */
@@ -136,10 +136,10 @@ async function readBatches(
   return { revisions }
 }
 
-/** Long enough for all that was acknowledged to arrive at watches. */
+/** Enough time for all acknowledged changes to reach the watches. */
 const ARRIVAL_MS = 1_000
 
-/** Long enough for a client to notice that it is cut off. */
+/** Enough time for a client to notice that it is disconnected. */
 const GAP_MS = 15_000
 
 const pace = [

@@ -10,8 +10,8 @@ import { watchEndCases } from './key-value-state-cases-watch-ends.ts'
 import type { KeyValueStateSetup } from './key-value-state-setup.ts'
 
 /**
- * Every sentence of {@link KeyValueState} that a test can see, but for `ERR_KV_DENIED`: who may do
- * what is not said there. Run by each implementation.
+ * The compliance suite for {@link KeyValueState}. Every implementation runs it. It omits
+ * `ERR_KV_DENIED`, because the contract does not define permissions.
  */
 export const keyValueStateCases: readonly ComplianceCase<KeyValueStateSetup>[] = [
   ...dataCases,

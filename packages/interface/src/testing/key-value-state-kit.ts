@@ -15,13 +15,13 @@ import { ALL, lineOf, put, remove, textOf } from './key-value-state-lines.ts'
 import type { KeyValueStateSetup } from './key-value-state-setup.ts'
 import { WatchLog } from './key-value-state-watch-log.ts'
 
-/** Turns of the event loop before time is asked to pass: many an answer needs none. */
+/** The event loop turns to wait before advancing time, since many responses need no time. */
 const TURNS_OF_REST = 4
 
-/** Time that passes at once while something is waited for. */
+/** The step by which time advances during a wait. */
 const STEP_MS = 5
 
-/** After so much time whatever is waited for will not come. */
+/** The timeout of a wait. */
 const PATIENCE_MS = 60_000
 
 export function keyValueCase(
@@ -37,13 +37,13 @@ export function keyValueCase(
   }
 }
 
-/** What all cases work with: clients that are waited for while time passes. */
+/** The context of all cases: three clients whose calls advance time until they settle. */
 export class KeyValueCast {
   readonly setup: KeyValueStateSetup
   readonly a: KeyValueActor
   readonly b: KeyValueActor
   readonly c: KeyValueActor
-  /** The call of the setup that is under way: there is one at a time. */
+  /** The setup call in progress. Only one runs at a time. */
   #moving: Promise<void> | undefined
 
   constructor(setup: KeyValueStateSetup) {
@@ -63,7 +63,7 @@ export class KeyValueCast {
     await this.#alone(() => this.setup.elapse(ms))
   }
 
-  /** Lets time pass until `promise` settles. */
+  /** Advances time until `promise` settles. */
   async drive<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false
     const settle = (): void => {
@@ -79,7 +79,7 @@ export class KeyValueCast {
     return await promise
   }
 
-  /** Whether `promise` settles within `ms`. */
+  /** Returns whether `promise` settles within `ms`. */
   async settles(promise: Promise<unknown>, ms: number): Promise<boolean> {
     let isSettled = false
     const settle = (): void => {
@@ -91,7 +91,7 @@ export class KeyValueCast {
     return isSettled
   }
 
-  /** The error with which `promise` rejects. */
+  /** Returns the error with which `promise` rejects. */
   async errorOf(promise: Promise<unknown>): Promise<unknown> {
     return await this.drive(promise).then(
       () => 'no error',
@@ -103,7 +103,7 @@ export class KeyValueCast {
     assertFields(await this.errorOf(promise), { code })
   }
 
-  /** Cuts the first client off, or connects it again. */
+  /** Disconnects or reconnects the first client. */
   async connectA(isConnected: boolean): Promise<void> {
     await this.#alone(() => this.setup.setConnected(0, isConnected))
   }
@@ -120,7 +120,7 @@ export class KeyValueCast {
     await this.#alone(() => this.setup.close(index))
   }
 
-  /** Begins at once if nothing else is under way. */
+  /** Runs setup calls one at a time, and starts synchronously if none is in progress. */
   async #alone(work: () => Promise<void>): Promise<void> {
     while (this.#moving !== undefined) await this.#moving
     this.#moving = work()
@@ -132,10 +132,10 @@ export class KeyValueCast {
   }
 }
 
-/** A client whose every call is waited for while time passes. */
+/** A client wrapper that advances time until each call settles. */
 export class KeyValueActor {
   readonly cast: KeyValueCast
-  /** For calls that the case itself waits for. */
+  /** The unwrapped client, for calls that the case awaits itself. */
   readonly state: KeyValueState
 
   constructor(cast: KeyValueCast, state: KeyValueState) {
@@ -147,7 +147,7 @@ export class KeyValueActor {
     return await this.cast.drive(this.state.get(key, options))
   }
 
-  /** The value as text. */
+  /** Returns a key's value as text. */
   async text(key: string, options?: ReadOptions): Promise<string | undefined> {
     const found = await this.get(key, options)
     return found === undefined ? undefined : textOf(found.value)
@@ -161,7 +161,7 @@ export class KeyValueActor {
     return (await this.range(range, options)).items.map(({ key }) => key)
   }
 
-  /** Every key with its value, as `key=value`. */
+  /** Returns every key with its value, as `key=value`. */
   async lines(options?: ReadOptions): Promise<readonly string[]> {
     return (await this.range(ALL, options)).items.map(lineOf)
   }
@@ -201,7 +201,7 @@ export class KeyValueActor {
     return new WatchLog(this.cast, this.state, range, options)
   }
 
-  /** A watch without `from` that stands. */
+  /** Starts a watch without `from`, and waits until it is established. */
   async watchFromNow(range: KeyRange): Promise<WatchLog> {
     const log = this.watch(range)
     await log.began()
@@ -213,7 +213,7 @@ export function codeOf(error: unknown): unknown {
   return error instanceof Error && 'code' in error ? error.code : error
 }
 
-/** The error is a coded one with these fields. */
+/** Asserts that an error has these fields. */
 export function assertFields(error: unknown, fields: Readonly<Record<string, unknown>>): void {
   assert.ok(error instanceof Error, String(error))
   const got = Object.fromEntries(
@@ -222,7 +222,7 @@ export function assertFields(error: unknown, fields: Readonly<Record<string, unk
   assert.deepEqual(got, fields, error.message)
 }
 
-/** A turn of the event loop. */
+/** Waits for one turn of the event loop. */
 export async function turn(): Promise<void> {
   await new Promise((resolve) => {
     setImmediate(resolve)

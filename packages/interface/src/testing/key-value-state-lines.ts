@@ -23,7 +23,7 @@ export function lineOf({ key, value }: KeyValue): string {
   return `${key}=${textOf(value)}`
 }
 
-/** In order of UTF-8 bytes. */
+/** Sorts keys by their UTF-8 bytes. */
 export function inByteOrder(keys: readonly string[]): readonly string[] {
   return keys.toSorted((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
 }

@@ -7,7 +7,7 @@ import { MemoryKeyValueState } from './key-value-memory-state.ts'
 import { KeyValueModel, type KeyValueModelInit } from './key-value-model.ts'
 
 export interface MemoryKeyValueStatesDeps {
-  /** For the leases of keys. */
+  /** The clock for TTL leases. */
   readonly clock: Pick<Clock, 'now' | 'schedule'>
 }
 
@@ -15,29 +15,33 @@ export interface MemoryKeyValueStatesInit extends KeyValueModelInit {
   /** How many clients the state has. @default 3 */
   readonly clientsCount?: number
   /**
-   * What calls without a connection do: wait for it, or reject with `ERR_KV_UNAVAILABLE` or
-   * `ERR_KV_OUTCOME_UNKNOWN`. Watches wait. @default 'wait'
+   * Whether calls without a connection wait for one, or reject with `ERR_KV_UNAVAILABLE` or
+   * `ERR_KV_OUTCOME_UNKNOWN`. Watches always wait.
+   * @default 'wait'
    */
   readonly disconnected?: 'wait' | 'reject'
-  /** Revisions that are kept, the newest included. @default 10_000 */
+  /**
+   * The number of revisions to keep, including the newest.
+   * @default 10_000
+   */
   readonly revisionsMax?: number
 }
 
-/** Clients of one state inside this process, and the faults between. */
+/** The clients of one in-memory state, and ways to inject faults. */
 export interface MemoryKeyValueStates extends AsyncDisposable {
-  /** All connected at first. */
+  /** The clients, which are all connected at first. */
   readonly states: readonly KeyValueState[]
-  /** Cuts a client off: no question arrives, and no answer. Idempotent. */
+  /** Disconnects a client, so that neither requests nor responses arrive. It is idempotent. */
   disconnect(index: number): void
-  /** What waits goes on. Idempotent. */
+  /** Reconnects a client, and its waiting calls continue. It is idempotent. */
   connect(index: number): void
-  /** Calls of that client end with `ERR_KV_CLOSED`, its watches without an error. Idempotent. */
+  /** Closes a client: its calls fail with `ERR_KV_CLOSED` and its watches end. It is idempotent. */
   close(index: number): void
-  /** The state starts anew with everything that was acknowledged. Clients connect again. */
+  /** Restarts the state with all acknowledged writes. Clients reconnect. */
   restart(): void
-  /** Forgets what came before `revision`. */
+  /** Discards the revisions before `revision`. */
   compact(revision: Revision): void
-  /** Closes all clients and takes back the timer. Idempotent. */
+  /** Closes all clients and cancels the timer. It is idempotent. */
   stop(): Promise<void>
 }
 
@@ -45,10 +49,10 @@ const CLIENTS_DEFAULT = 3
 const REVISIONS_DEFAULT = 10_000
 
 /**
- * {@link KeyValueState}s inside this process: the whole contract over a {@link KeyValueModel}.
- * Questions and answers arrive in later microtasks, never inside the call.
+ * Creates in-memory {@link KeyValueState} clients that implement the whole contract on a
+ * {@link KeyValueModel}. Requests and responses arrive in later microtasks, never synchronously.
  *
- * @throws {RangeError} `clientsCount` or `revisionsMax` is not a positive integer
+ * @throws {RangeError} if `clientsCount` or `revisionsMax` is not a positive integer
  */
 export function createMemoryKeyValueStates(
   { clock = createSystemClock() }: Defaulted<MemoryKeyValueStatesDeps>,

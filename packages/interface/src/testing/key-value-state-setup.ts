@@ -1,36 +1,40 @@
 import type { Clock, Revision } from '../base.ts'
 import type { KeyValueState } from '../key-value-state.ts'
 
-/** What a case of {@link keyValueStateCases} gets: clients of one state that nobody else uses. */
+/** The fixture of {@link keyValueStateCases}: clients of a state that nothing else uses. */
 export interface KeyValueStateSetup extends AsyncDisposable {
-  /** At least three, all connected. No key exists, nothing is compacted. */
+  /** At least three connected clients. The state is empty and nothing is compacted. */
   readonly clients: readonly { readonly state: KeyValueState }[]
   /** The clock of clients and state, real or virtual. */
   readonly clock: Pick<Clock, 'now'>
   readonly limits: {
-    /** Calls that the cases may have under way at one client; up to 64 are of use. */
+    /**
+     * The number of concurrent calls that the cases may make on one client. They use at most 64.
+     */
     readonly callsMax: number
-    /** Bytes of keys and values that the state takes at most; 4 MiB to 16 MiB. */
+    /** The state's quota for keys and values, from 4 MiB to 16 MiB. */
     readonly quotaBytes: number
   }
   /**
-   * Lets time pass: waits on a real clock, moves a virtual one and lets what fell due happen. The
-   * cases call it whenever they wait for something. They call one method of a setup at a time: each
-   * settles by itself, and may move the clock for that.
+   * Advances time: waits on a real clock, or moves a virtual one and runs the timers that are due.
+   * The cases call it whenever they wait. They call only one setup method at a time, so each method
+   * must settle on its own, and may move the clock to do so.
    */
   elapse(ms: number): Promise<void>
   /**
-   * Cuts client `index` off from the state, or lets it connect again. While cut off, none of its
-   * calls reaches the state, no answer reaches it, and its watches hear nothing.
+   * Disconnects client `index` from the state, or reconnects it. While it is disconnected, no
+   * requests, responses or watch events pass.
    */
   setConnected(index: number, connected: boolean): Promise<void>
   /**
-   * Kills the whole state and starts it with what it had made durable; clients that are not cut
-   * off connect again. No history is compacted by it.
+   * Crashes the whole state and restarts it from its durable data, without compacting. Clients that
+   * are not disconnected reconnect.
    */
   restart(): Promise<void>
-  /** Compacts what is below `revision`, which is not above the newest. Settles when all know it. */
+  /**
+   * Compacts below `revision`, which is at most the newest. Resolves when that applies everywhere.
+   */
   compact(revision: Revision): Promise<void>
-  /** Closes the KeyValueState of client `index`. Idempotent. */
+  /** Closes the KeyValueState of client `index`. It is idempotent. */
   close(index: number): Promise<void>
 }

@@ -3,20 +3,20 @@ import type { MonotonicMs, Revision } from '../base.ts'
 import type { KeyRange, KeyValueState, WatchBatch, WatchOptions } from '../key-value-state.ts'
 import { inByteOrder, lineOf } from './key-value-state-lines.ts'
 
-/** Where a log takes its time from. */
+/** The source of time for a {@link WatchLog}. */
 export interface WatchLogCast {
   readonly now: MonotonicMs
   drive<T>(promise: Promise<T>): Promise<T>
 }
 
-/** So much progress without a change is a watch that turns in circles. */
+/** This many progress notifications without a change mean that the watch is looping. */
 const PROGRESS_MAX = 100_000
 
-/** Reads a watch as fast as it comes, and holds each batch to what the contract says of it. */
+/** Reads a watch eagerly, and checks each batch against the contract. */
 export class WatchLog {
-  /** Batches with changes. */
+  /** The batches that contain changes. */
   readonly batches: WatchBatch[] = []
-  /** When each of them came. */
+  /** The arrival time of each batch. */
   readonly times: MonotonicMs[] = []
   readonly #cast: WatchLogCast
   readonly #controller = new AbortController()
@@ -59,7 +59,7 @@ export class WatchLog {
     await this.#until(() => this.#reached !== undefined && this.#reached >= revision)
   }
 
-  /** Resolves with the error that ended the watch; `undefined`: it ended without one. */
+  /** Resolves with the error that ended the watch, or `undefined` if it ended normally. */
   async ended(): Promise<unknown> {
     await this.#cast.drive(this.#promiseOf(() => this.#end !== undefined))
     return this.#end?.error

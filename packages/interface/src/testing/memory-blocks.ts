@@ -4,15 +4,21 @@ import { VOLUME_EXTENTS_MAX } from '../constants.ts'
 import { VolumeCorruptError, VolumeFencedError, VolumeFullError } from '../errors.ts'
 
 export interface MemoryDiskInit {
-  /** A multiple of `blockBytes`. */
+  /** The size of the disk, a multiple of `blockBytes`. */
   readonly sizeBytes: number
-  /** A power of 2. @default 4096 */
+  /**
+   * The block size, a power of 2.
+   * @default 4096
+   */
   readonly blockBytes?: number
-  /** Of its volumes. @default 'memory' */
+  /**
+   * The id of the disk's volumes.
+   * @default 'memory'
+   */
   readonly id?: string
 }
 
-/** What a volume was asked for; without `offset` and `length` where it concerns all of it. */
+/** An operation on a volume. One that affects the whole volume has no `offset` and `length`. */
 export interface VolumeOperation {
   readonly type: 'read' | 'write' | 'flush' | 'writeZeroes' | 'discard' | 'extents' | 'resize'
   readonly offset?: number
@@ -22,24 +28,24 @@ export interface VolumeOperation {
 
 interface Block {
   readonly bytes: Uint8Array
-  /** Written as zeroes. */
+  /** True if the block was written with `writeZeroes`. */
   readonly isZero: boolean
   readonly isDamaged: boolean
 }
 
-/** A volume, as far as a loss of power concerns it. */
+/** An open volume, which a power loss ends. */
 interface OpenVolume {
   end(): void
 }
 
-/** What all volumes of a disk share. Every method takes effect at once, as a whole. */
+/** The storage that all volumes of a disk share. Every method is synchronous and atomic. */
 export class MemoryBlocks {
   readonly id: string
   readonly blockBytes: number
   sizeBytes: number
   #durableSizeBytes: number
   readonly #blocks = new Map<number, Block>()
-  /** What is durable of blocks that have changed since; `undefined`: nothing. */
+  /** The durable version of each block changed since its last flush, or `undefined` for a hole. */
   readonly #durable = new Map<number, Block | undefined>()
   readonly #open = new Set<OpenVolume>()
   newestWriter: FencingEpoch = 0n
@@ -99,7 +105,7 @@ export class MemoryBlocks {
     }
   }
 
-  /** @param bytes - `undefined`: holes */
+  /** @param bytes - the data, or `undefined` to punch holes */
   write(offset: number, length: number, bytes: Uint8Array | undefined, isZero = false): void {
     const first = offset / this.blockBytes
     const count = length / this.blockBytes
@@ -120,7 +126,7 @@ export class MemoryBlocks {
     else this.#blocks.set(at, block)
   }
 
-  /** Makes a range durable, or everything. */
+  /** Makes a range durable, or the whole disk if `length` is infinite. */
   flush(offset: number, length: number): void {
     if (length === Infinity) {
       this.#durable.clear()

@@ -3,39 +3,54 @@ import type { BulkChannel } from '../bulk-channel.ts'
 import { MemoryChannel } from './memory-channel.ts'
 
 export interface MemoryChannelPairInit {
-  /** Who holds `opener`. @default 'opener' */
+  /**
+   * The node id of the `opener` end.
+   * @default 'opener'
+   */
   readonly opener?: NodeId
-  /** Who holds `acceptor`. @default 'acceptor' */
+  /**
+   * The node id of the `acceptor` end.
+   * @default 'acceptor'
+   */
   readonly acceptor?: NodeId
   /** @default 'memory' */
   readonly purpose?: string
-  /** In bytes, at least 16. @default 1_048_576 */
+  /**
+   * The buffer size, at least 16.
+   * @default 1_048_576
+   */
   readonly bufferBytesMax?: number
-  /** In bytes, 1 to 15/16 of the buffer. @default a sixteenth of it */
+  /**
+   * The maximum message size, from 1 to 15/16 of the buffer.
+   * @default 1/16 of the buffer
+   */
   readonly messageBytesMax?: number
-  /** Milliseconds for the events. @default performance.now */
+  /**
+   * The time source for events, in milliseconds.
+   * @default performance.now
+   */
   readonly now?: () => number
 }
 
-/** Both ends of one in-process channel, and its faults. */
+/** Both ends of an in-memory channel, and ways to inject faults. */
 export interface MemoryChannelPair {
   readonly opener: BulkChannel
   readonly acceptor: BulkChannel
-  /** From now on nothing is delivered. Both ends are `suspended` when it returns. */
+  /** Stops delivery. Both ends are `suspended` when it returns. */
   suspend(): void
-  /** Both ends are `open` when it returns. */
+  /** Resumes delivery. Both ends are `open` when it returns. */
   resume(): void
-  /** Both ends have failed with `ERR_BULK_SESSION_LOST` when it returns. */
+  /** Loses the session. Both ends have failed with `ERR_BULK_SESSION_LOST` when it returns. */
   lose(): void
 }
 
 const BUFFER_BYTES_DEFAULT = 2 ** 20
 
 /**
- * A {@link BulkChannel} inside this process: the whole contract, without a socket. Messages arrive
- * in later microtasks, never inside `send`.
+ * Creates an in-memory {@link BulkChannel} that implements the whole contract. Messages arrive in
+ * later microtasks, never during `send`.
  *
- * @throws {RangeError} a size in `init` is out of bounds
+ * @throws {RangeError} if a size in `init` is out of range
  */
 export function createMemoryChannelPair(init: MemoryChannelPairInit = {}): MemoryChannelPair {
   const bufferBytesMax = init.bufferBytesMax ?? BUFFER_BYTES_DEFAULT

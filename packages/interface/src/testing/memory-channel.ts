@@ -34,7 +34,7 @@ export interface MemoryChannelConfig {
   readonly now: () => number
 }
 
-/** One end of an in-process channel. The pair connects two of them and owns their faults. */
+/** One end of an in-memory channel. The pair connects two ends and injects their faults. */
 export class MemoryChannel extends TypedTarget<BulkChannelEvents> implements BulkChannel {
   readonly local: NodeId
   readonly remote: NodeId
@@ -48,7 +48,7 @@ export class MemoryChannel extends TypedTarget<BulkChannelEvents> implements Bul
   #peer: MemoryChannel | undefined
   #state: 'open' | 'suspended' | 'closed' = 'open'
   #suspendedAt = 0
-  /** Why nothing is sent any more; set by the first cause. */
+  /** The error with which `send` now rejects. The first cause wins. */
   #refusal: Error | undefined
   #closing: Promise<void> | undefined
   #sendingEnded = false
@@ -58,7 +58,7 @@ export class MemoryChannel extends TypedTarget<BulkChannelEvents> implements Bul
 
   constructor(config: MemoryChannelConfig) {
     super()
-    this.sink = this.sink.bind(this) // `pipe()` calls it without its object
+    this.sink = this.sink.bind(this) // `pipe()` calls it unbound
     this.local = config.local
     this.remote = config.remote
     this.purpose = config.purpose
@@ -187,7 +187,8 @@ export class MemoryChannel extends TypedTarget<BulkChannelEvents> implements Bul
     try {
       await this.#outbox.flush(undefined)
     } catch (error) {
-      // The peer closed first, or this side aborted: told by the event, nothing is left to flush.
+      // The peer closed first, or this side aborted. The event reports that, and nothing needs
+      // flushing.
       if (!(error instanceof BulkClosedError)) throw error
     }
     if (this.#state === 'closed') return
@@ -257,7 +258,7 @@ export class MemoryChannel extends TypedTarget<BulkChannelEvents> implements Bul
     this.#finish(error, error)
   }
 
-  /** The peer's sending half ended; what it sent is in the inbox. */
+  /** Called when the peer's sending half has ended. All its messages are in the inbox. */
   peerEnded(): void {
     this.#inbox.end()
   }

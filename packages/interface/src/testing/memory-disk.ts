@@ -3,31 +3,31 @@ import type { BlockVolume } from '../block-volume.ts'
 import { MemoryBlocks, type MemoryDiskInit, type VolumeOperation } from './memory-blocks.ts'
 import { MemoryVolume } from './memory-volume.ts'
 
-/** A disk in this process that volumes are opened on, and its faults. */
+/** An in-memory disk on which volumes can be opened, with ways to inject faults. */
 export interface MemoryDisk {
   /**
-   * Opens the volume that is on the disk. A writer ends the writing of all older ones.
+   * Opens the disk's volume. A writer fences all older writers.
    *
-   * @param init - without `writer` it can only be read
-   * @throws {VolumeFencedError} `ERR_VOLUME_FENCED`: a newer one was there
+   * @param init - without `writer`, the volume is read-only
+   * @throws {VolumeFencedError} `ERR_VOLUME_FENCED` if a newer writer has opened it
    */
   open(init?: { readonly writer?: FencingEpoch }): BlockVolume
-  /** Closes all volumes. Of the blocks that were not durable every second one is as it was. */
+  /** Simulates a power loss: closes all volumes and reverts every second unflushed block. */
   losePower(): void
-  /** One bit of a block that was written turns. */
+  /** Flips one bit of a written block. */
   rot(offset: number): void
-  /** There is no room for blocks that take none yet. */
+  /** If true, there is no space for new blocks. */
   isFull: boolean
-  /** Nothing can be made durable. */
+  /** If true, flushes fail. */
   isFlushFailing: boolean
-  /** Called before each operation, which waits for it and fails with what it throws. */
+  /** A hook that runs before each operation. The operation awaits it, and fails if it throws. */
   onOperation: ((operation: VolumeOperation) => Promise<void> | void) | undefined
 }
 
 /**
- * A disk in memory for {@link BlockVolume}s that keep the whole contract.
+ * Creates an in-memory disk whose {@link BlockVolume}s implement the whole contract.
  *
- * @throws {RangeError} a size is no multiple of the block, or that no power of 2
+ * @throws {RangeError} if the size is not a multiple of the block size, or that is not a power of 2
  */
 export function createMemoryDisk(init: MemoryDiskInit): MemoryDisk {
   const blocks = new MemoryBlocks(init)

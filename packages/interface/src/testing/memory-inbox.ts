@@ -1,6 +1,6 @@
 import type { BulkMessage, BulkPriority } from '../bulk-channel.ts'
 
-/** What one end has received and its consumer has not yet pulled, bounded per class. */
+/** The received messages that the consumer has not pulled yet, with a limit per class. */
 export class MemoryInbox {
   readonly #limits: Readonly<Record<BulkPriority, number>>
   readonly #queues: Readonly<Record<BulkPriority, BulkMessage[]>> = { control: [], bulk: [] }
@@ -26,8 +26,10 @@ export class MemoryInbox {
     this.#wake()
   }
 
-  /** The next message, control first. It counts as unread until {@link credit}: note its length
-   * before somebody has it, who may give its memory away. */
+  /**
+   * Takes the next message, control first. It counts as unread until {@link credit} is called. Note
+   * its length first, because the consumer may transfer its buffer.
+   */
   shift(): BulkMessage | undefined {
     return this.#queues.control.shift() ?? this.#queues.bulk.shift()
   }
@@ -37,7 +39,7 @@ export class MemoryInbox {
     this.#onCredit()
   }
 
-  /** Nobody will read any more: forgets what is here and what still comes. */
+  /** Discards queued and future messages, because there is no consumer any more. */
   discard(): void {
     this.#discarding = true
     this.#queues.control.length = 0
@@ -45,7 +47,7 @@ export class MemoryInbox {
     this.#onCredit()
   }
 
-  /** Nothing follows what is here. The first call counts. */
+  /** Marks the end of the messages. Only the first call has an effect. */
   end(error?: Error): void {
     this.#end ??= error === undefined ? {} : { error }
     this.#wake()
@@ -55,7 +57,7 @@ export class MemoryInbox {
     return this.#end
   }
 
-  /** Resolves at the next {@link push} or {@link end}. For one waiter. */
+  /** Resolves at the next {@link push} or {@link end}. It supports only one waiter. */
   async changed(): Promise<void> {
     await new Promise<void>((resolve) => {
       this.#wake = resolve

@@ -1,13 +1,13 @@
 import type { Bytes } from '../base.ts'
 import type { BulkPriority, BulkSendOptions } from '../bulk-channel.ts'
 
-/** Calls of `send` that may wait for room; {@link BulkChannel.send} states it. */
+/** The maximum number of waiting `send` calls, as {@link BulkChannel.send} specifies. */
 export const SENDS_WAITING_MAX = 1_024
 
 export interface OutgoingMessage {
   readonly priority: BulkPriority
   readonly bytes: number
-  /** The sender's own memory while `inPlace`, else a copy. */
+  /** The sender's own buffers while `inPlace`, or else a copy. */
   parts: readonly Uint8Array[]
   readonly released: () => void
 }
@@ -20,14 +20,14 @@ interface Waiting {
 }
 
 interface Flush {
-  /** Messages of the class that must have been acknowledged. */
+  /** The number of messages of each class that must be acknowledged. */
   readonly control: number
   readonly bulk: number
   readonly resolve: () => void
   readonly reject: (error: Error) => void
 }
 
-/** What one end wants to send: calls that wait for room, and accepted messages, per class. */
+/** The send queues of one end, per class: waiting calls and accepted messages. */
 export class MemoryOutbox {
   readonly #limits: Readonly<Record<BulkPriority, number>>
   readonly #waiting: Readonly<Record<BulkPriority, Waiting[]>> = { control: [], bulk: [] }
@@ -74,7 +74,7 @@ export class MemoryOutbox {
     })
   }
 
-  /** Accepts, in call order per class, what has room now. */
+  /** Accepts the waiting messages that now fit, in call order per class. */
   acceptWaiting(): void {
     for (const priority of ['control', 'bulk'] as const) {
       const queue = this.#waiting[priority]
@@ -91,12 +91,12 @@ export class MemoryOutbox {
     }
   }
 
-  /** The accepted message that goes next in its class. */
+  /** Returns the next accepted message of a class. */
   peek(priority: BulkPriority): OutgoingMessage | undefined {
     return this.#accepted[priority][0]
   }
 
-  /** The first of its class was delivered. */
+  /** Marks the first message of a class as delivered. */
   acknowledge(priority: BulkPriority): void {
     const message = this.#accepted[priority].shift()
     if (message === undefined) return
@@ -144,14 +144,14 @@ export class MemoryOutbox {
     if (control >= flush.control && bulk >= flush.bulk) flush.resolve()
   }
 
-  /** Rejects the calls that wait for room. */
+  /** Rejects the calls that are waiting for buffer space. */
   refuseWaiting(error: Error): void {
     for (const queue of [this.#waiting.control, this.#waiting.bulk]) {
       for (const waiting of queue.splice(0)) waiting.reject(error)
     }
   }
 
-  /** Lets go of everything: the channel is closed. */
+  /** Releases all messages when the channel closes. */
   release(error: Error): void {
     this.refuseWaiting(error)
     for (const queue of [this.#accepted.control, this.#accepted.bulk]) {
@@ -171,7 +171,7 @@ export function partsOf(message: Bytes): readonly Uint8Array[] {
   return parts
 }
 
-/** A new array with the bytes of all parts. */
+/** Concatenates the parts into a new array. */
 export function concat({
   parts,
   bytes,

@@ -10,20 +10,20 @@ export interface MemoryPlaceCall {
 
 export interface MemoryPlaceInit {
   /**
-   * What the place keeps, by path. Users of one place share it; a test may empty or restore it.
+   * The files by path. Clients of one witness share the map, and a test may empty or restore it.
    * @default a new map
    */
   readonly files?: Map<string, Uint8Array>
   /**
-   * Faults: stands between each call and `perform`, which carries it out at once. It may wait
-   * before or after, reject before or after, or perform when its caller has long given up.
+   * Injects faults by wrapping each call. `perform` executes the call synchronously. The wrapper
+   * may wait or reject before or after it, or perform it long after the caller has given up.
    */
   readonly around?: <T>(call: MemoryPlaceCall, perform: () => T) => Promise<T>
 }
 
 const NAME = 'memory:'
 
-/** One user's view of a place in this process. */
+/** Creates one client of an in-memory witness. */
 export function createMemoryPlace(init: MemoryPlaceInit = {}): Place {
   const { files = new Map<string, Uint8Array>(), around } = init
   let isClosed = false

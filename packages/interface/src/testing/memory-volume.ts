@@ -11,7 +11,7 @@ import { concat, partsOf } from './memory-outbox.ts'
 
 type Range = readonly [offset: number, length: number]
 
-/** One opening of a disk in memory. */
+/** An open volume on an in-memory disk. */
 export class MemoryVolume implements BlockVolume {
   readonly writer?: FencingEpoch
   readonly #blocks: MemoryBlocks
@@ -140,7 +140,7 @@ export class MemoryVolume implements BlockVolume {
     this.#blocks.flush(...range)
   }
 
-  /** Takes no more operations. */
+  /** Rejects all further operations. */
   end(): void {
     this.#isClosed = true
   }

@@ -13,7 +13,7 @@ import {
 } from './message-transport-kit.ts'
 import type { MessageTransportSetup } from './message-transport-setup.ts'
 
-/** More of the longest messages than any queue of a peer may hold. */
+/** More maximum-size messages than any peer's queue may hold. */
 const SENDS_UNTIL_FULL_MAX = 10_000
 
 const STRANGER = 'stranger' as NodeId

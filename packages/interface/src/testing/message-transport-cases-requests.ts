@@ -15,7 +15,7 @@ import {
 } from './message-transport-kit.ts'
 import type { MessageTransportSetup } from './message-transport-setup.ts'
 
-/** The contract's limit of a request without a signal. */
+/** The contract's timeout for a request without a signal. */
 const REQUEST_LIMIT_MS = 10_000
 
 const LOST = { code: 'ERR_TRANSPORT_LOST' }
@@ -178,7 +178,7 @@ const losing = [
     const answer = a.request(b.self, bytesOf('x'))
     const lost = rejectsWith(answer, LOST)
     await handler.until(1)
-    // Half of a second for what real time passes between.
+    // Leave half a second of slack for the real time that passes meanwhile.
     await setup.elapse(REQUEST_LIMIT_MS - 500)
     assert.equal(await isOpen(answer), true)
     await setup.elapse(500)

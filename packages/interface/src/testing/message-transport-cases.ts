@@ -3,7 +3,7 @@ import { messageCases } from './message-transport-cases-messages.ts'
 import { requestCases } from './message-transport-cases-requests.ts'
 import type { MessageTransportSetup } from './message-transport-setup.ts'
 
-/** What every {@link MessageTransport} must do, free of any test runner. */
+/** The compliance suite for {@link MessageTransport}. Every implementation runs it. */
 export const messageTransportCases: readonly ComplianceCase<MessageTransportSetup>[] = [
   ...messageCases,
   ...requestCases,

@@ -3,10 +3,10 @@ import type { ComplianceCase, NodeId } from '../base.ts'
 import type { MessageTransport, MessageTransportEvents } from '../message-transport.ts'
 import type { MessageTransportSetup } from './message-transport-setup.ts'
 
-/** Turns of the event loop: more than any transport needs to do something wrong. */
+/** The event loop turns that {@link rest} waits: more than any transport needs to misbehave. */
 const TURNS_OF_REST = 200
 
-/** What most cases work with: the setup and its three members. */
+/** The context of most cases: the setup and its three members. */
 export interface TransportCast {
   readonly setup: MessageTransportSetup
   readonly a: MessageTransport
@@ -29,7 +29,7 @@ export function transportCase(
   }
 }
 
-/** Collects what a member hears, from now on. */
+/** Collects the messages that a member receives from now on. */
 export class Inbox {
   readonly messages: { from: NodeId; message: Uint8Array }[] = []
   readonly #waiting = new Set<() => void>()
@@ -66,12 +66,12 @@ export function textOf(bytes: Uint8Array): string {
   return new TextDecoder().decode(bytes)
 }
 
-/** A message whose bytes all depend on `seed`, so that any mix-up shows. */
+/** Returns a message whose bytes all depend on `seed`, so that any mix-up is detected. */
 export function patterned(length: number, seed: number): Uint8Array {
   return Uint8Array.from({ length }, (_, index) => (index * 31 + (index >> 8) + seed) & 0xff)
 }
 
-/** Compares without a dump of the bytes. */
+/** Asserts that two buffers are equal, without printing them on failure. */
 export function assertBytes(got: Uint8Array, wanted: Uint8Array): void {
   assert.equal(got.length, wanted.length)
   assert.ok(Buffer.from(got).equals(wanted), 'other bytes than those sent')
@@ -102,7 +102,7 @@ export function nextEvent<Type extends keyof MessageTransportEvents>(
   })
 }
 
-/** A handler whose every question waits for `answer`; tells how many are with it. */
+/** A handler that records requests and holds each until `answer` is called. */
 export class SlowHandler {
   readonly questions: { from: NodeId; text: string; signal: AbortSignal }[] = []
   readonly #answers: ((text: string) => void)[] = []
@@ -148,7 +148,7 @@ export async function aborted(signal: AbortSignal): Promise<void> {
   })
 }
 
-/** Whether a promise is still open after a rest. */
+/** Returns whether a promise is still pending after {@link rest}. */
 export async function isOpen(promise: Promise<unknown>): Promise<boolean> {
   let open = true
   const close = (): void => {
@@ -159,7 +159,7 @@ export async function isOpen(promise: Promise<unknown>): Promise<boolean> {
   return open
 }
 
-/** Gives a transport the chance to do what it must not do. */
+/** Waits long enough for a faulty transport to misbehave. */
 export async function rest(): Promise<void> {
   for (let turns = 0; turns < TURNS_OF_REST; turns++) {
     await new Promise((resolve) => {

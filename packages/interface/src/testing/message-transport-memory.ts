@@ -5,28 +5,37 @@ import { TypedTarget } from '../events.ts'
 import { createSystemClock } from '../system.ts'
 
 export interface MemoryTransportsDeps {
-  /** For the limit of requests without a signal. */
+  /** The clock for the timeout of requests without a signal. */
   readonly clock: Pick<Clock, 'now' | 'schedule'>
 }
 
 export interface MemoryTransportsInit {
   /** @default 65_536 */
   readonly messageBytesMax?: number
-  /** Bytes under way to one peer, above which `send` drops. @default 4 messages of the longest */
+  /**
+   * The bytes in flight to one peer above which `send` drops.
+   * @default 4 maximum-size messages
+   */
   readonly queueBytesMax?: number
-  /** Messages and questions under way to one peer. @default 1_024 */
+  /**
+   * The maximum number of messages and requests in flight to one peer.
+   * @default 1_024
+   */
   readonly queueMax?: number
-  /** Requests of one peer handled at once. @default 32 */
+  /**
+   * The maximum number of requests from one peer that are handled at once.
+   * @default 32
+   */
   readonly handlersMax?: number
 }
 
-/** In-process transports of several members, and the faults between them. */
+/** The in-memory transports of several members, and ways to inject faults. */
 export interface MemoryTransports {
-  /** In the order of the names; each connected with each. */
+  /** The transports, in the order of the names and fully connected. */
   readonly transports: readonly MessageTransport[]
-  /** Both ends have told `peer:down` when it returns. Idempotent. */
+  /** Disconnects two members. Both have emitted `peer:down` when it returns. It is idempotent. */
   disconnect(one: NodeId, other: NodeId): void
-  /** Both ends have told `peer:up` when it returns. Idempotent. */
+  /** Connects two members. Both have emitted `peer:up` when it returns. It is idempotent. */
   connect(one: NodeId, other: NodeId): void
 }
 
@@ -34,17 +43,17 @@ const MESSAGE_BYTES_DEFAULT = 65_536
 const QUEUE_DEFAULT = 1_024
 const HANDLERS_DEFAULT = 32
 
-/** The contract's limit of a request without a signal. */
+/** The contract's timeout for a request without a signal. */
 const REQUEST_LIMIT_MS = 10_000
 
-/** What may stand in `remoteCode`: no text of a peer reaches a log beyond it. */
+/** The valid form of `remoteCode`, which keeps arbitrary text from a peer out of logs. */
 const CODE = /^[A-Z][A-Z0-9_]{0,63}$/
 
 /**
- * {@link MessageTransport}s inside this process: the whole contract, without a socket. Messages
- * arrive in later microtasks, never inside `send`.
+ * Creates in-memory {@link MessageTransport}s that implement the whole contract. Messages arrive in
+ * later microtasks, never during `send`.
  *
- * @throws {RangeError} a name comes twice
+ * @throws {RangeError} if a name is duplicated
  */
 export function createMemoryTransports(
   { clock = createSystemClock() }: Defaulted<MemoryTransportsDeps>,
@@ -70,7 +79,7 @@ export function createMemoryTransports(
     const [a, b] = [memberOf(one), memberOf(other)]
     if (a === b || a.isLinked(other)) return
     const link = { isUp: true }
-    // Both ends stand before either tells it, so that a listener can already send.
+    // Attach both ends before either emits its event, so that a listener can already send.
     a.attach(b, link)
     b.attach(a, link)
     a.tellUp(other)
@@ -289,7 +298,7 @@ class MemoryTransport extends TypedTarget<MessageTransportEvents> implements Mes
     }
   }
 
-  /** The answer, or the code of the refusal. Never rejects. */
+  /** Runs the handler, and returns the response or the refusal's code. Never rejects. */
   async #work(
     handler: Handler,
     question: { readonly from: NodeId; readonly message: Uint8Array; readonly signal: AbortSignal },

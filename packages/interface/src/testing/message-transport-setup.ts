@@ -1,18 +1,18 @@
 import type { NodeId } from '../base.ts'
 import type { MessageTransport } from '../message-transport.ts'
 
-/** What a case of {@link messageTransportCases} gets: three members, each connected with each. */
+/** The fixture of {@link messageTransportCases}: three fully connected members. */
 export interface MessageTransportSetup extends AsyncDisposable {
   readonly transports: readonly MessageTransport[]
-  /** Requests of one peer that one member handles at once; one more is refused. At most 64. */
+  /** The number of concurrent requests from one peer that a member handles. It is at most 64. */
   readonly handlersMax: number
   /**
-   * Ends the connection of two and keeps them apart, losing what was under way; settles when both
-   * have told `peer:down`.
+   * Disconnects two members until `connect`, and loses data in flight. Resolves when both have
+   * emitted `peer:down`.
    */
   disconnect(one: NodeId, other: NodeId): Promise<void>
-  /** Lets the two connect again; settles when both have told `peer:up`. */
+  /** Lets the two reconnect. Resolves when both have emitted `peer:up`. */
   connect(one: NodeId, other: NodeId): Promise<void>
-  /** Lets time pass for the limits of requests, at once. */
+  /** Advances the time for request timeouts, without really waiting. */
   elapse(ms: number): Promise<void>
 }

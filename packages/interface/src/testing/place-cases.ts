@@ -3,7 +3,7 @@ import type { ComplianceCase } from '../base.ts'
 import { PLACE_BESIDE_MAX, PLACE_FILE_BYTES_MAX, PLACE_PATH_LENGTH_MAX } from '../constants.ts'
 import type { Place } from '../place.ts'
 
-/** An empty place, opened twice. A case disposes of both. */
+/** The fixture of {@link placeCases}: two clients of an empty witness. A case disposes of both. */
 export interface PlaceSetup {
   readonly one: Place
   readonly other: Place
@@ -31,7 +31,7 @@ function placeCase(
   }
 }
 
-/** Every sentence of {@link Place} that a test can see. Run by each implementation. */
+/** The compliance suite for {@link Place}. Every implementation runs it. */
 export const placeCases: readonly ComplianceCase<PlaceSetup>[] = [
   placeCase('a file is created once, with its folders, and stays', async ({ one, other }) => {
     assert.equal(await other.read('a/b/1'), undefined)

@@ -3,11 +3,11 @@ import type { ComplianceCase } from '../base.ts'
 import type { VmPort } from '../vm-port.ts'
 import type { VmPortSetup } from './vm-port-setup.ts'
 
-/** Bound on one wait. */
+/** The timeout of one wait. */
 const PATIENCE_MS = 20_000
 const POLL_MS = 1
 
-/** Every sentence of {@link VmPort} that a test can see. Run by each implementation. */
+/** The compliance suite for {@link VmPort}. Every implementation runs it. */
 export const vmPortCases: readonly ComplianceCase<VmPortSetup>[] = [
   {
     name: 'what the guest sends waits for its checkpoint, or a later one',
@@ -132,7 +132,7 @@ async function withSetup(
   await run(world)
 }
 
-/** A host whose guest boots. */
+/** Returns the port of a host whose guest boots from scratch. */
 async function activePort(world: VmPortSetup, fencing: bigint): Promise<VmPort> {
   const port = await world.port()
   await port.activate({ fencing })
@@ -140,8 +140,8 @@ async function activePort(world: VmPortSetup, fencing: bigint): Promise<VmPort> 
 }
 
 /**
- * Sends each number before a checkpoint of its own, of which the first is safe. Resolves when that
- * one was seen: by then the others have come too.
+ * Sends each number in its own checkpoint, and releases only the first. Resolves when that one is
+ * seen outside, by which time the others have arrived too.
  */
 async function sendEach(
   world: VmPortSetup,
@@ -157,7 +157,7 @@ async function sendEach(
   await seen(world, first)
 }
 
-/** What comes for the guest, from now on. */
+/** Collects the numbers that are delivered to the guest from now on. */
 function deliveredTo(world: VmPortSetup, port: VmPort): () => readonly number[] {
   const numbers: number[] = []
   port.receive((frames) => numbers.push(...world.numbersIn(frames)))
@@ -168,7 +168,7 @@ async function seen(world: VmPortSetup, ...expected: readonly number[]): Promise
   await equals(() => world.seen(), ...expected)
 }
 
-/** Waits until there are as many numbers as expected: then they must be the same. */
+/** Waits until there are as many numbers as expected, then asserts that they are equal. */
 async function equals(
   numbers: () => readonly number[],
   ...expected: readonly number[]

@@ -1,15 +1,15 @@
 import type { VmPort } from '../vm-port.ts'
 
-/** What a case of {@link vmPortCases} gets: one VM that nobody has run yet, and its network. */
+/** The fixture of {@link vmPortCases}: a VM that has never run, and its network. */
 export interface VmPortSetup extends AsyncDisposable {
-  /** The port of one more host, connected. */
+  /** Returns the connected port of another host. */
   port(): Promise<VmPort>
-  /** One frame behind its length, which carries a number: good for both directions. */
+  /** Returns a length-prefixed frame that carries a number and is valid in both directions. */
   frame(number: number): Uint8Array
-  /** The numbers in some frames. */
+  /** Extracts the numbers from frames. */
   numbersIn(frames: Uint8Array): readonly number[]
-  /** Numbers of the frames that were seen outside, in order. */
+  /** Returns the numbers of the frames that were seen outside, in order. */
   seen(): readonly number[]
-  /** A frame with this number comes for the guest. */
+  /** Sends the guest a frame with this number from outside. */
   arrive(number: number): void
 }
