@@ -69,7 +69,7 @@ export class ImagePullError extends KnownError<typeof ImagePullError> {
     fields: { readonly image: string; readonly problem: PullProblem; readonly reason: string },
     options?: ErrorOptions,
   ) {
-    super(`${fields.image} is not pulled: ${fields.reason}`, options)
+    super(`${fields.image} could not be pulled: ${fields.reason}`, options)
     this.image = fields.image
     this.problem = fields.problem
     this.reason = fields.reason

@@ -18,7 +18,7 @@ const grouped = (value: number): string => value.toLocaleString('en')
 it('errors, exports and the table agree', () => {
   const cause = new Error('underneath')
   const errors = [
-    new images.ImageRefusedError('/a', 'it is no file', { cause }),
+    new images.ImageRefusedError('/a', 'it is not a file', { cause }),
     new images.ImagePullError({ image: 'a', problem: 'login', reason: 'why' }, { cause }),
     new images.StoreFullError({ neededBytes: 2, freeBytes: 1 }, { cause }),
     new images.ImageExistsError('redis', { cause }),
@@ -54,14 +54,14 @@ it('the limits are the constants', () => {
   expect(bounds).toEqual([
     grouped(IMAGES_MAX),
     `\`quotaBytes\`, ${QUOTA_BYTES_DEFAULT / 2 ** 30} GiB by default`,
-    `${grouped(TREE_ENTRIES_MAX)}, in folders ${DEPTH_MAX} deep`,
+    `${grouped(TREE_ENTRIES_MAX)}, in directories ${DEPTH_MAX} deep`,
     `${LAYERS_MAX}`,
-    'what is free of the quota; and ' +
+    'the free quota, and ' +
       `${UNPACK_RATIO_MAX} times its size, beyond ${UNPACK_FREE_BYTES / 2 ** 20} MiB`,
     `${DOCUMENTS_MAX} that are read, ${DOCUMENT_BYTES_MAX / 2 ** 20} MiB each`,
     `\`bytesMax\`, ${QUOTA_BYTES_DEFAULT / 2 ** 30} GiB by default`,
     `${TRIES_MAX} tries, each with ${REDIRECTS_MAX} redirects ` +
       `and ${SILENCE_MS_DEFAULT / 1_000} s of silence`,
-    `${CONVERT_MEMORY_BYTES / 2 ** 30} GiB of memory, ${CONVERT_SECONDS} s of computing`,
+    `${CONVERT_MEMORY_BYTES / 2 ** 30} GiB of memory, ${CONVERT_SECONDS} s of CPU time`,
   ])
 })

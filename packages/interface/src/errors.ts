@@ -88,7 +88,7 @@ export class BulkQueueFullError extends KnownError<typeof BulkQueueFullError> {
   readonly waitingMax: number
 
   constructor(purpose: string, waitingMax: number, options?: ErrorOptions) {
-    super(`channel ${purpose}: already ${waitingMax} calls of send wait for room`, options)
+    super(`channel ${purpose}: ${waitingMax} send calls are already waiting`, options)
     this.waitingMax = waitingMax
   }
 }
@@ -139,7 +139,7 @@ export class TransportUnreachableError extends KnownError<typeof TransportUnreac
   readonly remote: NodeId
 
   constructor(remote: NodeId, why: string, options?: ErrorOptions) {
-    super(`${remote} cannot be asked: ${why}`, options)
+    super(`cannot send a request to ${remote}: ${why}`, options)
     this.remote = remote
   }
 }
@@ -181,7 +181,7 @@ export class KeyValueUnavailableError extends KnownError<typeof KeyValueUnavaila
   static readonly kind = { name: 'KeyValueUnavailableError', code: 'ERR_KV_UNAVAILABLE' } as const
 
   constructor(why: string, options?: ErrorOptions) {
-    super(`the state cannot be asked: ${why}`, options)
+    super(`the state is unavailable: ${why}`, options)
   }
 }
 
@@ -193,7 +193,7 @@ export class KeyValueOutcomeUnknownError extends KnownError<typeof KeyValueOutco
   } as const
 
   constructor(why: string, options?: ErrorOptions) {
-    super(`whether it was executed is unknown: ${why}`, options)
+    super(`the outcome is unknown: ${why}`, options)
   }
 }
 
@@ -219,7 +219,7 @@ export class KeyValueFutureRevisionError extends KnownError<typeof KeyValueFutur
   readonly newestRevision: Revision
 
   constructor(revision: Revision, newestRevision: Revision, options?: ErrorOptions) {
-    super(`revision ${revision} is not yet, the newest is ${newestRevision}`, options)
+    super(`revision ${revision} does not exist yet, the newest is ${newestRevision}`, options)
     this.newestRevision = newestRevision
   }
 }
@@ -259,7 +259,7 @@ export class KeyValueWatchSlowError extends KnownError<typeof KeyValueWatchSlowE
   readonly resumeRevision: Revision
 
   constructor(resumeRevision: Revision, options?: ErrorOptions) {
-    super(`too much waits for the reader of a watch: resume from ${resumeRevision}`, options)
+    super(`the reader of a watch is too slow: resume from ${resumeRevision}`, options)
     this.resumeRevision = resumeRevision
   }
 }
@@ -273,7 +273,7 @@ export class KeyValueLeaseNotFoundError extends KnownError<typeof KeyValueLeaseN
   readonly leaseId: bigint
 
   constructor(leaseId: bigint, options?: ErrorOptions) {
-    super(`lease ${leaseId} does not exist, or no more`, options)
+    super(`lease ${leaseId} does not exist or has ended`, options)
     this.leaseId = leaseId
   }
 }
@@ -327,7 +327,7 @@ export class VolumeFullError extends KnownError<typeof VolumeFullError> {
   readonly volume: string
 
   constructor(volume: string, options?: ErrorOptions) {
-    super(`volume ${volume} has no room`, options)
+    super(`volume ${volume} has no space left`, options)
     this.volume = volume
   }
 }
@@ -366,7 +366,7 @@ export class VolumeReadOnlyError extends KnownError<typeof VolumeReadOnlyError> 
   readonly volume: string
 
   constructor(volume: string, options?: ErrorOptions) {
-    super(`volume ${volume} was opened to be read`, options)
+    super(`volume ${volume} was opened read-only`, options)
     this.volume = volume
   }
 }
@@ -388,7 +388,7 @@ export class PlaceUnavailableError extends KnownError<typeof PlaceUnavailableErr
   static readonly kind = { name: 'PlaceUnavailableError', code: 'ERR_PLACE_UNAVAILABLE' } as const
 
   constructor(place: string, why: string, options?: ErrorOptions) {
-    super(`place ${place} is not available: ${why}`, options)
+    super(`witness ${place} is not available: ${why}`, options)
   }
 }
 
@@ -397,7 +397,7 @@ export class PlaceDeniedError extends KnownError<typeof PlaceDeniedError> {
   static readonly kind = { name: 'PlaceDeniedError', code: 'ERR_PLACE_DENIED' } as const
 
   constructor(place: string, why: string, options?: ErrorOptions) {
-    super(`place ${place} refuses: ${why}`, options)
+    super(`witness ${place} refuses: ${why}`, options)
   }
 }
 
@@ -406,7 +406,7 @@ export class PlaceFullError extends KnownError<typeof PlaceFullError> {
   static readonly kind = { name: 'PlaceFullError', code: 'ERR_PLACE_FULL' } as const
 
   constructor(place: string, options?: ErrorOptions) {
-    super(`place ${place} is full`, options)
+    super(`witness ${place} is full`, options)
   }
 }
 
@@ -417,7 +417,7 @@ export class PlaceChangedError extends KnownError<typeof PlaceChangedError> {
 
   constructor(place: string, path: string, options?: ErrorOptions) {
     super(
-      `place ${place} does not have ${path} as it was: not mounted, emptied or restored`,
+      `witness ${place} has lost or changed ${path}: it may be unmounted, emptied or restored`,
       options,
     )
     this.path = path
@@ -429,6 +429,6 @@ export class PlaceClosedError extends KnownError<typeof PlaceClosedError> {
   static readonly kind = { name: 'PlaceClosedError', code: 'ERR_PLACE_CLOSED' } as const
 
   constructor(place: string, options?: ErrorOptions) {
-    super(`place ${place} is closed`, options)
+    super(`witness ${place} is closed`, options)
   }
 }

@@ -20,7 +20,7 @@ export function programOf(config: ContainerConfig, files: UserFiles): GuestProgr
   // `ENTRYPOINT [""]` resets the entrypoint of the base image.
   const entrypoint = config.entrypoint.join(' ') === '' ? [] : config.entrypoint
   const words = [...entrypoint, ...config.command]
-  if (words.length === 0) throw new Refusal('it does not say what to run')
+  if (words.length === 0) throw new Refusal('it has no entrypoint or command')
   const { home, ...user } = findUser(config.user, files)
   const has = (name: string): boolean => config.environment.some((one) => one.startsWith(name))
   return {

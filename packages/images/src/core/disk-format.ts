@@ -53,7 +53,7 @@ export function checkNoDisk(head: Uint8Array, wanted: string): void {
 }
 
 function wrongFormat(wanted: string, format: string): Refusal {
-  const reason = `it is no ${wanted}, but of the format ${format}`
+  const reason = `it is not a ${wanted}: its format is ${format}`
   if (format === 'raw' || format === 'qcow2') return new Refusal(reason, { hint: { format } })
   return new Refusal(`${reason}: ${CONVERSION}`)
 }
@@ -79,21 +79,21 @@ export function readQcow2Bytes(head: Uint8Array): number {
   const view = new DataView(head.buffer, head.byteOffset, head.length)
   if (head.length < HEADER_BYTES[2] || view.getUint32(0) !== 0x51_46_49_fb) {
     if (findMark(head, MARKS) !== 'qcow2') checkNoDisk(head, 'qcow2 image')
-    throw new Refusal('it is no qcow2 image')
+    throw new Refusal('it is not a qcow2 image')
   }
   const version = view.getUint32(4)
   if (version !== 2 && version !== 3) throw new Refusal(`it is of qcow version ${version}`)
-  if (head.length < HEADER_BYTES[version]) throw new Refusal('it is cut off')
+  if (head.length < HEADER_BYTES[version]) throw new Refusal('it is truncated')
   if (view.getBigUint64(8) !== 0n) {
     const name = head.subarray(Number(view.getBigUint64(8)), DISK_HEAD_BYTES)
     const text = new TextDecoder().decode(name.subarray(0, view.getUint32(16)))
-    throw new Refusal(`it rests on another file, ${quoted(text)}`)
+    throw new Refusal(`it has a backing file, ${quoted(text)}`)
   }
   if (view.getUint32(32) !== 0) throw new Refusal('it is encrypted')
   const features = version === 3 ? view.getBigUint64(72) : 0n
   const extensions = version === 3 ? view.getUint32(100) : HEADER_BYTES[2]
   if ((features & INCOMPATIBLE_DATA_FILE) !== 0n || namesDataFile(view, extensions)) {
-    throw new Refusal('its data lies in another file')
+    throw new Refusal('its data is in another file')
   }
   const bytes = view.getBigUint64(24)
   if (bytes === 0n || bytes > Number.MAX_SAFE_INTEGER) {

@@ -102,7 +102,7 @@ export class FileTree {
     const names = splitPath(entry.path)
     const name = names.pop()
     if (name === undefined) {
-      if (entry.type !== 'directory') throw new Refusal('its root is no folder')
+      if (entry.type !== 'directory') throw new Refusal('its root is not a directory')
       this.#root.node = {
         ...ownedBy(entry),
         type: 'directory',
@@ -113,7 +113,7 @@ export class FileTree {
     // Old tools kept their own files in such directories.
     if (names.some((one) => one.startsWith(WHITEOUT))) return
     const parent = this.#find(names, entry.path, 'make')
-    if (parent?.type !== 'directory') throw new Refusal(`${quoted(entry.path)} lies in no folder`)
+    if (parent?.type !== 'directory') throw new Refusal(`${quoted(entry.path)} is not in a directory`)
     if (name.startsWith(WHITEOUT)) this.#hide(parent, name)
     else this.#set(parent, name, this.#nodeOf(entry, content))
   }
@@ -124,7 +124,7 @@ export class FileTree {
    */
   makeFolder(path: string): void {
     const node = this.#find(splitPath(path), path, 'make')
-    if (node?.type !== 'directory') throw new Refusal(`${quoted(path)} is no folder`)
+    if (node?.type !== 'directory') throw new Refusal(`${quoted(path)} is not a directory`)
   }
 
   /** Returns the regular file at a path, following symlinks. */
@@ -158,7 +158,7 @@ export class FileTree {
         const found = parent?.type === 'directory' && parent.places.get(name)?.node
         if (found && found.type !== 'directory') return found
         throw new Refusal(
-          `${quoted(entry.path)} is a link to ${quoted(entry.target)}, no file of it`,
+          `${quoted(entry.path)} is a link to ${quoted(entry.target)}, which is not a file in the image`,
         )
       }
       case 'other':
@@ -230,11 +230,11 @@ export class FileTree {
       const next = here.places.get(name)?.node
       if (next?.type === 'directory') way.push(next)
       else if (next?.type === 'symlink') {
-        if (++links > LINKS_MAX) throw new Refusal(`${quoted(path)} has links in a circle`)
+        if (++links > LINKS_MAX) throw new Refusal(`${quoted(path)} has a symlink loop`)
         if (next.target.startsWith('/')) way.length = 0
         ahead.push(...partsOf(next.target).reverse())
       } else return ahead.length === 0 ? next : undefined
-      if (way.length >= DEPTH_MAX) throw new Refusal(`${quoted(path)} lies too deep`)
+      if (way.length >= DEPTH_MAX) throw new Refusal(`${quoted(path)} is nested too deeply`)
     }
     return way.at(-1) ?? root
   }

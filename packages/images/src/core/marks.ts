@@ -48,6 +48,6 @@ export function packingOf(head: Uint8Array): Packing | undefined {
   // A tar archive starts with a file name, which may look like any magic number.
   if (isTar(head)) return undefined
   const other = findMark(head, OTHER_PACKINGS)
-  if (other !== undefined) throw new Refusal(`it is packed with ${other}: unpack it first`)
+  if (other !== undefined) throw new Refusal(`it is compressed with ${other}: unpack it first`)
   return findMark(head, PACKINGS)
 }

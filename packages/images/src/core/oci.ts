@@ -101,7 +101,7 @@ export interface Manifest {
 /** @throws {Refusal} */
 export function readManifest(bytes: Uint8Array): Manifest {
   const { config, layers, schemaVersion } = document(bytes)
-  if (schemaVersion === 1) throw new Refusal('its manifest is of schema 1: build or push it anew')
+  if (schemaVersion === 1) throw new Refusal('its manifest is of schema 1: build or push it again')
   return {
     config: descriptor(config, 'config'),
     layers: layerList(layers).map((one) => descriptor(one, 'layers')),
@@ -155,7 +155,7 @@ function parse(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
   } catch (cause) {
-    throw new Refusal('one of its documents is no JSON', { cause })
+    throw new Refusal('one of its documents is not JSON', { cause })
   }
 }
 
@@ -165,12 +165,12 @@ function document(bytes: Uint8Array): Fields {
 
 function object(value: unknown, name: string): Fields {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields
-  throw new Refusal(`${name} is no object`)
+  throw new Refusal(`${name} is not an object`)
 }
 
 function list(value: unknown, name: string): readonly unknown[] {
   if (Array.isArray(value)) return value
-  throw new Refusal(`${name} is no list`)
+  throw new Refusal(`${name} is not a list`)
 }
 
 function layerList(value: unknown): readonly unknown[] {
@@ -181,7 +181,7 @@ function layerList(value: unknown): readonly unknown[] {
 
 function text(value: unknown, name: string): string {
   if (typeof value === 'string') return value
-  throw new Refusal(`${name} is no text`)
+  throw new Refusal(`${name} is not a string`)
 }
 
 /** Reads a list of strings. An absent or null value is an empty list. */
@@ -198,7 +198,7 @@ function digest(value: unknown, name: string): string {
 function descriptor(value: unknown, name: string): Descriptor {
   const { mediaType, digest: sum, size } = object(value, name)
   if (typeof size !== 'number' || !Number.isSafeInteger(size) || size < 0) {
-    throw new Refusal(`${name} has a size that is none`)
+    throw new Refusal(`${name} has an invalid size`)
   }
   return { mediaType: text(mediaType ?? '', name), digest: digest(sum, name), bytes: size }
 }

@@ -39,7 +39,7 @@ export type TarPart =
 export const TAR_RECORD_BYTES_MAX = 1_048_576
 
 const BLOCK_BYTES = 512
-const NO_ARCHIVE = 'it is no tar archive, or damaged'
+const NO_ARCHIVE = 'it is not a tar archive, or is damaged'
 /** The type flags of entries. Only files have content, whatever size the others declare. */
 const TYPES: Readonly<Record<string, TarEntry['type']>> = {
   '\0': 'file',
@@ -93,7 +93,7 @@ export class TarReader {
   end(mark: 'needed' | 'optional' = 'needed'): void {
     const isWhole = this.#contentBytes === 0 && this.#blockBytes === 0
     if (this.#isEnded || (mark === 'optional' && isWhole)) return
-    throw new Refusal('it is cut off')
+    throw new Refusal('it is truncated')
   }
 
   /**
@@ -231,7 +231,7 @@ function readAttributes(content: Uint8Array): Overrides {
     const record = content.subarray(space + 1, at + length - 1)
     const equals = record.indexOf(0x3d)
     if (space < 0 || !(length > space - at) || at + length > content.length || equals < 0) {
-      throw new Refusal('it has attributes that are none')
+      throw new Refusal('it has invalid attributes')
     }
     at += length
     const key = text(record.subarray(0, equals))
@@ -251,7 +251,7 @@ function readAttributes(content: Uint8Array): Overrides {
 
 function readDecimal(digits: string): number {
   const value = /^\d{1,16}$/.test(digits) ? Number(digits) : Number.NaN
-  if (!Number.isSafeInteger(value)) throw new Refusal(`${quoted(digits)} is no number`)
+  if (!Number.isSafeInteger(value)) throw new Refusal(`${quoted(digits)} is not a number`)
   return value
 }
 

@@ -37,7 +37,7 @@ export class UnpackBudget {
     this.#unpacked += bytes
     const { bytesMax, ratioMax, freeBytes } = this.#limits
     if (this.#unpacked > bytesMax) {
-      throw new Refusal(`it unpacks to more than ${bytesMax} bytes, for which there is room`)
+      throw new Refusal(`it unpacks to more than ${bytesMax} bytes, which is all the free space`)
     }
     if (this.#unpacked > freeBytes + ratioMax * this.#packed) {
       throw new Refusal(`it unpacks to more than ${ratioMax} times its size`)

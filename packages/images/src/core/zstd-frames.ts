@@ -37,7 +37,7 @@ export class ZstdFrames {
 
   /** @throws {Refusal} if the input ends inside a frame */
   end(): void {
-    if (!this.#isBetweenFrames) throw new Refusal('it is cut off')
+    if (!this.#isBetweenFrames) throw new Refusal('it is truncated')
   }
 
   get #isBetweenFrames(): boolean {

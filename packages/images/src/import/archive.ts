@@ -36,7 +36,7 @@ export async function openArchive(path: string, place: Workplace): Promise<Archi
     const files = names.map(async (name) => [name, await wholeFile(join(path, name))] as const)
     return new Map(await Promise.all(files))
   }
-  if (!found.isFile()) throw new Refusal('it is no file')
+  if (!found.isFile()) throw new Refusal('it is not a file')
   if (found.size === 0) throw new Refusal('it is empty')
   const to = join(place.folder, 'archive')
   const plain = await unpackFile({ from: path, to, ratioMax: UNPACK_RATIO_MAX }, place)
@@ -67,7 +67,7 @@ export async function listImageFolder(folder: string): Promise<readonly string[]
       if (entry.isDirectory()) folders.push(name)
     }
     if (!names.includes('index.json') && !names.includes('manifest.json')) {
-      throw new ImageRefusedError(folder, 'it is a folder without index.json or manifest.json')
+      throw new ImageRefusedError(folder, 'it is a directory without index.json or manifest.json')
     }
   }
   return names
@@ -100,7 +100,7 @@ async function readTar(whole: FilePart, { signal }: Workplace): Promise<Archive>
       if (++count > ENTRIES_MAX) throw new Refusal(TOO_MANY)
       const { path, type, target, bytes, storedBytes } = part.entry
       if (storedBytes !== undefined) {
-        throw new Refusal(`${quoted(path)} is a sparse file: import the folder that tar -xf makes`)
+        throw new Refusal(`${quoted(path)} is a sparse file: import the directory that tar -xf makes`)
       }
       const name = archivedName(path)
       if (type === 'file') files.set(name, { ...whole, start: part.contentAt, bytes })

@@ -65,7 +65,7 @@ async function byManifest(archive: Archive, search: ImageSearch): Promise<Archiv
     const configBytes = await read(archive, config)
     const digest = /sha256[/:]([\da-f]{64})$/.exec(archivedName(config))?.[1]
     if (digest !== undefined && digest !== sha256Of(configBytes)) {
-      throw new Refusal(`${digest} has another content`)
+      throw new Refusal(`${digest} does not match its content`)
     }
     if (!search.fits(readPlatform(configBytes))) continue
     found.push({ configBytes, layers: layers.map((name) => get(archive, name)), tag })

@@ -23,7 +23,7 @@ export async function listArchivedImages(
 ): Promise<string[]> {
   try {
     const found = await stat(path)
-    if (!found.isFile()) throw new Refusal('it is no file')
+    if (!found.isFile()) throw new Refusal('it is not a file')
     const packed = readPart({ path, start: 0, bytes: found.size })
     const form = { packing: packingOf(await readHead(path)), what: 'it' }
     const reader = new TarReader()

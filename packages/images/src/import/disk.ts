@@ -33,7 +33,7 @@ export interface ForeignDisk {
 export async function importDisk(foreign: ForeignDisk, place: Workplace): Promise<string> {
   const { path, format, sha256, isLiteral } = foreign
   const found = await stat(path)
-  if (!found.isFile()) throw new Refusal('it is no file')
+  if (!found.isFile()) throw new Refusal('it is not a file')
   checkRoom(place, found.size)
   // Work on a copy, so that the file cannot change between check and use.
   const folder = join(place.folder, 'disk')

@@ -94,7 +94,7 @@ export class ImageSearch {
     }
     if (bytes > DOCUMENT_BYTES_MAX) throw new Refusal(`${digest} has ${bytes} bytes`)
     const content = await this.#readDocument(descriptor, kind)
-    if (sha256Of(content) !== digest) throw new Refusal(`${digest} has another content`)
+    if (sha256Of(content) !== digest) throw new Refusal(`${digest} does not match its content`)
     return content
   }
 }

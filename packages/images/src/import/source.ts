@@ -120,7 +120,7 @@ async function copyKernel(
     [files.kernelPath, kernelPath],
     [files.initrdPath, initrdPath],
   ] as const) {
-    if (!(await stat(from)).isFile()) throw new Refusal('it is no file')
+    if (!(await stat(from)).isFile()) throw new Refusal('it is not a file')
     await copyFile(from, to)
   }
   const { kernelArguments = programKernelArguments(place.making.architecture) } = files

@@ -72,7 +72,7 @@ export async function* unpacked(
   } catch (cause) {
     const { code = '', message } = cause as NodeJS.ErrnoException
     if (code === 'ZSTD_error_frameParameter_windowTooLarge') {
-      throw new Refusal(`${what} is packed with zstd --long=31: unpack it first`, { cause })
+      throw new Refusal(`${what} is compressed with zstd --long=31: unpack it first`, { cause })
     }
     if (!(cause instanceof PackingRefusal) && !/^(?:Z|ZSTD)_/.test(code)) throw cause
     throw new Refusal(`${what} is damaged: ${message}`, { cause })

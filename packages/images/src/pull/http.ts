@@ -127,7 +127,7 @@ function failureOf({ host }: URL, cause: NodeJS.ErrnoException): PullFailure {
   if (cause instanceof PullFailure) return cause
   const { code = '', message } = cause
   if (/wrong version number|packet length too long/.test(message)) {
-    return new PullFailure('plain-http', `${host} speaks no HTTPS`, { cause })
+    return new PullFailure('plain-http', `${host} does not support HTTPS`, { cause })
   }
   if (/SELF_SIGNED|UNABLE_TO_(?:GET|VERIFY)/.test(code)) {
     const fix = 'name the file of its authority in NODE_EXTRA_CA_CERTS'
@@ -142,5 +142,5 @@ function failureOf({ host }: URL, cause: NodeJS.ErrnoException): PullFailure {
   const clock = /^CERT_(?:HAS_EXPIRED|NOT_YET)/.test(code)
     ? `, by the clock here: ${new Date().toISOString()}`
     : ''
-  return new PullFailure('unreached', `${host} is not reached: ${line || code}${clock}`, { cause })
+  return new PullFailure('unreached', `${host} is unreachable: ${line || code}${clock}`, { cause })
 }

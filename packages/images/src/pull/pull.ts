@@ -163,7 +163,7 @@ async function fetchLayer(
       await writeAll(file, chunk, at)
       at += chunk.length
     }
-    if (at < layer.bytes) throw new PullFailure('passing', `${answer.url.host} cuts a layer off`)
+    if (at < layer.bytes) throw new PullFailure('passing', `${answer.url.host} sent a truncated layer`)
   }, init)
   const { digest } = await measure(path)
   if (digest !== layer.digest)

@@ -36,7 +36,7 @@ export class Repository {
     const { login, isPlainHttp, ...patience } = init
     const scheme = isPlainHttp ? 'http' : 'https'
     const base = URL.parse(`${scheme}://${apiHostOf(registry)}/v2/${repository}/`)
-    if (!base) throw new PullFailure('unreached', `${registry} is no address`)
+    if (!base) throw new PullFailure('unreached', `${registry} is not a valid address`)
     this.#name = repository
     this.#login = login
     this.#patience = patience
@@ -99,7 +99,7 @@ export class Repository {
 
   #failure({ url: { host }, status }: Answer, said: string): PullFailure {
     if (status === 401 || status === 403) {
-      const wish = this.#login ? 'refuses the log-in' : 'wants a log-in'
+      const wish = this.#login ? 'refuses the credentials' : 'requires credentials'
       return new PullFailure('login', `${host} ${wish}, or has no ${this.#name} (${said})`)
     }
     if (status === 404) return new PullFailure('missing', `${host} does not have it (${said})`)

@@ -41,14 +41,14 @@ test('the size of a disk, in both versions', () => {
 })
 
 test.each<[string, Buffer, RegExp]>([
-  ['another format', Buffer.alloc(512), /no qcow2 image/],
-  ['a file that is too short', qcow2().subarray(0, 71), /no qcow2 image/],
+  ['another format', Buffer.alloc(512), /not a qcow2 image/],
+  ['a file that is too short', qcow2().subarray(0, 71), /not a qcow2 image/],
   ['a header that is too short', qcow2().subarray(0, 103), /cut off/],
   ['version 1', qcow2({ version: 1 }), /qcow version 1/],
-  ['a backing file', qcow2({ backing: 112n }), /rests on another file, "\/etc\/shadow"/],
-  ['a backing file nowhere', qcow2({ backing: 2n ** 60n }), /rests on another file/],
+  ['a backing file', qcow2({ backing: 112n }), /has a backing file, "\/etc\/shadow"/],
+  ['a backing file nowhere', qcow2({ backing: 2n ** 60n }), /has a backing file/],
   ['encryption', qcow2({ encryption: 1 }), /encrypted/],
-  ['a data file by its feature', qcow2({ features: 4n }), /data lies in another file/],
+  ['a data file by its feature', qcow2({ features: 4n }), /data is in another file/],
   ['a data file by its name', qcow2({ extensions: [[0x4441_5441, 'x']] }), /in another file/],
   ['extensions without an end', qcow2().subarray(0, 108), /its header has no end/],
   ['no bytes', qcow2({ bytes: 0n }), /says that it has 0 bytes/],
@@ -69,6 +69,6 @@ test('a raw disk that says it is something else is refused', () => {
   ] as const) {
     expect(() => {
       checkRawDisk(head)
-    }).toThrow(`it is no raw disk, but of the format ${format}`)
+    }).toThrow(`it is not a raw disk: its format is ${format}`)
   }
 })

@@ -108,20 +108,20 @@ test('two names of one file are one file', () => {
 
 test.each<[string, readonly TarEntry[], RegExp]>([
   ['a link to nothing', [link('a', '')], /link to nothing/],
-  ['links in a circle', [link('a', 'b'), link('b', 'a'), entry('a/c')], /links in a circle/],
-  ['a hard link to the outside', [hardLink('a', '../../etc/shadow')], /no file of it/],
-  ['a hard link to what is absolute', [hardLink('a', '/etc/shadow')], /no file of it/],
-  ['a hard link to what is not there', [hardLink('a', 'b')], /"a" is a link to "b", no file of it/],
-  ['a hard link to a folder', [folder('b'), hardLink('a', 'b')], /no file of it/],
+  ['links in a circle', [link('a', 'b'), link('b', 'a'), entry('a/c')], /symlink loop/],
+  ['a hard link to the outside', [hardLink('a', '../../etc/shadow')], /which is not a file in the image/],
+  ['a hard link to what is absolute', [hardLink('a', '/etc/shadow')], /which is not a file in the image/],
+  ['a hard link to what is not there', [hardLink('a', 'b')], /"a" is a link to "b", which is not a file in the image/],
+  ['a hard link to a folder', [folder('b'), hardLink('a', 'b')], /which is not a file in the image/],
   ['an unknown type', [entry('a', { type: 'other' })], /type that no layer has/],
   ['an owner beyond the bound', [entry('a', { uid: 2 ** 32 })], /beyond 32 bits/],
-  ['a file below a file', [entry('a'), entry('a/b')], /"a\/b" lies in no folder/],
-  ['a root that is a file', [entry('./')], /its root is no folder/],
+  ['a file below a file', [entry('a'), entry('a/b')], /"a\/b" is not in a directory/],
+  ['a root that is a file', [entry('./')], /its root is not a directory/],
   ['a whiteout of the folder above', [entry('a/.wh...')], /hides no file/],
   ['a whiteout of the folder itself', [entry('a/.wh..')], /hides no file/],
   ['a name beyond the bound', [entry('x'.repeat(NAME_BYTES_MAX + 1))], /more than 255 bytes/],
   ['a path beyond the bound', [entry('ab/'.repeat(PATH_BYTES_MAX))], /more than 4095 bytes/],
-  ['a folder beyond the bound', [entry(`${'a/'.repeat(DEPTH_MAX)}b`)], /lies too deep/],
+  ['a folder beyond the bound', [entry(`${'a/'.repeat(DEPTH_MAX)}b`)], /is nested too deeply/],
 ])('%s is refused', (_name, entries, message) => {
   expect(() => list(entries)).toThrow(message)
 })

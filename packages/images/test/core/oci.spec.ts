@@ -33,7 +33,7 @@ test('what an image runs, with what it leaves out', () => {
 
 test.each<[string, () => unknown, RegExp]>([
   ['no JSON', () => readManifest(Buffer.from('{')), /no JSON/],
-  ['a list', () => readManifest(json([])), /no object/],
+  ['a list', () => readManifest(json([])), /not an object/],
   ['no layers', () => readManifest(json({ config: part })), /layers is no list/],
   [
     'another digest',
@@ -43,7 +43,7 @@ test.each<[string, () => unknown, RegExp]>([
   [
     'a negative size',
     () => readManifest(json({ config: { ...part, size: -1 }, layers: [] })),
-    /size that is none/,
+    /invalid size/,
   ],
   [
     'too many layers',
@@ -90,7 +90,7 @@ test('entrypoint, command, environment and directory', () => {
     directory: '/data',
   })
   expect(programOf(runs('', { entrypoint: [''] }), files).arguments).toEqual(['a'])
-  expect(() => programOf(runs('', { entrypoint: [], command: [] }), files)).toThrow(/what to run/)
+  expect(() => programOf(runs('', { entrypoint: [], command: [] }), files)).toThrow(/no entrypoint or command/)
 })
 
 test.each([

@@ -42,5 +42,5 @@ test('unpacking at its bounds, and one byte more', () => {
   byBytes.unpack(100)
   expect(() => {
     byBytes.unpack(1)
-  }).toThrow('it unpacks to more than 100 bytes, for which there is room')
+  }).toThrow('it unpacks to more than 100 bytes, which is all the free space')
 })

@@ -95,13 +95,13 @@ test('the pieces of a file with holes, in chunks of any size', () => {
 })
 
 test.each<[string, readonly Entry[], RegExp]>([
-  ['attributes without a length', withRecord('path=x\n'), /attributes that are none/],
+  ['attributes without a length', withRecord('path=x\n'), /invalid attributes/],
   [
     'attributes that are longer than they are',
     withRecord('99 path=x\n'),
-    /attributes that are none/,
+    /invalid attributes/,
   ],
-  ['a size that is none', withRecord(record('size', '-1')), /"-1" is no number/],
+  ['a size that is none', withRecord(record('size', '-1')), /"-1" is not a number/],
   ['an old sparse file', withRecord(record('GNU.sparse.size', '1')), /sparse files/],
   ['a map of holes that is none', sparse('x'), /sparse file that is damaged/],
   ['a piece behind the end', sparse(`${'1\n8\n2\n'.padEnd(512, '\0')}ab`), /sparse file/],
@@ -133,15 +133,15 @@ test('an archive without a mark at its end, where that may be', () => {
     reader.end('optional')
   }
   for (const bytes of [0, 512 + 7, 1_024, archive.length]) expect(end(bytes)).not.toThrow()
-  for (const bytes of [100, 512, 512 + 6]) expect(end(bytes)).toThrow('it is cut off')
+  for (const bytes of [100, 512, 512 + 6]) expect(end(bytes)).toThrow('it is truncated')
 })
 
 test('what is cut off or damaged is refused', () => {
   const archive = tar([{ path: 'file', content: 'content' }])
   for (const length of [0, 100, 512, 600, 1_024]) {
-    expect(() => read(archive.subarray(0, length))).toThrow('it is cut off')
+    expect(() => read(archive.subarray(0, length))).toThrow('it is truncated')
   }
   const bad = Buffer.from(archive)
   bad[3] = 0x58
-  expect(() => read(bad)).toThrow('it is no tar archive, or damaged')
+  expect(() => read(bad)).toThrow('it is not a tar archive, or is damaged')
 })

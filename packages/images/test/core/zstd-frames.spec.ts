@@ -22,7 +22,7 @@ test('it is whole behind a frame, and nowhere else', () => {
   const frames = new ZstdFrames()
   for (const frame of FRAMES) {
     for (const [at, byte] of frame.entries()) {
-      if (at > 0) expect(frames.end.bind(frames)).toThrow('it is cut off')
+      if (at > 0) expect(frames.end.bind(frames)).toThrow('it is truncated')
       expect([...frames.push(Uint8Array.of(byte))]).toEqual([Uint8Array.of(byte)])
     }
     frames.end()

@@ -99,7 +99,7 @@ test.each<[readonly Entry[], RegExp]>([
   [blobs.layout([foreign.manifest]), /no image for linux\/\w+, only "linux\/s390x"$/],
   [
     [...flat('sha256:'), { path: shop.config.digest }, manifestOf([shop], byDigest)],
-    /has another content/,
+    /does not match its content/,
   ],
 ])('what is not one image for this machine is named, %#', async (entries, reason) => {
   await expect(filesOf(tar(entries))).rejects.toThrow(reason)
@@ -133,7 +133,7 @@ test('names of an image are no names of this machine', async () => {
 
 test('a folder, with a link for a layer as bazel leaves it', async () => {
   const [folder, elsewhere] = [await newFolder(), await newFolder()]
-  await expect(filesIn(folder)).rejects.toThrow(/a folder without index.json/)
+  await expect(filesIn(folder)).rejects.toThrow(/a directory without index.json/)
   execFileSync('tar', ['-xf', await saved(ociArchive(SHOP)), '-C', folder], { stdio: 'pipe' })
   for (const layer of shop.layers) {
     await rename(join(folder, inLayout(layer)), join(elsewhere, layer.digest))
@@ -167,7 +167,7 @@ describe.skipIf(noPackers !== '')(`packed${noPackers}`, () => {
       const cut = pack(ociArchive(SHOP)).subarray(0, -3)
       await expect(filesOf(cut)).rejects.toThrow(/^it is (cut off|damaged: .+)$/)
       const large = Buffer.concat(Array<Buffer>(40).fill(packOne(Buffer.alloc(2 ** 20))))
-      await expect(filesOf(large)).rejects.toThrow(/for which there is room/)
+      await expect(filesOf(large)).rejects.toThrow(/which is all the free space/)
     })
   })
 

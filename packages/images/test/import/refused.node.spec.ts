@@ -55,21 +55,21 @@ const container = (more: Partial<ContainerInit> = {}): ContainerInit => {
 }
 
 test.each<[string, readonly Entry[], RegExp]>([
-  ['a hard link to the outside', [hardLink('a', '../../etc/hostname')], /no file of it/],
-  ['the same behind a link', [link('a', '/..'), hardLink('b', 'a/etc/hostname')], /no file of it/],
+  ['a hard link to the outside', [hardLink('a', '../../etc/hostname')], /which is not a file in the image/],
+  ['the same behind a link', [link('a', '/..'), hardLink('b', 'a/etc/hostname')], /which is not a file in the image/],
   [
     'holes without end',
     [{ path: 'x', flag: 'x', content: '34 GNU.sparse.realsize=9999999999\n' }, { path: 'a' }],
     /unpacks to more than/,
   ],
-  ['a size that it has not', [{ path: 'a', size: 5_000 }], /no tar archive, or damaged|cut off/],
+  ['a size that it has not', [{ path: 'a', size: 5_000 }], /not a tar archive, or is damaged|truncated/],
 ])('a layer with %s', async (_name, layer, reason) => {
   await refuseArchive(ociArchive(container({ layers: [[folder('etc')], layer] })), reason)
 })
 
 test('archives that are no image, or cut off', async () => {
   await refuseArchive(Buffer.from('#!/bin/sh\n'), /cut off/)
-  await refuseArchive(Buffer.alloc(4_096, 'x'), /no tar archive/)
+  await refuseArchive(Buffer.alloc(4_096, 'x'), /not a tar archive/)
   await refuseArchive(Buffer.alloc(0), /it is empty/)
   await refuseArchive(Buffer.from('PK\x03\x04'), /packed with zip: unpack it/)
   await refuseArchive(Buffer.from('\ufeffblobs/', 'utf16le'), /PowerShell/)
@@ -91,7 +91,7 @@ test('parts that are not what their digests say', async () => {
   for (const damage of each) {
     await refuseArchive(
       ociArchive(container({ damage })),
-      /has another content|has the digest|is damaged/,
+      /does not match its content|has the digest|is damaged/,
     )
   }
   const short = (blobs: Map<string, Buffer>): void => {
@@ -125,7 +125,7 @@ test('layers that grow without end', async () => {
   const archivePath = join(home, 'image.tar')
   await writeFile(archivePath, ociArchive(zeros(1_000_000)))
   await expect(small.importImage('a', { format: 'container', archivePath })).rejects.toThrow(
-    /unpacks to more than 1000000 bytes, for which there is room/,
+    /unpacks to more than 1000000 bytes, which is all the free space/,
   )
 })
 
@@ -138,16 +138,16 @@ testDisks(`qcow2 that rests on other files${noQemuImg}`, async () => {
   const diskPath = join(home, 'disk.qcow2')
   await writeFile(join(home, 'secret'), Buffer.alloc(65_536, 'x'))
   qemuImg('create', '-f', 'qcow2', '-b', 'secret', '-F', 'raw', 'disk.qcow2')
-  await refuse({ format: 'qcow2', diskPath }, /rests on another file, "secret"/)
+  await refuse({ format: 'qcow2', diskPath }, /has a backing file, "secret"/)
   await rm(diskPath)
   qemuImg('create', '-f', 'qcow2', '-o', 'data_file=secret,data_file_raw=on', 'disk.qcow2', '64K')
-  await refuse({ format: 'qcow2', diskPath }, /its data lies in another file/)
+  await refuse({ format: 'qcow2', diskPath }, /its data is in another file/)
 })
 
 testDisks(`disks that are not what they should be${noQemuImg}`, async () => {
   const diskPath = join(home, 'disk')
   qemuImg('create', '-f', 'qcow2', 'disk', '1M')
-  await refuse({ format: 'raw', diskPath }, /no raw disk, but of the format qcow2/)
+  await refuse({ format: 'raw', diskPath }, /not a raw disk: its format is qcow2/)
   await writeFile(join(home, 'full'), Buffer.alloc(2 ** 20, 'x'))
   qemuImg('convert', '-O', 'qcow2', 'full', 'disk')
   const { size } = await stat(diskPath)
@@ -156,8 +156,8 @@ testDisks(`disks that are not what they should be${noQemuImg}`, async () => {
   await truncate(diskPath, size / 2)
   await refuse({ format: 'qcow2', diskPath }, /ERROR|corrupt/)
   await writeFile(diskPath, 'text')
-  await refuse({ format: 'qcow2', diskPath }, /no qcow2 image/)
-  await refuse({ format: 'raw', diskPath: '/dev/null' }, /it is no file/)
+  await refuse({ format: 'qcow2', diskPath }, /not a qcow2 image/)
+  await refuse({ format: 'raw', diskPath: '/dev/null' }, /it is not a file/)
 })
 
 testDisks(`more than the store may take, however little it takes now${noQemuImg}`, async () => {

@@ -81,7 +81,7 @@ test.each([200, 206])('a layer breaks off, and comes with %i then', async (statu
 test.each([
   ['another manifest', manifest, manifest.size, /the registry sends sha256:/],
   ['too long a manifest', manifest, DOCUMENT_BYTES_MAX + 1, /sends more than 4194304 bytes/],
-  ['another configuration', config, config.size, /has another content/],
+  ['another configuration', config, config.size, /does not match its content/],
   ['another layer', layer, layer.size, /a layer has the digest/],
   ['too long a layer', layer, layer.size + 1, /sends more than/],
 ])('%s is not taken, and nothing stays', async (_name, part, bytes, message) => {

@@ -138,8 +138,8 @@ describe.skipIf(noRegistry !== '')(`a registry${noRegistry}`, () => {
     await writeFile(join(home, 'users'), USERS)
     const auth = { htpasswd: { realm: 'test', path: 'users' } }
     const name = `${await startRegistry(home, { auth })}/team/shop`
-    await expect(pulled(name)).rejects.toThrow('wants a log-in')
-    await expect(pulled(name, WRONG)).rejects.toThrow('refuses the log-in')
+    await expect(pulled(name)).rejects.toThrow('requires credentials')
+    await expect(pulled(name, WRONG)).rejects.toThrow('refuses the credentials')
     expect(await pulled(name, { login: LOGIN })).toEqual(SHOP_FILES)
   })
 
