@@ -1,7 +1,7 @@
 /**
- * What it costs a Compose project to survive: Redis with a health check every 5 s, and a web
- * server, on two machines in namespaces. Beside it the same guest a moment before or after, without
- * a backup. All is on one machine, so that the backup takes processor time from the guest.
+ * Measures the cost of protecting a Compose project: Redis with a health check every 5 s and a web
+ * server, on two machines in namespaces. The baseline is the same guest without a standby, just
+ * before or after. Everything runs on one machine, so the standby takes CPU time from the guest.
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -19,9 +19,9 @@ import {
 } from './house/kit.ts'
 
 const BLOCKS = 3
-/** For what a deploy or a load has written to be on the disk and with the backup. */
+/** The time for the writes of a deploy or a load to reach the disk and the standby. */
 const CALM_MS = 15_000
-/** Six health checks. */
+/** The idle period, which covers six health checks. */
 const IDLE_MS = 30_000
 const LOAD_MS = 4_000
 const CLIENTS = 50
@@ -35,7 +35,7 @@ const MEASURES = {
   busyCpus: [`processor time of both machines under ${CLIENTS} clients`, 's/s'],
 } as const
 
-/** Memory in MB, of the guest's host process and QEMU. */
+/** One block's results. Memory is in MB and covers the guest's host process and QEMU. */
 type Block = Readonly<Record<keyof typeof MEASURES | 'host' | 'backup' | 'guest', number>>
 
 async function load({ laptop }: House, address: string, clients: number) {
@@ -79,7 +79,7 @@ async function measureBlock(house: House, address: string): Promise<Block> {
     backup,
     guest,
   }
-  console.error(JSON.stringify(block)) // the whole takes a quarter of an hour
+  console.error(JSON.stringify(block)) // shows progress in a run of 15 minutes
   return block
 }
 
@@ -96,7 +96,7 @@ function figuresOf(survive: string, ours: readonly Block[], peer: readonly Block
   ]
 }
 
-/** The death of its host, beside its first deploy. */
+/** Measures the outage after a host failure, compared with the time of the first deploy. */
 async function failoverFigure(house: House, survive: string, deployMs: number): Promise<object> {
   await house.waitProtected(SHOP)
   const said = await house.nodes[0].type(['drill', 'failover', SHOP, '-o', 'json'])
@@ -124,7 +124,7 @@ async function measure(house: House): Promise<object[]> {
       await house.deployShop(node, 1, ['--backups', '1'])
     }
     figures.push(...figuresOf(survive, ours, peer))
-    // The drill refuses what empties volumes.
+    // The drill refuses a failover that would empty volumes.
     if (survive !== 'restart') figures.push(await failoverFigure(house, survive, deployMs))
     await node.type(['rm', SHOP, '--volumes'])
   }

@@ -1,8 +1,8 @@
 /**
- * The bundled daemon of a network of one node: memory when idle, beside a bare Node process and
- * beside `serf` (Debian has it) if that is installed; and the time from its start until its admin
- * socket answers, beside a bare Node process that serves HTTP on a socket; and the processor time
- * of commands, beside a Node that does nothing.
+ * Measures the bundled daemon of a one-node network:
+ * - idle memory, against a bare Node process and against `serf` (from Debian) if it is installed;
+ * - the time until its admin socket responds, against a bare Node HTTP server on a socket;
+ * - the CPU time of commands, against a Node process that does nothing.
  */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -14,9 +14,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 
 const SAMPLES = 5
-/** What a start leaves behind is gone by then. */
+/** The wait before memory is measured, after which startup garbage is gone. */
 const IDLE_MS = 5_000
-/** Of a command in one sample: Linux counts processor time in ticks. */
+/** The runs of a command per sample. Linux counts CPU time in coarse ticks. */
 const RUNS = 10
 const TICK_MS = 10
 const COMMANDS = [['--version'], ['status'], ['vm', 'list']] as const
@@ -28,7 +28,7 @@ const bin = fileURLToPath(new URL('../dist/bin.js', import.meta.url))
 const BARE = `require('node:http').createServer((_, response) => response.end('ok'))
   .listen(process.argv[1])`
 
-/** Whether HTTP is answered on a socket. */
+/** Returns whether an HTTP request on a socket succeeds. */
 async function answers(socketPath: string, path: string): Promise<boolean> {
   return await new Promise((resolve) => {
     const asked = request({ socketPath, path, agent: false }, (response) => {
@@ -40,7 +40,7 @@ async function answers(socketPath: string, path: string): Promise<boolean> {
   })
 }
 
-/** Milliseconds until `look` is content. */
+/** Returns the milliseconds until `look` resolves to true. */
 async function until(child: ChildProcess, look: () => Promise<boolean>): Promise<number> {
   const startedAt = performance.now()
   while (!(await look())) {
@@ -55,14 +55,14 @@ async function until(child: ChildProcess, look: () => Promise<boolean>): Promise
 interface Sample {
   readonly startMs: number
   readonly rssBytes: number
-  /** Without pages of files, mostly Node's own, which processes share. */
+  /** Anonymous memory. It excludes shared file pages, which are mostly Node's own. */
   readonly ownBytes: number
 }
 
 interface Steps {
   readonly look: () => Promise<boolean>
   readonly isReady?: () => Promise<boolean>
-  /** While it still runs. */
+  /** Called while the process is still running. */
   readonly afterwards?: () => void
 }
 
@@ -87,7 +87,7 @@ async function measure(
   }
 }
 
-/** Of the children that have ended, in user and kernel mode: `cutime` and `cstime` of proc(5). */
+/** Returns the CPU time of all exited children: `cutime` plus `cstime` in proc(5). */
 function childrenMs(): number {
   const stat = readFileSync('/proc/self/stat', 'latin1')
   const [user, kernel] = stat
@@ -139,7 +139,7 @@ async function measureBare(folder: string): Promise<Sample> {
   return sample
 }
 
-/** An agent alone, as our daemon is. */
+/** Measures a single agent, since our daemon also runs alone. */
 async function measureSerf(): Promise<Sample> {
   const rpc = '127.0.0.1:17373'
   const args = ['agent', '-bind=127.0.0.1:17946', `-rpc-addr=${rpc}`, '-node=bench']

@@ -1,7 +1,7 @@
 /**
- * What a protected guest takes on days on which nothing happens: an engine with one Redis that has
- * stored half a gigabyte and is asked nothing. Memory is that of the host process and its QEMU,
- * beside what the guest has touched; traffic is beside the same guest without a backup.
+ * Measures the footprint of an idle protected guest: an engine with one Redis that holds half a
+ * gigabyte and gets no requests. The memory of the host process and its QEMU is compared with what
+ * the guest has touched. Traffic is compared with the same guest without a standby.
  */
 import { execFileSync } from 'node:child_process'
 import {
@@ -35,12 +35,12 @@ services:
     mem_limit: 700m
 `
 const FILL = 'redis-cli debug populate 100000 key 4000'.split(' ')
-/** For the guest to write back what the deploy left in its caches. */
+/** The time for the guest to write back what the deploy left in its caches. */
 const CALM_MS = 40_000
 const IDLE_MS = 16_000
 const BLOCKS = 3
 
-/** The pages that the file of the guest's memory has there. */
+/** Returns the allocated size of the guest's memory file on a node, in MB. */
 async function touchedOn(node: DrillNode): Promise<number> {
   const [host] = await pidsOf(node)
   const files = readdirSync(`/proc/${host}/fd`).map((fd) => `/proc/${host}/fd/${fd}`)
@@ -48,7 +48,7 @@ async function touchedOn(node: DrillNode): Promise<number> {
   return (statSync(memory).blocks * 512) / 1e6
 }
 
-/** An emulator's translated code: what may be executed, and is of no file. */
+/** Returns the size of the emulator's translated code: its anonymous executable mappings. */
 async function translatedOn(node: DrillNode): Promise<number> {
   const [, qemu] = await pidsOf(node)
   const mappings = readFileSync(`/proc/${qemu}/smaps`, 'utf8').split(/^(?=[\da-f]+-)/m)
@@ -56,7 +56,10 @@ async function translatedOn(node: DrillNode): Promise<number> {
   return (code.reduce((sum, mapping) => sum + kibibytesIn(mapping, 'Pss'), 0) * 1_024) / 1e6
 }
 
-/** A backup writes most of its image without mapping it, so the file counts in place of that. */
+/**
+ * Returns the memory overhead. It excludes the guest's memory file, which is counted separately
+ * because a standby writes most of it without mapping it.
+ */
 async function beyondOn(node: DrillNode): Promise<number> {
   const mapped = (await pidsOf(node)).map((pid) =>
     kibibytesIn(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'), 'Pss_Shmem'),
@@ -65,7 +68,7 @@ async function beyondOn(node: DrillNode): Promise<number> {
   return (await megabytesOn(node)) - shared - (await translatedOn(node))
 }
 
-/** By its connections, to the backup and all others: with TLS, without the headers of TCP. */
+/** Returns what a process has sent on all its connections, including TLS but not TCP headers. */
 function kibibytesSentBy(pid: number | undefined): number {
   const sockets = execFileSync('nsenter', ['-t', `${pid}`, '-n', 'ss', '-tinpOH']).toString()
   const own = sockets.split('\n').filter((line) => line.includes(`pid=${pid},`))

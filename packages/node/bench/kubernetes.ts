@@ -1,7 +1,7 @@
 /**
- * The etcd API beside etcd: 3 members each, durable, and TLS with client certificates to a member
- * that does not lead. First the transactions that Kubernetes makes, directly; then config maps
- * through an unchanged kube-apiserver. Between its members etcd speaks plain text, and we TLS.
+ * Compares our etcd API with etcd. Each has 3 durable members, and the client uses mutual TLS to a
+ * follower. It first sends Kubernetes-style transactions directly, then config maps through an
+ * unmodified kube-apiserver. etcd uses plain text between its members, and we use TLS.
  */
 import { execFileSync } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
@@ -34,13 +34,13 @@ const CLIENT = certifyClient(AUTHORITY, 'bench')
 interface Side {
   readonly contender: Contender
   readonly folder: string
-  /** Of a member that does not lead. */
+  /** The URL of a follower. */
   readonly url: string
   readonly credentials: Credentials
   readonly figures: Map<string, number[]>
 }
 
-/** @param ports - where its members are to serve with TLS */
+/** @param ports - the ports on which the members serve TLS */
 type Start = (
   folder: string,
   ports: readonly number[],
@@ -63,7 +63,7 @@ const startEtcd: Start = async (folder, ports) => {
   return { contender, admit: () => Promise.resolve(CLIENT) }
 }
 
-/** Both run all the time and take short turns, so that a busy machine is as busy for both. */
+/** Both sides run throughout and take short turns, so that machine load affects both equally. */
 export async function bench(): Promise<readonly object[]> {
   execFileSync('npm', ['run', '--silent', 'stock-programs'], { cwd: root, stdio: [0, 2, 2] })
   await using ends = new AsyncDisposableStack()
@@ -76,7 +76,7 @@ export async function bench(): Promise<readonly object[]> {
     console.error(how)
     const turns = []
     for (const side of [ours, peer]) turns.push({ side, objects: ends.use(await open(side)) })
-    // First without counting: code is compiled, and files are grown.
+    // The first round is a warm-up, in which code is compiled and files grow.
     for (let round = -1; round < ROUNDS; round++) {
       for (const { side, objects } of turns) {
         const rates = Object.entries(await load(objects, round < 0 ? 2 * count : count))

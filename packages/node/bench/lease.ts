@@ -1,7 +1,7 @@
 /**
- * How short a lease may be: false alarms, which are leases that a living holder loses. Three
- * daemons grant them. First the machine has far more to compute than it can; then the daemon that
- * leads falls silent again and again, as when its machine loses power.
+ * Measures how short a lease may be, by counting false alarms: leases that a live holder loses.
+ * Three daemons grant them. First the machine's CPUs are heavily overloaded. Then the leader is
+ * paused repeatedly, as if its machine had lost power.
  */
 import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -14,12 +14,12 @@ import { startClientNode } from './primary/mycelium-client.ts'
 import { createMyceliumContender } from './primary/mycelium.ts'
 
 const TTLS_MS = [500, 1_000, 1_500, 2_000, 2_500, 3_500] as const
-/** Of each length, taken one after the other: they are renewed at different moments. */
+/** The number of leases per TTL. They are staggered, so that they renew at different times. */
 const LEASES = 5
 const STAGGER_MS = 230
 const ROUNDS = 10
 const BUSY_MS = 5_000
-/** Longer than the longest lease. */
+/** The length of a pause, which exceeds the longest TTL. */
 const SILENT_MS = 4_000
 const PROGRAMS_PER_CORE = 8
 
@@ -37,7 +37,7 @@ async function silenceLeader(daemons: Contender): Promise<void> {
   process.kill(pid, 'SIGCONT')
 }
 
-/** @returns the length of each lease that was lost while `happen` ran */
+/** @returns the TTL of each lease that was lost while `happen` ran */
 async function lostIn(leases: FencingLeases, happen: () => Promise<void>): Promise<number[]> {
   const held: { readonly ttlMs: number; readonly lease: FencingLease }[] = []
   for (let index = 0; index < LEASES; index++) {

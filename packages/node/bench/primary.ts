@@ -1,13 +1,13 @@
 /**
- * The Primary Spore beside etcd: 3 members each on this machine, data on the same file system, both
- * durable, both with the timeouts they have by default, and the same load program for both. Blocks
- * alternate, each with members of its own that start empty.
+ * Compares the shared state with etcd. Each has 3 durable members on this machine and the same file
+ * system, with default timeouts and the same load program. Blocks alternate, and each starts new,
+ * empty members.
  *
- * What they do is not the same. Ours: every connection, also of the client, is TLS 1.3 with
- * certificates of the network at both ends; keys of users are covered by that session, and no
- * write is signed. etcd, as it comes: plain text, and whoever reaches the port may write.
+ * Their security differs. All our connections, including the client's, use mutual TLS 1.3 with the
+ * network's certificates. That session authenticates writes to user keys, so none is signed. etcd's
+ * default is plain text, and anyone who reaches the port may write.
  *
- * `node packages/node/bench/primary.ts` measures less, as `--help` says.
+ * Run `node packages/node/bench/primary.ts` for a subset; see its `--help`.
  */
 import { mkdirSync, rmSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
@@ -23,7 +23,7 @@ import { createDiskFolder, end, findProgram } from './primary/setting.ts'
 
 const BLOCKS = 5
 
-/** What the two do for a put is not the same. */
+/** Notes on how the security of a put differs between the two. */
 const SIGNED = [
   'mycelium: each connection is TLS 1.3 with certificates at both ends; no put of a user is signed',
   'etcd: plain text, nobody proves who he is, nothing is signed',
@@ -44,7 +44,7 @@ Measures what npm run bench -- primary does, or less. Builds nothing.
   -o, --output FORMAT  table or json (default: table)
   -h, --help           this text`
 
-/** Of one contender: a name, its unit, and what was measured in all blocks. */
+/** One contender's values for one measurement, across all blocks. */
 interface Series {
   readonly name: string
   readonly unit: string
@@ -53,7 +53,7 @@ interface Series {
 
 type Start = (folder: string) => Promise<Contender>
 
-/** Measures both. Ends the process if the machine cannot: exit code 3. */
+/** Measures both. Exits with code 3 if the machine lacks a requirement. */
 export async function bench(): Promise<readonly object[]> {
   const etcd = findProgram()
   const startEtcd: Start = (folder) => createEtcdContender(etcd, folder)
@@ -69,7 +69,7 @@ export async function bench(): Promise<readonly object[]> {
 }
 
 interface AlternateInit extends BlockInit {
-  /** Of each contender. */
+  /** The number of blocks per contender. */
   readonly blocks: number
 }
 
@@ -116,7 +116,7 @@ interface Options extends AlternateInit {
   readonly isJson: boolean
 }
 
-/** Of the program alone; ends the process if they make no sense. */
+/** Parses the arguments of a standalone run, and exits if they are invalid. */
 function readArguments(): Options {
   try {
     const { only, blocks, seconds, callers, output, help } = parseArgs({
@@ -179,7 +179,7 @@ async function measure({ only, isJson, ...init }: Options): Promise<void> {
   }
   const number = (value: number): string =>
     value.toLocaleString('en', { maximumSignificantDigits: value >= 1e3 ? 6 : 4 })
-  // Those of one name beside each other.
+  // Group the figures by name.
   const order = figures.toSorted((one, other) => rank(figures, one) - rank(figures, other))
   for (const { of, name, unit, samples, median: middle, spread: width } of order) {
     const spreadText = `(median of ${samples}, spread ${number(width)})`
@@ -188,7 +188,7 @@ async function measure({ only, isJson, ...init }: Options): Promise<void> {
   console.log(`${machine}, ${load}, Node ${process.version}`)
 }
 
-/** Where a name comes first. */
+/** Returns the index of the first figure with this name. */
 function rank(figures: readonly { readonly name: string }[], { name }: { name: string }): number {
   return figures.findIndex((figure) => figure.name === name)
 }

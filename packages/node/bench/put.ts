@@ -1,10 +1,9 @@
 /**
- * One caller that puts, one key after the other: the Primary Spore and its floor beside etcd, set
- * up as in the benchmark `primary`. All three run at once and take short turns, for the speed of a
- * shared machine changes within seconds.
+ * Measures sequential puts by one caller on the shared state, its floor (a minimal baseline) and
+ * etcd, set up as in the benchmark `primary`. All three run at once and take short turns, because a
+ * shared machine's speed changes within seconds.
  *
- * V8 compiles a function fully after 3,000 calls, so the first puts of a daemon are a row of their
- * own.
+ * V8 fully optimizes a function after 3,000 calls, so a daemon's first puts get their own row.
  */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -51,7 +50,7 @@ class Runner {
   }
 }
 
-/** Rows of each runner beside the first. */
+/** Returns rows that compare each runner with the first. */
 async function compare(when: string, runners: readonly Runner[], count: number): Promise<object[]> {
   const all = runners.map((runner) => ({ runner, turns: [] as Turn[] }))
   for (let round = 0; round < count; round++) {

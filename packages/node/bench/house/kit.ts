@@ -1,4 +1,6 @@
-/** What benchmarks of projects have in common: their two machines, and what these use. */
+/**
+ * Helpers for project benchmarks: a LAN of two machines, and measurements of their resource use.
+ */
 import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -7,13 +9,13 @@ import { type DrillNode, House, prepareShop, SHOP } from '@mycelium/drills/testi
 import { median, spread } from '@mycelium/test-support/statistics'
 
 export interface HouseFiles {
-  /** Removed afterwards. */
+  /** A temporary directory that is removed afterwards. */
   readonly folder: string
-  /** Of the image that has a Redis. */
+  /** The archive of the Redis image. */
   readonly archive: string
 }
 
-/** Of the host process of the project there, and of its QEMU. */
+/** Returns the pids of the project's host process and its QEMU on a node. */
 export async function pidsOf(node: DrillNode): Promise<number[]> {
   const { here } = await node.command('vm.show', { name: SHOP })
   return [here?.pid, here?.qemuPid].filter((pid) => pid !== undefined)
@@ -23,7 +25,7 @@ export function kibibytesIn(text: string, field: string): number {
   return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(text)?.[1] ?? 0)
 }
 
-/** Pages that both share count once. */
+/** Returns the memory of the host process and QEMU. Pages that they share count once. */
 export async function megabytesOn(node: DrillNode): Promise<number> {
   const shares = (await pidsOf(node)).map((pid) =>
     kibibytesIn(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'), 'Pss'),
@@ -31,14 +33,14 @@ export async function megabytesOn(node: DrillNode): Promise<number> {
   return (shares.reduce((sum, one) => sum + one, 0) * 1_024) / 1e6
 }
 
-/** Received and sent, with all headers (proc_net(5)). */
+/** Returns the traffic received and sent, including all headers (proc_net(5)). */
 export function kilobytesOf({ pid }: DrillNode): number {
   const [, line = ''] = /eth0:(.*)/.exec(readFileSync(`/proc/${pid}/net/dev`, 'utf8')) ?? []
   const fields = line.trim().split(/ +/)
   return (Number(fields[0]) + Number(fields[8])) / 1e3
 }
 
-/** @returns what tells by how much a second `count` has grown since now */
+/** @returns a function that gives the growth of `count` per second since this call */
 export function rateOf(count: () => number): () => number {
   const [before, startedAt] = [count(), performance.now()]
   return () => ((count() - before) * 1_000) / (performance.now() - startedAt)
@@ -58,7 +60,7 @@ export function figure(
 export async function inHouse(
   measure: (house: House, files: HouseFiles) => Promise<readonly object[]>,
 ): Promise<readonly object[]> {
-  // Nodes of a house are this program again.
+  // The LAN's nodes are started from `process.argv[1]`.
   process.argv[1] = fileURLToPath(new URL('../../dist/bin.js', import.meta.url))
   const ended = new AbortController()
   for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => ended.abort(new Error(name)))

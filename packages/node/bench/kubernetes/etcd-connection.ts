@@ -1,4 +1,4 @@
-/** The calls that an API server of Kubernetes makes of etcd. None is ever repeated. */
+/** A client for the etcd calls that a Kubernetes API server makes. It never retries. */
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2'
 import type { Credentials } from '@mycelium/etcd'
 import { bool, bytes, int64, type Message, message, type ReadOf, string } from '@mycelium/grpc'
@@ -36,9 +36,9 @@ export type WatchEvents = ReadOf<typeof WatchResponse>['events']
 
 export interface Change {
   readonly key: string
-  /** Absent: it is deleted. */
+  /** The new value. If it is absent, the key is deleted. */
   readonly value?: Uint8Array
-  /** What must stand there; a revision of 0: nothing. */
+  /** The precondition. A revision of 0 means that the key must not exist. */
   readonly expected?: { readonly revision: number } | { readonly value: Uint8Array }
 }
 
@@ -55,7 +55,7 @@ export class EtcdConnection implements Disposable {
     return RangeResponse.decode(await this.#call('KV/Range', Key, { key })).kvs[0]?.value
   }
 
-  /** @returns the revision that it made; `undefined`: something else stood there */
+  /** @returns the new revision, or `undefined` if the precondition failed */
   async change({ key, value, expected }: Change): Promise<number | undefined> {
     const target = expected && 'value' in expected ? TARGETS.value : TARGETS.revision
     const request = {
@@ -69,7 +69,7 @@ export class EtcdConnection implements Disposable {
     return succeeded ? header?.revision : undefined
   }
 
-  /** Of the keys that begin with `/`. Tells of no events when it has begun. */
+  /** Watches the keys that start with `/`. An empty list of events signals that it has started. */
   watch(from: number, tell: (events: WatchEvents) => void): ClientHttp2Stream {
     const stream = this.#open('Watch/Watch', (one) => tell(WatchResponse.decode(one).events))
     stream.write(frameOf(WatchRequest, { create: { key: '/', end: '0', from, prev: true } }))

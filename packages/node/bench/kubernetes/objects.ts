@@ -12,7 +12,10 @@ export interface Objects extends Disposable {
   create(number: number): Promise<void>
   update(number: number): Promise<void>
   delete(number: number): Promise<void>
-  /** Of all objects, from now on. Resolves when it has begun. An API server has its own cache. */
+  /**
+   * Watches all objects, and resolves when it has started. It is absent for an API server, which
+   * has its own cache.
+   */
   readonly watch?: (tell: (count: number) => void) => Promise<ClientHttp2Stream>
 }
 
@@ -65,7 +68,10 @@ const CALLERS = 32
 const WATCHES = 20
 const EVENTS_MS_MAX = 60_000
 
-/** Calls or events a second, by what they are. @param count - of objects */
+/**
+ * Runs the loads and returns calls or events per second, by name.
+ * @param count - the number of objects
+ */
 export async function load(objects: Objects, count: number): Promise<Record<string, number>> {
   const all = async (call: (number: number) => Promise<void>, callers = CALLERS, until = count) => {
     let next = 0

@@ -8,35 +8,44 @@ const CALLERS = [1, 16, 64, 256] as const
 const MIXED_CALLERS = 64
 const PUT_SECONDS = 3
 const GET_SECONDS = 2
-/** Compilers and caches of both sides are warm afterwards. */
+/** The load that warms up the compilers and caches of both sides. */
 const WARM_UP = { callers: 64, seconds: 2, putShare: 0.5 } as const
 
-/** What a start leaves behind is gone by then. */
+/** The wait before idle memory is measured, after which startup garbage is gone. */
 const IDLE_MS = 2_000
 
 const FAILOVERS = 2
-/** From the start of the load to the kill. */
+/** The time from the start of the load to the kill. */
 const KILL_AFTER_MS = 1_000
 
-/** One measurement. Those of one name belong together. */
+/** One measurement. Samples with the same name form a series. */
 export interface Sample {
   readonly name: string
   readonly unit: string
   readonly value: number
-  /** The greatest of them is a result too. @default false */
+  /**
+   * Whether to report the maximum too.
+   * @default false
+   */
   readonly isWorstShown?: boolean
 }
 
 export interface BlockInit {
-  /** That each kind of load lasts. @default 3, or 2 of gets alone */
+  /**
+   * The duration of each load.
+   * @default 3, or 2 for get-only loads
+   */
   readonly seconds?: number | undefined
-  /** Only the puts of so many callers are measured. @default all loads, memory and failovers */
+  /**
+   * Measures only puts, with this many callers.
+   * @default all loads, memory and failovers
+   */
   readonly callers?: number | undefined
 }
 
 /**
- * Measures a contender once, from its start to its end: throughput, latency, processor time and
- * memory, then what the death of its leader costs.
+ * Starts a contender, measures its throughput, latency, CPU time, memory and leader failover, and
+ * stops it.
  *
  * Rejects if an acknowledged write is lost, or a read returns a wrong value.
  */
@@ -127,7 +136,7 @@ function latencies(what: string, { count, ...quantiles }: Timed): readonly Sampl
   }))
 }
 
-/** Kills the leader under load, and reads back what was acknowledged once it has returned. */
+/** Kills the leader under load, restarts it, and reads back all acknowledged writes. */
 async function measureFailover(
   contender: Contender,
   load: LoadProcess,

@@ -1,56 +1,56 @@
-/** What the benchmark `primary` compares, and the one face that it sees of each. */
+/** The common interface of the stores that the benchmark `primary` compares. */
 import type { KnownPeer } from '@mycelium/fabric'
 
-/** What is put and got under steady load. */
+/** The number of keys that the steady load puts and gets. */
 export const KEYS = 10_000
 export const VALUE_BYTES = 100
 
-/** How a process reaches the members: all that a client needs, and crosses processes as JSON. */
+/** Everything that a client needs to reach the members. It is passed between processes as JSON. */
 export type ClientConfig =
   | { readonly contender: 'etcd'; readonly endpoints: readonly string[] }
   | { readonly contender: 'floor'; readonly port: number; readonly key: string }
   | {
       readonly contender: 'mycelium'
-      /** Of the node that the client is. */
+      /** The identity directory of the client's node. */
       readonly identityFolder: string
       readonly members: readonly KnownPeer[]
     }
 
-/** One of the processes that keep the state. */
+/** One of the processes that replicate the state. */
 export interface Member {
   readonly pid: number
 }
 
-/** Three members that keep what is put on their disks. */
+/** A durable store of three members. */
 export interface Store {
-  /** With its version. */
+  /** The store's name and version. */
   readonly name: string
-  /** Once started. */
+  /** The client configuration, available after the start. */
   readonly clientConfig: ClientConfig
-  /** Starts the members; settled when each answers. Once. */
+  /** Starts the members and resolves when all respond. Call it only once. */
   start(): Promise<void>
-  /** In an order that stays; one that was killed is named until it has been restarted. */
+  /** Returns the members in a stable order. A killed one is listed until it is restarted. */
   members(): readonly Member[]
-  /** Ends all members, at once. Idempotent. */
+  /** Kills all members. It is idempotent. */
   stop(): Promise<void>
 }
 
-/** A store that outlives its leader, with the timeouts it has by default. */
+/** A store that survives the failure of its leader, with its default timeouts. */
 export interface Contender extends Store {
-  /** The one that leads now. */
+  /** Returns the current leader. */
   leader(): Promise<Member>
-  /** Starts a member again that was killed; settled when it answers a linearizable read. */
+  /** Restarts a killed member, and resolves when it serves a linearizable read. */
   restart(pid: number): Promise<void>
 }
 
 /**
- * A client of all members. Takes any number of operations at a time, executes none twice, and ends
- * each within 15 s.
+ * A client of all members. It accepts any number of concurrent operations, executes each at most
+ * once, and settles each within 15 s.
  */
 export interface Client {
-  /** Settled when the write is durable on a majority; rejects when that is not known. */
+  /** Resolves when the write is durable on a majority, and rejects if that is unknown. */
   put(key: string, value: Uint8Array): Promise<void>
-  /** Linearizable. */
+  /** Performs a linearizable read. */
   get(key: string): Promise<Uint8Array | undefined>
   close(): Promise<void>
 }

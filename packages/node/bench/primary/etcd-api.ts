@@ -10,7 +10,7 @@ export function encodePut(key: string, value: Uint8Array): Uint8Array {
   return Buffer.concat([bytesField(1, Buffer.from(key)), bytesField(2, value)])
 }
 
-/** `RangeRequest` of one key; linearizable, as no other is asked for. */
+/** Encodes a `RangeRequest` for one key. It is linearizable by default. */
 export function encodeGet(key: string): Uint8Array {
   return bytesField(1, Buffer.from(key))
 }
@@ -22,13 +22,13 @@ export function decodeGet(reply: Uint8Array): Uint8Array | undefined {
   return asBytes(findField(asBytes(pair), 5))
 }
 
-/** Whether the member that sent this `StatusResponse` leads. */
+/** Returns whether the sender of a `StatusResponse` is the leader. */
 export function decodeIsLeader(reply: Uint8Array): boolean {
   const member = findField(asBytes(findField(reply, 1)), 2)
   return member !== undefined && member === findField(reply, 4)
 }
 
-/** Absent is empty. */
+/** Returns a bytes field, which is empty if it is absent. */
 function asBytes(field: bigint | Uint8Array = new Uint8Array()): Uint8Array {
   if (typeof field === 'bigint') throw new RangeError('field must be bytes, got a number')
   return field

@@ -3,17 +3,17 @@ import type { Client } from './contender.ts'
 import { decodeGet, decodeIsLeader, encodeGet, encodePut, PUT, RANGE, STATUS } from './etcd-api.ts'
 import { GrpcChannel } from './grpc.ts'
 
-/** Between two looks for the leader, while none is known. */
+/** How often to search for the leader while none is known. */
 const SEEK_MS = 20
 
-/** Between two looks whether another leads. */
+/** How often to check whether the leader has changed. */
 const POLL_INTERVAL_MS = 1_000
 
 /**
- * Talks to the leader alone, for writes and for reads: with one caller it reads 1.3 times as fast
- * as over a follower, with 256 it writes 1.2 times as fast; the rest differs less than runs do
- * (etcd 3.4.23, medians of 12 runs each in random order, on a busy machine). Over all members in
- * turn it is slower. While no leader is known, members take turns.
+ * Connects a client that sends all writes and reads to the leader. Compared with a follower, that
+ * makes reads 1.3 times as fast with one caller, and writes 1.2 times as fast with 256. Other
+ * differences are within noise (etcd 3.4.23, medians of 12 runs each in random order, on a busy
+ * machine). Round robin is slower, and is used only while no leader is known.
  */
 export async function connectEtcd(endpoints: readonly string[]): Promise<Client> {
   const client = new EtcdClient(endpoints)
@@ -75,7 +75,7 @@ class EtcdClient implements Client {
     try {
       return decodeIsLeader(await channel.call(STATUS, new Uint8Array()))
     } catch {
-      return false // it is not there, so it does not lead
+      return false // an unreachable member is not the leader
     }
   }
 

@@ -9,15 +9,15 @@ const PACKAGE = 'etcd-server'
 /** etcd as Debian builds it. */
 export interface EtcdProgram {
   readonly path: string
-  /** With its version. */
+  /** The program's name and version. */
   readonly name: string
 }
 
 /**
- * The one on the PATH. Otherwise Debian's package is fetched and unpacked beside other caches, not
- * installed: an installed one starts a service where systemd runs.
+ * Finds etcd on the PATH, or else unpacks Debian's package into a cache. It is not installed,
+ * because that would start a systemd service.
  *
- * @throws {MachineLacksError} neither can be had
+ * @throws {MachineLacksError} if neither works
  */
 export function findEtcd(): EtcdProgram {
   const path = missingTools(['etcd'], PACKAGE) === undefined ? 'etcd' : fetchEtcd()

@@ -7,7 +7,7 @@ import { freePorts, MemberProcess } from '@mycelium/test-support/member-process'
 
 const MEMBERS = 3
 
-/** Where one member is, and the command that starts it. */
+/** The endpoint of one member, and the command that starts it. */
 interface Place {
   readonly endpoint: string
   readonly command: readonly string[]
@@ -15,11 +15,11 @@ interface Place {
 }
 
 /**
- * Three members of etcd as it comes: heartbeats of 100 ms, elections after 1,000 ms, each write
- * synced to the log before it counts.
+ * Creates three etcd members with default settings: 100 ms heartbeats, elections after 1,000 ms,
+ * and each write synced to the log before it commits.
  *
- * @param folder - exists; gets their data
- * @param more - arguments of a member, which override its others
+ * @param folder - an existing directory for their data
+ * @param more - returns extra arguments for a member, which override the others
  */
 export async function createEtcdContender(
   { path, name }: EtcdProgram,
@@ -97,7 +97,7 @@ class EtcdContender implements Contender {
   }
 }
 
-/** One call over a connection of its own. */
+/** Makes one call on a new connection. */
 async function ask(endpoint: string, path: string, message: Uint8Array): Promise<Uint8Array> {
   const channel = new GrpcChannel(endpoint)
   try {

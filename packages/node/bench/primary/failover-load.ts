@@ -6,19 +6,19 @@ import { inParallel, isValueOf, PAUSE_MS, valueOf } from './steady-load.ts'
 const CALLERS = 16
 
 /**
- * A caller that has waited so long, in milliseconds and at random between the two, sends another
- * put; the first may still succeed. Otherwise all would wait for the dead leader, and the time
- * without writes would be the client's time-out instead of the cluster's.
+ * After a random wait in this range, a caller sends another put, although the first may still
+ * succeed. Otherwise all would wait for the dead leader, and the gap would measure the client's
+ * timeout instead of the cluster's.
  */
 const PATIENCE_MS = { min: 100, max: 200 } as const
 
-/** How long the load goes on after recovery: the cluster may falter once more. */
+/** How long the load continues after recovery, in case the cluster stalls again. */
 const STEADY_MS = 1_000
 const KILL_MS_MAX = 30_000
 const RECOVERY_MS_MAX = 30_000
 
 const VERIFY_CALLERS = 64
-/** A read that fails tells nothing: it is repeated, for a few seconds. */
+/** A failed read proves nothing, so it is retried for a few seconds. */
 const READ_TRIES = 50
 const READ_PAUSE_MS = 100
 
@@ -27,7 +27,7 @@ interface Acknowledgement {
   readonly ackedMs: number
 }
 
-/** Puts keys of their own, never twice the same, so that what was acknowledged must be there. */
+/** Puts a new key each time, so that every acknowledged write can be verified later. */
 export class FailoverLoad {
   readonly #client: Client
   readonly #underway = new Set<Promise<void>>()
@@ -39,7 +39,7 @@ export class FailoverLoad {
     this.#client = client
   }
 
-  /** Ends a process, while the load runs. */
+  /** Kills a process while the load runs. */
   kill(pid: number): void {
     this.#killedMs = performance.now()
     process.kill(pid, 'SIGKILL')
@@ -66,7 +66,7 @@ export class FailoverLoad {
     }
   }
 
-  /** Once all puts have ended. Rejects if a key cannot be read: whether it is lost is unknown. */
+  /** Waits for all puts and reads them back. Rejects if a key cannot be read. */
   async verify(): Promise<VerifyReport> {
     await Promise.all(this.#underway)
     const numbers = this.#acknowledged
@@ -111,7 +111,7 @@ export class FailoverLoad {
       acks.push({ sentMs, ackedMs: performance.now() })
       this.#acknowledged.push(number)
     } catch {
-      await delay(PAUSE_MS) // of unknown outcome: neither acknowledged nor lost
+      await delay(PAUSE_MS) // the outcome is unknown, so it counts as neither acknowledged nor lost
     }
   }
 }
@@ -120,7 +120,7 @@ function keyOf(number: number): string {
   return `failover/${number}`
 }
 
-/** @param acks - in the order in which they came, some before the kill and some after */
+/** @param acks - the acknowledgements from before and after the kill, in arrival order */
 function assess(acks: readonly Acknowledgement[], killedMs: number): FailoverReport {
   const first = acks.find(({ sentMs }) => sentMs > killedMs)
   const gaps = acks

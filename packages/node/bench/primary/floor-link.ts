@@ -1,9 +1,12 @@
-/** The connections of the floor: TLS 1.3 with a shared key, and messages of one length. */
+/**
+ * The connections of the floor, a minimal baseline: TLS 1.3 with a pre-shared key, and fixed-size
+ * messages.
+ */
 import { once } from 'node:events'
 import { connect, createServer, type Server, type TLSSocket } from 'node:tls'
 import type { Client, ClientConfig } from './contender.ts'
 
-/** A key, a value and a little more. */
+/** The message size, which fits a key and a value. */
 export const MESSAGE_BYTES = 160
 
 const HOST = '127.0.0.1'
@@ -16,13 +19,13 @@ export function listenFloor(port: number, key: string, take: (socket: TLSSocket)
 
 export async function dialFloor(port: number, key: string): Promise<TLSSocket> {
   const pskCallback = () => ({ psk: Buffer.from(key, 'hex'), identity: 'floor' })
-  const checkServerIdentity = (): undefined => undefined // the key proves it
+  const checkServerIdentity = (): undefined => undefined // the pre-shared key authenticates it
   const socket = connect({ ...TLS, host: HOST, port, pskCallback, checkServerIdentity })
   await once(socket, 'secureConnect')
   return socket.setNoDelay()
 }
 
-/** Each message is a record of TLS, and Node hands out records one by one or joined. */
+/** Splits the stream into messages. Each is one TLS record, and Node may join records. */
 export function onMessages(socket: TLSSocket, take: (message: Buffer) => void): void {
   socket.on('data', (bytes: Buffer) => {
     for (let at = 0; at < bytes.length; at += MESSAGE_BYTES) {
@@ -31,7 +34,7 @@ export function onMessages(socket: TLSSocket, take: (message: Buffer) => void): 
   })
 }
 
-/** For one caller, who only puts. */
+/** Connects a client for a single caller that only puts. */
 export async function connectFloor({
   port,
   key,

@@ -1,12 +1,13 @@
 /**
- * What no member in Node can avoid for a put: `node floor-member.ts FILE KEY PORT [FOLLOWER...]`.
- * It passes a message to its followers, writes it durably meanwhile, and answers when it is on two
- * disks; a follower, when it is on its own. No Raft, no keys, no encoding, no second caller.
+ * The minimum work that any Node member must do for a put: `node floor-member.ts FILE KEY PORT
+ * [FOLLOWER...]`. The leader forwards a message to its followers, writes it durably in parallel,
+ * and responds when it is on two disks. A follower responds when it is on its own disk. There is no
+ * Raft, key index, encoding or concurrency.
  */
 import { constants, openSync, write, writeSync } from 'node:fs'
 import { dialFloor, listenFloor, MESSAGE_BYTES, onMessages } from './floor-link.ts'
 
-/** Written in a circle, into zeros as a log of ours is. */
+/** The file is a ring of this many slots, pre-zeroed like our log. */
 const SLOTS = 50_000
 
 const [path = '', key = '', port = '', ...ports] = process.argv.slice(2)
@@ -18,7 +19,7 @@ const needed = followers.length > 0 ? 2 : 1
 listenFloor(Number(port), key, (socket) => {
   const waiting: Buffer[] = []
   const unwritten: Buffer[] = []
-  /** Messages on each disk; the last is its own. */
+  /** The number of messages on each disk. The last entry is this member's. */
   const durable = [...followers, file].map(() => 0)
   let answered = 0
   const count = (disk: number): void => {

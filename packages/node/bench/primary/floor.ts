@@ -8,7 +8,10 @@ import type { Store } from './contender.ts'
 
 const PROGRAM = fileURLToPath(new URL('floor-member.ts', import.meta.url))
 
-/** Three processes of `floor-member.ts`. @param folder - exists; gets the files of all */
+/**
+ * Creates three `floor-member.ts` processes.
+ * @param folder - an existing directory for their files
+ */
 export async function createFloor(folder: string): Promise<Store> {
   const [leader = 0, ...followers] = await freePorts(3)
   const key = randomBytes(32).toString('hex')

@@ -29,26 +29,26 @@ import {
   WINDOW_UPDATE,
 } from './http2-frames.ts'
 
-/** Before each message: a byte that says whether it is compressed, and its length, big endian. */
+/** Each message has a prefix: a compression flag byte and a big-endian length. */
 const PREFIX_BYTES = 5
 const REQUEST_BYTES_MAX = FRAME_BYTES_MAX - PREFIX_BYTES
 
-/** For the answers to all calls under way; the 64 KiB by default would hold them up. */
+/** The receive window for all pending responses. The default of 64 KiB would stall them. */
 const RECEIVE_WINDOW_BYTES = 2 ** 20
 
-/** Longer than etcd itself lets a request wait: 7 s by default. */
+/** The call timeout. It exceeds etcd's own request timeout, which is 7 s by default. */
 const CALL_MS_MAX = 15_000
 const SWEEP_MS = 1_000
 
-/** Client's streams have odd numbers of 31 bits. */
+/** Client streams have odd 31-bit ids. */
 const STREAM_MAX = 2 ** 31 - 1
 
-/** An error code of RST_STREAM: the answer is not wanted any more. */
+/** The RST_STREAM error code for a cancelled request. */
 const CANCEL = 0x8
 
 const EMPTY = Buffer.alloc(0)
 
-/** A call that waits for its answer. */
+/** A pending call. */
 interface Call {
   readonly headers: Buffer
   readonly request: Buffer
@@ -81,9 +81,9 @@ export class GrpcChannel {
   readonly #reader = new FrameReader()
   readonly #headers = new Map<string, Buffer>()
   readonly #sweeper: NodeJS.Timeout
-  /** By stream, oldest first. */
+  /** The calls in flight by stream id, oldest first. */
   readonly #calls = new Map<number, Call>()
-  /** Not sent yet. Has a bound: what callers wait for. */
+  /** The calls not sent yet. The number of callers bounds it. */
   readonly #waiting: Call[] = []
   #callsMax = Number.POSITIVE_INFINITY
   #nextStream = 1
@@ -112,8 +112,8 @@ export class GrpcChannel {
   }
 
   /**
-   * @throws {RangeError} `message` is longer than a frame
-   * Rejects with the status if it is not 0, or if the connection breaks.
+   * Makes a unary call. Rejects on a nonzero status or a broken connection.
+   * @throws {RangeError} if `message` is longer than a frame
    */
   async call(path: string, message: Uint8Array): Promise<Uint8Array> {
     if (message.length > REQUEST_BYTES_MAX) {
@@ -137,7 +137,7 @@ export class GrpcChannel {
     this.#break('the channel was closed')
   }
 
-  /** Sends what waits, as far as the server allows. */
+  /** Sends waiting calls, within the server's limits. */
   #start(): void {
     for (let call = this.#waiting[0]; call; call = this.#waiting[0]) {
       if (this.#calls.size >= this.#callsMax || call.request.length > this.#sendWindow) return
@@ -175,7 +175,7 @@ export class GrpcChannel {
       case GOAWAY:
         return this.#break('the server closes the connection')
       case WINDOW_UPDATE:
-        // That of a stream does not matter: each request fits the first window.
+        // Stream windows are ignored, because each request fits the initial window.
         if (stream === 0) this.#sendWindow += payload.readUInt32BE()
         return this.#start()
       case CONTINUATION:
@@ -198,7 +198,7 @@ export class GrpcChannel {
     if (flags & (PADDED | PRIORITY)) throw new RangeError(`frame has flags ${flags}`)
     if (type === DATA) this.#reportReceived(payload.length)
     const call = this.#calls.get(stream)
-    if (!call) return // it was given up
+    if (!call) return // the call has timed out
     if (type === DATA) {
       call.reply = call.reply.length === 0 ? payload : Buffer.concat([call.reply, payload])
       if (call.reply.length > WINDOW_BYTES) throw new RangeError('a reply exceeds its window')
@@ -209,7 +209,7 @@ export class GrpcChannel {
     this.#settle(stream, status === '0' ? undefined : `gRPC status ${status ?? 'missing'}`)
   }
 
-  /** @param fault - none: the reply is whole */
+  /** @param fault - the error, or undefined if the reply is complete */
   #settle(stream: number, fault: string | undefined): void {
     const call = this.#calls.get(stream)
     if (!call) return
@@ -256,7 +256,7 @@ export class GrpcChannel {
     this.#write(encodeFrame({ type, flags, stream, payload }))
   }
 
-  /** All that callers send in one turn of the event loop leaves in one write. */
+  /** Batches everything sent in one event loop turn into one write. */
   #write(bytes: Buffer): void {
     this.#outgoing.push(bytes)
     if (this.#outgoing.length > 1) return

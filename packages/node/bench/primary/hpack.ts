@@ -3,7 +3,7 @@
  * of 0, and send only literals.
  */
 
-/** Of the static table (appendix A). */
+/** The size of the static table (appendix A), followed by the indexes used here. */
 const STATIC_FIELDS = 61
 const METHOD_POST = 3
 const SCHEME_HTTP = 6
@@ -54,7 +54,8 @@ export function findGrpcStatus(block: Buffer): string | undefined {
       const isNamed = readInteger(reader, first >= 0x40 ? 6 : 4) === 0
       const isStatus = isNamed && isGrpcStatus(readText(reader))
       const value = readText(reader)
-      if (isStatus) return value.isHuffman ? 'unread' : value.bytes.toString() // '0' never is
+      // '0' is never Huffman-coded
+      if (isStatus) return value.isHuffman ? 'unread' : value.bytes.toString()
     }
   }
   return undefined

@@ -23,10 +23,10 @@ export const SETTING_ENABLE_PUSH = 0x2
 export const SETTING_MAX_CONCURRENT_STREAMS = 0x3
 export const SETTING_INITIAL_WINDOW_SIZE = 0x4
 
-/** Of a payload; what both ends may send unless told otherwise. */
+/** The default maximum size of a frame's payload. */
 export const FRAME_BYTES_MAX = 16_384
 
-/** Of a connection and of each stream, unless changed. */
+/** The initial flow control window of a connection and of each stream. */
 export const WINDOW_BYTES = 65_535
 
 const HEAD_BYTES = 9
@@ -35,7 +35,7 @@ const SETTING_BYTES = 6
 export interface Frame {
   readonly type: number
   readonly flags: number
-  /** 0: the connection. */
+  /** The stream id, or 0 for the connection. */
   readonly stream: number
   readonly payload: Buffer
 }

@@ -6,7 +6,7 @@ import type { Answer, FailoverReport, Order, RunOrder, RunReport, VerifyReport }
 
 const PROGRAM = fileURLToPath(new URL('load.ts', import.meta.url))
 
-/** The load program as seen from the benchmark: one order at a time, but for `kill`. */
+/** Controls the load process. Send one command at a time, except for `kill`. */
 export class LoadProcess implements AsyncDisposable {
   readonly #child: ChildProcess
   readonly #ended = new AbortController()

@@ -1,6 +1,6 @@
 /**
- * The load program, the same for all contenders, in a process of its own so that its processor
- * time is counted apart: `node load.ts CLIENT-CONFIG`. Takes orders and answers over IPC.
+ * The load program for all contenders: `node load.ts CLIENT-CONFIG`. It is a separate process, so
+ * that its CPU time is counted separately, and takes commands over IPC.
  */
 import type { Client, ClientConfig } from './contender.ts'
 import { connectEtcd } from './etcd-client.ts'

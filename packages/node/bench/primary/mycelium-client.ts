@@ -19,7 +19,7 @@ import {
 } from '@mycelium/spores'
 import type { Client, ClientConfig } from './contender.ts'
 
-/** How long it may take until all members are connected and one of them answers. */
+/** The time limit for connecting to all members and getting a first response. */
 const READY_MS_MAX = 30_000
 const POLL_INTERVAL_MS = 20
 
@@ -33,9 +33,9 @@ export async function connectMycelium(config: MyceliumConfig): Promise<Client> {
 }
 
 /**
- * A node of the network that keeps no part of the state, as a program has it that uses the
- * libraries: connections to all members, each encrypted and both ends proven (TLS 1.3 with the
- * certificates of the network). Its identity is in a folder already.
+ * Starts a client node, as a program that uses the libraries would. It holds no replica, and
+ * connects to all members over mutual TLS 1.3 with the network's certificates. Its identity must
+ * already exist in a directory.
  */
 export async function startClientNode(
   config: MyceliumConfig,
@@ -78,7 +78,7 @@ function makePrimary(fabric: Fabric, membership: Membership): Primary {
     random: createSystemRandom(),
     logger,
     transports: createPrimaryTransports(fabric),
-    // Only members that keep the state hold writers to it.
+    // Only voters and learners enforce this policy.
     policy: createWritePolicy({
       crypto: createCrypto(),
       network: network.id,
@@ -89,8 +89,8 @@ function makePrimary(fabric: Fabric, membership: Membership): Primary {
 }
 
 /**
- * What the library repeats by itself after a failure, it executes once at most; the benchmark adds
- * no try of its own. A call ends within 10 s, the library's default.
+ * The library retries by itself and executes each call at most once, so the benchmark adds no
+ * retries. A call ends within 10 s, the library's default.
  */
 class MyceliumClient implements Client {
   readonly #state: KeyValueState

@@ -13,7 +13,7 @@ import { environment, freePorts, MemberProcess } from '@mycelium/test-support/me
 
 const MEMBERS = 3
 
-/** How long it may take until all members vote, in milliseconds. */
+/** The time limit for all members to become voters. */
 const VOTERS_MS_MAX = 60_000
 const POLL_INTERVAL_MS = 50
 
@@ -22,7 +22,7 @@ const manifest = new URL('../../package.json', import.meta.url)
 
 const execFileAsync = promisify(execFile)
 
-/** Where one member is. */
+/** The directory, port and arguments of one member. */
 interface Place {
   readonly folder: string
   readonly port: number
@@ -30,12 +30,11 @@ interface Place {
 }
 
 /**
- * Three bundled daemons as they come: a heartbeat each 100 ms, elections after 1,000 to 2,000 ms
- * of silence, each write synced to the logs of two before it counts. Their client is a node of its
- * own.
+ * Creates three bundled daemons with default settings: 100 ms heartbeats, elections after 1,000 to
+ * 2,000 ms, and each write synced to two logs before it commits. Their client is a separate node.
  *
- * @param folder - exists; gets the data of all
- * @param more - further arguments of a member's `up`
+ * @param folder - an existing directory for their data
+ * @param more - returns extra arguments for a member's `up`
  */
 export async function createMyceliumContender(
   folder: string,
@@ -56,7 +55,7 @@ class MyceliumContender implements Contender {
   readonly name: string
   readonly #places: readonly Place[]
   readonly #clientFolder: string
-  /** Of the places, in their order; fewer until all have been started. */
+  /** The started processes, in member order. */
   readonly #processes: MemberProcess[] = []
   #known: readonly KnownPeer[] = []
 
@@ -118,7 +117,7 @@ class MyceliumContender implements Contender {
     )
   }
 
-  /** Those that come later learn first, and are promoted when they have all there is. */
+  /** Waits until the members that joined as learners have caught up and been promoted. */
   async #untilAllVote(): Promise<readonly KnownPeer[]> {
     const socket = socketOf(this.#places[0]?.folder ?? '')
     const deadlineMs = performance.now() + VOTERS_MS_MAX
@@ -148,7 +147,7 @@ function launch({ folder, port, args: more }: Place): MemberProcess {
   return new MemberProcess([process.execPath, bin, ...args], `${folder}.log`)
 }
 
-/** Makes a node a member by a token of the founder. */
+/** Joins a node with a token from the founder. */
 async function admit(founder: Place, folder: string, nodeType: NodeTypeName): Promise<void> {
   const { token } = await carryOut(
     'token.create',
@@ -170,7 +169,10 @@ async function run(
   await running
 }
 
-/** Files of this machine's own node must not configure ours: the second folder is never there. */
+/**
+ * Returns a node's directory options. The config directory never exists, so that this machine's own
+ * configuration is ignored.
+ */
 function placesOf(folder: string): readonly string[] {
   return ['--data-dir', folder, '--config-dir', `${folder}.no-config`]
 }

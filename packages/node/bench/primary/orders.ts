@@ -1,11 +1,11 @@
-/** What the load program is told, and what it answers: messages between two processes. */
+/** The IPC messages between the benchmark and the load program. */
 
-/** Callers that each start an operation when their last one has ended. */
+/** Runs a closed-loop load: each caller starts an operation when its previous one has ended. */
 export interface RunOrder {
   readonly kind: 'run'
   readonly callers: number
   readonly seconds: number
-  /** 0..1: how many of the operations are puts; the others are gets. */
+  /** The fraction of operations that are puts, from 0 to 1. The rest are gets. */
   readonly putShare: number
 }
 
@@ -13,16 +13,16 @@ export type Order =
   /** Puts each key once. */
   | { readonly kind: 'fill' }
   | RunOrder
-  /** Puts until some time after a `kill`, and after the first put that succeeded since. */
+  /** Puts until some time after the first successful put that follows a `kill`. */
   | { readonly kind: 'failover' }
-  /** The only one that comes while another is under way. */
+  /** Kills a process. This is the only command that may arrive during another. */
   | { readonly kind: 'kill'; readonly pid: number }
   /** Reads back all that has been acknowledged during failovers. */
   | { readonly kind: 'verify' }
 
 export interface Timed {
   readonly count: number
-  /** In milliseconds; 0 if there were none. */
+  /** The latency percentiles in milliseconds, or 0 if there were no operations. */
   readonly p50: number
   readonly p90: number
   readonly p99: number
@@ -32,14 +32,14 @@ export interface Timed {
 export interface RunReport {
   readonly puts: Timed
   readonly gets: Timed
-  /** Operations without a result. */
+  /** The number of failed operations. */
   readonly failed: number
-  /** Of the load program, user and system. */
+  /** The load program's CPU time, user and system. */
   readonly processorMs: number
 }
 
 export interface FailoverReport {
-  /** From the kill to the first acknowledgement of a put sent after it. */
+  /** The time from the kill to the first acknowledgement of a put sent after it. */
   readonly recoveryMs: number
   /** The longest time without an acknowledgement, among those that ended after the kill. */
   readonly gapMs: number
@@ -47,7 +47,7 @@ export interface FailoverReport {
 
 export interface VerifyReport {
   readonly acknowledged: number
-  /** Of those, how many are not there, or with another value. Must be 0. */
+  /** The number of acknowledged writes that are missing or wrong. It must be 0. */
   readonly lost: number
 }
 

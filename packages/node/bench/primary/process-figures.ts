@@ -1,14 +1,14 @@
-/** What the kernel tells about processes (proc(5)). */
+/** Reads process statistics from proc(5). */
 import { readFileSync } from 'node:fs'
 import { cpuSecondsOf } from '@mycelium/test-support/cpu-time'
 import type { Member } from './contender.ts'
 
-/** Processor time of all threads of all of them, user and system, since their start. */
+/** Returns the total user and system CPU time of the members since they started. */
 export function processorMs(members: readonly Member[]): number {
   return members.reduce((sum, { pid }) => sum + cpuSecondsOf(pid), 0) * 1_000
 }
 
-/** Memory of each, in megabytes: resident now, and the most it ever was. */
+/** Returns each member's current and peak resident memory, in megabytes. */
 export function memoryMegabytes(members: readonly Member[]): {
   readonly resident: readonly number[]
   readonly peak: readonly number[]

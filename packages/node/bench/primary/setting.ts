@@ -1,4 +1,4 @@
-/** What the benchmarks of the shared state need of the machine. */
+/** Checks the machine's prerequisites for the shared state benchmarks. */
 import { mkdtempSync, rmSync, statfsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,10 +6,10 @@ import { EXIT_MACHINE_LACKS } from '@mycelium/test-support/system'
 import { MachineLacksError } from './contender.ts'
 import { type EtcdProgram, findEtcd } from './etcd-program.ts'
 
-/** statfs(2): file systems that keep nothing. */
+/** The statfs(2) types of in-memory file systems. */
 const IN_MEMORY: readonly number[] = [0x0102_1994, 0x8584_58f6]
 
-/** A new folder on a disk, which goes with all that is in it. */
+/** Creates a temporary directory on a disk. Disposing removes it with its contents. */
 export function createDiskFolder(): Disposable & { readonly path: string } {
   if (IN_MEMORY.includes(statfsSync(tmpdir()).type)) {
     throw new Error(`${tmpdir()} is in memory: set TMPDIR to a folder on a disk`)
@@ -18,7 +18,7 @@ export function createDiskFolder(): Disposable & { readonly path: string } {
   return { path, [Symbol.dispose]: () => rmSync(path, { recursive: true, force: true }) }
 }
 
-/** Ends the process if there is no etcd: exit code 3. */
+/** Finds etcd, or exits with code 3. */
 export function findProgram(): EtcdProgram {
   try {
     return findEtcd()

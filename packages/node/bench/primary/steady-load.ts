@@ -6,18 +6,20 @@ import type { RunOrder, RunReport, Timed } from './orders.ts'
 
 const FILL_CALLERS = 64
 
-/** After an operation that failed: a caller that is refused at once does not spin. */
+/** The pause after a failed operation, so that a caller does not spin on immediate errors. */
 export const PAUSE_MS = 5
 
 const NS_PER_MS = 1e6
-/** Longer than any client waits, in nanoseconds; with errors below 0.1 %. */
+/**
+ * The histogram's range in nanoseconds, which exceeds any client timeout. Errors are below 0.1 %.
+ */
 const LATENCY = { lowest: 1, highest: 1e11, figures: 3 } as const
 
 const keys: readonly string[] = Array.from(
   { length: KEYS },
   (_, index) => `steady/${String(index).padStart(5, '0')}`,
 )
-/** Does not compress. */
+/** Incompressible filler bytes. */
 const filler = randomBytes(VALUE_BYTES)
 
 /** A value that names its key, so that a read can tell whether it got the right one. */
@@ -92,7 +94,7 @@ function timed(histogram: RecordableHistogram): Timed {
   return { count, p50: at(50), p90: at(90), p99: at(99), p999: at(99.9) }
 }
 
-/** `count` at a time. */
+/** Runs `count` callers concurrently. */
 export async function inParallel(count: number, caller: () => Promise<void>): Promise<void> {
   await Promise.all(Array.from({ length: count }, caller))
 }
