@@ -40,7 +40,7 @@ export {
   StoreLockedError,
 } from './errors.ts'
 export { prepareGuestImage } from './guest/load-guest.ts'
-export type { GuestImage, GuestImageInit } from './guest/making.ts'
+export type { GuestImage, GuestImageInit } from './guest/build-context.ts'
 export { preparePostgresGuest } from './guest/postgres-guest.ts'
 export { prepareRedisGuest } from './guest/redis-guest.ts'
 export { listImageFolder } from './import/archive.ts'

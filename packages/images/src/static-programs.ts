@@ -4,7 +4,7 @@ import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { GuestImageError, NoCompilerError } from './errors.ts'
 import { exists } from './guest/cache.ts'
-import type { GuestMaking } from './guest/making.ts'
+import type { BuildContext } from './guest/build-context.ts'
 import { runTool } from './guest/tools.ts'
 
 /**
@@ -20,17 +20,17 @@ const SOURCES = { init: ['init.c', 'clock.c', 'clock.h'], load: ['load.c'] } as 
 /** Returns one of our static guest programs: the prebuilt one, or else one compiled here. */
 export async function staticProgram(
   name: keyof typeof SOURCES,
-  making: GuestMaking,
+  build: BuildContext,
 ): Promise<Uint8Array> {
-  const { architecture, cache, init } = making
+  const { architecture, cache, init } = build
   const node = architecture === 'x86_64' ? 'x64' : 'arm64'
   const { prebuildsFolder = PREBUILDS_FOLDER } = init
   const shipped = join(prebuildsFolder, `linux-${node}`, `mycelium-${name}`)
   if (await exists(shipped)) return await readFile(shipped)
   const sources = SOURCES[name].map((file) => join(SOURCES_FOLDER, file))
-  const compiled = await cache.madeOnce(
+  const compiled = await cache.getOrBuild(
     `guest-program-${architecture}-${name}-${await fingerprint(sources)}`,
-    (folder) => compile({ sources, output: join(folder, name) }, making),
+    (folder) => compile({ sources, output: join(folder, name) }, build),
   )
   return await readFile(join(compiled, name))
 }
@@ -43,7 +43,7 @@ async function fingerprint(files: readonly string[]): Promise<string> {
 
 async function compile(
   { sources, output }: { readonly sources: readonly string[]; readonly output: string },
-  { names: { compiler, compilerPackage }, init }: GuestMaking,
+  { names: { compiler, compilerPackage }, init }: BuildContext,
 ): Promise<void> {
   const [source = ''] = sources
   init.onProgress?.(`compiling ${basename(source)}`)

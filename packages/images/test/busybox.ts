@@ -1,12 +1,12 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { beginMaking, unpackPackages } from '../src/guest/making.ts'
+import { openBuildContext, unpackPackages } from '../src/guest/build-context.ts'
 
 /** All programs that a small container needs, in one static file; downloaded once. */
 export async function busybox(): Promise<Buffer> {
-  await using making = await beginMaking({})
+  await using making = await openBuildContext({})
   const name = `test-busybox-${making.architecture}`
-  const folder = await making.cache.madeOnce(name, async (empty) => {
+  const folder = await making.cache.getOrBuild(name, async (empty) => {
     const { files } = await making.apt.download('busybox', empty, () => [['busybox-static']])
     await unpackPackages(files, empty, making)
   })

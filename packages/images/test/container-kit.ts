@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { walkTree } from '../src/core/file-tree.ts'
-import { beginMaking, type GuestImageInit } from '../src/guest/making.ts'
+import { openBuildContext, type GuestImageInit } from '../src/guest/build-context.ts'
 import { readContainer } from '../src/import/container.ts'
 import type { ContainerInit } from './archive-kit.ts'
 
@@ -32,7 +32,7 @@ export async function filesIn(
   archivePath: string,
   init: GuestImageInit = {},
 ): Promise<Record<string, string>> {
-  await using making = await beginMaking(init)
+  await using making = await openBuildContext(init)
   const place = { folder: await newFolder(), freeBytes: 2 ** 24, making }
   const { root, pathOf } = await readContainer(archivePath, place)
   const files: Record<string, string> = {}

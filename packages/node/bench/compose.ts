@@ -20,7 +20,7 @@ import {
 
 const BLOCKS = 3
 /** The time for the writes of a deploy or a load to reach the disk and the standby. */
-const CALM_MS = 15_000
+const SETTLE_MS = 15_000
 /** The idle period, which covers six health checks. */
 const IDLE_MS = 30_000
 const LOAD_MS = 4_000
@@ -54,7 +54,7 @@ async function load({ laptop }: House, address: string, clients: number) {
 async function measureBlock(house: House, address: string): Promise<Block> {
   const { vm } = await house.nodes[0].command('vm.show', { name: SHOP })
   const runner = house.nodes.find(({ id }) => id === vm.node) ?? house.nodes[0]
-  await delay(CALM_MS)
+  await delay(SETTLE_MS)
   const pids = [
     ...house.nodes.flatMap(({ pid }) => pid ?? []),
     ...(await Promise.all(house.nodes.map(pidsOf))).flat(),

@@ -41,9 +41,9 @@ async function answers(socketPath: string, path: string): Promise<boolean> {
 }
 
 /** Returns the milliseconds until `look` resolves to true. */
-async function until(child: ChildProcess, look: () => Promise<boolean>): Promise<number> {
+async function until(child: ChildProcess, isUp: () => Promise<boolean>): Promise<number> {
   const startedAt = performance.now()
-  while (!(await look())) {
+  while (!(await isUp())) {
     if (child.exitCode !== null || performance.now() - startedAt > START_MS_MAX) {
       throw new Error(`${child.spawnargs.join(' ')}: does not answer`)
     }
@@ -60,7 +60,7 @@ interface Sample {
 }
 
 interface Steps {
-  readonly look: () => Promise<boolean>
+  readonly isUp: () => Promise<boolean>
   readonly isReady?: () => Promise<boolean>
   /** Called while the process is still running. */
   readonly afterwards?: () => void
@@ -68,11 +68,11 @@ interface Steps {
 
 async function measure(
   [program = '', ...args]: readonly string[],
-  { look, isReady = look, afterwards }: Steps,
+  { isUp, isReady = isUp, afterwards }: Steps,
 ): Promise<Sample> {
   const child = spawn(program, args, { stdio: 'ignore' })
   try {
-    const startMs = await until(child, look)
+    const startMs = await until(child, isUp)
     await until(child, isReady)
     await delay(IDLE_MS)
     const status = readFileSync(`/proc/${child.pid}/status`, 'utf8')
@@ -124,7 +124,7 @@ async function measureDaemon(folder: string, afterwards: () => void): Promise<Sa
   const socket = join(folder, 'mycelium.sock')
   const command = [process.execPath, bin, 'up', '--data-dir', folder, '--config-dir', folder]
   return await measure([...command, '--listen', '/ip4/127.0.0.1/tcp/0'], {
-    look: () => answers(socket, '/livez'),
+    isUp: () => answers(socket, '/livez'),
     isReady: () => answers(socket, '/readyz'),
     afterwards,
   })
@@ -133,7 +133,7 @@ async function measureDaemon(folder: string, afterwards: () => void): Promise<Sa
 async function measureBare(folder: string): Promise<Sample> {
   const socket = join(folder, 'bare.sock')
   const sample = await measure([process.execPath, '-e', BARE, socket], {
-    look: () => answers(socket, '/'),
+    isUp: () => answers(socket, '/'),
   })
   rmSync(socket, { force: true }) // it does not clean up
   return sample
@@ -143,11 +143,11 @@ async function measureBare(folder: string): Promise<Sample> {
 async function measureSerf(): Promise<Sample> {
   const rpc = '127.0.0.1:17373'
   const args = ['agent', '-bind=127.0.0.1:17946', `-rpc-addr=${rpc}`, '-node=bench']
-  const look = (): Promise<boolean> => {
+  const isUp = (): Promise<boolean> => {
     const { status } = spawnSync('serf', ['members', `-rpc-addr=${rpc}`], { stdio: 'ignore' })
     return Promise.resolve(status === 0)
   }
-  return await measure(['serf', ...args], { look })
+  return await measure(['serf', ...args], { isUp })
 }
 
 export async function bench(): Promise<readonly object[]> {

@@ -36,7 +36,7 @@ services:
 `
 const FILL = 'redis-cli debug populate 100000 key 4000'.split(' ')
 /** The time for the guest to write back what the deploy left in its caches. */
-const CALM_MS = 40_000
+const SETTLE_MS = 40_000
 const IDLE_MS = 16_000
 const BLOCKS = 3
 
@@ -96,7 +96,7 @@ async function measure(house: House, { folder, archive }: HouseFiles): Promise<o
   await deploy(1)
   const { runner } = await house.waitProtected(SHOP)
   await runner.type(['exec', SHOP, 'db', ...FILL])
-  await delay(CALM_MS)
+  await delay(SETTLE_MS)
   const traffic = await trafficOf(runner)
   const memory = async (name: string, of: typeof beyondOn, node: DrillNode): Promise<object> =>
     figure(name, 'MB', [await of(node)], 'what the guest has touched', [await touchedOn(runner)])

@@ -60,8 +60,8 @@ export async function run(
   caller = 'mycelium',
 ): Promise<number> {
   let exitCode = EXIT_OK
-  let place: string | undefined
-  const typed = (text: string, dataDir = place): string =>
+  let givenDataDir: string | undefined
+  const typed = (text: string, dataDir = givenDataDir): string =>
     typedForm(text, program, { caller, dataDir })
   const act: Act =
     <Options>(action: Action<Options>) =>
@@ -76,7 +76,7 @@ export async function run(
       const context = await createContext(program, endingAtOutput(streams, waiting), typed)
       // Third-party components were loaded, but their commands could not be added.
       if (unloaded instanceof Error && composition !== BUILT_IN) throw unloaded
-      place = (options as NodeOptions).dataDir
+      givenDataDir = (options as NodeOptions).dataDir
       if (seeksNode(command)) found = await findNode(found, context)
       exitCode = await action(found as Options, context)
     }

@@ -81,7 +81,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     this.#begun.resolve()
     for (const slot of this.#slots.filter(({ running }) => running)) {
       // Watch records at once: a slow later component must not delay those that the network needs.
-      if ((await slot.start()).management) this.#follow()
+      if ((await slot.start()).management) this.#watchRecords()
     }
   }
 
@@ -203,7 +203,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     for (const slot of this.#slots.toReversed()) await slot.end()
   }
 
-  #follow(): void {
+  #watchRecords(): void {
     for (const slot of this.#slots) {
       const { records } = slot.component
       if (records === undefined) continue

@@ -77,7 +77,9 @@ function fileOf(specifier: string, folder: string): string {
   } catch (cause) {
     if (codeOf(cause) === 'MODULE_NOT_FOUND') throw new Error(`not found from ${folder}`, { cause })
     if (codeOf(cause) !== 'ERR_PACKAGE_PATH_NOT_EXPORTED') throw cause
-    throw new Error('its package has no "default" export condition: give the path of the file', { cause })
+    throw new Error('its package has no "default" export condition: give the path of the file', {
+      cause,
+    })
   }
 }
 

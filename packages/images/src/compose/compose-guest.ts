@@ -3,7 +3,12 @@ import { join } from 'node:path'
 import { guestEntries, programKernelArguments } from '../core/guest.ts'
 import { treeOfFolder } from '../guest/folder-tree.ts'
 import { readKernel } from '../guest/kernel.ts'
-import { beginMaking, type GuestImage, type GuestMaking, packInitramfs } from '../guest/making.ts'
+import {
+  openBuildContext,
+  type GuestImage,
+  type BuildContext,
+  packInitramfs,
+} from '../guest/build-context.ts'
 import { readTree } from '../guest/packaged-guest.ts'
 import { packDisk } from '../import/pack.ts'
 import { SOURCES_FOLDER, staticProgram } from '../static-programs.ts'
@@ -34,17 +39,17 @@ const KERNEL_SETTINGS = [
  * Rejects with `ERR_IMAGES_GUEST` or `ERR_IMAGES_NO_COMPILER`, each with a suggested fix.
  */
 export async function prepareComposeGuest(init: ComposeGuestInit = {}): Promise<ComposeGuest> {
-  await using making = await beginMaking(init)
-  const system = await prepareSystem(making, init)
+  await using build = await openBuildContext(init)
+  const system = await prepareSystem(build, init)
   const { kernelPath, kernelPackage, modules } = await readKernel(system)
-  const disks = await prepareDisks(system, making)
+  const disks = await prepareDisks(system, build)
   const program = {
     arguments: ['/usr/bin/busybox', 'sh', '/etc/guest/main.sh'],
     environment: ['PATH=/usr/sbin:/usr/bin', 'HOME=/root'],
   }
-  const parts = { init: await staticProgram('init', making), program, modules: await modules() }
+  const parts = { init: await staticProgram('init', build), program, modules: await modules() }
   const busybox = await readFile(join(system, 'tree/usr/bin/busybox'))
-  const initrdPath = await packInitramfs(making, 'compose', [
+  const initrdPath = await packInitramfs(build, 'compose', [
     ...guestEntries(parts),
     ...rootEntries().map((entry) => ({ ...entry, path: `root/${entry.path}` })),
     { type: 'file', path: 'root/usr/bin/busybox', mode: 0o755, content: busybox },
@@ -55,17 +60,17 @@ export async function prepareComposeGuest(init: ComposeGuestInit = {}): Promise<
     kernelPath,
     kernelPackage,
     initrdPath,
-    kernelArguments: programKernelArguments(making.architecture, KERNEL_SETTINGS),
+    kernelArguments: programKernelArguments(build.architecture, KERNEL_SETTINGS),
     diskPath: join(disks, 'blank'),
     systemDiskPath: join(disks, 'disk'),
   }
 }
 
-async function prepareDisks(system: string, making: GuestMaking): Promise<string> {
-  const name = `compose-disks-${making.architecture}-${system.split('-').at(-1)}`
-  return await making.cache.madeOnce(name, async (folder) => {
+async function prepareDisks(system: string, build: BuildContext): Promise<string> {
+  const name = `compose-disks-${build.architecture}-${system.split('-').at(-1)}`
+  return await build.cache.getOrBuild(name, async (folder) => {
     const files = await treeOfFolder(join(system, 'tree/usr'), () => ({ uid: 0, gid: 0 }))
-    await packDisk({ folder, freeBytes: Number.MAX_SAFE_INTEGER, making }, files, BLANK_BYTES)
+    await packDisk({ folder, freeBytes: Number.MAX_SAFE_INTEGER, build }, files, BLANK_BYTES)
     await writeFile(join(folder, 'blank'), new Uint8Array(BLANK_BYTES))
     for (const file of ['disk', 'blank']) await chmod(join(folder, file), 0o644)
   })

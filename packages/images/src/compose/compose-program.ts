@@ -1,7 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { keepPrograms, keptCommand } from '../guest/keep-programs.ts'
-import { beginMaking, type GuestImageInit, unpackPackages } from '../guest/making.ts'
+import { openBuildContext, type GuestImageInit, unpackPackages } from '../guest/build-context.ts'
 import { newestSystem } from './compose-tree.ts'
 import { createDebianDownloads } from './debian-downloads.ts'
 
@@ -18,20 +18,20 @@ const path = 'usr/libexec/docker/cli-plugins/docker-compose'
 export async function prepareComposeProgram(
   init: Omit<GuestImageInit, 'architecture'> = {},
 ): Promise<{ readonly command: readonly [string, ...string[]] }> {
-  await using making = await beginMaking(init)
-  const system = await newestSystem(making)
+  await using build = await openBuildContext(init)
+  const system = await newestSystem(build)
   if (system !== undefined) {
-    return { command: await keptCommand({ kept: join(system, 'tree'), path }, making) }
+    return { command: await keptCommand({ kept: join(system, 'tree'), path }, build) }
   }
-  const name = `compose-program-${making.architecture}-${FORMAT}`
-  const kept = await making.cache.madeOnce(name, async (empty) => {
-    await using apt = createDebianDownloads(making)
+  const name = `compose-program-${build.architecture}-${FORMAT}`
+  const kept = await build.cache.getOrBuild(name, async (empty) => {
+    await using apt = createDebianDownloads(build)
     const tree = join(empty, 'download')
     await mkdir(tree)
     const { files } = await apt.download('Compose', tree, () => [['docker-compose', 'libc6']])
-    await unpackPackages(files, tree, making)
-    await keepPrograms({ tree, paths: [path], kept: empty }, making)
+    await unpackPackages(files, tree, build)
+    await keepPrograms({ tree, paths: [path], kept: empty }, build)
     await rm(tree, { recursive: true })
   })
-  return { command: await keptCommand({ kept, path }, making) }
+  return { command: await keptCommand({ kept, path }, build) }
 }

@@ -7,13 +7,13 @@ import type { AptDownload } from '../guest/apt.ts'
 import { keptCommand } from '../guest/keep-programs.ts'
 import { keepKernel } from '../guest/kernel.ts'
 import {
-  beginMaking,
+  openBuildContext,
   type GuestImageInit,
-  type GuestMaking,
+  type BuildContext,
   nameOfContent,
   runOrFail,
   unpackPackages,
-} from '../guest/making.ts'
+} from '../guest/build-context.ts'
 import { createDebianDownloads } from './debian-downloads.ts'
 import {
   archiveRoot,
@@ -86,8 +86,8 @@ export function rootEntries(): RootEntry[] {
 export async function prepareComposeTree(
   init: ComposeGuestInit = {},
 ): Promise<{ readonly treePath: string }> {
-  await using making = await beginMaking(init)
-  return { treePath: join(await prepareSystem(making, init), 'tree') }
+  await using build = await openBuildContext(init)
+  return { treePath: join(await prepareSystem(build, init), 'tree') }
 }
 
 /**
@@ -95,26 +95,26 @@ export async function prepareComposeTree(
  * versions
  */
 export async function prepareSystem(
-  making: GuestMaking,
+  build: BuildContext,
   { renew = false }: ComposeGuestInit,
 ): Promise<string> {
-  const made = await newestSystem(making)
+  const made = await newestSystem(build)
   if (made !== undefined && !renew) return made
-  const temporary = await making.cache.makeTemporary()
+  const temporary = await build.cache.makeTemporary()
   try {
-    const { names, files } = await download(temporary, making)
+    const { names, files } = await download(temporary, build)
     const versions = nameOfContent([FORMAT, ...files.map((one) => basename(one)).sort()].join())
-    return await making.cache.madeOnce(`${prefixOf(making)}${versions}`, async (folder) => {
-      making.init.onProgress?.('unpacking the container engine')
+    return await build.cache.getOrBuild(`${prefixOf(build)}${versions}`, async (folder) => {
+      build.init.onProgress?.('unpacking the container engine')
       const tree = join(folder, 'tree')
-      await unpackPackages(files, tree, making)
-      await keepKernel({ tree, folder, kernelPackage: names[0] ?? '' }, making)
-      await install(tree, making)
-      await indexModules(tree, making)
+      await unpackPackages(files, tree, build)
+      await keepKernel({ tree, folder, kernelPackage: names[0] ?? '' }, build)
+      await install(tree, build)
+      await indexModules(tree, build)
       const root = join(temporary, 'tools')
       await writeEntries(root, rootEntries())
       const archivePath = join(tree, 'usr/share/mycelium/tools.tar')
-      await archiveRoot({ root, archivePath, tag: 'mycelium-tools:latest', config: {} }, making)
+      await archiveRoot({ root, archivePath, tag: 'mycelium-tools:latest', config: {} }, build)
     })
   } finally {
     await rm(temporary, { recursive: true, force: true })
@@ -122,18 +122,18 @@ export async function prepareSystem(
 }
 
 /** Returns the directory of the most recently built system, if there is one. */
-export async function newestSystem(making: GuestMaking): Promise<string | undefined> {
-  return await making.cache.newest(prefixOf(making))
+export async function newestSystem(build: BuildContext): Promise<string | undefined> {
+  return await build.cache.newest(prefixOf(build))
 }
 
-function prefixOf({ architecture }: GuestMaking): string {
+function prefixOf({ architecture }: BuildContext): string {
   return `compose-system-${architecture}-${FORMAT}.`
 }
 
 /** Downloads the packages. The first one in the result is the kernel. */
-async function download(folder: string, making: GuestMaking): Promise<AptDownload> {
-  await using apt = createDebianDownloads(making)
-  const { kernelMetaPackage } = debianNames(making.architecture, 'debian', false)
+async function download(folder: string, build: BuildContext): Promise<AptDownload> {
+  await using apt = createDebianDownloads(build)
+  const { kernelMetaPackage } = debianNames(build.architecture, 'debian', false)
   return await apt.download('the container engine and its kernel', folder, async (known) => {
     const others = withLibraries(PACKAGES, await known.depends(...PACKAGES))
     const kernels = kernelPackages(await known.show(kernelMetaPackage))
@@ -142,7 +142,7 @@ async function download(folder: string, making: GuestMaking): Promise<AptDownloa
 }
 
 /** Moves everything that the guest needs into /usr. */
-async function install(tree: string, { names }: GuestMaking): Promise<void> {
+async function install(tree: string, { names }: BuildContext): Promise<void> {
   await mkdir(join(tree, OWN))
   for (const name of ['protocols', 'mke2fs.conf']) {
     await copyFile(join(tree, 'etc', name), join(tree, OWN, name))
@@ -167,7 +167,7 @@ async function install(tree: string, { names }: GuestMaking): Promise<void> {
   ])
 }
 
-async function indexModules(tree: string, making: GuestMaking): Promise<void> {
+async function indexModules(tree: string, build: BuildContext): Promise<void> {
   const [version = ''] = await readdir(join(tree, 'usr/lib/modules'))
   const drivers = join(tree, 'usr/lib/modules', version, 'kernel/drivers')
   for (const name of await readdir(drivers)) {
@@ -176,8 +176,8 @@ async function indexModules(tree: string, making: GuestMaking): Promise<void> {
   await rm(join(drivers, 'net/ethernet'), { recursive: true, force: true })
   // Use the guest's own depmod if it can run here, since this machine may not have one.
   const depmod =
-    making.architecture === hostArchitecture()
-      ? await keptCommand({ kept: tree, path: 'usr/sbin/depmod' }, making)
+    build.architecture === hostArchitecture()
+      ? await keptCommand({ kept: tree, path: 'usr/sbin/depmod' }, build)
       : ['/sbin/depmod']
-  await runOrFail([...depmod, '-b', tree, version], making)
+  await runOrFail([...depmod, '-b', tree, version], build)
 }

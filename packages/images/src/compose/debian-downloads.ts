@@ -10,7 +10,7 @@ import {
 import { GuestImageError } from '../errors.ts'
 import { type AptDownloads, createAptDownloads } from '../guest/apt.ts'
 import { exists } from '../guest/cache.ts'
-import { type GuestMaking, unpackPackages } from '../guest/making.ts'
+import { type BuildContext, unpackPackages } from '../guest/build-context.ts'
 import { runTool } from '../guest/tools.ts'
 
 /** The required files, by the Debian or Ubuntu package that contains them. */
@@ -22,24 +22,24 @@ const FILES = {
 /**
  * Creates a downloader for Debian 13 and its security updates. It fetches nothing until first used.
  */
-export function createDebianDownloads(making: GuestMaking): AptDownloads {
-  return createAptDownloads(making.cache, making.names.architecture, {
-    ...making.init,
+export function createDebianDownloads(build: BuildContext): AptDownloads {
+  return createAptDownloads(build.cache, build.names.architecture, {
+    ...build.init,
     sources: async (folder) => {
-      const servers = await findServers(folder, making)
-      return debianSources(servers, await fileOf('debian-archive-keyring', folder, making))
+      const servers = await findServers(folder, build)
+      return debianSources(servers, await fileOf('debian-archive-keyring', folder, build))
     },
   })
 }
 
-async function findServers(folder: string, making: GuestMaking): Promise<DebianServers> {
+async function findServers(folder: string, build: BuildContext): Promise<DebianServers> {
   const mirror = process.env['DEBIAN_MIRROR'] ?? ''
   if (mirror !== '') return serversOfMirror(mirror)
   const format = ['--no-release-info', '--format', '$(RELEASE) $(COMPONENT) $(REPO_URI)']
-  const { output } = await runTool('apt-get', ['indextargets', ...format], making.init)
+  const { output } = await runTool('apt-get', ['indextargets', ...format], build.init)
   const servers =
     serversOfTargets(output) ??
-    serversOfTemplate(await readFile(await fileOf('python-apt-common', folder, making), 'utf8'))
+    serversOfTemplate(await readFile(await fileOf('python-apt-common', folder, build), 'utf8'))
   if (servers) return servers
   throw new GuestImageError({
     reason: 'apt knows no server of Debian',
@@ -51,11 +51,11 @@ async function findServers(folder: string, making: GuestMaking): Promise<DebianS
 async function fileOf(
   name: keyof typeof FILES,
   folder: string,
-  making: GuestMaking,
+  build: BuildContext,
 ): Promise<string> {
   if (await exists(FILES[name])) return FILES[name]
   const own = await mkdtemp(join(folder, name))
-  const { files } = await making.apt.download(name, own, () => [[name]])
-  await unpackPackages(files, own, making)
+  const { files } = await build.apt.download(name, own, () => [[name]])
+  await unpackPackages(files, own, build)
   return join(own, FILES[name])
 }

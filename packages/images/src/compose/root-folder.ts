@@ -3,8 +3,8 @@ import { chmod, mkdir, rm, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { CpioEntry } from '../core/cpio.ts'
 import { exists } from '../guest/cache.ts'
-import { type GuestMaking, runOrFail } from '../guest/making.ts'
-import { measure } from '../import/workplace.ts'
+import { type BuildContext, runOrFail } from '../guest/build-context.ts'
+import { measure } from '../import/workspace.ts'
 
 export type RootEntry = Exclude<CpioEntry, { type: 'character-device' }>
 
@@ -67,15 +67,15 @@ interface Archiving {
 /** Writes a single-layer image in the format of `docker save`. The output is reproducible. */
 export async function archiveRoot(
   { root, archivePath, tag, config }: Archiving,
-  making: GuestMaking,
+  build: BuildContext,
 ): Promise<void> {
   const parts = `${archivePath}.parts`
   const tar = ['tar', '--sort=name', '--mtime=@0', '--owner=:0', '--group=:0', '--mode=a+rX']
   await mkdir(parts, { recursive: true })
-  await runOrFail([...tar, '-C', root, '-cf', join(parts, 'layer.tar'), '.'], making)
+  await runOrFail([...tar, '-C', root, '-cf', join(parts, 'layer.tar'), '.'], build)
   const { digest } = await measure(join(parts, 'layer.tar'))
   const image = {
-    architecture: making.names.architecture,
+    architecture: build.names.architecture,
     os: 'linux',
     created: new Date(0),
     config: { Env: ['PATH=/usr/sbin:/usr/bin'], ...config },
@@ -86,6 +86,6 @@ export async function archiveRoot(
   await writeFile(join(parts, 'config.json'), JSON.stringify(image))
   await writeFile(join(parts, 'manifest.json'), JSON.stringify(manifest))
   const names = ['manifest.json', 'config.json', 'layer.tar']
-  await runOrFail([...tar, '-C', parts, '-cf', archivePath, ...names], making)
+  await runOrFail([...tar, '-C', parts, '-cf', archivePath, ...names], build)
   await rm(parts, { recursive: true })
 }

@@ -4,12 +4,12 @@ import { withLibraries } from '../core/debian.ts'
 import { exists } from '../guest/cache.ts'
 import { keepPrograms } from '../guest/keep-programs.ts'
 import {
-  beginMaking,
+  openBuildContext,
   type GuestImageInit,
-  type GuestMaking,
+  type BuildContext,
   nameOfContent,
   unpackPackages,
-} from '../guest/making.ts'
+} from '../guest/build-context.ts'
 import {
   archiveRoot,
   baseEntries,
@@ -66,15 +66,15 @@ export async function prepareContainerArchive(
   kind: 'busybox' | 'redis' | 'nginx',
   { tag = `mycelium-${kind}:1`, ...init }: ContainerArchiveInit = {},
 ): Promise<{ readonly archivePath: string; readonly tag: string }> {
-  await using making = await beginMaking(init)
-  const { cache, architecture } = making
+  await using build = await openBuildContext(init)
+  const { cache, architecture } = build
   const name = `${kind}-archive-${architecture}-${nameOfContent(tag)}-${FORMAT}`
-  const folder = await cache.madeOnce(name, async (empty) => {
-    const root = await cache.madeOnce(`${kind}-root-${architecture}-${FORMAT}`, (kept) =>
-      fetchRoot(kind, kept, making),
+  const folder = await cache.getOrBuild(name, async (empty) => {
+    const root = await cache.getOrBuild(`${kind}-root-${architecture}-${FORMAT}`, (kept) =>
+      fetchRoot(kind, kept, build),
     )
     const { config } = SAMPLES[kind]
-    await archiveRoot({ root, archivePath: join(empty, `${kind}.tar`), tag, config }, making)
+    await archiveRoot({ root, archivePath: join(empty, `${kind}.tar`), tag, config }, build)
   })
   return { archivePath: join(folder, `${kind}.tar`), tag }
 }
@@ -82,17 +82,17 @@ export async function prepareContainerArchive(
 async function fetchRoot(
   kind: keyof typeof SAMPLES,
   kept: string,
-  making: GuestMaking,
+  build: BuildContext,
 ): Promise<void> {
   const { packages, programs, entries } = SAMPLES[kind]
   const tree = join(kept, 'download')
   await mkdir(tree)
-  const { files } = await making.apt.download(kind, tree, async ({ depends }) => {
+  const { files } = await build.apt.download(kind, tree, async ({ depends }) => {
     const graph = packages.length === 0 ? '' : await depends(...packages)
     return [withLibraries(['busybox-static', ...packages], graph)]
   })
-  await unpackPackages(files, tree, making)
-  await keepPrograms({ tree, paths: programs, kept }, making)
+  await unpackPackages(files, tree, build)
+  await keepPrograms({ tree, paths: programs, kept }, build)
   await writeEntries(kept, [...baseEntries(), ...busyboxEntries(), ...entries])
   // Debian 13 and Ubuntu 24.04 have moved /bin into /usr.
   const from = (await exists(join(tree, 'bin/busybox'))) ? 'bin' : 'usr/bin'

@@ -5,7 +5,7 @@ import { Refusal } from './refusal.ts'
 
 export const WHOLE_DISK = '/dev/vda'
 /** The maximum number of partitions listed in one error message. */
-export const DEVICES_TOLD_MAX = 16
+export const DEVICES_LISTED_MAX = 16
 
 export interface Device {
   /** The device path in the guest. */
@@ -65,7 +65,7 @@ export function noRootOn(root: string, devices: readonly Device[]): Refusal {
   const [whole, ...partitions] = devices
   const isThere = devices.some(({ path }) => path === root)
   const fault = isThere ? `it has no system on ${root}` : `it has no ${root}`
-  const told = partitions.slice(0, DEVICES_TOLD_MAX).map(({ path, bytes, content }) => {
+  const told = partitions.slice(0, DEVICES_LISTED_MAX).map(({ path, bytes, content }) => {
     return `${path} (${Math.ceil(bytes / 2 ** 20)} MiB, ${content})`
   })
   if (partitions.length > told.length) told.push(`${partitions.length - told.length} more`)

@@ -41,7 +41,7 @@ export function* ext4Script(
       yield line('ln', first, name)
       continue
     }
-    yield making(name, node, pathOf)
+    yield creationLine(name, node, pathOf)
     const whole = quote(`/${path}`)
     yield* attributes(whole, node)
     const count = links.get(node) ?? 1
@@ -52,7 +52,7 @@ export function* ext4Script(
   }
 }
 
-function making(name: string, node: TreeNode, pathOf: (content: number) => string): string {
+function creationLine(name: string, node: TreeNode, pathOf: (content: number) => string): string {
   switch (node.type) {
     case 'directory':
       return line('mkdir', name)

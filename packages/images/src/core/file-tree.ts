@@ -61,21 +61,21 @@ const WHITEOUT = '.wh.'
 const OPAQUE = '.wh..wh..opq'
 
 /** A node and the layer that set it last. */
-interface Place {
+interface Slot {
   node: Exclude<TreeNode, FolderNode> | Folder
   layer: number
 }
 
 interface Folder extends Owned {
   readonly type: 'directory'
-  readonly places: Map<string, Place>
+  readonly slots: Map<string, Slot>
 }
 
 const ROOT_FOLDER = { type: 'directory', mode: 0o755, uid: 0, gid: 0 } as const
 
 /** Applies the tar entries of an image's layers, including whiteouts, to a tree. */
 export class FileTree {
-  readonly #root: Place = { node: { ...ROOT_FOLDER, places: new Map() }, layer: 0 }
+  readonly #root: Slot = { node: { ...ROOT_FOLDER, slots: new Map() }, layer: 0 }
   readonly #entriesMax: number
   #entries = 0
   #layer = 0
@@ -106,14 +106,15 @@ export class FileTree {
       this.#root.node = {
         ...ownedBy(entry),
         type: 'directory',
-        places: folderOf(this.#root).places,
+        slots: folderOf(this.#root).slots,
       }
       return
     }
     // Old tools kept their own files in such directories.
     if (names.some((one) => one.startsWith(WHITEOUT))) return
     const parent = this.#find(names, entry.path, 'make')
-    if (parent?.type !== 'directory') throw new Refusal(`${quoted(entry.path)} is not in a directory`)
+    if (parent?.type !== 'directory')
+      throw new Refusal(`${quoted(entry.path)} is not in a directory`)
     if (name.startsWith(WHITEOUT)) this.#hide(parent, name)
     else this.#set(parent, name, this.#nodeOf(entry, content))
   }
@@ -138,13 +139,13 @@ export class FileTree {
     return freeze(folderOf(this.#root))
   }
 
-  #nodeOf(entry: TarEntry, content: number): Place['node'] {
+  #nodeOf(entry: TarEntry, content: number): Slot['node'] {
     const owned = ownedBy(entry)
     switch (entry.type) {
       case 'file':
         return { ...owned, type: 'file', content, bytes: entry.bytes }
       case 'directory':
-        return { ...owned, type: 'directory', places: new Map() }
+        return { ...owned, type: 'directory', slots: new Map() }
       case 'symlink':
         return { ...owned, type: 'symlink', target: entry.target }
       case 'character-device':
@@ -155,7 +156,7 @@ export class FileTree {
         const names = splitPath(entry.target)
         const name = names.pop() ?? ''
         const parent = this.#find(names, entry.target)
-        const found = parent?.type === 'directory' && parent.places.get(name)?.node
+        const found = parent?.type === 'directory' && parent.slots.get(name)?.node
         if (found && found.type !== 'directory') return found
         throw new Refusal(
           `${quoted(entry.path)} is a link to ${quoted(entry.target)}, which is not a file in the image`,
@@ -166,17 +167,17 @@ export class FileTree {
     }
   }
 
-  #set(parent: Folder, name: string, node: Place['node']): void {
-    const old = parent.places.get(name)?.node
+  #set(parent: Folder, name: string, node: Slot['node']): void {
+    const old = parent.slots.get(name)?.node
     // A directory that is listed again keeps its contents.
     const isSame = node.type === 'directory' && old?.type === 'directory'
-    const set = isSame ? { ...node, places: old.places } : node
-    parent.places.set(name, { node: set, layer: this.#layer })
+    const set = isSame ? { ...node, slots: old.slots } : node
+    parent.slots.set(name, { node: set, layer: this.#layer })
   }
 
   #hide(parent: Folder, name: string): void {
     if (name === OPAQUE) {
-      for (const one of parent.places.keys()) this.#hideLower(parent, one)
+      for (const one of parent.slots.keys()) this.#hideLower(parent, one)
       return
     }
     const hidden = name.slice(WHITEOUT.length)
@@ -192,13 +193,13 @@ export class FileTree {
    * Removes what lower layers put there. The current layer's entries stay, whatever their order.
    */
   #hideLower(parent: Folder, name: string): void {
-    const place = parent.places.get(name)
-    if (!place) return
-    if (place.node.type === 'directory') {
-      for (const one of place.node.places.keys()) this.#hideLower(place.node, one)
-      if (place.node.places.size > 0) return
+    const slot = parent.slots.get(name)
+    if (!slot) return
+    if (slot.node.type === 'directory') {
+      for (const one of slot.node.slots.keys()) this.#hideLower(slot.node, one)
+      if (slot.node.slots.size > 0) return
     }
-    if (place.layer < this.#layer) parent.places.delete(name)
+    if (slot.layer < this.#layer) parent.slots.delete(name)
   }
 
   /**
@@ -212,7 +213,7 @@ export class FileTree {
     names: readonly string[],
     path: string,
     missing: 'make' | 'leave' = 'leave',
-  ): Place['node'] | undefined {
+  ): Slot['node'] | undefined {
     const root = folderOf(this.#root)
     const way: Folder[] = []
     const ahead = names.toReversed()
@@ -224,10 +225,10 @@ export class FileTree {
       }
       const here = way.at(-1) ?? root
       // A symlink may point to a whiteout name, which must not become a directory.
-      if (missing === 'make' && !here.places.has(name) && !name.startsWith(WHITEOUT)) {
-        here.places.set(name, { node: { ...ROOT_FOLDER, places: new Map() }, layer: this.#layer })
+      if (missing === 'make' && !here.slots.has(name) && !name.startsWith(WHITEOUT)) {
+        here.slots.set(name, { node: { ...ROOT_FOLDER, slots: new Map() }, layer: this.#layer })
       }
-      const next = here.places.get(name)?.node
+      const next = here.slots.get(name)?.node
       if (next?.type === 'directory') way.push(next)
       else if (next?.type === 'symlink') {
         if (++links > LINKS_MAX) throw new Refusal(`${quoted(path)} has a symlink loop`)
@@ -257,7 +258,7 @@ export function* walkTree(
   }
 }
 
-function folderOf({ node }: Place): Folder {
+function folderOf({ node }: Slot): Folder {
   if (node.type !== 'directory') throw new TypeError('the root is a folder')
   return node
 }
@@ -305,9 +306,9 @@ function checkText(path: string): void {
   }
 }
 
-function freeze({ places, ...folder }: Folder): FolderNode {
+function freeze({ slots, ...folder }: Folder): FolderNode {
   const children = new Map<string, TreeNode>()
-  for (const [name, { node }] of places) {
+  for (const [name, { node }] of slots) {
     children.set(name, node.type === 'directory' ? freeze(node) : node)
   }
   return { ...folder, children }

@@ -42,11 +42,11 @@ function isExtended({ type }: MbrEntry): boolean {
 
 function readMbr(read: ReadDisk, start: number): readonly MbrEntry[] {
   const view = viewOf(read(start, SECTOR_BYTES))
-  const places = [446, 462, 478, 494]
+  const offsets = [446, 462, 478, 494]
   // FAT and NTFS boot sectors have the same signature, but code in place of the boot flags.
-  const hasFlags = start > 0 || places.every((at) => (view.getUint8(at) & 0x7f) === 0)
+  const hasFlags = start > 0 || offsets.every((at) => (view.getUint8(at) & 0x7f) === 0)
   if (view.getUint16(510) !== 0x55aa || !hasFlags) return []
-  return places
+  return offsets
     .map((at, index) => ({
       number: index + 1,
       type: view.getUint8(at + 4),

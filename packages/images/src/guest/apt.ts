@@ -14,7 +14,7 @@ export interface AptInit extends AbortOptions {
 }
 
 /** Queries apt's package lists. The result is empty for an unknown package. */
-export interface AptKnowledge {
+export interface AptQueries {
   /** Returns the output of `apt-cache show NAME`. */
   show(name: string): Promise<string>
   /** Returns the output of `apt-cache depends --recurse NAME`, with hard dependencies only. */
@@ -42,7 +42,7 @@ export interface AptDownloads extends AsyncDisposable {
   download(
     what: string,
     folder: string,
-    choose: (apt: AptKnowledge) => Choice | Promise<Choice>,
+    choose: (apt: AptQueries) => Choice | Promise<Choice>,
   ): Promise<AptDownload>
 }
 
@@ -102,7 +102,7 @@ class Apt implements AptDownloads {
   async download(
     what: string,
     folder: string,
-    choose: (apt: AptKnowledge) => Choice | Promise<Choice>,
+    choose: (apt: AptQueries) => Choice | Promise<Choice>,
   ): Promise<AptDownload> {
     await this.#check()
     let complaint = `apt does not know ${what}`

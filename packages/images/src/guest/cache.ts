@@ -21,7 +21,7 @@ export interface GuestCache {
    * @param make - fills an empty directory
    * @returns the absolute path of the directory
    */
-  madeOnce(name: string, make: (folder: string) => Promise<void>): Promise<string>
+  getOrBuild(name: string, make: (folder: string) => Promise<void>): Promise<string>
   /** Returns the absolute path of the newest directory whose name has this prefix. */
   newest(prefix: string): Promise<string | undefined>
   /** Creates an empty directory that the caller must remove. If it is killed, a later run does. */
@@ -34,7 +34,7 @@ export async function openGuestCache(folder: string = defaultFolder()): Promise<
   await sweep(folder)
   return {
     folder,
-    madeOnce: (name, make) => madeOnce(folder, name, make),
+    getOrBuild: (name, make) => getOrBuild(folder, name, make),
     newest: async (prefix) => (await newestFirst(folder, prefix))[0],
     makeTemporary: () => makeTemporary(folder),
   }
@@ -49,7 +49,7 @@ async function makeTemporary(cache: string): Promise<string> {
   return await mkdtemp(join(cache, TEMPORARY))
 }
 
-async function madeOnce(
+async function getOrBuild(
   cache: string,
   name: string,
   make: (folder: string) => Promise<void>,

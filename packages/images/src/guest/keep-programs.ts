@@ -1,12 +1,12 @@
 import { chmod, copyFile, lstat, mkdir, readFile, readlink } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { type ElfNeeds, readElfNeeds } from '../core/elf.ts'
-import { brokenPackage, type GuestMaking } from './making.ts'
+import { brokenPackage, type BuildContext } from './build-context.ts'
 
 /** The maximum number of symlinks followed in one path, as in Linux. */
 const LINKS_MAX = 40
 
-export interface Keeping {
+export interface KeepProgramsInit {
   /** The directory in which the packages are unpacked. */
   readonly tree: string
   /** The programs and libraries to copy, relative to `tree`. */
@@ -20,14 +20,14 @@ export interface Keeping {
  * because `ldd` would find this machine's libraries and may run the program.
  */
 export async function keepPrograms(
-  { tree, paths, kept }: Keeping,
-  making: GuestMaking,
+  { tree, paths, kept }: KeepProgramsInit,
+  build: BuildContext,
 ): Promise<void> {
-  const { libraryFolder } = making.names
-  const places = [`lib/${libraryFolder}`, `usr/lib/${libraryFolder}`, 'lib', 'usr/lib']
+  const { libraryFolder } = build.names
+  const directories = [`lib/${libraryFolder}`, `usr/lib/${libraryFolder}`, 'lib', 'usr/lib']
   const keep = async (from: readonly string[], to: string): Promise<ElfNeeds> => {
     const source = await firstInside(tree, from)
-    if (source === undefined) throw brokenPackage(making, `${to} is in none of the packages`)
+    if (source === undefined) throw brokenPackage(build, `${to} is in none of the packages`)
     const target = join(kept, to)
     await mkdir(dirname(target), { recursive: true })
     await copyFile(source, target)
@@ -42,7 +42,7 @@ export async function keepPrograms(
   }
   // Iterating over a set also visits the elements that are added meanwhile.
   for (const library of wanted) {
-    const from = places.map((place) => join(place, library))
+    const from = directories.map((directory) => join(directory, library))
     const needs = await keep(from, join('lib', libraryFolder, library))
     for (const one of needs.libraries) wanted.add(one)
   }
@@ -69,7 +69,7 @@ async function firstInside(tree: string, paths: readonly string[]): Promise<stri
  */
 export async function keptCommand(
   { kept, path }: { readonly kept: string; readonly path: string },
-  { names }: GuestMaking,
+  { names }: BuildContext,
 ): Promise<[string, ...string[]]> {
   const libraries = join(kept, 'lib', names.libraryFolder)
   // The C library also names the loader, and is quicker to read than a large program.

@@ -2,7 +2,7 @@ import { chmod, copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:f
 import { basename, join } from 'node:path'
 import { KERNEL_MODULES, kernelPackages } from '../core/debian.ts'
 import type { KernelModule } from '../core/guest.ts'
-import { brokenPackage, type GuestMaking, unpackPackages } from './making.ts'
+import { brokenPackage, type BuildContext, unpackPackages } from './build-context.ts'
 
 export interface Kernel {
   readonly kernelPath: string
@@ -15,9 +15,9 @@ export interface Kernel {
 const FORMAT = 1
 
 /** Returns the distribution's kernel for VMs, and downloads it if it is not cached. */
-export async function prepareKernel(making: GuestMaking): Promise<Kernel> {
-  const name = `guest-kernel-${FORMAT}-${making.architecture}`
-  return await readKernel(await making.cache.madeOnce(name, (empty) => fetchKernel(empty, making)))
+export async function prepareKernel(build: BuildContext): Promise<Kernel> {
+  const name = `guest-kernel-${FORMAT}-${build.architecture}`
+  return await readKernel(await build.cache.getOrBuild(name, (empty) => fetchKernel(empty, build)))
 }
 
 /** @param folder - a directory filled by {@link keepKernel} */
@@ -37,29 +37,29 @@ export async function readKernel(folder: string): Promise<Kernel> {
   }
 }
 
-async function fetchKernel(folder: string, making: GuestMaking): Promise<void> {
-  const { kernelMetaPackage } = making.names
+async function fetchKernel(folder: string, build: BuildContext): Promise<void> {
+  const { kernelMetaPackage } = build.names
   const download = join(folder, 'download')
   await mkdir(download)
-  const { names, files } = await making.apt.download(
+  const { names, files } = await build.apt.download(
     `the kernel of ${kernelMetaPackage}`,
     download,
     async (apt) => kernelPackages(await apt.show(kernelMetaPackage)).map((name) => [name]),
   )
   const tree = join(download, 'tree')
-  await unpackPackages(files, tree, making)
-  await keepKernel({ tree, folder, kernelPackage: names.join() }, making)
+  await unpackPackages(files, tree, build)
+  await keepKernel({ tree, folder, kernelPackage: names.join() }, build)
   await rm(download, { recursive: true })
 }
 
 /** Copies the kernel and its modules from the `tree` in which the package is unpacked. */
 export async function keepKernel(
   { tree, folder, kernelPackage }: Readonly<Record<'tree' | 'folder' | 'kernelPackage', string>>,
-  making: GuestMaking,
+  build: BuildContext,
 ): Promise<void> {
   const boot = join(tree, 'boot')
   const image = (await readdir(boot)).find((name) => name.startsWith('vmlinuz-'))
-  if (image === undefined) throw brokenPackage(making, `${kernelPackage} holds no kernel`)
+  if (image === undefined) throw brokenPackage(build, `${kernelPackage} holds no kernel`)
   await copyReadable(join(boot, image), join(folder, 'vmlinuz'))
   await mkdir(join(folder, 'modules'))
   // Without `withFileTypes`, Node follows symlinks, some of which lead into this machine's /etc.

@@ -6,7 +6,12 @@ import { guestEntries, type GuestProgram, programKernelArguments } from '../core
 import { staticProgram } from '../static-programs.ts'
 import { prepareKernel } from './kernel.ts'
 import { keepPrograms } from './keep-programs.ts'
-import { type GuestImage, type GuestMaking, packInitramfs, unpackPackages } from './making.ts'
+import {
+  type GuestImage,
+  type BuildContext,
+  packInitramfs,
+  unpackPackages,
+} from './build-context.ts'
 
 /** A guest that runs one of the distribution's programs, and contains only it and its libraries. */
 export interface PackagedGuest {
@@ -27,42 +32,42 @@ export interface PackagedGuest {
 const FORMAT = 1
 
 export async function preparePackagedGuest(
-  making: GuestMaking,
+  build: BuildContext,
   guest: PackagedGuest,
 ): Promise<GuestImage> {
-  const { kernelPath, kernelPackage, modules } = await prepareKernel(making)
-  const files = await making.cache.madeOnce(
-    `${guest.name}-packages-${FORMAT}-${making.architecture}`,
-    (folder) => fetchProgram(folder, guest, making),
+  const { kernelPath, kernelPackage, modules } = await prepareKernel(build)
+  const files = await build.cache.getOrBuild(
+    `${guest.name}-packages-${FORMAT}-${build.architecture}`,
+    (folder) => fetchProgram(folder, guest, build),
   )
-  const init = await staticProgram('init', making)
+  const init = await staticProgram('init', build)
   const { program } = guest
   const entries = guestEntries({ init, program, modules: await modules() })
-  const initrdPath = await packInitramfs(making, guest.name, [
+  const initrdPath = await packInitramfs(build, guest.name, [
     ...entries,
     ...(await readTree(files, 'root')),
   ])
-  const kernelArguments = programKernelArguments(making.architecture, guest.kernelSettings)
+  const kernelArguments = programKernelArguments(build.architecture, guest.kernelSettings)
   return { kernelPath, initrdPath, kernelArguments, kernelPackage }
 }
 
 async function fetchProgram(
   folder: string,
   { packageNames, program }: PackagedGuest,
-  making: GuestMaking,
+  build: BuildContext,
 ): Promise<void> {
   const download = join(folder, 'download')
   await mkdir(download)
   const [name] = packageNames
   const what = `${name} and its libraries`
-  const { files } = await making.apt.download(what, download, async ({ depends }) => {
+  const { files } = await build.apt.download(what, download, async ({ depends }) => {
     const graph = await depends(name)
     return graph === '' ? [] : [withLibraries(packageNames, graph)]
   })
   const tree = join(download, 'tree')
-  await unpackPackages(files, tree, making)
+  await unpackPackages(files, tree, build)
   const [path = ''] = program.arguments
-  await keepPrograms({ tree, paths: [path], kept: folder }, making)
+  await keepPrograms({ tree, paths: [path], kept: folder }, build)
   await rm(download, { recursive: true })
 }
 

@@ -24,14 +24,14 @@ import { treeOfFolder } from './folder-tree.ts'
 import { keepPrograms } from './keep-programs.ts'
 import { prepareKernel } from './kernel.ts'
 import {
-  beginMaking,
+  openBuildContext,
   brokenPackage,
   type GuestImage,
   type GuestImageInit,
-  type GuestMaking,
+  type BuildContext,
   packInitramfs,
   unpackPackages,
-} from './making.ts'
+} from './build-context.ts'
 import { runTool } from './tools.ts'
 
 /** The version of the cached disk. Increase it when the content changes. */
@@ -69,19 +69,19 @@ const ACCESS = 'local all all trust\nhost all all all trust\n'
 export async function preparePostgresGuest(
   init: GuestImageInit = {},
 ): Promise<GuestImage & { readonly diskPath: string }> {
-  await using making = await beginMaking(init)
-  if (making.architecture !== hostArchitecture()) {
-    throw new RangeError(`architecture must be ${hostArchitecture()}, got ${making.architecture}`)
+  await using build = await openBuildContext(init)
+  if (build.architecture !== hostArchitecture()) {
+    throw new RangeError(`architecture must be ${hostArchitecture()}, got ${build.architecture}`)
   }
-  const { kernelPath, kernelPackage, modules } = await prepareKernel(making)
-  const folder = await making.cache.madeOnce(
-    `postgres-disk-${FORMAT}-${making.architecture}`,
+  const { kernelPath, kernelPackage, modules } = await prepareKernel(build)
+  const folder = await build.cache.getOrBuild(
+    `postgres-disk-${FORMAT}-${build.architecture}`,
     async (empty) => {
       // Work outside the cache, which the user `nobody`, who creates the database, cannot access.
       const work = await mkdtemp(join(tmpdir(), 'mycelium-postgres-'))
       try {
         await chmod(work, 0o755)
-        await makeDisk(work, empty, making)
+        await makeDisk(work, empty, build)
       } finally {
         await rm(work, { recursive: true })
       }
@@ -89,26 +89,26 @@ export async function preparePostgresGuest(
   )
   const user = { uid: NOBODY, gid: NOBODY }
   const program = { arguments: ['/usr/bin/postgres', '-D', `/${DATA}`], user }
-  const parts = { init: await staticProgram('init', making), program, disk: '/dev/vda' }
+  const parts = { init: await staticProgram('init', build), program, disk: '/dev/vda' }
   const entries = guestEntries({ ...parts, modules: await modules() })
   return {
     kernelPath,
-    initrdPath: await packInitramfs(making, 'postgres', entries),
+    initrdPath: await packInitramfs(build, 'postgres', entries),
     diskPath: join(folder, 'disk'),
-    kernelArguments: programKernelArguments(making.architecture),
+    kernelArguments: programKernelArguments(build.architecture),
     kernelPackage,
   }
 }
 
-async function makeDisk(work: string, folder: string, making: GuestMaking): Promise<void> {
+async function makeDisk(work: string, folder: string, build: BuildContext): Promise<void> {
   const [tree, root] = [join(work, 'tree'), join(work, 'root')]
   await mkdir(join(root, 'usr/bin'), { recursive: true })
   await mkdir(join(root, 'tmp'))
   await chmod(join(root, 'tmp'), 0o1777)
-  await fetchPackages(work, tree, making)
+  await fetchPackages(work, tree, build)
   const programs = 'usr/lib/postgresql'
   const [version] = await readdir(join(tree, programs))
-  if (version === undefined) throw brokenPackage(making, 'the package holds no PostgreSQL')
+  if (version === undefined) throw brokenPackage(build, 'the package holds no PostgreSQL')
   const home = join(programs, version)
   const libraries = (await readdir(join(tree, home, 'lib'))).filter(
     (name) => name.endsWith('.so') && !name.startsWith('llvmjit'),
@@ -117,11 +117,11 @@ async function makeDisk(work: string, folder: string, making: GuestMaking): Prom
     ...['bin/postgres', 'bin/initdb'].map((name) => join(home, name)),
     ...libraries.map((name) => join(home, 'lib', name)),
   ]
-  await keepPrograms({ tree, paths, kept: root }, making)
+  await keepPrograms({ tree, paths, kept: root }, build)
   for (const share of [join('usr/share/postgresql', version), 'usr/share/zoneinfo']) {
     await cp(join(tree, share), join(root, share), { recursive: true, verbatimSymlinks: true })
   }
-  await makeDatabase(root, home, making)
+  await makeDatabase(root, home, build)
   await symlink(
     join('..', home.replace(/^usr\//, ''), 'bin/postgres'),
     join(root, 'usr/bin/postgres'),
@@ -129,33 +129,33 @@ async function makeDisk(work: string, folder: string, making: GuestMaking): Prom
   const { root: files, pathOf } = await treeOfFolder(root, (path) => {
     return path.startsWith(DATA) ? { uid: NOBODY, gid: NOBODY } : { uid: 0, gid: 0 }
   })
-  const place = { folder, freeBytes: Number.MAX_SAFE_INTEGER, making }
-  await chmod(await packDisk(place, { root: files, pathOf }, SPARE_BYTES), 0o644)
+  const workspace = { folder, freeBytes: Number.MAX_SAFE_INTEGER, build }
+  await chmod(await packDisk(workspace, { root: files, pathOf }, SPARE_BYTES), 0o644)
 }
 
-async function fetchPackages(work: string, tree: string, making: GuestMaking): Promise<void> {
+async function fetchPackages(work: string, tree: string, build: BuildContext): Promise<void> {
   const download = join(work, 'download')
   await mkdir(download)
   const what = 'postgresql and its libraries'
-  const { files } = await making.apt.download(what, download, async (known) => {
+  const { files } = await build.apt.download(what, download, async (known) => {
     const name = /^Depends: (postgresql-\d+)/m.exec(await known.show('postgresql'))?.[1]
     if (name === undefined) return []
     // The JIT compiler only helps long queries, and is larger than everything else.
     return [withLibraries([name, 'tzdata'], await known.depends(name), ['libllvm'])]
   })
-  await unpackPackages(files, tree, making)
+  await unpackPackages(files, tree, build)
 }
 
 /**
  * Creates an empty database with the guest's own programs and libraries, which this machine may
  * lack. They are run through the guest's loader, with an explicit library path.
  */
-async function makeDatabase(root: string, home: string, making: GuestMaking): Promise<void> {
+async function makeDatabase(root: string, home: string, build: BuildContext): Promise<void> {
   const [initdb, postgres] = ['initdb', 'postgres'].map((name) => join(root, home, 'bin', name))
   const data = join(root, DATA)
   if (initdb === undefined || postgres === undefined) return
   const { interpreter = '' } = readElfNeeds(await readFile(postgres)) ?? {}
-  const libraries = join(root, 'lib', making.names.libraryFolder)
+  const libraries = join(root, 'lib', build.names.libraryFolder)
   const load = [join(root, interpreter), '--library-path', libraries, '--argv0']
   // initdb runs the file named postgres next to it, so replace that with a wrapper.
   await rename(postgres, `${postgres}.kept`)
@@ -172,9 +172,9 @@ async function makeDatabase(root: string, home: string, making: GuestMaking): Pr
       ...['--pdeathsig=KILL', ...load, initdb, initdb, '--pgdata', data, '--username=postgres'],
       ...['--auth=trust', '--locale=C', '--encoding=UTF8', '--no-sync', '--no-instructions'],
     ],
-    { ...making.init, cwd: '/' },
+    { ...build.init, cwd: '/' },
   )
-  if (result.exitCode !== 0) throw brokenPackage(making, `initdb: ${result.complaint}`)
+  if (result.exitCode !== 0) throw brokenPackage(build, `initdb: ${result.complaint}`)
   await rename(`${postgres}.kept`, postgres)
   await appendFile(join(data, 'postgresql.conf'), SETTINGS)
   await writeFile(join(data, 'pg_hba.conf'), ACCESS)

@@ -1,4 +1,4 @@
-import { beginMaking, type GuestImage, type GuestImageInit } from './making.ts'
+import { openBuildContext, type GuestImage, type GuestImageInit } from './build-context.ts'
 import { preparePackagedGuest } from './packaged-guest.ts'
 
 /**
@@ -9,8 +9,8 @@ import { preparePackagedGuest } from './packaged-guest.ts'
  * Rejects with `ERR_IMAGES_GUEST` or `ERR_IMAGES_NO_COMPILER`, each with a suggested fix.
  */
 export async function prepareRedisGuest(init: GuestImageInit = {}): Promise<GuestImage> {
-  await using making = await beginMaking(init)
-  return await preparePackagedGuest(making, {
+  await using build = await openBuildContext(init)
+  return await preparePackagedGuest(build, {
     name: 'redis',
     packageNames: ['redis-server', 'redis-tools'],
     program: {

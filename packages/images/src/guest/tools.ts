@@ -48,7 +48,7 @@ export async function runTool(
         return
       }
       const ending = error?.signal ? `${command} was ended by ${error.signal}` : error?.message
-      const complaint = lastWord(stderr) ?? lastWord(stdout) ?? ending ?? ''
+      const complaint = lastErrorLine(stderr) ?? lastErrorLine(stdout) ?? ending ?? ''
       if (error?.code === 'ENOENT') resolve({ output: '', complaint: `${command} is missing` })
       else if (typeof error?.code === 'number') {
         resolve({ exitCode: error.code, output: stdout, complaint })
@@ -60,7 +60,7 @@ export async function runTool(
 }
 
 /** Returns the last error line. apt's errors start with `E: `, and any later lines are advice. */
-function lastWord(text: string): string | undefined {
+function lastErrorLine(text: string): string | undefined {
   const lines = text
     .split('\n')
     .map((line) => line.trim())

@@ -10,7 +10,7 @@ import { UNPACK_RATIO_MAX } from '../core/unpack-budget.ts'
 import { ImageRefusedError } from '../errors.ts'
 import { type FilePart, readHead, readPart } from './file-part.ts'
 import { unpackFile } from './unpack.ts'
-import { measure, type Workplace } from './workplace.ts'
+import { measure, type Workspace } from './workspace.ts'
 
 /** Each layer of an image comes with at most two documents, plus their directories. */
 const ENTRIES_MAX: number = 8 * LAYERS_MAX
@@ -29,7 +29,7 @@ export function archivedName(path: string): string {
  * Opens an archive or a directory.
  * @throws {Refusal} if it is not a supported archive
  */
-export async function openArchive(path: string, place: Workplace): Promise<Archive> {
+export async function openArchive(path: string, workspace: Workspace): Promise<Archive> {
   const found = await stat(path)
   if (found.isDirectory()) {
     const names = await listImageFolder(path)
@@ -38,14 +38,14 @@ export async function openArchive(path: string, place: Workplace): Promise<Archi
   }
   if (!found.isFile()) throw new Refusal('it is not a file')
   if (found.size === 0) throw new Refusal('it is empty')
-  const to = join(place.folder, 'archive')
-  const plain = await unpackFile({ from: path, to, ratioMax: UNPACK_RATIO_MAX }, place)
+  const to = join(workspace.folder, 'archive')
+  const plain = await unpackFile({ from: path, to, ratioMax: UNPACK_RATIO_MAX }, workspace)
   const head = await readHead(plain)
   if (!isTar(head)) checkNoDisk(head, 'container')
   if (findMark(head, [['UTF-16', 0, '\xff\xfe']])) {
     throw new Refusal('it was saved as text, as by > of PowerShell: use docker save -o FILE')
   }
-  return await readTar(await wholeFile(plain), place)
+  return await readTar(await wholeFile(plain), workspace)
 }
 
 /**
@@ -87,7 +87,7 @@ async function wholeFile(path: string): Promise<FilePart> {
   return { path, start: 0, bytes: (await stat(path)).size }
 }
 
-async function readTar(whole: FilePart, { signal }: Workplace): Promise<Archive> {
+async function readTar(whole: FilePart, { signal }: Workspace): Promise<Archive> {
   const files = new Map<string, FilePart>()
   // Identical layers are stored as one file and links to it.
   const links = new Map<string, string>()
@@ -100,7 +100,9 @@ async function readTar(whole: FilePart, { signal }: Workplace): Promise<Archive>
       if (++count > ENTRIES_MAX) throw new Refusal(TOO_MANY)
       const { path, type, target, bytes, storedBytes } = part.entry
       if (storedBytes !== undefined) {
-        throw new Refusal(`${quoted(path)} is a sparse file: import the directory that tar -xf makes`)
+        throw new Refusal(
+          `${quoted(path)} is a sparse file: import the directory that tar -xf makes`,
+        )
       }
       const name = archivedName(path)
       if (type === 'file') files.set(name, { ...whole, start: part.contentAt, bytes })

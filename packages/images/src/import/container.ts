@@ -14,7 +14,7 @@ import { openArchive } from './archive.ts'
 import { findImage, type Layer } from './archived-image.ts'
 import { checkedLayer, type Chunks, readHead, readPart } from './file-part.ts'
 import { unpacked } from './unpack.ts'
-import type { Workplace } from './workplace.ts'
+import type { Workspace } from './workspace.ts'
 
 /** The maximum size of /etc/passwd and /etc/group. Larger files are ignored. */
 const USER_FILE_BYTES_MAX = 1_048_576
@@ -32,18 +32,18 @@ export interface Container {
  *
  * @throws {Refusal} if it is broken or hostile
  */
-export async function readContainer(path: string, place: Workplace): Promise<Container> {
-  const archive = await openArchive(path, place)
-  const { configBytes, layers } = await findImage(archive, place.making.architecture)
+export async function readContainer(path: string, workspace: Workspace): Promise<Container> {
+  const archive = await openArchive(path, workspace)
+  const { configBytes, layers } = await findImage(archive, workspace.build.architecture)
   const config = readConfig(configBytes)
   if (config.layerDigests.length !== layers.length) {
     throw new Refusal(`it has ${layers.length} layers and says ${config.layerDigests.length}`)
   }
-  const folder = join(place.folder, 'contents')
+  const folder = join(workspace.folder, 'contents')
   await mkdir(folder)
-  const unpacking = new Unpacking(folder, place)
+  const unpacking = new Unpacking(folder, workspace)
   for (const [index, layer] of layers.entries()) {
-    await unpacking.addLayer(layer, config.layerDigests[index] ?? '', place)
+    await unpacking.addLayer(layer, config.layerDigests[index] ?? '', workspace)
   }
   return await unpacking.finish(config)
 }
@@ -55,20 +55,20 @@ class Unpacking {
   readonly #budget: UnpackBudget
   #contents = 0
 
-  constructor(folder: string, { freeBytes: bytesMax }: Workplace) {
+  constructor(folder: string, { freeBytes: bytesMax }: Workspace) {
     this.#folder = folder
     const [ratioMax, freeBytes] = [UNPACK_RATIO_MAX, UNPACK_FREE_BYTES]
     this.#budget = new UnpackBudget({ bytesMax, ratioMax, freeBytes })
   }
 
   /** @param layerDigest - the digest of the uncompressed layer */
-  async addLayer(layer: Layer, layerDigest: string, place: Workplace): Promise<void> {
+  async addLayer(layer: Layer, layerDigest: string, workspace: Workspace): Promise<void> {
     // Detect the compression from the first bytes, regardless of the media type.
     const packing = packingOf(await readHead(layer.path, layer.start, layer.bytes))
     const packed = checkedLayer(readPart(layer), layer.digest)
     this.#budget.read(layer.bytes)
     this.#tree.beginLayer()
-    const plain = unpacked(packed, { packing, what: 'a layer' }, place)
+    const plain = unpacked(packed, { packing, what: 'a layer' }, workspace)
     await this.#unpack(checkedLayer(plain, layerDigest))
   }
 

@@ -23,7 +23,8 @@ export async function* readPart({ path, start, bytes }: FilePart): AsyncGenerato
   await using file = await open(path)
   for (let at = 0; at < bytes; at += CHUNK_BYTES) {
     const chunk = Buffer.alloc(Math.min(CHUNK_BYTES, bytes - at))
-    if ((await readAll(file, chunk, start + at)) < chunk.length) throw new Refusal('it is truncated')
+    if ((await readAll(file, chunk, start + at)) < chunk.length)
+      throw new Refusal('it is truncated')
     yield chunk
   }
 }

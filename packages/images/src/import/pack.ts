@@ -10,7 +10,7 @@ import { type FolderNode, walkTree } from '../core/file-tree.ts'
 import { guestEntries, type GuestParts } from '../core/guest.ts'
 import { GuestImageError } from '../errors.ts'
 import type { Container } from './container.ts'
-import { checkRoom, runInstalled, systemSearchPath, type Workplace } from './workplace.ts'
+import { checkRoom, runInstalled, systemSearchPath, type Workspace } from './workspace.ts'
 
 /**
  * Writes a guest's initramfs.
@@ -19,11 +19,11 @@ import { checkRoom, runInstalled, systemSearchPath, type Workplace } from './wor
  * @returns the path of the file
  */
 export async function packGuest(
-  place: Workplace,
+  workspace: Workspace,
   parts: GuestParts,
   container?: Pick<Container, 'root' | 'pathOf'>,
 ): Promise<string> {
-  const path = join(place.folder, 'initrd.gz')
+  const path = join(workspace.folder, 'initrd.gz')
   const entries = guestEntries(parts)
   async function* records(): AsyncGenerator<Uint8Array> {
     yield* cpioEntries(entries.slice(0, -1))
@@ -38,7 +38,7 @@ export async function packGuest(
   }
   // A guest reads it only once, so compressing three times faster is worth a tenth more size.
   const gzip = createGzip({ level: constants.Z_BEST_SPEED })
-  const { signal } = place
+  const { signal } = workspace
   await pipeline(records(), gzip, createWriteStream(path), { ...(signal && { signal }) })
   return path
 }
@@ -57,26 +57,26 @@ const BYTES_PER_FILE = 16_384
  * @returns the path of the file
  */
 export async function packDisk(
-  place: Workplace,
+  workspace: Workspace,
   { root, pathOf }: Pick<Container, 'root' | 'pathOf'>,
   spareBytes: number,
 ): Promise<string> {
-  const path = join(place.folder, 'disk')
+  const path = join(workspace.folder, 'disk')
   const { bytes, files } = measure(root, spareBytes)
-  checkRoom(place, bytes)
+  checkRoom(workspace, bytes)
   await writeFile(path, '')
   await truncate(path, bytes)
-  await run(place, [
+  await run(workspace, [
     ...['mkfs.ext4', '-q', '-F', '-b', `${BLOCK_BYTES}`, '-I', `${INODE_BYTES}`],
     ...['-N', `${files}`, '-m', '0'],
     // Initialize everything now, so that the guest need not do it on its first boot.
     ...['-E', 'lazy_itable_init=0,lazy_journal_init=0,nodiscard', path],
   ])
-  const script = join(place.folder, 'script')
+  const script = join(workspace.folder, 'script')
   const lines = Array.from(ext4Script(root, pathOf), (line) => encodePath(`${line}\n`))
   await writeFile(script, Buffer.concat(lines))
   // debugfs echoes every command that it reads.
-  await run(place, ['sh', '-c', 'exec debugfs -w -f "$0" "$1" >/dev/null', script, path])
+  await run(workspace, ['sh', '-c', 'exec debugfs -w -f "$0" "$1" >/dev/null', script, path])
   await rm(script)
   return path
 }
@@ -95,9 +95,9 @@ function measure(root: FolderNode, spareBytes: number): { bytes: number; files: 
 }
 
 /** Runs an e2fsprogs tool. debugfs exits with 0 even after errors, so its error output decides. */
-async function run(place: Workplace, command: readonly string[]): Promise<void> {
+async function run(workspace: Workspace, command: readonly string[]): Promise<void> {
   const options = { packageName: 'e2fsprogs', searchPath: systemSearchPath() }
-  const { exitCode, complaint } = await runInstalled(place, command, options)
+  const { exitCode, complaint } = await runInstalled(workspace, command, options)
   const isSilent = complaint === '' || /^debugfs [\d.]+ \(/.test(complaint)
   if (exitCode === 0 && isSilent) return
   throw new GuestImageError({ reason: complaint, fix: 'check the free disk space' })

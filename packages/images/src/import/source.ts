@@ -9,7 +9,7 @@ import { readContainer } from './container.ts'
 import { type DiskFormat, importDisk } from './disk.ts'
 import { packDisk, packGuest } from './pack.ts'
 import { checkRootDevice } from './root-device.ts'
-import { type ImportedImage, type Workplace } from './workplace.ts'
+import { type ImportedImage, type Workspace } from './workspace.ts'
 
 /** A kernel and its initramfs, the form that this package's guests also have. */
 export interface KernelFiles {
@@ -77,45 +77,54 @@ export function sourcePath(source: ImageSource): string {
  * Converts a source to boot files.
  * @throws {Refusal} if it is broken or hostile
  */
-export async function importSource(source: ImageSource, place: Workplace): Promise<ImportedImage> {
+export async function importSource(
+  source: ImageSource,
+  workspace: Workspace,
+): Promise<ImportedImage> {
   switch (source.format) {
     case 'kernel':
-      return await copyKernel(source, place)
+      return await copyKernel(source, workspace)
     case 'raw':
     case 'qcow2':
-      return await importSystem(source, place)
+      return await importSystem(source, workspace)
     case 'container':
-      return await importContainer(source, place)
+      return await importContainer(source, workspace)
   }
 }
 
-async function importSystem(source: DiskSource, place: Workplace): Promise<ImportedImage> {
+async function importSystem(source: DiskSource, workspace: Workspace): Promise<ImportedImage> {
   const { format, kernel, rootDevice = WHOLE_DISK } = source
   const isLiteral = format === 'raw' && kernel !== undefined
-  const diskPath = await importDisk({ ...source, path: resolve(source.diskPath), isLiteral }, place)
-  if (!kernel) await checkRootDevice({ diskPath, rootDevice }, place)
+  const diskPath = await importDisk(
+    { ...source, path: resolve(source.diskPath), isLiteral },
+    workspace,
+  )
+  if (!kernel) await checkRootDevice({ diskPath, rootDevice }, workspace)
   const booting = kernel
-    ? await copyKernel(kernel, place)
-    : await makeKernel(place, { program: 'system', disk: rootDevice })
+    ? await copyKernel(kernel, workspace)
+    : await makeKernel(workspace, { program: 'system', disk: rootDevice })
   return { ...booting, diskPath }
 }
 
 async function importContainer(
   { archivePath, disk }: ContainerSource,
-  place: Workplace,
+  workspace: Workspace,
 ): Promise<ImportedImage> {
-  const container = await readContainer(resolve(archivePath), place)
+  const container = await readContainer(resolve(archivePath), workspace)
   const { program } = container
-  if (!disk) return await makeKernel(place, { program }, container)
-  const diskPath = await packDisk(place, container, disk.spareBytes)
-  return { ...(await makeKernel(place, { program, disk: WHOLE_DISK })), diskPath }
+  if (!disk) return await makeKernel(workspace, { program }, container)
+  const diskPath = await packDisk(workspace, container, disk.spareBytes)
+  return { ...(await makeKernel(workspace, { program, disk: WHOLE_DISK })), diskPath }
 }
 
 async function copyKernel(
   files: Omit<KernelSource, 'format'>,
-  place: Workplace,
+  workspace: Workspace,
 ): Promise<ImportedImage> {
-  const [kernelPath, initrdPath] = [join(place.folder, 'kernel'), join(place.folder, 'initrd')]
+  const [kernelPath, initrdPath] = [
+    join(workspace.folder, 'kernel'),
+    join(workspace.folder, 'initrd'),
+  ]
   for (const [from, to] of [
     [files.kernelPath, kernelPath],
     [files.initrdPath, initrdPath],
@@ -123,22 +132,22 @@ async function copyKernel(
     if (!(await stat(from)).isFile()) throw new Refusal('it is not a file')
     await copyFile(from, to)
   }
-  const { kernelArguments = programKernelArguments(place.making.architecture) } = files
+  const { kernelArguments = programKernelArguments(workspace.build.architecture) } = files
   return { kernelPath, initrdPath, kernelArguments }
 }
 
 /** Copies the distribution's kernel and builds an initramfs for it. */
 async function makeKernel(
-  place: Workplace,
+  workspace: Workspace,
   parts: Pick<GuestParts, 'program' | 'disk'>,
   container?: Parameters<typeof packGuest>[2],
 ): Promise<ImportedImage> {
-  const { making } = place
-  const kernel = await prepareKernel(making)
+  const { build } = workspace
+  const kernel = await prepareKernel(build)
   const modules = await kernel.modules()
-  const init = await staticProgram('init', making)
-  const initrdPath = await packGuest(place, { ...parts, init, modules }, container)
-  const kernelPath = join(place.folder, 'kernel')
+  const init = await staticProgram('init', build)
+  const initrdPath = await packGuest(workspace, { ...parts, init, modules }, container)
+  const kernelPath = join(workspace.folder, 'kernel')
   await copyFile(kernel.kernelPath, kernelPath)
-  return { kernelPath, initrdPath, kernelArguments: programKernelArguments(making.architecture) }
+  return { kernelPath, initrdPath, kernelArguments: programKernelArguments(build.architecture) }
 }

@@ -11,7 +11,7 @@ import { UNPACK_FREE_BYTES, UnpackBudget } from '../core/unpack-budget.ts'
 import { ZstdFrames } from '../core/zstd-frames.ts'
 import { confined, CONVERT_MEMORY_BYTES } from './confined.ts'
 import { type Chunks, readHead, readPart } from './file-part.ts'
-import { EXIT_NO_PROGRAM, notInstalled, type Workplace } from './workplace.ts'
+import { EXIT_NO_PROGRAM, notInstalled, type Workspace } from './workspace.ts'
 
 /** The Debian packages of the decompressors that Node has no library for. */
 const PACKAGES = { xz: 'xz-utils', bzip2: 'bzip2' } as const
@@ -19,7 +19,7 @@ const COMPLAINT_LENGTH_MAX = 1_024
 /** The size of output chunks, and so the granularity of the holes that zeros leave in a file. */
 const PIECE_BYTES = 65_536
 
-type Unpacking = Partial<Pick<Workplace, 'making' | 'signal'>>
+type Unpacking = Partial<Pick<Workspace, 'build' | 'signal'>>
 
 /** An error that a decompressor reports about its input. */
 class PackingRefusal extends Refusal {}
@@ -32,19 +32,19 @@ class PackingRefusal extends Refusal {}
  */
 export async function unpackFile(
   { from, to, ratioMax }: { readonly from: string; readonly to: string; readonly ratioMax: number },
-  place: Workplace,
+  workspace: Workspace,
 ): Promise<string> {
   const packing = packingOf(await readHead(from))
   if (packing === undefined) return from
   const { size: bytes } = await stat(from)
-  const limits = { bytesMax: place.freeBytes, ratioMax, freeBytes: UNPACK_FREE_BYTES }
+  const limits = { bytesMax: workspace.freeBytes, ratioMax, freeBytes: UNPACK_FREE_BYTES }
   const budget = new UnpackBudget(limits)
   budget.read(bytes)
   await using file = await open(to, 'wx', 0o600)
   const zeros = Buffer.alloc(PIECE_BYTES)
   const packed = readPart({ path: from, start: 0, bytes })
   let at = 0
-  for await (const chunk of unpacked(packed, { packing, what: 'it' }, place)) {
+  for await (const chunk of unpacked(packed, { packing, what: 'it' }, workspace)) {
     budget.unpack(chunk.length)
     if (!zeros.subarray(0, chunk.length).equals(chunk)) await writeAll(file, chunk, at)
     at += chunk.length
@@ -62,11 +62,11 @@ export async function unpackFile(
 export async function* unpacked(
   chunks: Chunks,
   { packing, what }: { readonly packing: Packing | undefined; readonly what: string },
-  place: Unpacking,
+  workspace: Unpacking,
 ): Chunks {
   try {
-    for await (const chunk of decode(chunks, packing, place)) {
-      place.signal?.throwIfAborted()
+    for await (const chunk of decode(chunks, packing, workspace)) {
+      workspace.signal?.throwIfAborted()
       yield chunk
     }
   } catch (cause) {
@@ -79,7 +79,7 @@ export async function* unpacked(
   }
 }
 
-function decode(chunks: Chunks, packing: Packing | undefined, place: Unpacking): Chunks {
+function decode(chunks: Chunks, packing: Packing | undefined, workspace: Unpacking): Chunks {
   switch (packing) {
     case undefined:
       return chunks
@@ -88,11 +88,11 @@ function decode(chunks: Chunks, packing: Packing | undefined, place: Unpacking):
     case 'zstd': {
       const params = { [constants.ZSTD_d_windowLogMax]: Math.log2(CONVERT_MEMORY_BYTES) }
       const decoder = createZstdDecompress({ chunkSize: PIECE_BYTES, params })
-      return byLibrary(frameByFrame(chunks, place), decoder)
+      return byLibrary(frameByFrame(chunks, workspace), decoder)
     }
     case 'xz':
     case 'bzip2':
-      return byProgram(chunks, packing, place)
+      return byProgram(chunks, packing, workspace)
   }
 }
 
@@ -116,10 +116,14 @@ async function* byLibrary(chunks: Chunks, decoder: Transform): Chunks {
   if (failure instanceof Refusal) throw failure
 }
 
-async function* byProgram(chunks: Chunks, name: keyof typeof PACKAGES, place: Unpacking): Chunks {
+async function* byProgram(
+  chunks: Chunks,
+  name: keyof typeof PACKAGES,
+  workspace: Unpacking,
+): Chunks {
   const [command = '', ...args] = [...confined(0), name, '--decompress', '--stdout']
-  const env = { PATH: place.making?.init.searchPath ?? process.env['PATH'], LC_ALL: 'C' }
-  const child = spawn(command, args, { cwd: '/', env, signal: place.signal })
+  const env = { PATH: workspace.build?.init.searchPath ?? process.env['PATH'], LC_ALL: 'C' }
+  const child = spawn(command, args, { cwd: '/', env, signal: workspace.signal })
   let complaint = ''
   const note = (text: unknown): void => {
     complaint = `${complaint}${String(text)}`.slice(0, COMPLAINT_LENGTH_MAX)

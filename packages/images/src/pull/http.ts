@@ -11,7 +11,7 @@ import type { Chunks } from '../import/file-part.ts'
 /** The maximum number of redirects, as in Docker. */
 export const REDIRECTS_MAX = 10
 const REDIRECTS: readonly number[] = [301, 302, 303, 307, 308]
-const PASSING_CODES: readonly string[] = ['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN']
+const TRANSIENT_CODES: readonly string[] = ['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN']
 
 /** An internal pull error. The caller adds the name of the image. */
 export class PullFailure extends Error {
@@ -22,11 +22,11 @@ export class PullFailure extends Error {
   }
 }
 
-export interface Patience extends AbortOptions {
+export interface RequestLimits extends AbortOptions {
   readonly silenceMs: number
 }
 
-export interface Question extends Patience {
+export interface RequestOptions extends RequestLimits {
   readonly headers?: Readonly<Record<string, string>>
   /**
    * The Authorization header. It is sent only to the original origin, never after a redirect away.
@@ -48,13 +48,13 @@ export interface Answer {
  * Sends a request and follows redirects.
  * @throws {PullFailure}
  */
-export async function ask(first: URL, question: Question): Promise<Answer> {
-  const { authorization: _authorization, form: _form, ...open } = question
+export async function ask(first: URL, requestOptions: RequestOptions): Promise<Answer> {
+  const { authorization: _authorization, form: _form, ...open } = requestOptions
   let url = first
-  let isHome = true
+  let isSameOrigin = true
   for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
-    isHome &&= url.origin === first.origin
-    const response = await send(url, isHome ? question : open)
+    isSameOrigin &&= url.origin === first.origin
+    const response = await send(url, isSameOrigin ? requestOptions : open)
     const { statusCode: status = 0, headers } = response
     if (!REDIRECTS.includes(status) || headers.location === undefined)
       return { url, status, response }
@@ -95,11 +95,11 @@ export async function* bodyOf(
   }
 }
 
-async function send(url: URL, question: Question): Promise<IncomingMessage> {
-  const { authorization, form, signal, silenceMs } = question
+async function send(url: URL, requestOptions: RequestOptions): Promise<IncomingMessage> {
+  const { authorization, form, signal, silenceMs } = requestOptions
   const headers = {
     'user-agent': 'mycelium',
-    ...question.headers,
+    ...requestOptions.headers,
     ...(authorization !== undefined && { authorization }),
     ...(form && { 'content-type': 'application/x-www-form-urlencoded' }),
   }
@@ -135,7 +135,7 @@ function failureOf({ host }: URL, cause: NodeJS.ErrnoException): PullFailure {
       cause,
     })
   }
-  if (PASSING_CODES.includes(code)) {
+  if (TRANSIENT_CODES.includes(code)) {
     return new PullFailure('passing', `the connection to ${host} fails: ${code}`, { cause })
   }
   const [line] = message.split('\n')

@@ -12,7 +12,7 @@ import { Refusal } from '../core/refusal.ts'
 import { ImagePullError, ImageRefusedError } from '../errors.ts'
 import { sha256Of } from '../import/file-part.ts'
 import { type FoundImage, ImageSearch } from '../import/image-search.ts'
-import { measure } from '../import/workplace.ts'
+import { measure } from '../import/workspace.ts'
 import { QUOTA_BYTES_DEFAULT } from '../store/store.ts'
 import { bodyOf, PullFailure } from './http.ts'
 import { type RegistryLogin, Repository } from './repository.ts'
@@ -106,7 +106,10 @@ async function findImage(
 ): Promise<PulledImage & { readonly image: FoundImage }> {
   const accept = ACCEPTED.join(', ')
   const read = (path: string): Promise<Uint8Array> => {
-    return persist(async () => await buffer(bodyOf(await repository.get(path, { accept }))), init)
+    return withRetries(
+      async () => await buffer(bodyOf(await repository.get(path, { accept }))),
+      init,
+    )
   }
   const top = await read(`manifests/${version}`)
   const digest = `sha256:${sha256Of(top)}`
@@ -154,7 +157,7 @@ async function fetchLayer(
   const path = join(init.folder, BLOBS, layer.digest)
   await using file = await open(path, 'w')
   let at = 0
-  await persist(async () => {
+  await withRetries(async () => {
     if (at === layer.bytes) return
     const headers = at === 0 ? {} : { range: `bytes=${at}-` }
     const answer = await repository.get(`blobs/sha256:${layer.digest}`, headers)
@@ -163,14 +166,15 @@ async function fetchLayer(
       await writeAll(file, chunk, at)
       at += chunk.length
     }
-    if (at < layer.bytes) throw new PullFailure('passing', `${answer.url.host} sent a truncated layer`)
+    if (at < layer.bytes)
+      throw new PullFailure('passing', `${answer.url.host} sent a truncated layer`)
   }, init)
   const { digest } = await measure(path)
   if (digest !== layer.digest)
     throw new Refusal(`a layer has the digest ${digest}, not ${layer.digest}`)
 }
 
-async function persist<Value>(
+async function withRetries<Value>(
   attempt: () => Promise<Value>,
   { pauseMs = PAUSE_MS_DEFAULT, onProgress, signal }: PullInit,
 ): Promise<Value> {
@@ -179,8 +183,8 @@ async function persist<Value>(
       return await attempt()
     } catch (error) {
       signal?.throwIfAborted()
-      const isPassing = error instanceof PullFailure && error.problem === 'passing'
-      if (!isPassing || tries === TRIES_MAX) throw error
+      const isTransient = error instanceof PullFailure && error.problem === 'passing'
+      if (!isTransient || tries === TRIES_MAX) throw error
       onProgress?.(`${error.message}; try ${tries + 1} of ${TRIES_MAX} follows`)
       await setTimeout(pauseMs * 2 ** (tries - 1), undefined, { signal })
     }

@@ -7,7 +7,7 @@ import {
   readChallenge,
   readToken,
 } from '../core/registry-answers.ts'
-import { type Answer, ask, bodyOf, nextUrl, type Patience, PullFailure } from './http.ts'
+import { type Answer, ask, bodyOf, nextUrl, type RequestLimits, PullFailure } from './http.ts'
 
 /**
  * Registry credentials. Pass an access token as the password. An identity token is what `docker
@@ -16,7 +16,7 @@ import { type Answer, ask, bodyOf, nextUrl, type Patience, PullFailure } from '.
 export type RegistryLogin =
   { readonly user: string; readonly password: string } | { readonly identityToken: string }
 
-interface RepositoryInit extends Patience {
+interface RepositoryInit extends RequestLimits {
   readonly login: RegistryLogin | undefined
   readonly isPlainHttp: boolean
 }
@@ -26,20 +26,20 @@ type Headers = Readonly<Record<string, string>>
 export class Repository {
   readonly #name: string
   readonly #login: RegistryLogin | undefined
-  readonly #patience: Patience
+  readonly #limits: RequestLimits
   readonly #base: URL
   #authorization: string | undefined
   #hasAnswered = false
 
   /** @throws {PullFailure} if the registry's host is invalid */
   constructor({ registry, repository }: ImageReference, init: RepositoryInit) {
-    const { login, isPlainHttp, ...patience } = init
+    const { login, isPlainHttp, ...limits } = init
     const scheme = isPlainHttp ? 'http' : 'https'
     const base = URL.parse(`${scheme}://${apiHostOf(registry)}/v2/${repository}/`)
     if (!base) throw new PullFailure('unreached', `${registry} is not a valid address`)
     this.#name = repository
     this.#login = login
-    this.#patience = patience
+    this.#limits = limits
     this.#base = base
   }
 
@@ -64,12 +64,12 @@ export class Repository {
   }
 
   async #ask(path: string, headers: Headers): Promise<Answer> {
-    const question = { ...this.#patience, headers, authorization: this.#authorization }
-    const answer = await ask(new URL(path, this.#base), question).catch((error: unknown) => {
+    const requestOptions = { ...this.#limits, headers, authorization: this.#authorization }
+    const answer = await ask(new URL(path, this.#base), requestOptions).catch((error: unknown) => {
       const isPlain = error instanceof PullFailure && error.problem === 'plain-http'
       if (!isPlain || this.#hasAnswered || !isLoopback(this.#base.host)) throw error
       this.#base.protocol = 'http:'
-      return ask(new URL(path, this.#base), question)
+      return ask(new URL(path, this.#base), requestOptions)
     })
     this.#hasAnswered = true
     return answer
@@ -91,7 +91,7 @@ export class Repository {
         ...{ grant_type: 'refresh_token', refresh_token: login.identityToken },
       })
     if (!form) for (const [key, value] of Object.entries(fields)) url.searchParams.set(key, value)
-    const answer = await ask(url, { ...this.#patience, authorization, ...(form && { form }) })
+    const answer = await ask(url, { ...this.#limits, authorization, ...(form && { form }) })
     const token = readToken(await buffer(bodyOf(answer)))
     if (answer.status === 200 && token !== undefined) return `Bearer ${token}`
     throw this.#failure(answer, `HTTP ${answer.status}, no token`)
@@ -103,7 +103,7 @@ export class Repository {
       return new PullFailure('login', `${host} ${wish}, or has no ${this.#name} (${said})`)
     }
     if (status === 404) return new PullFailure('missing', `${host} does not have it (${said})`)
-    const isPassing = status === 408 || status === 429 || status >= 500
-    return new PullFailure(isPassing ? 'passing' : 'answer', `${host} answers ${said}`)
+    const isTransient = status === 408 || status === 429 || status >= 500
+    return new PullFailure(isTransient ? 'passing' : 'answer', `${host} answers ${said}`)
   }
 }

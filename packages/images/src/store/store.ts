@@ -35,9 +35,9 @@ import {
   StoreFullError,
   StoreLockedError,
 } from '../errors.ts'
-import { beginMaking, type GuestImageInit } from '../guest/making.ts'
+import { openBuildContext, type GuestImageInit } from '../guest/build-context.ts'
 import { importSource, type ImageSource, sourcePath } from '../import/source.ts'
-import { type ImportedImage, measure } from '../import/workplace.ts'
+import { type ImportedImage, measure } from '../import/workspace.ts'
 
 /** The files that a VM boots from. Never write to them, because other images may share them. */
 export interface BootImage {
@@ -159,7 +159,7 @@ class FolderStore implements ImageStore {
       const rule = 'letters, digits, ".", "_" and "-", at most 64'
       throw new TypeError(`name must be ${rule}, got ${JSON.stringify(name)}`)
     }
-    return await this.#inTurn(async () => {
+    return await this.#serialized(async () => {
       options.signal?.throwIfAborted()
       const before = this.#images.get(name)
       if (before && (await this.#isWhole(before))) throw new ImageExistsError(name)
@@ -184,7 +184,7 @@ class FolderStore implements ImageStore {
   }
 
   async removeImage(name: string): Promise<void> {
-    await this.#inTurn(async () => {
+    await this.#serialized(async () => {
       const images = new Map(this.#images)
       if (!images.delete(name)) throw new ImageMissingError(name)
       await this.#write(images)
@@ -255,7 +255,7 @@ class FolderStore implements ImageStore {
     return checks.every(({ status }) => status === 'fulfilled')
   }
 
-  async #inTurn<Value>(change: () => Promise<Value>): Promise<Value> {
+  async #serialized<Value>(change: () => Promise<Value>): Promise<Value> {
     if (this.#stopped) throw new StoreClosedError()
     return await this.#serial.run(change)
   }
@@ -271,9 +271,9 @@ class FolderStore implements ImageStore {
     { signal }: AbortOptions,
   ): Promise<ImportedImage> {
     const options = signal && { signal }
-    await using making = await beginMaking({ ...this.#parts.guest, ...options })
+    await using build = await openBuildContext({ ...this.#parts.guest, ...options })
     try {
-      return await importSource(source, { folder, freeBytes: this.#freeBytes, making, ...options })
+      return await importSource(source, { folder, freeBytes: this.#freeBytes, build, ...options })
     } catch (cause) {
       signal?.throwIfAborted()
       if (!(cause instanceof Refusal)) throw cause

@@ -43,7 +43,7 @@ test('the size of a disk, in both versions', () => {
 test.each<[string, Buffer, RegExp]>([
   ['another format', Buffer.alloc(512), /not a qcow2 image/],
   ['a file that is too short', qcow2().subarray(0, 71), /not a qcow2 image/],
-  ['a header that is too short', qcow2().subarray(0, 103), /cut off/],
+  ['a header that is too short', qcow2().subarray(0, 103), /truncated/],
   ['version 1', qcow2({ version: 1 }), /qcow version 1/],
   ['a backing file', qcow2({ backing: 112n }), /has a backing file, "\/etc\/shadow"/],
   ['a backing file nowhere', qcow2({ backing: 2n ** 60n }), /has a backing file/],

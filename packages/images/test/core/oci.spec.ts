@@ -32,9 +32,9 @@ test('what an image runs, with what it leaves out', () => {
 })
 
 test.each<[string, () => unknown, RegExp]>([
-  ['no JSON', () => readManifest(Buffer.from('{')), /no JSON/],
+  ['no JSON', () => readManifest(Buffer.from('{')), /not JSON/],
   ['a list', () => readManifest(json([])), /not an object/],
-  ['no layers', () => readManifest(json({ config: part })), /layers is no list/],
+  ['no layers', () => readManifest(json({ config: part })), /layers is not a list/],
   [
     'another digest',
     () => readManifest(json({ config: { ...part, digest: 'sha512:a' }, layers: [] })),
@@ -54,7 +54,7 @@ test.each<[string, () => unknown, RegExp]>([
   [
     'a command that is no list',
     () => readConfig(json({ ...config, config: { Cmd: 'sh' } })),
-    /Cmd is no list/,
+    /Cmd is not a list/,
   ],
 ])('%s is refused', (_name, read, message) => {
   expect(read).toThrow(message)
@@ -90,7 +90,9 @@ test('entrypoint, command, environment and directory', () => {
     directory: '/data',
   })
   expect(programOf(runs('', { entrypoint: [''] }), files).arguments).toEqual(['a'])
-  expect(() => programOf(runs('', { entrypoint: [], command: [] }), files)).toThrow(/no entrypoint or command/)
+  expect(() => programOf(runs('', { entrypoint: [], command: [] }), files)).toThrow(
+    /no entrypoint or command/,
+  )
 })
 
 test.each([

@@ -96,11 +96,7 @@ test('the pieces of a file with holes, in chunks of any size', () => {
 
 test.each<[string, readonly Entry[], RegExp]>([
   ['attributes without a length', withRecord('path=x\n'), /invalid attributes/],
-  [
-    'attributes that are longer than they are',
-    withRecord('99 path=x\n'),
-    /invalid attributes/,
-  ],
+  ['attributes that are longer than they are', withRecord('99 path=x\n'), /invalid attributes/],
   ['a size that is none', withRecord(record('size', '-1')), /"-1" is not a number/],
   ['an old sparse file', withRecord(record('GNU.sparse.size', '1')), /sparse files/],
   ['a map of holes that is none', sparse('x'), /sparse file that is damaged/],

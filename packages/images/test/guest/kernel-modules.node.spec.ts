@@ -2,13 +2,13 @@ import type { CpioEntry } from '../../src/core/cpio.ts'
 import { expect, test } from 'vitest'
 import { guestEntries, programKernelArguments } from '../../src/core/guest.ts'
 import { prepareKernel } from '../../src/guest/kernel.ts'
-import { beginMaking, packInitramfs } from '../../src/guest/making.ts'
+import { openBuildContext, packInitramfs } from '../../src/guest/build-context.ts'
 import { staticProgram } from '../../src/static-programs.ts'
 import { boot } from '../boot-kit.ts'
 import { busybox } from '../busybox.ts'
 
 test('modules are inserted in any order: kernels change which needs which', async () => {
-  await using making = await beginMaking({})
+  await using making = await openBuildContext({})
   const { kernelPath, modules } = await prepareKernel(making)
   const entries = guestEntries({
     init: await staticProgram('init', making),

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { keepKernel } from '../../src/guest/kernel.ts'
-import { beginMaking } from '../../src/guest/making.ts'
+import { openBuildContext } from '../../src/guest/build-context.ts'
 
 it('follows no link of a package into the folders of this machine', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'keep-kernel-'))
@@ -13,7 +13,7 @@ it('follows no link of a package into the folders of this machine', async () => 
     await writeFile(join(folder, path), '')
   }
   await symlink(join(folder, 'private'), join(folder, 'tree/lib/private'))
-  await using making = await beginMaking({ cacheFolder: join(folder, 'cache') })
+  await using making = await openBuildContext({ cacheFolder: join(folder, 'cache') })
   await keepKernel({ tree: join(folder, 'tree'), folder, kernelPackage: 'linux' }, making)
   expect(await readdir(join(folder, 'modules'))).toEqual(['virtio.ko'])
 })

@@ -165,7 +165,7 @@ describe.skipIf(noPackers !== '')(`packed${noPackers}`, () => {
 
     test('and cut off, or larger than there is room', async () => {
       const cut = pack(ociArchive(SHOP)).subarray(0, -3)
-      await expect(filesOf(cut)).rejects.toThrow(/^it is (cut off|damaged: .+)$/)
+      await expect(filesOf(cut)).rejects.toThrow(/^it is (truncated|damaged: .+)$/)
       const large = Buffer.concat(Array<Buffer>(40).fill(packOne(Buffer.alloc(2 ** 20))))
       await expect(filesOf(large)).rejects.toThrow(/which is all the free space/)
     })

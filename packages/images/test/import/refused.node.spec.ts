@@ -55,28 +55,40 @@ const container = (more: Partial<ContainerInit> = {}): ContainerInit => {
 }
 
 test.each<[string, readonly Entry[], RegExp]>([
-  ['a hard link to the outside', [hardLink('a', '../../etc/hostname')], /which is not a file in the image/],
-  ['the same behind a link', [link('a', '/..'), hardLink('b', 'a/etc/hostname')], /which is not a file in the image/],
+  [
+    'a hard link to the outside',
+    [hardLink('a', '../../etc/hostname')],
+    /which is not a file in the image/,
+  ],
+  [
+    'the same behind a link',
+    [link('a', '/..'), hardLink('b', 'a/etc/hostname')],
+    /which is not a file in the image/,
+  ],
   [
     'holes without end',
     [{ path: 'x', flag: 'x', content: '34 GNU.sparse.realsize=9999999999\n' }, { path: 'a' }],
     /unpacks to more than/,
   ],
-  ['a size that it has not', [{ path: 'a', size: 5_000 }], /not a tar archive, or is damaged|truncated/],
+  [
+    'a size that it has not',
+    [{ path: 'a', size: 5_000 }],
+    /not a tar archive, or is damaged|truncated/,
+  ],
 ])('a layer with %s', async (_name, layer, reason) => {
   await refuseArchive(ociArchive(container({ layers: [[folder('etc')], layer] })), reason)
 })
 
 test('archives that are no image, or cut off', async () => {
-  await refuseArchive(Buffer.from('#!/bin/sh\n'), /cut off/)
+  await refuseArchive(Buffer.from('#!/bin/sh\n'), /truncated/)
   await refuseArchive(Buffer.alloc(4_096, 'x'), /not a tar archive/)
   await refuseArchive(Buffer.alloc(0), /it is empty/)
-  await refuseArchive(Buffer.from('PK\x03\x04'), /packed with zip: unpack it/)
+  await refuseArchive(Buffer.from('PK\x03\x04'), /compressed with zip: unpack it/)
   await refuseArchive(Buffer.from('\ufeffblobs/', 'utf16le'), /PowerShell/)
   await refuseArchive(tar([{ path: 'a.vmdk' }]), /no container, but the disk "a.vmdk"/)
   await refuseArchive(gzipSync(Buffer.alloc(90 * 2 ** 20)), /more than 200 times its size/)
   await refuseArchive(tar([{ path: 'file' }]), /"manifest.json" is not in it/)
-  await refuseArchive(ociArchive(container()).subarray(0, -1_024), /cut off/)
+  await refuseArchive(ociArchive(container()).subarray(0, -1_024), /truncated/)
   const many = Array.from({ length: 4_097 }, (_unused, index) => ({ path: `${index}` }))
   await refuseArchive(tar(many), /more than 4096 entries/)
 })

@@ -3,7 +3,7 @@ import type { BulkChannel, BulkMessage } from '../bulk-channel.ts'
 import type { BulkChannelSetup } from './bulk-channel-setup.ts'
 
 /** The event loop turns that {@link rest} waits: more than any channel needs to misbehave. */
-const TURNS_OF_REST = 200
+const IDLE_TURNS = 200
 
 /** Returns a message that repeats its number every 4 bytes, so that any mix-up is detected. */
 export function numbered(number: number, bytes = 64): Uint8Array {
@@ -54,7 +54,7 @@ export async function until(holds: () => boolean): Promise<void> {
 
 /** Waits long enough for a faulty channel to misbehave. */
 export async function rest(): Promise<void> {
-  for (let turns = 0; turns < TURNS_OF_REST; turns++) await turn()
+  for (let turns = 0; turns < IDLE_TURNS; turns++) await turn()
 }
 
 async function turn(): Promise<void> {

@@ -23,10 +23,10 @@ const granting = [
     assert.equal(view.record.byteLength, 0)
     assert.ok(setup.clients.length >= 3)
   }),
-  leaseCase('a grant is seen by everybody, with holder, epoch and record', async (cast) => {
-    const { a, b, setup, ttlMs } = cast
+  leaseCase('a grant is seen by everybody, with holder, epoch and record', async (context) => {
+    const { a, b, setup, ttlMs } = context
     const before = setup.clock.now()
-    const lease = await a.acquire(NAME, atOnce(cast, 'hello'))
+    const lease = await a.acquire(NAME, atOnce(context, 'hello'))
     assert.equal(lease.name, NAME)
     assert.ok(lease.epoch >= 1n)
     assert.ok(lease.validUntil > before)
@@ -38,16 +38,16 @@ const granting = [
       assert.equal(textOf(view), 'hello')
     }
   }),
-  leaseCase('held by another and wait: false gives ERR_LEASE_HELD', async (cast) => {
-    await cast.a.acquire(NAME, atOnce(cast))
-    await rejectsWithCode(cast.b.acquire(NAME, atOnce(cast)), 'ERR_LEASE_HELD')
-    await rejectsWithCode(cast.c.acquire(NAME, atOnce(cast)), 'ERR_LEASE_HELD')
+  leaseCase('held by another and wait: false gives ERR_LEASE_HELD', async (context) => {
+    await context.a.acquire(NAME, atOnce(context))
+    await rejectsWithCode(context.b.acquire(NAME, atOnce(context)), 'ERR_LEASE_HELD')
+    await rejectsWithCode(context.c.acquire(NAME, atOnce(context)), 'ERR_LEASE_HELD')
   }),
-  leaseCase('names do not hinder each other', async (cast) => {
+  leaseCase('names do not hinder each other', async (context) => {
     const leases = [
-      await cast.a.acquire('vm/one', atOnce(cast)),
-      await cast.b.acquire('vm/two', atOnce(cast)),
-      await cast.a.acquire('vm/three', atOnce(cast)),
+      await context.a.acquire('vm/one', atOnce(context)),
+      await context.b.acquire('vm/two', atOnce(context)),
+      await context.a.acquire('vm/three', atOnce(context)),
     ]
     assert.deepEqual(
       leases.map(({ name }) => name),
@@ -55,45 +55,45 @@ const granting = [
     )
     assert.ok(leases.every(({ lost }) => !lost.aborted))
   }),
-  leaseCase('release frees at once; epochs strictly grow across holders', async (cast) => {
+  leaseCase('release frees at once; epochs strictly grow across holders', async (context) => {
     const epochs: bigint[] = []
-    for (const node of [cast.a, cast.b, cast.c, cast.a]) {
-      const lease = await node.acquire(NAME, atOnce(cast))
+    for (const node of [context.a, context.b, context.c, context.a]) {
+      const lease = await node.acquire(NAME, atOnce(context))
       epochs.push(lease.epoch)
       await lease.release()
-      assert.equal((await cast.b.read(NAME)).holder, undefined)
+      assert.equal((await context.b.read(NAME)).holder, undefined)
     }
     assert.deepEqual(epochs, [...new Set(epochs)].sort(ascending))
-    assert.equal((await cast.a.read(NAME)).epoch, epochs.at(-1))
+    assert.equal((await context.a.read(NAME)).epoch, epochs.at(-1))
   }),
-  leaseCase('release is the end of the lease: lost aborts', async (cast) => {
-    const lease = await cast.a.acquire(NAME, atOnce(cast))
+  leaseCase('release is the end of the lease: lost aborts', async (context) => {
+    const lease = await context.a.acquire(NAME, atOnce(context))
     await lease.release()
     assert.equal(codeOf(await lostOf(lease)), 'ERR_LEASE_LOST')
     await assert.rejects(lease.update(record('late')))
   }),
-  leaseCase('acquire waits for the release of another', async (cast) => {
-    const held = await cast.a.acquire(NAME, atOnce(cast))
-    const waited = cast.b.acquire(NAME, waiting(cast, 'b'))
-    await cast.b.read(NAME)
+  leaseCase('acquire waits for the release of another', async (context) => {
+    const held = await context.a.acquire(NAME, atOnce(context))
+    const waited = context.b.acquire(NAME, waiting(context, 'b'))
+    await context.b.read(NAME)
     await held.release()
     const lease = await waited
     assert.ok(lease.epoch > held.epoch)
-    assert.equal(textOf(await cast.a.read(NAME)), 'b')
+    assert.equal(textOf(await context.a.read(NAME)), 'b')
   }),
-  leaseCase('abort of a waiting acquire: signal.reason, and no lease later', async (cast) => {
-    const held = await cast.a.acquire(NAME, atOnce(cast))
+  leaseCase('abort of a waiting acquire: signal.reason, and no lease later', async (context) => {
+    const held = await context.a.acquire(NAME, atOnce(context))
     const controller = new AbortController()
     const reason = new Error('never mind')
-    const waited = cast.b.acquire(NAME, waiting(cast), { signal: controller.signal })
-    await cast.b.read(NAME)
+    const waited = context.b.acquire(NAME, waiting(context), { signal: controller.signal })
+    await context.b.read(NAME)
     controller.abort(reason)
     await assert.rejects(waited, reason)
     const signal = AbortSignal.abort(reason)
-    await assert.rejects(cast.b.acquire(NAME, atOnce(cast), { signal }), reason)
-    await cast.b.read(NAME) // b's earlier requests have arrived
+    await assert.rejects(context.b.acquire(NAME, atOnce(context), { signal }), reason)
+    await context.b.read(NAME) // b's earlier requests have arrived
     await held.release()
-    await cast.c.acquire(NAME, atOnce(cast))
+    await context.c.acquire(NAME, atOnce(context))
   }),
   leaseCase('limits are checked: time to live, record', async ({ a, ttlMs }) => {
     const none = record('')
@@ -113,31 +113,31 @@ function ascending(a: bigint, b: bigint): number {
 }
 
 const conditions = [
-  leaseCase('expectVersion: granted when nothing changed', async (cast) => {
-    const { version } = await cast.b.read(NAME)
-    await cast.b.acquire(NAME, { ...atOnce(cast), expectVersion: version })
+  leaseCase('expectVersion: granted when nothing changed', async (context) => {
+    const { version } = await context.b.read(NAME)
+    await context.b.acquire(NAME, { ...atOnce(context), expectVersion: version })
   }),
-  leaseCase('expectVersion: ERR_LEASE_CHANGED after any change', async (cast) => {
-    const { version } = await cast.b.read(NAME)
-    const lease = await cast.a.acquire(NAME, atOnce(cast))
-    const granted = await cast.b.read(NAME)
+  leaseCase('expectVersion: ERR_LEASE_CHANGED after any change', async (context) => {
+    const { version } = await context.b.read(NAME)
+    const lease = await context.a.acquire(NAME, atOnce(context))
+    const granted = await context.b.read(NAME)
     await lease.update(record('other'))
-    const updated = await cast.b.read(NAME)
+    const updated = await context.b.read(NAME)
     await lease.release()
-    const released = await cast.b.read(NAME)
+    const released = await context.b.read(NAME)
     const versions = [version, granted.version, updated.version, released.version]
     assert.deepEqual(versions, [...new Set(versions)].sort(ascending))
     for (const old of versions.slice(0, 3)) {
-      const init = { ...atOnce(cast), expectVersion: old }
-      await rejectsWithCode(cast.b.acquire(NAME, init), 'ERR_LEASE_CHANGED')
+      const init = { ...atOnce(context), expectVersion: old }
+      await rejectsWithCode(context.b.acquire(NAME, init), 'ERR_LEASE_CHANGED')
     }
-    await cast.b.acquire(NAME, { ...atOnce(cast), expectVersion: released.version })
+    await context.b.acquire(NAME, { ...atOnce(context), expectVersion: released.version })
   }),
-  leaseCase('expectVersion: of two candidates one wins', async (cast) => {
-    const { version } = await cast.a.read(NAME)
-    const init = { ...atOnce(cast), expectVersion: version }
+  leaseCase('expectVersion: of two candidates one wins', async (context) => {
+    const { version } = await context.a.read(NAME)
+    const init = { ...atOnce(context), expectVersion: version }
     const outcomes = await Promise.allSettled(
-      [cast.a, cast.b, cast.c].map(async (node) => await node.acquire(NAME, init)),
+      [context.a, context.b, context.c].map(async (node) => await node.acquire(NAME, init)),
     )
     assert.equal(outcomes.filter(({ status }) => status === 'fulfilled').length, 1)
     for (const outcome of outcomes) {
@@ -147,78 +147,78 @@ const conditions = [
 ]
 
 const updating = [
-  leaseCase('an update is seen by every later read and acquire', async (cast) => {
-    const lease = await cast.a.acquire(NAME, atOnce(cast, 'first'))
-    const before = await cast.b.read(NAME)
+  leaseCase('an update is seen by every later read and acquire', async (context) => {
+    const lease = await context.a.acquire(NAME, atOnce(context, 'first'))
+    const before = await context.b.read(NAME)
     await lease.update(record('second'))
-    const after = await cast.b.read(NAME)
+    const after = await context.b.read(NAME)
     assert.equal(textOf(after), 'second')
     assert.equal(after.epoch, lease.epoch)
     assert.ok(after.version > before.version)
-    const init = { ...atOnce(cast), expectVersion: before.version }
-    await rejectsWithCode(cast.b.acquire(NAME, init), 'ERR_LEASE_CHANGED')
+    const init = { ...atOnce(context), expectVersion: before.version }
+    await rejectsWithCode(context.b.acquire(NAME, init), 'ERR_LEASE_CHANGED')
   }),
-  leaseCase('a record survives the release until the next holder', async (cast) => {
-    const lease = await cast.a.acquire(NAME, atOnce(cast, 'kept'))
+  leaseCase('a record survives the release until the next holder', async (context) => {
+    const lease = await context.a.acquire(NAME, atOnce(context, 'kept'))
     await lease.release()
-    assert.equal(textOf(await cast.b.read(NAME)), 'kept')
-    await cast.b.acquire(NAME, atOnce(cast, 'new'))
-    assert.equal(textOf(await cast.a.read(NAME)), 'new')
+    assert.equal(textOf(await context.b.read(NAME)), 'kept')
+    await context.b.acquire(NAME, atOnce(context, 'new'))
+    assert.equal(textOf(await context.a.read(NAME)), 'new')
   }),
-  leaseCase('the record belongs to the caller again after the call', async (cast) => {
+  leaseCase('the record belongs to the caller again after the call', async (context) => {
     const bytes = record('mine')
-    const lease = await cast.a.acquire(NAME, { ...atOnce(cast), record: bytes })
+    const lease = await context.a.acquire(NAME, { ...atOnce(context), record: bytes })
     bytes.fill(0)
     const next = record('next')
     const updated = lease.update(next)
     await updated
     next.fill(0)
-    assert.equal(textOf(await cast.b.read(NAME)), 'next')
+    assert.equal(textOf(await context.b.read(NAME)), 'next')
   }),
 ]
 
 const watching = [
-  leaseCase('watch gives views in order and reaches the newest', async (cast) => {
+  leaseCase('watch gives views in order and reaches the newest', async (context) => {
     const controller = new AbortController()
     const views: LeaseView[] = []
     const reached = (async () => {
-      for await (const view of cast.c.watch(NAME, { signal: controller.signal })) {
+      for await (const view of context.c.watch(NAME, { signal: controller.signal })) {
         views.push(view)
         if (view.holder === undefined && view.epoch === 2n) return
       }
     })()
-    const first = await cast.a.acquire(NAME, atOnce(cast, '0'))
+    const first = await context.a.acquire(NAME, atOnce(context, '0'))
     for (let index = 1; index <= 5; index++) await first.update(record(String(index)))
     await first.release()
-    const second = await cast.b.acquire(NAME, atOnce(cast, 'b'))
+    const second = await context.b.acquire(NAME, atOnce(context, 'b'))
     assert.equal(second.epoch, 2n, 'an epoch is the one before + 1 when nothing was lost')
     await second.release()
     await reached
     const versions = views.map(({ version }) => version)
     assert.deepEqual(versions, [...new Set(versions)].sort(ascending))
-    assert.equal(views.at(-1)?.version, (await cast.a.read(NAME)).version)
+    assert.equal(views.at(-1)?.version, (await context.a.read(NAME)).version)
   }),
-  leaseCase('a watch ends with signal.reason', async (cast) => {
+  leaseCase('a watch ends with signal.reason', async (context) => {
     const controller = new AbortController()
     const reason = new Error('seen enough')
     const watched = (async () => {
-      for await (const { name } of cast.b.watch(NAME, { signal: controller.signal })) {
+      for await (const { name } of context.b.watch(NAME, { signal: controller.signal })) {
         assert.equal(name, NAME)
       }
     })()
-    await cast.b.read(NAME)
+    await context.b.read(NAME)
     controller.abort(reason)
     await assert.rejects(watched, reason)
   }),
   leaseCase(
     'a watch that is read when its leases are stopped ends as a loop does',
-    async (cast) => {
-      const { setup } = cast
+    async (context) => {
+      const { setup } = context
       let count = 0
       const watched = (async () => {
-        for await (const _ of cast.a.watch(NAME)) count++
+        for await (const _ of context.a.watch(NAME)) count++
       })()
-      await cast.a.read(NAME)
+      await context.a.read(NAME)
       await setup.stop?.(0)
       if (setup.stop) await watched
       assert.ok(count <= 1)

@@ -4,7 +4,7 @@ import type { FencingLease, FencingLeases, LeaseInit, LeaseView } from '../fenci
 import type { FencingLeasesSetup } from './fencing-leases-setup.ts'
 
 /** The context of most cases: the setup and three clients. */
-export interface LeaseCast {
+export interface LeaseContext {
   readonly setup: FencingLeasesSetup
   readonly ttlMs: number
   readonly a: FencingLeases
@@ -16,7 +16,7 @@ export interface LeaseCast {
 
 export function leaseCase(
   name: string,
-  body: (cast: LeaseCast) => Promise<void>,
+  body: (context: LeaseContext) => Promise<void>,
 ): ComplianceCase<FencingLeasesSetup> {
   return {
     name,
@@ -42,11 +42,11 @@ export function textOf({ record: bytes }: Pick<LeaseView, 'record'>): string {
 export const NAME = 'vm/one'
 
 /** Returns the `init` for an acquire that does not wait. */
-export function atOnce({ ttlMs }: LeaseCast, text = ''): LeaseInit {
+export function atOnce({ ttlMs }: LeaseContext, text = ''): LeaseInit {
   return { ttlMs, record: record(text), wait: false }
 }
 
-export function waiting({ ttlMs }: LeaseCast, text = ''): LeaseInit {
+export function waiting({ ttlMs }: LeaseContext, text = ''): LeaseInit {
   return { ttlMs, record: record(text) }
 }
 
@@ -74,7 +74,7 @@ export function codeOf(error: unknown): unknown {
 
 /** Advances time in small steps until `promise` settles. Fails after `ttlsMax` TTLs. */
 export async function elapseUntil<T>(
-  { setup, ttlMs }: LeaseCast,
+  { setup, ttlMs }: LeaseContext,
   promise: Promise<T>,
   ttlsMax = 40,
 ): Promise<T> {

@@ -42,18 +42,18 @@ const keys = [
       assert.equal(await a.text(key), key === 'e' ? undefined : `value of ${key}`)
     }
   }),
-  keyValueCase('a value belongs to the caller again after the call', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('a value belongs to the caller again after the call', async (context) => {
+    const { a, b } = context
     const value = bytesOf('mine')
     const expected = bytesOf('mine')
     const first = a.state.transact({ compare: [], success: [put('k', value)] })
     value.fill(0)
-    await cast.drive(first)
+    await context.drive(first)
     assert.equal(await b.text('k'), 'mine')
     const compare = [{ key: 'k', value: expected }]
     const second = a.state.transact({ compare, success: [] })
     expected.fill(0)
-    assert.equal((await cast.drive(second)).succeeded, true)
+    assert.equal((await context.drive(second)).succeeded, true)
   }),
 ]
 
@@ -210,27 +210,30 @@ const pages = [
     }
     assert.equal((await a.range({ prefix: 'b' }, { limit: 1 })).more, false, 'outside is not more')
   }),
-  keyValueCase('pages of one revision are the range, whatever is written between', async (cast) => {
-    const { a, b } = cast
-    const present = inByteOrder(EDGES.flatMap((edge) => [`p${edge}`, `p${edge}1`, edge]))
-    await a.write(...present.map((key) => put(key)))
-    const ranges: readonly KeyRange[] = [
-      ALL,
-      { prefix: 'p' },
-      { prefix: '\u{10ffff}' },
-      { start: '\x7f', end: '\uffff' },
-      { key: 'a' },
-    ]
-    const paged: (readonly string[])[] = []
-    for (const [index, range] of ranges.entries()) paged.push(await pagesOf(a, b, range, index))
-    assert.deepEqual(paged, [
-      present,
-      present.filter((key) => key.startsWith('p')),
-      ['\u{10ffff}'],
-      ['\x7f', '\u0080', '\u00ff', '\u07ff', '\u0800', '\ud7ff', '\ue000', '\ufffd'],
-      ['a'],
-    ])
-  }),
+  keyValueCase(
+    'pages of one revision are the range, whatever is written between',
+    async (context) => {
+      const { a, b } = context
+      const present = inByteOrder(EDGES.flatMap((edge) => [`p${edge}`, `p${edge}1`, edge]))
+      await a.write(...present.map((key) => put(key)))
+      const ranges: readonly KeyRange[] = [
+        ALL,
+        { prefix: 'p' },
+        { prefix: '\u{10ffff}' },
+        { start: '\x7f', end: '\uffff' },
+        { key: 'a' },
+      ]
+      const paged: (readonly string[])[] = []
+      for (const [index, range] of ranges.entries()) paged.push(await pagesOf(a, b, range, index))
+      assert.deepEqual(paged, [
+        present,
+        present.filter((key) => key.startsWith('p')),
+        ['\u{10ffff}'],
+        ['\x7f', '\u0080', '\u00ff', '\u07ff', '\u0800', '\ud7ff', '\ue000', '\ufffd'],
+        ['a'],
+      ])
+    },
+  ),
 ]
 
 /** More keys than these cases write. */

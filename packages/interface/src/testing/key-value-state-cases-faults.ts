@@ -6,7 +6,7 @@ import {
   assertFields,
   codeOf,
   keyValueCase,
-  type KeyValueCast,
+  type KeyValueContext,
   turn,
 } from './key-value-state-kit.ts'
 import { ALL, put } from './key-value-state-lines.ts'
@@ -28,8 +28,8 @@ function unconditional(key: string, value: string): Transaction {
 }
 
 const aborts = [
-  keyValueCase('aborted before the call: the reason, and nothing happens', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('aborted before the call: the reason, and nothing happens', async (context) => {
+    const { a, b } = context
     const revision = await a.put('k', '1')
     const leaseId = await a.grant(KV_TTL_MS_MAX)
     await a.put('leased', '1', leaseId)
@@ -45,15 +45,15 @@ const aborts = [
       state.keepAlive(leaseId, options),
       state.revoke(leaseId, options),
     ]) {
-      assert.equal(await cast.errorOf(call), reason)
+      assert.equal(await context.errorOf(call), reason)
     }
-    await cast.elapse(100)
+    await context.elapse(100)
     assert.deepEqual(await b.lines(), ['k=1', 'leased=1'])
     assert.equal((await b.range(ALL)).revision, revision + 1n)
   }),
-  keyValueCase('aborted while it waits for a connection: the reason', async (cast) => {
-    const { a } = cast
-    await cast.connectA(false)
+  keyValueCase('aborted while it waits for a connection: the reason', async (context) => {
+    const { a } = context
+    await context.connectA(false)
     const { state } = a
     const leaseId = 1n
     type Call = (options: { readonly signal: AbortSignal }) => Promise<unknown>
@@ -69,17 +69,17 @@ const aborts = [
       const controller = new AbortController()
       const reason = new Error('waited for long enough')
       const asked = call({ signal: controller.signal })
-      const isSettled = await cast.settles(asked, 100)
+      const isSettled = await context.settles(asked, 100)
       if (!isSettled) controller.abort(reason)
-      const error = await cast.errorOf(asked)
+      const error = await context.errorOf(asked)
       if (isSettled) assertWithoutConnection(error, isWrite)
       else assert.equal(error, reason)
     }
-    await cast.connectA(true)
+    await context.connectA(true)
     await a.put('x')
   }),
-  keyValueCase('abort stops a call, not the client', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('abort stops a call, not the client', async (context) => {
+    const { a, b } = context
     for (let round = 0; round < 8; round++) {
       const controller = new AbortController()
       const { signal } = controller
@@ -87,7 +87,7 @@ const aborts = [
       const asked = a.state.transact(unconditional('k', `${round}`), { signal })
       for (let left = round; left > 0; left--) await Promise.resolve()
       controller.abort(reason)
-      const outcome: unknown = await cast.drive(asked).catch((error: unknown) => error)
+      const outcome: unknown = await context.drive(asked).catch((error: unknown) => error)
       if (outcome instanceof Error) assert.equal(outcome, reason)
       const seen = await b.text('k')
       if (!(outcome instanceof Error)) assert.equal(seen, `${round}`)
@@ -99,58 +99,58 @@ const aborts = [
 ]
 
 const unconnected = [
-  keyValueCase('cut off: a call waits or is unavailable; the others go on', async (cast) => {
-    const { a, b, c } = cast
+  keyValueCase('cut off: a call waits or is unavailable; the others go on', async (context) => {
+    const { a, b, c } = context
     await a.put('k', '0')
-    await cast.connectA(false)
+    await context.connectA(false)
     const controller = new AbortController()
     const { signal } = controller
     const asked = a.state.transact(unconditional('k', 'cut off'), { signal })
-    const isSettled = await cast.settles(asked, WITHOUT_CONNECTION_MS)
+    const isSettled = await context.settles(asked, WITHOUT_CONNECTION_MS)
     const reason = new Error('waited for long enough')
     if (!isSettled) controller.abort(reason)
-    const error = await cast.errorOf(asked)
+    const error = await context.errorOf(asked)
     if (isSettled) assertWithoutConnection(error, WRITE)
     else assert.equal(error, reason)
     assert.equal(await b.text('k'), '0', 'it was executed although its client is cut off')
     await b.put('k', '1')
     assert.equal(await c.text('k'), '1')
-    await cast.connectA(true)
+    await context.connectA(true)
     await a.put('x', 'again')
-    await cast.elapse(1_000)
+    await context.elapse(1_000)
     const isSure = codeOf(error) === 'ERR_KV_UNAVAILABLE'
     const possible = isSure ? ['1'] : ['1', 'cut off']
     assert.ok(possible.includes((await b.text('k')) ?? ''))
     assert.equal(await c.text('x'), 'again')
     assert.equal(await a.text('k'), await b.text('k'))
   }),
-  keyValueCase('cut off: a linearizable read gives nothing old', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('cut off: a linearizable read gives nothing old', async (context) => {
+    const { a, b } = context
     await a.put('k', 'old')
     assert.equal(await a.text('k'), 'old')
-    await cast.connectA(false)
+    await context.connectA(false)
     await b.put('k', 'new')
     const asked = a.state.get('k')
-    if (await cast.settles(asked, WITHOUT_CONNECTION_MS)) {
-      await cast.rejectsWithCode(asked, 'ERR_KV_UNAVAILABLE')
+    if (await context.settles(asked, WITHOUT_CONNECTION_MS)) {
+      await context.rejectsWithCode(asked, 'ERR_KV_UNAVAILABLE')
     }
-    await cast.connectA(true)
+    await context.connectA(true)
     assert.equal(await a.text('k'), 'new')
-    const outcome: unknown = await cast.drive(asked).catch(codeOf)
+    const outcome: unknown = await context.drive(asked).catch(codeOf)
     if (outcome !== 'ERR_KV_UNAVAILABLE') {
       const value: unknown = Reflect.get(Object(outcome), 'value')
       assert.ok(value instanceof Uint8Array)
       assert.equal(new TextDecoder().decode(value), 'new')
     }
   }),
-  keyValueCase('cut off: stale is old at most, and never goes back', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('cut off: stale is old at most, and never goes back', async (context) => {
+    const { a, b } = context
     const seen = await a.put('k', '1')
-    await cast.connectA(false)
+    await context.connectA(false)
     await b.put('k', '2')
     const controller = new AbortController()
     const asked = a.state.get('k', { consistency: 'stale', signal: controller.signal })
-    if (await cast.settles(asked, 500)) {
+    if (await context.settles(asked, 500)) {
       const outcome: unknown = await asked.catch(codeOf)
       if (outcome !== 'ERR_KV_UNAVAILABLE') {
         const modRevision: unknown = Reflect.get(Object(outcome), 'modRevision')
@@ -158,9 +158,9 @@ const unconnected = [
       }
     } else {
       controller.abort()
-      assert.ok((await cast.errorOf(asked)) instanceof Error)
+      assert.ok((await context.errorOf(asked)) instanceof Error)
     }
-    await cast.connectA(true)
+    await context.connectA(true)
     assert.equal(await a.text('k'), '2')
     assert.equal(await a.text('k', { consistency: 'stale' }), '2')
   }),
@@ -173,30 +173,30 @@ interface Tally {
 }
 
 /** Disconnects the first client at a different moment in each round, then reconnects it. */
-async function interrupt(cast: KeyValueCast, round: number): Promise<void> {
+async function interrupt(context: KeyValueContext, round: number): Promise<void> {
   // Disconnect immediately, after some microtasks, after an event loop turn or after a delay.
   if (round % 3 === 0) for (let left = round / 3; left > 0; left--) await Promise.resolve()
   else if (round % 3 === 1) await turn()
-  else await cast.elapse(round)
-  await cast.connectA(false)
-  if (round % 4 === 0) await cast.elapse(10 * round)
-  await cast.connectA(true)
+  else await context.elapse(round)
+  await context.connectA(false)
+  if (round % 4 === 0) await context.elapse(10 * round)
+  await context.connectA(true)
 }
 
-async function restart(cast: KeyValueCast, round: number): Promise<void> {
+async function restart(context: KeyValueContext, round: number): Promise<void> {
   if (round % 2 === 0) for (let left = round / 2; left > 0; left--) await Promise.resolve()
-  else await cast.elapse(round)
-  await cast.restart()
+  else await context.elapse(round)
+  await context.restart()
 }
 
 /** Tallies a call as acknowledged, definitely not executed, or unknown. */
 async function count(
-  cast: KeyValueCast,
+  context: KeyValueContext,
   asked: Promise<{ readonly succeeded: boolean }>,
   tally: Tally,
 ): Promise<void> {
   try {
-    const { succeeded } = await cast.drive(asked)
+    const { succeeded } = await context.drive(asked)
     if (succeeded) tally.acknowledged++
   } catch (error) {
     if (codeOf(error) === 'ERR_KV_UNAVAILABLE') return
@@ -207,10 +207,10 @@ async function count(
 
 /** Increments a counter through a client that is disturbed each time. */
 async function countDisturbed(
-  cast: KeyValueCast,
-  disturb: (cast: KeyValueCast, round: number) => Promise<void>,
+  context: KeyValueContext,
+  disturb: (context: KeyValueContext, round: number) => Promise<void>,
 ): Promise<void> {
-  const { a, b } = cast
+  const { a, b } = context
   const tally: Tally = { acknowledged: 0, unknown: 0 }
   for (let round = 0; round < 36; round++) {
     const found = await a.get('count')
@@ -218,8 +218,8 @@ async function countDisturbed(
     const compare = [{ key: 'count', modRevision: found?.modRevision ?? 0n }]
     const asked = a.state.transact({ compare, success: [put('count', `${value + 1}`)] })
     asked.catch(() => {}) // counted below
-    await disturb(cast, round)
-    await count(cast, asked, tally)
+    await disturb(context, round)
+    await count(context, asked, tally)
   }
   const total = Number((await b.text('count')) ?? '0')
   const { acknowledged, unknown } = tally
@@ -228,22 +228,22 @@ async function countDisturbed(
 }
 
 const once = [
-  keyValueCase('a compare and set around a cut is executed at most once', async (cast) => {
-    await countDisturbed(cast, interrupt)
+  keyValueCase('a compare and set around a cut is executed at most once', async (context) => {
+    await countDisturbed(context, interrupt)
   }),
-  keyValueCase('a compare and set around a restart is executed at most once', async (cast) => {
-    await countDisturbed(cast, restart)
+  keyValueCase('a compare and set around a restart is executed at most once', async (context) => {
+    await countDisturbed(context, restart)
   }),
-  keyValueCase('a put around a cut makes one revision, once', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('a put around a cut makes one revision, once', async (context) => {
+    const { a, b } = context
     const log = await b.watchFromNow(ALL)
     const outcomes: string[] = []
     for (let round = 0; round < 36; round++) {
       const asked = a.state.transact(unconditional('k', `${round}`))
       asked.catch(() => {}) // checked below
-      await interrupt(cast, round)
+      await interrupt(context, round)
       const tally: Tally = { acknowledged: 0, unknown: 0 }
-      await count(cast, asked, tally)
+      await count(context, asked, tally)
       outcomes.push(tally.acknowledged > 0 ? 'once' : tally.unknown > 0 ? 'unknown' : 'never')
     }
     await log.until(await a.put('end'))
@@ -256,17 +256,17 @@ const once = [
   }),
   keyValueCase(
     'what was acknowledged is not executed again by a later connection',
-    async (cast) => {
-      const { a, b } = cast
+    async (context) => {
+      const { a, b } = context
       const first = await a.put('k', 'first')
       const second = await b.put('k', 'second')
       for (let round = 0; round < 4; round++) {
-        await cast.connectA(false)
-        await cast.elapse(500)
-        await cast.connectA(true)
+        await context.connectA(false)
+        await context.elapse(500)
+        await context.connectA(true)
         await a.get('k')
       }
-      await cast.restart()
+      await context.restart()
       assert.equal(second, first + 1n)
       assert.equal(await b.text('k'), 'second')
       assert.equal((await a.range(ALL)).revision, second)
@@ -275,12 +275,12 @@ const once = [
 ]
 
 const restarts = [
-  keyValueCase('a restart keeps keys, revisions and the past', async (cast) => {
-    const { a, b, c } = cast
+  keyValueCase('a restart keeps keys, revisions and the past', async (context) => {
+    const { a, b, c } = context
     const one = await a.put('k', '1')
     const two = await b.write(put('k', '2'), put('other', '2'))
     const three = await c.delete({ key: 'other' })
-    await cast.restart()
+    await context.restart()
     for (const client of [a, b, c]) {
       assert.deepEqual(await client.lines(), ['k=2'])
       assert.deepEqual(await client.lines({ revision: one }), ['k=1'])
@@ -290,32 +290,32 @@ const restarts = [
     }
     assert.equal(await b.put('k', '3'), three + 1n)
   }),
-  keyValueCase('a restart keeps what is compacted compacted', async (cast) => {
-    const { a } = cast
+  keyValueCase('a restart keeps what is compacted compacted', async (context) => {
+    const { a } = context
     const one = await a.put('k', '1')
     const compactRevision = await a.put('k', '2')
     await a.put('k', '3')
-    await cast.compact(compactRevision)
-    await cast.restart()
-    const error = await cast.errorOf(a.state.get('k', { revision: one }))
+    await context.compact(compactRevision)
+    await context.restart()
+    const error = await context.errorOf(a.state.get('k', { revision: one }))
     assertFields(error, { code: 'ERR_KV_COMPACTED', compactRevision })
     assert.equal(await a.text('k', { revision: compactRevision }), '2')
   }),
-  keyValueCase('a client that is cut off stays so over a restart', async (cast) => {
-    const { a, b } = cast
-    await cast.connectA(false)
+  keyValueCase('a client that is cut off stays so over a restart', async (context) => {
+    const { a, b } = context
+    await context.connectA(false)
     await b.put('k', '1')
-    await cast.restart()
+    await context.restart()
     const revision = await b.put('k', '2')
     const controller = new AbortController()
     const asked = a.state.get('k', { signal: controller.signal })
-    if (await cast.settles(asked, 500)) {
-      await cast.rejectsWithCode(asked, 'ERR_KV_UNAVAILABLE')
+    if (await context.settles(asked, 500)) {
+      await context.rejectsWithCode(asked, 'ERR_KV_UNAVAILABLE')
     } else {
       controller.abort()
-      assert.ok((await cast.errorOf(asked)) instanceof Error)
+      assert.ok((await context.errorOf(asked)) instanceof Error)
     }
-    await cast.connectA(true)
+    await context.connectA(true)
     assert.equal((await a.get('k'))?.modRevision, revision)
   }),
 ]
@@ -323,23 +323,23 @@ const restarts = [
 const closing = [
   keyValueCase(
     'a watch that is read when its client is closed ends as a loop does',
-    async (cast) => {
-      const { a, b } = cast
+    async (context) => {
+      const { a, b } = context
       const revision = await b.put('k', '1')
       const [idle, busy] = [await a.watchFromNow(ALL), a.watch(ALL, { from: revision })]
       await busy.until(revision)
-      await cast.connectA(false)
+      await context.connectA(false)
       const cutOff = a.watch(ALL)
-      await cast.close(0)
+      await context.close(0)
       for (const log of [idle, busy, cutOff]) assert.equal(await log.ended(), undefined)
       assert.deepEqual(busy.lines, [`${revision} k=1`])
     },
   ),
-  keyValueCase('closed: ERR_KV_CLOSED from every call; the others go on', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('closed: ERR_KV_CLOSED from every call; the others go on', async (context) => {
+    const { a, b } = context
     await a.put('k', '1')
-    await cast.close(0)
-    await cast.close(0)
+    await context.close(0)
+    await context.close(0)
     const { state } = a
     for (const call of [
       state.get('k'),
@@ -349,43 +349,46 @@ const closing = [
       state.keepAlive(1n),
       state.revoke(1n),
     ]) {
-      await cast.rejectsWithCode(call, 'ERR_KV_CLOSED')
+      await context.rejectsWithCode(call, 'ERR_KV_CLOSED')
     }
     assertFields(await a.watch(ALL).ended(), { code: 'ERR_KV_CLOSED' })
     assert.equal(await b.text('k'), '1')
     await b.put('k', '3')
   }),
-  keyValueCase('a call that waits when its client is closed ends', async (cast) => {
-    const { a, b } = cast
-    await cast.connectA(false)
+  keyValueCase('a call that waits when its client is closed ends', async (context) => {
+    const { a, b } = context
+    await context.connectA(false)
     const asked = [
       a.state.get('k'),
       a.state.transact(unconditional('k', '1')),
       a.state.grant(KV_TTL_MS_MIN),
     ]
-    const outcomes = Promise.all(asked.map(async (call) => codeOf(await cast.errorOf(call))))
-    await cast.close(0)
+    const outcomes = Promise.all(asked.map(async (call) => codeOf(await context.errorOf(call))))
+    await context.close(0)
     for (const code of await outcomes) assert.ok(CODES_WHEN_CLOSED.includes(String(code)))
     await b.put('k', '2')
-    await cast.elapse(1_000)
+    await context.elapse(1_000)
     const possible = (await outcomes)[1] === 'ERR_KV_OUTCOME_UNKNOWN' ? ['1', '2'] : ['2']
     assert.ok(possible.includes((await b.text('k')) ?? ''))
   }),
-  keyValueCase('a transaction under way when its client is closed is not denied', async (cast) => {
-    const { a, b, c } = cast
-    for (const [index, client] of [a, b].entries()) {
-      const asked = client.state.transact(unconditional(`k${index}`, '1'))
-      asked.catch(() => {}) // checked below
-      for (let left = index; left > 0; left--) await Promise.resolve()
-      await cast.close(index)
-      const outcome: unknown = await cast.drive(asked).catch(codeOf)
-      await cast.elapse(1_000)
-      const isThere = (await c.get(`k${index}`)) !== undefined
-      if (outcome === 'ERR_KV_OUTCOME_UNKNOWN') continue
-      const isRefused = CODES_WHEN_CLOSED.includes(String(outcome))
-      assert.equal(isThere, !isRefused, `${String(outcome)}, but ${isThere ? '' : 'not '}there`)
-    }
-  }),
+  keyValueCase(
+    'a transaction under way when its client is closed is not denied',
+    async (context) => {
+      const { a, b, c } = context
+      for (const [index, client] of [a, b].entries()) {
+        const asked = client.state.transact(unconditional(`k${index}`, '1'))
+        asked.catch(() => {}) // checked below
+        for (let left = index; left > 0; left--) await Promise.resolve()
+        await context.close(index)
+        const outcome: unknown = await context.drive(asked).catch(codeOf)
+        await context.elapse(1_000)
+        const isThere = (await c.get(`k${index}`)) !== undefined
+        if (outcome === 'ERR_KV_OUTCOME_UNKNOWN') continue
+        const isRefused = CODES_WHEN_CLOSED.includes(String(outcome))
+        assert.equal(isThere, !isRefused, `${String(outcome)}, but ${isThere ? '' : 'not '}there`)
+      }
+    },
+  ),
 ]
 
 /** The errors with which pending calls may fail when their client is closed. */

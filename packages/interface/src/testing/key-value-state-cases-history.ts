@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import type { ComplianceCase, Revision } from '../base.ts'
-import { assertFields, keyValueCase, type KeyValueCast } from './key-value-state-kit.ts'
+import { assertFields, keyValueCase, type KeyValueContext } from './key-value-state-kit.ts'
 import { ALL, put, remove } from './key-value-state-lines.ts'
 import type { KeyValueStateSetup } from './key-value-state-setup.ts'
 
@@ -20,16 +20,16 @@ const consistency = [
       }
     }
   }),
-  keyValueCase('reads at once of what was just acknowledged are not behind', async (cast) => {
-    const { a, b, c } = cast
+  keyValueCase('reads at once of what was just acknowledged are not behind', async (context) => {
+    const { a, b, c } = context
     for (let round = 0; round < ROUNDS; round++) {
       await a.put('k', `${round}`)
       const texts = await Promise.all([b, c, a, b, c].map((client) => client.text('k')))
       assert.deepEqual([...new Set(texts)], [`${round}`])
     }
   }),
-  keyValueCase('stale never goes back, nor behind what the client has seen', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('stale never goes back, nor behind what the client has seen', async (context) => {
+    const { a, b } = context
     const consistency = 'stale'
     let last = 0n
     for (let round = 0; round < ROUNDS; round++) {
@@ -60,13 +60,13 @@ const consistency = [
     }
     await log.stop()
   }),
-  keyValueCase('stale arrives at the newest state', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('stale arrives at the newest state', async (context) => {
+    const { a, b } = context
     await a.put('k', 'newest')
     for (let attempts = 0; ; attempts++) {
       if ((await b.text('k', { consistency: 'stale' })) === 'newest') break
       assert.ok(attempts < 100, 'stale for ever')
-      await cast.elapse(100)
+      await context.elapse(100)
     }
   }),
 ]
@@ -77,7 +77,7 @@ interface Moment {
 }
 
 /** Writes a short history of puts, deletes and ranges, and returns the state at each revision. */
-async function makeHistory({ a, b }: KeyValueCast): Promise<readonly Moment[]> {
+async function makeHistory({ a, b }: KeyValueContext): Promise<readonly Moment[]> {
   const { revision } = await b.range(ALL)
   const moments: Moment[] = [{ revision, lines: [] }]
   const steps = [
@@ -96,7 +96,10 @@ async function makeHistory({ a, b }: KeyValueCast): Promise<readonly Moment[]> {
   return moments
 }
 
-async function assertReads({ a, b, c }: KeyValueCast, moments: readonly Moment[]): Promise<void> {
+async function assertReads(
+  { a, b, c }: KeyValueContext,
+  moments: readonly Moment[],
+): Promise<void> {
   for (const { revision, lines } of moments) {
     for (const client of [a, b, c]) assert.deepEqual(await client.lines({ revision }), lines)
     const [x] = lines.filter((line) => line.startsWith('x='))
@@ -106,13 +109,13 @@ async function assertReads({ a, b, c }: KeyValueCast, moments: readonly Moment[]
 }
 
 const past = [
-  keyValueCase('every revision of the past can be read', async (cast) => {
-    const moments = await makeHistory(cast)
+  keyValueCase('every revision of the past can be read', async (context) => {
+    const moments = await makeHistory(context)
     assert.deepEqual(
       moments.map(({ lines }) => lines.join()),
       ['', 'x=1', 'x=1,y=1', 'x=2,y=1,z=1', 'x=2,z=1', 'x=2,y=2', '', 'x=3'],
     )
-    await assertReads(cast, moments)
+    await assertReads(context, moments)
   }),
   keyValueCase('the past keeps its own revisions of keys', async ({ a, b }) => {
     const created = await a.put('k', '1')
@@ -139,52 +142,52 @@ const past = [
     assert.equal(page.more, true)
     assert.equal((await b.range({ prefix: 'p/' }, { revision, limit: 3 })).more, false)
   }),
-  keyValueCase('a revision of the future: ERR_KV_FUTURE_REVISION', async (cast) => {
-    const { a } = cast
+  keyValueCase('a revision of the future: ERR_KV_FUTURE_REVISION', async (context) => {
+    const { a } = context
     const revision = await a.put('k')
     assert.equal((await a.get('k', { revision }))?.modRevision, revision)
     const future = { revision: revision + 1n }
-    await cast.rejectsWithCode(a.state.get('k', future), 'ERR_KV_FUTURE_REVISION')
-    await cast.rejectsWithCode(a.state.range(ALL, future), 'ERR_KV_FUTURE_REVISION')
+    await context.rejectsWithCode(a.state.get('k', future), 'ERR_KV_FUTURE_REVISION')
+    await context.rejectsWithCode(a.state.range(ALL, future), 'ERR_KV_FUTURE_REVISION')
     await a.put('k')
     assert.equal((await a.get('k', future))?.modRevision, revision + 1n)
   }),
 ]
 
 const compaction = [
-  keyValueCase('what is compacted cannot be read; what is kept can', async (cast) => {
-    const moments = await makeHistory(cast)
+  keyValueCase('what is compacted cannot be read; what is kept can', async (context) => {
+    const moments = await makeHistory(context)
     const [gone, kept] = [moments.slice(0, 4), moments.slice(4)]
     const compactRevision = kept[0]?.revision ?? 0n
-    await cast.compact(compactRevision)
-    await assertReads(cast, kept)
+    await context.compact(compactRevision)
+    await assertReads(context, kept)
     for (const { revision } of gone) {
-      for (const { state } of [cast.a, cast.b, cast.c]) {
-        await assertCompacted(cast, state.get('x', { revision }), compactRevision)
-        await assertCompacted(cast, state.range(ALL, { revision }), compactRevision)
+      for (const { state } of [context.a, context.b, context.c]) {
+        await assertCompacted(context, state.get('x', { revision }), compactRevision)
+        await assertCompacted(context, state.range(ALL, { revision }), compactRevision)
       }
     }
   }),
-  keyValueCase('compacting again moves on, and never back', async (cast) => {
-    const moments = await makeHistory(cast)
+  keyValueCase('compacting again moves on, and never back', async (context) => {
+    const moments = await makeHistory(context)
     const [, , second, , fourth] = moments.map(({ revision }) => revision)
     assert.ok(second !== undefined && fourth !== undefined)
-    await cast.compact(fourth)
-    await cast.compact(second)
-    await assertCompacted(cast, cast.a.state.get('x', { revision: second }), fourth)
-    await assertReads(cast, moments.slice(4))
+    await context.compact(fourth)
+    await context.compact(second)
+    await assertCompacted(context, context.a.state.get('x', { revision: second }), fourth)
+    await assertReads(context, moments.slice(4))
     const newest = moments.at(-1)?.revision ?? 0n
-    await cast.compact(newest)
-    await assertCompacted(cast, cast.a.state.get('x', { revision: newest - 1n }), newest)
-    await assertReads(cast, moments.slice(-1))
+    await context.compact(newest)
+    await assertCompacted(context, context.a.state.get('x', { revision: newest - 1n }), newest)
+    await assertReads(context, moments.slice(-1))
   }),
-  keyValueCase('compaction changes neither keys nor revisions', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('compaction changes neither keys nor revisions', async (context) => {
+    const { a, b } = context
     const created = await a.put('k', '1')
     const changed = await a.put('k', '2')
     await a.write(put('gone'))
     const revision = await a.write(remove({ key: 'gone' }))
-    await cast.compact(revision)
+    await context.compact(revision)
     const found = await b.get('k')
     assert.deepEqual([found?.createRevision, found?.modRevision], [created, changed])
     assert.deepEqual(await b.lines(), ['k=2'])
@@ -193,11 +196,11 @@ const compaction = [
 ]
 
 async function assertCompacted(
-  cast: KeyValueCast,
+  context: KeyValueContext,
   promise: Promise<unknown>,
   compactRevision: Revision,
 ): Promise<void> {
-  assertFields(await cast.errorOf(promise), { code: 'ERR_KV_COMPACTED', compactRevision })
+  assertFields(await context.errorOf(promise), { code: 'ERR_KV_COMPACTED', compactRevision })
 }
 
 export const historyCases: readonly ComplianceCase<KeyValueStateSetup>[] = [

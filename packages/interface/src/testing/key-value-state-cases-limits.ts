@@ -20,28 +20,28 @@ import {
   codeOf,
   keyValueCase,
   type KeyValueActor,
-  type KeyValueCast,
+  type KeyValueContext,
 } from './key-value-state-kit.ts'
 import { ALL, put, remove } from './key-value-state-lines.ts'
 import type { KeyValueStateSetup } from './key-value-state-setup.ts'
 
 /** Asserts that `ask` throws or rejects with ERR_KV_TOO_LARGE and these fields. */
 async function tooLarge(
-  cast: KeyValueCast,
+  context: KeyValueContext,
   ask: () => Promise<unknown>,
   fields: { readonly what: string; readonly got: number; readonly max: number },
 ): Promise<void> {
-  const error = await cast.errorOf((async () => await ask())())
+  const error = await context.errorOf((async () => await ask())())
   assertFields(error, { code: 'ERR_KV_TOO_LARGE', ...fields })
 }
 
 /** Asserts that `ask` throws or rejects with a RangeError that starts with the argument's name. */
 async function misused(
-  cast: KeyValueCast,
+  context: KeyValueContext,
   ask: () => Promise<unknown>,
   argument: string,
 ): Promise<void> {
-  const error = await cast.errorOf((async () => await ask())())
+  const error = await context.errorOf((async () => await ask())())
   assert.ok(error instanceof RangeError, String(error))
   assert.ok(error.message.startsWith(argument), error.message)
 }
@@ -64,8 +64,8 @@ function callsWithKey({ state }: KeyValueActor, key: string): readonly (() => Pr
 }
 
 const keys = [
-  keyValueCase('keys of 1 to 1,024 bytes of UTF-8; longer: ERR_KV_TOO_LARGE', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('keys of 1 to 1,024 bytes of UTF-8; longer: ERR_KV_TOO_LARGE', async (context) => {
+    const { a, b } = context
     const half = KEY_BYTES_MAX / 2
     const longest = ['a'.repeat(2 * half), 'é'.repeat(half), '\u{10ffff}'.repeat(half / 2)]
     for (const key of ['a', ...longest]) {
@@ -75,14 +75,14 @@ const keys = [
     }
     const fields = { what: 'key', got: KEY_BYTES_MAX + 1, max: KEY_BYTES_MAX }
     for (const key of [`${longest[0]}a`, `${longest[1]}a`, `a${longest[2]}`]) {
-      for (const call of callsWithKey(a, key)) await tooLarge(cast, call, fields)
+      for (const call of callsWithKey(a, key)) await tooLarge(context, call, fields)
     }
     assert.deepEqual(await b.keys(ALL), [])
   }),
-  keyValueCase('no key is empty, nor ill-formed: RangeError', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('no key is empty, nor ill-formed: RangeError', async (context) => {
+    const { a, b } = context
     for (const key of ['', '\ud800', 'a\udc00', '\udc00\ud800', 'a\ud83c']) {
-      for (const call of callsWithKey(a, key)) await misused(cast, call, 'key')
+      for (const call of callsWithKey(a, key)) await misused(context, call, 'key')
     }
     const ranges: readonly (readonly [string, KeyRange])[] = [
       ['prefix', { prefix: 'a\ud800' }],
@@ -90,14 +90,14 @@ const keys = [
       ['end', { start: 'a', end: '\ud800' }],
     ]
     for (const [name, range] of ranges) {
-      await misused(cast, async () => await a.state.range(range), name)
+      await misused(context, async () => await a.state.range(range), name)
       const success = [put('k'), remove(range)]
-      await misused(cast, async () => await a.state.transact({ compare: [], success }), name)
+      await misused(context, async () => await a.state.transact({ compare: [], success }), name)
     }
     assert.deepEqual(await b.keys(ALL), [])
   }),
-  keyValueCase('a prefix is as long as a key, bounds are longer by one byte', async (cast) => {
-    const { a } = cast
+  keyValueCase('a prefix is as long as a key, bounds are longer by one byte', async (context) => {
+    const { a } = context
     const longest = '\u{10ffff}'.repeat(KEY_BYTES_MAX / 4)
     await a.write(put(longest), put('a'))
     const after = `${longest}\0`
@@ -113,16 +113,16 @@ const keys = [
     ]
     for (const [range, max] of wrong) {
       const fields = { what: 'key', got: max + 1, max }
-      await tooLarge(cast, async () => await a.state.range(range), fields)
+      await tooLarge(context, async () => await a.state.range(range), fields)
       const success = [remove(range)]
-      await tooLarge(cast, async () => await a.state.transact({ compare: [], success }), fields)
+      await tooLarge(context, async () => await a.state.transact({ compare: [], success }), fields)
     }
   }),
 ]
 
 const values = [
-  keyValueCase('values of up to 1 MiB; longer: ERR_KV_TOO_LARGE', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('values of up to 1 MiB; longer: ERR_KV_TOO_LARGE', async (context) => {
+    const { a, b } = context
     const longest = new Uint8Array(VALUE_BYTES_MAX).fill(7)
     const revision = await a.write(put('k', longest))
     const found = await b.get('k')
@@ -139,15 +139,15 @@ const values = [
       { compare: [], success: [put('x')], failure: [put('k', value)] },
       { compare: [{ key: 'k', value }], success: [put('x')] },
     ]) {
-      await tooLarge(cast, async () => await a.state.transact(wrong), fields)
+      await tooLarge(context, async () => await a.state.transact(wrong), fields)
     }
     assert.equal((await b.range({ prefix: 'x' })).revision, revision)
   }),
 ]
 
 const transactions = [
-  keyValueCase('128 mutations a branch, 128 compares; more: ERR_KV_TOO_LARGE', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('128 mutations a branch, 128 compares; more: ERR_KV_TOO_LARGE', async (context) => {
+    const { a, b } = context
     const puts = (count: number) => Array.from({ length: count }, (_, index) => put(`k${index}`))
     const most = puts(TRANSACTION_MUTATIONS_MAX)
     const compares = (count: number): Compare[] =>
@@ -166,10 +166,10 @@ const transactions = [
       { compare: [], success: tooMany },
       { compare: [], success: [put('x')], failure: tooMany },
     ]) {
-      await tooLarge(cast, async () => await a.state.transact(wrong), mutations)
+      await tooLarge(context, async () => await a.state.transact(wrong), mutations)
     }
     await tooLarge(
-      cast,
+      context,
       async () => {
         const wrong = compares(TRANSACTION_COMPARES_MAX + 1)
         return await a.state.transact({ compare: wrong, success: [], failure: [put('x')] })
@@ -182,8 +182,8 @@ const transactions = [
     )
     assert.equal((await b.range(ALL)).revision, revision)
   }),
-  keyValueCase('a transaction of 1.5 MiB; longer: ERR_KV_TOO_LARGE', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('a transaction of 1.5 MiB; longer: ERR_KV_TOO_LARGE', async (context) => {
+    const { a, b } = context
     // Bytes of each part: 1 + 3 + 2 + 2 + 1 + 0, and the value of `k`.
     const others = 9
     const transaction = (bytes: number): Transaction => ({
@@ -200,7 +200,7 @@ const transactions = [
     const got = TRANSACTION_BYTES_MAX + 1
     const fields = { what: 'transaction', got, max: TRANSACTION_BYTES_MAX }
     const revision = await a.delete(ALL)
-    await tooLarge(cast, async () => await a.state.transact(transaction(got)), fields)
+    await tooLarge(context, async () => await a.state.transact(transaction(got)), fields)
     await a.transact(transaction(TRANSACTION_BYTES_MAX))
     assert.equal((await b.get('k'))?.modRevision, revision + 1n)
   }),
@@ -231,15 +231,15 @@ const pages = [
     assert.equal(page.more, true)
     assert.equal((await b.range(ALL, { limit: RANGE_LIMIT_DEFAULT + 1 })).more, false)
   }),
-  keyValueCase('limits of 1 to 10,000; others: RangeError', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('limits of 1 to 10,000; others: RangeError', async (context) => {
+    const { a, b } = context
     await fill(a, RANGE_LIMIT_MAX + 1)
     const page = await b.range(ALL, { limit: RANGE_LIMIT_MAX })
     assert.equal(page.items.length, RANGE_LIMIT_MAX)
     assert.equal(page.more, true)
     assert.equal((await b.range(ALL, { limit: 1 })).items.length, 1)
     for (const limit of [0, -1, 1.5, RANGE_LIMIT_MAX + 1, Number.NaN, Infinity]) {
-      await misused(cast, async () => await b.state.range(ALL, { limit }), 'limit')
+      await misused(context, async () => await b.state.range(ALL, { limit }), 'limit')
     }
   }),
   keyValueCase('a page holds 1 MiB of keys and values, or one item', async ({ a, b }) => {
@@ -266,22 +266,26 @@ const pages = [
 ]
 
 const times = [
-  keyValueCase('times to live of 1,000 to 86,400,000 ms; others: RangeError', async (cast) => {
-    const { a } = cast
+  keyValueCase('times to live of 1,000 to 86,400,000 ms; others: RangeError', async (context) => {
+    const { a } = context
     for (const ttlMs of [KV_TTL_MS_MIN, KV_TTL_MS_MAX]) await a.grant(ttlMs)
     for (const ttlMs of [KV_TTL_MS_MIN - 1, KV_TTL_MS_MAX + 1, 1_000.5, 0, -1, Number.NaN]) {
-      await misused(cast, async () => await a.state.grant(ttlMs), 'ttlMs')
+      await misused(context, async () => await a.state.grant(ttlMs), 'ttlMs')
     }
   }),
-  keyValueCase('revisions that there cannot be: RangeError', async (cast) => {
-    const { state } = cast.a
-    await misused(cast, async () => await state.get('k', { revision: -1n }), 'revision')
-    await misused(cast, async () => await state.range(ALL, { revision: -1n }), 'revision')
+  keyValueCase('revisions that there cannot be: RangeError', async (context) => {
+    const { state } = context.a
+    await misused(context, async () => await state.get('k', { revision: -1n }), 'revision')
+    await misused(context, async () => await state.range(ALL, { revision: -1n }), 'revision')
     const compare = [{ key: 'k', modRevision: -1n }]
-    await misused(cast, async () => await state.transact({ compare, success: [] }), 'modRevision')
+    await misused(
+      context,
+      async () => await state.transact({ compare, success: [] }),
+      'modRevision',
+    )
     for (const from of [0n, -1n]) {
       const watch = async () => await state.watch(ALL, { from })[Symbol.asyncIterator]().next()
-      await misused(cast, watch, 'from')
+      await misused(context, watch, 'from')
     }
   }),
 ]
@@ -289,8 +293,8 @@ const times = [
 const FILLING_BYTES: number = 256 * 1_024
 
 const quota = [
-  keyValueCase('at the quota: ERR_KV_FULL, and only deletes go on', async (cast) => {
-    const { a, b, setup } = cast
+  keyValueCase('at the quota: ERR_KV_FULL, and only deletes go on', async (context) => {
+    const { a, b, setup } = context
     const { quotaBytes } = setup.limits
     const value = new Uint8Array(FILLING_BYTES)
     const leaseId = await a.grant(KV_TTL_MS_MAX)
@@ -298,14 +302,14 @@ const quota = [
     for (; count * FILLING_BYTES <= quotaBytes; count++) {
       const { state } = a
       const filling = state.transact({ compare: [], success: [put(numbered(count), value)] })
-      if ((await cast.drive(filling.catch(codeOf))) === 'ERR_KV_FULL') break
+      if ((await context.drive(filling.catch(codeOf))) === 'ERR_KV_FULL') break
     }
     assert.ok(count * FILLING_BYTES > quotaBytes / 2, `full with ${count} of ${FILLING_BYTES}`)
     const { revision } = await b.range({ key: 'none' })
     const more = b.state.transact({ compare: [], success: [put('more', value)] })
-    await cast.rejectsWithCode(more, 'ERR_KV_FULL')
+    await context.rejectsWithCode(more, 'ERR_KV_FULL')
     const mixed = [remove({ key: 'none' }), put('x'), put('more', value)]
-    await cast.rejectsWithCode(a.state.transact({ compare: [], success: mixed }), 'ERR_KV_FULL')
+    await context.rejectsWithCode(a.state.transact({ compare: [], success: mixed }), 'ERR_KV_FULL')
     assert.deepEqual(await b.keys({ start: 'm', end: 'z' }), [], 'a part of it was done')
     assert.equal((await b.range({ key: 'none' })).revision, revision)
     assert.equal((await b.get(numbered(0)))?.value.length, FILLING_BYTES)

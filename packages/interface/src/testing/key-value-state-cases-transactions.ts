@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { ComplianceCase } from '../base.ts'
 import type { Compare } from '../key-value-state.ts'
-import { keyValueCase, type KeyValueActor, type KeyValueCast } from './key-value-state-kit.ts'
+import { keyValueCase, type KeyValueActor, type KeyValueContext } from './key-value-state-kit.ts'
 import { ALL, bytesOf, put, remove } from './key-value-state-lines.ts'
 import type { KeyValueStateSetup } from './key-value-state-setup.ts'
 
@@ -134,7 +134,7 @@ async function increment(client: KeyValueActor, key: string): Promise<void> {
   assert.fail('compare and set failed without another that succeeded')
 }
 
-async function race({ a, b, c }: KeyValueCast, round: number): Promise<void> {
+async function race({ a, b, c }: KeyValueContext, round: number): Promise<void> {
   const before = await a.get('k')
   const clients = [a, b, c]
   const results = await Promise.all(
@@ -156,8 +156,8 @@ async function race({ a, b, c }: KeyValueCast, round: number): Promise<void> {
 }
 
 const concurrency = [
-  keyValueCase('of three that compare and set, one wins each round', async (cast) => {
-    for (let round = 0; round < ROUNDS; round++) await race(cast, round)
+  keyValueCase('of three that compare and set, one wins each round', async (context) => {
+    for (let round = 0; round < ROUNDS; round++) await race(context, round)
   }),
   keyValueCase('three clients count together without losing one', async ({ a, b, c }) => {
     await Promise.all(
@@ -188,8 +188,8 @@ const concurrency = [
     })
     await Promise.all([writing, ...readers])
   }),
-  keyValueCase('transactions of one client under way at once all happen', async (cast) => {
-    const { a, b, setup } = cast
+  keyValueCase('transactions of one client under way at once all happen', async (context) => {
+    const { a, b, setup } = context
     const count = Math.min(setup.limits.callsMax, 3 * ROUNDS)
     const numbers = Array.from({ length: count }, (_, index) => index)
     const revisions = await Promise.all(numbers.map((index) => a.put(`k${index}`, `${index}`)))

@@ -6,7 +6,7 @@ import {
   assertFields,
   keyValueCase,
   type KeyValueActor,
-  type KeyValueCast,
+  type KeyValueContext,
 } from './key-value-state-kit.ts'
 import { ALL } from './key-value-state-lines.ts'
 import type { KeyValueStateSetup } from './key-value-state-setup.ts'
@@ -22,25 +22,25 @@ const ends = [
   }),
   keyValueCase(
     'abort also ends a watch that is cut off, and one that was begun so',
-    async (cast) => {
-      const standing = await cast.a.watchFromNow(ALL)
-      await cast.connectA(false)
-      const begun = cast.a.watch(ALL)
-      await cast.elapse(50)
+    async (context) => {
+      const standing = await context.a.watchFromNow(ALL)
+      await context.connectA(false)
+      const begun = context.a.watch(ALL)
+      await context.elapse(50)
       await standing.stop()
       await begun.stop()
     },
   ),
-  keyValueCase('an aborted signal: no batch, and the reason', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('an aborted signal: no batch, and the reason', async (context) => {
+    const { a, b } = context
     await a.put('k', '1')
     const reason = new Error('never mind')
     const signal = AbortSignal.abort(reason)
     const iterator = b.state.watch(ALL, { from: 1n, signal })[Symbol.asyncIterator]()
-    assert.equal(await cast.errorOf(iterator.next()), reason)
+    assert.equal(await context.errorOf(iterator.next()), reason)
   }),
-  keyValueCase('a reader may leave its loop', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('a reader may leave its loop', async (context) => {
+    const { a, b } = context
     const revision = await a.put('k', '1')
     const reading = (async () => {
       for await (const batch of b.state.watch(ALL, { from: revision })) {
@@ -48,16 +48,16 @@ const ends = [
       }
       return undefined
     })()
-    assert.equal(await cast.drive(reading), revision)
+    assert.equal(await context.drive(reading), revision)
     assert.equal(await b.text('k'), '1')
   }),
-  keyValueCase('from a compacted revision: ERR_KV_COMPACTED', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('from a compacted revision: ERR_KV_COMPACTED', async (context) => {
+    const { a, b } = context
     const one = await a.put('k', '1')
     const two = await a.put('gone', '2')
     const three = await a.delete({ key: 'gone' })
     const four = await a.put('k', '4')
-    await cast.compact(three)
+    await context.compact(three)
     for (const from of [one, two]) {
       const error = await b.watch(ALL, { from }).ended()
       assertFields(error, { code: 'ERR_KV_COMPACTED', compactRevision: three })
@@ -67,30 +67,30 @@ const ends = [
     assert.deepEqual(log.lines, [`${three} gone-`, `${four} k=4`], 'the oldest kept is whole')
     await log.stop()
   }),
-  keyValueCase('compaction does not disturb a watch that keeps pace', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('compaction does not disturb a watch that keeps pace', async (context) => {
+    const { a, b } = context
     const log = await b.watchFromNow(ALL)
     const lines: string[] = []
     for (let round = 0; round < 4; round++) {
       const revision = await a.put('k', `${round}`)
       lines.push(`${revision} k=${round}`)
       await log.until(revision)
-      await cast.compact(revision)
+      await context.compact(revision)
     }
     assert.deepEqual(log.lines, lines)
     await log.stop()
   }),
-  keyValueCase('a watch whose next revision was compacted while cut off ends', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('a watch whose next revision was compacted while cut off ends', async (context) => {
+    const { a, b } = context
     const log = await a.watchFromNow(ALL)
     const seen = await b.put('k', '0')
     await log.until(seen)
-    await cast.connectA(false)
+    await context.connectA(false)
     await b.put('k', '1')
     await b.put('k', '2')
     const compactRevision = await b.put('k', '3')
-    await cast.compact(compactRevision)
-    await cast.connectA(true)
+    await context.compact(compactRevision)
+    await context.connectA(true)
     assertFields(await log.ended(), { code: 'ERR_KV_COMPACTED', compactRevision })
     assert.deepEqual(log.lines, [`${seen} k=0`])
   }),
@@ -98,7 +98,7 @@ const ends = [
 
 /** Puts `count` times, many at once; returns the revisions in order. */
 async function putMany(
-  { setup }: KeyValueCast,
+  { setup }: KeyValueContext,
   client: KeyValueActor,
   count: number,
 ): Promise<readonly Revision[]> {
@@ -117,7 +117,7 @@ const READS_MAX = 100_000
 
 /** Reads a watch until `count` batches with changes came, or an error. */
 async function readBatches(
-  cast: KeyValueCast,
+  context: KeyValueContext,
   iterator: AsyncIterator<WatchBatch>,
   count: number,
 ): Promise<{ readonly revisions: Revision[]; readonly error?: unknown }> {
@@ -125,7 +125,7 @@ async function readBatches(
   for (let reads = 0; revisions.length < count; reads++) {
     assert.ok(reads < READS_MAX, 'nothing but progress')
     try {
-      const { value, done } = await cast.drive(iterator.next())
+      const { value, done } = await context.drive(iterator.next())
       assert.notEqual(done, true, 'the watch ended without an error')
       const batch = value as WatchBatch
       if (batch.changes.length > 0) revisions.push(batch.revision)
@@ -143,46 +143,46 @@ const ARRIVAL_MS = 1_000
 const GAP_MS = 15_000
 
 const pace = [
-  keyValueCase('unread batches are kept up to the bound; one more: slow', async (cast) => {
-    const { a, b, c } = cast
+  keyValueCase('unread batches are kept up to the bound; one more: slow', async (context) => {
+    const { a, b, c } = context
     const watch = (from: Revision): AsyncIterator<WatchBatch> => {
       return b.state.watch({ key: 'k' }, { from })[Symbol.asyncIterator]()
     }
     const first = await a.put('k')
     const [kept, slow] = [watch(first), watch(first)]
     for (const iterator of [kept, slow]) {
-      assert.deepEqual(await readBatches(cast, iterator, 1), { revisions: [first] })
+      assert.deepEqual(await readBatches(context, iterator, 1), { revisions: [first] })
     }
-    const made = await putMany(cast, a, WATCH_UNREAD_MAX)
-    await cast.elapse(ARRIVAL_MS)
-    assert.deepEqual(await readBatches(cast, kept, WATCH_UNREAD_MAX), { revisions: made })
+    const made = await putMany(context, a, WATCH_UNREAD_MAX)
+    await context.elapse(ARRIVAL_MS)
+    assert.deepEqual(await readBatches(context, kept, WATCH_UNREAD_MAX), { revisions: made })
     const last = await c.put('k')
     const all = [...made, last]
-    await cast.elapse(ARRIVAL_MS)
-    const { revisions, error } = await readBatches(cast, slow, all.length)
+    await context.elapse(ARRIVAL_MS)
+    const { revisions, error } = await readBatches(context, slow, all.length)
     const resumeRevision = revisions.length === 0 ? first + 1n : (revisions.at(-1) ?? 0n) + 1n
     assertFields(error, { code: 'ERR_KV_WATCH_SLOW', resumeRevision })
-    const rest = await readBatches(cast, watch(resumeRevision), all.length - revisions.length)
+    const rest = await readBatches(context, watch(resumeRevision), all.length - revisions.length)
     assert.deepEqual([...revisions, ...rest.revisions], all)
-    assert.deepEqual(await readBatches(cast, kept, 1), { revisions: [last] })
+    assert.deepEqual(await readBatches(context, kept, 1), { revisions: [last] })
     await kept.return?.()
   }),
-  keyValueCase('history comes at the pace of the reader, however long it is', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('history comes at the pace of the reader, however long it is', async (context) => {
+    const { a, b } = context
     const count = WATCH_UNREAD_MAX + 50
     const standing = a.state.watch(ALL)[Symbol.asyncIterator]()
-    await cast.drive(standing.next())
-    await cast.connectA(false)
-    const made = await putMany(cast, b, count)
-    await cast.elapse(GAP_MS)
-    await cast.connectA(true)
+    await context.drive(standing.next())
+    await context.connectA(false)
+    const made = await putMany(context, b, count)
+    await context.elapse(GAP_MS)
+    await context.connectA(true)
     const from = made[0] ?? 0n
     const fresh = b.state.watch(ALL, { from })[Symbol.asyncIterator]()
     for (const iterator of [standing, fresh]) {
-      const { revisions, error } = await readBatches(cast, iterator, 10)
+      const { revisions, error } = await readBatches(context, iterator, 10)
       assert.equal(error, undefined)
-      await cast.elapse(ARRIVAL_MS)
-      const rest = await readBatches(cast, iterator, count - 10)
+      await context.elapse(ARRIVAL_MS)
+      const rest = await readBatches(context, iterator, count - 10)
       assert.equal(rest.error, undefined)
       assert.deepEqual([...revisions, ...rest.revisions], made)
       await iterator.return?.()

@@ -134,8 +134,8 @@ const changes = [
     assert.deepEqual(log.lines, [`${end} end=`])
     await log.stop()
   }),
-  keyValueCase('only what lies in the range comes', async (cast) => {
-    const { a, b, c } = cast
+  keyValueCase('only what lies in the range comes', async (context) => {
+    const { a, b, c } = context
     const watched: readonly (readonly [KeyRange, (key: string) => boolean])[] = [
       [{ key: 'p' }, (key) => key === 'p'],
       [{ prefix: 'p' }, (key) => key.startsWith('p')],
@@ -182,8 +182,8 @@ const changes = [
 ]
 
 const breaks = [
-  keyValueCase('a watch goes on without gap after a break', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('a watch goes on without gap after a break', async (context) => {
+    const { a, b } = context
     const log = await a.watchFromNow(ALL)
     const lines: string[] = []
     const write = async (...mutations: Mutation[]): Promise<Revision> => {
@@ -193,11 +193,11 @@ const breaks = [
     }
     await log.until(await write(put('before', '1')))
     for (let round = 0; round < 4; round++) {
-      await cast.connectA(false)
+      await context.connectA(false)
       await write(put('during', `${round}`))
-      await cast.elapse(100 * round)
+      await context.elapse(100 * round)
       await write(remove({ key: 'during' }))
-      await cast.connectA(true)
+      await context.connectA(true)
       const last = await write(put('after', `${round}`))
       if (round % 2 === 0) await log.until(last)
     }
@@ -205,26 +205,26 @@ const breaks = [
     assert.deepEqual(log.lines, lines)
     await log.stop()
   }),
-  keyValueCase('a watch hears nothing while cut off, and is not ended', async (cast) => {
-    const { a, b } = cast
+  keyValueCase('a watch hears nothing while cut off, and is not ended', async (context) => {
+    const { a, b } = context
     const log = await a.watchFromNow(ALL)
-    await cast.connectA(false)
+    await context.connectA(false)
     const during = await b.put('k', 'during')
-    await cast.elapse(2_000)
+    await context.elapse(2_000)
     assert.deepEqual(log.lines, [])
-    await cast.connectA(true)
+    await context.connectA(true)
     await log.until(during)
     assert.deepEqual(log.lines, [`${during} k=during`])
     await log.stop()
   }),
-  keyValueCase('a watch goes on without gap after a restart', async (cast) => {
-    const { a, b, c } = cast
+  keyValueCase('a watch goes on without gap after a restart', async (context) => {
+    const { a, b, c } = context
     const first = await b.put('k', '0')
     const logs = [a, c].map((client) => client.watch(ALL, { from: first }))
     const lines = [`${first} k=0`]
     for (let round = 1; round <= 3; round++) {
       lines.push(`${await b.put('k', `${round}`)} k=${round}`)
-      await cast.restart()
+      await context.restart()
       lines.push(`${await b.delete({ key: 'k' })} k-`)
     }
     const end = await b.put('end')
@@ -234,14 +234,14 @@ const breaks = [
       await log.stop()
     }
   }),
-  keyValueCase('a new watch resumes after the last batch of another', async (cast) => {
-    const { a, b, c } = cast
+  keyValueCase('a new watch resumes after the last batch of another', async (context) => {
+    const { a, b, c } = context
     const first = await a.watchFromNow({ prefix: 'p' })
     const one = await b.put('p1', '1')
     await first.until(one)
     await first.stop()
     const two = await b.put('p2', '2')
-    await cast.restart()
+    await context.restart()
     const next = c.watch({ prefix: 'p' }, { from: (first.batches.at(-1)?.revision ?? 0n) + 1n })
     const three = await b.delete({ key: 'p1' })
     await next.until(three)

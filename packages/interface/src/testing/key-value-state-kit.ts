@@ -16,29 +16,29 @@ import type { KeyValueStateSetup } from './key-value-state-setup.ts'
 import { WatchLog } from './key-value-state-watch-log.ts'
 
 /** The event loop turns to wait before advancing time, since many responses need no time. */
-const TURNS_OF_REST = 4
+const IDLE_TURNS = 4
 
 /** The step by which time advances during a wait. */
 const STEP_MS = 5
 
 /** The timeout of a wait. */
-const PATIENCE_MS = 60_000
+const WAIT_TIMEOUT_MS = 60_000
 
 export function keyValueCase(
   name: string,
-  body: (cast: KeyValueCast) => Promise<void>,
+  body: (context: KeyValueContext) => Promise<void>,
 ): ComplianceCase<KeyValueStateSetup> {
   return {
     name,
     run: async (make) => {
       await using setup = await make()
-      await body(new KeyValueCast(setup))
+      await body(new KeyValueContext(setup))
     },
   }
 }
 
 /** The context of all cases: three clients whose calls advance time until they settle. */
-export class KeyValueCast {
+export class KeyValueContext {
   readonly setup: KeyValueStateSetup
   readonly a: KeyValueActor
   readonly b: KeyValueActor
@@ -70,12 +70,12 @@ export class KeyValueCast {
       isSettled = true
     }
     const watched = promise.then(settle, settle)
-    for (let turns = 0; turns < TURNS_OF_REST && !isSettled; turns++) {
+    for (let turns = 0; turns < IDLE_TURNS && !isSettled; turns++) {
       await Promise.race([watched, turn()])
     }
-    const end = this.now + PATIENCE_MS
+    const end = this.now + WAIT_TIMEOUT_MS
     while (!isSettled && this.now < end) await (this.#moving ?? this.elapse(STEP_MS))
-    assert.ok(isSettled, `nothing happened in ${PATIENCE_MS} ms`)
+    assert.ok(isSettled, `nothing happened in ${WAIT_TIMEOUT_MS} ms`)
     return await promise
   }
 
@@ -134,17 +134,17 @@ export class KeyValueCast {
 
 /** A client wrapper that advances time until each call settles. */
 export class KeyValueActor {
-  readonly cast: KeyValueCast
+  readonly context: KeyValueContext
   /** The unwrapped client, for calls that the case awaits itself. */
   readonly state: KeyValueState
 
-  constructor(cast: KeyValueCast, state: KeyValueState) {
-    this.cast = cast
+  constructor(context: KeyValueContext, state: KeyValueState) {
+    this.context = context
     this.state = state
   }
 
   async get(key: string, options?: ReadOptions): Promise<KeyValue | undefined> {
-    return await this.cast.drive(this.state.get(key, options))
+    return await this.context.drive(this.state.get(key, options))
   }
 
   /** Returns a key's value as text. */
@@ -154,7 +154,7 @@ export class KeyValueActor {
   }
 
   async range(range: KeyRange, options?: ReadOptions): Promise<RangePage> {
-    return await this.cast.drive(this.state.range(range, options))
+    return await this.context.drive(this.state.range(range, options))
   }
 
   async keys(range: KeyRange, options?: ReadOptions): Promise<readonly string[]> {
@@ -167,7 +167,7 @@ export class KeyValueActor {
   }
 
   async transact(transaction: Transaction): Promise<TransactionResult> {
-    return await this.cast.drive(this.state.transact(transaction))
+    return await this.context.drive(this.state.transact(transaction))
   }
 
   /** Runs mutations unconditionally; returns the revision. */
@@ -186,19 +186,19 @@ export class KeyValueActor {
   }
 
   async grant(ttlMs: number): Promise<bigint> {
-    return (await this.cast.drive(this.state.grant(ttlMs))).leaseId
+    return (await this.context.drive(this.state.grant(ttlMs))).leaseId
   }
 
   async keepAlive(leaseId: bigint): Promise<void> {
-    await this.cast.drive(this.state.keepAlive(leaseId))
+    await this.context.drive(this.state.keepAlive(leaseId))
   }
 
   async revoke(leaseId: bigint): Promise<void> {
-    await this.cast.drive(this.state.revoke(leaseId))
+    await this.context.drive(this.state.revoke(leaseId))
   }
 
   watch(range: KeyRange, options?: Omit<WatchOptions, 'signal'>): WatchLog {
-    return new WatchLog(this.cast, this.state, range, options)
+    return new WatchLog(this.context, this.state, range, options)
   }
 
   /** Starts a watch without `from`, and waits until it is established. */

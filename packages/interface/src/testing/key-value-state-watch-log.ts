@@ -4,7 +4,7 @@ import type { KeyRange, KeyValueState, WatchBatch, WatchOptions } from '../key-v
 import { inByteOrder, lineOf } from './key-value-state-lines.ts'
 
 /** The source of time for a {@link WatchLog}. */
-export interface WatchLogCast {
+export interface WatchLogContext {
   readonly now: MonotonicMs
   drive<T>(promise: Promise<T>): Promise<T>
 }
@@ -18,7 +18,7 @@ export class WatchLog {
   readonly batches: WatchBatch[] = []
   /** The arrival time of each batch. */
   readonly times: MonotonicMs[] = []
-  readonly #cast: WatchLogCast
+  readonly #context: WatchLogContext
   readonly #controller = new AbortController()
   readonly #waiting = new Set<() => void>()
   #progressCount = 0
@@ -27,12 +27,12 @@ export class WatchLog {
   #end: { readonly error?: unknown } | undefined
 
   constructor(
-    cast: WatchLogCast,
+    context: WatchLogContext,
     state: KeyValueState,
     range: KeyRange,
     options: Omit<WatchOptions, 'signal'> = {},
   ) {
-    this.#cast = cast
+    this.#context = context
     this.#reached = options.from === undefined ? undefined : options.from - 1n
     const { signal } = this.#controller
     void this.#collect(() => state.watch(range, { ...options, signal }))
@@ -61,7 +61,7 @@ export class WatchLog {
 
   /** Resolves with the error that ended the watch, or `undefined` if it ended normally. */
   async ended(): Promise<unknown> {
-    await this.#cast.drive(this.#promiseOf(() => this.#end !== undefined))
+    await this.#context.drive(this.#promiseOf(() => this.#end !== undefined))
     return this.#end?.error
   }
 
@@ -73,7 +73,7 @@ export class WatchLog {
   }
 
   async #until(holds: () => boolean): Promise<void> {
-    await this.#cast.drive(this.#promiseOf(() => this.#end !== undefined || holds()))
+    await this.#context.drive(this.#promiseOf(() => this.#end !== undefined || holds()))
     if (!holds()) throw new Error('the watch ended early', { cause: this.#end?.error })
   }
 
@@ -124,6 +124,6 @@ export class WatchLog {
       assert.equal(current.modRevision, revision)
     }
     this.batches.push(batch)
-    this.times.push(this.#cast.now)
+    this.times.push(this.#context.now)
   }
 }

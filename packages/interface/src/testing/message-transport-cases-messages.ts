@@ -116,8 +116,8 @@ const delivering = [
 ]
 
 const connecting = [
-  transportCase('a cut is told at both ends; then nobody is there', async (cast) => {
-    const { setup, a, b, c } = cast
+  transportCase('a cut is told at both ends; then nobody is there', async (context) => {
+    const { setup, a, b, c } = context
     const seenDown = [nextEvent(a, 'peer:down'), nextEvent(b, 'peer:down')]
     await setup.disconnect(a.self, b.self)
     assert.deepEqual(await Promise.all(seenDown), [{ peer: b.self }, { peer: a.self }])
@@ -129,8 +129,8 @@ const connecting = [
     assert.equal(a.send(c.self, bytesOf('others stay')), true)
     await atC.until(1)
   }),
-  transportCase('connected again: told at both ends, and all works', async (cast) => {
-    const { setup, a, b } = cast
+  transportCase('connected again: told at both ends, and all works', async (context) => {
+    const { setup, a, b } = context
     b.handle(async (_, message) => message)
     for (let round = 0; round < 3; round++) {
       await setup.disconnect(a.self, b.self)

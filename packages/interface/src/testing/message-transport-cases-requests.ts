@@ -86,8 +86,8 @@ const refusing = [
     const error: unknown = await a.request(b.self, bytesOf('coded')).catch((thrown) => thrown)
     assert.ok(error instanceof Error && !error.message.includes('secret'))
   }),
-  transportCase('a handler that throws at once, or answers nonsense, refuses', async (cast) => {
-    const { a, b } = cast
+  transportCase('a handler that throws at once, or answers nonsense, refuses', async (context) => {
+    const { a, b } = context
     const remove = b.handle(() => {
       throw Object.assign(new Error('no'), { code: 'not a code: \n' })
     })
@@ -135,8 +135,8 @@ const refusing = [
 ]
 
 const losing = [
-  transportCase('a cut while the peer works: lost here, aborted there', async (cast) => {
-    const { setup, a, b } = cast
+  transportCase('a cut while the peer works: lost here, aborted there', async (context) => {
+    const { setup, a, b } = context
     const handler = new SlowHandler(b)
     const lost = rejectsWith(a.request(b.self, bytesOf('x')), LOST)
     await handler.until(1)

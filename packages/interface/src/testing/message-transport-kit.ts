@@ -4,10 +4,10 @@ import type { MessageTransport, MessageTransportEvents } from '../message-transp
 import type { MessageTransportSetup } from './message-transport-setup.ts'
 
 /** The event loop turns that {@link rest} waits: more than any transport needs to misbehave. */
-const TURNS_OF_REST = 200
+const IDLE_TURNS = 200
 
 /** The context of most cases: the setup and its three members. */
-export interface TransportCast {
+export interface TransportContext {
   readonly setup: MessageTransportSetup
   readonly a: MessageTransport
   readonly b: MessageTransport
@@ -16,7 +16,7 @@ export interface TransportCast {
 
 export function transportCase(
   name: string,
-  body: (cast: TransportCast) => Promise<void>,
+  body: (context: TransportContext) => Promise<void>,
 ): ComplianceCase<MessageTransportSetup> {
   return {
     name,
@@ -161,7 +161,7 @@ export async function isOpen(promise: Promise<unknown>): Promise<boolean> {
 
 /** Waits long enough for a faulty transport to misbehave. */
 export async function rest(): Promise<void> {
-  for (let turns = 0; turns < TURNS_OF_REST; turns++) {
+  for (let turns = 0; turns < IDLE_TURNS; turns++) {
     await new Promise((resolve) => {
       setImmediate(resolve)
     })

@@ -4,7 +4,7 @@ import type { VmPort } from '../vm-port.ts'
 import type { VmPortSetup } from './vm-port-setup.ts'
 
 /** The timeout of one wait. */
-const PATIENCE_MS = 20_000
+const WAIT_TIMEOUT_MS = 20_000
 const POLL_MS = 1
 
 /** The compliance suite for {@link VmPort}. Every implementation runs it. */
@@ -173,7 +173,7 @@ async function equals(
   numbers: () => readonly number[],
   ...expected: readonly number[]
 ): Promise<void> {
-  const giveUpAt = performance.now() + PATIENCE_MS
+  const giveUpAt = performance.now() + WAIT_TIMEOUT_MS
   while (numbers().length < expected.length && performance.now() < giveUpAt) {
     await new Promise((resolve) => setTimeout(resolve, POLL_MS))
   }

@@ -53,11 +53,11 @@ class EtcdClient implements Client {
 
   /** Looks for the leader until it is found; never rejects. */
   async seek(): Promise<void> {
-    this.#seeking ??= this.#look().finally(() => (this.#seeking = undefined))
+    this.#seeking ??= this.#findLeader().finally(() => (this.#seeking = undefined))
     await this.#seeking
   }
 
-  async #look(): Promise<void> {
+  async #findLeader(): Promise<void> {
     while (!this.#isClosed) {
       const found = await Promise.all(this.#endpoints.map((_, index) => this.#leads(index)))
       this.#leader = this.#channels[found.indexOf(true)]

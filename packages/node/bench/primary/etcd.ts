@@ -8,7 +8,7 @@ import { freePorts, MemberProcess } from '@mycelium/test-support/member-process'
 const MEMBERS = 3
 
 /** The endpoint of one member, and the command that starts it. */
-interface Place {
+interface MemberConfig {
   readonly endpoint: string
   readonly command: readonly string[]
   readonly logFile: string
@@ -30,7 +30,7 @@ export async function createEtcdContender(
   const url = (index: number): string => `http://127.0.0.1:${ports[index]}`
   const indexes = Array.from({ length: MEMBERS }, (_, index) => index)
   const cluster = indexes.map((index) => `member${index}=${url(MEMBERS + index)}`).join(',')
-  const places = indexes.map((index) => ({
+  const configs = indexes.map((index) => ({
     endpoint: `127.0.0.1:${ports[index]}`,
     logFile: join(folder, `member${index}.log`),
     command: [
@@ -43,23 +43,23 @@ export async function createEtcdContender(
       ...more(index, url(index)),
     ],
   }))
-  return new EtcdContender(name, places)
+  return new EtcdContender(name, configs)
 }
 
 class EtcdContender implements Contender {
   readonly name: string
   readonly clientConfig: ClientConfig
-  readonly #places: readonly Place[]
+  readonly #configs: readonly MemberConfig[]
   #processes: readonly MemberProcess[] = []
 
-  constructor(name: string, places: readonly Place[]) {
+  constructor(name: string, configs: readonly MemberConfig[]) {
     this.name = name
-    this.#places = places
-    this.clientConfig = { contender: 'etcd', endpoints: places.map(({ endpoint }) => endpoint) }
+    this.#configs = configs
+    this.clientConfig = { contender: 'etcd', endpoints: configs.map(({ endpoint }) => endpoint) }
   }
 
   async start(): Promise<void> {
-    this.#processes = this.#places.map(
+    this.#processes = this.#configs.map(
       ({ command, logFile }) => new MemberProcess(command, logFile),
     )
     await Promise.all(this.#processes.map((_, index) => this.#untilReady(index)))
@@ -70,7 +70,7 @@ class EtcdContender implements Contender {
   }
 
   async leader(): Promise<Member> {
-    for (const [index, { endpoint }] of this.#places.entries()) {
+    for (const [index, { endpoint }] of this.#configs.entries()) {
       const member = this.#processes[index]
       if (!member || member.hasEnded) continue
       if (decodeIsLeader(await ask(endpoint, STATUS, new Uint8Array()))) return member
@@ -80,10 +80,10 @@ class EtcdContender implements Contender {
 
   async restart(pid: number): Promise<void> {
     const index = this.#processes.findIndex((member) => member.pid === pid)
-    const place = this.#places[index]
-    if (!place) throw new RangeError(`pid must be that of a member, got ${pid}`)
+    const config = this.#configs[index]
+    if (!config) throw new RangeError(`pid must be that of a member, got ${pid}`)
     await this.#processes[index]?.kill()
-    this.#processes = this.#processes.with(index, new MemberProcess(place.command, place.logFile))
+    this.#processes = this.#processes.with(index, new MemberProcess(config.command, config.logFile))
     await this.#untilReady(index)
   }
 
@@ -92,7 +92,7 @@ class EtcdContender implements Contender {
   }
 
   async #untilReady(index: number): Promise<void> {
-    const endpoint = this.#places[index]?.endpoint ?? ''
+    const endpoint = this.#configs[index]?.endpoint ?? ''
     await this.#processes[index]?.untilReady(() => ask(endpoint, RANGE, encodeGet('any')))
   }
 }

@@ -10,7 +10,7 @@ const CALLERS = 16
  * succeed. Otherwise all would wait for the dead leader, and the gap would measure the client's
  * timeout instead of the cluster's.
  */
-const PATIENCE_MS = { min: 100, max: 200 } as const
+const RESEND_MS = { min: 100, max: 200 } as const
 
 /** How long the load continues after recovery, in case the cluster stalls again. */
 const STEADY_MS = 1_000
@@ -51,7 +51,7 @@ export class FailoverLoad {
     this.#killedMs = undefined
     let isOver = false
     const callers = inParallel(CALLERS, async () => {
-      while (!isOver) await this.#putOrTire(acks)
+      while (!isOver) await this.#putWithTimeout(acks)
     })
     try {
       await until(() => this.#killedMs !== undefined, KILL_MS_MAX, 'no kill came')
@@ -95,11 +95,11 @@ export class FailoverLoad {
     }
   }
 
-  async #putOrTire(acks: Acknowledgement[]): Promise<void> {
+  async #putWithTimeout(acks: Acknowledgement[]): Promise<void> {
     const put = this.#put(acks)
     this.#underway.add(put)
     void put.finally(() => this.#underway.delete(put))
-    const patienceMs = PATIENCE_MS.min + Math.random() * (PATIENCE_MS.max - PATIENCE_MS.min)
+    const patienceMs = RESEND_MS.min + Math.random() * (RESEND_MS.max - RESEND_MS.min)
     await Promise.race([put, delay(patienceMs, undefined, { ref: false })])
   }
 
@@ -131,9 +131,9 @@ function assess(acks: readonly Acknowledgement[], killedMs: number): FailoverRep
   return { recoveryMs: (first?.ackedMs ?? Number.NaN) - killedMs, gapMs: Math.max(...gaps) }
 }
 
-async function until(look: () => boolean, msMax: number, complaint: string): Promise<void> {
+async function until(isDone: () => boolean, msMax: number, complaint: string): Promise<void> {
   const deadlineMs = performance.now() + msMax
-  while (!look()) {
+  while (!isDone()) {
     if (performance.now() > deadlineMs) throw new Error(complaint)
     await delay(PAUSE_MS)
   }

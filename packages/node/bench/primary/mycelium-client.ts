@@ -115,9 +115,9 @@ class MyceliumClient implements Client {
   }
 }
 
-async function until(look: () => boolean): Promise<void> {
+async function until(isDone: () => boolean): Promise<void> {
   const deadlineMs = performance.now() + READY_MS_MAX
-  while (!look()) {
+  while (!isDone()) {
     if (performance.now() > deadlineMs) throw new Error('the client does not reach all members')
     await delay(POLL_INTERVAL_MS)
   }

@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import type { NodeTypeName } from '@mycelium/component'
-import { carryOut } from '@mycelium/drills/testing'
+import { command } from '@mycelium/drills/testing'
 import type { KnownPeer } from '@mycelium/fabric'
 import type { NodeId } from '@mycelium/interface'
 import type { ClientConfig, Contender, Member } from './contender.ts'
@@ -23,7 +23,7 @@ const manifest = new URL('../../package.json', import.meta.url)
 const execFileAsync = promisify(execFile)
 
 /** The directory, port and arguments of one member. */
-interface Place {
+interface MemberConfig {
   readonly folder: string
   readonly port: number
   readonly args: readonly string[]
@@ -43,25 +43,25 @@ export async function createMyceliumContender(
   if (!existsSync(bin)) throw new Error(`${bin} is missing: npm run build`)
   const { version } = JSON.parse(readFileSync(manifest, 'utf8')) as { readonly version: string }
   const ports = await freePorts(MEMBERS)
-  const places = ports.map((port, index) => ({
+  const configs = ports.map((port, index) => ({
     port,
     folder: join(folder, `member${index}`),
     args: more(index),
   }))
-  return new MyceliumContender(`mycelium ${version}`, places, join(folder, 'client'))
+  return new MyceliumContender(`mycelium ${version}`, configs, join(folder, 'client'))
 }
 
 class MyceliumContender implements Contender {
   readonly name: string
-  readonly #places: readonly Place[]
+  readonly #configs: readonly MemberConfig[]
   readonly #clientFolder: string
   /** The started processes, in member order. */
   readonly #processes: MemberProcess[] = []
   #known: readonly KnownPeer[] = []
 
-  constructor(name: string, places: readonly Place[], clientFolder: string) {
+  constructor(name: string, configs: readonly MemberConfig[], clientFolder: string) {
     this.name = name
-    this.#places = places
+    this.#configs = configs
     this.#clientFolder = clientFolder
   }
 
@@ -71,15 +71,15 @@ class MyceliumContender implements Contender {
   }
 
   async start(): Promise<void> {
-    const [founder, ...others] = this.#places
-    if (founder === undefined) throw new Error('no place')
+    const [founder, ...others] = this.#configs
+    if (founder === undefined) throw new Error('there are no members')
     await run('init', ['--name', 'bench'], founder.folder)
     this.#processes.push(launch(founder))
     await this.#untilReady(0)
-    for (const place of others) await admit(founder, place.folder, 'sclerotium-dedicated')
+    for (const config of others) await admit(founder, config.folder, 'sclerotium-dedicated')
     await admit(founder, this.#clientFolder, 'hypha')
-    this.#processes.push(...others.map((place) => launch(place)))
-    await Promise.all(this.#places.map((_, index) => this.#untilReady(index)))
+    this.#processes.push(...others.map((config) => launch(config)))
+    await Promise.all(this.#configs.map((_, index) => this.#untilReady(index)))
     this.#known = await this.#untilAllVote()
   }
 
@@ -88,10 +88,10 @@ class MyceliumContender implements Contender {
   }
 
   async leader(): Promise<Member> {
-    for (const [index, { folder }] of this.#places.entries()) {
+    for (const [index, { folder }] of this.#configs.entries()) {
       const member = this.#processes[index]
       if (!member || member.hasEnded) continue
-      const { primary } = await carryOut('status', {}, { paths: { socket: socketOf(folder) } })
+      const { primary } = await command('status', {}, { paths: { socket: socketOf(folder) } })
       if (primary.isLeader) return member
     }
     throw new Error('mycelium has no leader')
@@ -99,10 +99,10 @@ class MyceliumContender implements Contender {
 
   async restart(pid: number): Promise<void> {
     const index = this.#processes.findIndex((member) => member.pid === pid)
-    const place = this.#places[index]
-    if (!place) throw new RangeError(`pid must be that of a member, got ${pid}`)
+    const config = this.#configs[index]
+    if (!config) throw new RangeError(`pid must be that of a member, got ${pid}`)
     await this.#processes[index]?.kill()
-    this.#processes[index] = launch(place)
+    this.#processes[index] = launch(config)
     await this.#untilReady(index)
   }
 
@@ -111,18 +111,18 @@ class MyceliumContender implements Contender {
   }
 
   async #untilReady(index: number): Promise<void> {
-    const socket = socketOf(this.#places[index]?.folder ?? '')
+    const socket = socketOf(this.#configs[index]?.folder ?? '')
     await this.#processes[index]?.untilReady(() =>
-      carryOut('kv.get', { key: 'any' }, { paths: { socket: socket } }),
+      command('kv.get', { key: 'any' }, { paths: { socket: socket } }),
     )
   }
 
   /** Waits until the members that joined as learners have caught up and been promoted. */
   async #untilAllVote(): Promise<readonly KnownPeer[]> {
-    const socket = socketOf(this.#places[0]?.folder ?? '')
+    const socket = socketOf(this.#configs[0]?.folder ?? '')
     const deadlineMs = performance.now() + VOTERS_MS_MAX
     for (;;) {
-      const { members } = await carryOut('members.list', {}, { paths: { socket: socket } })
+      const { members } = await command('members.list', {}, { paths: { socket: socket } })
       if (members.length === MEMBERS && members.every(({ role }) => role !== 'learner')) break
       if (performance.now() > deadlineMs) {
         throw new Error(`after ${VOTERS_MS_MAX} ms not all members vote`)
@@ -130,8 +130,8 @@ class MyceliumContender implements Contender {
       await delay(POLL_INTERVAL_MS)
     }
     return await Promise.all(
-      this.#places.map(async ({ folder }) => {
-        const { node, listening } = await carryOut(
+      this.#configs.map(async ({ folder }) => {
+        const { node, listening } = await command(
           'status',
           {},
           { paths: { socket: socketOf(folder) } },
@@ -142,14 +142,20 @@ class MyceliumContender implements Contender {
   }
 }
 
-function launch({ folder, port, args: more }: Place): MemberProcess {
-  const args = ['up', '--listen', `/ip4/127.0.0.1/tcp/${port}`, ...placesOf(folder), ...more]
+function launch({ folder, port, args: more }: MemberConfig): MemberProcess {
+  const args = [
+    'up',
+    '--listen',
+    `/ip4/127.0.0.1/tcp/${port}`,
+    ...directoryOptions(folder),
+    ...more,
+  ]
   return new MemberProcess([process.execPath, bin, ...args], `${folder}.log`)
 }
 
 /** Joins a node with a token from the founder. */
-async function admit(founder: Place, folder: string, nodeType: NodeTypeName): Promise<void> {
-  const { token } = await carryOut(
+async function admit(founder: MemberConfig, folder: string, nodeType: NodeTypeName): Promise<void> {
+  const { token } = await command(
     'token.create',
     { nodeType },
     { paths: { socket: socketOf(founder.folder) } },
@@ -163,7 +169,7 @@ async function run(
   folder: string,
   input = '',
 ): Promise<void> {
-  const own = [bin, name, ...args, ...placesOf(folder)]
+  const own = [bin, name, ...args, ...directoryOptions(folder)]
   const running = execFileAsync(process.execPath, own, { env: environment() })
   running.child.stdin?.end(input)
   await running
@@ -173,7 +179,7 @@ async function run(
  * Returns a node's directory options. The config directory never exists, so that this machine's own
  * configuration is ignored.
  */
-function placesOf(folder: string): readonly string[] {
+function directoryOptions(folder: string): readonly string[] {
   return ['--data-dir', folder, '--config-dir', `${folder}.no-config`]
 }
 

@@ -126,7 +126,9 @@ function takeConversations(server: Server, deps: AdminDeps): ReadonlySet<Socket>
     socket.on('close', () => open.delete(socket)).on('error', () => {})
     const runCommand = async (input: unknown, options: HandlerOptions): Promise<unknown> => {
       if (!hasRoom) {
-        throw new NotReadyError(`${CONVERSATIONS_MAX} streams are already open`, { fix: 'close one' })
+        throw new NotReadyError(`${CONVERSATIONS_MAX} streams are already open`, {
+          fix: 'close one',
+        })
       }
       const name = url.replace(COMMAND_PATH, '')
       return await deps.execute(checkedCommand(deps.composition, name, input), options)

@@ -286,7 +286,8 @@ function show(identity: Identity, context: CommandContext): number {
 
 function renderIdentity(identity: Identity): readonly string[] {
   const { node, network, networkName, nodeType, roles = [], certificateUntil } = identity
-  if (network === undefined) return [`node     ${node}`, 'network  none; run mycelium init or mycelium join']
+  if (network === undefined)
+    return [`node     ${node}`, 'network  none; run mycelium init or mycelium join']
   const until =
     certificateUntil === undefined ? '' : new Date(certificateUntil * 1_000).toISOString()
   return [

@@ -43,14 +43,14 @@ interface Position {
   readonly options: readonly string[]
 }
 
-function places(
+function positions(
   tree: CommandTree,
   path: readonly string[] = [],
   inherited: readonly string[] = [],
 ): Position[] {
   const own = [...new Set([...inherited, ...tree.options.map(({ name }) => name)])]
   const words = [...tree.commands.map(({ name }) => name), ...own]
-  const below = tree.commands.flatMap((one) => places(one, [...path, one.name], own))
+  const below = tree.commands.flatMap((one) => positions(one, [...path, one.name], own))
   const options = [...new Set([...own, ...optionsIn(tree).map(({ name }) => name)])]
   return [{ path: path.join(' '), words, options }, ...below]
 }
@@ -68,7 +68,7 @@ function withValue(tree: CommandTree): readonly string[] {
 }
 
 function bash(tree: CommandTree, names: readonly string[]): string {
-  const cases = places(tree).map(
+  const cases = positions(tree).map(
     ({ path, words, options }) =>
       `    '${path}') words='${words.join(' ')}' options='${options.join(' ')}' ;;`,
   )

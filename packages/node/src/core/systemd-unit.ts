@@ -36,7 +36,8 @@ export function isTemporaryPath(path: string): boolean {
  * controller is delegated, because cgroups limit the CPU time of guests.
  */
 export function renderUnit({ command, dataFolder, needs, uid }: UnitInit): string {
-  const isNeeded = (place: RegExp): boolean => [dataFolder, ...needs].some((it) => place.test(it))
+  const isNeeded = (pattern: RegExp): boolean =>
+    [dataFolder, ...needs].some((it) => pattern.test(it))
   const [program = '', ...args] = command
   // systemd expands variables only in arguments.
   const words = [program, ...args.map((word) => word.replaceAll('$', '$$$$'))]

@@ -43,8 +43,9 @@ export function typedForm(
     }
     if (command === program && words !== ' --help') return all
     const hasDataDir = command.options.some(({ long }) => long === '--data-dir')
-    const place = hasDataDir && dataDir !== undefined ? ` --data-dir ${quoted(dataDir)}` : ''
-    return `${caller}${place}${words}`
+    const dataDirOption =
+      hasDataDir && dataDir !== undefined ? ` --data-dir ${quoted(dataDir)}` : ''
+    return `${caller}${dataDirOption}${words}`
   })
 }
 

@@ -44,7 +44,7 @@ export interface GuestImageInit extends AbortOptions {
 }
 
 /** The context of a guest build. */
-export interface GuestMaking extends AsyncDisposable {
+export interface BuildContext extends AsyncDisposable {
   readonly architecture: GuestArchitecture
   readonly names: DebianNames
   readonly cache: GuestCache
@@ -52,7 +52,7 @@ export interface GuestMaking extends AsyncDisposable {
   readonly init: GuestImageInit
 }
 
-export async function beginMaking(init: GuestImageInit): Promise<GuestMaking> {
+export async function openBuildContext(init: GuestImageInit): Promise<BuildContext> {
   const architecture = init.architecture ?? hostArchitecture()
   const foreign = architecture !== hostArchitecture()
   const names = debianNames(architecture, await distribution(), foreign)
@@ -78,17 +78,17 @@ async function distribution(): Promise<string> {
  * @returns its path
  */
 export async function packInitramfs(
-  { architecture, cache }: GuestMaking,
+  { architecture, cache }: BuildContext,
   kind: string,
   entries: readonly CpioEntry[],
 ): Promise<string> {
   const content = writeCpio(entries)
   // The name is a hash of the content, so any change gives a new directory.
   const name = nameOfContent(content)
-  const folder = await cache.madeOnce(`${kind}-image-${architecture}-${name}`, async (making) => {
+  const folder = await cache.getOrBuild(`${kind}-image-${architecture}-${name}`, async (build) => {
     // A guest reads it only once, so compressing three times faster is worth a tenth more size.
     const packed = await promisify(gzip)(content, { level: constants.Z_BEST_SPEED })
-    await writeFile(join(making, 'initrd.gz'), packed, { mode: 0o644 })
+    await writeFile(join(build, 'initrd.gz'), packed, { mode: 0o644 })
   })
   return join(folder, 'initrd.gz')
 }
@@ -97,24 +97,24 @@ export async function packInitramfs(
 export async function unpackPackages(
   files: readonly string[],
   folder: string,
-  making: GuestMaking,
+  build: BuildContext,
 ): Promise<void> {
   for (const file of files) {
-    await runOrFail(['dpkg-deb', '-x', file, folder], making)
+    await runOrFail(['dpkg-deb', '-x', file, folder], build)
   }
 }
 
-export function brokenPackage({ cache }: GuestMaking, reason: string): GuestImageError {
+export function brokenPackage({ cache }: BuildContext, reason: string): GuestImageError {
   return new GuestImageError({ reason, fix: `remove ${cache.folder}` })
 }
 
 /** Runs a tool that is expected to succeed. */
 export async function runOrFail(
   [command = '', ...args]: readonly string[],
-  making: GuestMaking,
+  build: BuildContext,
 ): Promise<void> {
-  const { exitCode, complaint } = await runTool(command, args, making.init)
-  if (exitCode !== 0) throw brokenPackage(making, `${basename(command)}: ${complaint}`)
+  const { exitCode, complaint } = await runTool(command, args, build.init)
+  if (exitCode !== 0) throw brokenPackage(build, `${basename(command)}: ${complaint}`)
 }
 
 /** Returns a short content hash that distinguishes cached directories of one kind. */

@@ -3,19 +3,19 @@ import { createReadStream } from 'node:fs'
 import type { AbortOptions } from '@mycelium/interface'
 import type { StoredFile } from '../core/store-manifest.ts'
 import { GuestImageError, StoreFullError } from '../errors.ts'
-import type { GuestMaking } from '../guest/making.ts'
+import type { BuildContext } from '../guest/build-context.ts'
 import { runTool, type ToolOptions, type ToolResult } from '../guest/tools.ts'
 
 /** The exit code of a wrapper whose target program does not exist. */
 export const EXIT_NO_PROGRAM = 127
 
 /** The scratch directory and the space limit of one import. */
-export interface Workplace extends AbortOptions {
+export interface Workspace extends AbortOptions {
   /** An empty, private directory that is removed afterwards. */
   readonly folder: string
   /** The remaining quota of the store. */
   readonly freeBytes: number
-  readonly making: GuestMaking
+  readonly build: BuildContext
 }
 
 /** The result of an import: files in the workspace, and the kernel command line. */
@@ -27,7 +27,7 @@ export interface ImportedImage {
 }
 
 /** @throws {StoreFullError} */
-export function checkRoom({ freeBytes }: Workplace, neededBytes: number): void {
+export function checkRoom({ freeBytes }: Workspace, neededBytes: number): void {
   if (neededBytes > freeBytes) throw new StoreFullError({ neededBytes, freeBytes })
 }
 
@@ -38,11 +38,11 @@ export function checkRoom({ freeBytes }: Workplace, neededBytes: number): void {
  * @throws {GuestImageError} if the tool is not installed
  */
 export async function runInstalled(
-  { folder, making, signal }: Workplace,
+  { folder, build, signal }: Workspace,
   [command = '', ...args]: readonly string[],
   { packageName, ...options }: ToolOptions & { readonly packageName: string },
 ): Promise<ToolResult> {
-  const settings = { cwd: folder, ...making.init, ...(signal && { signal }), ...options }
+  const settings = { cwd: folder, ...build.init, ...(signal && { signal }), ...options }
   const result = await runTool(command, args, settings)
   if (result.exitCode !== undefined && result.exitCode !== EXIT_NO_PROGRAM) return result
   throw notInstalled(result.complaint, packageName)
