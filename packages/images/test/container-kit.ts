@@ -32,8 +32,8 @@ export async function filesIn(
   archivePath: string,
   init: GuestImageInit = {},
 ): Promise<Record<string, string>> {
-  await using making = await openBuildContext(init)
-  const place = { folder: await newFolder(), freeBytes: 2 ** 24, making }
+  await using build = await openBuildContext(init)
+  const place = { folder: await newFolder(), freeBytes: 2 ** 24, build }
   const { root, pathOf } = await readContainer(archivePath, place)
   const files: Record<string, string> = {}
   for (const { path, node } of walkTree(root)) {

@@ -58,6 +58,6 @@ export async function verifyAuditFolder(
   }
   const message =
     `an earlier audit log was damaged or changed, and is kept in ${join(dirname(folder), aside)}; ` +
-    'the current log is intact. To do: find the cause, then move it out of the data directory'
+    'the current log is intact. To do: find the cause, then move the old log elsewhere'
   return { ok: false, message }
 }

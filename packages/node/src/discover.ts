@@ -1,7 +1,7 @@
 import type { Fabric } from '@mycelium/fabric'
 
 const ADVICE =
-  'if their addresses have changed, start all nodes with --mdns, or this one with --peer ADDRESS, ' +
+  'if their addresses changed, start all nodes with --mdns, or this one with --peer ADDRESS, ' +
   'using an address from the "listen" line of their status'
 
 /** Resolves when a member is connected, or at once if no other member is known. */

@@ -159,7 +159,7 @@ export class FileTree {
         const found = parent?.type === 'directory' && parent.slots.get(name)?.node
         if (found && found.type !== 'directory') return found
         throw new Refusal(
-          `${quoted(entry.path)} is a link to ${quoted(entry.target)}, which is not a file in the image`,
+          `${quoted(entry.path)} is a link to ${quoted(entry.target)}, which is not a file`,
         )
       }
       case 'other':

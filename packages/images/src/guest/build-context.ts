@@ -85,10 +85,10 @@ export async function packInitramfs(
   const content = writeCpio(entries)
   // The name is a hash of the content, so any change gives a new directory.
   const name = nameOfContent(content)
-  const folder = await cache.getOrBuild(`${kind}-image-${architecture}-${name}`, async (build) => {
+  const folder = await cache.getOrBuild(`${kind}-image-${architecture}-${name}`, async (empty) => {
     // A guest reads it only once, so compressing three times faster is worth a tenth more size.
     const packed = await promisify(gzip)(content, { level: constants.Z_BEST_SPEED })
-    await writeFile(join(build, 'initrd.gz'), packed, { mode: 0o644 })
+    await writeFile(join(empty, 'initrd.gz'), packed, { mode: 0o644 })
   })
   return join(folder, 'initrd.gz')
 }

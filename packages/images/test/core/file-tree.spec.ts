@@ -112,22 +112,22 @@ test.each<[string, readonly TarEntry[], RegExp]>([
   [
     'a hard link to the outside',
     [hardLink('a', '../../etc/shadow')],
-    /which is not a file in the image/,
+    /which is not a file/,
   ],
   [
     'a hard link to what is absolute',
     [hardLink('a', '/etc/shadow')],
-    /which is not a file in the image/,
+    /which is not a file/,
   ],
   [
     'a hard link to what is not there',
     [hardLink('a', 'b')],
-    /"a" is a link to "b", which is not a file in the image/,
+    /"a" is a link to "b", which is not a file/,
   ],
   [
     'a hard link to a folder',
     [folder('b'), hardLink('a', 'b')],
-    /which is not a file in the image/,
+    /which is not a file/,
   ],
   ['an unknown type', [entry('a', { type: 'other' })], /type that no layer has/],
   ['an owner beyond the bound', [entry('a', { uid: 2 ** 32 })], /beyond 32 bits/],

@@ -8,10 +8,10 @@ import { boot } from '../boot-kit.ts'
 import { busybox } from '../busybox.ts'
 
 test('modules are inserted in any order: kernels change which needs which', async () => {
-  await using making = await openBuildContext({})
-  const { kernelPath, modules } = await prepareKernel(making)
+  await using build = await openBuildContext({})
+  const { kernelPath, modules } = await prepareKernel(build)
   const entries = guestEntries({
-    init: await staticProgram('init', making),
+    init: await staticProgram('init', build),
     program: { arguments: ['/busybox', 'true'] },
     modules: (await modules()).toReversed(),
   })
@@ -21,8 +21,8 @@ test('modules are inserted in any order: kernels change which needs which', asyn
     mode: 0o755,
     content: await busybox(),
   }
-  const initrdPath = await packInitramfs(making, 'test', [...entries, program])
-  const kernelArguments = programKernelArguments(making.architecture)
+  const initrdPath = await packInitramfs(build, 'test', [...entries, program])
+  const kernelArguments = programKernelArguments(build.architecture)
   await using guest = boot({ kernelPath, initrdPath, kernelArguments })
   await guest.exited
   expect(guest.lines.filter((line) => line.startsWith('guest:'))).toEqual([

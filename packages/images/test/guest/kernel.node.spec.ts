@@ -13,7 +13,7 @@ it('follows no link of a package into the folders of this machine', async () => 
     await writeFile(join(folder, path), '')
   }
   await symlink(join(folder, 'private'), join(folder, 'tree/lib/private'))
-  await using making = await openBuildContext({ cacheFolder: join(folder, 'cache') })
-  await keepKernel({ tree: join(folder, 'tree'), folder, kernelPackage: 'linux' }, making)
+  await using build = await openBuildContext({ cacheFolder: join(folder, 'cache') })
+  await keepKernel({ tree: join(folder, 'tree'), folder, kernelPackage: 'linux' }, build)
   expect(await readdir(join(folder, 'modules'))).toEqual(['virtio.ko'])
 })

@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import type { NodeTypeName } from '@mycelium/component'
-import { command } from '@mycelium/drills/testing'
+import { carryOut } from '@mycelium/drills/testing'
 import type { KnownPeer } from '@mycelium/fabric'
 import type { NodeId } from '@mycelium/interface'
 import type { ClientConfig, Contender, Member } from './contender.ts'
@@ -91,7 +91,7 @@ class MyceliumContender implements Contender {
     for (const [index, { folder }] of this.#configs.entries()) {
       const member = this.#processes[index]
       if (!member || member.hasEnded) continue
-      const { primary } = await command('status', {}, { paths: { socket: socketOf(folder) } })
+      const { primary } = await carryOut('status', {}, { paths: { socket: socketOf(folder) } })
       if (primary.isLeader) return member
     }
     throw new Error('mycelium has no leader')
@@ -113,7 +113,7 @@ class MyceliumContender implements Contender {
   async #untilReady(index: number): Promise<void> {
     const socket = socketOf(this.#configs[index]?.folder ?? '')
     await this.#processes[index]?.untilReady(() =>
-      command('kv.get', { key: 'any' }, { paths: { socket: socket } }),
+      carryOut('kv.get', { key: 'any' }, { paths: { socket: socket } }),
     )
   }
 
@@ -122,7 +122,7 @@ class MyceliumContender implements Contender {
     const socket = socketOf(this.#configs[0]?.folder ?? '')
     const deadlineMs = performance.now() + VOTERS_MS_MAX
     for (;;) {
-      const { members } = await command('members.list', {}, { paths: { socket: socket } })
+      const { members } = await carryOut('members.list', {}, { paths: { socket: socket } })
       if (members.length === MEMBERS && members.every(({ role }) => role !== 'learner')) break
       if (performance.now() > deadlineMs) {
         throw new Error(`after ${VOTERS_MS_MAX} ms not all members vote`)
@@ -131,7 +131,7 @@ class MyceliumContender implements Contender {
     }
     return await Promise.all(
       this.#configs.map(async ({ folder }) => {
-        const { node, listening } = await command(
+        const { node, listening } = await carryOut(
           'status',
           {},
           { paths: { socket: socketOf(folder) } },
@@ -155,7 +155,7 @@ function launch({ folder, port, args: more }: MemberConfig): MemberProcess {
 
 /** Joins a node with a token from the founder. */
 async function admit(founder: MemberConfig, folder: string, nodeType: NodeTypeName): Promise<void> {
-  const { token } = await command(
+  const { token } = await carryOut(
     'token.create',
     { nodeType },
     { paths: { socket: socketOf(founder.folder) } },

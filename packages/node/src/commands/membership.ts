@@ -229,7 +229,7 @@ async function init(options: InitOptions, context: CommandContext): Promise<numb
   const { signal } = context
   if (authorityThreshold > 1) {
     throw new UsageError(
-      `--authority-threshold ${authorityThreshold} needs that many founding nodes, but init has one: ` +
+      `--authority-threshold ${authorityThreshold} needs that many founders, but init has one: ` +
         'no other node could ever join',
     )
   }
