@@ -57,7 +57,7 @@ export async function verifyAuditFolder(
     return { ok: true, message: 'the audit log is intact: no entry was removed or changed' }
   }
   const message =
-    `an earlier audit log was damaged or changed, and is kept in ${join(dirname(folder), aside)}; ` +
+    `an earlier audit log was damaged or changed, and is in ${join(dirname(folder), aside)}; ` +
     'the current log is intact. To do: find the cause, then move the old log elsewhere'
   return { ok: false, message }
 }

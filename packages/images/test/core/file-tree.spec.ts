@@ -109,26 +109,14 @@ test('two names of one file are one file', () => {
 test.each<[string, readonly TarEntry[], RegExp]>([
   ['a link to nothing', [link('a', '')], /link to nothing/],
   ['links in a circle', [link('a', 'b'), link('b', 'a'), entry('a/c')], /symlink loop/],
-  [
-    'a hard link to the outside',
-    [hardLink('a', '../../etc/shadow')],
-    /which is not a file/,
-  ],
-  [
-    'a hard link to what is absolute',
-    [hardLink('a', '/etc/shadow')],
-    /which is not a file/,
-  ],
+  ['a hard link to the outside', [hardLink('a', '../../etc/shadow')], /which is not a file/],
+  ['a hard link to what is absolute', [hardLink('a', '/etc/shadow')], /which is not a file/],
   [
     'a hard link to what is not there',
     [hardLink('a', 'b')],
     /"a" is a link to "b", which is not a file/,
   ],
-  [
-    'a hard link to a folder',
-    [folder('b'), hardLink('a', 'b')],
-    /which is not a file/,
-  ],
+  ['a hard link to a folder', [folder('b'), hardLink('a', 'b')], /which is not a file/],
   ['an unknown type', [entry('a', { type: 'other' })], /type that no layer has/],
   ['an owner beyond the bound', [entry('a', { uid: 2 ** 32 })], /beyond 32 bits/],
   ['a file below a file', [entry('a'), entry('a/b')], /"a\/b" is not in a directory/],

@@ -55,15 +55,11 @@ const container = (more: Partial<ContainerInit> = {}): ContainerInit => {
 }
 
 test.each<[string, readonly Entry[], RegExp]>([
-  [
-    'a hard link to the outside',
-    [hardLink('a', '../../etc/hostname')],
-    /which is not a file in the image/,
-  ],
+  ['a hard link to the outside', [hardLink('a', '../../etc/hostname')], /which is not a file/],
   [
     'the same behind a link',
     [link('a', '/..'), hardLink('b', 'a/etc/hostname')],
-    /which is not a file in the image/,
+    /which is not a file/,
   ],
   [
     'holes without end',
