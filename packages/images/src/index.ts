@@ -1,5 +1,5 @@
 /**
- * Images that VMs boot from: kernel, first file system, and what to tell the kernel.
+ * Images that VMs boot from: a kernel, an initramfs and a kernel command line.
  *
  * @packageDocumentation
  */
@@ -40,7 +40,7 @@ export {
   StoreLockedError,
 } from './errors.ts'
 export { prepareGuestImage } from './guest/load-guest.ts'
-export type { GuestImage, GuestImageInit } from './guest/making.ts'
+export type { GuestImage, GuestImageInit } from './guest/build-context.ts'
 export { preparePostgresGuest } from './guest/postgres-guest.ts'
 export { prepareRedisGuest } from './guest/redis-guest.ts'
 export { listImageFolder } from './import/archive.ts'

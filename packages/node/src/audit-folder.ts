@@ -1,4 +1,4 @@
-/** The audit log in a data folder, and those beside it that were damaged. */
+/** Opens and verifies the audit log in a data directory. Damaged logs are kept next to it. */
 import { readdir, rename } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import type { NodeCommands, ResultOf } from '@mycelium/component'
@@ -14,8 +14,14 @@ import { remedyOfAudit } from './words.ts'
 
 const ASIDE = '.aside-'
 
-/** A damaged log is evidence: it is put aside as it is, and a new one begins, which says so. */
-export async function openOrBeginAudit(deps: AuditLogDeps, init: AuditLogInit): Promise<AuditLog> {
+/**
+ * Opens the audit log. A damaged log is evidence, so it is moved aside unchanged, and a new log
+ * starts with an entry that records this.
+ */
+export async function openOrReplaceAudit(
+  deps: AuditLogDeps,
+  init: AuditLogInit,
+): Promise<AuditLog> {
   try {
     return await createAuditLog(deps, init)
   } catch (error) {
@@ -29,8 +35,11 @@ export async function openOrBeginAudit(deps: AuditLogDeps, init: AuditLogInit): 
   }
 }
 
-/** Fails too while a damaged log lies beside it: a restart must not make a forgery pass. */
-export async function judgeAudit(
+/**
+ * Verifies the audit log. It also fails while a damaged log is kept next to it, so that a restart
+ * cannot hide tampering.
+ */
+export async function verifyAuditFolder(
   folder: string,
   publicKey: Uint8Array,
 ): Promise<ResultOf<NodeCommands['audit.verify']>> {
@@ -45,10 +54,10 @@ export async function judgeAudit(
   const names = await readdir(dirname(folder))
   const aside = names.find((name) => name.startsWith(basename(folder) + ASIDE))
   if (aside === undefined) {
-    return { ok: true, message: 'nothing was cut out of the audit log or changed' }
+    return { ok: true, message: 'the audit log is intact: no entry was removed or changed' }
   }
   const message =
-    `an earlier audit log was damaged or changed, and lies in ${join(dirname(folder), aside)}; ` +
-    'the one since is whole. To do: move that out of the data folder when you know why'
+    `an earlier audit log was damaged or changed, and is in ${join(dirname(folder), aside)}; ` +
+    'the current log is intact. To do: find the cause, then move the old log elsewhere'
   return { ok: false, message }
 }

@@ -19,19 +19,21 @@ import type { NodeCommand } from './composition.ts'
 import { renderMetrics } from './core/metrics.ts'
 import { type JudgeSource, trustBy } from './trust.ts'
 
-/** So long a component stays that nobody wants: commands come in bursts. */
+/** How long an unused component keeps running. Commands tend to come in bursts. */
 export const LINGER_MS = 60_000
-/** Between two starts of a component that records want, and that fails. */
+/**
+ * The delay before restarting a component that has records in the shared state but failed to start.
+ */
 export const RETRY_MS = 5_000
-/** How late others hear of an offer. */
+/** How often components are polled. It bounds the delay until their offers are published. */
 const POLL_INTERVAL_MS = 500
 
-/** Runs the components of a daemon, each as long as it is wanted. */
+/** Runs the components of a daemon. It starts them on demand and stops them when they are idle. */
 export class ComponentHost implements AsyncDisposable, JudgeSource {
   readonly trust: Trust = trustBy(this)
   readonly #deps: SlotDeps
   readonly #slots: ComponentSlot[] = []
-  /** Commands wait until the node listens. */
+  /** Resolves when the node listens. Commands wait for it. */
   readonly #begun = Promise.withResolvers<void>()
   #isStopped = false
   #cancel = (): void => {}
@@ -54,14 +56,17 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
 
   async withJudge<Result>(work: (judge: Judge) => Promise<Result>): Promise<Result> {
     const slot = this.#slots.find(({ component }) => component.isJudge)
-    if (slot === undefined) throw new NotReadyError('no component of this node judges')
+    if (slot === undefined) throw new NotReadyError('no component of this node evaluates trust')
     return await this.#use(slot, async ({ judge }) => {
       if (judge === undefined) throw new Error(`${slot.component.name} has no judge`)
       return await work(judge)
     })
   }
 
-  /** Makes those that start with the node: their protocols are there when the first peer comes. */
+  /**
+   * Creates the components that start with the node, so that their protocols are registered before
+   * the first peer connects.
+   */
   async prepare(paths: Paths): Promise<void> {
     for (const slot of this.#slots) {
       const { component } = slot
@@ -71,16 +76,18 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     }
   }
 
-  /** Starts those. Rejects as the first that fails. */
+  /** Starts the prepared components. Rejects with the first failure. */
   async start(): Promise<void> {
     this.#begun.resolve()
     for (const slot of this.#slots.filter(({ running }) => running)) {
-      // A slow one further down must not hold up what the network wants.
-      if ((await slot.start()).management) this.#follow()
+      // Watch records at once: a slow later component must not delay those that the network needs.
+      if ((await slot.start()).management) this.#watchRecords()
     }
   }
 
-  /** Starts the component if need be. Rejects as that does, or the command. */
+  /**
+   * Executes a component's command, starting the component if necessary. Rejects if either fails.
+   */
   async call(
     owner: Component,
     { name, input }: NodeCommand,
@@ -99,7 +106,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     work: (running: RunningComponent) => Promise<Result>,
   ): Promise<Result> {
     await this.#begun.promise
-    if (this.#isStopped) throw new NotReadyError('the node stops')
+    if (this.#isStopped) throw new NotReadyError('the node is stopping')
     slot.calls++
     try {
       return await work(await slot.start())
@@ -114,7 +121,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
       const { component, failure, hasRecords } = slot
       if (!failure || !hasRecords)
         return (
-          this.#ask(slot, 'checks', (one) =>
+          this.#callHook(slot, 'checks', (one) =>
             one.checks?.().map(({ name, ok, message }) => ({ name, ok, message })),
           ) ?? []
         )
@@ -123,15 +130,18 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     return [...checks, ...this.#slots.flatMap(({ faults }) => [...faults.values()])]
   }
 
-  /** What components have found, and those that the network wants here and that do not start. */
+  /**
+   * Returns the faults that components report, and one for each needed component that cannot start.
+   */
   faults(): readonly Fault[] {
     return this.#slots.flatMap((slot) => {
       const { component, failure, hasRecords } = slot
-      if (!failure || !hasRecords) return this.#ask(slot, 'faults', (one) => one.faults?.()) ?? []
+      if (!failure || !hasRecords)
+        return this.#callHook(slot, 'faults', (one) => one.faults?.()) ?? []
       const [cause, fix = 'read the log of that node'] = withRemedy(failure.error).split(
         '. To do: ',
       )
-      const message = `the component ${component.name} does not start: ${cause}`
+      const message = `the component ${component.name} failed to start: ${cause}`
       return { name: 'component-failed', message, fix }
     })
   }
@@ -144,15 +154,18 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
         labels: { component: component.name },
       }))
     return [
-      { name: 'mycelium_component_running', type: 'gauge', help: '1: it runs.', values },
+      { name: 'mycelium_component_running', type: 'gauge', help: '1 if it is running.', values },
       ...this.#slots.flatMap((slot) => {
-        const now = this.#ask(slot, 'metrics', (one) => one.metrics?.().map(checkMetric))
+        const now = this.#callHook(slot, 'metrics', (one) => one.metrics?.().map(checkMetric))
         return now ?? slot.component.idleMetrics ?? []
       }),
     ]
   }
 
-  /** Never rejects: a status that is a little older is better than none. */
+  /**
+   * Refreshes the status of all running components. Never rejects: a stale status is better than
+   * none.
+   */
   async refresh(): Promise<void> {
     const on = this.#slots.filter(({ phase }) => phase === 'on')
     await Promise.allSettled(on.map(async ({ running }) => await running?.refresh?.()))
@@ -175,7 +188,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
   statuses(): readonly ComponentStatus[] {
     return this.#slots.flatMap(
       (slot) =>
-        this.#ask(
+        this.#callHook(
           slot,
           'status',
           (one) => one.status && { fields: {}, ...(one.status() as Partial<ComponentStatus>) },
@@ -190,33 +203,33 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     for (const slot of this.#slots.toReversed()) await slot.end()
   }
 
-  #follow(): void {
+  #watchRecords(): void {
     for (const slot of this.#slots) {
       const { records } = slot.component
       if (records === undefined) continue
       this.management?.watch(records, (areThere) => {
         slot.hasRecords = areThere
-        this.#tend(slot)
+        this.#reconcile(slot)
       })
     }
-    this.#lookLater()
+    this.#schedulePoll()
   }
 
-  #lookLater(): void {
+  #schedulePoll(): void {
     const { clock } = this.#deps
     if (this.#isStopped) return
     this.#cancel = clock.schedule(clock.now() + POLL_INTERVAL_MS, () => {
       const on = this.#slots.filter(({ phase }) => phase === 'on')
       const offers = on.flatMap(
-        (slot) => this.#ask(slot, 'offers', (one) => one.offers?.().map(checkOffer)) ?? [],
+        (slot) => this.#callHook(slot, 'offers', (one) => one.offers?.().map(checkOffer)) ?? [],
       )
       this.management?.offer(offers)
-      for (const slot of this.#slots) this.#tend(slot)
-      this.#lookLater()
+      for (const slot of this.#slots) this.#reconcile(slot)
+      this.#schedulePoll()
     })
   }
 
-  #tend(slot: ComponentSlot): void {
+  #reconcile(slot: ComponentSlot): void {
     const { clock, logger } = this.#deps
     const now = clock.now()
     if (this.#isStopped) return
@@ -239,20 +252,23 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     if (slot.component.starts === 'always' || slot.calls > 0 || slot.hasRecords) return true
     if (this.#slots.some((one) => (one.running ?? one.phase !== 'off') && one.needs.includes(slot)))
       return true
-    // What cannot say whether it has work is not ended.
-    return this.#ask(slot, 'isBusy', (one) => one.isBusy?.() ?? false) ?? true
+    // A component whose `isBusy` throws is treated as busy.
+    return this.#callHook(slot, 'isBusy', (one) => one.isBusy?.() ?? false) ?? true
   }
 
-  /** A component that throws fails a check, and takes neither the daemon nor others with it. */
-  #ask<Answer>(
+  /**
+   * Calls a hook of a running component. An exception becomes a failed health check, so that it
+   * affects neither the daemon nor other components.
+   */
+  #callHook<Answer>(
     slot: ComponentSlot,
     what: string,
-    ask: (running: RunningComponent) => Answer,
+    callHook: (running: RunningComponent) => Answer,
   ): Answer | undefined {
     const { name } = slot.component
     try {
       slot.faults.delete(what)
-      return slot.running && ask(slot.running)
+      return slot.running && callHook(slot.running)
     } catch (error) {
       slot.faults.set(what, { name, ok: false, message: `${what}: ${withRemedy(error)}` })
       return undefined
@@ -260,7 +276,10 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
   }
 }
 
-/** @throws {RangeError} a name is not one */
+/**
+ * Validates a metric.
+ * @throws {RangeError} if its name or a label name is invalid
+ */
 function checkMetric(metric: Metric): Metric {
   renderMetrics([metric])
   return metric

@@ -1,4 +1,4 @@
-/** A running node as others see it: its status, its checks, its metrics. */
+/** Reports the status, health checks and metrics of a running node. */
 import {
   type Check,
   type MemberStatus,
@@ -21,7 +21,7 @@ import type { NodeParts } from './node-parts.ts'
 import type { PeerExchange } from './peer-exchange.ts'
 import type { WarningWatch } from './warning-watch.ts'
 
-/** What a node is made of while it runs. */
+/** The parts of a running node. */
 export interface Running {
   readonly parts: NodeParts
   readonly fabric: Fabric
@@ -33,17 +33,17 @@ export interface Running {
   readonly faults: FaultExchange
 }
 
-/** What a view looks at. */
+/** The node state that {@link DaemonView} reads. */
 export interface ViewedNode {
   readonly init: { readonly effective: EffectiveConfig; readonly version: string }
   readonly clock: Clock
   readonly startedAt: number
-  /** Absent: it is starting. */
+  /** Undefined while the node is starting. */
   readonly running: Running | undefined
   readonly isRevoked: boolean
-  /** Handshakes refused, by reason. */
+  /** The number of refused handshakes, by reason. */
   readonly refusals: ReadonlyMap<string, number>
-  /** What members were when they were last connected. */
+  /** The type and roles of each member when it was last connected. */
   readonly seen: ReadonlyMap<NodeId, { nodeType: NodeTypeName; roles: readonly string[] }>
 }
 
@@ -59,14 +59,14 @@ export class DaemonView {
     throw new NotReadyError('the node is starting')
   }
 
-  /** A cause that is known goes before what follows from it. */
+  /** Returns the health checks. A known root cause is listed before its consequences. */
   checks(): readonly Check[] {
     const checks = this.#checkParts()
     const { running, isRevoked } = this.#node
     if (!running || isRevoked) return checks
     const { fabric, warnings } = running
     const isCutOff = fabric.peers.length === 0 && checks.some(({ ok }) => !ok)
-    const cause = warnings.yielded ?? (isCutOff ? warnings.ofTime : undefined)
+    const cause = warnings.yielded ?? (isCutOff ? warnings.timeWarning : undefined)
     return cause ? [{ name: cause.name, ok: false, message: cause.message }, ...checks] : checks
   }
 
@@ -76,7 +76,7 @@ export class DaemonView {
     const { network } = running.parts.membership.status()
     const { state } = running.bootstrap
     const { failure } = running.parts.audit.metrics
-    // A beginning that waits for the network must not hide why this node takes no part.
+    // While startup waits for the network, report the underlying failure if there is one.
     const hold = state.phase === 'monitoring' ? undefined : running.components.management?.failure()
     return [
       {
@@ -90,7 +90,7 @@ export class DaemonView {
         ok:
           running.fabric.addresses.length > 0 ||
           this.#node.init.effective.config.listen.length === 0,
-        message: running.fabric.addresses.join(' ') || 'listens nowhere',
+        message: running.fabric.addresses.join(' ') || 'not listening',
       },
       {
         name: 'bootstrap',
@@ -103,7 +103,7 @@ export class DaemonView {
   }
 
   #membershipIn(network: ReturnType<Membership['status']>['network']): string {
-    if (network === undefined) return 'member of no network'
+    if (network === undefined) return 'not a member of a network'
     if (this.#node.isRevoked) return `the membership of ${network.name} was revoked`
     return network.isDegraded ? 'the certificate has expired' : `member of ${network.name}`
   }
@@ -191,9 +191,9 @@ export class DaemonView {
     })
     const uptimeS = (this.#node.clock.now() - this.#node.startedAt) / 1_000
     const always = [
-      gauge('uptime_seconds', 'Since the daemon started.', uptimeS),
+      gauge('uptime_seconds', 'Time since the daemon started.', uptimeS),
       gauge('resident_bytes', 'Memory of the daemon.', process.memoryUsage.rss()),
-      gauge('ready', '1: the node serves.', this.checks().every(({ ok }) => ok) ? 1 : 0),
+      gauge('ready', '1 if the node is ready.', this.checks().every(({ ok }) => ok) ? 1 : 0),
     ]
     if (!this.#node.running) return always
     const { parts, fabric, components, faults } = this.#node.running
@@ -211,29 +211,31 @@ export class DaemonView {
       ...always,
       gauge('peers', 'Members connected now.', fabric.peers.length),
       gauge('faults', 'Faults that this and connected members report.', faults.all.length),
-      gauge('audit_entries', 'Number of the last entry.', parts.audit.metrics.entries),
+      gauge('audit_entries', 'Number of the last audit log entry.', parts.audit.metrics.entries),
       {
         name: 'mycelium_peer_round_trip_seconds',
         type: 'gauge',
-        help: 'Median of the last heartbeats.',
+        help: 'Median round trip of recent heartbeats.',
         values: fabric.peers.flatMap(({ peer, roundTripMs }) =>
           roundTripMs === undefined ? [] : [{ value: roundTripMs / 1_000, labels: { peer } }],
         ),
       },
       counter('refusals', 'reason', 'Handshakes refused.', Object.fromEntries(this.#node.refusals)),
       counter('security_events', 'cause', 'Events the monitor counted.', eventsTotal),
-      counter('security_findings', 'rule', 'Rules of the monitor broken.', findingsTotal),
+      counter('security_findings', 'rule', 'Violations of monitor rules.', findingsTotal),
       ...components.metrics(),
     ]
   }
 }
 
-/** A full disk fails the checks of those parts that can no longer write; the others go on. */
+/**
+ * Returns the disk check. A full disk passes: it only fails the checks of parts that cannot write.
+ */
 function diskCheckOf({ kind, fault }: DiskWatch): Check {
   return {
     name: 'disk',
     ok: kind === undefined || kind === 'full',
-    message: fault?.message ?? 'answers',
+    message: fault?.message ?? 'responding',
   }
 }
 

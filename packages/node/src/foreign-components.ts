@@ -1,3 +1,4 @@
+/** Loads and validates third-party components. */
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -11,7 +12,7 @@ const callback = z.custom((value) => typeof value === 'function', 'must be a fun
 const anObject = z.object({})
 const COMMAND = /^[a-z][a-z0-9-]*(?:\.[a-z][a-z0-9-]*)*$/
 
-/** What a program without types gets wrong first. */
+/** Validates a component declaration, to catch the usual mistakes of untyped code. */
 const DECLARATION = z.strictObject({
   name: z.string(),
   needs: z.array(z.string()).optional(),
@@ -49,17 +50,17 @@ const DECLARATION = z.strictObject({
 } satisfies Record<Exclude<keyof Component, 'isJudge'>, z.ZodType>)
 
 /**
- * Imports what a module exports as `component`. It runs with all rights of this process.
+ * Imports a module's `component` export. The module runs with all privileges of this process.
  *
- * Rejects `ERR_NODE_USAGE` with what is wrong with it.
+ * Rejects with `ERR_NODE_USAGE` and a description of the problem.
  *
- * @param specifier - as `require` takes it in the folder of the configuration
+ * @param specifier - resolved like `require` from the configuration directory
  */
 export async function importComponent(specifier: string, configFolder: string): Promise<Component> {
   try {
     const file = fileOf(specifier, configFolder)
     const { component } = (await import(pathToFileURL(file).href)) as { component?: Component }
-    if (component === undefined) throw new Error('it exports nothing with the name component')
+    if (component === undefined) throw new Error('it has no export named component')
     const { complaint } = examine(DECLARATION, component)
     if (complaint !== undefined) throw new Error(complaint)
     checkCommands(component)
@@ -76,17 +77,19 @@ function fileOf(specifier: string, folder: string): string {
   } catch (cause) {
     if (codeOf(cause) === 'MODULE_NOT_FOUND') throw new Error(`not found from ${folder}`, { cause })
     if (codeOf(cause) !== 'ERR_PACKAGE_PATH_NOT_EXPORTED') throw cause
-    throw new Error('its package exports it under no condition "default": name its file', { cause })
+    throw new Error('its package has no "default" export condition: give the path of the file', {
+      cause,
+    })
   }
 }
 
 function checkCommands({ name, commands = {} }: Component): void {
   for (const [command, { input, output }] of Object.entries(commands)) {
-    // A command line looks for components of others only if its first word is none of ours.
+    // The CLI loads third-party components only if the first word is not a built-in command.
     if (command.split('.')[0] !== name || !COMMAND.test(command)) {
-      throw new Error(`its command ${command} must be as ${name}.do-this, in small letters`)
+      throw new Error(`its command ${command} must have the form ${name}.do-this, in lower case`)
     }
-    // They throw for what JSON cannot hold, and OpenAPI cannot describe.
+    // These throw for schemas that JSON cannot represent and OpenAPI cannot describe.
     input.toJSONSchema({ io: 'input' })
     output.toJSONSchema()
   }

@@ -13,35 +13,38 @@ import { diskRefusalOf } from '@mycelium/disk'
 import { createSystemRandom, IdentityWriteError, NotMemberError } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
-import { judgeAudit } from './audit-folder.ts'
+import { verifyAuditFolder } from './audit-folder.ts'
 import type { NodeCommand } from './composition.ts'
 import { valuesOf } from './config.ts'
 import type { LeveledLogger } from './logger.ts'
 import { type NodeParts, offlineContextOf, rotateNodeKey } from './node-parts.ts'
 
-/** What carries commands out: a daemon, or a process that opened the node for one command. */
+/**
+ * The environment in which commands run: a daemon, or a process that opened the node for one
+ * command.
+ */
 export interface Executor {
   readonly parts: NodeParts
   readonly logger: LeveledLogger
-  /** Absent: no daemon. */
+  /** Returns the node's status. Only a daemon has this method. */
   status?(): NodeStatus
-  /** Lets components look at what their status says. */
+  /** Lets components refresh their status. */
   refresh?(): Promise<void>
-  /** Carries out a command of a component. */
+  /** Executes a component's command. */
   call(owner: Component, command: NodeCommand, options: AbortOptions): Promise<unknown>
-  /** What components say that the network may lose with this node. */
+  /** Lists what the network may lose without this node, according to its components. */
   irreplaceable?(): Promise<readonly string[]>
-  /** What components say that the network loses with any member. Absent: no daemon. */
+  /** Lists what the network loses without the given member. Only a daemon has this method. */
   lostWith?(node: NodeId, options: AbortOptions): Promise<readonly string[]>
-  /** Becomes a member by a token. Absent: not here, not now. */
+  /** Joins a network with a token. It is absent where joining is not possible, as in a daemon. */
   join?(token: string): Promise<void>
-  /** Do other members say that this node is a member no more? Absent: nobody was asked. */
+  /** True if other members report that this node was revoked. Only a daemon has this method. */
   isRevoked?(): boolean
-  /** Multiaddrs for tokens when nobody names any. */
+  /** Returns the default multiaddrs for new tokens. */
   tokenAddresses(): readonly string[]
 }
 
-/** How long `revoke` and `leave` wait to hear what they take away. It outlasts an election. */
+/** How long `revoke` and `leave` wait to learn what would be lost. It outlasts an election. */
 const LOSSES_MS = 8_000
 
 type NodeHandlers = {
@@ -61,7 +64,7 @@ export const NODE_HANDLERS: NodeHandlers = {
         await part?.found?.(offlineContextOf(executor.parts, component))
       }
     } catch (error) {
-      // Half a network could never be completed, and could not be begun again either.
+      // A partly created network could be neither completed nor created again.
       if (diskRefusalOf(error) !== undefined) await membership.leave()
       throw error
     }
@@ -76,12 +79,12 @@ export const NODE_HANDLERS: NodeHandlers = {
     const { membership } = executor.parts
     if (membership.status().network === undefined) throw new NotMemberError()
     if (executor.isRevoked?.() === true) {
-      throw new NotReadyError('the membership of this node was revoked: it admits nobody')
+      throw new NotReadyError('the membership of this node was revoked, so it cannot admit nodes')
     }
     const addresses = named.length > 0 ? named : executor.tokenAddresses()
     if (addresses.length === 0) {
       throw new UsageError(
-        'nobody could find this node by the token: start it (mycelium up), or give --address',
+        'the token would have no address: start this node (mycelium up), or give --address',
       )
     }
     const ttlMs = ttlSeconds * 1_000
@@ -120,8 +123,8 @@ export const NODE_HANDLERS: NodeHandlers = {
         ? `. It may have been the only one with ${losses.lost.join(', ')}`
         : ''
       throw new NotReadyError(
-        'the network was left, but no authority heard of it: there this node counts as away ' +
-          `until its certificate runs out${lost}`,
+        'this node left, but could not notify an authority: it stays listed as unreachable ' +
+          `until its certificate expires${lost}`,
       )
     }
     return losses
@@ -146,8 +149,8 @@ export const NODE_HANDLERS: NodeHandlers = {
     return { backup: Buffer.from(packed).toString('base64') }
   },
   'identity.restore': () => {
-    // Nobody else may be at work on what is replaced: see `offline.ts`.
-    return Promise.reject(new NotReadyError('a backup is restored while the node does not run'))
+    // A restore needs exclusive access to the identity; see `offline.ts`.
+    return Promise.reject(new NotReadyError('stop the node before restoring a backup'))
   },
   'audit.show': async ({ parts }, { last }) => {
     await flushIfPossible(parts)
@@ -160,7 +163,7 @@ export const NODE_HANDLERS: NodeHandlers = {
   },
   'audit.verify': async ({ parts }) => {
     await flushIfPossible(parts)
-    return await judgeAudit(parts.auditFolder, parts.membership.publicKey)
+    return await verifyAuditFolder(parts.auditFolder, parts.membership.publicKey)
   },
   'log.level': async ({ logger }, { level }) => {
     if (level !== undefined) logger.level = level
@@ -170,24 +173,24 @@ export const NODE_HANDLERS: NodeHandlers = {
   'config.show': async ({ parts }) => ({ values: valuesOf(parts.effective) }),
 }
 
-/** Before this node ceases to be who it is. */
+/** Throws if the network may lose data when this node gives up its identity. */
 async function refuseLoss(executor: Executor): Promise<void> {
   if (executor.isRevoked?.() === true) return
   const [first, ...more] =
     (await executor.irreplaceable?.().catch((cause: unknown) => {
-      throw new NotReadyError('the network cannot tell now what it would lose with this node', {
+      throw new NotReadyError('cannot determine now whether data would be lost with this node', {
         cause,
-        fix: 'see mycelium status, or risk that with --force',
+        fix: 'check mycelium status, or accept the risk with --force',
       })
     })) ?? []
   if (first === undefined) return
   const what = more.length > 0 ? `${first} and ${more.length} more` : first
   throw new NotReadyError(`this node may be the only one with ${what}`, {
-    fix: 'run it until another full node has that too, or give that up with --force',
+    fix: 'keep it running until another full node has that too, or accept the loss with --force',
   })
 }
 
-/** Collects what components name within {@link LOSSES_MS}. It never rejects. */
+/** Collects the losses that components report within {@link LOSSES_MS}. It never rejects. */
 async function findLosses(
   ask: (options: AbortOptions) => readonly (Promise<readonly string[]> | undefined)[],
 ): Promise<ResultOf<NodeCommands['revoke']>> {
@@ -205,7 +208,10 @@ async function findLosses(
   }
 }
 
-/** What is on a disk that takes no more can be read; the status tells of the rest. */
+/**
+ * Flushes the audit log but ignores write errors, so that the log stays readable on a failing disk.
+ * The status reports the error.
+ */
 async function flushIfPossible({ audit }: NodeParts): Promise<void> {
   await audit.flush().catch((error: unknown) => {
     if (!(error instanceof IdentityWriteError)) throw error
@@ -213,7 +219,7 @@ async function flushIfPossible({ audit }: NodeParts): Promise<void> {
 }
 
 function statusOf(executor: Executor): NodeStatus {
-  if (!executor.status) throw new NotReadyError('no daemon runs', { fix: 'mycelium up' })
+  if (!executor.status) throw new NotReadyError('no daemon is running', { fix: 'mycelium up' })
   return executor.status()
 }
 

@@ -3,8 +3,11 @@ import type { Membership } from '@mycelium/identity'
 import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
 import { certificateWarning, clockWarning, twinsWarning, type Warning } from './core/warnings.ts'
 
-/** A twin that has yielded is not heard of again, mended or not: so long the others tell of it. */
-const TWINS_TOLD_MS = 3_600_000
+/**
+ * How long a duplicate identity is reported. The duplicate disconnects for good, so other nodes
+ * cannot tell when it has been fixed.
+ */
+const DUPLICATE_WARNING_MS = 3_600_000
 
 export interface WarningWatchDeps {
   readonly clock: Clock
@@ -13,12 +16,12 @@ export interface WarningWatchDeps {
   readonly membership: Membership
 }
 
-/** The warnings of a running node. */
+/** Tracks and logs the warnings of a running node. */
 export class WarningWatch {
-  /** Why this node connects to nobody any more. */
+  /** Set if this node has disconnected because an older node has the same identity. */
   yielded: Warning | undefined
   readonly #deps: WarningWatchDeps
-  /** At most one for each member. */
+  /** The duplicate identity warnings, at most one per member. */
   readonly #twins = new Map<NodeId, { readonly warning: Warning; readonly until: MonotonicMs }>()
   #logged: ReadonlySet<string> = new Set()
 
@@ -27,8 +30,8 @@ export class WarningWatch {
     deps.fabric.addEventListener('twins', ({ detail }) => this.#found(detail))
   }
 
-  /** What may keep members from connecting. */
-  get ofTime(): Warning | undefined {
+  /** The clock or certificate time problem that may keep members from connecting, if any. */
+  get timeWarning(): Warning | undefined {
     const { clock, fabric, membership } = this.#deps
     const own = membership.status().network?.certificate
     const unixMs = clock.unixMs()
@@ -38,11 +41,11 @@ export class WarningWatch {
   get all(): Warning[] {
     const now = this.#deps.clock.now()
     const twins = [...this.#twins.values()].filter(({ until }) => now < until)
-    const all = [...twins.map(({ warning }) => warning), this.ofTime]
+    const all = [...twins.map(({ warning }) => warning), this.timeWarning]
     return all.filter((warning) => warning !== undefined)
   }
 
-  /** Logs those that have come since the last call; of times the figures may change meanwhile. */
+  /** Logs new warnings. Time warnings are compared by name, because their figures keep changing. */
   logNew(): void {
     const keyOf = ({ name, message }: Warning): string => (name === 'identity' ? message : name)
     const { all } = this
@@ -55,7 +58,8 @@ export class WarningWatch {
   #found(twins: TwinsFound): void {
     const warning = twinsWarning(twins)
     if (twins.role === 'younger') this.yielded = warning
-    const until = twins.role === 'younger' ? Infinity : this.#deps.clock.now() + TWINS_TOLD_MS
+    const until =
+      twins.role === 'younger' ? Infinity : this.#deps.clock.now() + DUPLICATE_WARNING_MS
     this.#twins.set(twins.node, { warning, until })
   }
 }

@@ -1,4 +1,4 @@
-/** How the errors and events of the node itself are told to people. */
+/** The exit codes, fixes and terminal sentences for the node's own errors and events. */
 import { basename, dirname, join } from 'node:path'
 import { codeOf, EXIT_CONFLICT, EXIT_NOT_READY, EXIT_USAGE, type Words } from '@mycelium/component'
 
@@ -12,7 +12,7 @@ export const NODE_WORDS: Words = {
     ERR_NODE_ALREADY_RUNNING: EXIT_CONFLICT,
     ERR_NODE_EXISTS: EXIT_CONFLICT,
     ERR_NODE_CONFLICT: EXIT_CONFLICT,
-    // What was given is not what it should be, and nothing was tried.
+    // The input is invalid, and nothing was attempted.
     ERR_IDENTITY_TOKEN: EXIT_USAGE,
     ERR_IDENTITY_NODE_ID: EXIT_USAGE,
     ERR_IDENTITY_PASSPHRASE_MISSING: EXIT_USAGE,
@@ -27,7 +27,7 @@ export const NODE_WORDS: Words = {
     ERR_IDENTITY_TOKEN_FOREIGN: EXIT_CONFLICT,
     ERR_IDENTITY_BACKUP_NOT_EMPTY: EXIT_CONFLICT,
     ERR_IDENTITY_LOCKED: EXIT_CONFLICT,
-    // Of the system: errno(3).
+    // System errors; see errno(3).
     EACCES: EXIT_NOT_READY,
     EPERM: EXIT_NOT_READY,
     EROFS: EXIT_NOT_READY,
@@ -48,15 +48,15 @@ export const NODE_WORDS: Words = {
   untold: ['fabric started', 'fabric stopped', 'node started', 'connection cut'],
   sentences: {
     bootstrap: ({ failures, message }) =>
-      Number(failures) > 0 ? `tries again: ${message}` : undefined,
-    'a damaged file is dropped': ({ why }) => `${why}. This node goes on without it`,
+      Number(failures) > 0 ? `retrying: ${message}` : undefined,
+    'a damaged file is dropped': ({ why }) => `${why}. This node continues without it`,
     'the audit log is put aside': ({ why, aside }) =>
-      `${why}. It lies in ${aside} now, and a new one begins`,
+      `${why}. It was moved to ${aside}, and a new log was started`,
     'configuration ignored': ({ why }) => why,
-    'node stops': () => 'this node stops',
+    'node stops': () => 'this node is stopping',
     'peer up': ({ peer }) => `${peer} is connected`,
-    'peer down': ({ peer }) => `${peer} is not connected any more`,
-    'peer dropped': ({ peer, reason }) => `${peer} is kept out: ${reason}`,
+    'peer down': ({ peer }) => `${peer} has disconnected`,
+    'peer dropped': ({ peer, reason }) => `${peer} was dropped: ${reason}`,
   },
 }
 
@@ -66,10 +66,11 @@ function remedyOfIdentity(path: string): string {
     `move ${folder} and ${join(dirname(folder), 'audit')} away while the node is stopped, then ` +
     'mycelium identity restore FILE'
   return basename(path) === 'network-key'
-    ? `${restore}; without a backup remove this file, which only a rotation of this key needs`
-    : `${restore}; without a backup mycelium join with a new token, as another node`
+    ? `${restore}; without a backup, remove this file, which is only needed to rotate this key`
+    : `${restore}; without a backup, run mycelium join with a new token to join as a new node`
 }
 
+/** Returns the fix for a damaged audit log. */
 export function remedyOfAudit(folder: string): string {
   return `move ${folder} away while the node is stopped, and a new log begins`
 }

@@ -1,4 +1,4 @@
-/** The system of the Compose guest: Debian's packages, and what installing them would have done. */
+/** Builds the Compose guest's system: it unpacks Debian packages and replays their installation. */
 import { copyFile, mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { hostArchitecture } from '../architecture.ts'
@@ -7,13 +7,13 @@ import type { AptDownload } from '../guest/apt.ts'
 import { keptCommand } from '../guest/keep-programs.ts'
 import { keepKernel } from '../guest/kernel.ts'
 import {
-  beginMaking,
+  openBuildContext,
   type GuestImageInit,
-  type GuestMaking,
+  type BuildContext,
   nameOfContent,
   runOrFail,
   unpackPackages,
-} from '../guest/making.ts'
+} from '../guest/build-context.ts'
 import { createDebianDownloads } from './debian-downloads.ts'
 import {
   archiveRoot,
@@ -27,21 +27,24 @@ import {
 } from './root-folder.ts'
 
 export interface ComposeGuestInit extends GuestImageInit {
-  /** Downloads the packages again, and makes it anew if one of them is newer. @default false */
+  /**
+   * Downloads the packages again, and rebuilds the guest if any is newer.
+   * @default false
+   */
   readonly renew?: boolean
 }
 
-/** Changes when the content of the folder changes. */
+/** The version of the cached directory. Increase it when the content changes. */
 const FORMAT = 1
 
-/** Each with its libraries. */
+/** The packages to unpack. Their libraries are added automatically. */
 const PACKAGES = [
   ...['docker.io', 'docker-compose', 'containerd', 'crun', 'runc', 'tini', 'iptables', 'netbase'],
   ...['busybox-static', 'e2fsprogs', 'kmod', 'liblzma5', 'netcat-openbsd', 'gpiod'],
   ...['openssl', 'ca-certificates', 'tzdata'],
 ]
 
-/** Below /usr. */
+/** The paths under /usr that are removed. */
 const UNUSED = [
   'bin/ctr',
   'bin/containerd-shim',
@@ -49,7 +52,7 @@ const UNUSED = [
   'share',
   'lib/systemd',
 ]
-/** Modules of other drivers are for hardware that the guest has not. */
+/** The driver directories to keep. The others are for hardware that the guest lacks. */
 const DRIVERS = new Set(['acpi', 'block', 'char', 'input', 'net', 'virtio'])
 const OWN = 'usr/lib/mycelium'
 
@@ -63,7 +66,7 @@ const ENGINE_SETTINGS = {
   'userland-proxy': false,
 }
 
-/** The guest's root but for what is in /usr. */
+/** Returns the entries of the guest's root file system outside /usr. */
 export function rootEntries(): RootEntry[] {
   return [
     ...baseEntries(),
@@ -75,58 +78,62 @@ export function rootEntries(): RootEntry[] {
 }
 
 /**
- * The root file system of the Compose guest as a folder, only to be read: to run the same engine
- * without a guest.
+ * Prepares the Compose guest's root file system as a directory, to run the same engine without a
+ * guest. Do not modify it.
  *
- * Rejects with `ERR_IMAGES_GUEST`, with what to do.
+ * Rejects with `ERR_IMAGES_GUEST` and a suggested fix.
  */
 export async function prepareComposeTree(
   init: ComposeGuestInit = {},
 ): Promise<{ readonly treePath: string }> {
-  await using making = await beginMaking(init)
-  return { treePath: join(await prepareSystem(making, init), 'tree') }
+  await using build = await openBuildContext(init)
+  return { treePath: join(await prepareSystem(build, init), 'tree') }
 }
 
-/** @returns a folder with a kernel and `tree`, whose name ends with what stands for the versions */
+/**
+ * @returns a directory with a kernel and `tree`, whose name ends with a hash of the package
+ * versions
+ */
 export async function prepareSystem(
-  making: GuestMaking,
+  build: BuildContext,
   { renew = false }: ComposeGuestInit,
 ): Promise<string> {
-  const made = await newestSystem(making)
+  const made = await newestSystem(build)
   if (made !== undefined && !renew) return made
-  const temporary = await making.cache.makeTemporary()
+  const temporary = await build.cache.makeTemporary()
   try {
-    const { names, files } = await download(temporary, making)
+    const { names, files } = await download(temporary, build)
     const versions = nameOfContent([FORMAT, ...files.map((one) => basename(one)).sort()].join())
-    return await making.cache.madeOnce(`${prefixOf(making)}${versions}`, async (folder) => {
-      making.init.onProgress?.('unpacking the container engine')
+    return await build.cache.getOrBuild(`${prefixOf(build)}${versions}`, async (folder) => {
+      build.init.onProgress?.('unpacking the container engine')
       const tree = join(folder, 'tree')
-      await unpackPackages(files, tree, making)
-      await keepKernel({ tree, folder, kernelPackage: names[0] ?? '' }, making)
-      await install(tree, making)
-      await indexModules(tree, making)
+      await unpackPackages(files, tree, build)
+      await keepKernel({ tree, folder, kernelPackage: names[0] ?? '' }, build)
+      await install(tree, build)
+      await indexModules(tree, build)
       const root = join(temporary, 'tools')
       await writeEntries(root, rootEntries())
       const archivePath = join(tree, 'usr/share/mycelium/tools.tar')
-      await archiveRoot({ root, archivePath, tag: 'mycelium-tools:latest', config: {} }, making)
+      await archiveRoot({ root, archivePath, tag: 'mycelium-tools:latest', config: {} }, build)
     })
   } finally {
     await rm(temporary, { recursive: true, force: true })
   }
 }
 
-export async function newestSystem(making: GuestMaking): Promise<string | undefined> {
-  return await making.cache.newest(prefixOf(making))
+/** Returns the directory of the most recently built system, if there is one. */
+export async function newestSystem(build: BuildContext): Promise<string | undefined> {
+  return await build.cache.newest(prefixOf(build))
 }
 
-function prefixOf({ architecture }: GuestMaking): string {
+function prefixOf({ architecture }: BuildContext): string {
   return `compose-system-${architecture}-${FORMAT}.`
 }
 
-/** The first is the kernel. */
-async function download(folder: string, making: GuestMaking): Promise<AptDownload> {
-  await using apt = createDebianDownloads(making)
-  const { kernelMetaPackage } = debianNames(making.architecture, 'debian', false)
+/** Downloads the packages. The first one in the result is the kernel. */
+async function download(folder: string, build: BuildContext): Promise<AptDownload> {
+  await using apt = createDebianDownloads(build)
+  const { kernelMetaPackage } = debianNames(build.architecture, 'debian', false)
   return await apt.download('the container engine and its kernel', folder, async (known) => {
     const others = withLibraries(PACKAGES, await known.depends(...PACKAGES))
     const kernels = kernelPackages(await known.show(kernelMetaPackage))
@@ -134,8 +141,8 @@ async function download(folder: string, making: GuestMaking): Promise<AptDownloa
   })
 }
 
-/** All that the guest needs moves into /usr. */
-async function install(tree: string, { names }: GuestMaking): Promise<void> {
+/** Moves everything that the guest needs into /usr. */
+async function install(tree: string, { names }: BuildContext): Promise<void> {
   await mkdir(join(tree, OWN))
   for (const name of ['protocols', 'mke2fs.conf']) {
     await copyFile(join(tree, 'etc', name), join(tree, OWN, name))
@@ -160,17 +167,17 @@ async function install(tree: string, { names }: GuestMaking): Promise<void> {
   ])
 }
 
-async function indexModules(tree: string, making: GuestMaking): Promise<void> {
+async function indexModules(tree: string, build: BuildContext): Promise<void> {
   const [version = ''] = await readdir(join(tree, 'usr/lib/modules'))
   const drivers = join(tree, 'usr/lib/modules', version, 'kernel/drivers')
   for (const name of await readdir(drivers)) {
     if (!DRIVERS.has(name)) await rm(join(drivers, name), { recursive: true })
   }
   await rm(join(drivers, 'net/ethernet'), { recursive: true, force: true })
-  // The guest's own, where it runs here: this machine need not have one.
+  // Use the guest's own depmod if it can run here, since this machine may not have one.
   const depmod =
-    making.architecture === hostArchitecture()
-      ? await keptCommand({ kept: tree, path: 'usr/sbin/depmod' }, making)
+    build.architecture === hostArchitecture()
+      ? await keptCommand({ kept: tree, path: 'usr/sbin/depmod' }, build)
       : ['/sbin/depmod']
-  await runOrFail([...depmod, '-b', tree, version], making)
+  await runOrFail([...depmod, '-b', tree, version], build)
 }

@@ -1,10 +1,10 @@
-/** Root file systems in a folder of this machine, and container images of them. */
+/** Builds root file systems in a local directory, and container images from them. */
 import { chmod, mkdir, rm, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { CpioEntry } from '../core/cpio.ts'
 import { exists } from '../guest/cache.ts'
-import { type GuestMaking, runOrFail } from '../guest/making.ts'
-import { measure } from '../import/workplace.ts'
+import { type BuildContext, runOrFail } from '../guest/build-context.ts'
+import { measure } from '../import/workspace.ts'
 
 export type RootEntry = Exclude<CpioEntry, { type: 'character-device' }>
 
@@ -20,7 +20,7 @@ export function linkEntry(path: string, target: string): RootEntry {
   return { type: 'symlink', path, target }
 }
 
-/** What every root has whose programs lie in /usr. */
+/** Returns the base entries of a root file system with a merged /usr. */
 export function baseEntries(): RootEntry[] {
   return [
     ...['usr', 'usr/bin', 'usr/sbin', 'etc', 'root', 'run', 'srv', 'var'].map((path) =>
@@ -34,7 +34,7 @@ export function baseEntries(): RootEntry[] {
   ]
 }
 
-/** Those that others than its own shell start: that finds all without a link. */
+/** The BusyBox applets that other programs run. BusyBox's own shell needs no links. */
 const APPLETS = `[ ash awk base64 basename cat chmod chown cmp cp cut date dd df diff dirname du
   echo env false find free grep gzip head hostname httpd id ip kill ln ls mkdir mktemp mount mv nc
   netstat nslookup ping printf ps pwd readlink realpath rm rmdir sed seq sh sha256sum sleep sort
@@ -45,7 +45,7 @@ export function busyboxEntries(): RootEntry[] {
   return APPLETS.split(/\s+/).map((name) => linkEntry(`usr/bin/${name}`, 'busybox'))
 }
 
-/** No link takes the place of what is there. */
+/** Writes entries under `root`. A symlink never replaces an existing file. */
 export async function writeEntries(root: string, entries: readonly RootEntry[]): Promise<void> {
   for (const entry of entries) {
     const path = join(root, entry.path)
@@ -60,22 +60,22 @@ interface Archiving {
   readonly root: string
   readonly archivePath: string
   readonly tag: string
-  /** `config` of the image's configuration. */
+  /** The `config` field of the image configuration. */
   readonly config: object
 }
 
-/** Writes an image of one layer, as `docker save` does. Equal files give equal bytes. */
+/** Writes a single-layer image in the format of `docker save`. The output is reproducible. */
 export async function archiveRoot(
   { root, archivePath, tag, config }: Archiving,
-  making: GuestMaking,
+  build: BuildContext,
 ): Promise<void> {
   const parts = `${archivePath}.parts`
   const tar = ['tar', '--sort=name', '--mtime=@0', '--owner=:0', '--group=:0', '--mode=a+rX']
   await mkdir(parts, { recursive: true })
-  await runOrFail([...tar, '-C', root, '-cf', join(parts, 'layer.tar'), '.'], making)
+  await runOrFail([...tar, '-C', root, '-cf', join(parts, 'layer.tar'), '.'], build)
   const { digest } = await measure(join(parts, 'layer.tar'))
   const image = {
-    architecture: making.names.architecture,
+    architecture: build.names.architecture,
     os: 'linux',
     created: new Date(0),
     config: { Env: ['PATH=/usr/sbin:/usr/bin'], ...config },
@@ -86,6 +86,6 @@ export async function archiveRoot(
   await writeFile(join(parts, 'config.json'), JSON.stringify(image))
   await writeFile(join(parts, 'manifest.json'), JSON.stringify(manifest))
   const names = ['manifest.json', 'config.json', 'layer.tar']
-  await runOrFail([...tar, '-C', parts, '-cf', archivePath, ...names], making)
+  await runOrFail([...tar, '-C', parts, '-cf', archivePath, ...names], build)
   await rm(parts, { recursive: true })
 }

@@ -1,33 +1,33 @@
 import { chmod, copyFile, lstat, mkdir, readFile, readlink } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { type ElfNeeds, readElfNeeds } from '../core/elf.ts'
-import { brokenPackage, type GuestMaking } from './making.ts'
+import { brokenPackage, type BuildContext } from './build-context.ts'
 
-/** Links on the way to one file; Linux follows as many. */
+/** The maximum number of symlinks followed in one path, as in Linux. */
 const LINKS_MAX = 40
 
-export interface Keeping {
-  /** Where packages are unpacked. */
+export interface KeepProgramsInit {
+  /** The directory in which the packages are unpacked. */
   readonly tree: string
-  /** Of programs and libraries in it. */
+  /** The programs and libraries to copy, relative to `tree`. */
   readonly paths: readonly string[]
-  /** Where they and their libraries go. */
+  /** The destination for them and their libraries. */
   readonly kept: string
 }
 
 /**
- * Copies programs and all libraries that they ask for. What they ask for is read in their files:
- * `ldd` would find those of this machine, and runs what it is asked about.
+ * Copies programs and all libraries that they need. Dependencies are read from the ELF files,
+ * because `ldd` would find this machine's libraries and may run the program.
  */
 export async function keepPrograms(
-  { tree, paths, kept }: Keeping,
-  making: GuestMaking,
+  { tree, paths, kept }: KeepProgramsInit,
+  build: BuildContext,
 ): Promise<void> {
-  const { libraryFolder } = making.names
-  const places = [`lib/${libraryFolder}`, `usr/lib/${libraryFolder}`, 'lib', 'usr/lib']
+  const { libraryFolder } = build.names
+  const directories = [`lib/${libraryFolder}`, `usr/lib/${libraryFolder}`, 'lib', 'usr/lib']
   const keep = async (from: readonly string[], to: string): Promise<ElfNeeds> => {
     const source = await firstInside(tree, from)
-    if (source === undefined) throw brokenPackage(making, `${to} is in none of the packages`)
+    if (source === undefined) throw brokenPackage(build, `${to} is in none of the packages`)
     const target = join(kept, to)
     await mkdir(dirname(target), { recursive: true })
     await copyFile(source, target)
@@ -40,15 +40,18 @@ export async function keepPrograms(
     for (const library of libraries) wanted.add(library)
     if (interpreter !== undefined) await keep([interpreter, join('usr', interpreter)], interpreter)
   }
-  // A set visits what is added to it while it is walked through.
+  // Iterating over a set also visits the elements that are added meanwhile.
   for (const library of wanted) {
-    const from = places.map((place) => join(place, library))
+    const from = directories.map((directory) => join(directory, library))
     const needs = await keep(from, join('lib', libraryFolder, library))
     for (const one of needs.libraries) wanted.add(one)
   }
 }
 
-/** Absolute path of the first of the files that is in the tree; there, links begin at its root. */
+/**
+ * Returns the absolute path of the first file that exists in the tree. Symlinks are resolved from
+ * the tree's root.
+ */
 async function firstInside(tree: string, paths: readonly string[]): Promise<string | undefined> {
   for (let path of paths) {
     for (let links = 0; links < LINKS_MAX; links++) {
@@ -61,13 +64,15 @@ async function firstInside(tree: string, paths: readonly string[]): Promise<stri
   return undefined
 }
 
-/** The command that runs a kept program with the libraries beside it, not those of this machine. */
+/**
+ * Returns a command that runs a copied program with its own libraries instead of this machine's.
+ */
 export async function keptCommand(
   { kept, path }: { readonly kept: string; readonly path: string },
-  { names }: GuestMaking,
+  { names }: BuildContext,
 ): Promise<[string, ...string[]]> {
   const libraries = join(kept, 'lib', names.libraryFolder)
-  // The C library names its loader too, and is read sooner than a large program.
+  // The C library also names the loader, and is quicker to read than a large program.
   const { interpreter = '' } = readElfNeeds(await readFile(join(libraries, 'libc.so.6'))) ?? {}
   return [join(kept, interpreter), '--library-path', libraries, join(kept, path)]
 }

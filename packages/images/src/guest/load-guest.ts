@@ -3,26 +3,32 @@ import { guestEntries } from '../core/guest.ts'
 import { guestKernelArguments } from '../core/load-guest.ts'
 import { staticProgram } from '../static-programs.ts'
 import { prepareKernel } from './kernel.ts'
-import { beginMaking, type GuestImage, type GuestImageInit, packInitramfs } from './making.ts'
+import {
+  openBuildContext,
+  type GuestImage,
+  type GuestImageInit,
+  packInitramfs,
+} from './build-context.ts'
 
 /**
- * The image of the test guest, from the cache or made now: the distribution's kernel (downloaded
- * and unpacked, never installed; no root needed) and a program that loads the guest's memory.
+ * Builds the test guest, or takes it from the cache. It consists of the distribution's kernel
+ * (downloaded and unpacked without root, never installed) and a program that exercises the guest's
+ * memory.
  *
- * Rejects with `ERR_IMAGES_GUEST` or `ERR_IMAGES_NO_COMPILER`, each with what to do.
+ * Rejects with `ERR_IMAGES_GUEST` or `ERR_IMAGES_NO_COMPILER`, each with a suggested fix.
  */
 export async function prepareGuestImage(init: GuestImageInit = {}): Promise<GuestImage> {
-  await using making = await beginMaking(init)
-  const { kernelPath, kernelPackage } = await prepareKernel(making)
+  await using build = await openBuildContext(init)
+  const { kernelPath, kernelPackage } = await prepareKernel(build)
   const load: CpioEntry = {
     type: 'file',
     path: 'root/load',
     mode: 0o755,
-    content: await staticProgram('load', making),
+    content: await staticProgram('load', build),
   }
   const program = { arguments: ['/load'] }
-  const entries = guestEntries({ init: await staticProgram('init', making), program })
-  const initrdPath = await packInitramfs(making, 'guest', [...entries, load])
-  const kernelArguments = guestKernelArguments(making.architecture)
+  const entries = guestEntries({ init: await staticProgram('init', build), program })
+  const initrdPath = await packInitramfs(build, 'guest', [...entries, load])
+  const kernelArguments = guestKernelArguments(build.architecture)
   return { kernelPath, initrdPath, kernelArguments, kernelPackage }
 }

@@ -14,61 +14,61 @@ import { openArchive } from './archive.ts'
 import { findImage, type Layer } from './archived-image.ts'
 import { checkedLayer, type Chunks, readHead, readPart } from './file-part.ts'
 import { unpacked } from './unpack.ts'
-import type { Workplace } from './workplace.ts'
+import type { Workspace } from './workspace.ts'
 
-/** Of /etc/passwd and /etc/group: what is longer is not read for names. */
+/** The maximum size of /etc/passwd and /etc/group. Larger files are ignored. */
 const USER_FILE_BYTES_MAX = 1_048_576
 
 export interface Container {
   readonly root: FolderNode
   readonly program: GuestProgram
-  /** Absolute path of the file that holds a content. */
+  /** Returns the absolute path of the file that holds a content. */
   readonly pathOf: (content: number) => string
 }
 
 /**
- * Reads an image as `docker save` and the OCI's tools write it, with the contents of its files in
- * the workplace, named by numbers.
+ * Reads an image in the format of `docker save` or the OCI. The contents of its files are written
+ * to numbered files in the workspace.
  *
- * @throws {Refusal} it is broken or hostile
+ * @throws {Refusal} if it is broken or hostile
  */
-export async function readContainer(path: string, place: Workplace): Promise<Container> {
-  const archive = await openArchive(path, place)
-  const { configBytes, layers } = await findImage(archive, place.making.architecture)
+export async function readContainer(path: string, workspace: Workspace): Promise<Container> {
+  const archive = await openArchive(path, workspace)
+  const { configBytes, layers } = await findImage(archive, workspace.build.architecture)
   const config = readConfig(configBytes)
   if (config.layerDigests.length !== layers.length) {
     throw new Refusal(`it has ${layers.length} layers and says ${config.layerDigests.length}`)
   }
-  const folder = join(place.folder, 'contents')
+  const folder = join(workspace.folder, 'contents')
   await mkdir(folder)
-  const unpacking = new Unpacking(folder, place)
+  const unpacking = new Unpacking(folder, workspace)
   for (const [index, layer] of layers.entries()) {
-    await unpacking.addLayer(layer, config.layerDigests[index] ?? '', place)
+    await unpacking.addLayer(layer, config.layerDigests[index] ?? '', workspace)
   }
   return await unpacking.finish(config)
 }
 
-/** Layers on their way into a tree. */
+/** Unpacks layers into a file tree. */
 class Unpacking {
   readonly #tree = new FileTree()
   readonly #folder: string
   readonly #budget: UnpackBudget
   #contents = 0
 
-  constructor(folder: string, { freeBytes: bytesMax }: Workplace) {
+  constructor(folder: string, { freeBytes: bytesMax }: Workspace) {
     this.#folder = folder
     const [ratioMax, freeBytes] = [UNPACK_RATIO_MAX, UNPACK_FREE_BYTES]
     this.#budget = new UnpackBudget({ bytesMax, ratioMax, freeBytes })
   }
 
-  /** @param layerDigest - of the layer when it is not packed any more */
-  async addLayer(layer: Layer, layerDigest: string, place: Workplace): Promise<void> {
-    // Its first bytes say it, whatever its media type says.
+  /** @param layerDigest - the digest of the uncompressed layer */
+  async addLayer(layer: Layer, layerDigest: string, workspace: Workspace): Promise<void> {
+    // Detect the compression from the first bytes, regardless of the media type.
     const packing = packingOf(await readHead(layer.path, layer.start, layer.bytes))
     const packed = checkedLayer(readPart(layer), layer.digest)
     this.#budget.read(layer.bytes)
     this.#tree.beginLayer()
-    const plain = unpacked(packed, { packing, what: 'a layer' }, place)
+    const plain = unpacked(packed, { packing, what: 'a layer' }, workspace)
     await this.#unpack(checkedLayer(plain, layerDigest))
   }
 

@@ -9,50 +9,58 @@ import { readContainer } from './container.ts'
 import { type DiskFormat, importDisk } from './disk.ts'
 import { packDisk, packGuest } from './pack.ts'
 import { checkRootDevice } from './root-device.ts'
-import { type ImportedImage, type Workplace } from './workplace.ts'
+import { type ImportedImage, type Workspace } from './workspace.ts'
 
-/** A kernel with its first file system, as the guests of this package are too. */
+/** A kernel and its initramfs, the form that this package's guests also have. */
 export interface KernelFiles {
   readonly kernelPath: string
   readonly initrdPath: string
   readonly kernelArguments: string
 }
 
-/** Boots from memory. */
+/** A source that boots from memory. */
 export interface KernelSource extends Omit<KernelFiles, 'kernelArguments'> {
   readonly format: 'kernel'
-  /** @default a console, and what a guest needs that goes on elsewhere */
+  /** @default a console, and the settings that a guest needs for failover */
   readonly kernelArguments?: string
 }
 
-/** A disk. The format is never guessed: what a disk says of itself, its guest may have written. */
+/** A disk image. Its format is never guessed, because a guest may have written a forged header. */
 export interface DiskSource {
   readonly format: DiskFormat
-  /** May be packed, unless it is raw and comes with a `kernel`: that may hold any bytes. */
+  /**
+   * The file may be compressed, except for a raw disk with a `kernel`, which may hold any bytes.
+   */
   readonly diskPath: string
-  /** What the file must be, in hexadecimal, as who publishes it says. @default not checked */
+  /**
+   * The expected SHA-256 of the file, in hexadecimal.
+   * @default not checked
+   */
   readonly sha256?: string
-  /** @default that of the distribution, which starts the system on the disk */
+  /** @default the distribution's kernel, which boots the system on the disk */
   readonly kernel?: KernelFiles
-  /** For that kernel: what holds the root file system, as ext4. @default '/dev/vda' */
+  /**
+   * The ext4 device from which the default kernel mounts the root.
+   * @default '/dev/vda'
+   */
   readonly rootDevice?: string
 }
 
-/** What `docker save` and the tools of the OCI write: its program, as it says. */
+/** A container image from `docker save` or OCI tools. The guest runs its configured program. */
 export interface ContainerSource {
   readonly format: 'container'
-  /** A tar archive, packed or not, or a folder. */
+  /** A directory, or a tar archive that may be compressed. */
   readonly archivePath: string
   /**
-   * Its files lie on a disk, with so many bytes free for more. Absent: the guest holds them in
-   * memory, and forgets what it wrote.
+   * Puts the files on a disk with this much free space. Without it, the guest keeps them in memory
+   * and loses its writes.
    */
   readonly disk?: { readonly spareBytes: number }
 }
 
 export type ImageSource = KernelSource | DiskSource | ContainerSource
 
-/** The file that an error is about. */
+/** Returns the path to name in errors about a source. */
 export function sourcePath(source: ImageSource): string {
   switch (source.format) {
     case 'kernel':
@@ -65,69 +73,81 @@ export function sourcePath(source: ImageSource): string {
   }
 }
 
-/** @throws {Refusal} the source is broken or hostile */
-export async function importSource(source: ImageSource, place: Workplace): Promise<ImportedImage> {
+/**
+ * Converts a source to boot files.
+ * @throws {Refusal} if it is broken or hostile
+ */
+export async function importSource(
+  source: ImageSource,
+  workspace: Workspace,
+): Promise<ImportedImage> {
   switch (source.format) {
     case 'kernel':
-      return await copyKernel(source, place)
+      return await copyKernel(source, workspace)
     case 'raw':
     case 'qcow2':
-      return await importSystem(source, place)
+      return await importSystem(source, workspace)
     case 'container':
-      return await importContainer(source, place)
+      return await importContainer(source, workspace)
   }
 }
 
-async function importSystem(source: DiskSource, place: Workplace): Promise<ImportedImage> {
+async function importSystem(source: DiskSource, workspace: Workspace): Promise<ImportedImage> {
   const { format, kernel, rootDevice = WHOLE_DISK } = source
   const isLiteral = format === 'raw' && kernel !== undefined
-  const diskPath = await importDisk({ ...source, path: resolve(source.diskPath), isLiteral }, place)
-  if (!kernel) await checkRootDevice({ diskPath, rootDevice }, place)
+  const diskPath = await importDisk(
+    { ...source, path: resolve(source.diskPath), isLiteral },
+    workspace,
+  )
+  if (!kernel) await checkRootDevice({ diskPath, rootDevice }, workspace)
   const booting = kernel
-    ? await copyKernel(kernel, place)
-    : await makeKernel(place, { program: 'system', disk: rootDevice })
+    ? await copyKernel(kernel, workspace)
+    : await makeKernel(workspace, { program: 'system', disk: rootDevice })
   return { ...booting, diskPath }
 }
 
 async function importContainer(
   { archivePath, disk }: ContainerSource,
-  place: Workplace,
+  workspace: Workspace,
 ): Promise<ImportedImage> {
-  const container = await readContainer(resolve(archivePath), place)
+  const container = await readContainer(resolve(archivePath), workspace)
   const { program } = container
-  if (!disk) return await makeKernel(place, { program }, container)
-  const diskPath = await packDisk(place, container, disk.spareBytes)
-  return { ...(await makeKernel(place, { program, disk: WHOLE_DISK })), diskPath }
+  if (!disk) return await makeKernel(workspace, { program }, container)
+  const diskPath = await packDisk(workspace, container, disk.spareBytes)
+  return { ...(await makeKernel(workspace, { program, disk: WHOLE_DISK })), diskPath }
 }
 
 async function copyKernel(
   files: Omit<KernelSource, 'format'>,
-  place: Workplace,
+  workspace: Workspace,
 ): Promise<ImportedImage> {
-  const [kernelPath, initrdPath] = [join(place.folder, 'kernel'), join(place.folder, 'initrd')]
+  const [kernelPath, initrdPath] = [
+    join(workspace.folder, 'kernel'),
+    join(workspace.folder, 'initrd'),
+  ]
   for (const [from, to] of [
     [files.kernelPath, kernelPath],
     [files.initrdPath, initrdPath],
   ] as const) {
-    if (!(await stat(from)).isFile()) throw new Refusal('it is no file')
+    if (!(await stat(from)).isFile()) throw new Refusal('it is not a file')
     await copyFile(from, to)
   }
-  const { kernelArguments = programKernelArguments(place.making.architecture) } = files
+  const { kernelArguments = programKernelArguments(workspace.build.architecture) } = files
   return { kernelPath, initrdPath, kernelArguments }
 }
 
-/** The distribution's kernel, with a first file system for it. */
+/** Copies the distribution's kernel and builds an initramfs for it. */
 async function makeKernel(
-  place: Workplace,
+  workspace: Workspace,
   parts: Pick<GuestParts, 'program' | 'disk'>,
   container?: Parameters<typeof packGuest>[2],
 ): Promise<ImportedImage> {
-  const { making } = place
-  const kernel = await prepareKernel(making)
+  const { build } = workspace
+  const kernel = await prepareKernel(build)
   const modules = await kernel.modules()
-  const init = await staticProgram('init', making)
-  const initrdPath = await packGuest(place, { ...parts, init, modules }, container)
-  const kernelPath = join(place.folder, 'kernel')
+  const init = await staticProgram('init', build)
+  const initrdPath = await packGuest(workspace, { ...parts, init, modules }, container)
+  const kernelPath = join(workspace.folder, 'kernel')
   await copyFile(kernel.kernelPath, kernelPath)
-  return { kernelPath, initrdPath, kernelArguments: programKernelArguments(making.architecture) }
+  return { kernelPath, initrdPath, kernelArguments: programKernelArguments(build.architecture) }
 }

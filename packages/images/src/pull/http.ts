@@ -1,4 +1,6 @@
-/** Requests to strangers. Messages name hosts alone: the rest of a URL may be a secret. */
+/**
+ * HTTP requests to untrusted servers. Messages name only hosts, because a URL may hold a secret.
+ */
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import type { AbortOptions } from '@mycelium/interface'
@@ -6,12 +8,12 @@ import { DOCUMENT_BYTES_MAX } from '../core/oci.ts'
 import type { PullProblem } from '../errors.ts'
 import type { Chunks } from '../import/file-part.ts'
 
-/** As many as Docker follows. */
+/** The maximum number of redirects, as in Docker. */
 export const REDIRECTS_MAX = 10
 const REDIRECTS: readonly number[] = [301, 302, 303, 307, 308]
-const PASSING_CODES: readonly string[] = ['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN']
+const TRANSIENT_CODES: readonly string[] = ['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN']
 
-/** The caller knows the name of the image, and adds it. */
+/** An internal pull error. The caller adds the name of the image. */
 export class PullFailure extends Error {
   readonly problem: PullProblem
   constructor(problem: PullProblem, message: string, options?: ErrorOptions) {
@@ -20,34 +22,39 @@ export class PullFailure extends Error {
   }
 }
 
-export interface Patience extends AbortOptions {
+export interface RequestLimits extends AbortOptions {
   readonly silenceMs: number
 }
 
-export interface Question extends Patience {
+export interface RequestOptions extends RequestLimits {
   readonly headers?: Readonly<Record<string, string>>
-  /** For the origin that is asked, and for no other to which that leads. */
+  /**
+   * The Authorization header. It is sent only to the original origin, never after a redirect away.
+   */
   readonly authorization?: string | undefined
-  /** Is posted, to that origin alone. */
+  /** A form to POST. It is sent only to the original origin. */
   readonly form?: URLSearchParams
 }
 
 export interface Answer {
-  /** Who gave it. */
+  /** The URL that responded, after redirects. */
   readonly url: URL
   readonly status: number
-  /** To be read to its end, or destroyed. */
+  /** The caller must read it to the end or destroy it. */
   readonly response: IncomingMessage
 }
 
-/** Follows redirects. @throws {PullFailure} */
-export async function ask(first: URL, question: Question): Promise<Answer> {
-  const { authorization: _authorization, form: _form, ...open } = question
+/**
+ * Sends a request and follows redirects.
+ * @throws {PullFailure}
+ */
+export async function ask(first: URL, requestOptions: RequestOptions): Promise<Answer> {
+  const { authorization: _authorization, form: _form, ...open } = requestOptions
   let url = first
-  let isHome = true
+  let isSameOrigin = true
   for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
-    isHome &&= url.origin === first.origin
-    const response = await send(url, isHome ? question : open)
+    isSameOrigin &&= url.origin === first.origin
+    const response = await send(url, isSameOrigin ? requestOptions : open)
     const { statusCode: status = 0, headers } = response
     if (!REDIRECTS.includes(status) || headers.location === undefined)
       return { url, status, response }
@@ -57,14 +64,20 @@ export async function ask(first: URL, question: Question): Promise<Answer> {
   throw new PullFailure('answer', `${first.host} redirects more than ${REDIRECTS_MAX} times`)
 }
 
-/** @throws {PullFailure} where `from` leads is no URL, or less safe than itself */
+/**
+ * Resolves a location.
+ * @throws {PullFailure} if it is invalid or less secure than `from`
+ */
 export function nextUrl(from: URL, location: string): URL {
   const url = URL.parse(location, from.href)
   if (url && ['https:', from.protocol].includes(url.protocol)) return url
   throw new PullFailure('answer', `${from.host} leads to an address without HTTPS`)
 }
 
-/** @throws {PullFailure} it breaks off, or is longer */
+/**
+ * Yields a response body.
+ * @throws {PullFailure} if it is interrupted or too long
+ */
 export async function* bodyOf(
   { url, response }: Answer,
   bytesMax: number = DOCUMENT_BYTES_MAX,
@@ -82,11 +95,11 @@ export async function* bodyOf(
   }
 }
 
-async function send(url: URL, question: Question): Promise<IncomingMessage> {
-  const { authorization, form, signal, silenceMs } = question
+async function send(url: URL, requestOptions: RequestOptions): Promise<IncomingMessage> {
+  const { authorization, form, signal, silenceMs } = requestOptions
   const headers = {
     'user-agent': 'mycelium',
-    ...question.headers,
+    ...requestOptions.headers,
     ...(authorization !== undefined && { authorization }),
     ...(form && { 'content-type': 'application/x-www-form-urlencoded' }),
   }
@@ -114,7 +127,7 @@ function failureOf({ host }: URL, cause: NodeJS.ErrnoException): PullFailure {
   if (cause instanceof PullFailure) return cause
   const { code = '', message } = cause
   if (/wrong version number|packet length too long/.test(message)) {
-    return new PullFailure('plain-http', `${host} speaks no HTTPS`, { cause })
+    return new PullFailure('plain-http', `${host} does not support HTTPS`, { cause })
   }
   if (/SELF_SIGNED|UNABLE_TO_(?:GET|VERIFY)/.test(code)) {
     const fix = 'name the file of its authority in NODE_EXTRA_CA_CERTS'
@@ -122,12 +135,12 @@ function failureOf({ host }: URL, cause: NodeJS.ErrnoException): PullFailure {
       cause,
     })
   }
-  if (PASSING_CODES.includes(code)) {
+  if (TRANSIENT_CODES.includes(code)) {
     return new PullFailure('passing', `the connection to ${host} fails: ${code}`, { cause })
   }
   const [line] = message.split('\n')
   const clock = /^CERT_(?:HAS_EXPIRED|NOT_YET)/.test(code)
     ? `, by the clock here: ${new Date().toISOString()}`
     : ''
-  return new PullFailure('unreached', `${host} is not reached: ${line || code}${clock}`, { cause })
+  return new PullFailure('unreached', `${host} is unreachable: ${line || code}${clock}`, { cause })
 }

@@ -12,38 +12,52 @@ import { Refusal } from '../core/refusal.ts'
 import { ImagePullError, ImageRefusedError } from '../errors.ts'
 import { sha256Of } from '../import/file-part.ts'
 import { type FoundImage, ImageSearch } from '../import/image-search.ts'
-import { measure } from '../import/workplace.ts'
+import { measure } from '../import/workspace.ts'
 import { QUOTA_BYTES_DEFAULT } from '../store/store.ts'
 import { bodyOf, PullFailure } from './http.ts'
 import { type RegistryLogin, Repository } from './repository.ts'
 
 export interface PullInit extends AbortOptions {
-  /** Is made, and must not be there. A pull that fails removes it. */
+  /** The directory to create, which must not exist. A failed pull removes it. */
   readonly folder: string
   /** @default none */
   readonly login?: RegistryLogin
-  /** Without TLS, the log-in too. @default false; true on the loopback where it speaks no TLS */
+  /**
+   * Disables TLS, also for credentials.
+   * @default false, but true for a loopback host without TLS
+   */
   readonly isPlainHttp?: boolean
-  /** @default that of this machine */
+  /** @default this machine's architecture */
   readonly architecture?: GuestArchitecture
-  /** Of all layers, as they are packed. @default 64 GiB */
+  /**
+   * The maximum compressed size of all layers.
+   * @default 64 GiB
+   */
   readonly bytesMax?: number
-  /** How long a server may say nothing. @default 60_000 */
+  /**
+   * The idle timeout of a request.
+   * @default 60_000
+   */
   readonly silenceMs?: number
-  /** Before the second try of a request, and twice as long before each further. @default 1_000 */
+  /**
+   * The delay before a request's first retry. It doubles for each further one.
+   * @default 1_000
+   */
   readonly pauseMs?: number
-  /** Called with one line when something slow begins. */
+  /** Called with a one-line message when a slow step begins. */
   readonly onProgress?: (line: string) => void
 }
 
 export interface PulledImage {
-  /** Of what the name stood for, as `sha256:...`: behind `@` it names the same image for ever. */
+  /**
+   * The digest that the name resolved to, as `sha256:...`. Append it after `@` to pin the image.
+   */
   readonly digest: string
 }
 
-/** Of one document or layer, as Docker has it. */
+/** The maximum number of attempts per document or layer, as in Docker. */
 export const TRIES_MAX = 5
-/** A registry that caches another may fetch a layer before it answers. */
+/** The timeout is long because a caching registry may fetch a layer before it responds. */
 export const SILENCE_MS_DEFAULT = 60_000
 const PAUSE_MS_DEFAULT = 1_000
 const OCI_MANIFEST = 'application/vnd.oci.image.manifest.v1+json'
@@ -57,10 +71,10 @@ const ACCEPTED = [
 const BLOBS = 'blobs/sha256'
 
 /**
- * Fetches a container from a registry into a folder in the OCI's layout, which a store imports.
+ * Pulls a container image into a directory in the OCI layout, which a store can import.
  *
- * Rejects with `ERR_IMAGES_PULL`, with `ERR_IMAGES_REFUSED` for what is damaged, too large or for
- * other machines, or as {@link parseImageReference} throws.
+ * Rejects with `ERR_IMAGES_PULL`, with `ERR_IMAGES_REFUSED` if the image is damaged, too large or
+ * for another platform, or with the error of {@link parseImageReference}.
  */
 export async function pullImage(name: string, init: PullInit): Promise<PulledImage> {
   const { folder, login, isPlainHttp = false, silenceMs = SILENCE_MS_DEFAULT, signal } = init
@@ -92,7 +106,10 @@ async function findImage(
 ): Promise<PulledImage & { readonly image: FoundImage }> {
   const accept = ACCEPTED.join(', ')
   const read = (path: string): Promise<Uint8Array> => {
-    return persist(async () => await buffer(bodyOf(await repository.get(path, { accept }))), init)
+    return withRetries(
+      async () => await buffer(bodyOf(await repository.get(path, { accept }))),
+      init,
+    )
   }
   const top = await read(`manifests/${version}`)
   const digest = `sha256:${sha256Of(top)}`
@@ -131,7 +148,7 @@ async function fetchLayers(
   }
 }
 
-/** Goes on where a connection broke, if the registry can. */
+/** Downloads a layer, and resumes after a broken connection if the registry supports ranges. */
 async function fetchLayer(
   repository: Repository,
   layer: Descriptor,
@@ -140,7 +157,7 @@ async function fetchLayer(
   const path = join(init.folder, BLOBS, layer.digest)
   await using file = await open(path, 'w')
   let at = 0
-  await persist(async () => {
+  await withRetries(async () => {
     if (at === layer.bytes) return
     const headers = at === 0 ? {} : { range: `bytes=${at}-` }
     const answer = await repository.get(`blobs/sha256:${layer.digest}`, headers)
@@ -149,14 +166,15 @@ async function fetchLayer(
       await writeAll(file, chunk, at)
       at += chunk.length
     }
-    if (at < layer.bytes) throw new PullFailure('passing', `${answer.url.host} cuts a layer off`)
+    if (at < layer.bytes)
+      throw new PullFailure('passing', `${answer.url.host} sent a truncated layer`)
   }, init)
   const { digest } = await measure(path)
   if (digest !== layer.digest)
     throw new Refusal(`a layer has the digest ${digest}, not ${layer.digest}`)
 }
 
-async function persist<Value>(
+async function withRetries<Value>(
   attempt: () => Promise<Value>,
   { pauseMs = PAUSE_MS_DEFAULT, onProgress, signal }: PullInit,
 ): Promise<Value> {
@@ -165,8 +183,8 @@ async function persist<Value>(
       return await attempt()
     } catch (error) {
       signal?.throwIfAborted()
-      const isPassing = error instanceof PullFailure && error.problem === 'passing'
-      if (!isPassing || tries === TRIES_MAX) throw error
+      const isTransient = error instanceof PullFailure && error.problem === 'passing'
+      if (!isTransient || tries === TRIES_MAX) throw error
       onProgress?.(`${error.message}; try ${tries + 1} of ${TRIES_MAX} follows`)
       await setTimeout(pauseMs * 2 ** (tries - 1), undefined, { signal })
     }

@@ -2,16 +2,16 @@ import type { CpioEntry } from '../../src/core/cpio.ts'
 import { expect, test } from 'vitest'
 import { guestEntries, programKernelArguments } from '../../src/core/guest.ts'
 import { prepareKernel } from '../../src/guest/kernel.ts'
-import { beginMaking, packInitramfs } from '../../src/guest/making.ts'
+import { openBuildContext, packInitramfs } from '../../src/guest/build-context.ts'
 import { staticProgram } from '../../src/static-programs.ts'
 import { boot } from '../boot-kit.ts'
 import { busybox } from '../busybox.ts'
 
 test('modules are inserted in any order: kernels change which needs which', async () => {
-  await using making = await beginMaking({})
-  const { kernelPath, modules } = await prepareKernel(making)
+  await using build = await openBuildContext({})
+  const { kernelPath, modules } = await prepareKernel(build)
   const entries = guestEntries({
-    init: await staticProgram('init', making),
+    init: await staticProgram('init', build),
     program: { arguments: ['/busybox', 'true'] },
     modules: (await modules()).toReversed(),
   })
@@ -21,8 +21,8 @@ test('modules are inserted in any order: kernels change which needs which', asyn
     mode: 0o755,
     content: await busybox(),
   }
-  const initrdPath = await packInitramfs(making, 'test', [...entries, program])
-  const kernelArguments = programKernelArguments(making.architecture)
+  const initrdPath = await packInitramfs(build, 'test', [...entries, program])
+  const kernelArguments = programKernelArguments(build.architecture)
   await using guest = boot({ kernelPath, initrdPath, kernelArguments })
   await guest.exited
   expect(guest.lines.filter((line) => line.startsWith('guest:'))).toEqual([

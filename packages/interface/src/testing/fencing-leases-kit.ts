@@ -3,20 +3,20 @@ import type { ComplianceCase, NodeId } from '../base.ts'
 import type { FencingLease, FencingLeases, LeaseInit, LeaseView } from '../fencing-leases.ts'
 import type { FencingLeasesSetup } from './fencing-leases-setup.ts'
 
-/** What most cases work with: three nodes and what they write into the record. */
-export interface LeaseCast {
+/** The context of most cases: the setup and three clients. */
+export interface LeaseContext {
   readonly setup: FencingLeasesSetup
   readonly ttlMs: number
   readonly a: FencingLeases
   readonly b: FencingLeases
   readonly c: FencingLeases
-  /** Name of the node of `c`. */
+  /** The node id of `c`. */
   readonly third: NodeId
 }
 
 export function leaseCase(
   name: string,
-  body: (cast: LeaseCast) => Promise<void>,
+  body: (context: LeaseContext) => Promise<void>,
 ): ComplianceCase<FencingLeasesSetup> {
   return {
     name,
@@ -41,12 +41,12 @@ export function textOf({ record: bytes }: Pick<LeaseView, 'record'>): string {
 
 export const NAME = 'vm/one'
 
-/** `init` of an acquire that does not wait. */
-export function atOnce({ ttlMs }: LeaseCast, text = ''): LeaseInit {
+/** Returns the `init` for an acquire that does not wait. */
+export function atOnce({ ttlMs }: LeaseContext, text = ''): LeaseInit {
   return { ttlMs, record: record(text), wait: false }
 }
 
-export function waiting({ ttlMs }: LeaseCast, text = ''): LeaseInit {
+export function waiting({ ttlMs }: LeaseContext, text = ''): LeaseInit {
   return { ttlMs, record: record(text) }
 }
 
@@ -72,9 +72,9 @@ export function codeOf(error: unknown): unknown {
   return error instanceof Error && 'code' in error ? error.code : error
 }
 
-/** Lets time pass in small steps until `promise` settles; fails after `ttlsMax` times to live. */
+/** Advances time in small steps until `promise` settles. Fails after `ttlsMax` TTLs. */
 export async function elapseUntil<T>(
-  { setup, ttlMs }: LeaseCast,
+  { setup, ttlMs }: LeaseContext,
   promise: Promise<T>,
   ttlsMax = 40,
 ): Promise<T> {

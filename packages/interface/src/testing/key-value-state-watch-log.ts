@@ -3,22 +3,22 @@ import type { MonotonicMs, Revision } from '../base.ts'
 import type { KeyRange, KeyValueState, WatchBatch, WatchOptions } from '../key-value-state.ts'
 import { inByteOrder, lineOf } from './key-value-state-lines.ts'
 
-/** Where a log takes its time from. */
-export interface WatchLogCast {
+/** The source of time for a {@link WatchLog}. */
+export interface WatchLogContext {
   readonly now: MonotonicMs
   drive<T>(promise: Promise<T>): Promise<T>
 }
 
-/** So much progress without a change is a watch that turns in circles. */
+/** This many progress notifications without a change mean that the watch is looping. */
 const PROGRESS_MAX = 100_000
 
-/** Reads a watch as fast as it comes, and holds each batch to what the contract says of it. */
+/** Reads a watch eagerly, and checks each batch against the contract. */
 export class WatchLog {
-  /** Batches with changes. */
+  /** The batches that contain changes. */
   readonly batches: WatchBatch[] = []
-  /** When each of them came. */
+  /** The arrival time of each batch. */
   readonly times: MonotonicMs[] = []
-  readonly #cast: WatchLogCast
+  readonly #context: WatchLogContext
   readonly #controller = new AbortController()
   readonly #waiting = new Set<() => void>()
   #progressCount = 0
@@ -27,12 +27,12 @@ export class WatchLog {
   #end: { readonly error?: unknown } | undefined
 
   constructor(
-    cast: WatchLogCast,
+    context: WatchLogContext,
     state: KeyValueState,
     range: KeyRange,
     options: Omit<WatchOptions, 'signal'> = {},
   ) {
-    this.#cast = cast
+    this.#context = context
     this.#reached = options.from === undefined ? undefined : options.from - 1n
     const { signal } = this.#controller
     void this.#collect(() => state.watch(range, { ...options, signal }))
@@ -59,9 +59,9 @@ export class WatchLog {
     await this.#until(() => this.#reached !== undefined && this.#reached >= revision)
   }
 
-  /** Resolves with the error that ended the watch; `undefined`: it ended without one. */
+  /** Resolves with the error that ended the watch, or `undefined` if it ended normally. */
   async ended(): Promise<unknown> {
-    await this.#cast.drive(this.#promiseOf(() => this.#end !== undefined))
+    await this.#context.drive(this.#promiseOf(() => this.#end !== undefined))
     return this.#end?.error
   }
 
@@ -73,7 +73,7 @@ export class WatchLog {
   }
 
   async #until(holds: () => boolean): Promise<void> {
-    await this.#cast.drive(this.#promiseOf(() => this.#end !== undefined || holds()))
+    await this.#context.drive(this.#promiseOf(() => this.#end !== undefined || holds()))
     if (!holds()) throw new Error('the watch ended early', { cause: this.#end?.error })
   }
 
@@ -124,6 +124,6 @@ export class WatchLog {
       assert.equal(current.modRevision, revision)
     }
     this.batches.push(batch)
-    this.times.push(this.#cast.now)
+    this.times.push(this.#context.now)
   }
 }

@@ -15,7 +15,7 @@ import {
 } from './message-transport-kit.ts'
 import type { MessageTransportSetup } from './message-transport-setup.ts'
 
-/** The contract's limit of a request without a signal. */
+/** The contract's timeout for a request without a signal. */
 const REQUEST_LIMIT_MS = 10_000
 
 const LOST = { code: 'ERR_TRANSPORT_LOST' }
@@ -86,8 +86,8 @@ const refusing = [
     const error: unknown = await a.request(b.self, bytesOf('coded')).catch((thrown) => thrown)
     assert.ok(error instanceof Error && !error.message.includes('secret'))
   }),
-  transportCase('a handler that throws at once, or answers nonsense, refuses', async (cast) => {
-    const { a, b } = cast
+  transportCase('a handler that throws at once, or answers nonsense, refuses', async (context) => {
+    const { a, b } = context
     const remove = b.handle(() => {
       throw Object.assign(new Error('no'), { code: 'not a code: \n' })
     })
@@ -135,8 +135,8 @@ const refusing = [
 ]
 
 const losing = [
-  transportCase('a cut while the peer works: lost here, aborted there', async (cast) => {
-    const { setup, a, b } = cast
+  transportCase('a cut while the peer works: lost here, aborted there', async (context) => {
+    const { setup, a, b } = context
     const handler = new SlowHandler(b)
     const lost = rejectsWith(a.request(b.self, bytesOf('x')), LOST)
     await handler.until(1)
@@ -178,7 +178,7 @@ const losing = [
     const answer = a.request(b.self, bytesOf('x'))
     const lost = rejectsWith(answer, LOST)
     await handler.until(1)
-    // Half of a second for what real time passes between.
+    // Leave half a second of slack for the real time that passes meanwhile.
     await setup.elapse(REQUEST_LIMIT_MS - 500)
     assert.equal(await isOpen(answer), true)
     await setup.elapse(500)

@@ -13,7 +13,7 @@ import { environment, freePorts, MemberProcess } from '@mycelium/test-support/me
 
 const MEMBERS = 3
 
-/** How long it may take until all members vote, in milliseconds. */
+/** The time limit for all members to become voters. */
 const VOTERS_MS_MAX = 60_000
 const POLL_INTERVAL_MS = 50
 
@@ -22,20 +22,19 @@ const manifest = new URL('../../package.json', import.meta.url)
 
 const execFileAsync = promisify(execFile)
 
-/** Where one member is. */
-interface Place {
+/** The directory, port and arguments of one member. */
+interface MemberConfig {
   readonly folder: string
   readonly port: number
   readonly args: readonly string[]
 }
 
 /**
- * Three bundled daemons as they come: a heartbeat each 100 ms, elections after 1,000 to 2,000 ms
- * of silence, each write synced to the logs of two before it counts. Their client is a node of its
- * own.
+ * Creates three bundled daemons with default settings: 100 ms heartbeats, elections after 1,000 to
+ * 2,000 ms, and each write synced to two logs before it commits. Their client is a separate node.
  *
- * @param folder - exists; gets the data of all
- * @param more - further arguments of a member's `up`
+ * @param folder - an existing directory for their data
+ * @param more - returns extra arguments for a member's `up`
  */
 export async function createMyceliumContender(
   folder: string,
@@ -44,25 +43,25 @@ export async function createMyceliumContender(
   if (!existsSync(bin)) throw new Error(`${bin} is missing: npm run build`)
   const { version } = JSON.parse(readFileSync(manifest, 'utf8')) as { readonly version: string }
   const ports = await freePorts(MEMBERS)
-  const places = ports.map((port, index) => ({
+  const configs = ports.map((port, index) => ({
     port,
     folder: join(folder, `member${index}`),
     args: more(index),
   }))
-  return new MyceliumContender(`mycelium ${version}`, places, join(folder, 'client'))
+  return new MyceliumContender(`mycelium ${version}`, configs, join(folder, 'client'))
 }
 
 class MyceliumContender implements Contender {
   readonly name: string
-  readonly #places: readonly Place[]
+  readonly #configs: readonly MemberConfig[]
   readonly #clientFolder: string
-  /** Of the places, in their order; fewer until all have been started. */
+  /** The started processes, in member order. */
   readonly #processes: MemberProcess[] = []
   #known: readonly KnownPeer[] = []
 
-  constructor(name: string, places: readonly Place[], clientFolder: string) {
+  constructor(name: string, configs: readonly MemberConfig[], clientFolder: string) {
     this.name = name
-    this.#places = places
+    this.#configs = configs
     this.#clientFolder = clientFolder
   }
 
@@ -72,15 +71,15 @@ class MyceliumContender implements Contender {
   }
 
   async start(): Promise<void> {
-    const [founder, ...others] = this.#places
-    if (founder === undefined) throw new Error('no place')
+    const [founder, ...others] = this.#configs
+    if (founder === undefined) throw new Error('there are no members')
     await run('init', ['--name', 'bench'], founder.folder)
     this.#processes.push(launch(founder))
     await this.#untilReady(0)
-    for (const place of others) await admit(founder, place.folder, 'sclerotium-dedicated')
+    for (const config of others) await admit(founder, config.folder, 'sclerotium-dedicated')
     await admit(founder, this.#clientFolder, 'hypha')
-    this.#processes.push(...others.map((place) => launch(place)))
-    await Promise.all(this.#places.map((_, index) => this.#untilReady(index)))
+    this.#processes.push(...others.map((config) => launch(config)))
+    await Promise.all(this.#configs.map((_, index) => this.#untilReady(index)))
     this.#known = await this.#untilAllVote()
   }
 
@@ -89,7 +88,7 @@ class MyceliumContender implements Contender {
   }
 
   async leader(): Promise<Member> {
-    for (const [index, { folder }] of this.#places.entries()) {
+    for (const [index, { folder }] of this.#configs.entries()) {
       const member = this.#processes[index]
       if (!member || member.hasEnded) continue
       const { primary } = await carryOut('status', {}, { paths: { socket: socketOf(folder) } })
@@ -100,10 +99,10 @@ class MyceliumContender implements Contender {
 
   async restart(pid: number): Promise<void> {
     const index = this.#processes.findIndex((member) => member.pid === pid)
-    const place = this.#places[index]
-    if (!place) throw new RangeError(`pid must be that of a member, got ${pid}`)
+    const config = this.#configs[index]
+    if (!config) throw new RangeError(`pid must be that of a member, got ${pid}`)
     await this.#processes[index]?.kill()
-    this.#processes[index] = launch(place)
+    this.#processes[index] = launch(config)
     await this.#untilReady(index)
   }
 
@@ -112,15 +111,15 @@ class MyceliumContender implements Contender {
   }
 
   async #untilReady(index: number): Promise<void> {
-    const socket = socketOf(this.#places[index]?.folder ?? '')
+    const socket = socketOf(this.#configs[index]?.folder ?? '')
     await this.#processes[index]?.untilReady(() =>
       carryOut('kv.get', { key: 'any' }, { paths: { socket: socket } }),
     )
   }
 
-  /** Those that come later learn first, and are promoted when they have all there is. */
+  /** Waits until the members that joined as learners have caught up and been promoted. */
   async #untilAllVote(): Promise<readonly KnownPeer[]> {
-    const socket = socketOf(this.#places[0]?.folder ?? '')
+    const socket = socketOf(this.#configs[0]?.folder ?? '')
     const deadlineMs = performance.now() + VOTERS_MS_MAX
     for (;;) {
       const { members } = await carryOut('members.list', {}, { paths: { socket: socket } })
@@ -131,7 +130,7 @@ class MyceliumContender implements Contender {
       await delay(POLL_INTERVAL_MS)
     }
     return await Promise.all(
-      this.#places.map(async ({ folder }) => {
+      this.#configs.map(async ({ folder }) => {
         const { node, listening } = await carryOut(
           'status',
           {},
@@ -143,13 +142,19 @@ class MyceliumContender implements Contender {
   }
 }
 
-function launch({ folder, port, args: more }: Place): MemberProcess {
-  const args = ['up', '--listen', `/ip4/127.0.0.1/tcp/${port}`, ...placesOf(folder), ...more]
+function launch({ folder, port, args: more }: MemberConfig): MemberProcess {
+  const args = [
+    'up',
+    '--listen',
+    `/ip4/127.0.0.1/tcp/${port}`,
+    ...directoryOptions(folder),
+    ...more,
+  ]
   return new MemberProcess([process.execPath, bin, ...args], `${folder}.log`)
 }
 
-/** Makes a node a member by a token of the founder. */
-async function admit(founder: Place, folder: string, nodeType: NodeTypeName): Promise<void> {
+/** Joins a node with a token from the founder. */
+async function admit(founder: MemberConfig, folder: string, nodeType: NodeTypeName): Promise<void> {
   const { token } = await carryOut(
     'token.create',
     { nodeType },
@@ -164,14 +169,17 @@ async function run(
   folder: string,
   input = '',
 ): Promise<void> {
-  const own = [bin, name, ...args, ...placesOf(folder)]
+  const own = [bin, name, ...args, ...directoryOptions(folder)]
   const running = execFileAsync(process.execPath, own, { env: environment() })
   running.child.stdin?.end(input)
   await running
 }
 
-/** Files of this machine's own node must not configure ours: the second folder is never there. */
-function placesOf(folder: string): readonly string[] {
+/**
+ * Returns a node's directory options. The config directory never exists, so that this machine's own
+ * configuration is ignored.
+ */
+function directoryOptions(folder: string): readonly string[] {
   return ['--data-dir', folder, '--config-dir', `${folder}.no-config`]
 }
 

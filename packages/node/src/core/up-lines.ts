@@ -1,11 +1,11 @@
-/** What `mycelium up` tells whoever sits at its terminal, once it is up. Pure. */
+/** The status from which `mycelium up` builds its startup message for a terminal. */
 
 export interface UpView {
   readonly networkName: string
   readonly isReady: boolean
-  /** How the node is, in words. */
+  /** The status message. */
   readonly message: string
-  /** This one included. */
+  /** All members, including this node. */
   readonly members: readonly {
     readonly isSelf: boolean
     readonly isAuthority: boolean
@@ -13,59 +13,62 @@ export interface UpView {
   }[]
 }
 
-/** Gives a command the form in which it can be typed. */
+/** Rewrites the commands in a text so that the user can type them as shown. */
 export type Typed = (text: string) => string
 
+/** Returns the startup message, with suggested next steps. */
 export function upLines(
   { networkName, isReady, message, members }: UpView,
   typed: Typed,
 ): readonly string[] {
-  if (!isReady) return [`${networkName} is not ready yet: ${message}`, ...steps([LOOK], typed)]
+  if (!isReady)
+    return [`${networkName} is not ready yet: ${message}`, ...steps([SHOW_STATUS], typed)]
   const others = members.filter(({ isSelf }) => !isSelf)
   const connected = others.filter(({ state }) => state !== 'away').length
   if (others.length > 0) {
     const how = `${connected} of ${others.length} other ${others.length === 1 ? 'node' : 'nodes'}`
-    return [`${networkName} is up: ${how} connected.`, ...steps([LOOK], typed)]
+    return [`${networkName} is up: ${how} connected.`, ...steps([SHOW_STATUS], typed)]
   }
   const isAuthority = members.some((member) => member.isSelf && member.isAuthority)
   return [
-    `${networkName} is up, on this machine alone: nothing survives its death yet.`,
-    ...steps([...(isAuthority ? JOIN : []), LOOK], typed),
+    `${networkName} is up, on this machine only: it cannot tolerate a failure yet.`,
+    ...steps([...(isAuthority ? JOIN : []), SHOW_STATUS], typed),
   ]
 }
 
 export interface DevView {
-  /** Where its data stays; absent: it goes with the network. */
+  /** The directory that keeps the data. If absent, the data is deleted on exit. */
   readonly keptIn?: string | undefined
-  /** Of its components: what does not work here, and what to try. */
+  /** For each component, what does not work on this machine and what to try. */
   readonly parts: readonly {
     readonly lack?: string | undefined
     readonly steps?: readonly Step[]
   }[]
 }
 
-/** The same of a dev network. */
+/** Returns the startup message of a dev network. */
 export function devLines({ keptIn, parts }: DevView, typed: Typed): readonly string[] {
-  const end = keptIn === undefined ? 'ends it, with all that is in it' : `ends it; ${keptIn} stays`
+  const end =
+    keptIn === undefined ? 'stops it and deletes its data' : `stops it and keeps ${keptIn}`
   return [
-    `a dev network is up, on this machine alone. Ctrl-C ${end}.`,
+    `a dev network is up, on this machine only. Ctrl-C ${end}.`,
     ...parts.flatMap(({ lack }) => lack ?? []),
-    ...steps([...parts.flatMap((part) => part.steps ?? []), LOOK], typed),
+    ...steps([...parts.flatMap((part) => part.steps ?? []), SHOW_STATUS], typed),
   ]
 }
 
-/** Longer ones fill a line alone. */
+/** If a command is longer than this, the commands are printed without comments. */
 const COMMAND_WIDTH_MAX = 60
 
 type Step = readonly [command: string, what: string]
 
-const LOOK: Step = ['mycelium status', 'how it is']
+const SHOW_STATUS: Step = ['mycelium status', 'show the status']
 const JOIN: readonly Step[] = [
-  ['mycelium token create > token', 'for one more machine: carry the file there'],
-  ['mycelium join --token-file token', 'there'],
+  ['mycelium token create > token', 'to add a machine, copy this file to it'],
+  ['mycelium join --token-file token', 'run this on the new machine'],
 ]
 
-/** As a shell takes them, with what is said of them unless that makes them hard to read. */
+/** Formats commands for a shell, each with a comment unless the lines would get too long. */
 function steps(all: readonly Step[], typed: Typed): readonly string[] {
   const commands = all.map(([command]) => typed(command))
   const width = Math.max(...commands.map((command) => command.length))

@@ -1,4 +1,4 @@
-/** What a person has to put right, in words: clocks that differ, two machines as one node. */
+/** A problem that an operator must fix, such as clock skew or a duplicate identity. */
 
 export interface Warning {
   readonly name: 'clock' | 'certificate' | 'identity'
@@ -9,11 +9,11 @@ export interface Warning {
 
 interface ComparedClock {
   readonly peer: string
-  /** Of the peer. */
+  /** How far the peer's clock is ahead of the local one. */
   readonly aheadMs: number
 }
 
-interface SeenTwins {
+interface DuplicateIdentity {
   readonly node: string
   readonly witness: string
   readonly role: 'witness' | 'older' | 'younger'
@@ -21,7 +21,10 @@ interface SeenTwins {
   readonly youngerHost?: string | undefined
 }
 
-/** Half of what certificates tolerate: it is said before anybody is refused. */
+/**
+ * The clock skew that causes a warning. It is half of what certificates tolerate, so the warning
+ * comes before any node is refused.
+ */
 export const CLOCK_OFF_MS_MIN = 60_000
 
 const UNITS = [
@@ -32,18 +35,20 @@ const UNITS = [
 ] as const
 
 const SET_CLOCK = 'sudo timedatectl set-ntp true'
-const JOIN_ANEW = 'stop the node, move its data folder away, and join with a new token'
+const REJOIN = 'stop the node, move its data directory away, and join with a new token'
 
 export const sentenceOf = ({ message, fix }: Warning): string => `${message}: ${fix}`
 
 export const isOff = (aheadMs: number): boolean => Math.abs(aheadMs) >= CLOCK_OFF_MS_MIN
 
-/** `10 minutes behind`, `2 hours ahead of`. */
+/** Formats a clock offset, such as `10 minutes behind` or `2 hours ahead of`. */
 export function differenceOf(aheadMs: number): string {
   return `${spanOf(Math.abs(aheadMs))} ${aheadMs < 0 ? 'behind' : 'ahead of'}`
 }
 
-/** Speaks of this machine if it differs from most of the others, or else of them. */
+/**
+ * Returns a clock skew warning. It blames this machine if it differs from most peers, else a peer.
+ */
 export function clockWarning(
   clocks: readonly ComparedClock[],
   unixMs: number,
@@ -60,7 +65,9 @@ export function clockWarning(
   return { name: 'clock', message: first + more, fix }
 }
 
-/** Of the node's own certificate, if it is so far from beginning that peers refuse it. */
+/**
+ * Returns a warning if this node's certificate starts so far in the future that peers refuse it.
+ */
 export function certificateWarning(
   { notBefore }: { readonly notBefore: number },
   unixMs: number,
@@ -69,30 +76,39 @@ export function certificateWarning(
   if (earlyMs <= 2 * CLOCK_OFF_MS_MIN) return undefined
   return {
     name: 'certificate',
-    message: `the certificate of this node begins only in ${spanOf(earlyMs)}`,
+    message: `the certificate of this node only becomes valid in ${spanOf(earlyMs)}`,
     fix:
-      `if it is not ${timeOf(unixMs)}, run ${SET_CLOCK}; else an authority replaces it when ` +
-      `one is reached, up to 30 days early; beyond that, ${JOIN_ANEW}`,
+      `if it is not ${timeOf(unixMs)}, run ${SET_CLOCK}; otherwise an authority replaces it once ` +
+      `one is reachable, if it is at most 30 days early; beyond that, ${REJOIN}`,
   }
 }
 
-export function twinsWarning({ node, witness, role, olderHost, youngerHost }: SeenTwins): Warning {
+/** Returns the warning for two machines that use the same node identity. */
+export function twinsWarning({
+  node,
+  witness,
+  role,
+  olderHost,
+  youngerHost,
+}: DuplicateIdentity): Warning {
   const [older, younger] = [olderHost, youngerHost].map((host) => (host ? ` (${host})` : ''))
   const messages = {
     witness:
-      `two machines have the identity of ${node}; the one that started first${older} goes on, ` +
-      `the other${younger} is kept out`,
+      `two machines have the identity of ${node}; the one that started first${older} continues, ` +
+      `and the other${younger} is excluded`,
     older:
-      `another machine${younger} has the identity of this node, says ${witness}; ` +
-      'it started later and is kept out',
+      `another machine${younger} has the identity of this node, according to ${witness}; ` +
+      'it started later and is excluded',
     younger:
       `another machine${older} has the identity of this node and started first, so this one ` +
-      'stays out until it is restarted',
+      'is excluded until it is restarted',
   }
-  return { name: 'identity', message: messages[role], fix: `on the copy, ${JOIN_ANEW}` }
+  return { name: 'identity', message: messages[role], fix: `on the cloned machine, ${REJOIN}` }
 }
 
-/** Rounded, for it was measured: a second short of 2 hours is 2 hours. */
+/**
+ * Formats a duration. It is a measurement, so one second short of 2 hours is rounded to 2 hours.
+ */
 function spanOf(ms: number): string {
   const [unitMs, unit] = UNITS.find(([length]) => ms >= 1.95 * length) ?? [1_000, 'seconds']
   return `${Math.round(ms / unitMs)} ${unit}`
