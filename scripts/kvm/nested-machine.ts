@@ -57,7 +57,7 @@ async function cached(
 ): Promise<string> {
   const name = `${kind}-${hash('sha256', JSON.stringify(recipe)).slice(0, 16)}`
   const cache = await openGuestCache()
-  return await cache.madeOnce(name, (directory) => Promise.resolve(make(directory)))
+  return await cache.getOrBuild(name, (directory) => Promise.resolve(make(directory)))
 }
 
 const sourceOf = (file: string): string => readFileSync(join(root, file), 'utf8')

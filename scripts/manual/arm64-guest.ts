@@ -82,7 +82,7 @@ async function fetchKernel(flavor: string): Promise<string> {
     console.error(line)
   }
   await using apt = createAptDownloads(guests, 'arm64', { onProgress })
-  const folder = await guests.madeOnce(`kernel-${flavor}`, async (empty) => {
+  const folder = await guests.getOrBuild(`kernel-${flavor}`, async (empty) => {
     const download = join(empty, 'download')
     mkdirSync(download)
     const what = `a kernel linux-image-*-${flavor}, ${KERNEL_MIN.join('.')} or newer`

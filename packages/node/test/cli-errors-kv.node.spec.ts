@@ -114,7 +114,7 @@ describe('kv get, put, del and watch', () => {
       [
         'get of a revision that is not yet',
         () => kv('get', 'kept', '--revision', `${2 ** 53 - 1}`),
-        /^revision 9007199254740991 is not yet, the newest is \d+$/,
+        /^revision 9007199254740991 does not exist yet, the newest is \d+$/,
       ],
     ]),
     ...table(EXIT_FAILED, 'ERR_NODE_NO_SUCH_KEY', [

@@ -40,7 +40,7 @@ describe('a node that does not run, or may not', () => {
       [
         'a token without an address',
         () => ['token', 'create', ...at('down')],
-        /^nobody could find this node by the token: start it \(mycelium up\), or give --address$/,
+        /^the token would have no address: start this node \(mycelium up\), or give --address$/,
       ],
       ['revoke of no id', () => ['revoke', 'frog', ...at('up')], 'revoke: node: is not a node id'],
       [
@@ -70,7 +70,7 @@ describe('a node that does not run, or may not', () => {
 
   it('revoke of a node that is not known says so', async () => {
     const { exitCode, stdout } = await mycelium('revoke', STRANGER, ...at('up'))
-    expect(stdout).toMatch(/no such member was known here: look at its id again$/m)
+    expect(stdout).toMatch(/did not know that member: check the id$/m)
     expect(exitCode).toBe(EXIT_OK)
   })
 
@@ -79,7 +79,7 @@ describe('a node that does not run, or may not', () => {
     // A node knows members that it has met: this one has just been started.
     const hasMet = async (): Promise<boolean> => (await must('nodes', ...at('up'))).includes(node)
     await vi.waitUntil(hasMet, { timeout: 60_000 })
-    expect(await must('revoke', node, ...at('up'))).toBe(`${node} is a member no more\n`)
+    expect(await must('revoke', node, ...at('up'))).toBe(`${node} is no longer a member\n`)
   })
 })
 
@@ -229,7 +229,7 @@ describe('the data folder', () => {
 
   it('has an audit log that somebody changed', async () => {
     const verify = ['audit', 'verify', ...at('damaged')]
-    expect(await must(...verify)).toMatch(/^nothing was cut out/)
+    expect(await must(...verify)).toMatch(/^the audit log is intact/)
     const folder = nodes.path('damaged/audit')
     const [name = ''] = readdirSync(folder).filter((one) => one.endsWith('.log'))
     writeFileSync(`${folder}/${name}`, damaged(`${folder}/${name}`))
@@ -293,7 +293,7 @@ describe('the configuration', () => {
     ['no mapping', '- a', 'must be a mapping of keys to values'],
     ['an unknown level', 'logLevel: loud', 'logLevel: must be one of trace, debug, .*'],
     ['no port', 'metricsPort: 70000', 'metricsPort: must be a whole number from 0 to 65535'],
-    ['no address', 'listen: [frog]', 'listen: frog is no multiaddr, .*'],
+    ['no address', 'listen: [frog]', 'listen: frog is not a multiaddr .*'],
     [
       'no address for links',
       'linksFrom: [frog]',

@@ -27,7 +27,7 @@ describe('the command line', () => {
       ['no node', () => ['revoke', ...at('up')], "missing required argument 'node'"],
       ['no shell', () => ['completion'], "missing required argument 'shell'"],
       ['an unknown shell', () => ['completion', 'frog'], /'frog' is invalid.* bash, zsh, fish/],
-      ['install alone', () => ['install'], 'install needs --systemd: there is no other way'],
+      ['install alone', () => ['install'], 'install needs --systemd: only systemd is supported'],
       ['a bad --ttl', () => ['token', 'create', '--ttl', '5x'], /'5x' is invalid.* as 30s, 5m/],
       ['too long a --ttl', () => ['token', 'create', '--ttl', '31d'], /at most 30 days/],
       ['a bad --timeout', () => ['status', '--timeout', 'x'], /whole number from 1 to 86400/],
@@ -58,7 +58,7 @@ describe('the command line', () => {
       [
         'a token with an address that is none',
         () => ['token', 'create', ...at('down'), '--address', 'frog'],
-        '--address: frog is no multiaddr, as /ip4/192.0.2.1/tcp/7752',
+        '--address: frog is not a multiaddr such as /ip4/192.0.2.1/tcp/7752',
       ],
     ),
   )
@@ -76,7 +76,7 @@ describe('init', () => {
       [
         'a threshold that nobody could reach',
         () => ['init', '--name', 'x', '--authority-threshold', '2', ...at('new')],
-        /^--authority-threshold 2 needs as many founders, and init has one/,
+        /^--authority-threshold 2 needs that many founders, but init has one/,
       ],
     ),
     ...table(EXIT_CONFLICT, 'ERR_IDENTITY_MEMBER_ALREADY', [
@@ -148,7 +148,7 @@ describe('join', () => {
       [
         'with the token as an argument',
         async () => ['join', ...at('new'), await nodes.token('up')],
-        /^a token must not be an argument, which everybody .* give --token-file FILE/,
+        /^a token must not be an argument, because other users .* use --token-file FILE/,
       ],
       [
         'with the token in place of the file',
@@ -267,9 +267,21 @@ describe('up', () => {
       ['twice', () => ['up', ...at('up')], /^a node is already running on .*\.sock$/],
     ]),
     ...usage(
-      ['no address', () => up('--listen', 'frog'), /^--listen: frog is no multiaddr, as \/ip4\//],
-      ['no port', () => up('--listen', '/ip4/127.0.0.1/tcp/99999'), /^--listen: .*is no multiaddr/],
-      ['nothing to announce', () => up('--announce', 'frog'), /^--announce: frog is no multiaddr/],
+      [
+        'no address',
+        () => up('--listen', 'frog'),
+        /^--listen: frog is not a multiaddr such as \/ip4\//,
+      ],
+      [
+        'no port',
+        () => up('--listen', '/ip4/127.0.0.1/tcp/99999'),
+        /^--listen: .*is not a multiaddr/,
+      ],
+      [
+        'nothing to announce',
+        () => up('--announce', 'frog'),
+        /^--announce: frog is not a multiaddr/,
+      ],
       [
         'a peer without an id',
         () => up('--peer', '/ip4/127.0.0.1/tcp/1'),

@@ -93,9 +93,9 @@ describe('up --dev', () => {
     expect(metrics.text).toMatch(/^mycelium_uptime_seconds [\d.]+$/m)
     expect(metrics.text).toMatch(/# EOF\n$/)
 
-    expect(await must('log', ...where)).toBe('the daemon logs from level info on\n')
+    expect(await must('log', ...where)).toBe('the log level is info\n')
     await must('log', '--level', 'debug', ...where)
-    expect(await must('log', ...where)).toBe('the daemon logs from level debug on\n')
+    expect(await must('log', ...where)).toBe('the log level is debug\n')
     expect(await must('config', 'show', '--effective', ...where)).toMatch(
       /^listen +\["\/ip4\/127\.0\.0\.1\/tcp\/0"\] +--dev$/m,
     )
@@ -144,7 +144,7 @@ describe('up', () => {
     const second = up()
     const after = await statusOf(...at())
     expect(after).toMatchObject({ node: before.node, network: before.network, isReady: true })
-    expect(await must('audit', 'verify', ...at())).toMatch(/^nothing was cut out/)
+    expect(await must('audit', 'verify', ...at())).toMatch(/^the audit log is intact/)
     expect(await ended(second, 'SIGTERM')).toEqual([0, null])
   })
 

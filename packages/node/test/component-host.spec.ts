@@ -164,7 +164,7 @@ it('ends what is starting when the node stops, and starts nothing then', async (
   start.resolve()
   await stopped
   setRecords(true)
-  await expect(call(host, a)).rejects.toThrow('the node stops')
+  await expect(call(host, a)).rejects.toThrow('the node is stopping')
   await clock.advance(LONG_MS)
   expect(taken()).toBe('load a,+a,-a')
 })

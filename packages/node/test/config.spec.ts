@@ -63,7 +63,7 @@ describe('configuration', () => {
     [{ lsiten: [] }, /^a\.yaml: lsiten: no such key; there are listen, /],
     [{ metricsPort: 65_536 }, /^a\.yaml: metricsPort: /],
     [{ listen: 7752 }, /^a\.yaml: listen: /],
-    [{ logLevel: 'warn', log_level: 'info' }, /: log_level: logLevel is there twice$/],
+    [{ logLevel: 'warn', log_level: 'info' }, /: log_level: logLevel is set twice$/],
     ['logLevel=debug', /with a colon and a space/],
     [{ logLevel: 'loud' }, /^a\.yaml: logLevel: /],
     [{ services: ['web=[::1]:80', 'db=h:1', 'web=h:2'] }, /^a\.yaml: services: names web twice$/],

@@ -100,6 +100,6 @@ describe('a daemon', () => {
   })
 
   it('runs without the addon too, and says once what that means', async () => {
-    expect(await warningsOf(NO_ADDON)).toEqual(['the clock stands still in suspend'])
+    expect(await warningsOf(NO_ADDON)).toEqual(['the clock pauses during suspend'])
   })
 })

@@ -74,7 +74,11 @@ it('admits with one of two dead, and seats the new full nodes', async () => {
   await stop('b')
   for (const name of 'cd') await garden.enter(name, 'a')
   for (const name of 'bcd') await start(name)
-  await garden.shows('abcd', 'decisions', /3 of 4 full nodes must agree; tolerates 1 Byzantine node[^]*copies 2/)
+  await garden.shows(
+    'abcd',
+    'decisions',
+    /3 of 4 full nodes must agree; tolerates 1 Byzantine node[^]*copies 2/,
+  )
   await garden.shows('a', `trust ${garden.ids['d']}`, /became a member +10 /)
   // They can earn no trust where no tasks run.
   await garden.meet(['a', 'b', 'c', 'd'])

@@ -88,7 +88,7 @@ it.skipIf(lack !== '')(
 
     child.stdin?.write('\u0003')
     expect(await once(child, 'exit')).toEqual([0, null])
-    expect(shown()).toMatch(/this node stops\n$/)
+    expect(shown()).toMatch(/this node is stopping\n$/)
     expect(readdirSync(folder)).toEqual(['mycelium'])
     expect(withEnvironment(`TMPDIR=${folder}`)).toEqual([])
   },

@@ -81,7 +81,7 @@ const toy = (fields: string): string =>
 
 it.each([
   [undefined, /components: .\/own.mjs: not found from .*etc/],
-  ['export default {}', /own.mjs: it exports nothing with the name component/],
+  ['export default {}', /own.mjs: it has no export named component/],
   ["throw new Error('broken')", /own.mjs: broken/],
   [toy('settings: { shape: { a: 1 } }'), /settings.shape.a: must be of zod 4/],
   [toy("settings: { shape: { a: toy.commands['toy.greet'].input } }"), /a: must have a default/],

@@ -16,7 +16,7 @@ it('a node that leaves hears that it was let go and what is lost, and disconnect
   await vi.waitFor(() => ann.ask('volume.create', wish), PATIENCE)
   await bob.untilHealthyOn('web', [bob])
   const said = await must('leave', '--force', ...bob.at)
-  expect(said).toContain('a member no more')
+  expect(said).toContain('no longer a member')
   expect(said.match(/only node with .*/g)).toEqual(['only node with the data of volume web.'])
   await vi.waitFor(async () => {
     expect(await must('nodes', ...ann.at)).not.toMatch(new RegExp(`${bob.node}.*  connected`))

@@ -16,7 +16,7 @@ const withoutDaemon = (when: string, refusal: unknown): object => ({
   [`${when}: identity show`]: like(/^0 node .*garden/s),
   [`${when}: token list`]: like(/^0 /),
   [`${when}: audit show`]: like(/^0 .*network:founded/s),
-  [`${when}: audit verify`]: like(/^0 nothing was cut out/),
+  [`${when}: audit verify`]: like(/^0 the audit log is intact/),
   [`${when}: identity rotate`]: refusal,
   [`${when}: up`]: refusal,
 })

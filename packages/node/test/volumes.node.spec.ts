@@ -161,7 +161,8 @@ it('replaces a node that stays away; back, it catches up and erases what is over
   await ann.ask('volume.detach', { name: 'secret' })
   await Promise.all([ann.type('delete gone'), ann.untilHealthyOn('moved', [ann, bob])])
   await vi.waitFor(
-    async () => expect(await must('status', ...ann.at)).toContain('secret: 2 of 3 replicas in sync'),
+    async () =>
+      expect(await must('status', ...ann.at)).toContain('secret: 2 of 3 replicas in sync'),
     PATIENCE,
   )
   const counts = (): number[] =>

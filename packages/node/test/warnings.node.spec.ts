@@ -87,7 +87,7 @@ it('all three say that a member was copied, and the original goes on', async () 
   await must('status', '--wait', ...at('original'))
   await place.start('copy')
   const another = String.raw`another machine \(127.0.0.1\) has the identity of this node`
-  await untilStatus('copy', new RegExp(`^status +identity: ${another}.*\n +-> on the copy`, 'm'))
+  await untilStatus('copy', new RegExp(`^status +identity: ${another}.*\n +-> on the clone`, 'm'))
   await untilStatus('original', new RegExp(`^status +ready.*\nwarning +${another}`, 'm'))
   await untilStatus('first', /^warning +two machines have the identity of/m)
   await must('kv', 'put', 'goes', 'on', ...at('original'))

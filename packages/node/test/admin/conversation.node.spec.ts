@@ -64,7 +64,7 @@ it('keeps room for other commands, and ends all streams with the daemon', async 
   })
   const all = Promise.allSettled(Array.from({ length: CONVERSATIONS_MAX }, () => talk()))
   await vi.waitUntil(() => open === CONVERSATIONS_MAX, 30_000)
-  await expect(talk()).rejects.toThrow(/32 streams are open/)
+  await expect(talk()).rejects.toThrow(/32 streams are already open/)
   await askCommand(socket, 'log.level', {})
   await server[Symbol.asyncDispose]()
   for (const one of await all) expect(one).toMatchObject({ reason: { code: 'ERR_NODE_NO_ANSWER' } })

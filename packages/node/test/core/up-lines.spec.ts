@@ -11,11 +11,11 @@ describe('a node that is up', () => {
 
   it('alone says so, and how another joins', () => {
     expect(linesOf(member('connected', true))).toEqual([
-      'garden is up, on this machine alone: nothing survives its death yet.',
+      'garden is up, on this machine only: it cannot tolerate a failure yet.',
       'in another terminal:',
-      '  myc token create > token     # for one more machine: carry the file there',
-      '  myc join --token-file token  # there',
-      '  myc status                   # how it is',
+      '  myc token create > token     # to add a machine, copy this file to it',
+      '  myc join --token-file token  # run this on the new machine',
+      '  myc status                   # show the status',
     ])
   })
 
@@ -43,18 +43,18 @@ describe('a dev network', () => {
 
   it('says how it ends, and what can be done in it', () => {
     expect(devLines({ parts }, typed)).toEqual([
-      'a dev network is up, on this machine alone. Ctrl-C ends it, with all that is in it.',
+      'a dev network is up, on this machine only. Ctrl-C stops it and deletes its data.',
       'in another terminal:',
       '  myc vm create cache --image redis  # a Redis server in a VM',
       '  myc kv put greeting hello          # a key of the shared state',
-      '  myc status                         # how it is',
+      '  myc status                         # show the status',
     ])
   })
 
   it('says what this machine lacks', () => {
     const lines = devLines({ keptIn: '/d', parts: [{ lack: 'there is no way' }] }, typed)
     expect(lines.slice(0, 2)).toEqual([
-      'a dev network is up, on this machine alone. Ctrl-C ends it; /d stays.',
+      'a dev network is up, on this machine only. Ctrl-C stops it and keeps /d.',
       'there is no way',
     ])
   })

@@ -33,5 +33,5 @@ it('speaks of the clock that differs from most', () => {
 
 it('names a certificate that peers refuse as early', () => {
   expect(certificateWarning({ notBefore: 120 }, 0)).toBeUndefined()
-  expect(certificateWarning({ notBefore: 121 }, 0)?.message).toMatch(/begins only in 2 minutes$/)
+  expect(certificateWarning({ notBefore: 121 }, 0)?.message).toMatch(/valid in 2 minutes$/)
 })

@@ -101,10 +101,7 @@ await assert.rejects(
 const setUp = (): string[] => [one, two].map((at) => ip(at, '-4 address') + ip(at, 'route'))
 const before = setUp()
 
-await assert.rejects(
-  mycelium('lan publish cache -p 6379'),
-  /with 2: .*no addresses are reserved/,
-)
+await assert.rejects(mycelium('lan publish cache -p 6379'), /with 2: .*no addresses are reserved/)
 await mycelium('lan range 10.99.0.4-9')
 await assert.rejects(mycelium('lan publish cache -p 6379'), /no gateway of cache is on a LAN/)
 // Its first address is the laptop's.

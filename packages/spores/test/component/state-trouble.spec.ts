@@ -13,11 +13,11 @@ describe('what is said where the state does not answer', () => {
   it.each([
     [
       new KeyValueUnavailableError('no answer in 10000 ms'),
-      /^the state cannot be asked: no leader/,
+      /^the state is unavailable: no leader/,
     ],
     [
       new KeyValueOutcomeUnknownError('no answer in 10000 ms'),
-      /^whether it was executed is unknown: no leader/,
+      /^the outcome is unknown: no leader/,
     ],
   ])('without a majority: how many are needed, and what to do (%o)', (error, message) => {
     const told = explained(error, noMajority) as typeof error
