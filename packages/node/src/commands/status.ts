@@ -86,7 +86,7 @@ async function untilReady(options: StatusOptions, context: CommandContext): Prom
       if (performance.now() >= endMs || exitCodeOf(error) !== EXIT_NOT_READY) throw error
       if (!isSaid && codeOf(error) === 'ERR_NODE_NOT_RUNNING') {
         isSaid = true
-        context.note(`waiting for a node to listen on ${pathsOf(options).socket}`)
+        context.note(`no node listens on ${pathsOf(options).socket} yet; waiting`)
       }
     }
     await setTimeout(POLL_INTERVAL_MS, undefined, { signal: context.signal })
