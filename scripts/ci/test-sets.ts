@@ -42,6 +42,7 @@ export const SMOKE: readonly string[] = listed(
   'grpc/test/serve-grpc.node',
   'identity/test/membership.node',
   'images/test/store/store.node',
+  'interface/test/tar.node',
   'kubernetes/test/component/running.node',
   'kubernetes/test/operator.node',
   'lease/test/lease-server.node',

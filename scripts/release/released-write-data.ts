@@ -12,7 +12,8 @@ import { deployShop, exitWith, isolateWithGuests, LAN_RANGE } from './released-g
 import { DIRECTORY, eventually, type Network, withNetwork } from './released-network.ts'
 
 const USAGE =
-  'usage: node --conditions=@mycelium/source scripts/release/released-write-data.ts CHECKOUT ARCHIVE'
+  'usage: node --conditions=@mycelium/source scripts/release/released-write-data.ts ' +
+  'CHECKOUT ARCHIVE'
 const NODES = ['1', '2']
 
 /** Images and the disks of guests are too large, and locks name this machine's boot. */

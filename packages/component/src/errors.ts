@@ -54,7 +54,7 @@ export class NotRunningError extends KnownError<typeof NotRunningError> {
   static readonly kind = { name: 'NotRunningError', code: 'ERR_NODE_NOT_RUNNING' } as const
 
   constructor(socket: string, options?: ErrorOptions) {
-    super(`no node runs here: nobody answers on ${socket}. To do: mycelium up`, options)
+    super(`no node runs here: nothing answers on ${socket}. To do: mycelium up`, options)
   }
 }
 

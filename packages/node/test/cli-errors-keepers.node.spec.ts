@@ -276,7 +276,7 @@ describe('members and leases', () => {
   const changes = ['add', 'promote', 'demote', 'remove']
   const members = (...args: string[]): string[] => ['members', ...args, ...nodes.at('up')]
   const self = (): Promise<string> => nodes.idOf('up')
-  const noDaemon = /^no node runs here: nobody answers on .*mycelium\.sock\. To do: mycelium up$/
+  const noDaemon = /^no node runs here: nothing answers on .*mycelium\.sock\. To do: mycelium up$/
   nodes.run([
     ...usage(
       [

@@ -22,7 +22,7 @@ afterAll(async () => {
 })
 
 describe('a node that does not run, or may not', () => {
-  const noDaemon = /^no node runs here: nobody answers on .*mycelium\.sock\. To do: mycelium up$/
+  const noDaemon = /^no node runs here: nothing answers on .*mycelium\.sock\. To do: mycelium up$/
   const noMember = 'this node is a member of no network: create one, or join one with a token'
   nodes.run([
     ...table(EXIT_NOT_READY, 'ERR_NODE_NOT_RUNNING', [

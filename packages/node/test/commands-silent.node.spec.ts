@@ -72,8 +72,8 @@ it('status --wait says once what it waits for, where no daemon is', async () => 
   const outcome = await mycelium('status', '--wait', '--timeout', '1', '-o', 'json', ...at)
   expect(outcome.exitCode).toBe(EXIT_NOT_READY)
   expect(outcome.stderr.split('\n')).toEqual([
-    `waiting for a node to listen on ${socket}`,
-    `mycelium: no node runs here: nobody answers on ${socket}. ` +
+    `no node listens on ${socket} yet; waiting`,
+    `mycelium: no node runs here: nothing answers on ${socket}. ` +
       `To do: mycelium --data-dir ${place.folder} up`,
     '',
   ])

@@ -31,7 +31,7 @@ it(
         return leader !== undefined && voters === 1 && learners === 1
       }, PATIENCE)
       expect(await must('status', '--wait', '--timeout', '60', ...at(name))).toMatch(
-        /^state {4}1 voter, tolerates 0 failures: without a witness, only one of two nodes votes(, leads)?$/m,
+        /^state {4}1 voter, tolerates 0 failures: without a witness, only one of two nodes votes/m,
       )
     }
   },

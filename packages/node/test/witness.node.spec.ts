@@ -142,7 +142,7 @@ it('a machine goes on alone, also after its own restart', async () => {
   await untilStatus('b', 'is running alone')
   await stop('b')
   await start('b')
-  await untilStatus('b', /is running alone.*, leads/)
+  await untilStatus('b', /is running alone.*is the leader/)
   await must('b', 'kv', 'put', 'written', 'alone')
   expect((await at('b', 'place', 'add', home.folder)).stderr).toContain(
     'did not join the witness test',
@@ -160,7 +160,7 @@ it('alone, it finds a lost list of places in its own state', async () => {
   await stop('b')
   rmSync(home.path('b/places.json'))
   await start('b')
-  await untilStatus('b', /is running alone.*, leads/)
+  await untilStatus('b', /is running alone.*is the leader/)
 })
 
 it('a damaged list of places comes from the state again', async () => {
@@ -206,11 +206,11 @@ it('a machine that is alone keeps a removed place until that has lost its vote',
   await must('a', 'place', 'add', store.urlOf('garden'), ...login())
   await untilStatus('a', WELL)
   await stop('b')
-  await untilStatus('a', /is running alone.*, leads/)
+  await untilStatus('a', /is running alone.*is the leader/)
   await must('a', 'place', 'remove', store.urlOf('garden'))
   await stop('a')
   await start('a')
   expect(await placesAt('a')).toEqual([])
-  await untilStatus('a', /^state +1 voter.*, leads/m)
+  await untilStatus('a', /^state +1 voter.*is the leader/m)
   await expect.poll(() => readFileSync(home.path('a/places.json'), 'utf8'), PATIENCE).toBe('[]')
 })

@@ -2,7 +2,6 @@ import {
   type Client,
   clientOf,
   type CommandSpecs,
-  type InputOf,
   nodeId,
   nothing,
   type ResultOf,
@@ -74,7 +73,6 @@ export const ENDPOINTS_COMMANDS = {
 } as const satisfies CommandSpecs
 
 type Commands = typeof ENDPOINTS_COMMANDS
-export type CommandInput<Name extends keyof Commands> = InputOf<Commands[Name]>
 export type CommandResult<Name extends keyof Commands> = ResultOf<Commands[Name]>
 
 /** Sends an endpoint command to the daemon. */

@@ -170,7 +170,7 @@ describe('admin interface', () => {
   it('says that nobody answers', async () => {
     await expect(askCommand(socket, 'status', {})).rejects.toMatchObject({
       code: 'ERR_NODE_NOT_RUNNING',
-      message: `no node runs here: nobody answers on ${socket}. To do: mycelium up`,
+      message: `no node runs here: nothing answers on ${socket}. To do: mycelium up`,
     })
   })
 })

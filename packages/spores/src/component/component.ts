@@ -18,7 +18,7 @@ export const stateComponent: Component = defineComponent({
   status: {
     fields: { primary: primaryStatus },
     lines: ({ primary }: StateStatus) => [
-      ['state', `${primary.message}${primary.isLeader ? ', leads' : ''}`],
+      ['state', `${primary.message}${primary.isLeader ? '; this node is the leader' : ''}`],
     ],
   },
   words: STATE_WORDS,

@@ -11,10 +11,7 @@ const leader = '12D3KooWCw3DKrJ24qA1mK5CzNvu9eRiGyddxiS338uTArUcM9Fs' as NodeId
 
 describe('what is said where the state does not answer', () => {
   it.each([
-    [
-      new KeyValueUnavailableError('no answer in 10000 ms'),
-      /^the state is unavailable: no leader/,
-    ],
+    [new KeyValueUnavailableError('no answer in 10000 ms'), /^the state is unavailable: no leader/],
     [
       new KeyValueOutcomeUnknownError('no answer in 10000 ms'),
       /^the outcome is unknown: no leader/,

@@ -82,6 +82,7 @@ export function openLogin(
   return { user, password }
 }
 
+/** Returns the label that credentials are sealed under. Stored data depends on this exact text. */
 function purposeOf(url: string): string {
   return `log-in of the place ${url}`
 }
