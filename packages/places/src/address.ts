@@ -11,7 +11,8 @@ export type PlaceAddress = { readonly url: string } & (
   | { readonly kind: 'webdav' | 'http'; readonly base: string }
 )
 
-const FORMS = 'file:///FOLDER, s3://BUCKET/PREFIX?endpoint=URL, davs://HOST/FOLDER or https://HOST'
+const FORMS =
+  'file:///ABSOLUTE/PATH, s3://BUCKET/PREFIX?endpoint=URL, davs://HOST/PATH or https://HOST'
 /** The region that stores without regions expect in a signature. */
 const REGION_DEFAULT = 'us-east-1'
 

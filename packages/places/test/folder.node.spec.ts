@@ -38,7 +38,7 @@ it('passes the race, which leaves nothing', async () => {
 it('makes nothing where the NAS is not mounted', async () => {
   const point = scratch(stack)
   await using at = openPlace(point)
-  await expect(at.create('vote/2', data, { beside })).rejects.toThrow('not mounted')
+  await expect(at.create('vote/2', data, { beside })).rejects.toThrow('unmounted')
   await using below = openPlace(join(point, 'garden'))
   await expect(below.create('vote/1', data)).rejects.toThrow('there is no such directory')
   await expect(below.write('seed', data)).rejects.toThrow('there is no such directory')

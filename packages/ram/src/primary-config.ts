@@ -8,7 +8,9 @@ export interface PrimaryConfig {
   readonly tier: TrackerTierName | undefined
   readonly writer: RamPrimaryInit['writer']
   readonly compression: 'none' | 'lz4' | 'zstd'
+  /** See {@link RamPrimaryInit.copiedPart}. */
   readonly copiedPart: number | undefined
+  /** See {@link RamPrimaryInit.mayBlock}. */
   readonly mayBlock: boolean
 }
 

@@ -24,8 +24,8 @@ export class PrimaryExistsError extends KnownError<typeof PrimaryExistsError> {
 
   /** @param group - omitted if the group is being created right now */
   constructor(folder: string, group?: string) {
-    const what = group === undefined ? 'a group is being made in' : `the group ${group} is in`
-    super(`${what} ${folder} already`)
+    const what = group === undefined ? 'a group that is being created' : `the group ${group}`
+    super(`the directory ${folder} already holds ${what}`)
     this.folder = folder
   }
 }

@@ -424,7 +424,11 @@ class NodePrimary implements Primary {
   status(): PrimaryStatus {
     const replica = this.#replica
     if (this.#init.folder === undefined) {
-      return { phase: 'client', isLeader: false, message: 'client of other replicas' }
+      return {
+        phase: 'client',
+        isLeader: false,
+        message: 'a client of the replicas on other nodes',
+      }
     }
     const error = this.#failure ?? this.#obstacle
     if (error !== undefined) {

@@ -105,7 +105,7 @@ describe('the first group', () => {
     await expect(found()).rejects.toMatchObject({
       code: 'ERR_SPORES_EXISTS',
       folder,
-      message: `the group ${group} is in ${folder} already`,
+      message: `the directory ${folder} already holds the group ${group}`,
     })
     expect(await readdir(folder)).toEqual([group])
   })

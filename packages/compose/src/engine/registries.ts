@@ -53,7 +53,7 @@ async function writeCertificates(job: Job, registries: readonly RegistrySettings
       await job.write(`${directory}/${name}`, text)
     }
   }
-  // The guest reads daemon.json through the link when it shuts down, so that is replaced at once.
+  // The guest reads daemon.json through the link at shutdown, so replace the link atomically.
   await job.run('cp', '/etc/docker/daemon.json', WRITABLE)
   await job.run('ln', '-sfn', WRITABLE_NAME, `${WRITABLE}.link`)
   await job.run('mv', '-fT', `${WRITABLE}.link`, `${GUEST_ROOT}/etc/docker`)

@@ -98,7 +98,7 @@ function addProposals(program: Command, add: (command: Command) => void): void {
     ),
   )
   add(about('exclude', 'Propose removing a node from the network'))
-  add(about('pardon', 'Propose giving work to a barred node again'))
+  add(about('pardon', 'Propose lifting the ban on a node that was found faulty'))
   add(
     propose
       .command('rotate')

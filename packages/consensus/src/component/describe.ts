@@ -55,7 +55,7 @@ export function statusOf(deps: ReconcilerDeps, reconciler: Reconciler): LogStatu
     role === 'unseated' && 'this node waits for its new vote key to be decided',
     reached < quorum &&
       `${reached === 0 ? 'none' : `only ${reached}`} can vote now ` +
-        `(if that is for good: mycelium decisions refound)`,
+        `(if the others are lost: mycelium decisions refound)`,
     reached >= quorum &&
       reconciler.absent.length > 0 &&
       `${reconciler.absent.length} unreachable, ${reached - quorum} more may fail`,

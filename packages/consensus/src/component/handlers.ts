@@ -98,7 +98,7 @@ const proposalsIn = (manager: LogManager): ProposalStatus[] =>
 function checkFull({ state, context }: LogManager): void {
   if (fullNodesIn(state).includes(context.membership.node)) return
   throw new UsageError(
-    'only full nodes decide: run this on one that mycelium nodes calls an authority',
+    'only full nodes decide: run this on a node that mycelium nodes lists as an authority',
   )
 }
 

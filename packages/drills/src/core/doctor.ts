@@ -156,12 +156,12 @@ function checkPtrace({ ptraceScope, mayTraceAll }: DoctorFacts): DoctorCheck {
   const scope = ptraceScope === undefined ? 'no Yama' : `ptrace_scope ${ptraceScope}`
   // The host process is an ancestor of its QEMU, which scope 1 allows; scope 3 allows nobody.
   if (ptraceScope === undefined || ptraceScope < 2 || (ptraceScope === 2 && mayTraceAll)) {
-    return { name, status: 'ok', detail: `${scope}: QEMU may be asked for its page tracking` }
+    return { name, status: 'ok', detail: `${scope}: page tracking can attach to QEMU` }
   }
   return {
     name,
     status: 'warn',
-    detail: `${scope}: QEMU is asked through a preloaded library instead`,
+    detail: `${scope}: page tracking uses a preloaded library instead`,
     fix: 'sudo sysctl kernel.yama.ptrace_scope=1',
   }
 }
@@ -284,7 +284,9 @@ function checkClock({ clockSource, node }: DoctorFacts): DoctorCheck {
   const detail = `clock source ${clockSource ?? 'unknown'}`
   if (clockSource === undefined || !SLOW_CLOCKS.includes(clockSource)) {
     const isCompared = node?.members.some(({ clockAheadMs }) => clockAheadMs !== undefined)
-    const time = isCompared ? 'agrees with that of other members' : 'was compared with no member'
+    const time = isCompared
+      ? 'agrees with that of other members'
+      : 'was not compared with any member'
     return { name, status: 'ok', detail: `${detail}; the time ${time}` }
   }
   return {

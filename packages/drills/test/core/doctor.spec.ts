@@ -43,7 +43,7 @@ test('a good machine: all ok, nothing to do', () => {
   expect(renderReport(report)).toEqual([
     'ok    kernel       Linux 6.12.0-1-amd64, x86_64',
     'ok    dirty pages  found by --tier async, sync, hash, shadow, each passed its self-test',
-    'ok    ptrace       ptrace_scope 1: QEMU may be asked for its page tracking',
+    'ok    ptrace       ptrace_scope 1: page tracking can attach to QEMU',
     'ok    QEMU         /usr/bin/qemu-system-x86_64 7.2.22',
     'ok    guest image  linux-image-6.1.0-9-cloud-amd64, load program',
     'ok    KVM          a guest boots with it',
@@ -55,7 +55,7 @@ test('a good machine: all ok, nothing to do', () => {
     'ok    TMPDIR       /tmp has room for the demo',
     'ok    user         not root: QEMU runs as you, in a sandbox',
     'ok    page size    4096 bytes',
-    'ok    clock        clock source tsc; the time was compared with no member',
+    'ok    clock        clock source tsc; the time was not compared with any member',
     'the demo can run here',
   ])
 })

@@ -54,7 +54,7 @@ export function readProcessor(properties: Readonly<Record<string, unknown>>): Ho
   const lacks = NEEDED_FEATURES.filter((name) => properties[name] !== true)
   const { vendor } = properties
   if (lacks.length > 0 || typeof vendor !== 'string') {
-    throw new Error(`it shows guests no ${lacks.join(', ') || 'maker'}`)
+    throw new Error(`its virtual CPU lacks ${lacks.join(', ') || 'a vendor'}`)
   }
   return { maker: vendor, features: offeredFeatures(vendor, (name) => properties[name] === true) }
 }

@@ -99,7 +99,7 @@ describe('a processor', () => {
   })
 
   it('is not shown to guests where it lacks what all have', () => {
-    expect(() => readProcessor({ ...host, popcnt: false })).toThrow('no popcnt')
-    expect(() => readProcessor({ ...host, vendor: undefined })).toThrow('no maker')
+    expect(() => readProcessor({ ...host, popcnt: false })).toThrow('lacks popcnt')
+    expect(() => readProcessor({ ...host, vendor: undefined })).toThrow('lacks a vendor')
   })
 })

@@ -33,7 +33,7 @@ export const addToken: AddCommand = (program, act) => {
       .description('Create and print a single-use join token')
       .option(
         '--ttl <time>',
-        'how long the token is valid, such as 30m or 2d',
+        'how long the token is valid, in seconds or such as 30m or 2d',
         duration(TTL_SECONDS_MAX),
         HOUR_SECONDS,
       )
@@ -41,7 +41,7 @@ export const addToken: AddCommand = (program, act) => {
       .option('--role <role>', 'grant this role to the joining node (repeatable)', collect, [])
       .option(
         '--address <multiaddr>',
-        'address at which to reach this node; repeatable (default: its listen addresses)',
+        'address at which to reach this node, instead of its listen addresses (repeatable)',
         collect,
         [],
       ),

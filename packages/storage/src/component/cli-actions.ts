@@ -16,7 +16,7 @@ import { parseSize, renderBehind, renderSize } from './sizes.ts'
 import type { VolumeChange } from './volumes.ts'
 
 /** The arguments and options of all `volume` subcommands. */
-export interface Typed extends NodeOptions, VolumeChange {
+export interface VolumeArguments extends NodeOptions, VolumeChange {
   readonly name: string
   readonly folder: string | undefined
   readonly size?: string
@@ -30,6 +30,7 @@ export interface Typed extends NodeOptions, VolumeChange {
   readonly from?: string
 }
 
+/** What `volume mount` reports about how it prepared the file system. */
 const PREPARED = {
   made: ', with a new file system',
   grown: ', and its file system has grown',
@@ -37,7 +38,10 @@ const PREPARED = {
   foreign: '',
 }
 
-const at = (typed: Typed, { signal }: CommandContext): { paths: Paths; signal: AbortSignal } => ({
+const at = (
+  typed: VolumeArguments,
+  { signal }: CommandContext,
+): { paths: Paths; signal: AbortSignal } => ({
   paths: pathsOf(typed),
   signal,
 })
@@ -69,7 +73,7 @@ export const ACTIONS = {
     for (const warning of view.warnings ?? []) context.note(`Warning: ${warning}`)
     const how = view.isEncrypted ? ', encrypted' : ''
     return say(context, 'create', view, [
-      `volume ${name} has ${renderSize(view.sizeBytes)}${how}: ${view.message}`,
+      `volume ${name} (${renderSize(view.sizeBytes)}${how}): ${view.message}`,
       `Use it: mycelium volume mount ${name} DIRECTORY`,
     ])
   },
@@ -157,7 +161,7 @@ export const ACTIONS = {
       `volume ${name} is ${result.wasMounted ? 'unmounted' : 'not mounted here'}${how}`,
     ])
   },
-} satisfies Record<string, Action<Typed>>
+} satisfies Record<string, Action<VolumeArguments>>
 
 function findingsOf({
   repairedBytes,

@@ -8,7 +8,7 @@ import {
   serveUntilEnd,
 } from '@mycelium/component/cli'
 import { COPIES_MAX, VOLUME_BYTES_MAX } from '../constants.ts'
-import type { ACTIONS, Typed } from './cli-actions.ts'
+import type { ACTIONS, VolumeArguments } from './cli-actions.ts'
 import { DATA_CLASSES } from './commands.ts'
 import type { RelayInit } from './mount/relay.ts'
 
@@ -38,7 +38,7 @@ export const addVolume: AddCommand = (program, act) => {
   const add = (verb: keyof typeof ACTIONS): Command => {
     const command = addNodeOptions(volume.command(verb).description(DESCRIPTIONS[verb]))
     return (verb === 'list' ? command : command.argument('<name>', 'volume name')).action(
-      act(async (options: Omit<Typed, 'name'>, context) => {
+      act(async (options: Omit<VolumeArguments, 'name'>, context) => {
         const [name = '', folder] = command.args
         const actions = await import('./cli-actions.ts')
         return await actions.ACTIONS[verb]({ ...options, name, folder }, context)

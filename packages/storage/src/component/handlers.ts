@@ -382,7 +382,7 @@ export class Handlers implements Volumes {
 
   #asAuthority(options: AbortOptions | undefined): AbortSignal {
     if (this.#deps.members.authorities.includes(this.#deps.self)) return this.#signal(options)
-    throw new NotReadyError('only full nodes change volumes', { fix: 'run this on one' })
+    throw new NotReadyError('only full nodes change volumes', { fix: 'run this on a full node' })
   }
 
   #signal({ signal }: AbortOptions = {}): AbortSignal {

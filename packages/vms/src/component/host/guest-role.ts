@@ -30,7 +30,7 @@ export interface RoleContext {
   readonly reporter: StateReporter
   readonly leaseRelease: LeaseRelease
   readonly peers: () => readonly NodeId[]
-  /** Registers the guest to which the daemon's commands apply from now on. */
+  /** Registers the guest that the daemon's commands apply to. Throws if the process is ending. */
   readonly adopt: (guest: HostedGuest) => void
 }
 

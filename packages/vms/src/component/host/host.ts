@@ -360,6 +360,8 @@ class HostProcess implements AsyncDisposable {
       ...{ vm: this.#vm, setup, near: this.#deps.near, reporter: this.#reporter, leaseRelease },
       peers: () => this.#surroundings?.peers ?? [],
       adopt: (guest) => {
+        // `run` stops only the guest that it knows, so nothing would stop one adopted after that.
+        this.#ended.signal.throwIfAborted()
         this.#guest = guest
         guest.host.addEventListener('lease', ({ detail }) => {
           this.#epoch = String(detail.epoch)
