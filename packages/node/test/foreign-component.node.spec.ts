@@ -85,7 +85,7 @@ it.each([
   ["throw new Error('broken')", /own.mjs: broken/],
   [toy('settings: { shape: { a: 1 } }'), /settings.shape.a: must be of zod 4/],
   [toy("settings: { shape: { a: toy.commands['toy.greet'].input } }"), /a: must have a default/],
-  [toy("name: 'other'"), /its command toy.greet must be as other.do-this/],
+  [toy("name: 'other'"), /its command toy.greet must have the form other.do-this/],
   [toy('lod: toy.load'), /has unknown keys: lod/],
   [toy("name: 'vm', commands: { vm: toy.commands['toy.greet'] }"), /the component vm: .*already/],
   [toy("name: 'state', commands: {}"), /the component state has the name state/],

@@ -100,8 +100,8 @@ it('refuses what cannot have a vote, in one line', async () => {
   }
   const url = store.urlOf('other')
   await refuses(1, 'it let two writers create', 'add', store.urlOf('careless'), ...login())
-  await refuses(3, 'answers 403', 'add', url, ...login(`wrong-${SECRET}:${SECRET}`))
-  await refuses(3, 'answers 403', 'add', url, '--anonymous')
+  await refuses(3, 'responded with 403', 'add', url, ...login(`wrong-${SECRET}:${SECRET}`))
+  await refuses(3, 'responded with 403', 'add', url, '--anonymous')
   await refuses(3, 'there is no such directory', 'add', home.path('missing'))
   await refuses(2, 'must not contain credentials', 'add', url.replace('//', `//me:${SECRET}@`))
   await refuses(2, 'HTTP is read-only', 'add', url.replace(/.*=/, ''))

@@ -25,7 +25,7 @@ describe.each([S3, 'dav://HOST/garden', 'http://HOST/garden'])('%s', (form) => {
     const location = `http://127.0.0.1:${await serve(stack, elsewhere)}/`
     const place = await placeAt(form, (_, response) => response.writeHead(307, { location }).end())
     await expect(place.read('a')).rejects.toThrow('use the address to which it redirects')
-    await expect(place.create('a', data)).rejects.toThrow('place ')
+    await expect(place.create('a', data)).rejects.toThrow('witness ')
     expect(elsewhere).not.toHaveBeenCalled()
   })
 
