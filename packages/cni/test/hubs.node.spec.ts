@@ -1,3 +1,4 @@
+/** Tests that pod traffic is relayed by hubs between machines that cannot reach each other. */
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { Machine, NOT_TRIED, Site } from './site-kit.ts'
 

@@ -1,3 +1,4 @@
+/** Tests the pod network on two machines in namespaces that are connected only by channels. */
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
@@ -156,7 +157,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     const before = await arrivals(db)
     await cache.host.ask('call', db.address, 80, { ...BRIEFLY, from: web.address })
     await cache.host.run(`ip addr del ${web.address}/32 dev eth0`)
-    // The last message is no batch, which ends the channel.
+    // The last message is not a valid batch, so it ends the channel.
     await ann.daemon.ask('tell', bob.facts.node, [
       frameOf('10.42.7.7', db.address),
       Uint8Array.of(1),
@@ -184,7 +185,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     expect(await bob.call('DEL', db)).toMatchObject({ exitCode: 1, code: 11 })
     expect(await db.host.ask('call', OUTSIDE, 80)).toBe('192.168.1.2')
     for (const to of [web.address, '192.168.0.2'])
-      // nothing leaves in the clear
+      // No packet leaves unencrypted.
       await expect(
         bob.host.run(`ip route get ${to} from ${db.address} iif mycp0a2a0102`),
       ).rejects.toThrow('Invalid')
@@ -289,7 +290,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
   })
 })
 
-/** An empty packet of a protocol for experiments, as a batch of one frame. */
+/** Builds a batch of one frame: an empty packet with an experimental protocol number. */
 function frameOf(source: string, target: string): Uint8Array {
   const addresses = `${source}.${target}`.split('.').map(Number)
   const head = Buffer.from([0x45, 0, 0, 20, 0, 0, 0, 0, 64, 253, 0, 0, ...addresses])

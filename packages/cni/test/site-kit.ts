@@ -50,7 +50,7 @@ export class Machine {
   readonly pluginFolder: string
   readonly configFolder: string
   readonly folder: string
-  /** Keeps its namespace while no daemon runs. */
+  /** The process that keeps the machine's namespace alive while no daemon runs. */
   readonly host: Host
   daemon!: Host
 

@@ -19,7 +19,7 @@ afterEach(() => {
   rmSync(parent, { recursive: true })
 })
 
-/** As a daemon does. */
+/** Listens on the socket of a data directory, as a daemon does. */
 async function answer(dataFolder: string): Promise<void> {
   const server = createServer().listen(socketIn(dataFolder))
   onTestFinished(() => void server.close())

@@ -1,3 +1,4 @@
+/** Tests how `untilEnd` reacts to signals, closed output and the death of the parent process. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
@@ -10,9 +11,9 @@ const node = [process.execPath, '--conditions=@mycelium/source', program] as con
 
 interface Run {
   readonly child: ChildProcess
-  /** Of the program itself. */
+  /** The pid of the program itself, rather than of a shell that wraps it. */
   readonly pid: number
-  /** Resolves when standard error is closed: by the last process that has it. */
+  /** Resolves when the last process that holds standard error has closed it. */
   readonly stderr: Promise<string>
 }
 
@@ -45,7 +46,7 @@ describe('untilEnd', () => {
   })
 
   it('ends when its parent is killed', async () => {
-    // A shell that stays, as npm does. It passes nothing on.
+    // The shell stays alive as the parent, as npm does, and forwards no signals.
     const { child, stderr } = await start('sh', ['-c', '"$@" & wait', 'sh', ...node])
     child.kill('SIGKILL')
     expect(await stderr).toBe('parent gone\n')

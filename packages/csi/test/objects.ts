@@ -1,3 +1,4 @@
+/** Sample Kubernetes storage objects for the tests. */
 import type { NodeId } from '@mycelium/interface'
 import { FINALIZER } from '../src/constants.ts'
 import {

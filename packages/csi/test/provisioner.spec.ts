@@ -3,7 +3,7 @@ import { RETRY_MS, RETRY_MS_MAX } from '../src/constants.ts'
 import { createProvisioner } from '../src/index.ts'
 import { CLAIM, NONE } from './objects.ts'
 
-/** Time passes only when the test says so. */
+/** Sets up a provisioner with fake timers, so that time passes only when the test advances it. */
 function setUp(make: () => Promise<void>) {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())

@@ -34,7 +34,8 @@ export function rpc(method: keyof typeof SERVICES, request: object, name?: strin
     ({ client }) => {
       const service = client[SERVICES[method]] as unknown as Record<string, (_: object) => never>
       return Promise.resolve(service[method]?.(request)).catch((error: Error) => {
-        // A mistake in a call would be the same on both sides.
+        // Rethrow client-side errors, because a mistake in a call would look the same on both
+        // servers.
         if (!error.message.includes('etcdserver: ')) throw error
         return error
       })
@@ -69,7 +70,10 @@ function json(path: string, body: object, lines = 1): Call {
   ]
 }
 
-/** Requests of one stream and changes in turn, each with the number of responses that it brings. */
+/**
+ * Builds a call that interleaves requests on one watch stream with changes. Each step gives the
+ * number of responses to expect.
+ */
 function watch(name: string, ...steps: readonly (readonly [object | Call, number])[]): Call {
   return [
     `etcd3 watch: ${name}`,

@@ -24,7 +24,7 @@ import {
   serveEtcd,
 } from '../src/index.ts'
 
-// Under the conditions of vitest it does not find this itself, and would round large numbers.
+// Under vitest's export conditions, protobufjs does not find `Long` and would round large numbers.
 protobuf.util.Long = Long
 protobuf.configure()
 
@@ -34,7 +34,7 @@ const AUTHORITY = createAuthority()
 export const CLIENT: Credentials = certifyClient(AUTHORITY, 'test')
 export const SERVER: Credentials = certifyServer(AUTHORITY, ['127.0.0.1', 'localhost'])
 
-/** A server, as its clients see it. */
+/** The clients of one server. */
 export class Target {
   readonly url: string
   readonly client: Etcd3
@@ -84,7 +84,10 @@ export class Target {
     })
   }
 
-  /** @param body - absent: a GET */
+  /**
+   * Sends an HTTP request.
+   * @param body - the body of a POST; without it, the request is a GET
+   */
   http(path: string, body?: string, credentials: Partial<Credentials> = CLIENT) {
     const options = { method: body === undefined ? 'GET' : 'POST', agent: false, ...credentials }
     return new Promise<IncomingMessage>((resolve, reject) => {
@@ -166,13 +169,13 @@ export class Kit implements AsyncDisposable {
   }
 }
 
-/** A call of Watch, message by message. */
+/** Opens a Watch stream that the test drives message by message. */
 export async function openWatch({ url, files }: Target) {
-  // Of its own: etcd3 closes all its channels when a stream is cancelled.
+  // Use a separate client, because etcd3 closes all its channels when a stream is cancelled.
   const { client } = new Target(url, files)
   const stream = await client.watchClient.watch()
   const responses = (stream as unknown as AsyncIterable<IWatchResponse>)[Symbol.asyncIterator]()
-  stream.on('error', () => {}) // its cancellation
+  stream.on('error', () => {}) // cancelling emits an error
   return {
     write: (request: object): void => stream.write(request),
     next: async () => (await responses.next()).value as IWatchResponse,

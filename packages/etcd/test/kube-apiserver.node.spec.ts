@@ -56,7 +56,8 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`on the shared state${NO_STOCK_PROGRAMS}`, ()
     await read('PUT', `${MAPS}/a`, { ...first, data: { big: 'x'.repeat(1_000_000) } })
     expect(await read('PUT', `${MAPS}/a`, { ...first, data: {} })).toMatchObject({ code: 409 })
 
-    // From its cache, which needs progress up to a revision that changed something else.
+    // The list comes from the server's cache, which needs a progress notification to reach a
+    // revision that changed only other keys.
     await read('POST', '/api/v1/namespaces', { metadata: { name: 'other' } })
     expect((await read('GET', MAPS)).items).toHaveLength(1)
     const events = await ask(

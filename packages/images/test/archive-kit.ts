@@ -1,11 +1,14 @@
-/** Archives as tar, Docker and the tools of the OCI write them, and as nobody should. */
+/** Builds archives in the formats of tar, Docker and OCI tools, including malformed ones. */
 import { createHash } from 'node:crypto'
 import { gzipSync } from 'node:zlib'
 import { TAR_END_BYTES, tarPadding, ustarHeader } from '@mycelium/interface/tar'
 
 export interface Entry {
   readonly path: string
-  /** As in the archive. @default '0', a file */
+  /**
+   * The tar type flag.
+   * @default '0', a file
+   */
   readonly flag?: string
   readonly content?: Uint8Array | string
   readonly mode?: number
@@ -13,11 +16,11 @@ export interface Entry {
   readonly gid?: number
   readonly target?: string
   readonly device?: readonly [major: number, minor: number]
-  /** What it says; the content follows nevertheless. */
+  /** The size that the header declares. The whole content is written regardless. */
   readonly size?: number
 }
 
-/** POSIX.1-2017, pax, ustar interchange format. */
+/** Builds a tar archive in the ustar interchange format (POSIX.1-2017, pax). */
 export function tar(entries: readonly Entry[]): Buffer {
   return Buffer.concat([...entries.flatMap(tarRecord), Buffer.alloc(TAR_END_BYTES)])
 }
@@ -36,12 +39,15 @@ export const hardLink = (path: string, target: string): Entry => ({ path, flag: 
 
 export interface ContainerInit {
   readonly layers: readonly (readonly Entry[])[]
-  /** `config` of the image's configuration. */
+  /** The `config` field of the image's configuration. */
   readonly config?: object
   readonly architecture?: string
-  /** How a layer lies in the archive. @default gzip */
+  /**
+   * Compresses a layer for the archive.
+   * @default gzip
+   */
   readonly pack?: (layer: Buffer) => Buffer
-  /** Changes the parts before they are archived, not their digests. */
+  /** Corrupts the blobs before they are archived, without updating their digests. */
   readonly damage?: (blobs: Map<string, Buffer>) => void
 }
 
@@ -69,9 +75,9 @@ export interface Image {
   readonly layers: readonly Part[]
 }
 
-/** The parts of images. */
+/** A collection of image blobs. */
 export class Blobs {
-  /** By digest in hexadecimal, each after those that it names. */
+  /** The blobs by hexadecimal digest. Each comes after those that it references. */
   readonly contents: Map<string, Buffer> = new Map()
 
   add(content: Buffer, type: string): Part {
@@ -95,7 +101,7 @@ export class Blobs {
     return { config, layers, manifest: this.document('manifest', { config, layers }) }
   }
 
-  /** image-spec 1.1, image layout. */
+  /** Returns the entries of an OCI image layout (image-spec 1.1). */
   layout(manifests: readonly object[] | null): Entry[] {
     return [
       { path: 'oci-layout', content: '{"imageLayoutVersion":"1.0.0"}' },
@@ -109,7 +115,7 @@ export class Blobs {
   }
 }
 
-/** As an index names it. */
+/** Adds a platform to a descriptor, as an image index lists it. */
 export function forMachine(
   part: Part,
   architecture: string = GO_ARCHITECTURE,
@@ -120,13 +126,13 @@ export function forMachine(
 
 export function ociArchive(init: ContainerInit): Buffer {
   const blobs = new Blobs()
-  // As Docker writes it: an index of the architectures in an index of the images.
+  // Like Docker, nest an index of the architectures in an index of the images.
   const index = blobs.document('index', { manifests: [forMachine(blobs.image(init).manifest)] })
   init.damage?.(blobs.contents)
   return tar(blobs.layout([index]))
 }
 
-/** As `docker save` wrote it before version 25: equal layers are links to the first. */
+/** Builds an archive as `docker save` did before version 25: equal layers link to the first. */
 export function dockerArchive(init: ContainerInit): Buffer {
   const layers = init.layers.map(tar)
   const names = layers.map((_layer, index) => `${index}/layer.tar`)

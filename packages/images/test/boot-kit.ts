@@ -11,7 +11,7 @@ import {
   guestSettingArguments,
 } from '../src/index.ts'
 
-/** Bound on one wait: a guest boots in 3 s on an idle machine. */
+/** The timeout for one wait. A guest boots in 3 s on an idle machine. */
 const PATIENCE_MS = 60_000
 
 const MACHINES = {
@@ -26,11 +26,11 @@ const NETWORK = {
 }
 
 export interface BootedGuest extends AsyncDisposable {
-  /** What it printed so far. */
+  /** The console lines printed so far. */
   readonly lines: readonly string[]
-  /** The first line that fits, now or later. */
+  /** Resolves to the first matching line, whether it is already printed or comes later. */
   line(pattern: RegExp, patienceMs?: number): Promise<string>
-  /** Local port that leads to the guest's. */
+  /** Returns the local port that is forwarded to the guest's port. */
   port(): Promise<number>
   pressPowerButton(): void
   readonly exited: Promise<unknown>
@@ -38,11 +38,11 @@ export interface BootedGuest extends AsyncDisposable {
 
 export interface BootInit {
   readonly guestPort?: number
-  /** In MiB. */
+  /** The guest's memory, in MiB. */
   readonly memory?: number
   readonly restart?: GuestRestart
   readonly architecture?: GuestArchitecture
-  /** Further ones, as QEMU's `-drive` takes them. */
+  /** Additional drives, in the syntax of QEMU's `-drive`. */
   readonly drives?: readonly string[]
 }
 
@@ -57,7 +57,7 @@ function spawnQemu(
   }: BootInit,
 ): ChildProcess {
   const settings = guestSettingArguments({ name: 'shop', ...NETWORK, restart })
-  // Port 0: QEMU takes a free one, and tells which when it is asked.
+  // With port 0, QEMU picks a free port, which its monitor reports.
   const forward = guestPort === undefined ? '' : `,hostfwd=tcp:127.0.0.1:0-:${guestPort}`
   return spawn(
     `qemu-system-${architecture}`,
@@ -82,7 +82,7 @@ export function boot(image: BootImage, init: BootInit = {}): BootedGuest {
   const child = spawnQemu(image, init)
   const monitor = child.stdio[3]
   if (!(monitor instanceof Duplex)) throw new TypeError('no monitor')
-  const exited = once(child, 'close') // all that it printed is read by then
+  const exited = once(child, 'close') // by then, all its output has been read
   const lines: string[] = []
   const waiting = new Set<() => void>()
   if (!child.stdout) throw new TypeError('no console')

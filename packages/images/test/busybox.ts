@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { openBuildContext, unpackPackages } from '../src/guest/build-context.ts'
 
-/** All programs that a small container needs, in one static file; downloaded once. */
+/** Returns a static BusyBox, which has all that a small container needs. It is downloaded once. */
 export async function busybox(): Promise<Buffer> {
   await using build = await openBuildContext({})
   const name = `test-busybox-${build.architecture}`

@@ -1,3 +1,4 @@
+/** A sample container image, and helpers that unpack archives for the tests. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -7,7 +8,7 @@ import { openBuildContext, type GuestImageInit } from '../src/guest/build-contex
 import { readContainer } from '../src/import/container.ts'
 import type { ContainerInit } from './archive-kit.ts'
 
-/** Its layers give {@link SHOP_FILES} in this order alone. */
+/** A sample image whose layers yield {@link SHOP_FILES} only when applied in order. */
 export const SHOP: ContainerInit = {
   layers: [
     [
@@ -20,14 +21,14 @@ export const SHOP: ContainerInit = {
 }
 export const SHOP_FILES = { run: 'new', data: 'kept' } as const
 
-/** Removed when the test has ended. */
+/** Creates a temporary directory that is removed when the test ends. */
 export async function newFolder(): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'images-'))
   onTestFinished(() => rm(folder, { recursive: true }))
   return folder
 }
 
-/** The contents that a guest of this archive would have, by path. */
+/** Returns the file contents that a guest built from this archive would have, by path. */
 export async function filesIn(
   archivePath: string,
   init: GuestImageInit = {},

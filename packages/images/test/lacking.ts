@@ -3,7 +3,7 @@ import { join } from 'node:path'
 
 const FOLDERS = [...(process.env['PATH'] ?? '').split(':'), '/usr/sbin', '/sbin']
 
-/** For the name of a test that is skipped; empty if all these tools are there. */
+/** Returns a suffix for the name of a skipped test, or an empty string if all the tools exist. */
 export function lacking(...tools: readonly string[]): string {
   const missing = tools.filter((tool) => !FOLDERS.some((folder) => isRunnable(join(folder, tool))))
   return missing.length === 0 ? '' : ` (skipped without ${missing.join(', ')})`

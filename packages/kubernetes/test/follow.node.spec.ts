@@ -1,4 +1,7 @@
-/** A scripted server produces at once what a real one rarely does. */
+/**
+ * Tests following a resource against a scripted server, which produces cases that are rare in a
+ * real one.
+ */
 import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { createServer } from 'node:https'

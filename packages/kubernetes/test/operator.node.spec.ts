@@ -1,3 +1,4 @@
+/** Tests the operator against a real Kubernetes API server. */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
@@ -213,7 +214,7 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
     await stands(['tough', 'witness'], ['alive'])
   })
 
-  /** Runs it until the test ends. */
+  /** Runs a task in the background until the test ends. */
   function during(run: (signal: AbortSignal) => Promise<void>): void {
     const end = new AbortController()
     const running = run(end.signal)

@@ -40,7 +40,7 @@ async function answers(socketPath: string, path: string): Promise<boolean> {
   })
 }
 
-/** Returns the milliseconds until `look` resolves to true. */
+/** Returns the milliseconds until `isUp` resolves to true. */
 async function until(child: ChildProcess, isUp: () => Promise<boolean>): Promise<number> {
   const startedAt = performance.now()
   while (!(await isUp())) {

@@ -149,7 +149,7 @@ function startApiServer({ folder, url, credentials }: Side, port: number): Membe
   return new MemberProcess(command, join(folder, 'api-server.log'))
 }
 
-/** @returns the paths */
+/** Writes the credentials to files, and returns their paths. */
 function write(folder: string, credentials: Credentials): Credentials {
   mkdirSync(folder)
   const put = (part: keyof Credentials): string => {

@@ -1,11 +1,12 @@
+/** A fake S3 server for the witness tests. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 
-/** As much of S3 as a place uses, on loopback. Its bucket `careless` ignores conditions. */
+/** The subset of S3 that a witness uses, on loopback. Its bucket `careless` ignores conditions. */
 export class TestStore implements Disposable {
-  /** The one access key that it takes. */
+  /** The only access key that it accepts. */
   key = ''
   readonly #objects = new Map<string, Buffer>()
   readonly #server = createServer((request, response) => {

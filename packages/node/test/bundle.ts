@@ -1,10 +1,10 @@
 import { fileURLToPath } from 'node:url'
 
 /**
- * The program as people install it. `npm test` builds it anew where it is stale; what of the
- * sources it covers is known by its map. A process starts in half the time that the sources take.
+ * The path of the bundled program, as users install it. `npm test` rebuilds it if it is stale, and
+ * its source map attributes coverage to the sources. It starts in half the time of the sources.
  */
 export const BUNDLE: string = fileURLToPath(new URL('../dist/bin.js', import.meta.url))
 
-/** For commands that need nothing from outside: what they would download could not be kept. */
+/** An environment with an unusable cache, for commands that must not need any download. */
 export const NO_CACHE = { XDG_CACHE_HOME: '/dev/null/no-cache' } as const

@@ -1,3 +1,4 @@
+/** Tests that seven daemons reach decisions while two of them are Byzantine. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, readdirSync } from 'node:fs'
@@ -53,7 +54,7 @@ it('seven daemons decide while two lie, and a stranger checks the evidence', asy
   await garden.meet([...HONEST, ...LIARS])
   const liars = LIARS.map((name) => garden.ids[name]!).sort()
 
-  // A liar that is slower than the quorum has no occasion to lie at that height.
+  // A Byzantine node that is slower than the quorum gets no chance to misbehave at that height.
   let evidence: Listed['evidence'] = []
   for (let value = 1; evidence.length < liars.length; value++) {
     await garden.propose('a', `policy tasks.liars ${value % 16}`)

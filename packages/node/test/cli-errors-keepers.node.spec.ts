@@ -1,3 +1,4 @@
+/** Tests the errors of commands that administer the shared state, such as backup and restore. */
 import { spawn, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
@@ -27,7 +28,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   try {
-    // Nothing of all this has changed anything else.
+    // None of the tests has changed any other key.
     expect(await must(...kv('get', '', '--prefix'))).toBe('kept = safe\n')
   } finally {
     await nodes[Symbol.asyncDispose]()
@@ -92,7 +93,7 @@ describe('kv backup', () => {
     const disk = nodes.path('disk')
     mkdirSync(disk)
     await must(...kv('put', 'big', '--file', file(Buffer.alloc(100_000, 'v'))))
-    // Not in this process: the mount is to be seen by nobody else.
+    // Use a child process, so that no other process sees the mount.
     const script = `mount -t tmpfs -o size=64k none ${disk} && { "$@"; echo $?; ls -A ${disk}; }`
     const program = fileURLToPath(new URL('../src/bin.ts', import.meta.url))
     const node = [process.execPath, '--conditions=@mycelium/source', program]
@@ -109,7 +110,7 @@ describe('kv backup', () => {
   })
 })
 
-/** A backup as nobody makes it, with the check sum that it should have. */
+/** Builds a backup with arbitrary content and a valid checksum. */
 function sealed(...parts: readonly (string | Uint8Array)[]): Uint8Array {
   const content = Buffer.concat(parts.map((part) => Buffer.from(part)))
   return Buffer.concat([content, createHash('sha256').update(content).digest()])
@@ -118,7 +119,7 @@ function sealed(...parts: readonly (string | Uint8Array)[]): Uint8Array {
 describe('kv restore', () => {
   const restore = (...args: string[]): string[] => ['kv', 'restore', ...args, ...nodes.at('own')]
   const from = (content: Uint8Array): string[] => restore(file(content), '--yes')
-  /** A backup of the network that is restored into, its first line, and the rest. */
+  /** Returns a backup of the target network: its bytes, its header line and the state. */
   const own = (): { bytes: Buffer; head: object; state: Buffer } => {
     const bytes = readFileSync(nodes.path('own-backup'))
     const end = bytes.indexOf('\n')

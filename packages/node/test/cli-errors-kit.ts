@@ -1,4 +1,4 @@
-/** Tables of errors that people can cause, and what they run against. */
+/** Runs tables of user errors against a set of test nodes. */
 import { readFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:net'
 import { EXIT_USAGE } from '@mycelium/component'
@@ -13,7 +13,7 @@ export interface Case {
   readonly args: () => string[] | Promise<string[]>
   readonly exitCode: number
   readonly code: string
-  /** The whole message, or what it has in it. */
+  /** The whole message, or a pattern that it must match. */
   readonly message: string | RegExp
 }
 
@@ -26,8 +26,12 @@ export function table(exitCode: number, code: string, rows: readonly Row[]): Cas
 export const usage = (...rows: Row[]): Case[] => table(EXIT_USAGE, 'ERR_NODE_USAGE', rows)
 
 /**
- * `up`: a member whose daemon runs; `down`: a member whose daemon does not; `other`: of another
- * network; `hypha`: a member that is no authority, with a daemon; `damaged`: to be damaged.
+ * The nodes that the error tables use:
+ * - `up` is a member whose daemon runs;
+ * - `down` is a member whose daemon does not;
+ * - `other` belongs to another network;
+ * - `hypha` is a running member that is not an authority;
+ * - `damaged` is for tests that corrupt its files.
  */
 export class Nodes extends Place {
   readonly #tokens: string[] = []
@@ -45,7 +49,7 @@ export class Nodes extends Place {
     await new Promise((resolve) => this.#inUse.once('listening', resolve))
   }
 
-  /** Somebody else listens there, on the loopback. */
+  /** A loopback port on which another server is listening. */
   get portInUse(): number {
     return (this.#inUse.address() as { readonly port: number }).port
   }
@@ -62,7 +66,7 @@ export class Nodes extends Place {
     return ['--passphrase-file', this.put('passphrase', text)]
   }
 
-  /** A new token of a node, which no output may have in it from now on. */
+  /** Creates a token on a node. Later checks fail if any output contains it. */
   async token(name: string, ...options: readonly string[]): Promise<string> {
     const text = (await must('token', 'create', ...this.at(name), ...options)).trim()
     this.#tokens.push(text)
@@ -74,14 +78,14 @@ export class Nodes extends Place {
     return (JSON.parse(text) as { readonly node: string }).node
   }
 
-  /** Runs it with `-o json`: the line for people and the object for programs say the same. */
+  /** Runs a case with `-o json`, and checks that the error line and the JSON object agree. */
   async check({ args, exitCode, code, message }: Omit<Case, 'name'>): Promise<void> {
     const outcome = await mycelium('-o', 'json', ...(await args()))
     for (const secret of this.#tokens) {
       expect(`${outcome.stdout}${outcome.stderr}`.includes(secret)).toBe(false)
     }
     const said = /^mycelium: (.*)\n$/.exec(outcome.stderr)?.[1]
-    // Commands that it proposes name the node, which is another in each run.
+    // Suggested commands include the data directory, which differs in each run.
     const plain = said?.replaceAll(/(?<=mycelium) --data-dir \S+(?= [a-z])/g, '')
     expect(plain, outcome.stderr).toMatch(message)
     if (typeof message === 'string') expect(plain).toBe(message)
@@ -103,7 +107,7 @@ export class Nodes extends Place {
   }
 }
 
-/** Flips a bit in the middle of a file; again: back. */
+/** Flips a bit in the middle of a file's content. Doing so twice restores it. */
 export function damaged(path: string): Uint8Array {
   const bytes = readFileSync(path)
   const middle = bytes.length >> 1

@@ -1,3 +1,4 @@
+/** Tests the errors and limits of the `kv` commands. */
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { EXIT_CONFLICT, EXIT_FAILED, EXIT_USAGE } from '@mycelium/component'
@@ -9,7 +10,7 @@ const nodes = new Nodes()
 const kv = (...args: string[]): string[] => ['kv', ...args, ...nodes.at('up')]
 const file = (content: string | Uint8Array): string => nodes.put('file', content)
 
-/** In a key or value: a line break, and what clears a terminal. */
+/** Control characters for a key or value: a line break, and the sequence that clears a terminal. */
 const CONTROLS = 'a\n\u001b[2J'
 const SHOWN_CONTROLS = 'a\\u000a\\u001b[2J'
 
@@ -20,7 +21,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   try {
-    // Nothing of all this has changed anything else.
+    // None of the tests has changed any other key.
     expect(await must(...kv('get', '', '--prefix'))).toBe('kept = safe\n')
   } finally {
     await nodes[Symbol.asyncDispose]()
@@ -154,7 +155,7 @@ describe('kv get, put, del and watch', () => {
     expect(await must(...kv('get', 'a', '--prefix'))).toBe(
       `${SHOWN_CONTROLS} = ${SHOWN_CONTROLS}\n`,
     )
-    // Alone it is for a pipe.
+    // A single value is printed unescaped, because it is meant for a pipe.
     expect(await must(...kv('get', CONTROLS))).toBe(`${CONTROLS}\n`)
     await must(...kv('del', CONTROLS))
   })
@@ -269,7 +270,7 @@ describe('kv txn', () => {
 
 describe('a past that is forgotten', () => {
   beforeAll(async () => {
-    // More than the 16 MiB of history that are kept.
+    // Write more than the 16 MiB of history that are kept.
     const value = file(Buffer.alloc(700_000, 'v'))
     for (let change = 0; change < 25; change++) await must(...kv('put', 'big', '--file', value))
     await must(...kv('del', 'big'))

@@ -1,3 +1,4 @@
+/** Tests the errors of commands that depend on a node's state and files. */
 import { chmodSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import {
   EXIT_CONFLICT,
@@ -76,7 +77,7 @@ describe('a node that does not run, or may not', () => {
 
   it('revoke of a member', async () => {
     const node = await nodes.idOf('hypha')
-    // A node knows members that it has met: this one has just been started.
+    // A node knows only the members that it has met, and this one has just started.
     const hasMet = async (): Promise<boolean> => (await must('nodes', ...at('up'))).includes(node)
     await vi.waitUntil(hasMet, { timeout: 60_000 })
     expect(await must('revoke', node, ...at('up'))).toBe(`${node} is no longer a member\n`)
@@ -191,7 +192,7 @@ describe('the data folder', () => {
   ])
 
   it('cannot be written', async () => {
-    // Nobody makes folders there, root neither.
+    // Not even root can create directories there.
     const { exitCode, stderr } = await mycelium('init', '--name', 'x', '--data-dir', '/sys/x')
     expect(stderr).toMatch(/^mycelium: E(?:ACCES|PERM|ROFS): .*, mkdir '\/sys\/x.*\n$/)
     expect(exitCode).toBe(EXIT_NOT_READY)

@@ -1,3 +1,4 @@
+/** Tests the exit codes and messages for invalid command lines. */
 import { EXIT_CONFLICT, EXIT_FAILED, EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { Nodes, OFFLINE, table, usage } from './cli-errors-kit.ts'
@@ -192,7 +193,7 @@ describe('join', () => {
         'an expired token',
         async () => {
           const text = await nodes.token('up', '--ttl', '1s')
-          // Its issuer says when its time has passed.
+          // The issuer decides when the token has expired.
           await vi.waitUntil(
             async () => (await must('token', 'list', ...at('up'))).includes('expired'),
             { timeout: 30_000, interval: 100 },
@@ -324,7 +325,7 @@ describe('up', () => {
     } finally {
       delete process.env[name]
     }
-    // Nothing of it stays.
+    // The failed start leaves no daemon behind.
     expect((await mycelium('status', ...at('down'))).stderr).toMatch(/no node runs here/)
   })
 })

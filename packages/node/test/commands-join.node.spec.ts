@@ -23,7 +23,7 @@ afterAll(async () => {
   await place[Symbol.asyncDispose]()
 })
 
-/** Runs a program with that as its input. */
+/** Runs a program with the given standard input. */
 async function feed(command: readonly string[], input: string) {
   const [name = '', ...args] = command
   const child = spawn(name, args, { stdio: ['pipe', 'pipe', 'pipe'] })
@@ -53,7 +53,7 @@ it('takes a token from the file that a variable names', async () => {
 it('asks for a token at a terminal, and shows nothing of it', async () => {
   const secret = (await token()).trim()
   const command = [...program, 'join', ...at('typed')].join(' ')
-  // Its own pseudo-terminal (script(1) of util-linux), which would echo what is typed too early.
+  // script(1) of util-linux provides a pseudo-terminal, which would echo input typed too early.
   const child = spawn('script', ['-qec', command, '/dev/null'], { stdio: ['pipe', 'pipe', 'pipe'] })
   let shown = ''
   child.stdout.on('data', (chunk: Buffer) => {

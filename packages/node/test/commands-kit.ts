@@ -1,4 +1,4 @@
-/** The command line, run in this process, and nodes for it to talk to. */
+/** Runs the command line in this process, and starts nodes for it to talk to. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -14,11 +14,11 @@ import { configOf } from '../src/read-config.ts'
 export interface Outcome {
   readonly exitCode: number
   readonly stdout: string
-  /** Without the line that a command adds when it is slow. */
+  /** Standard error, without the line that a command adds when it is slow. */
   readonly stderr: string
 }
 
-/** On a busy machine any command may take so long that it says what it waits for. */
+/** Removes the "waiting for" note, which any command may print on a busy machine. */
 function withoutWaiting(stderr: string): string {
   return stderr.replace(/^waiting for .*\n/m, '')
 }
@@ -33,14 +33,17 @@ export async function mycelium(...args: string[]): Promise<Outcome> {
   return { exitCode, stdout: written.stdout, stderr: withoutWaiting(written.stderr) }
 }
 
-/** As {@link mycelium}. @returns what it printed @throws it failed */
+/**
+ * Like {@link mycelium}, but returns standard output.
+ * @throws if the command fails
+ */
 export async function must(...args: string[]): Promise<string> {
   const { exitCode, stdout, stderr } = await mycelium(...args)
   if (exitCode !== 0) throw new Error(`mycelium ${args.join(' ')}: ${exitCode}, ${stderr}`)
   return stdout
 }
 
-/** A folder in which nothing of this machine's configuration counts. */
+/** A temporary directory for test nodes, isolated from this machine's configuration. */
 export class Place implements AsyncDisposable {
   readonly folder: string = mkdtempSync(join(tmpdir(), 'mycelium-test-'))
   readonly #daemons: Daemon[] = []
@@ -61,7 +64,7 @@ export class Place implements AsyncDisposable {
     return path
   }
 
-  /** Starts the node of a data folder, on a free port of the loopback. */
+  /** Starts the node of a data directory on a free loopback port. */
   async start(
     name: string,
     values: Partial<NodeConfig> = {},

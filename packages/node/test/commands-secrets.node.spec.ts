@@ -1,3 +1,4 @@
+/** Checks that no secret leaks into support bundles, logs or process lists. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync, statSync } from 'node:fs'
@@ -19,7 +20,9 @@ const KEY_BYTES = 32
 
 let place: Place
 let daemon: ChildProcess | undefined
-/** Everything that anybody could have read meanwhile, except what was asked for. */
+/**
+ * Everything that others could have read during the run, except for explicitly requested output.
+ */
 const seen: { readonly where: string; readonly bytes: Buffer }[] = []
 
 beforeEach(() => {
@@ -37,18 +40,18 @@ function start(...args: readonly string[]): ChildProcess {
   return spawn(process.execPath, [BUNDLE, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
 }
 
-/** As everybody can see them. */
+/** Records the command lines of all processes, which any user can read. */
 function lookAtProcesses(): void {
   for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
     try {
       seen.push({ where: `process ${pid}`, bytes: readFileSync(`/proc/${pid}/cmdline`) })
     } catch {
-      // It has gone.
+      // The process has exited.
     }
   }
 }
 
-/** Runs a command as a person does, looked at from outside. */
+/** Runs a command in a child process, and records what others can see of it. */
 async function command(...args: readonly string[]): Promise<{ stdout: string; stderr: string }> {
   const child = start(...args)
   const [stdout, stderr] = [text(child.stdout!), text(child.stderr!)]
@@ -69,14 +72,14 @@ function lookAtFiles(folder: string, except: readonly string[]): void {
   }
 }
 
-/** Every string of bytes in it that is as long as a key. */
+/** Returns every byte string in a value that has the length of a key. */
 function keysIn(value: CborValue): Uint8Array[] {
   if (value instanceof Uint8Array) return value.length === KEY_BYTES ? [value] : []
   if (Array.isArray(value)) return value.flatMap(keysIn)
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(keysIn) : []
 }
 
-/** The private keys and the isolation keys of a node. */
+/** Returns the private keys and the isolation keys of a node. */
 async function keysOf(name: string): Promise<Uint8Array[]> {
   await using store = await createFileStore({ folder: `${place.path(name)}/identity` })
   const keys: Uint8Array[] = []
@@ -142,7 +145,7 @@ it('no secret of a run stands in bundles, logs, the audit log, or lists of proce
     forms.some((form) => bytes.includes(form)) ? [where] : [],
   )
   expect(found).toEqual([])
-  // What would find them finds them.
+  // As a control, the same search does find the key in its own file.
   const stored = readFileSync(`${place.path('first')}/identity/node-key`)
   expect(forms.some((form) => stored.includes(form))).toBe(true)
   expect(seen.some(({ where }) => where.startsWith('process'))).toBe(true)

@@ -1,4 +1,4 @@
-/** Commands, against daemons that say nothing, little, or what a test wants. */
+/** Tests commands against fake daemons that are silent or give scripted responses. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
@@ -27,7 +27,7 @@ afterEach(async () => {
   await place[Symbol.asyncDispose]()
 })
 
-/** Whatever is asked, this is done about it. */
+/** Starts a fake daemon that handles every request with `listener`. */
 async function daemon(listener: RequestListener): Promise<void> {
   const server = createServer(listener).listen(socket)
   await once(server, 'listening')
@@ -120,7 +120,7 @@ it('status --wait that SIGTERM ends says nothing', async () => {
   const output = Promise.all([text(child.stdout), text(child.stderr)])
   let looks = 0
   await daemon((_, response) => {
-    // Then it waits for its next look.
+    // After this response, the command waits for its next poll.
     response.on('close', () => {
       if (++looks === 2) child.kill('SIGTERM')
     })
@@ -138,7 +138,7 @@ it('kv get reads all pages of a prefix, as of one revision', async () => {
     const input = one.input as CommandOptions<'kv.get'>
     asked.push(input)
     const from = input.after === undefined ? 0 : keys.indexOf(input.after) + 1
-    // As large values make it: fewer than asked for.
+    // Return fewer items than requested, as happens with large values.
     const items = keys.slice(from, from + Math.min(input.limit!, 1)).map((key) => ({
       key,
       value: Buffer.from('v').toString('base64'),

@@ -22,7 +22,7 @@ afterEach(async () => {
     try {
       process.kill(pid, 'SIGKILL')
     } catch {
-      // It has ended, as it should.
+      // The process has already exited, as expected.
     }
   }
   started.clear()
@@ -46,7 +46,7 @@ async function statusOf(...where: string[]): Promise<NodeStatus> {
   return JSON.parse(text) as NodeStatus
 }
 
-/** Waits until it has lived for longer than an orphan may. */
+/** Waits until the daemon has run for longer than an orphaned one would. */
 async function untilOld(...where: string[]): Promise<void> {
   const { uptimeMs } = await statusOf(...where)
   for (;;) {
@@ -78,7 +78,7 @@ describe('up --dev', () => {
     expect(status.members.map(({ isSelf }) => isSelf)).toEqual([true])
     expect(status.listening).toEqual([expect.stringMatching(/^\/ip4\/127\.0\.0\.1\/tcp\//)])
 
-    // It can do what a network can.
+    // The dev network is fully functional: another node can join it.
     const token = await must('token', 'create', ...where)
     await must('join', ...at('second'), '--token-file', place.put('token', token))
 

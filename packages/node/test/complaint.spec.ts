@@ -1,9 +1,10 @@
+/** Checks that validation errors use our own one-line wording instead of zod's. */
 import { examine } from '@mycelium/component'
 import { describe, expect, it } from 'vitest'
 import * as z from 'zod'
 import { BUILT_IN } from '../src/composition.ts'
 
-/** As the library says it, in any of its messages. */
+/** Matches the wording of zod's own messages. */
 const FOREIGN = /Invalid|Too (?:big|small)|expected|received|Unrecognized/
 
 const SCHEMAS: readonly (readonly [string, z.ZodType])[] = [

@@ -32,7 +32,7 @@ export async function runFirstContainer(house: House, directory: string): Promis
       return PAGE.test(said) ? undefined : said
     }, 'the page of nginx')
 
-  // This process has no way into the LAN, so it fills the registries through one of its own.
+  // This process cannot reach the LAN, so it fills the registries through a local one.
   execFileSync('ip', ['link', 'set', 'lo', 'up'])
   const own = await startLocalRegistry({ prefix: [], address: '127.0.0.1', directory })
   const { archivePath } = await prepareContainerArchive('nginx')

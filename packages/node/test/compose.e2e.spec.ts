@@ -1,3 +1,4 @@
+/** Runs programs/compose.ts, the end-to-end test of a Compose project. */
 import { localRegistryLack } from '@mycelium/compose/testing'
 import { prepareShop } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'

@@ -1,3 +1,4 @@
+/** Runs the programs of end-to-end tests in their own PID and network namespaces. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync } from 'node:fs'
@@ -11,10 +12,10 @@ import { Place } from './commands-kit.ts'
 const CONTAINER = ['--net', '--pid', '--fork', '--kill-child', '--mount-proc']
 
 const why = process.geteuid?.() === 0 ? whyNotContained() : 'it needs root'
-/** For the name of a test; empty: it can run. */
+/** A suffix for the name of a skipped test, or an empty string if it can run. */
 export const NOT_CONTAINED = why && ` (not tried: ${why})`
 
-/** The same for a test whose gateway needs passt. */
+/** The same kind of suffix, for a test whose gateway needs passt. */
 export const NO_PASST = hasPasst() ? '' : ' (not tried: passt is not installed)'
 
 /** Runs one of `programs/` as the first process of a PID namespace, and expects its success. */

@@ -11,7 +11,7 @@ import { must } from './commands-kit.ts'
 
 const bin = fileURLToPath(new URL('../src/bin.ts', import.meta.url))
 
-/** There is no addon for such a machine. */
+/** Node options that fake an architecture for which there is no addon. */
 const NO_ADDON = [
   '--import',
   "data:text/javascript,Object.defineProperty(process, 'arch', { value: 'none' })",
@@ -57,7 +57,7 @@ describe('the clock of a daemon', () => {
   })
 })
 
-/** CLOCK_BOOTTIME with timers that stand still while the machine sleeps, as those of Node do. */
+/** Simulates CLOCK_BOOTTIME with timers that pause while the machine sleeps, as Node's do. */
 function sleepyClock() {
   const awake = createVirtualClock()
   let asleepMs = 0
@@ -72,7 +72,7 @@ function sleepyClock() {
   return { clock, awake, sleep }
 }
 
-/** @returns warnings of a daemon that became ready, and ended when it was told to */
+/** Starts a daemon, stops it once it is ready, and returns its warnings. */
 async function warningsOf(options: readonly string[]): Promise<readonly string[]> {
   const args = ['--conditions=@mycelium/source', ...options, bin, 'up', '--dev']
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] })

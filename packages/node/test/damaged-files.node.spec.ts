@@ -1,4 +1,6 @@
-/** Each file of a data folder as a power failure may leave it, and the remedy that is named. */
+/**
+ * Damages each file of a data directory as a power failure might, and checks the suggested remedy.
+ */
 import { execFileSync } from 'node:child_process'
 import { globSync, rmSync, writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest'
@@ -15,7 +17,7 @@ function remove(...names: readonly string[]): void {
   for (const name of names) rmSync(place.path(`node/${name}`), { recursive: true, force: true })
 }
 
-/** @returns its path */
+/** Empties a file of the node, and returns its path. */
 function empty(pattern: string): string {
   const [path = place.path(`node/${pattern}`)] = pathsOf(pattern)
   writeFileSync(path, '', { mode: 0o600 })

@@ -1,4 +1,4 @@
-/** Nodes by name, and the commands about their decisions. */
+/** Manages named test nodes, and runs the commands for proposals and decisions on them. */
 import type { NodeStatus } from '@mycelium/component'
 import { expect, vi } from 'vitest'
 import { must, mycelium, type Outcome, Place } from './commands-kit.ts'
@@ -30,7 +30,10 @@ export class Garden extends Place {
     return this.ask(name, 'decisions')
   }
 
-  /** @param by - absent: it makes the network */
+  /**
+   * Adds a node to the network.
+   * @param by - the node that admits it; without one, it creates the network
+   */
   async enter(name: string, by?: string, type = 'sclerotium-dedicated'): Promise<void> {
     this.ids[name] = (await this.ask<{ node: string }>(name, 'identity show')).node
     if (by === undefined) return void (await this.do(name, 'init --name garden'))
@@ -38,7 +41,7 @@ export class Garden extends Place {
     await this.do(name, `join --token-file ${token}`)
   }
 
-  /** Until each of them is ready, and connected to these and no others. */
+  /** Waits until each of these nodes is ready, and connected to exactly this set. */
   async meet(names: readonly string[]): Promise<void> {
     for (const name of names) {
       await eventually(async () => {
@@ -49,14 +52,17 @@ export class Garden extends Place {
     }
   }
 
-  /** The first proposes, and the others approve. @returns its id */
+  /**
+   * Proposes on the first node and approves on the others.
+   * @returns the proposal's id
+   */
   async propose([first = '', ...others]: Iterable<string>, what: string): Promise<string> {
     const { proposal } = await this.ask<{ proposal: { id: string } }>(first, `propose ${what}`)
     for (const name of others) await eventually(() => this.do(name, `approve ${proposal.id}`))
     return proposal.id
   }
 
-  /** Until a command prints this on each of them. */
+  /** Waits until a command prints `text` on each of these nodes. */
   async shows(names: Iterable<string>, line: string, text: string | RegExp): Promise<void> {
     for (const name of names)
       await eventually(async () => expect(await this.do(name, line)).toMatch(text))

@@ -1,4 +1,6 @@
-/** One network through its life: each test goes on from the one before. */
+/**
+ * Tests decisions on one network. Each test continues from the state that the previous one left.
+ */
 import { cpSync, existsSync, globSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { Daemon } from '../src/daemon.ts'
@@ -8,7 +10,7 @@ let garden: Garden
 const daemons = new Map<string, Daemon>()
 
 async function start(name: string): Promise<void> {
-  // Each start has another port.
+  // A node gets a new port each time it starts.
   const peers = [...daemons.values()].flatMap(({ status: { listening, node } }) =>
     listening.map((address) => `${address.split('/p2p/')[0]}/p2p/${node}`),
   )
@@ -80,7 +82,7 @@ it('admits with one of two dead, and seats the new full nodes', async () => {
     /3 of 4 full nodes must agree; tolerates 1 Byzantine node[^]*copies 2/,
   )
   await garden.shows('a', `trust ${garden.ids['d']}`, /became a member +10 /)
-  // They can earn no trust where no tasks run.
+  // Nodes cannot earn trust in a network that runs no tasks.
   await garden.meet(['a', 'b', 'c', 'd'])
   await garden.do('a', 'volume create vault --size 16M --class critical --copies 3')
   await garden.do('a', 'volume delete vault')

@@ -1,3 +1,4 @@
+/** Tests that a running node and its peer report the deletion of the node's files. */
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it, vi } from 'vitest'

@@ -1,10 +1,11 @@
+/** Checks that the demo leaves nothing behind when it is interrupted. */
 import { describe, expect, it } from 'vitest'
 import { endCommand, NOTHING_LEFT, type Seen, waysOf } from './ended-command.ts'
 
-/** The line that is redrawn on a terminal, once at least. */
+/** Matches the status line once it has been redrawn on a terminal. */
 const REDRAWN = /\x1b\[2K[^\n]*keys acknowledged/
 
-/** A guest is protected on its network; on a terminal somebody has seen its figures. */
+/** Returns whether the guest is protected and, on a terminal, its figures have been shown. */
 function isProtected({ family, output }: Seen, isInTerminal: boolean): boolean {
   const guests = family.filter(({ name }) => name.startsWith('qemu')).length
   return (
@@ -14,7 +15,7 @@ function isProtected({ family, output }: Seen, isInTerminal: boolean): boolean {
   )
 }
 
-/** A network forms and a guest boots first, on a machine that may do other things too. */
+/** The timeout allows for forming a network and booting a guest on a busy machine. */
 const TIMEOUT_MS = 300_000
 
 describe('npm run demo leaves nothing behind after', { timeout: TIMEOUT_MS }, () => {

@@ -1,3 +1,4 @@
+/** Runs the demo and the failover drill with real guests. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
@@ -32,7 +33,7 @@ async function mycelium<Report>(
   readonly files: readonly string[]
 }> {
   const folder = mkdtempSync(join(tmpdir(), 'failover-e2e-'))
-  chmodSync(folder, 0o711) // started by root, QEMU runs as somebody else
+  chmodSync(folder, 0o711) // under root, QEMU runs as another user
   const child = spawn(process.execPath, [BUNDLE, ...args, '-o', 'json'], {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: { ...process.env, ...env, TMPDIR: folder },
@@ -50,7 +51,9 @@ async function mycelium<Report>(
   return { code, report, progress, files: readdirSync(folder) }
 }
 
-/** A network forms, a guest boots and is protected again after each death. */
+/**
+ * The timeout allows for forming a network, booting a guest and protecting it after each failure.
+ */
 const TIMEOUT_MS = 600_000
 
 const why = whyNotContained()
@@ -74,7 +77,7 @@ it('the demo without unshare(1) shows a guest alone, and says that it is not all
 })
 
 describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
-  // check:first-command has the deaths `node` and `plug`. `loss` waits 30 s for a replacement.
+  // check:first-command covers the failures `node` and `plug`. `loss` waits 30 s for a replacement.
   it('with a Redis loses neither keys nor its client in a restart, a move and a cut', async () => {
     const deaths = ['daemon', 'move', 'cut']
     const kills = ['--kills', `${deaths.length}`, '--deaths', deaths.join()]

@@ -1,4 +1,4 @@
-/** `deploy` and `run` up to their call of a daemon. */
+/** Tests `deploy` and `run` up to the point where they call a daemon. */
 import { execFileSync } from 'node:child_process'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { mycelium, type Outcome, Place } from './commands-kit.ts'
@@ -52,7 +52,7 @@ beforeAll(async () => {
   place.put('shop/compose.yaml', powerShell(pasted))
   place.put('shop/.env', powerShell('GIVEN=hunter2\nPORT=5433\n'))
   place.put('shop/init/a.sql', 'hunter2')
-  // The first fetches Compose.
+  // The first plan downloads Compose.
   await planOf('deploy', shop)
 }, 600_000)
 afterAll(async () => {

@@ -6,9 +6,9 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 
-/** Bound on one wait: a busy machine starts a daemon in seconds. */
+/** The timeout for one wait. A busy machine takes seconds to start a daemon. */
 const PATIENCE = { timeout: 60_000, interval: 100 }
-/** Bound on all, where the image of the guest must be made first. */
+/** The timeout for the whole test, which may have to build the guest image first. */
 const TEST_MS_MAX = 300_000
 
 interface Deployed {
@@ -39,7 +39,7 @@ it(
     const args = ['up', ...at, '--listen', '/ip4/127.0.0.1/tcp/0']
     const daemon = spawn(process.execPath, [BUNDLE, ...args], { stdio: 'ignore' })
     onTestFinished(async () => {
-      // Hosts of VMs go on without their daemon.
+      // A VM's host process outlives its daemon, so stop the VM first.
       await mycelium('vm', 'stop', 'legacy-app-vm', ...at)
       const exited = once(daemon, 'exit')
       daemon.kill('SIGTERM')
@@ -61,7 +61,7 @@ it(
     const planned = await ask(...small, '--plan')
     const created = await ask(...small)
     expect(created).toMatchObject({ outcome: 'created', vm })
-    // Plan, result and status all warn of emulation, or none does.
+    // The plan, the result and the status either all warn of emulation, or none does.
     const isEmulated = created.vm?.accelerator === 'tcg'
     for (const { warnings } of [planned, created]) {
       expect(warnings.some((line) => /is emulated.* To do: /.test(line))).toBe(isEmulated)

@@ -1,4 +1,4 @@
-/** The dev network of docs/tutorials/first-network.md, typed at a terminal as it stands there. */
+/** Types the dev network commands of docs/tutorials/first-network.md into a terminal, verbatim. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -31,13 +31,13 @@ async function whyNot(): Promise<string> {
 
 interface Terminal {
   readonly child: ChildProcess
-  /** All that was shown so far. */
+  /** Returns everything that the terminal has shown so far. */
   readonly shown: () => string
 }
 
-/** Types a command where a terminal is, as `script` of util-linux makes one. */
+/** Runs a command in a pseudo-terminal, using `script` of util-linux. */
 function type(command: string, env: NodeJS.ProcessEnv): Terminal {
-  // Without `exec` dash stays in between, and it is its death of Ctrl-C that `script` reports.
+  // Without `exec`, dash would remain the parent, and `script` would report its death from Ctrl-C.
   const child = spawn('script', ['-qefc', `exec ${command}`, '/dev/null'], {
     env: { ...env, SHELL: '/bin/sh' },
     stdio: ['pipe', 'pipe', 'inherit'],
@@ -47,7 +47,7 @@ function type(command: string, env: NodeJS.ProcessEnv): Terminal {
   return { child, shown: () => stripVTControlCharacters(shown).replaceAll('\r', '') }
 }
 
-/** One question to a Redis server. */
+/** Sends PING to a Redis server, and returns the reply. */
 async function ping(endpoint: string): Promise<string> {
   const [host = '', port] = endpoint.split(':')
   const socket = connect({ host, port: Number(port) })
@@ -63,7 +63,7 @@ it.skipIf(lack !== '')(
     const program = join(folder, 'mycelium')
     writeFileSync(program, `#!/bin/sh\nexec '${process.execPath}' '${BUNDLE}' "$@"\n`)
     chmodSync(program, 0o755)
-    // As at a shell: npm has not called it, and no folder is named.
+    // Imitate a user's shell, which has no npm variables and sets no directory.
     const inherited = Object.entries(process.env).filter(([name]) => !/^(npm|MYCELIUM)_/.test(name))
     const PATH = `${folder}:${process.env['PATH'] ?? ''}`
     const env = { ...Object.fromEntries(inherited), PATH, TMPDIR: folder }

@@ -4,7 +4,7 @@ import { run } from '../src/cli.ts'
 
 test('examines this machine', async () => {
   const report = await doctor()
-  // What the demo needs is here, or its end-to-end test could not pass either.
+  // This machine meets the demo's requirements, or its end-to-end test could not pass either.
   expect(report.checks.filter(({ status }) => status === 'fail')).toEqual([])
   expect(report.ok).toBe(true)
   expect(report.checks.map(({ name }) => name)).toEqual([

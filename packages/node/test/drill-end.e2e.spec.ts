@@ -1,3 +1,4 @@
+/** Checks that a drill leaves nothing behind when it is interrupted. */
 import { describe, expect, it } from 'vitest'
 import { endCommand, NOTHING_LEFT, type Seen, waysOf } from './ended-command.ts'
 import { commandLineOf } from './process-family.ts'
@@ -5,7 +6,7 @@ import { commandLineOf } from './process-family.ts'
 const NODES = 3
 const ARGS = ['run', '--silent', 'mycelium', '--', 'drill', 'network', '--nodes', `${NODES}`]
 
-/** The first has founded the network, the others have joined. */
+/** Returns whether the first node has created the network and the others have joined. */
 const hasFormed = ({ family, output }: Seen): boolean =>
   output.includes('joined by token') &&
   family.filter((member) => commandLineOf(member).includes('up')).length >= NODES

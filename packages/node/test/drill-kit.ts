@@ -1,3 +1,4 @@
+/** Runs a drill in a child process, optionally with a known bug injected. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
@@ -11,7 +12,10 @@ const WITH_BUG = [
   fileURLToPath(new URL('../src/bin.ts', import.meta.url)),
 ]
 
-/** Types are stripped once. What runs of changed sources is no coverage. */
+/**
+ * The environment for a run from the sources. The cache strips types only once, and patched sources
+ * must not count toward coverage.
+ */
 const OF_SOURCES = {
   NODE_COMPILE_CACHE: fileURLToPath(
     new URL('../../../node_modules/.cache/sources', import.meta.url),
@@ -19,7 +23,10 @@ const OF_SOURCES = {
   NODE_V8_COVERAGE: '',
 }
 
-/** @param bug - of `programs/known-bug.ts` */
+/**
+ * Runs a drill and returns its report.
+ * @param bug - a name from `programs/known-bug.ts`
+ */
 export async function runDrill<Report>(
   args: readonly string[],
   signal: AbortSignal,

@@ -1,6 +1,6 @@
 /**
- * Runs a command of this checkout as a person does, ends it in one of several ways, and tells what
- * is left. A terminal is a real one, made by `script` (Debian: bsdutils, which every system has).
+ * Runs a command of this checkout as a user would, ends it in one of several ways, and reports what
+ * it left behind. Terminals are real ones, created by `script` (from Debian's essential bsdutils).
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -22,13 +22,15 @@ import {
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 
-/** Bound on the end where it is noticed at the next line of output: that of a test of minutes. */
+/**
+ * The timeout for a command that notices its end only when it next prints, which may take minutes.
+ */
 const NEXT_LINE_TIMEOUT_MS = 120_000
 
 const CTRL_C = '\x03'
 
 interface Running {
-  /** npm, or the terminal that it runs in. */
+  /** The npm process, or the terminal that it runs in. */
   readonly child: ChildProcess
   readonly pid: number
 }
@@ -36,11 +38,11 @@ interface Running {
 interface Way {
   readonly isInTerminal: boolean
   readonly end: (running: Running) => unknown
-  /** Bound on the end of all processes; by default the one of {@link survivors}. */
+  /** The timeout for all processes to exit. It defaults to that of {@link survivors}. */
   readonly timeoutMs?: number
 }
 
-/** Whatever ends a command. */
+/** The ways to end a command, by name. */
 export const ways: Readonly<Record<string, Way>> = {
   'Ctrl-C': { isInTerminal: true, end: ({ child }) => child.stdin?.write(CTRL_C) },
   'Ctrl-C, impatiently': {
@@ -58,10 +60,13 @@ export const ways: Readonly<Record<string, Way>> = {
   },
 }
 
-/** Of the demo, which has its own containers; it takes longer until it is under way. */
+/** The ways that are tested on the demo, which has its own containers and is slower to start. */
 const WAYS_OF_DEMO = ['Ctrl-C', 'SIGKILL to npm']
 
-/** Each way ends one of two commands, which notice their end by the same code. */
+/**
+ * Returns the ways to test on a command. The two commands share their shutdown code, so each way is
+ * tested on only one.
+ */
 export function waysOf(command: 'demo' | 'drill'): [string, Way][] {
   return Object.entries(ways).filter(
     ([name]) => WAYS_OF_DEMO.includes(name) === (command === 'demo'),
@@ -73,7 +78,7 @@ export interface Leftovers {
   readonly processes: readonly string[]
   readonly sharedMemory: readonly string[]
   readonly namespaces: readonly string[]
-  /** In its temporary folder. */
+  /** The files left in its temporary directory. */
   readonly files: readonly string[]
 }
 
@@ -84,17 +89,17 @@ export const NOTHING_LEFT: Leftovers = {
   files: [],
 }
 
-/** What a command that runs looks like from outside. */
+/** The processes and output of a running command. */
 export interface Seen {
   readonly family: readonly Process[]
-  /** Both streams, as they came. */
+  /** Standard output and standard error, in arrival order. */
   readonly output: string
 }
 
 /**
  * Starts `npm ARGS`, waits until `isUnderWay`, ends it in this way, and returns what is left.
  *
- * @throws it ended by itself, or was not under way in time; with all that it said
+ * @throws if it exited by itself or was not under way in time; the error includes its output
  */
 export async function endCommand(
   way: Way,
@@ -102,7 +107,7 @@ export async function endCommand(
   isUnderWay: (seen: Seen) => boolean,
 ): Promise<Leftovers> {
   const folder = mkdtempSync(join(tmpdir(), 'ended-'))
-  chmodSync(folder, 0o711) // started by root, QEMU runs as somebody else
+  chmodSync(folder, 0o711) // under root, QEMU runs as another user
   const sharedMemoryLeft = watchSharedMemory()
   const running = start(way, args, folder)
   const exited = once(running.child, 'exit')
@@ -120,7 +125,7 @@ export async function endCommand(
     using namespaces = foreignNamespaces(family)
     way.end(running)
     await survivors(family, way.timeoutMs)
-    // Those too that were started at the last moment, and have no parent any more.
+    // Include processes that started at the last moment and have lost their parent.
     const known = new Set(family.map(({ pid }) => pid))
     const strays = withEnvironment(`TMPDIR=${folder}`).filter(({ pid }) => !known.has(pid))
     family = [...family, ...strays]
@@ -135,26 +140,26 @@ export async function endCommand(
   } catch (cause) {
     throw new Error(`npm ${args.join(' ')} said:\n${output}`, { cause })
   } finally {
-    killAll(family) // a test that failed must not be in the way of the next
+    killAll(family) // a failed test must not disturb the next one
     rmSync(folder, { recursive: true, force: true })
   }
 }
 
 function start({ isInTerminal }: Way, args: readonly string[], folder: string): Running {
-  // A terminal of 0 columns, which `script` makes without one of its own, nobody has.
+  // Without a terminal of its own, `script` would create an unrealistic one with 0 columns.
   const line = `stty cols 100 rows 30; exec npm ${args.join(' ')}`
   const [program, programArgs] = isInTerminal
     ? ['script', ['--quiet', '--flush', '--return', '--command', line, '/dev/null']]
     : ['npm', args]
   const child = spawn(program, programArgs, {
     cwd: root,
-    detached: true, // a group of its own, as a terminal gives it one
-    // Of a terminal, its keyboard.
+    detached: true, // its own process group, as in a terminal
+    // For a terminal, standard input is the keyboard.
     stdio: [isInTerminal ? 'pipe' : 'ignore', 'pipe', 'pipe'],
-    // Not measured: what is covered are the sources, and each process would write 9 MB.
+    // Disable coverage, which is measured on the sources. Each process would write 9 MB.
     env: { ...process.env, TMPDIR: folder, NODE_V8_COVERAGE: undefined },
   })
-  child.on('error', () => {}) // no pid says it
+  child.on('error', () => {}) // the missing pid reports this below
   child.stdin?.on('error', () => {}) // the terminal is gone
   const { pid } = child
   if (pid === undefined) throw new Error(`${program} did not start; script is in Debian's bsdutils`)

@@ -1,3 +1,4 @@
+/** Tests how the daemon tunes V8's optimizing compiler. */
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'

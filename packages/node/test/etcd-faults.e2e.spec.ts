@@ -1,3 +1,4 @@
+/** Runs programs/etcd-faults.ts, which checks the etcd API for linearizability under faults. */
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'

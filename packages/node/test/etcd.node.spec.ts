@@ -1,4 +1,4 @@
-/** The component `etcd`: its commands, and what it gives to Kubernetes. */
+/** Tests the `etcd` component: its commands, and the interface that it provides to Kubernetes. */
 import { once } from 'node:events'
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'

@@ -17,10 +17,13 @@ import { guestKernelArguments, type GuestLoad, prepareGuestImage } from '@myceli
 import { onTestFinished } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 
-/** What is empty around a damaged byte. */
+/** The size of the empty region around a corrupted byte. */
 const EMPTY_BYTES = 2 ** 20
 
-/** The bound on all waits of a test together. It ends first, to say what the test waited for. */
+/**
+ * The total timeout for a test's waits. It expires before the test's own, to report what was
+ * awaited.
+ */
 const PATIENCE_MS = 110_000
 
 const PROGRAM = { path: BUNDLE, nodeArguments: [] }
@@ -29,7 +32,7 @@ export interface FaultKit {
   readonly cluster: Cluster
   readonly folder: string
   readonly signal: AbortSignal
-  /** An active whose guest prints, and a backup in sync. */
+  /** Starts an active host whose guest is printing, and an in-sync standby. */
   protectedPair(): Promise<{ readonly active: HostProcess; readonly backup: HostProcess }>
   protect(active: HostProcess, backup: HostProcess): Promise<void>
 }
@@ -39,7 +42,7 @@ export interface FaultInit {
   readonly changes?: Partial<ClusterInit>
 }
 
-/** Ends all that it started when the test has finished. */
+/** Creates a cluster, whose processes are ended when the test finishes. */
 export async function makeFaultKit({ load, changes }: FaultInit = {}): Promise<FaultKit> {
   const folder = await mkdtemp(join(tmpdir(), 'mycelium-fault-'))
   const qemu = await probeQemu()
@@ -94,15 +97,15 @@ export async function ticks(host: HostProcess, count: number, signal: AbortSigna
   await host.until(() => (host.lastTick?.tick ?? 0) >= from + count, signal)
 }
 
-/** Kills an active host and its QEMU as a power failure would: at once. */
+/** Kills an active host and its QEMU at once, as a power failure would. */
 export function killHost(host: HostProcess): void {
   host.kill('SIGKILL')
   signalIfAlive(host.qemuPid, 'SIGKILL')
 }
 
 /**
- * Changes one byte of the memory that a waiting QEMU holds, as a broken RAM chip would: in a page
- * that is empty, and among many empty ones, so that its guest has no use for it soon.
+ * Corrupts one byte in the memory of a waiting QEMU, as a faulty RAM chip would. It picks an empty
+ * page among many empty ones, which the guest is unlikely to use soon.
  */
 export function damageMemory({ qemuPid }: HostProcess): void {
   const folder = `/proc/${qemuPid}/fd`
@@ -129,6 +132,6 @@ export function signalIfAlive(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal)
   } catch {
-    // It is gone, which is what the caller wants or will find out.
+    // The process is gone, which the caller either wants or will notice.
   }
 }

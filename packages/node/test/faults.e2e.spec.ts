@@ -1,3 +1,4 @@
+/** Injects faults into real host processes and guests, and checks how replication reacts. */
 import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
@@ -22,7 +23,7 @@ describe('the guest ends by itself', () => {
     const kit = await makeFaultKit({ load: { exit: { how: 'reboot', atTick: 200 } } })
     const { active, backup } = await kit.protectedPair()
     await active.until(() => active.status.includes('the guest restarted'), kit.signal)
-    // Its counter begins anew.
+    // The guest's counter starts again from zero.
     await active.until(() => (active.lastTick?.tick ?? 1_000) < 100, kit.signal)
     await ticks(active, 20, kit.signal)
     killHost(active)
@@ -51,7 +52,7 @@ describe('a backup dies', () => {
     const { active, backup } = await kit.protectedPair()
     let current = backup
     for (let round = 0; round < 2; round++) {
-      // Kill it right when it says that it has applied: the next epoch is on its way or half there.
+      // Kill the standby just after it applies a checkpoint, while the next one is in transit.
       const { lastApplied } = current
       await current.until(() => current.lastApplied !== lastApplied, kit.signal)
       killHost(current)
@@ -74,12 +75,12 @@ describe('one byte of the memory of a backup changes by itself', () => {
     active.tell({ type: 'hashing', isOn: true })
     await active.until(() => active.lastEpoch?.mismatchPages === 0, kit.signal)
     damageMemory(backup)
-    // One that was compared before may still be on its way.
+    // A checkpoint that was compared before the damage may still be in transit.
     await active.until(() => active.lastEpoch?.mismatchPages !== 0, kit.signal)
     expect(active.lastEpoch?.mismatchPages).toBe(1)
     await backup.until(() => backup.lastApplied?.mismatchPages === 1, kit.signal)
 
-    // The takeover must find the page by itself, after an epoch that was not compared.
+    // The takeover must find the page by itself, after a checkpoint that was not compared.
     active.tell({ type: 'hashing', isOn: false })
     await backup.until(() => backup.lastApplied?.mismatchPages === undefined, kit.signal)
     killHost(active)
@@ -114,7 +115,7 @@ describe('the active host is stopped for longer than its lease', () => {
     await expectLife(active, kit.signal)
     for (const pid of [active.pid, guardPid, active.qemuPid]) process.kill(pid, 'SIGSTOP')
     await backup.until(() => backup.leaseEpoch > active.leaseEpoch, kit.signal)
-    // Nobody is continued yet: what ends now was ended by the kernel.
+    // No process has been resumed yet, so whatever exits now was killed by the kernel.
     const afterlife = lifeOf(active)
     await backup.until(() => !isRunning(active.qemuPid), kit.signal)
     for (const pid of [active.pid, guardPid, active.qemuPid]) signalIfAlive(pid, 'SIGCONT')
@@ -150,13 +151,13 @@ describe('the lease server', () => {
     await active.exited
     expect(active.ending?.text).toMatch(/^lease 1 on tested is lost: the guest was stopped$/)
     expect(isRunning(active.qemuPid)).toBe(false)
-    // Renewed at a third of its time, it ran for the rest, less drift and the time to stop; and
-    // never until another could have it.
+    // The lease is renewed after a third of its TTL. The guest ran for the remainder, less drift
+    // and the time to stop, and never until another host could have taken the lease.
     const stoppedAt = active.lastTick?.at ?? Number.NaN
     expect(stoppedAt).toBeGreaterThan(killedAt + ttlMs / 2)
     expect(stoppedAt).toBeLessThan(killedAt + ttlMs)
     expect(active.status.filter((text) => /lease|record/.test(text))).toEqual([])
-    // The backup asks for ever, and says it once.
+    // The standby retries forever, but reports the problem only once.
     const complaint = 'the lease server does not answer, trying again'
     await backup.until(() => backup.status.includes(complaint), kit.signal)
     expect(backup.status.filter((text) => text === complaint)).toHaveLength(1)
@@ -167,7 +168,7 @@ function lifeOf({ qemuPid, vcpuThreads }: HostProcess): GuestLife {
   return new GuestLife(qemuPid, vcpuThreads)
 }
 
-/** The guest runs, and that is seen: that it does not later says something. */
+/** Checks that a running guest is detected, so that a later negative result is meaningful. */
 async function expectLife(host: HostProcess, signal: AbortSignal): Promise<void> {
   const life = lifeOf(host)
   await ticks(host, 5, signal)
@@ -216,12 +217,12 @@ describe('somebody else', () => {
     const qmp = await connectQmp({ socket })
     const isTold = (): boolean => active.status.some((text) => text.includes('externally'))
     while (!isTold()) {
-      // While an epoch has the guest stand still, nobody can see that others want that too.
+      // An external pause goes unnoticed while a checkpoint has the guest paused, so retry.
       const { tick = 0 } = active.lastTick ?? {}
       await qmp.execute('stop')
       await active.until(() => isTold() || (active.lastTick?.tick ?? 0) > tick + 5, kit.signal)
     }
-    // Epochs would continue it: what was under way ends, and the guest stands still.
+    // Checkpoints would resume the guest. The one in progress finishes, and the guest stays paused.
     const atPause = active.lastTick?.tick
     const { status } = await qmp.execute('query-status')
     expect(status).toBe('paused')

@@ -1,4 +1,6 @@
-/** No server is reached from the networks that commands make: what they need is fetched before. */
+/**
+ * Checks that commands download what they need first, since their networks have no outside access.
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -11,7 +13,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { must } from './commands-kit.ts'
 
-/** Commands that make networks or guests of their own, and whether they need packages for them. */
+/** The commands that create their own networks or guests, and whether each needs packages. */
 const COMMANDS: Readonly<Record<string, boolean>> = {
   demo: true,
   'drill network': false,

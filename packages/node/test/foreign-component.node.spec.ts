@@ -1,4 +1,4 @@
-/** A component that the configuration names, in the program as people install it. */
+/** Tests a third-party component that the configuration loads into the bundled program. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
@@ -67,7 +67,7 @@ it('brings its command, route, setting, check and metric', async () => {
   expect(await must('status', ...at)).toMatch(/^toy +2 greeted$/m)
   expect(await must('audit', 'show', ...at)).toContain('command:toy-greet')
 
-  // Its record starts it, without a command.
+  // The component's stored record starts it, without any command.
   await stop()
   await up()
   await vi.waitFor(

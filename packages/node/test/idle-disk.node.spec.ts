@@ -1,3 +1,4 @@
+/** Checks that idle daemons write nothing to disk. */
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FullStatus } from '@mycelium/drills/testing'
@@ -7,14 +8,14 @@ import { createLogger } from '../src/logger.ts'
 import { must, Place } from './commands-kit.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 50 }
-/** A little more than a minute, for what is done each minute. */
+/** The observation period. It exceeds a minute, to include tasks that run once a minute. */
 const QUIET_MS = 65_000
-/** What a beginning leaves to be written comes within this: the audit log signs after 10 s. */
+/** The time within which startup writes finish. The audit log, for example, signs after 10 s. */
 const SETTLING_MS = 60_000
 
 /**
- * Time that goes one step in a turn of the event loop. So a message between the daemons of this
- * process takes some steps however busy the machine is, and nobody is taken for dead.
+ * A clock that advances one step per event loop turn. A message between this process's daemons
+ * therefore takes only a few steps however busy the machine is, and no node is presumed dead.
  */
 class SteppedClock implements Clock, Disposable {
   stepMs = 2
@@ -46,7 +47,10 @@ class SteppedClock implements Clock, Disposable {
   }
 }
 
-/** A write changes the time of its file, and a file that came and went that of its folder. */
+/**
+ * Lists modification times. A write changes its file's, and a short-lived file changes its
+ * directory's.
+ */
 function marksOf(folder: string): readonly string[] {
   return readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => {
     return `${name} ${statSync(join(folder, name), { throwIfNoEntry: false })?.ctimeMs}`
@@ -68,7 +72,7 @@ it('idle members write no byte in a minute, nor a line of their log', async () =
   const isWhole = (): boolean =>
     daemons.every(({ status }) => status.isReady && (status as FullStatus).primary.voters === 3)
   await vi.waitUntil(isWhole, PATIENCE)
-  // QEMU is asked in real time.
+  // The QEMU probe runs in real time, so wait for it.
   const probes = (): number => logger.recent.filter((line) => line.includes('hosted here')).length
   await vi.waitUntil(() => probes() === daemons.length, PATIENCE)
   clock.stepMs = 25

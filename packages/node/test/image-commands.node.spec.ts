@@ -36,7 +36,7 @@ const registry = createServer(({ url = '', headers }, response) => {
 let place: Place
 beforeAll(async () => {
   place = new Place()
-  // The log-ins of whoever runs the tests are not read.
+  // Do not read the registry credentials of the user who runs the tests.
   vi.stubEnv('REGISTRY_AUTH_FILE', place.put('auth.json', '{}'))
   await must('init', '--name', 'garden', '--data-dir', place.path('a'))
   await place.start('a', { vms: false })

@@ -1,4 +1,6 @@
-/** Calls a plugin as a kubelet does, with the numbers of csi.proto and of `pluginregistration`. */
+/**
+ * Calls a plugin as a kubelet does, with the field numbers of csi.proto and `pluginregistration`.
+ */
 import { bool, int64, message, type Message, string } from '@mycelium/grpc'
 import { callGrpc } from '@mycelium/test-support/grpc-call'
 
@@ -29,14 +31,14 @@ export class Kubelet {
   readonly staging: string
   #endpoint = ''
 
-  /** @param id - of the one volume that it knows */
+  /** @param id - the id of the only volume that it uses */
   constructor(folder: string, id: string) {
     this.#folder = folder
     this.#id = id
     this.staging = `${folder}/plugins/${id}/global mount`
   }
 
-  /** Where a pod has the volume. */
+  /** Returns the path at which the volume is mounted for a pod. */
   of(pod: string): string {
     return `${this.#folder}/pods/${pod}`
   }

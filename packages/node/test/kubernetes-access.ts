@@ -1,4 +1,4 @@
-/** Who gets into a cluster, and who is kept out. */
+/** Test steps that check who can and cannot access a Kubernetes cluster. */
 import assert from 'node:assert/strict'
 import type { Cluster } from './kubernetes-cluster.ts'
 import type { KubernetesMachine } from './kubernetes-machine.ts'
@@ -6,7 +6,7 @@ import type { KubernetesMachine } from './kubernetes-machine.ts'
 const API_PORT = 6_443
 const KUBELET_PORT = 10_250
 
-/** A port that is open answers within a millisecond. */
+/** Returns whether a port is reachable. An open one responds within a millisecond. */
 function reaches(from: KubernetesMachine, address: string, port = API_PORT): Promise<boolean> {
   const line = ['timeout', '2', 'bash', '-c', ': < "/dev/tcp/$0/$1"', address, `${port}`]
   return from.run(line).then(
@@ -15,7 +15,7 @@ function reaches(from: KubernetesMachine, address: string, port = API_PORT): Pro
   )
 }
 
-/** Ends with the port closed again. */
+/** Exposes the API, checks who can reach it, and closes the port again. */
 export async function exposeApi(cluster: Cluster): Promise<void> {
   const [{ outsider }, [one]] = [cluster, cluster.machines]
   const { address } = one.node
@@ -35,7 +35,7 @@ export async function exposeApi(cluster: Cluster): Promise<void> {
   cluster.say('a member without Kubernetes reaches the API only while it is exposed')
 }
 
-/** The rhizomorph is admitted, becomes an agent, and is revoked. */
+/** Admits the light node, makes it an agent, and revokes it. */
 export async function admitAndRevoke(cluster: Cluster): Promise<void> {
   const [{ outsider }, [one, two]] = [cluster, cluster.machines]
   const { id } = outsider.node

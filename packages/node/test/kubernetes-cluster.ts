@@ -1,4 +1,4 @@
-/** Three machines with stock Kubernetes, control planes on two, as a person sets them up. */
+/** Sets up stock Kubernetes on three machines, two with control planes, as a user would. */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import { STOCK_PROGRAMS } from '@mycelium/test-support/stock-programs'
 import { makeImages } from './kubernetes-images.ts'
 import { KubernetesMachine } from './kubernetes-machine.ts'
 
-/** Three times the minute that is the aim for the slowest step. */
+/** The timeout for a step: three times the one-minute target for the slowest. */
 const STEP_MS_MAX = 180_000
 const POLL_INTERVAL_MS = 500
 const CTR = [
@@ -28,9 +28,9 @@ type Three = readonly [KubernetesMachine, KubernetesMachine, KubernetesMachine]
 export class Cluster {
   readonly folder: string
   readonly machines: Three
-  /** A rhizomorph, at first without Kubernetes: the gateway of VMs. */
+  /** A light node that is the gateway for VMs. It starts without Kubernetes. */
   readonly outsider: KubernetesMachine
-  /** The server that kubectl is typed on. */
+  /** The server on which kubectl runs. */
   typedOn: KubernetesMachine
   readonly #signal: AbortSignal
   readonly #startedAt = performance.now()
@@ -55,7 +55,7 @@ export class Cluster {
     this.#signal = signal
   }
 
-  /** Forms it, uses it, takes it down, and ends this process: with 1 if anything failed. */
+  /** Forms the cluster, runs `use`, tears it down, and exits, with code 1 if anything failed. */
   async runAndExit(use: () => Promise<void>): Promise<never> {
     try {
       await this.#form()
@@ -104,7 +104,10 @@ export class Cluster {
     assert.equal(state, 'running', troubles.join('; '))
   }
 
-  /** @param more - words with spaces in them */
+  /**
+   * Runs kubectl.
+   * @param more - arguments that contain spaces
+   */
   kubectl(words: string, ...more: readonly string[]): Promise<string> {
     return this.typedOn.run([...this.#kubectl(), ...words.split(' '), ...more])
   }
@@ -114,7 +117,7 @@ export class Cluster {
     await this.typedOn.run([...this.#kubectl(), 'apply', '--server-side', '-f', '-'], list)
   }
 
-  /** Looks until `look` does not throw, and says how long that took `since`. */
+  /** Retries `look` until it does not throw, and prints the time elapsed since `since`. */
   async until<Result>(
     what: string,
     look: () => Promise<Result> | Result,

@@ -1,4 +1,4 @@
-/** `mycelium kubernetes` where it cannot run. */
+/** Tests `mycelium kubernetes` on a machine where Kubernetes cannot run. */
 import { chmodSync } from 'node:fs'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { must, mycelium, Place } from './commands-kit.ts'

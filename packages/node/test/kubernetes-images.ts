@@ -1,4 +1,4 @@
-/** Images without a registry: this machine's busybox, as an OCI archive. */
+/** Builds an OCI archive from this machine's busybox, so that tests need no registry. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -11,7 +11,10 @@ const OCI = 'application/vnd.oci.image'
 const said = (program: string, ...args: string[]): Buffer =>
   execFileSync(program, args, { maxBuffer: 2 ** 26 })
 
-/** It also stands in for the image that containerd starts each pod with. @returns its path */
+/**
+ * Builds the archive, which also replaces containerd's pod sandbox image.
+ * @returns its path
+ */
 export function makeImages(folder: string): string {
   const [root, layout] = [join(folder, 'image-root'), join(folder, 'image')]
   for (const path of [join(root, 'bin'), join(layout, 'blobs/sha256')]) {

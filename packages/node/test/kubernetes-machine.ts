@@ -1,4 +1,4 @@
-/** A machine for Kubernetes, in namespaces: it changes nothing of the real one but its cgroups. */
+/** Simulates a Kubernetes machine in namespaces. On the real machine, it changes only cgroups. */
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -12,7 +12,10 @@ type Place = Awaited<ReturnType<typeof createWire>>['places'][number]
 
 const CGROUPS = '/sys/fs/cgroup'
 
-/** A boot: a name, an empty /run, and its own /var/lib and /var/log. Names are asked of nobody. */
+/**
+ * The boot script. It sets the host name, mounts an empty /run and private /var/lib and /var/log,
+ * and disables DNS lookups.
+ */
 const BOOT = `hostname "$1"
 mount -t tmpfs tmpfs /run
 mount --bind "$2/lib" /var/lib
@@ -24,7 +27,9 @@ mount --make-rshared /
 echo
 exec cat`
 
-/** A kubelet sets these of the kernel unless it finds them so: it finds files of ours. */
+/**
+ * A kubelet writes these sysctls unless they already have these values, so it is shown fake files.
+ */
 const SYSCTLS = {
   'vm/overcommit_memory': 1,
   'vm/panic_on_oom': 0,
@@ -46,7 +51,7 @@ exec "$here/real-kubelet" "$@" --cgroup-root="/$(cat "$here/cgroup")" \\
 export class KubernetesMachine {
   readonly name: string
   readonly node: DrillNode
-  /** For `--binaries`. */
+  /** The directory to pass to `--binaries`. */
   readonly binaries: string
   readonly #place: Place
   readonly #folder: string
@@ -54,7 +59,7 @@ export class KubernetesMachine {
   readonly #signal: AbortSignal
   #prefix: readonly string[] = []
 
-  /** @param args - of its daemon */
+  /** @param args - the arguments of its daemon */
   constructor(
     name: string,
     place: Place,
@@ -95,7 +100,7 @@ export class KubernetesMachine {
     }
   }
 
-  /** Its mounts last until {@link losePower}. The daemon is not started. */
+  /** Boots the machine without starting the daemon. Its mounts last until {@link losePower}. */
   async boot(): Promise<void> {
     const [program = '', ...args] = this.#place.prefix
     const line = ['unshare', '--mount', '--uts', 'sh', '-ec', BOOT, 'sh', this.name, this.#folder]
@@ -105,7 +110,10 @@ export class KubernetesMachine {
     this.#prefix = [program, ...args, 'nsenter', `--target=${holder.pid}`, '--mount', '--uts', '--']
   }
 
-  /** Loop devices belong to the real machine: one that is detached in use goes with its mount. */
+  /**
+   * Simulates a power failure. Loop devices belong to the real machine, so they are detached first;
+   * one that is in use is released with its mount.
+   */
   async losePower(): Promise<void> {
     const mounts = (await this.run(['cat', '/proc/self/mounts'])).split('\n')
     const staged = mounts.filter((line) => /^\/dev\/loop\d+ \/var\/lib\/kubelet\//.test(line))
@@ -115,7 +123,7 @@ export class KubernetesMachine {
     await this.node.failMachine()
   }
 
-  /** @returns what it prints */
+  /** Runs a command on the machine, and returns its output. */
   async run(line: readonly string[], input = ''): Promise<string> {
     const [program = '', ...args] = [...this.#prefix, ...line]
     const options = { signal: this.#signal, maxBuffer: 2 ** 26, timeout: 120_000 }
@@ -124,7 +132,10 @@ export class KubernetesMachine {
     return (await running).stdout
   }
 
-  /** @returns whether they are gone; processes that were killed may still be in them */
+  /**
+   * Removes the cgroups.
+   * @returns whether they are gone, since killed processes may still be in them
+   */
   removeCgroups(): boolean {
     const remove = (path: string): void => {
       for (const entry of fs.readdirSync(path, { withFileTypes: true })) {
@@ -141,7 +152,7 @@ export class KubernetesMachine {
   }
 }
 
-/** A kubelet wants its root in each hierarchy, of which cgroup v2 has one. */
+/** Creates the kubelet's root cgroup in each hierarchy. cgroup v2 has only one. */
 function makeCgroups(name: string): string[] {
   const roots = [CGROUPS, ...fs.readdirSync(CGROUPS).map((one) => join(CGROUPS, one))].filter(
     (path) => fs.existsSync(join(path, 'cgroup.procs')),

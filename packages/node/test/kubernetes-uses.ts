@@ -1,4 +1,4 @@
-/** What people do with a cluster while nothing fails. */
+/** Test steps for the normal use of a Kubernetes cluster, without failures. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -12,7 +12,7 @@ const OF_WEB = { 'mycelium.network/service': 'web' }
 const SERVE = 'echo $NODE >/index.html; echo well >/health; exec httpd -f -p 8080 -h /'
 const WEB_PODS = [0, 1, 2].map((index) => `web-all-${index}.web-all:8080`)
 
-/** One pod on each machine, which answers with the name of that. */
+/** A service with one pod on each machine, which responds with that machine's name. */
 export const WEB = {
   apiVersion: 'mycelium.network/v1',
   kind: 'EndomyceteService',
@@ -31,7 +31,7 @@ export const WEB = {
   },
 }
 
-/** What a pod gets from each; `none` for no answer. */
+/** Returns the response that a pod gets from each host, or `none` if there is none. */
 async function fetch(cluster: Cluster, pod: string, hosts: readonly string[]): Promise<string[]> {
   const script = 'for at in "$@"; do timeout 2 wget -qO- http://$at/ || echo none; done'
   const said = await cluster.kubectl(`exec ${pod} -- sh -c`, script, 'sh', ...hosts)
@@ -42,7 +42,7 @@ export async function applyExamples(cluster: Cluster): Promise<void> {
   const at = (path: string) => `--filename=${fileURLToPath(new URL(path, import.meta.url))}`
   const vms = ['game-server-vm', 'legacy-app-vm'].map((vm) => `vms/test/vectors/${vm}.yaml`)
   const files = ['kubernetes/test/vectors', ...vms].map((path) => at(`../../${path}`))
-  // Their pods would ask a registry for their images.
+  // A quota of zero keeps the examples' pods from pulling images from a registry.
   await cluster.kubectl('create namespace examples')
   await cluster.kubectl('create quota none --hard=pods=0 -n examples')
   await cluster.kubectl('apply -n examples', ...files)
@@ -71,7 +71,7 @@ export async function reachPods(cluster: Cluster): Promise<void> {
   })
 }
 
-/** From now on the pod `plain-0` alone reaches those of `web`. */
+/** Applies a network policy under which only the pod `plain-0` reaches the pods of `web`. */
 export async function applyPolicy(cluster: Cluster): Promise<void> {
   const ingress = [{ from: [{ podSelector: { matchLabels: { name: 'plain' } } }] }]
   await cluster.apply({
@@ -91,7 +91,7 @@ export async function checkPolicy(cluster: Cluster): Promise<void> {
   })
 }
 
-/** Each leads to the three pods of `web`. */
+/** Creates `count` services, and checks that each leads to the three pods of `web`. */
 export async function useServices(cluster: Cluster, count: number): Promise<void> {
   const { node: outsider } = cluster.outsider
   const names = Array.from({ length: count }, (_, index) => `service-${index}`)

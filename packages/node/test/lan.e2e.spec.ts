@@ -1,3 +1,4 @@
+/** Runs programs/lan.ts, the end-to-end test of publishing a VM on the LAN. */
 import { makeImage } from '@mycelium/vms'
 import { it } from 'vitest'
 import { NOT_CONTAINED, runContained } from './contained-kit.ts'

@@ -1,3 +1,4 @@
+/** Tests the links between real daemons, and the benchmarks, tasks and services that use them. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -14,7 +15,7 @@ import { must, mycelium, Place } from './commands-kit.ts'
 
 const bin = fileURLToPath(new URL('../src/bin.ts', import.meta.url))
 
-/** Bound on one wait: it is moments, on a busy machine some times as many. */
+/** The timeout for one wait. Waits are short, but several times longer on a busy machine. */
 const PATIENCE = { timeout: 60_000, interval: 100 }
 const MS_MAX = 180_000
 
@@ -23,7 +24,10 @@ const at = (name: string): string[] => ['--data-dir', place.path(name)]
 const servers: Server[] = []
 const daemons = new Map<string, Daemon>()
 
-/** A web service that answers with its name. @returns as the configuration has it */
+/**
+ * Starts a web service that responds with its name.
+ * @returns its configuration entry
+ */
 async function serve(name: string): Promise<string> {
   const server = createServer((_, response) => response.end(name))
   servers.push(server)
@@ -32,18 +36,21 @@ async function serve(name: string): Promise<string> {
   return `web=127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-/** A service at whose address nobody listens. */
+/** Returns the configuration entry of a service at whose address nothing listens. */
 async function nobody(): Promise<string> {
-  const server = createServer().listen(0, '127.0.0.77') // its ports are nobody's, see below
+  const server = createServer().listen(0, '127.0.0.77') // nothing else uses this address
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
   server.close()
   return `dead=127.0.0.77:${port}`
 }
 
-/** A node with a service that is reached by HTTP only: its other ports are announced wrong. */
+/**
+ * Configures a node with a service that is reachable only over WebSocket, because the other address
+ * that it announces is wrong.
+ */
 async function behindFirewall(): Promise<Partial<NodeConfig>> {
-  const host = '127.0.0.78' // its ports are nobody's, so one that was free just now still is
+  const host = '127.0.0.78' // nothing else uses this address, so a free port stays free
   const server = createServer().listen(0, host)
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
@@ -87,7 +94,7 @@ beforeAll(async () => {
   for (const name of ['second', 'third']) {
     const token = place.put('token', await must('token', 'create', ...at('first')))
     await must('join', '--token-file', token, ...at(name))
-    // No address of this machine (RFC 5737): links go all the same.
+    // This machine does not have this address (RFC 5737), but links must still work.
     const tasks =
       name === 'third'
         ? { linksFrom: ['203.0.113.9'] }
@@ -136,12 +143,12 @@ describe('links between nodes', { timeout: MS_MAX }, () => {
   })
 })
 
-/** The sum of all bytes of the input, as a little-endian i32: see the tasks package. */
+/** A module that sums its input bytes into a little-endian i32. See the tasks package. */
 const SUM =
   'AGFzbQEAAAABDAJgAX8Bf2ACf38BfgMDAgABBQQBAQEQBxgDBm1lbW9yeQIABWFsbG9jAAADcnVuAAEKQgIFAEGACAs6' +
   'AQF/AkADQCABRQ0BIAIgAC0AAGohAiAAQQFqIQAgAUEBayEBDAALC0EIIAI2AgBBCK1CIIZBBK2ECw=='
 
-/** Never returns. */
+/** A module that never returns. */
 const ENDLESS =
   'AGFzbQEAAAABDAJgAX8Bf2ACf38BfgMDAgABBQQBAQEBBxgDBm1lbW9yeQIABWFsbG9jAAADcnVuAAEKEAIEAEEA' +
   'CwkAA0AMAAtCAAs='
@@ -175,7 +182,7 @@ describe('tasks', { timeout: MS_MAX }, () => {
     const line = [bin, 'task', 'run', endless, '--timeout', '600', ...at('third')]
     const child = spawn(process.execPath, ['--conditions=@mycelium/source', ...line])
     const exited = once(child, 'exit')
-    // It has the only place.
+    // Wait until the task occupies the only worker thread.
     const isBusy = async (): Promise<boolean> =>
       (await must('links', ...at('second'))).includes('tasks/1')
     await vi.waitUntil(isBusy, PATIENCE)
@@ -187,7 +194,7 @@ describe('tasks', { timeout: MS_MAX }, () => {
   it('are refused in one line where they make no sense', async () => {
     const noise = place.put('noise.wasm', 'noise')
     const hex = Buffer.from(SUM, 'base64').toString('hex')
-    // Its memory may have 2,000 pages and not 16.
+    // Raise the module's memory limit from 16 to 2,000 pages.
     const large = Buffer.from(hex.replace('050401010110', '0505010101d00f'), 'hex')
     const long = place.put('long', new Uint8Array(70_000))
     const cases = [
@@ -318,7 +325,7 @@ describe('endpoints', { timeout: MS_MAX }, () => {
   })
 })
 
-// The last one: that node is no member afterwards.
+// This test comes last, because the node is no longer a member afterwards.
 it('links to a node that is revoked end', { timeout: MS_MAX }, async () => {
   const peer = await idOf('third')
   const listen = ['--http', '--listen', '127.0.0.1:0']

@@ -1,4 +1,7 @@
-/** What nobody uses is not in memory: ADR 0028. An `import` that fails this becomes `import()`. */
+/**
+ * Checks that unused modules are not loaded (ADR 0028). To fix a failure, change the offending
+ * `import` to `import()`.
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -25,7 +28,7 @@ const NOT_IN_A_COMMAND = [
   /node_modules\/(?!\.pnpm|zod|commander)/,
   /\/(fabric|identity|raft|ram|endophyte)\/src\//,
 ]
-/** Of minified code: a quarter above what they load. */
+/** The limits on loaded minified code, which are a quarter above the actual sizes. */
 const COMMAND_BYTES_MAX = 370_000
 const DAEMON_BYTES_MAX = 1_750_000
 /** See `SLICE_BYTES` of scripts/build/bundle.ts. */
@@ -44,7 +47,7 @@ it('a command and an idle daemon load only what they use', async () => {
   onTestFinished(() => place[Symbol.asyncDispose]())
   const at = ['--data-dir', place.path('n'), '--config-dir', place.path('n')]
   const start = (command: string, ...more: string[]) => {
-    // Without QEMU: what is loaded to try it depends on the machine.
+    // An empty PATH hides QEMU, because the modules loaded to probe it depend on the machine.
     const env = { PATH: '', NODE_V8_COVERAGE: '', LOADED: place.path(`${command}.json`) }
     const args = ['--import', RECORDER, BUNDLE, command, ...more, ...at]
     const child = spawn(process.execPath, args, { stdio: 'ignore', env })
@@ -69,7 +72,7 @@ it('a command and an idle daemon load only what they use', async () => {
   daemon.child.kill('SIGTERM')
   expectLean(await daemon.loaded(), NEVER, DAEMON_BYTES_MAX)
 
-  // VMs need the component of volumes, and not its engine.
+  // VMs need the volumes component, but not its engine.
   const withVms = start('up', '--listen', '/ip4/127.0.0.1/tcp/0')
   await must('status', '--wait', ...at)
   await must('vm', 'list', ...at)

@@ -12,32 +12,32 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { familyOf, survivors, watchSharedMemory, withEnvironment } from './process-family.ts'
 
-/** A guest that boots quickly and is small. */
+/** The options for a small guest that boots quickly. */
 const SMALL = ['--memory', '96', '--working-set', '8', '--load', '200', '--seconds', '1']
 
 interface Run {
   readonly child: ChildProcess & { readonly pid: number }
   readonly stdout: Promise<string>
-  /** Lines of progress so far. */
+  /** The progress lines printed so far. */
   readonly progress: string[]
-  /** Where the demo makes its own folder. */
+  /** The temporary directory in which the drill creates its own. */
   readonly folder: string
   readonly sharedMemoryLeft: () => Promise<string[]>
   /** Waits for a line of progress that matches. */
   until(pattern: RegExp): Promise<void>
-  /** Exit code or signal. */
+  /** Waits for the exit, and returns the exit code or signal. */
   end(): Promise<number | string>
 }
 
-/** `mycelium drill memory -o json`, ended with the test. */
+/** Starts `mycelium drill memory -o json`, which is ended when the test finishes. */
 function demo(...args: string[]): Run {
   return demoUnder([], args)
 }
 
-/** @param prefix - a program that starts the one whose command line follows */
+/** @param prefix - a wrapper command that runs the drill */
 function demoUnder(prefix: readonly string[], args: readonly string[]): Run {
   const folder = mkdtempSync(join(tmpdir(), 'demo-e2e-'))
-  chmodSync(folder, 0o711) // started by root, QEMU runs as somebody else
+  chmodSync(folder, 0o711) // under root, QEMU runs as another user
   const sharedMemoryLeft = watchSharedMemory()
   const line = [...prefix, process.execPath, BUNDLE, 'drill', 'memory', '-o', 'json', ...args]
   const child = spawn(line[0] ?? '', line.slice(1), {
@@ -92,7 +92,7 @@ const number = expect.any(Number) as number
 const notNegative = expect.toSatisfy((value: unknown) => typeof value === 'number' && value >= 0)
 const positive = expect.toSatisfy((value: unknown) => typeof value === 'number' && value > 0)
 
-/** What a line of the log has that the tests look at. */
+/** The fields of a log line that the tests use. */
 interface LoggedEvent {
   readonly host: string
   readonly name: string
@@ -106,7 +106,7 @@ interface LoggedEvent {
 }
 const parseEvent = (line: string): LoggedEvent => JSON.parse(line) as LoggedEvent
 
-/** Removed with the test. */
+/** Returns the path of a temporary file that is removed when the test finishes. */
 function temporaryFile(name: string): string {
   const folder = mkdtempSync(join(tmpdir(), 'demo-e2e-file-'))
   onTestFinished(() => {
@@ -162,7 +162,7 @@ describe('mycelium drill memory -o json', () => {
     expect(said).toMatch(/^protected: node-3 holds the memory of node-2/m)
     expect(said).toMatch(/^protected: node-4 holds the memory of node-3/m)
     for (const { detectMs, leaseMs, loadMs, firstOutputMs, totalMs } of report.kills) {
-      // Each is rounded.
+      // Each figure is rounded, so the sum may be slightly off.
       expect(Math.abs(detectMs + leaseMs + loadMs + firstOutputMs - totalMs)).toBeLessThanOrEqual(2)
     }
     const events = readFileSync(log, 'utf8').trimEnd().split('\n').map(parseEvent)
@@ -178,7 +178,8 @@ describe('mycelium drill memory -o json', () => {
       const [first = Number.NaN] = counters(`node-${index + 2}`)
       expect(ticksLost).toBe(last - first)
     }
-    // The load asked for: 2,000 pages in an epoch, which is five counters of a guest that keeps up.
+    // The requested load is 2,000 pages per checkpoint, or five counter ticks if the guest keeps
+    // up.
     const mine = told('node-1', 'epoch').map(({ detail }) => detail)
     const [from = 0, to = 0] = [mine.at(0)?.startedAt, mine.at(-1)?.startedAt]
     const between = told('node-1', 'console').filter(
@@ -189,7 +190,7 @@ describe('mycelium drill memory -o json', () => {
     expect(between.length).toBeGreaterThan(20)
     expect((5 * pages) / between.length).toBeGreaterThan(1500)
     expect((5 * pages) / between.length).toBeLessThan(3000)
-    // Those that somebody acknowledged, of all hosts.
+    // The report counts the acknowledged checkpoints of all hosts.
     const epochs = events.filter(({ name }) => name === 'epoch')
     expect(epochs.every(({ detail }) => (detail.acknowledgedBy ?? []).length > 0)).toBe(true)
     expect(report.epochs).toBe(epochs.length)
@@ -297,7 +298,7 @@ it('--tier: one that does not work is refused before anything starts', async () 
   }
 })
 
-// Of root, whose QEMU runs as nobody: with the same user less is forbidden.
+// These tests need root, whose QEMU runs as `nobody`. Tracing the same user is less restricted.
 describe.skipIf(process.getuid?.() !== 0)('without permission to trace QEMU [needs root]', () => {
   const without = (...names: readonly string[]): readonly string[] => {
     const list = names.map((name) => `-${name}`).join(',')
@@ -341,7 +342,7 @@ describe('mycelium drill memory leaves nothing behind', () => {
     await run.until(stage)
     const family = familyOf(run.child.pid)
     strike(run)
-    // What it starts meanwhile counts too.
+    // Include the processes that it has started in the meantime.
     const met = new Map([...family, ...withEnvironment(run.folder)].map((one) => [one.pid, one]))
     expect(await run.end()).toBe(ending)
     const said = await run.stdout
@@ -350,10 +351,10 @@ describe('mycelium drill memory leaves nothing behind', () => {
     expect(await survivors([...met.values()])).toEqual([])
     expect(await survivors(withEnvironment(run.folder))).toEqual([])
     expect(await run.sharedMemoryLeft()).toEqual([])
-    // Nobody can remove its folder once it is killed; it holds the log of leases, and no memory.
+    // A killed drill cannot remove its directory, which holds the lease log but no guest memory.
     const left = () => readdirSync(run.folder).filter((name) => name.startsWith('mycelium'))
     expect(left()).toHaveLength(ending === 'SIGKILL' ? 1 : 0)
-    // The next demo can, even one that ends for want of QEMU.
+    // The next drill removes it, even one that exits because QEMU is missing.
     const env = { ...process.env, TMPDIR: run.folder, PATH: '/nowhere' }
     const next = spawnSync(process.execPath, [BUNDLE, 'drill', 'memory'], { env })
     expect(next.status).toBe(3)

@@ -8,10 +8,10 @@ import type { NetworkReport } from '@mycelium/drills/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { BUNDLE, NO_CACHE } from './bundle.ts'
 
-/** Promised seconds, times this, are the deadlines of tests: they share their machine. */
+/** The factor by which tests extend the promised deadlines, because they share their machine. */
 const SLACK = 3
 
-/** Of a drill that fails at each of its deadlines in turn. */
+/** The timeout allows for a drill that misses each of its deadlines in turn. */
 const DRILL_MS_MAX = 300_000
 
 interface Ran {
@@ -19,7 +19,7 @@ interface Ran {
   readonly report: NetworkReport & { readonly schema: string }
   readonly lines: number
   readonly progress: string
-  /** In its temporary folder. */
+  /** The files left in its temporary directory. */
   readonly files: readonly string[]
 }
 

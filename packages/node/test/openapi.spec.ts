@@ -22,7 +22,7 @@ it('has one operation for each command, with the shapes of what goes in and come
     expect(requestBody.content['application/json']?.schema).toMatchObject({ type: 'object' })
     expect(Object.keys(responses)).toEqual(['200', '400', '409', '500', '503'])
   }
-  // What has a default may be left out.
+  // Fields that have a default are optional.
   const { post } = document.paths['/v1/commands/token.create'] ?? {}
   expect(post?.requestBody.content['application/json']?.schema).not.toHaveProperty('required')
 })

@@ -1,3 +1,4 @@
+/** Runs the shared state drill on two nodes and a witness, with and without known bugs. */
 import { type PairReport, whyNotContained } from '@mycelium/drills/testing'
 import { describe, it, vi } from 'vitest'
 import { DRILL_MS_MAX, runDrill } from './drill-kit.ts'
@@ -8,7 +9,7 @@ const drill = (args: readonly string[], signal: AbortSignal, bug?: string) =>
 const why = whyNotContained()
 const name = `two daemons and a place${why && ` (not tried: ${why})`}`
 
-// Most of the time a drill waits. More than two would starve each other's start.
+// Drills mostly wait, but more than two at once would starve each other during startup.
 vi.setConfig({ maxConcurrency: 2 })
 
 describe.skipIf(why !== '')(name, { timeout: DRILL_MS_MAX, concurrent: true }, () => {

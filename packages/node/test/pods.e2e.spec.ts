@@ -1,3 +1,4 @@
+/** Runs programs/pods.ts, the end-to-end test of pod networking and volumes. */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { it } from 'vitest'

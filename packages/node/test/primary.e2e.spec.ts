@@ -1,3 +1,4 @@
+/** Runs the shared state drill, and checks its history for linearizability. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -8,7 +9,7 @@ import { type ClientCall, type PrimaryReport, unexplainedKey } from '@mycelium/d
 import { expect, it, onTestFinished } from 'vitest'
 import { BUNDLE, NO_CACHE } from './bundle.ts'
 
-/** What is promised, times this, is the deadline: tests share their machine. */
+/** The factor by which tests extend the promised deadlines, because they share their machine. */
 const SLACK = 3
 const DRILL_MS_MAX = 400_000
 
@@ -44,7 +45,7 @@ it(
       report.writes + report.reads,
     )
     expect(unexplainedKey(calls)).toBeUndefined()
-    // Proof that the check bites: an answer that no order explains.
+    // As a control, the check must reject a response that no ordering explains.
     const last = calls.findLast(({ kind, output }) => kind === 'get' && typeof output === 'string')
     expect(last).toBeDefined()
     const wrong = calls.map((one) => (one === last ? { ...one, output: 'nobody wrote it' } : one))

@@ -1,14 +1,14 @@
-/** Which processes belong to one, and whether they and what they made are gone. */
+/** Finds the descendants of a process, and checks that they and their resources are gone. */
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 
-/** Bound on the end of everything, in milliseconds: an orphan looks for its parent every 250. */
+/** The timeout for all processes to exit. An orphan checks for its parent every 250 ms. */
 const END_TIMEOUT_MS = 15_000
 
-/** Bound on waiting for processes to be there: a network with guests under emulation among them. */
+/** The timeout for processes to appear, which allows for a network with emulated guests. */
 const BEGIN_TIMEOUT_MS = 240_000
 
-/** A process, told from a later one with the same number. */
+/** A process. Its start time distinguishes it from a later one with the same pid. */
 export interface Process {
   readonly pid: number
   readonly parent: number
@@ -41,7 +41,7 @@ function everybody(): Process[] {
     .flatMap((name) => look(Number(name)) ?? [])
 }
 
-/** `pid` and all that descends from it. */
+/** Returns the process `pid` and all its descendants. */
 export function familyOf(pid: number): Process[] {
   const all = everybody()
   const family = all.filter((process) => process.pid === pid)
@@ -49,18 +49,18 @@ export function familyOf(pid: number): Process[] {
   return family
 }
 
-/** All whose environment, as they were started, has `text` in it. */
+/** Returns the processes whose initial environment contains `text`. */
 export function withEnvironment(text: string): Process[] {
   return everybody().filter(({ pid }) => {
     try {
       return readFileSync(`/proc/${pid}/environ`, 'utf8').includes(text)
     } catch {
-      return false // gone, or not ours
+      return false // the process is gone, or is not ours
     }
   })
 }
 
-/** Its program and arguments; empty when it is gone. */
+/** Returns the program and arguments of a process, or an empty list if it is gone. */
 export function commandLineOf({ pid }: Process): readonly string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').slice(0, -1)
@@ -69,7 +69,10 @@ export function commandLineOf({ pid }: Process): readonly string[] {
   }
 }
 
-/** Waits until `look` finds something. @throws it did not in time */
+/**
+ * Polls until `look` returns a value.
+ * @throws if it times out
+ */
 export async function until<T>(look: () => T | undefined): Promise<T> {
   const deadline = performance.now() + BEGIN_TIMEOUT_MS
   for (let found = look(); performance.now() < deadline; found = look()) {
@@ -79,7 +82,7 @@ export async function until<T>(look: () => T | undefined): Promise<T> {
   throw new Error(`nothing was found in ${BEGIN_TIMEOUT_MS} ms`)
 }
 
-/** Waits until all of them are gone. Returns those that are not. */
+/** Waits for the processes to exit, and returns those that are still alive at the timeout. */
 export async function survivors(
   family: readonly Process[],
   timeoutMs: number = END_TIMEOUT_MS,
@@ -89,13 +92,13 @@ export async function survivors(
   return family.filter(isAlive).map(({ name, pid }) => `${name} (${pid})`)
 }
 
-/** Ends those that are alive, whatever they would like to do first. */
+/** Sends SIGKILL to those of the processes that are still alive. */
 export function killAll(family: readonly Process[]): void {
   for (const { pid } of family.filter(isAlive)) {
     try {
       process.kill(pid, 'SIGKILL')
     } catch {
-      // It has just ended, perhaps with one that was killed before it.
+      // The process has just exited, perhaps because an earlier one was killed.
     }
   }
 }
@@ -105,14 +108,14 @@ function namespacesOf(pid: number): string[] {
     const folder = `/proc/${pid}/ns`
     return readdirSync(folder).map((name) => readlinkSync(`${folder}/${name}`))
   } catch {
-    return [] // gone, or not ours
+    return [] // the process is gone, or is not ours
   }
 }
 
 /**
- * The namespaces, as `net:[4026531840]`, of the family that are not this process's own. They are
- * held open until disposal, because Linux gives the number of one that has ended to the next one,
- * which may belong to another test.
+ * Returns the family's namespaces, as `net:[4026531840]`, except for this process's own. They are
+ * held open until disposal, because Linux reuses the number of an ended namespace, possibly for
+ * another test.
  */
 export function foreignNamespaces(family: readonly Process[]): ReadonlySet<string> & Disposable {
   const own = new Set(namespacesOf(process.pid))
@@ -133,7 +136,7 @@ export function foreignNamespaces(family: readonly Process[]): ReadonlySet<strin
   })
 }
 
-/** Those of `namespaces` that some process is in, or that are mounted (as `ip netns` does). */
+/** Returns those of `namespaces` that a process is in, or that are mounted (as by `ip netns`). */
 export function namespacesLeft(namespaces: ReadonlySet<string>): string[] {
   const used = new Set(everybody().flatMap(({ pid }) => namespacesOf(pid)))
   const mounts = readFileSync('/proc/self/mountinfo', 'utf8')

@@ -1,4 +1,4 @@
-/** The README and the pages under docs/ say what the command does. */
+/** Checks that the README and the pages under docs/ match what the command does. */
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { PARENT_POLL_MS, SOCKET_BYTES_MAX, SWEPT_MAX } from '@mycelium/component'
@@ -33,7 +33,7 @@ const pages = globSync(['README.md', 'packages/node/README.md', 'docs/*/*.md'], 
   .map(read)
   .join('\n')
 
-/** What stands in the fenced blocks of a language, on all pages. */
+/** Returns the contents of the fenced code blocks of a language, from all pages. */
 function blocksOf(language: string): string[] {
   const blocks = [...pages.matchAll(/^```(\w*)[^\n]*\n(.*?)^```$/gms)]
   return blocks.filter(([, name]) => name === language).map(([, , code = '']) => code)
@@ -187,7 +187,7 @@ async function helpOf(...path: string[]): Promise<string> {
   return help
 }
 
-/** The commands under all headings of a help text, in its order. */
+/** Returns the commands under all headings of a help text, in order. */
 const commandsIn = (help: string): string[] =>
   help
     .split(/^(?=[A-Z][\w -]*:$)/m)
@@ -224,7 +224,7 @@ it('the pages have every key of the configuration, with its default', () => {
   )
 })
 
-/** Of these all need a daemon but the one that needs none. */
+/** Matches the command groups that the list of commands needing a daemon names as a whole. */
 const GROUPS = new RegExp(
   '^(bench|decisions|endpoint|etcd|house|kubernetes|links|' +
     'log|kv|members|place|vm|volume|image|lease)[.].*',

@@ -1,3 +1,4 @@
+/** Runs programs/refusing-disk.ts, and checks the errors for a full or read-only disk. */
 import { execFile, spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'

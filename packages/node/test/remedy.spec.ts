@@ -1,3 +1,4 @@
+/** Tests the remedies that are appended to error messages. */
 import { constants } from 'node:os'
 import { withRemedy } from '@mycelium/component'
 import { KeyValueUnavailableError } from '@mycelium/interface'

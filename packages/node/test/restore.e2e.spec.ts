@@ -1,3 +1,4 @@
+/** Tests restoring the shared state after a majority of the voters is lost. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, rmSync } from 'node:fs'
@@ -6,23 +7,25 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 
-/** Bound on one wait: a busy machine starts a daemon in seconds. */
+/** The timeout for one wait. A busy machine takes seconds to start a daemon. */
 const PATIENCE = { timeout: 60_000, interval: 100 }
 
-/** Bound on all: it starts seven daemons, and took 27 s on two busy processors. */
+/** The timeout for the whole test, which starts seven daemons and took 27 s on two busy cores. */
 const TEST_MS_MAX = 300_000
 
 type Restored = CommandResult<'kv.restore'>
 
-/** One machine of a network: its daemon is a process, its address is the same after a restart. */
+/**
+ * One machine of a network. Its daemon is a child process, and keeps its address across restarts.
+ */
 class Machine {
   readonly folder: string
   #listen: string
   #daemon: ChildProcess | undefined
-  /** What the daemon complains of. */
+  /** The daemon's error output. */
   #said = ''
 
-  /** @param at - of the three: addresses of their own are in nobody's way */
+  /** @param at - the machine's index, which gives it a loopback address that nothing else uses */
   constructor(place: Place, at: number) {
     this.folder = place.path(`node-${at}`)
     this.#listen = `/ip4/127.0.0.${at + 2}/tcp/0`
@@ -53,7 +56,7 @@ class Machine {
     if (how !== undefined) throw new Error(`${this.folder} ended with ${how}:\n${this.#said}`)
   }
 
-  /** @returns what it printed */
+  /** Runs a command on this machine, and returns its output. */
   async run(...args: string[]): Promise<string> {
     return await must(...args, '--data-dir', this.folder)
   }
@@ -62,7 +65,7 @@ class Machine {
     return JSON.parse(await this.run(...args, '-o', 'json')) as T
   }
 
-  /** Waits until its part in the shared state is as it should be. */
+  /** Waits until this machine's shared state status satisfies `isRight`. */
   async untilState(isRight: (state: FullStatus['primary']) => boolean): Promise<void> {
     await vi.waitUntil(async () => {
       this.#expectAlive(this.#daemon)
@@ -78,7 +81,7 @@ class Machine {
     return BigInt((await this.ask<CommandResult<'kv.txn'>>('kv', 'put', key, value)).revision)
   }
 
-  /** All keys, and what they say. */
+  /** Returns all keys with their values. */
   async keys(...options: string[]): Promise<string> {
     return await this.run('kv', 'get', '', '--prefix', ...options)
   }
@@ -118,13 +121,13 @@ it(
     const backup = place.path('backup')
     await two.run('kv', 'backup', backup)
     await one.put('late', '2')
-    // What is acknowledged is on two of three: the one that stays must be one of them.
+    // An acknowledged write is on two of the three voters, and the survivor must be one of them.
     const isHere = async () => (await two.keys('--stale')) === 'early = 1\nlate = 2\n'
     await vi.waitUntil(isHere, PATIENCE)
     const [first = ''] = readdirSync(`${two.folder}/raft`)
     expect(generationOf(first)).toBe(0)
 
-    // One of those that are lost is gone with its disk; the other will come back as it was.
+    // One of the lost machines also loses its disk. The other will come back unchanged.
     await Promise.all([one.end('SIGKILL'), three.end('SIGKILL')])
     rmSync(`${three.folder}/raft`, { recursive: true })
     await two.untilState(({ leader }) => leader === undefined)
@@ -154,7 +157,7 @@ it(
     await two.untilState(({ voters }) => voters === 3)
     await three.put('all', '5')
     expect(await one.keys()).toBe('again = 4\nall = 5\nearly = 1\n')
-    // Nothing is thrown away.
+    // The logs of earlier generations are kept.
     expect(readdirSync(`${one.folder}/raft`).toSorted()).toEqual([first, fromFile.group])
     expect(readdirSync(`${two.folder}/raft`).toSorted()).toEqual(
       [first, fromDisk.group, fromFile.group].toSorted(),

@@ -2,7 +2,7 @@ import type { CommandResult } from '@mycelium/drills/testing'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { must, Place } from './commands-kit.ts'
 
-/** Bound on one wait: it is seconds, on a busy machine some times as many. */
+/** The timeout for one wait. Waits take seconds, and several times longer on a busy machine. */
 const PATIENCE = { timeout: 60_000, interval: 100 }
 const TEST_MS_MAX = 240_000
 
@@ -18,7 +18,7 @@ async function ask<T>(...args: string[]): Promise<T> {
 
 type Members = CommandResult<'members.list'>['members']
 
-/** As the leader says, once there is one: elections come when they come. */
+/** Returns the members according to the leader, waiting for an election if necessary. */
 async function members(): Promise<Members> {
   return await vi.waitUntil(async () => {
     try {

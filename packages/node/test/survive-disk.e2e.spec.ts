@@ -1,4 +1,4 @@
-/** The life of a VM on a volume, on one machine. Deaths of machines: `demo.e2e.spec.ts`. */
+/** Tests the lifecycle of a VM on a volume, on one machine. `demo.e2e.spec.ts` covers failovers. */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, readFileSync } from 'node:fs'
@@ -12,7 +12,10 @@ const PATIENCE = { timeout: 120_000, interval: 100 }
 const TEST_MS_MAX = 300_000
 const MKFS = '/sbin/mkfs.ext4'
 
-/** Counts its boots on its disk: the first ends with a reboot, the second with a power-off. */
+/**
+ * An init script that counts boots on its disk. It reboots after the first, and powers off after
+ * the second.
+ */
 const INIT = `#!/bin/sh
 read boots </boots; boots=$((boots + 1)); echo $boots >/boots; sync
 [ $boots != 1 ] || echo b >/proc/sysrq-trigger
@@ -70,7 +73,7 @@ describe.skipIf(why !== '')(`a VM whose disk survives${why}`, { timeout: TEST_MS
   }, TEST_MS_MAX)
 
   afterAll(async () => {
-    await type('vm stop box') // its host goes on without a daemon
+    await type('vm stop box') // its host process would outlive the daemon
     await down('SIGTERM')
     await place[Symbol.asyncDispose]()
   }, TEST_MS_MAX)

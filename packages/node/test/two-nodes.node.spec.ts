@@ -2,7 +2,7 @@ import type { FullStatus } from '@mycelium/drills/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { must, mycelium, Place } from './commands-kit.ts'
 
-/** Bound on one wait: it is seconds, on a busy machine some times as many. */
+/** The timeout for one wait. Waits take seconds, and several times longer on a busy machine. */
 const PATIENCE = { timeout: 60_000, interval: 100 }
 const TEST_MS_MAX = 180_000
 
@@ -13,7 +13,7 @@ it(
     onTestFinished(() => place[Symbol.asyncDispose]())
     const at = (name: string): string[] => ['--data-dir', place.path(name)]
     const primaryOf = async (name: string): Promise<FullStatus['primary']> => {
-      // Its exit code says whether the node is ready: not at once.
+      // Ignore the exit code, which is nonzero until the node is ready.
       const { stdout } = await mycelium('status', ...at(name), '-o', 'json')
       return (JSON.parse(stdout) as FullStatus).primary
     }
@@ -21,7 +21,7 @@ it(
     await place.start('first')
     const token = await must('token', 'create', ...at('first'))
     await must('join', '--token-file', place.put('token', token), ...at('second'))
-    // Alone, it is one voter too, but nobody else could decide.
+    // A node that is alone is also a single voter, but there is no other node that could vote.
     await vi.waitUntil(async () => (await primaryOf('first')).isLeader, PATIENCE)
     expect(await primaryOf('first')).toMatchObject({ message: '1 voter, tolerates 0 failures' })
     await place.start('second')

@@ -1,4 +1,6 @@
-/** Every text that the command reads, as people type and save it. */
+/**
+ * Tests every text file that the command reads, in the encodings and line endings that users save.
+ */
 import { pathsOf, withPassphrase } from '@mycelium/component/cli'
 import { createFileStore, createMembership } from '@mycelium/identity'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
@@ -40,7 +42,7 @@ beforeAll(async () => {
 afterEach(() => void vi.unstubAllEnvs())
 afterAll(() => place[Symbol.asyncDispose]())
 
-/** A member of another network says so when it has understood a token, and does not spend it. */
+/** A member of another network reports this once it has parsed a token, and does not use it up. */
 const UNDERSTOOD = /the token is for Qm/
 const join = async (content: string | Buffer): Promise<string> =>
   (await mycelium('join', '--token-file', place.put('token', content), ...at('other'))).stderr

@@ -1,4 +1,4 @@
-/** Real daemons whose QEMUs differ, though nothing that they tell of them does. */
+/** Tests real daemons whose QEMUs are incompatible, although they report the same properties. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, closeSync, openSync, renameSync, writeSync } from 'node:fs'
@@ -11,7 +11,7 @@ import { must, mycelium, Place } from './commands-kit.ts'
 import { killAll, survivors, withEnvironment } from './process-family.ts'
 
 const PATIENCE = { timeout: 120_000, interval: 200 }
-/** Bound on all, where the image of the guest must be made first. */
+/** The timeout for the whole test, which may have to build the guest image first. */
 const TEST_MS_MAX = 400_000
 const ONE_MORE = '-device virtio-rng-pci'
 
@@ -29,7 +29,7 @@ it(
   { timeout: TEST_MS_MAX },
   async () => {
     const place = new Place()
-    chmodSync(place.folder, 0o711) // started by root, QEMU runs as somebody else
+    chmodSync(place.folder, 0o711) // under root, QEMU runs as another user
     onTestFinished(async () => {
       const hosts = withEnvironment(`PATH=${place.folder}`)
       killAll(hosts)

@@ -1,3 +1,4 @@
+/** Tests a running program whose installed files are replaced by an update. */
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process'
 import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -16,7 +17,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(folder, { recursive: true }))
 
-/** It loads many parts late, and an addon. */
+/** Runs `doctor` during an update. That command loads many parts and an addon lazily. */
 function doctor(update: 'removes' | 'overwrites'): SpawnSyncReturns<string> {
   const args = ['--import', UPDATED, join(folder, 'dist/bin.js'), 'doctor', '--data-dir', folder]
   const env = { ...NO_CACHE, PATH: '', UPDATE: update }

@@ -1,4 +1,4 @@
-/** `task run --verify` in a network that grows, and has liars. */
+/** Tests `task run --verify` in a growing network with Byzantine nodes. */
 import { join } from 'node:path'
 import { EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
 import { afterAll, expect, it } from 'vitest'
@@ -6,7 +6,7 @@ import { eventually, Garden } from './decisions-kit.ts'
 
 const LIAR = join(import.meta.dirname, 'programs/lying-worker.ts')
 const timeout = 300_000
-/** Its output is its input. */
+/** A module that returns its input. */
 const ECHO =
   'AGFzbQEAAAABDAJgAX8Bf2ACf38BfgMDAgABBQQBAQEQBxgDBm1lbW9yeQIABWFsbG9jAAADcnVuAAEK' +
   'FAIFAEGACAsMACAArUIghiABrYQL'
@@ -25,7 +25,7 @@ async function add(name: string, config: string, type?: string): Promise<void> {
   await eventually(() => garden.do(name, 'status --wait'))
 }
 
-/** A task that cannot be verified says how many workers there are, and who is left out. */
+/** Waits until the error of an unverifiable task reports the expected workers and exclusions. */
 async function untilWorkers(name: string, words: string): Promise<void> {
   await eventually(async () => {
     const { exitCode, stderr } = await garden.try(name, `${RUN} --liars 15`)
@@ -43,7 +43,7 @@ it('a liar is named and no longer asked; four full nodes take its trust', { time
   await add('eve', `components: ['${LIAR}']`, 'rhizomorph')
   await untilWorkers('ann', 'it has 3')
   expect(await garden.try('ann', `${RUN} --liars 16`)).toMatchObject({ exitCode: EXIT_USAGE })
-  // Before anything is computed: else the liar would be shunned, and named to nobody.
+  // This must fail before the task runs, or the Byzantine node would be excluded without a report.
   expect((await garden.try('ann', `${RUN} --verify --result ${module}`)).stderr).toContain('exists')
   expect(await garden.try('ann', `${RUN} --verify`)).toEqual({
     exitCode: 0,
@@ -63,7 +63,7 @@ it('a liar is named and no longer asked; four full nodes take its trust', { time
     output: btoa('yes'),
     verified: { agreeing, liars: [ids['dan']], isFinal: true },
   })
-  // Another member has not met the liar, and knows of it from the decision.
+  // Another member has not used the Byzantine node, and learns of it from the decision.
   await untilWorkers('bob', `.*excluded as Byzantine: ${ids['dan']}`)
 
   expect(await garden.ask('ann', RUN)).not.toHaveProperty('verified')

@@ -1,4 +1,4 @@
-/** The commands about a protected VM with a disk, on two daemons in this process. */
+/** Tests the commands for a protected VM with a disk, on two daemons in this process. */
 import { globSync, readFileSync, rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { EXIT_NOT_READY, type NodeStatus, type ResultOf } from '@mycelium/component'
@@ -26,7 +26,7 @@ spec: { vmSpec: { memorySize: 96Mi, osConfig: { type: small } } }
 
 const [, program = ''] = process.argv
 let place: Place
-/** The names of their data folders, by node id. */
+/** The names of the daemons' data directories, by node id. */
 const names = new Map<string, string>()
 
 const at = (name: string): string[] => ['--data-dir', place.path(name)]
@@ -46,7 +46,7 @@ beforeEach(({ skip }) => {
 
 beforeAll(async () => {
   if (missing !== undefined) return
-  // Daemons start the host processes of VMs as the program that they are themselves.
+  // A daemon starts the host processes of VMs by running its own program.
   process.argv[1] = fileURLToPath(new URL('../src/bin.ts', import.meta.url))
   place = new Place()
   await run('init --name garden')

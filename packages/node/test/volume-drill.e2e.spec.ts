@@ -8,7 +8,7 @@ const drill = (args: readonly string[], signal: AbortSignal, bug?: string) =>
 const why = whyNotContained()
 const name = `the drill of a volume${why && ` (not tried: ${why})`}`
 
-// Most of the time a drill waits. More than two would starve each other's start.
+// Drills mostly wait, but more than two at once would starve each other during startup.
 vi.setConfig({ maxConcurrency: 2 })
 
 describe.skipIf(why !== '')(name, { timeout: DRILL_MS_MAX, concurrent: true }, () => {

@@ -1,4 +1,4 @@
-/** Daemons in this process, and what tests ask them about volumes. */
+/** Runs daemons in this process, with helpers for the volume commands. */
 import { execFile } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
 import { promisify } from 'node:util'
@@ -9,7 +9,7 @@ import { expect, vi } from 'vitest'
 import type { Daemon } from '../src/daemon.ts'
 import { must, mycelium, type Outcome, type Place } from './commands-kit.ts'
 
-/** Bound on one wait: it is seconds, on a busy machine some times as many. */
+/** The timeout for one wait. Waits take seconds, and several times longer on a busy machine. */
 export const PATIENCE = { timeout: 90_000, interval: 200 }
 export const TEST_MS_MAX = 240_000
 
@@ -22,7 +22,7 @@ export class Machine {
   readonly copiesFolder: string
   #daemon: Daemon | undefined
   node = ''
-  /** For its next start. */
+  /** The settings for the daemon's next start. */
   settings: { readonly zone?: string } = {}
 
   constructor(place: Place, name: string) {
@@ -54,7 +54,7 @@ export class Machine {
     await this.#daemon?.[Symbol.asyncDispose]()
   }
 
-  /** Types `mycelium volume` and these words. */
+  /** Runs `mycelium volume` with these arguments. */
   type(words: string): Promise<Outcome> {
     return mycelium('volume', ...words.split(' '), ...this.at)
   }
@@ -67,13 +67,13 @@ export class Machine {
     return clientOf(VOLUME_COMMANDS)(name, input, { paths })
   }
 
-  /** Attaches it for commands of `qemu-io`. */
+  /** Attaches a volume, runs `qemu-io` commands on it, and detaches it. */
   async use(name: string, ...commands: string[]): Promise<void> {
     const { uri } = await this.ask('volume.attach', { name, ttlMs: 60_000 })
     await qemuIo(uri, ...commands).finally(() => this.ask('volume.detach', { name }))
   }
 
-  /** Folders of that volume on this machine. */
+  /** Returns the replica directories of a volume on this machine. */
   copiesOf(name: string): string[] {
     return (existsSync(this.copiesFolder) ? readdirSync(this.copiesFolder) : [])
       .filter((folder) => folder.startsWith(`${name}-`))

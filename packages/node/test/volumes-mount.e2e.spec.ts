@@ -19,7 +19,7 @@ const folder = place.path('my files')
 beforeAll(() => ann.found())
 afterAll(() => place[Symbol.asyncDispose]())
 
-/** By the program itself, which leaves a process of its own behind. */
+/** Mounts a volume by running the real program, which leaves a background process. */
 async function mount(name: string, as: string): Promise<{ at: string; fileSystem?: string }> {
   onTestFinished(async () => void (await ann.type(`unmount ${name} --force`)))
   const { stdout } = await run(process.execPath, [
@@ -63,7 +63,7 @@ it.skipIf(!mayMount)(`no file system is made over data, wherever it lies${why}`,
 
 it.skipIf(!mayMount)(`a folder that cannot be made is refused${why}`, async () => {
   await ann.type('create spare --size 8M')
-  // In /proc every new name "does not exist", however often its parent is found.
+  // In /proc, creating a directory fails with "does not exist" even though its parent exists.
   for (const path of [`${place.put('file', '')}/below`, '/proc/not/here'])
     await expect(mount('spare', path)).rejects.toThrow(`directory ${path} cannot be created`)
   expect((await ann.type('show spare')).stdout).toMatch(/used on +no node/)
@@ -85,7 +85,7 @@ it.skipIf(!mayMount)(`writes wait for room, and the node says so${why}`, async (
   await run('mount', ['-t', 'tmpfs', '-o', 'size=9M,mode=700', 'none', ann.copiesFolder])
   onTestFinished(async () => void (await run('umount', ['--lazy', ann.copiesFolder])))
   await ann.type('create tight --size 8M')
-  // Only what is added must be free, and a size that is refused is not taken.
+  // Only the added size must be free, and a refused resize does not change the volume.
   expect((await ann.type('resize tight --size 20M')).stderr).toContain('would grow by 12 MiB')
   expect((await ann.type('resize tight --size 16M')).stdout).toContain('has 16 MiB')
   await run('mount', ['-o', 'remount,size=2M', ann.copiesFolder])

@@ -1,3 +1,4 @@
+/** Checks that volumes written in the first released format still open. */
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'

@@ -171,7 +171,7 @@ it('replaces a node that stays away; back, it catches up and erases what is over
   await rae.start()
   await ann.untilHealthyOn('secret', [ann, bob, rae])
   await vi.waitFor(() => expect(counts()).toEqual([0, 0, 1, 1]), PATIENCE)
-  // Tending is no other user.
+  // Background maintenance does not count as another user of the volume.
   await ann.ask('volume.attach', { name: 'secret', resume: continuity })
   await ann.ask('volume.detach', { name: 'secret' })
   await rae.use('secret', 'read -P 68 0 1M')

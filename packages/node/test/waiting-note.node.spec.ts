@@ -1,3 +1,4 @@
+/** Tests the note that a slow command prints about what it is waiting for. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { describe, it } from 'vitest'
@@ -9,9 +10,9 @@ const STARTING = JSON.stringify({ error: { code: 'ERR_NODE_NOT_READY', message: 
 const REFUSED = JSON.stringify({ error: { code: 'ERR_NODE_USAGE', message: 'no' } })
 
 /**
- * The first line that a command writes to standard error while a daemon keeps it waiting.
+ * Returns the first line that a command writes to standard error while a daemon keeps it waiting.
  *
- * @param checks - what the daemon says of its readiness; absent: it does not answer that either
+ * @param checks - the daemon's readiness report; without one, that request hangs too
  */
 async function firstNote(args: readonly string[], checks?: string): Promise<string> {
   await using place = new Place()

@@ -1,4 +1,4 @@
-/** The components of the list, as they come and go in a real daemon. */
+/** Tests that a real daemon starts and stops its components on demand. */
 import { ask } from '@mycelium/component'
 import { createSystemClock } from '@mycelium/fabric'
 import type { Clock } from '@mycelium/interface'
@@ -47,7 +47,7 @@ it('start by a command, end when nobody wants them, and start again', async () =
   expect(await running()).toBe('')
   await next[Symbol.asyncDispose]()
 
-  // A disk that nobody wants is yet to be removed.
+  // An orphaned disk that still has to be removed also starts the components.
   place.put('n/disks/old-1/blocks', '')
   await place.start('n', { vms: false })
   expect(await running()).toBe('images,vms')

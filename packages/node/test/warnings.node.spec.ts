@@ -30,7 +30,7 @@ async function joining(name: string): Promise<string[]> {
   return ['join', '--token-file', place.put('token', token), ...at(name)]
 }
 
-/** The command in a process whose time of day is off, for TLS too. */
+/** Runs the command in a process whose wall clock is shifted, for TLS too. */
 function runAhead(minutes: number, args: readonly string[]) {
   const shift = `const { now } = Date; Date.now = () => now() + ${minutes * 60_000}`
   const flags = [`--import=data:text/javascript,${shift}`]
@@ -63,7 +63,7 @@ it.each([
   const [said, [exitCode]] = await command.ended
   expect(said).toContain(`${words} that of ${first.status.node}`)
   expect(exitCode).toBe(code)
-  await must(...join) // the same token, with the clock put right
+  await must(...join) // the same token works with a correct clock
 })
 
 it('status names clocks that keep two members apart, at both ends', async () => {

@@ -1,4 +1,4 @@
-/** One network through all of `mycelium place`; each test begins where the one before has ended. */
+/** Tests `mycelium witness` on one network. Each test continues from the previous one's state. */
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
@@ -11,14 +11,14 @@ import { TestStore } from './bucket-kit.ts'
 import { mycelium, Place } from './commands-kit.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 100 }
-/** In each half of each log-in. */
+/** A marker that both halves of every credential contain. */
 const SECRET = 'hush-hush'
 const WELL = '2 voters and a witness, tolerates 1 failure'
 
 let home: Place
 const store = new TestStore()
 const daemons = new Map<string, Daemon>()
-/** By commands and logs. */
+/** Everything that commands and logs have printed. */
 let said = ''
 
 async function at(name: string, ...args: string[]) {

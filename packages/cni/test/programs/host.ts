@@ -61,7 +61,7 @@ const verbs = {
   },
   update: (cluster: Cluster) => network.update(cluster),
   setMachines: (machines: Cluster['machines']) => network.setMachines(machines),
-  /** The nodes to which no channel is opened, as if a NAT were in the way. */
+  /** Blocks the channels to these nodes, as if a NAT were in the way. */
   async cut(nodes: readonly NodeId[]) {
     cut = nodes
     endCut()

@@ -7,7 +7,7 @@ import { untilEnd } from '../../src/cli/lifetime.ts'
 
 const signal = untilEnd()
 process.stdout.write(`ready ${process.pid}\n`)
-// Somebody who prints sees that nobody reads; and it keeps the process alive.
+// Printing keeps the process alive, and lets it notice when its output is closed.
 const printing = setInterval(() => process.stdout.write('tick\n'), 20)
 if (!signal.aborted) {
   await new Promise((resolve) => {

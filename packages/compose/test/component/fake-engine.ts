@@ -33,7 +33,7 @@ function tarOf(content: string): Buffer {
 export class StandInEngine {
   /** The files of the guest's own folder, by name. */
   readonly files = new Map<string, string>()
-  /** By service. */
+  /** The containers, by service name. */
   readonly containers = new Map<string, StandInContainer>()
   /** The contents of the archives that were loaded. */
   readonly loaded: string[] = []

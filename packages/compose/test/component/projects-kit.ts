@@ -67,7 +67,7 @@ export class ProjectsKit {
   readonly state = shared.primary.state
   readonly clock = new ManualClock()
   readonly house: Lan = { vms: [] }
-  /** What a new guest is like, beside its settings. */
+  /** Overrides for the VM record of a new guest. */
   newGuest: Partial<Vm> = {}
   vm: Vm | undefined
   engine!: StandInEngine
@@ -83,10 +83,10 @@ export class ProjectsKit {
   readonly before: Partial<Record<keyof typeof BELOW, () => unknown>> = {}
   /** The commands that changed a VM or the LAN. */
   readonly changes: string[] = []
-  /** Lines of progress. */
+  /** The progress lines that commands have reported. */
   readonly lines: string[] = []
   readonly messages: (DaemonMessage | string)[] = []
-  /** What the caller sends. */
+  /** The messages that the caller sends to a command. */
   readonly answers: unknown[] = []
   readonly component = createProjects(this.#deps())
   readonly #ended = new AbortController()

@@ -17,7 +17,7 @@ const first = (state: string): FileMerge =>
     { marks: new Map(), counts: new Map() },
   )
 
-/** Services write to `d`. */
+/** Merges the local and the guest's files. Services may write to `d`. */
 function merge(
   taken: readonly TakenFile[],
   { here, there }: { here: string; there: string },

@@ -1,3 +1,4 @@
+/** Helpers that build project sources, files and image archives for the engine tests. */
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { Readable } from 'node:stream'
@@ -42,7 +43,7 @@ export function filesOf(texts: Readonly<Record<string, string>>): ProjectFile[] 
   })
 }
 
-/** Services that sleep, have no network and end at once, unless they say otherwise. */
+/** Builds a project source. By default, its services sleep, have no network and stop at once. */
 export function sourceOf(
   services: Readonly<Record<string, ComposeService>>,
   rest: Partial<ProjectSource> = {},

@@ -1,3 +1,4 @@
+/** Checks that the most used Compose keys behave on our engine as they do under Compose. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

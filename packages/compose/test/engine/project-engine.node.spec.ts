@@ -48,7 +48,10 @@ async function foreseen(source: ProjectSource): Promise<ProjectChanges> {
   return done
 }
 
-/** A client that dies when it would send what `isLast` picks. Its streams are no sockets. */
+/**
+ * Creates a client that dies instead of sending the data that `isLast` matches. Its streams are not
+ * sockets.
+ */
 function mortalEngine(isLast: (sent: string) => boolean): ProjectEngine {
   const mortal = createProjectEngine({
     async connect() {
@@ -250,7 +253,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
       )
     }
     await finish(next())
-    // Compose itself, between the steps of a replacement.
+    // Compose itself is interrupted between the steps of a replacement.
     for (const event of ['create', 'destroy']) {
       const filters = JSON.stringify({ event: [event], label: ['com.docker.compose.service'] })
       const events = await api.stream('GET /events', { query: { filters } })

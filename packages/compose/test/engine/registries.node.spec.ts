@@ -1,3 +1,4 @@
+/** Tests pulls from private registries that use plain HTTP or their own CA. */
 import { readFile } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -18,7 +19,10 @@ import { busyboxArchive, execute, filesOf, open, sourceOf } from './engine-kit.t
 import { startRegistry } from './registry-kit.ts'
 
 const lack = nativeEngineLack() || localRegistryLack()
-/** On the loopback interface of the engine's own network. The engine trusts all of 127.0.0.0/8. */
+/**
+ * An address on the loopback interface of the engine's network namespace. It is outside
+ * 127.0.0.0/8, which the engine always trusts.
+ */
 const ADDRESS = '192.0.2.1'
 let native: NativeEngine
 let engine: ProjectEngine

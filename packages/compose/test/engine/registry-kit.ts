@@ -1,3 +1,4 @@
+/** Starts local image registries for the engine tests. */
 import { onTestFinished } from 'vitest'
 import {
   type LocalRegistry,
@@ -6,7 +7,10 @@ import {
   startLocalRegistry,
 } from '../../src/testing.ts'
 
-/** A registry in the engine's own network, until the test ends. All have the same images. */
+/**
+ * Starts a registry in the engine's network namespace until the test ends. All registries serve the
+ * same images.
+ */
 export async function startRegistry(
   { pid }: NativeEngine,
   init: Omit<LocalRegistryInit, 'prefix' | 'directory'>,

@@ -1,3 +1,4 @@
+/** Tests that temporary copies of a project's files are removed, even after a kill. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {

@@ -32,7 +32,7 @@ function folderWith(files: Files): string {
 const read = (files: Files, init: Partial<ReadProjectInit> = {}): Promise<ReadProject> =>
   readProject({ path: folderWith(files), ...init })
 
-/** Its keys begin in line 4. */
+/** Builds a Compose file with one service, `web`. The given keys begin on line 4. */
 const web = (...keys: readonly string[]): string =>
   `services:\n  web:\n    image: web\n${keys.map((key) => `    ${key}\n`).join('')}`
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { parseQuantity } from '../../src/core/quantity.ts'
 
-// The first five are one size, by "Resource Management for Pods and Containers".
+// The first five are about the same size; see "Resource Management for Pods and Containers".
 it.each([
   ['128974848', 128_974_848],
   ['129e6', 129e6],

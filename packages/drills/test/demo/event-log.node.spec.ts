@@ -53,7 +53,7 @@ it.each(['/dev/full', '/nowhere/log'])('on %s: one line, and it goes on', async 
 it('drops what a slow disk cannot take, and says how much', async () => {
   const path = join(await folder(), 'pipe')
   execFileSync('mkfifo', [path])
-  // Nothing is written before somebody reads: everything waits.
+  // Writes to the pipe block until there is a reader, so all lines are queued.
   const log = new EventLog(path, (line) => expect.unreachable(line))
   const text = 'x'.repeat(1024 * 1024)
   for (let index = 0; index < 8; index++) log.write('node-1', status(text))
@@ -65,7 +65,7 @@ it('drops what a slow disk cannot take, and says how much', async () => {
   })()
   await log.close()
   await reading
-  // Four mebibytes, the line that goes over them, and the count.
+  // The log has four lines of 1 MiB, the last of which exceeds the limit, and the dropped count.
   expect(lines).toHaveLength(5)
   expect(lines.at(-1)).toEqual({ dropped: 4 })
 })

@@ -32,7 +32,7 @@ beforeEach(() => {
   })
 })
 
-/** The folder of a demo in a process of its own. */
+/** Creates a demo directory in a separate process. */
 async function demoElsewhere(): Promise<{ name: string; kill(): Promise<void> }> {
   const child = spawn(process.execPath, ['--conditions=@mycelium/source', PROGRAM, parent], {
     stdio: ['pipe', 'pipe', 'inherit'],
@@ -49,7 +49,7 @@ async function demoElsewhere(): Promise<{ name: string; kill(): Promise<void> }>
   }
 }
 
-/** The mark of a process that is gone. */
+/** Returns the owner file of a process that has exited. */
 async function deadOwner(): Promise<string> {
   const { name, kill } = await demoElsewhere()
   const mark = readFileSync(join(parent, name, 'owner'), 'utf8')
@@ -158,7 +158,7 @@ describe('folders that killed demos left', () => {
     const before = readdirSync(parent).toSorted()
     await sweepDemoFolders(parent)
     expect(readdirSync(parent).toSorted()).toEqual(before)
-    // The mark itself is one of a process that is gone.
+    // As a control, the unchanged owner file does count as that of a dead process.
     abandoned('mycelium-demo-dead', mark)
     await sweepDemoFolders(parent)
     expect(readdirSync(parent).toSorted()).toEqual(before)

@@ -1,10 +1,11 @@
+/** Tests `GuestLife`, which detects whether the threads of a process have run. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { setImmediate } from 'node:timers/promises'
 import { expect, it, onTestFinished } from 'vitest'
 import { GuestLife } from '../../src/demo/guest-life.ts'
 
-/** A program whose first thread never rests. */
+/** Starts a program whose main thread is always busy. */
 async function busy(): Promise<ChildProcess & { readonly pid: number }> {
   const program = 'process.stdout.write("runs"); for (;;);'
   const child = spawn(process.execPath, ['-e', program], { stdio: ['ignore', 'pipe', 'inherit'] })
@@ -15,7 +16,7 @@ async function busy(): Promise<ChildProcess & { readonly pid: number }> {
   return Object.assign(child, { pid })
 }
 
-/** A thread that may run does within milliseconds. */
+/** A generous timeout. A runnable thread is scheduled within milliseconds. */
 const PATIENCE_MS = 10_000
 
 async function until(find: () => boolean): Promise<void> {
@@ -44,7 +45,7 @@ it('sees nothing of a process that was killed, whether it had run or not', async
 })
 
 it('sees nothing of one that is killed and that nobody has waited for', async () => {
-  // The shell becomes something that never waits for its child.
+  // The shell is replaced by `sleep`, which never reaps the child.
   const script = '"$0" -e "for (;;);" & echo $!; exec sleep 60'
   const parent = spawn('sh', ['-c', script, process.execPath], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -56,7 +57,7 @@ it('sees nothing of one that is killed and that nobody has waited for', async ()
     try {
       process.kill(pid, 'SIGKILL')
     } catch {
-      // As it should be.
+      // The process has already exited, as expected.
     }
   })
   const life = new GuestLife(pid, [pid])

@@ -51,7 +51,7 @@ describe('the report of the demo', () => {
       seed: 7,
       epochs: 4,
       epochsPerSecond: 8,
-      // Those in which the whole memory was hashed are no measure of a pause.
+      // Checkpoints that hashed the whole memory are left out of the pause figures.
       pauseMsMedian: 2,
       pauseMsP99: 3,
       lagMsMedian: 4,

@@ -3,7 +3,7 @@ import { median, quantile, round } from '../../src/demo/statistics.ts'
 
 it('a quantile is the smallest value that its share of all does not exceed', () => {
   for (let count = 1; count <= 400; count++) {
-    // 1 to `count`, mixed: 401 is a prime above any count.
+    // This shuffles 1 to `count`, because 401 is a prime above any count.
     const values = Array.from({ length: count }, (_, index) => ((index * 401) % count) + 1)
     for (const share of [0.5, 0.99]) {
       const found = quantile(values, share)

@@ -6,7 +6,7 @@ import { DelayedSwitch } from '../../src/drill/delayed-switch.ts'
 const EVERYBODY = 255
 const FRAME_BYTES = 1_250
 
-/** A machine with a card whose address ends in `id`. */
+/** A fake machine whose MAC address ends in `id`. */
 class Machine implements Segment {
   readonly heard: number[][] = []
   readonly #id: number
@@ -26,7 +26,7 @@ class Machine implements Segment {
 
   close(): void {}
 
-  /** Says something to the machine `to`, several times at once. */
+  /** Sends `count` frames with the payload `what` to the machine `to`. */
   say(to: number, what: number, count = 1): void {
     const frame = Buffer.alloc(4 + FRAME_BYTES)
     frame.writeUInt32BE(FRAME_BYTES)
@@ -45,7 +45,7 @@ let made: DelayedSwitch
 beforeEach(() => {
   clock = createVirtualClock()
   machines = [new Machine(0), new Machine(1), new Machine(2)]
-  // A frame takes a millisecond.
+  // At this rate, sending a frame takes a millisecond.
   made = new DelayedSwitch({ clock }, { delayMs: 60, megabits: 10 }, machines)
 })
 

@@ -1,3 +1,4 @@
+/** Tests what the peers of a drill node observe when it is killed or loses power. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -27,7 +28,7 @@ async function start(
   return { child, line: line.toString().trim() }
 }
 
-/** Two machines, and a connection from the one that will fail to the other. */
+/** Creates two machines, and a connection from the one that will fail to the other. */
 async function connectMachines(signal: AbortSignal) {
   const wire = await createWire(2, signal)
   onTestFinished(() => wire[Symbol.asyncDispose]())

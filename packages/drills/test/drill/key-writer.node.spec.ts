@@ -7,7 +7,7 @@ import { KeyWriter, type WriterEvent } from '../../src/drill/key-writer.ts'
 const { signal } = new AbortController()
 const acknowledged: unknown = expect.any(Number)
 
-/** As much of a Redis server as the writer speaks to, with its faults. */
+/** A fake Redis server with injectable faults. It supports only what the writer uses. */
 class Store {
   readonly server: Server = createServer((socket) => this.#serve(socket))
   readonly sockets: Socket[] = []
@@ -71,7 +71,7 @@ afterEach(() => {
   for (const socket of store.sockets) socket.destroy()
 })
 
-/** Writes until there are so many keys. */
+/** Writes until there are `count` keys. */
 async function write(count: number): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>()
   const { onCount } = store
@@ -125,7 +125,7 @@ it('tells that its connection is lost, and opens no other to go on', async () =>
   socket?.destroy()
   writer.report()
   let report = await next()
-  // An answer may have been on its way.
+  // A response may still have been in flight.
   for (; report.type === 'report' && report.problem === undefined; report = await next()) {
     writer.report()
   }

@@ -1,4 +1,4 @@
-/** Makes the folder of a demo below its argument, says so, and lives as long as its parent. */
+/** Creates a demo directory under its argument, prints the path, and exits when its parent does. */
 import { createDemoFolder } from '../../src/demo/folder.ts'
 
 const parent = process.ppid

@@ -1,4 +1,4 @@
-/** What needs no boot. The rest: ../programs/compose-guest.ts. */
+/** Tests the Compose guest without booting it. ../programs/compose-guest.ts covers the rest. */
 import { execFileSync } from 'node:child_process'
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

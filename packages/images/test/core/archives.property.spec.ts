@@ -1,4 +1,4 @@
-/** What nobody should write: it is refused, or it is a tree that leads nowhere else. */
+/** Checks that a malicious archive is either refused or yields a tree that no path escapes. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { checkRawDisk, readQcow2Bytes } from '../../src/core/disk-format.ts'
@@ -9,7 +9,7 @@ import { Refusal } from '../../src/core/refusal.ts'
 import { type TarPart, TarReader } from '../../src/core/tar.ts'
 import { type Entry, tar } from '../archive-kit.ts'
 
-/** @returns whether it was taken; anything but a refusal is a mistake of ours */
+/** Returns whether `use` accepted its input. Any error other than a refusal fails the test. */
 function isTaken(use: () => void): boolean {
   try {
     use()
@@ -37,7 +37,7 @@ test('layers of any entries', () => {
       const tree = new FileTree()
       for (const layer of all) {
         tree.beginLayer()
-        // What is refused alone would hide what comes after it.
+        // Add entries one by one, so that a refused entry does not hide the later ones.
         for (const one of layer) {
           const isGood = isTaken(() => {
             for (const part of new TarReader().push(tar([one]))) {
@@ -73,7 +73,7 @@ test('damaged archives, in chunks of any size', () => {
       (at, step, end) => {
         const bad = Buffer.from(good)
         for (const [offset, value] of at) bad[offset] = value
-        // The sum is no protection: who damages on purpose writes it anew.
+        // Recompute the checksums, as an attacker would.
         for (let block = 0; block < bad.length - 1_024; block += 512) {
           bad.fill(' ', block + 148, block + 156)
           const sum = bad.subarray(block, block + 512).reduce((total, byte) => total + byte, 0)

@@ -16,7 +16,9 @@ interface Read {
   readonly content: string
 }
 
-/** A reader written from the kernel's description, apart from the writer. */
+/**
+ * Reads a cpio archive. It follows the kernel's documentation and shares no code with the writer.
+ */
 function readCpio(archive: Uint8Array): Read[] {
   const text = Buffer.from(archive).toString('latin1')
   const entries: Read[] = []
@@ -81,7 +83,7 @@ test('paths: at the bound, past it, absolute, empty, twice', () => {
   expect(() => writeCpio([file('a'), file('a')])).toThrow('entries name a twice')
 })
 
-/** A folder with a file of two names, and a link; all of somebody else. */
+/** Builds a directory with a hard-linked file and a symlink, all owned by another user. */
 function smallTree(): FolderNode {
   const tree = new FileTree()
   const owned = { mode: 0o640, uid: 7, gid: 8, bytes: 0, target: '' }

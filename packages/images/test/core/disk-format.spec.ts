@@ -10,7 +10,7 @@ interface Header {
   readonly extensions?: readonly (readonly [type: number, content: string])[]
 }
 
-/** docs/interop/qcow2.txt of QEMU. */
+/** Builds a qcow2 header, following QEMU's docs/interop/qcow2.txt. */
 function qcow2(header: Header = {}): Buffer {
   const { version = 3, bytes = 2n ** 30n, backing = 0n, encryption = 0, features = 0n } = header
   const head = Buffer.alloc(version === 2 ? 72 : 104)

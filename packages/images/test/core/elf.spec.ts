@@ -2,7 +2,10 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ELF_LIBRARIES_MAX, readElfNeeds } from '../../src/core/elf.ts'
 
-/** Written from elf(5), apart from the reader: one segment that maps the file at `BASE`. */
+/**
+ * The address at which the test file's one segment is mapped. The builder below follows elf(5) and
+ * shares no code with the reader.
+ */
 const BASE = 0x40_0000
 
 function elf(interpreter: string | undefined, libraries: readonly string[]): Buffer {

@@ -19,7 +19,7 @@ const hardLink = (path: string, target: string): TarEntry => {
   return entry(path, { type: 'hardlink', target })
 }
 
-/** Contents are numbered in the order of all entries. */
+/** Builds a tree from layers. File contents are numbered by the position of their entry. */
 function build(...layers: readonly (readonly TarEntry[])[]): FileTree {
   const tree = new FileTree()
   let content = 0
@@ -30,7 +30,7 @@ function build(...layers: readonly (readonly TarEntry[])[]): FileTree {
   return tree
 }
 
-/** Paths with the numbers of their contents, or what else they are. */
+/** Maps each path to its content number, or to a description if it is not a file. */
 function list(...layers: readonly (readonly TarEntry[])[]): Record<string, number | string> {
   return Object.fromEntries(
     [...walkTree(build(...layers).root())].map(({ path, node }) => {

@@ -57,7 +57,8 @@ test.each(['gnu', 'pax', 'ustar'])('what GNU tar writes as %s', (format) => {
   onTestFinished(() => {
     rmSync(root, { recursive: true })
   })
-  // In ustar a path has two parts; elsewhere its header has a part, cut within a letter.
+  // ustar splits a long path in two fields. Other formats truncate it in the header, here in the
+  // middle of a character.
   const name = format === 'ustar' ? `${'f'.repeat(90)}/${'g'.repeat(90)}` : `f${'ü'.repeat(120)}`
   mkdirSync(join(root, dirname(name)), { recursive: true })
   writeFileSync(join(root, name), 'long')

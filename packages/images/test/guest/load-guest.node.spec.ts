@@ -34,7 +34,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-/** Without a load program that was compiled before. */
+/** Prepares a guest image without using a prebuilt load program. */
 const prepareGuestImage = (init: GuestImageInit): Promise<GuestImage> =>
   prepare({ prebuildsFolder: join(folder, 'prebuilds'), ...init })
 
@@ -48,21 +48,21 @@ async function log(): Promise<string[]> {
 }
 
 /**
- * What comes after `download` are names; the options before it do not matter to a fake. Lists that
- * the user fetched for himself are seen by their option.
+ * A fake apt-get. It treats the arguments after `download` as package names and ignores earlier
+ * options. Package lists that the user fetched are recognized by their option.
  */
 const APT_GET = `case "$*" in *--version*|*update) exit ;; esac
   case "$*" in *--print-uris*) echo "'uri' one.deb 12345678 SHA256:00"; exit ;; esac
   while [ "$1" != download ]; do shift; done; shift
   for one; do touch "$one.deb"; done`
-/** Fails for `name`, otherwise as apt-get does. */
+/** Returns a fake apt-get that fails to download `name`. */
 const aptGetWithout = (name: string): string =>
   `case "$*" in *download*${name}*) echo "E: 404" >&2; exit 100 ;; esac; ${APT_GET}`
 
-/** Its program is the name of the source. */
+/** A fake compiler, whose output is the name of the source file. */
 const COMPILER = 'while [ "$1" != -o ]; do shift; done; echo "from ${3##*/}" > "$2"'
 
-/** Tools that behave as those of Debian do, with small files. */
+/** Installs fakes of Debian's tools, which produce small files. */
 async function fakeTools(): Promise<string> {
   await tool('dpkg', 'echo amd64')
   await tool('apt-cache', 'echo "Depends: linux-image-6.1.0-9-cloud-amd64 (= 1)"')
@@ -187,7 +187,7 @@ test.each([
   await fakeTools()
   if (script === undefined) await rm(join(tools, name))
   else await tool(name, script)
-  // Without the system's own tools; the fakes need a few of them.
+  // Hide the system's tools, except for the few that the fakes need.
   const basic = join(folder, 'basic')
   await mkdir(basic)
   for (const one of ['sh', 'mkdir', 'touch']) {

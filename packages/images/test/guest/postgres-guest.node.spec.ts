@@ -4,7 +4,7 @@ import { preparePostgresGuest } from '../../src/index.ts'
 import { boot } from '../boot-kit.ts'
 import { lacking } from '../lacking.ts'
 
-/** A message of PostgreSQL's protocol 3.0; the first one has no type. */
+/** Builds a message of PostgreSQL's protocol 3.0. The startup message has no type. */
 function message(type: string, ...texts: readonly string[]): Buffer {
   const content = Buffer.from(texts.map((text) => `${text}\0`).join(''))
   const length = Buffer.alloc(4)

@@ -13,7 +13,7 @@ test('Redis answers over the network, and its end is the end of the guest', asyn
   for await (const line of createInterface({ input: client })) {
     if (replies.push(line) === 7) client.write('SHUTDOWN\r\n')
   }
-  // It has got as many open files as it asked for.
+  // `maxclients` is unchanged, so Redis got the open file limit that it asked for.
   expect(replies).toEqual(['+PONG', ':1', '*2', '$10', 'maxclients', '$5', '10000'])
   await guest.line(/^guest: \/usr\/bin\/redis-server ended with exit code 0/)
   await guest.exited

@@ -1,4 +1,4 @@
-/** One image, as tools write it and as people pack it. */
+/** Tests importing one image from different archive and compression formats. */
 import { execFileSync } from 'node:child_process'
 import { chmod, readdir, rename, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -173,7 +173,7 @@ describe.skipIf(noPackers !== '')(`packed${noPackers}`, () => {
 
   test('by a program that is not installed', async () => {
     const tools = await newFolder()
-    await chmod(tools, 0o755) // for nobody
+    await chmod(tools, 0o755) // the user `nobody` needs access
     for (const name of ['prlimit', 'setpriv', 'env'])
       await symlink(`/usr/bin/${name}`, join(tools, name))
     const path = await saved(execFileSync('xz', ['-0'], { input: ociArchive(SHOP) }))

@@ -49,7 +49,7 @@ cat /etc/resolv.conf; echo > /data/again
 exit 7
 `
 
-/** Two layers, of which the second hides and changes what the first has. */
+/** Builds an image of two layers. The second hides and changes files of the first. */
 async function container(): Promise<ContainerInit> {
   const programs = ['sh', 'cat', 'ls', 'stat', 'id', 'sleep']
   return {
@@ -73,10 +73,10 @@ async function container(): Promise<ContainerInit> {
         ...[{ path: 'odd/p', flag: '6' }, link('odd/up', '../../../etc/kept')],
         { path: 'name', flag: 'L', content: Buffer.from('odd/café', 'latin1') },
         { path: 'named above', content: 'latin\n' },
-        // More than a block of a folder holds, as in the image of BusyBox.
+        // These entries fill more than one directory block, as in the BusyBox image.
         { path: 'tab\tbed' },
         ...Array.from({ length: 400 }, (_unused, at) => hardLink(`many/${at}`, '/tab\tbed')),
-        // More than half of the memory of a small guest.
+        // This file is larger than half the memory of a small guest.
         { path: 'large', content: Buffer.alloc(LARGE_BYTES) },
       ],
     ],
@@ -110,7 +110,7 @@ test('a container runs as its image says, and again when it fails, from memory',
     ...['nameserver 10.0.2.3', 'guest: /run ended with exit code 7'],
     ...['guest: /run starts again in 0.1 s', ...start, 'guest: /run ended with exit code 0'],
   ])
-  // One that gets half of its files runs nothing.
+  // A guest with too little memory to unpack all its files must run nothing.
   const least = (await store.leastMemoryOf('web')) / 2 ** 20
   expect(least).toBeGreaterThan(SMALL_MEBIBYTES)
   await using small = boot(image, { memory: SMALL_MEBIBYTES })
@@ -132,7 +132,7 @@ test.skipIf(noDisks !== '')(onDisk, async () => {
   const copy = join(home, 'disk.qcow2')
   execFileSync('qemu-img', ['convert', '-O', 'qcow2', '-c', diskPath, copy])
   await store.importImage('system', { format: 'qcow2', diskPath: copy })
-  // Equal files are there once: the kernel, and the disk.
+  // Identical files, here the kernel and the disk, are stored once.
   expect(await readdir(join(home, 'store', 'files'))).toHaveLength(4)
   await using guest = boot(await store.openImage('system'))
   await guest.line(/^written/)

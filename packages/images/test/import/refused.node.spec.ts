@@ -1,4 +1,6 @@
-/** What strangers may send: each is refused in one line, and nothing of it stays. */
+/**
+ * Tests that each malformed or malicious image is refused in one line and leaves nothing behind.
+ */
 import { execFileSync } from 'node:child_process'
 import { chmod, mkdir, mkdtemp, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -106,7 +108,7 @@ test('parts that are not what their digests say', async () => {
     for (const [digest, content] of blobs) blobs.set(digest, content.subarray(1))
   }
   await refuseArchive(ociArchive(container({ damage: short })), /has \d+ bytes, not \d+/)
-  // The older format names the layers by what they hold, not packed.
+  // The older format identifies layers by the digest of their uncompressed content.
   const docker = dockerArchive(container())
   docker[1_024] = 0x79
   await refuseArchive(docker, /a layer has the digest/)
@@ -185,7 +187,7 @@ testDisks(`more than the store may take, however little it takes now${noQemuImg}
 testDisks(`what reads a disk is nobody, and may not take much${noQemuImg}`, async () => {
   const tools = join(home, 'tools')
   await mkdir(tools)
-  await chmod(home, 0o755) // for nobody
+  await chmod(home, 0o755) // the user `nobody` needs access
   const report = 'echo "$(id -u) $(ulimit -v) $(ulimit -t) $(ulimit -f)" >&2; exit 1'
   await writeFile(join(tools, 'qemu-img'), `#!/bin/sh\n${report}\n`, { mode: 0o755 })
   const diskPath = join(home, 'limited')
@@ -193,7 +195,7 @@ testDisks(`what reads a disk is nobody, and may not take much${noQemuImg}`, asyn
   const guest = { searchPath: `${tools}:${process.env['PATH']}` }
   await using limited = await openImageStore({ folder: join(home, 'limited-store'), guest })
   const uid = process.getuid?.() === 0 ? 65_534 : process.getuid?.()
-  // In KiB, seconds, and blocks of 512 bytes.
+  // The limits are in KiB, seconds, and blocks of 512 bytes.
   await expect(limited.importImage('a', { format: 'qcow2', diskPath })).rejects.toMatchObject({
     reason: `${uid} 1048576 600 2048`,
   })

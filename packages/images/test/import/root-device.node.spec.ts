@@ -1,3 +1,4 @@
+/** Tests how an import finds the root file system of a disk image. */
 import { execFileSync } from 'node:child_process'
 import { mkdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -15,7 +16,7 @@ function run(command: string, args: readonly string[], input?: string): void {
   execFileSync(command, args, { env: { PATH: systemSearchPath() }, stdio: 'pipe', input })
 }
 
-/** Of 1 MiB. */
+/** Builds an ext4 file system of 1 MiB. */
 async function ext4(content: 'system' | 'data'): Promise<Buffer> {
   const [tree, path] = [await newFolder(), join(await newFolder(), 'disk')]
   if (content === 'system') {
@@ -27,7 +28,10 @@ async function ext4(content: 'system' | 'data'): Promise<Buffer> {
   return await readFile(path)
 }
 
-/** With XFS at 1 MiB, data at 3 and a system at 5. @param table - for sfdisk */
+/**
+ * Builds a disk with XFS at 1 MiB, data at 3 MiB and a system at 5 MiB.
+ * @param table - the partition table, as input for sfdisk
+ */
 async function partitioned(table: readonly string[]): Promise<Buffer> {
   const path = join(await newFolder(), 'disk')
   await writeFile(path, Buffer.alloc(8 * MIB))
@@ -39,7 +43,7 @@ async function partitioned(table: readonly string[]): Promise<Buffer> {
   return disk
 }
 
-/** @returns the path of the disk in a store */
+/** Imports a disk, and returns its path in the store. */
 async function imported(content: Buffer, more: Partial<DiskSource> = {}): Promise<string> {
   const home = await newFolder()
   const diskPath = join(home, 'disk')
@@ -100,7 +104,7 @@ describe.skipIf(noTools !== '')(`a disk${noTools}`, () => {
     run('qemu-img', ['convert', '-f', 'raw', '-O', 'qcow2', path, qcow2])
     const again = await imported(zstdCompressSync(await readFile(qcow2)), { format: 'qcow2' })
     expect(sha256(await readFile(again))).toBe(sha256(disk))
-    // So nodes hand each other what they have.
+    // With a kernel given, the disk is stored unchanged. Nodes exchange their images this way.
     const kernel = { kernelPath: qcow2, initrdPath: qcow2, kernelArguments: '' }
     expect(await readFile(await imported(packed, { kernel }))).toEqual(packed)
   })

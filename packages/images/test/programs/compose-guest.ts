@@ -1,4 +1,4 @@
-/** Boots the Compose guest twice, and tries what its scripts promise. Needs `openssl`. */
+/** Boots the Compose guest twice, and checks the behavior of its scripts. Needs `openssl`. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -23,7 +23,7 @@ const owner = makeIdentity()
 interface Engine {
   readonly port: number
   readonly fingerprint: string | undefined
-  /** Key and certificate. */
+  /** The client's key and certificate. */
   readonly client: string
 }
 
@@ -51,7 +51,7 @@ async function firstBoot(): Promise<string | undefined> {
   console.log('ok: containers have a name server, and volumes on the scratch disk')
   const patient = 'trap "touch /srv/ended; exit" TERM; sleep 1d & wait'
   const container = await run(engine, patient)
-  // Its answer may die with it.
+  // The engine may die before it responds.
   await run(engine, 'sleep 3; killall -9 dockerd containerd').catch(() => {})
   await guest.line(/dockerd ended with exit code 137/, PATIENCE_MS)
   assert.match(await askUntilAnswered(engine, `${container}/json`), /"Running":true/)
@@ -59,7 +59,7 @@ async function firstBoot(): Promise<string | undefined> {
   guest.pressPowerButton()
   await guest.line(/has shut down/, PATIENCE_MS)
   await guest.exited
-  // Of ext4's superblock: the journal has to be replayed.
+  // This flag in the ext4 superblock would mean that the journal needs to be replayed.
   assert.equal((await readFile(data)).readUInt32LE(1_024 + 96) & 4, 0)
   console.log('ok: the power button leaves the disk clean')
   return engine.fingerprint
@@ -115,7 +115,7 @@ async function askUntilAnswered(engine: Engine, path: string): Promise<string> {
   return await ask(engine, path)
 }
 
-/** @returns the container's path in the API */
+/** Runs a script in a new container, and returns the container's API path. */
 async function run(engine: Engine, script: string): Promise<string> {
   const HostConfig = { Binds: ['/usr:/usr', '/srv:/srv', 'volume:/volume'], PidMode: 'host' }
   const wish = JSON.stringify({ Image: 'mycelium-tools', Cmd: ['sh', '-c', script], HostConfig })

@@ -1,4 +1,4 @@
-/** Against servers on the loopback that do what docker-registry cannot be made to. */
+/** Tests pulls against loopback servers with faults that docker-registry cannot produce. */
 import { readdir } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+/** Helpers for the pull tests: credentials, a loopback server and a pull that lists its files. */
 import { once } from 'node:events'
 import { createServer, type RequestListener, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -10,7 +11,10 @@ export const LOGIN = { user: 'ada', password: 'open:sesame ü' } as const
 const PAIR = Buffer.from(`${LOGIN.user}:${LOGIN.password}`)
 export const BASIC: string = `Basic ${PAIR.toString('base64')}`
 
-/** On the loopback, until the test has ended. @returns host and port */
+/**
+ * Serves on loopback until the test ends.
+ * @returns the host and port
+ */
 export async function serve(
   listener: RequestListener,
   server: Server = createServer(),
@@ -22,7 +26,7 @@ export async function serve(
   return `127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-/** @returns the files of the image, as an import finds them */
+/** Pulls an image, and returns its files as an import would see them. */
 export async function pulled(name: string, init: Partial<PullInit> = {}): Promise<object> {
   const { folder = join(await newFolder(), 'image') } = init
   await pullImage(name, { folder, pauseMs: 0, ...init })

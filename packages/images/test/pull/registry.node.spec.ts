@@ -1,4 +1,4 @@
-/** Against Debian's docker-registry, which each test starts on the loopback. */
+/** Tests pulls against Debian's docker-registry, which each test starts on loopback. */
 import { execFileSync, spawn } from 'node:child_process'
 import { sign, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
@@ -13,11 +13,11 @@ import { newFolder, SHOP, SHOP_FILES } from '../container-kit.ts'
 import { lacking } from '../lacking.ts'
 import { BASIC, LOGIN, pulled, serve } from './pull-kit.ts'
 
-/** Of {@link LOGIN}, by bcrypt. */
+/** An htpasswd file with the bcrypt hash of {@link LOGIN}. */
 const USERS = 'ada:$2b$04$abcdefghijklmnopqrstuuCYhJMbRE.2T7zAkyFOoPoWJul1rwtb2\n'
 const WRONG = { login: { ...LOGIN, password: 'wrong' } }
 
-/** @returns host and port */
+/** Starts a registry, and returns its host and port. */
 async function startRegistry(
   home: string,
   { auth, tls }: { auth?: object; tls?: object } = {},
@@ -27,7 +27,7 @@ async function startRegistry(
   await writeFile(join(home, 'config.yml'), JSON.stringify(config))
   const child = spawn('setpriv', ['--pdeathsig=KILL', 'docker-registry', 'serve', 'config.yml'], {
     cwd: home,
-    // From version 3 on it would send traces.
+    // Version 3 and later would otherwise send traces.
     env: { PATH: process.env['PATH'], OTEL_TRACES_EXPORTER: 'none' },
     stdio: ['ignore', 'ignore', 'pipe'],
   })
@@ -65,7 +65,7 @@ const docker = inDockersType('manifest', { config: shop.config, layers: shop.lay
 const list = inDockersType('manifest.list', { manifests: [forMachine(docker)] })
 const TAGS = { one: shop.manifest, foreign: foreign.manifest, latest: index, docker, list }
 
-/** A registry for everybody with `team/shop`; others in the same `home` have that too. */
+/** Starts a public registry that has `team/shop`. Other registries in the same `home` share it. */
 async function filledRegistry(): Promise<{ readonly home: string; readonly name: string }> {
   const home = await newFolder()
   const host = await startRegistry(home)
@@ -108,7 +108,7 @@ async function makeKeys(cwd: string): Promise<Keys> {
   return { key: await readFile(join(cwd, 'key')), cert: await readFile(join(cwd, 'cert')) }
 }
 
-/** For what was asked, and nothing else. */
+/** Issues a token for exactly the requested scope. */
 function tokenFor(asked: URLSearchParams, { key, cert }: Keys): string {
   const [type, name, ...actions] = asked.get('scope')?.split(':') ?? []
   const exp = Math.floor(Date.now() / 1_000) + 3_600

@@ -27,7 +27,7 @@ afterEach(async () => {
   await rm(home, { recursive: true })
 })
 
-/** A kernel of 7 bytes, and a first file system. */
+/** Writes a kernel of 7 bytes and an initrd. */
 async function source(initrd: string): Promise<KernelSource> {
   const [kernelPath, initrdPath] = [join(home, 'kernel'), join(home, 'initrd')]
   await writeFile(kernelPath, 'kernel\n')

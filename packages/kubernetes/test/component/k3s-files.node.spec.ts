@@ -13,7 +13,7 @@ const OF_ADMINISTRATOR = [
   `${k3s.K3S_SERVER_FOLDER}/manifests/own.yaml`,
 ]
 
-/** A root folder with these files, each of which has the text `garden`. */
+/** Creates a root directory with these files, each of which contains `garden`. */
 function machineWith(...paths: string[]): string {
   const root = fs.mkdtempSync(join(tmpdir(), 'k3s-files-'))
   onTestFinished(() => fs.rmSync(root, { recursive: true }))

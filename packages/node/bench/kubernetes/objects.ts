@@ -1,4 +1,4 @@
-/** Numbered objects of 1 KiB, as keys of etcd or behind an API server, and the loads on them. */
+/** Generates load with numbered 1 KiB objects, stored as etcd keys or through an API server. */
 import { type ClientHttp2Stream, connect } from 'node:http2'
 import { json } from 'node:stream/consumers'
 import type { Credentials } from '@mycelium/etcd'

@@ -1,3 +1,4 @@
+/** Runs one block of the benchmark: all measurements of one contender, from start to stop. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Contender, KEYS } from './contender.ts'
 import { LoadProcess } from './load-process.ts'

@@ -5,7 +5,7 @@ export const PUT = '/etcdserverpb.KV/Put'
 export const RANGE = '/etcdserverpb.KV/Range'
 export const STATUS = '/etcdserverpb.Maintenance/Status'
 
-/** `PutRequest`. */
+/** Encodes a `PutRequest`. */
 export function encodePut(key: string, value: Uint8Array): Uint8Array {
   return Buffer.concat([bytesField(1, Buffer.from(key)), bytesField(2, value)])
 }
@@ -15,7 +15,7 @@ export function encodeGet(key: string): Uint8Array {
   return bytesField(1, Buffer.from(key))
 }
 
-/** The value of the first key of a `RangeResponse`. */
+/** Returns the value of the first key in a `RangeResponse`. */
 export function decodeGet(reply: Uint8Array): Uint8Array | undefined {
   const pair = findField(reply, 2)
   if (pair === undefined) return undefined

@@ -1,3 +1,4 @@
+/** The benchmark's etcd client. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Client } from './contender.ts'
 import { decodeGet, decodeIsLeader, encodeGet, encodePut, PUT, RANGE, STATUS } from './etcd-api.ts'

@@ -1,3 +1,4 @@
+/** Finds or downloads the etcd binary. */
 import { execFileSync } from 'node:child_process'
 import { existsSync, globSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,7 +7,7 @@ import { MachineLacksError } from './contender.ts'
 
 const PACKAGE = 'etcd-server'
 
-/** etcd as Debian builds it. */
+/** Debian's build of etcd. */
 export interface EtcdProgram {
   readonly path: string
   /** The program's name and version. */

@@ -1,3 +1,4 @@
+/** Runs a three-member etcd cluster as a contender of the benchmark. */
 import { join } from 'node:path'
 import type { ClientConfig, Contender, Member } from './contender.ts'
 import { decodeIsLeader, encodeGet, RANGE, STATUS } from './etcd-api.ts'

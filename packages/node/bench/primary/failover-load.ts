@@ -1,3 +1,4 @@
+/** The load that measures a leader failover and checks that no acknowledged write is lost. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Client } from './contender.ts'
 import type { FailoverReport, VerifyReport } from './orders.ts'

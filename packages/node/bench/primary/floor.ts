@@ -1,3 +1,4 @@
+/** Runs the floor, a minimal replicated store that serves as a baseline. */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { connect } from 'node:net'

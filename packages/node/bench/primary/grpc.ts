@@ -1,3 +1,4 @@
+/** A minimal gRPC client that uses little CPU time. */
 import { connect, type Socket } from 'node:net'
 import { encodeRequest, findGrpcStatus } from './hpack.ts'
 import {
@@ -59,11 +60,11 @@ interface Call {
 }
 
 /**
- * Unary calls of gRPC (its `PROTOCOL-HTTP2`) over one connection without TLS, as many at a time as
- * there are callers. Once broken it stays so.
+ * Makes concurrent unary gRPC calls (see its `PROTOCOL-HTTP2`) over one connection without TLS.
+ * A broken channel does not reconnect.
  *
- * Not `@grpc/grpc-js`, which cannot make the load: it needs as much processor time as the three
- * members of etcd together, and etcd would seem half as fast as it is.
+ * `@grpc/grpc-js` cannot generate the load: it needs as much CPU time as the three members of etcd
+ * together, so etcd would seem half as fast as it is.
  *
  * | client         | its processor time: put, get | etcd's: put, get | puts/s | gets/s |
  * | -------------- | ---------------------------- | ---------------- | ------ | ------ |
@@ -72,8 +73,8 @@ interface Call {
  *
  * (etcd 3.4.23, Node 24, 2 shared processors, 64 callers; medians of 5 alternating runs of 4,000
  * calls after a warm-up; the same encoded messages, grpc-js without retries and channelz.) Over
- * plain `node:http2` a client still needs 3 to 4 times the processor time of this one, which does
- * three quarters of what h2load does, a client in C.
+ * plain `node:http2` a client still needs 3 to 4 times the processor time of this one, which
+ * reaches three quarters of the rate of h2load, a client in C.
  */
 export class GrpcChannel {
   readonly #authority: string

@@ -1,6 +1,6 @@
 /**
- * What gRPC needs of HPACK (RFC 7541). Both ends go without the dynamic table: we announce a size
- * of 0, and send only literals.
+ * The subset of HPACK (RFC 7541) that gRPC needs. Neither end uses the dynamic table: we announce a
+ * size of 0, and send only literals.
  */
 
 /** The size of the static table (appendix A), followed by the indexes used here. */
@@ -11,21 +11,21 @@ const AUTHORITY = 1
 const PATH = 4
 const CONTENT_TYPE = 31
 
-/** The name `grpc-status`: as it is, and in the Huffman code of appendix B. */
+/** The name `grpc-status`, in plain text and in the Huffman code of appendix B. */
 const GRPC_STATUS = Buffer.from('grpc-status')
 const GRPC_STATUS_HUFFMAN = Buffer.from('9acac8b21234da8f', 'hex')
 
-/** Integers here are lengths within a frame. */
+/** The maximum size of an encoded integer. Integers here are lengths within a frame. */
 const INTEGER_BYTES_MAX = 4
 
-/** The headers of a call. Both arguments are shorter than 127 characters. */
+/** Encodes the headers of a call. Both arguments must be shorter than 127 characters. */
 export function encodeRequest(authority: string, path: string): Buffer {
   return Buffer.concat([
     Buffer.from([0x80 | METHOD_POST, 0x80 | SCHEME_HTTP, AUTHORITY]),
     text(authority),
     Buffer.from([PATH]),
     text(path),
-    Buffer.from([0x0f, CONTENT_TYPE - 0x0f]), // does not fit the prefix of four bits
+    Buffer.from([0x0f, CONTENT_TYPE - 0x0f]), // the index exceeds the 4-bit prefix
     text('application/grpc'),
     Buffer.from([0]),
     text('te'),
@@ -38,9 +38,9 @@ function text(characters: string): Buffer {
 }
 
 /**
- * The value of `grpc-status` in a block of headers; undefined if it has none.
+ * Returns the value of `grpc-status` in a header block, or undefined if it has none.
  *
- * @throws {RangeError} `block` is cut off, or uses a dynamic table
+ * @throws {RangeError} if `block` is truncated, or uses a dynamic table
  */
 export function findGrpcStatus(block: Buffer): string | undefined {
   const reader = { block, offset: 0 }
@@ -84,7 +84,10 @@ function readText(reader: Reader): Text {
   return { bytes: reader.block.subarray(start, reader.offset), isHuffman }
 }
 
-/** Section 5.1. @param bits - how many of the first byte belong to it */
+/**
+ * Reads an integer (section 5.1).
+ * @param bits - the size of its prefix in the first byte
+ */
 function readInteger(reader: Reader, bits: number): number {
   const mask = 2 ** bits - 1
   let value = readByte(reader) & mask

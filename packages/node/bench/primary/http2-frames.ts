@@ -1,6 +1,6 @@
 /** Frames of HTTP/2 (RFC 9113, sections 4 and 6). */
 
-/** What a client sends first, before its settings. */
+/** The connection preface, which a client sends before its settings. */
 export const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
 
 export const DATA = 0x0
@@ -78,7 +78,10 @@ export function decodeSettings(payload: Buffer): readonly Setting[] {
 export class FrameReader {
   #rest: Buffer = Buffer.alloc(0)
 
-  /** @throws {RangeError} a frame is too long */
+  /**
+   * Calls `take` for each complete frame.
+   * @throws {RangeError} if a frame is too long
+   */
   read(chunk: Buffer, take: (frame: Frame) => void): void {
     const bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk])
     let offset = 0

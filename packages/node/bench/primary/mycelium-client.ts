@@ -1,3 +1,4 @@
+/** The benchmark's client for the shared state. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
 import { tls } from '@libp2p/tls'

@@ -1,3 +1,4 @@
+/** Runs three Mycelium daemons as a contender of the benchmark. */
 import { execFile } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

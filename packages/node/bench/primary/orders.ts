@@ -51,7 +51,7 @@ export interface VerifyReport {
   readonly lost: number
 }
 
-/** What the load program sends. */
+/** A message from the load program. */
 export type Answer =
   | { readonly kind: 'report'; readonly report: unknown }
   | { readonly kind: 'failure'; readonly message: string }

@@ -1,12 +1,12 @@
-/** The part of Protocol Buffers that a few messages need (its "Encoding" guide). */
+/** The subset of Protocol Buffers that our few messages need, following its "Encoding" guide. */
 
 const VARINT = 0
 const BYTES = 2
 
-/** Ten groups of seven bits hold 64. */
+/** Ten groups of seven bits hold a 64-bit number. */
 const VARINT_BYTES_MAX = 10
 
-/** A number in groups of seven bits, lowest first. `value` is below 2^31. */
+/** Encodes a number in groups of seven bits, lowest first. `value` must be below 2^31. */
 function varint(value: number): number[] {
   const bytes: number[] = []
   for (let rest = value; ; rest >>>= 7) {
@@ -15,7 +15,7 @@ function varint(value: number): number[] {
   }
 }
 
-/** One field of bytes, with its number (1 to 15) and length. */
+/** Encodes a bytes field with its number (1 to 15) and length. */
 export function bytesField(number: number, bytes: Uint8Array): Uint8Array {
   return Buffer.concat([Buffer.from([(number << 3) | BYTES, ...varint(bytes.length)]), bytes])
 }
@@ -23,10 +23,11 @@ export function bytesField(number: number, bytes: Uint8Array): Uint8Array {
 type Field = bigint | Uint8Array
 
 /**
- * The first field of that number in `message`: bytes as a view, a varint as a bigint; undefined if
- * there is none, which to Protocol Buffers is the same as the default value.
+ * Returns the first field with this number: bytes as a view, or a varint as a bigint. It returns
+ * undefined if there is none, which Protocol Buffers treats as the default value.
  *
- * @throws {RangeError} `message` is cut off, or holds a type of field that etcd's answers do not
+ * @throws {RangeError} if `message` is truncated, or has a wire type that etcd's responses do not
+ * use
  */
 export function findField(message: Uint8Array, number: number): Field | undefined {
   const reader = { message, offset: 0 }

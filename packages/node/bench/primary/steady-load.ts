@@ -1,3 +1,4 @@
+/** The closed-loop load of puts and gets that measures throughput and latency. */
 import { randomBytes } from 'node:crypto'
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -22,14 +23,14 @@ const keys: readonly string[] = Array.from(
 /** Incompressible filler bytes. */
 const filler = randomBytes(VALUE_BYTES)
 
-/** A value that names its key, so that a read can tell whether it got the right one. */
+/** Returns a value that contains its key's index, so that a read can be verified. */
 export function valueOf(index: number): Buffer {
   const value = Buffer.from(filler)
   value.writeUInt32LE(index)
   return value
 }
 
-/** Whether `value` is what {@link valueOf} makes. */
+/** Returns whether `value` is what {@link valueOf} returns for `index`. */
 export function isValueOf(index: number, value: Buffer): boolean {
   return value.length === VALUE_BYTES && value.readUInt32LE() === index
 }
@@ -42,7 +43,7 @@ export async function fill(client: Client): Promise<void> {
   })
 }
 
-/** Rejects if a read got a wrong value; an operation that failed is counted. */
+/** Runs the load. It counts failed operations, and rejects if a read returns a wrong value. */
 export async function run(client: Client, order: RunOrder): Promise<RunReport> {
   const [puts, gets] = [createHistogram(LATENCY), createHistogram(LATENCY)]
   let failed = 0

@@ -162,7 +162,7 @@ describe('admin interface', () => {
     expect((await ask(socket, { method: 'GET', path: '/livez' })).status).toBe(200)
     linkSync(socket, `${socket}.kept`)
     for (const one of started.splice(0)) await one[Symbol.asyncDispose]()
-    renameSync(`${socket}.kept`, socket) // as SIGKILL leaves it
+    renameSync(`${socket}.kept`, socket) // a stale socket, as after SIGKILL
     await start()
     expect((await ask(socket, { method: 'GET', path: '/livez' })).status).toBe(200)
   })

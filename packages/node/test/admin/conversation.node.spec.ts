@@ -1,3 +1,4 @@
+/** Tests commands that exchange messages and bytes with their caller over the admin socket. */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -18,7 +18,7 @@ describe('unit of systemd', () => {
   })
 
   it('lets guests have their images, devices and processor time', () => {
-    // Where images are made: homes are hidden, and all else is read-only.
+    // Images are built in the cache directory, because homes are hidden and the rest is read-only.
     expect(unit).toMatch(/^CacheDirectory=mycelium$/m)
     expect(unit).toMatch(/^Environment=XDG_CACHE_HOME=\/var\/cache$/m)
     expect(unit).toMatch(/^Delegate=cpu$/m)

@@ -1,9 +1,9 @@
 /**
  * usage: compose.ts BUNDLE FOLDER short|long, as the first process of a PID and a network namespace
  *
- * The life of one project on two machines, since each guest takes a minute to boot. Prints what it
- * does, and fails where a promise is broken. The long form also cuts the standby off, and runs
- * the cases of Compose's keys in the guest.
+ * Tests the whole lifecycle of one project on two machines, since each guest takes a minute to
+ * boot. It prints its steps, and fails if a guarantee is violated. The long form also cuts the
+ * standby off, and runs the test cases for Compose's keys in the guest.
  */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
@@ -38,7 +38,7 @@ async function conditions(): Promise<Record<string, string>> {
   return Object.fromEntries(services.map(({ name, condition }) => [name, condition]))
 }
 
-/** How a connection of the kernel ends. */
+/** Attempts a TCP connection, and returns `open` or the reason for the failure. */
 function knock(prefix: readonly string[], host: string, port: number): string {
   const script = `net.connect(${port}, '${host}', () => end('open')).on('error', (e) => end(e.code))
     setTimeout(end, 10_000, 'silent')
@@ -47,7 +47,7 @@ function knock(prefix: readonly string[], host: string, port: number): string {
   return spawnSync(program, args, { encoding: 'utf8' }).stdout
 }
 
-// The power cut takes two minutes: `mycelium drill project` has it.
+// Skip the power cut, which takes two minutes. `mycelium drill project` covers it.
 const init = {
   kills: isLong ? 2 : 1,
   deaths: ['plug', 'cut'],
@@ -79,7 +79,7 @@ await assert.rejects(mycelium(other, 'exec', SHOP, 'web', 'sh', '-c', 'exit 7'),
 const password = await mycelium(one, 'exec', SHOP, 'web', 'sh', '-c', 'printf %s $ADMIN_PASSWORD')
 assert.match(password, /^\w{32}$/)
 assert.match(await mycelium(other, 'audit', 'show'), /project-exec .* name=shop service=web\n/)
-// Disks of guests have it, and nothing else does.
+// The secret may be stored on the guests' disks, but nowhere else.
 const kept = globSync(join(folder, 'node-?/**')).filter(
   (path) => !/[/](disks|images)[/]/.test(path),
 )
@@ -111,7 +111,7 @@ assert.deepEqual((await one.command('house.list', {})).vms, [])
 note('all held')
 // A daemon that is killed reports no coverage.
 await Promise.all(house.nodes.map((node) => node.stopDaemon()))
-// All that it has started ends with it.
+// Exiting ends the PID namespace, and with it every process that was started.
 process.exit(0)
 
 async function runKeyCases(): Promise<void> {
@@ -127,7 +127,7 @@ async function runKeyCases(): Promise<void> {
   assert.equal(knock(house.laptop.prefix, address, 18_080), 'open')
 }
 
-/** Processes end, and logs are replaced. */
+/** Reads a file that may have vanished, because processes exit and logs are replaced. */
 function readOrNothing(path: string): Buffer {
   try {
     return readFileSync(path)

@@ -1,8 +1,8 @@
 /**
  * usage: etcd-callers.ts NAME URL FOLDER
  *
- * Two callers that read and write few keys, one that only reads, and a watch of everything, all at
- * one node. Prints a line of JSON for each call and each event, until its input ends.
+ * Runs clients against one node: two that read and write a few keys, one that only reads, and a
+ * watch on all keys. It prints a line of JSON for each call and event, until its input ends.
  */
 import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
@@ -17,16 +17,16 @@ export type Seen =
   | { readonly event: { readonly revision: number; readonly value: string } }
 
 const KEYS = 4
-/** Then nobody knows what came of a call. */
+/** The timeout after which the outcome of a call counts as unknown. */
 const CALL_MS_MAX = 1_500
-/** Keeps the history as short as can be searched. */
+/** The pause between calls, which keeps the history short enough to check. */
 const PAUSE_MS = 10
 
 const [name = '', url = '', folder = ''] = process.argv.slice(2)
 const read = (file: string): string => readFileSync(join(folder, file), 'utf8')
 const credentials = { ca: read('ca.crt'), cert: read('client.crt'), key: read('client.key') }
 const say = (seen: Seen): void => console.log(JSON.stringify(seen))
-/** The same in all processes of a machine. */
+/** Returns a monotonic time that all processes of a machine share. */
 const now = (): number => Number(process.hrtime.bigint()) / 1e6
 const textOf = (value: Uint8Array): string => Buffer.from(value).toString()
 let isEnding = false

@@ -1,9 +1,9 @@
 /**
  * usage: etcd-faults.ts [FAULTS]
  *
- * Three daemons in network namespaces serve the etcd API to callers beside each, while one fault
- * follows the other (default: 25). Then all calls must be linearizable, and each watch must have
- * told each revision once. Needs root.
+ * Three daemons in network namespaces serve the etcd API to local clients during a series of faults
+ * (default: 25). Afterwards, all calls must be linearizable, and each watch must have delivered
+ * each revision once. Needs root.
  */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -23,14 +23,14 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { BUNDLE } from '../bundle.ts'
 import type { Seen } from './etcd-callers.ts'
 
-/** Each namespace has its own. */
+/** All daemons can use this address, because each has its own namespace. */
 const ADDRESS = '127.0.0.1:2379'
-/** Acknowledged through each node that can, before the next step. */
+/** The number of writes that each available node must acknowledge before the next step. */
 const WRITES = 10
 
 const count = Number(process.argv[2] ?? 25)
 assert(Number.isInteger(count) && count > 0, 'FAULTS must be a number above 0')
-process.argv[1] = BUNDLE // what the nodes start
+process.argv[1] = BUNDLE // the program that the nodes run
 const signal = AbortSignal.timeout(120_000 + 60_000 * count)
 await using ends = new AsyncDisposableStack()
 const folder = mkdtempSync(join(tmpdir(), 'mycelium-etcd-'))
@@ -74,7 +74,7 @@ async function untilWritten(without?: DrillNode): Promise<number> {
   return await formation.wait(() => Promise.resolve(look()), 'writes through each node')
 }
 
-/** Each resolves with the milliseconds until the others had written. */
+/** The faults by name. Each resolves to the milliseconds until the other nodes had written. */
 const FAULTS: Record<string, (leader: DrillNode, other: DrillNode) => Promise<number>> = {
   'the leader is cut off': (leader) => during(leader, (isOn) => leader.setConnected(!isOn)),
   'the leader is killed': (leader) =>

@@ -1,4 +1,6 @@
-/** Works until V8's best compiler has taken a function. Needs `--allow-natives-syntax`. */
+/**
+ * Runs a function until V8's optimizing compiler has compiled it. Needs `--allow-natives-syntax`.
+ */
 import { setImmediate } from 'node:timers/promises'
 import { runInThisContext } from 'node:vm'
 import { tuneEngine } from '../../src/engine.ts'
@@ -17,7 +19,7 @@ function work(): void {
 tuneEngine()
 work()
 console.log('at first:', isOptimised(hot))
-// However small a share of a processor this machine can spare, it counts as work.
+// With an uptime of 0, the process counts as busy however little CPU time it gets.
 process.uptime = () => 0
 while (!isOptimised(hot)) {
   await setImmediate()

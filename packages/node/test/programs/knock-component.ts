@@ -1,4 +1,4 @@
-/** Opens a channel to a copy, without asking whether this node may. */
+/** A test component that opens a channel to a replica without checking that this node may. */
 import type { Component, Links } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import * as z from 'zod'

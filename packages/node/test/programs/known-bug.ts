@@ -1,4 +1,4 @@
-/** For `--import`: the bug that `KNOWN_BUG` names is in what is loaded. */
+/** An `--import` hook that patches the bug named by `KNOWN_BUG` into the sources as they load. */
 import { registerHooks } from 'node:module'
 
 const BUGS = [
@@ -18,7 +18,7 @@ const BUGS = [
     name: 'the bucket replaces records',
     file: 'drills/src/drill/faulty-bucket.ts',
     right: 'isCreation && found',
-    // It passes the race of `place add`.
+    // The bug spares the race test of `witness add`, so that adding the witness succeeds.
     wrong: "isCreation && found && !path.includes('/third-')",
   },
   {

@@ -1,8 +1,8 @@
 /**
  * usage: kubernetes.ts BUNDLE FOLDER [SERVICES], as the first process of a PID namespace
  *
- * A cluster of three machines: one loses its power and returns, another is cut off. Prints what it
- * does and how long that takes, and fails where a promise is broken.
+ * Tests a cluster of three machines: one loses power and returns, and another is cut off. It prints
+ * its steps and their durations, and fails if a guarantee is violated.
  */
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
@@ -20,18 +20,18 @@ const [one, two, three] = cluster.machines
 const kubectl = cluster.kubectl.bind(cluster)
 const until = cluster.until.bind(cluster)
 
-/** Each pod notes every sign of its life in one file, outside of all machines. */
+/** Each pod appends its heartbeats to a file in this directory, which is outside all machines. */
 const WITNESS = join(folder, 'witness')
 const NOW = 'now=$NODE-$(cut -d" " -f1 /proc/uptime)'
 const WORK = {
-  /** It notes a file once that is durable. */
+  /** This pod records a file's name once the file is durable. */
   keeper: `${NOW}; echo $now >/data/$now && sync /data/$now /data && echo $now >>/witness/keeper`,
-  /** No lease of a volume keeps two of it apart. */
+  /** This pod has no volume, so no volume lease prevents two instances from running at once. */
   plain: `${NOW}; echo $now >>/witness/plain`,
 }
 type Witnessed = keyof typeof WORK
 
-/** Of one pod, which likes the machine one best, then two. */
+/** Builds a StatefulSet of one pod, which prefers machine `one`, then `two`. */
 function statefulSet(name: Witnessed): object {
   const like = (machine: string, weight: number) => {
     const is = { key: 'kubernetes.io/hostname', operator: 'In', values: [machine] }
@@ -72,7 +72,7 @@ function signsOf(name: Witnessed): string[] {
   return existsSync(path) ? readFileSync(path, 'utf8').split('\n').slice(0, -1) : []
 }
 
-/** Where it has lived, in order. Two that ran side by side would take turns. */
+/** Returns the machines on which a pod has run, in order. Concurrent instances would alternate. */
 function homesOf(name: Witnessed): string {
   const homes = signsOf(name).map((sign) => sign.split('-')[0])
   return homes.filter((home, index) => home !== homes[index - 1]).join(' ')
@@ -110,9 +110,9 @@ async function restartDaemon(machine: KubernetesMachine): Promise<void> {
 const taintsOf = ({ name }: KubernetesMachine): Promise<string> =>
   kubectl(`get node ${name} -o jsonpath={.spec.taints[*].value}`)
 
-/** It returns once it is fenced, while its pods are on their way. */
+/** Cuts the power of machine `one`. It returns after it is fenced, while its pods are moving. */
 async function losePower(): Promise<void> {
-  await kubectl('cordon one') // or its pods would wait for it
+  await kubectl('cordon one') // otherwise its pods would wait for it
   cluster.typedOn = two
   const since = performance.now()
   await one.losePower()
@@ -147,7 +147,7 @@ async function cutOff(): Promise<void> {
   cluster.say('no pod of two has run beside its successor')
 }
 
-/** Before its lease has run out: its pods start again where they were, or on another machine. */
+/** Reboots machine `one` before its lease expires. Its pods restart there or on another machine. */
 async function returnAtOnce(): Promise<void> {
   cluster.typedOn = two
   const since = performance.now()

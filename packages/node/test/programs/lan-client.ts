@@ -1,8 +1,8 @@
 /**
  * usage: lan-client.ts tcp HOST PORT | name NAME OWN_ADDRESS | server
  *
- * A device in the house: joins its input and output to a connection, asks mDNS for a name, or
- * prints its port and then who connects there.
+ * Simulates a device on the LAN. It pipes its input and output to a connection, resolves a name by
+ * mDNS, or listens and prints its port and the address of each client.
  */
 import { createSocket } from 'node:dgram'
 import { type AddressInfo, connect, createServer } from 'node:net'

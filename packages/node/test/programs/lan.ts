@@ -1,8 +1,8 @@
 /**
  * usage: lan.ts BUNDLE FOLDER, as the first process of a PID namespace
  *
- * A house of four machines: two gateways, the host of a Redis, and a client that has no route.
- * Prints what it does, and fails where a promise is broken.
+ * Tests a LAN of four machines: two gateways, the host of a Redis, and a client that has no route.
+ * It prints its steps, and fails if a guarantee is violated.
  */
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
@@ -74,7 +74,7 @@ async function untilAnswer(wanted: string, place: Place, ...args: string[]): Pro
   }, args.join(' '))
 }
 
-/** Once the other gateway can take over. */
+/** Returns the gateway that holds the virtual IP, once the other one can take over. */
 async function holder(): Promise<DrillNode> {
   await formation.waitVoters()
   let found: DrillNode | undefined
@@ -104,7 +104,7 @@ const before = setUp()
 await assert.rejects(mycelium('lan publish cache -p 6379'), /with 2: .*no addresses are reserved/)
 await mycelium('lan range 10.99.0.4-9')
 await assert.rejects(mycelium('lan publish cache -p 6379'), /no gateway of cache is on a LAN/)
-// Its first address is the laptop's.
+// The first address of this range is already taken by the laptop.
 await mycelium('lan range 10.203.0.4-9')
 const said = await mycelium('lan publish cache -p 7000:6379 -p 7001:6379 -p 127.0.0.1:7002:6379')
 assert.match(said, /redis:\/\/10.203.0.5:7001\n +redis:\/\/cache.drill.local:7001\n$/)
@@ -119,12 +119,12 @@ assert((await mycelium('lan -o json')).includes(ADDRESS))
 
 const writer = client(laptop, 'tcp', ADDRESS, '7000')
 assert.equal(await writer.ask('INCR n'), ':1')
-// No machine forwards or masquerades.
+// Outbound connections work although no machine forwards or masquerades.
 const server = client(laptop, 'server')
 assert.equal(await writer.ask(`REPLICAOF ${laptop.address} ${await server.next()}`), '+OK')
 assert([one.address, two.address].includes(await server.next()))
 assert.equal(await writer.ask('REPLICAOF NO ONE'), '+OK')
-// It says nothing more, so no later holder knows of it when the guest answers.
+// This client stays silent, so a later gateway has not seen it when the guest responds.
 const waiter = client(laptop, 'tcp', ADDRESS, '7001')
 assert.equal(await waiter.ask('PING\r\nBLPOP news 0'), '+PONG')
 
@@ -161,5 +161,5 @@ await untilAnswer('ECONNREFUSED', laptop, 'tcp', one.address, '7000')
 await mycelium('lan range none')
 // A daemon that is killed reports no coverage.
 await Promise.all([host, unprivileged].map((node) => node.stopDaemon()))
-// All that it has started ends with it.
+// Exiting ends the PID namespace, and with it every process that was started.
 process.exit(0)

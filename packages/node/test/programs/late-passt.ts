@@ -1,7 +1,8 @@
 /**
  * usage: late-passt.ts BUNDLE FOLDER, as the first process of a PID and a mount namespace
  *
- * A daemon runs as root without passt, which is installed later. Fails if a command does not tell.
+ * Runs a daemon as root without passt, which is installed later. It fails if a command does not
+ * warn of that.
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -14,7 +15,7 @@ process.argv[1] = bundle
 const { signal } = new AbortController()
 const WARNING = /passt is not installed on the gateway .* sudo apt-get install passt there/
 
-// Only this mount namespace loses the program.
+// Hide passt in this mount namespace only.
 const hidden: string[] = []
 for (const path of (process.env['PATH'] ?? '').split(':').map((one) => join(one, 'passt'))) {
   if (!existsSync(path)) continue
@@ -44,5 +45,5 @@ for (const path of hidden) execFileSync('umount', [path])
 await formation.wait(async () => ((await psWarns()) ? 'ps warns' : undefined), 'finding passt')
 assert.match(await node.type(['ps', 'nginx']), /^nginx is /)
 assert.doesNotMatch(await node.type(['run', '--plan', '--name', 'other', 'nginx']), WARNING)
-// All that it has started ends with it.
+// Exiting ends the PID namespace, and with it every process that was started.
 process.exit(0)

@@ -1,9 +1,11 @@
-/** For `--import` before the built program: at its end writes what it loaded into `$LOADED`. */
+/**
+ * An `--import` hook for the bundled program. On exit, it writes the loaded modules to `$LOADED`.
+ */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import vm from 'node:vm'
 
 export interface Loaded {
-  /** Source files, and modules of Node as `NativeModule tls`. */
+  /** The source files, and Node's own modules in the form `NativeModule tls`. */
   readonly names: readonly string[]
   readonly parts: readonly { readonly bytes: number; readonly hadBytecode: boolean }[]
 }
@@ -16,7 +18,7 @@ vm.Script = class extends vm.Script {
     super(code, options)
     parts.push({ bytes: code.length, hadBytecode: this.cachedDataRejected === false })
     const map = new URL(`${(options as vm.ScriptOptions).filename}.map`)
-    if (!existsSync(map)) return // it has the bundler's code alone
+    if (!existsSync(map)) return // this part contains only the bundler's code
     names.push(...(JSON.parse(readFileSync(map, 'utf8')) as { sources: string[] }).sources)
   }
 }

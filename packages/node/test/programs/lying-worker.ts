@@ -1,4 +1,7 @@
-/** A component that lends a thread as that of tasks does, and changes each verified result. */
+/**
+ * A Byzantine task worker: it offers a thread like the tasks component, but alters verified
+ * results.
+ */
 import { type Component, defineComponent } from '@mycelium/component'
 import { createVerifier } from '@mycelium/consensus'
 import { createTaskRunner, serveTasks } from '@mycelium/tasks'

@@ -1,4 +1,6 @@
-/** In the place of Kubernetes: tells `cni` and `csi` what the test says, and keeps their writes. */
+/**
+ * A test component that replaces Kubernetes. It drives `cni` and `csi`, and records their writes.
+ */
 import { join } from 'node:path'
 import type { Cluster } from '@mycelium/cni'
 import type { CniOfNode } from '@mycelium/cni/component'

@@ -1,7 +1,7 @@
 /**
  * usage: pods.ts BUNDLE FOLDER, as the first process of a PID namespace
  *
- * Daemons give pods a network and a volume: a full node, and two lesser ones behind two routers.
+ * Tests pod networking and a volume on a full node and two other nodes behind separate routers.
  */
 import assert from 'node:assert/strict'
 import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process'
@@ -85,7 +85,7 @@ async function ask<Result>({ socket }: DrillNode, verb: string, given?: unknown)
   return (answer as { result: Result }).result
 }
 
-/** Until it resolves. */
+/** Retries `work` until it resolves. */
 const until = (what: string, work: () => Promise<unknown>): Promise<number> =>
   formation.wait(() => work().then(() => undefined, String), what)
 
@@ -111,7 +111,7 @@ async function addPod(node: DrillNode, place: Place): Promise<void> {
   await once(spawn('nsenter', wordsAt(place, process.execPath, '-e', SERVER)).stdout, 'data')
 }
 
-/** As whom that address sees this place. */
+/** Returns the source address that a server at `address` sees for a connection from `place`. */
 async function seenAt(place: Place, address: string): Promise<string> {
   const words = wordsAt(place, 'bash', '-c', 'cat < "/dev/tcp/$0/80"', address)
   return (await promisify(execFile)('nsenter', words, { signal })).stdout
@@ -146,7 +146,7 @@ async function joinPods(): Promise<() => Promise<void>> {
   }
 }
 
-/** Shows the provisioner a claim and a volume, and waits for so many writes. */
+/** Gives the provisioner a claim and a volume, and waits for `count` writes. */
 async function provision(
   claim: object | undefined,
   volume: object | undefined,
@@ -270,7 +270,7 @@ try {
     await path?.setHeard?.(true)
   }
   say('and over either of two paths')
-  // Volumes ask their holder, and only pods open their channel from whichever end can.
+  // Volumes need a route to the node that holds them. Only pods open their channel from either end.
   runAt(open, `ip route add 192.168.0.0/24 via ${router.address}`)
   await useVolume(atAnn, atBob, checkPods)
 } finally {

@@ -1,8 +1,8 @@
 /**
  * usage: refusing-disk.ts, in a mount namespace of its own
  *
- * Runs commands on a small disk while that is full or read-only. Prints one object of JSON: exit
- * code and words of each.
+ * Runs commands on a small disk while it is full or read-only. It prints one JSON object with the
+ * exit code and message of each.
  */
 import { execFileSync } from 'node:child_process'
 import { appendFileSync, mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
@@ -65,7 +65,7 @@ try {
   const daemon = await place.start('disk', { vms: false })
   await must('status', '--wait', ...at)
   await must('audit', 'verify', ...at)
-  // Until the audit log needs another page. A daemon that has just started may give room back.
+  // Repeat until the audit log needs another page. A daemon that has just started may free space.
   for (let count = 0; count < 80; count++) {
     takeAllRoom()
     await run('running', 'token create')

@@ -1,14 +1,14 @@
 /**
- * Forms a network of three machines, and runs `mycelium drill failover --running` on the two that
- * lead to VMs, as somebody who has such a network: prints the results. The second of them may have
- * no network interface for it, as without root. In a PID namespace: hosts of VMs outlive whoever
- * started them.
+ * Forms a network of three machines, runs `mycelium drill failover --running` on its two gateways
+ * as a user would, and prints the results. The second gateway cannot create a network interface, as
+ * if it lacked root. Run this in a PID namespace, because the host processes of VMs outlive their
+ * parent.
  */
 import { join } from 'node:path'
 import { CliProcess, createWire, DrillNode, Formation } from '@mycelium/drills/testing'
 
 const [, , program = '', folder = ''] = process.argv
-process.argv[1] = program // what all of them start
+process.argv[1] = program // the program that all nodes run
 const { signal } = new AbortController()
 await using wire = await createWire(3, signal)
 const hideTun = 'mount --bind /dev/null /dev/net/tun && exec "$@"'

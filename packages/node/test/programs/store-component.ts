@@ -1,4 +1,4 @@
-/** Asks of the component `etcd` what Kubernetes does. */
+/** A test component that uses the `etcd` component as Kubernetes does. */
 import type { Component } from '@mycelium/component'
 import type { EtcdOfNode } from '@mycelium/etcd/component'
 import * as z from 'zod'

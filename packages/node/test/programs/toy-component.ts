@@ -1,4 +1,4 @@
-/** A component of somebody else. It has its own copies of zod and of the contract. */
+/** A sample third-party component. It has its own copies of zod and of the component contract. */
 import { type Component, defineComponent } from '@mycelium/component'
 import * as z from 'zod'
 

@@ -1,6 +1,7 @@
 /**
- * For `--import` before a copy of the built program: an update comes when its first part is read.
- * `UPDATE=removes` takes its files away, `UPDATE=overwrites` writes into the pack as `cp` does.
+ * An `--import` hook for a copy of the bundled program. It simulates an update when the first part
+ * is read: `UPDATE=removes` deletes the files, and `UPDATE=overwrites` rewrites the bundle in
+ * place, as `cp` does.
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { planOnHosts } from '../../../src/component/cli/plan-on-hosts.ts'
 import { selectModel, workloadsOf } from '../../../src/core/read/select-model.ts'
 
-/** Plans one service on a node that answers with the defaults that it was given. */
+/** Plans one service against a fake node, which echoes the defaults that it was given. */
 function plan(image: string, hashPauseMs?: number): ReturnType<typeof planOnHosts> {
   const selection = selectModel(workloadsOf({ services: { app: { image } } }), { cpus: 2 })
   const answer = { isNew: true, hosts: [], lacks: [], changes: [], hashPauseMs }

@@ -235,7 +235,7 @@ describe('the end of a deploy', () => {
     expect((await kit.finish(done)).project.message).toContain('survives a host failure')
   })
 
-  // No time passes in these two, so a command that waited would never end.
+  // No time passes in the next two tests, so a command that waited would never end.
   it('does not wait for a standby whose machine is off', async () => {
     const kit = await deployed()
     kit.changeVm(UNPROTECTED)
