@@ -65,7 +65,7 @@ class Scenario implements Site {
   readonly nodes: readonly NodeId[]
   readonly #world: World
   readonly #faults: ReadonlySet<(typeof FAULTS)[number]>
-  /** With the fault `members`, the last is no founder. */
+  /** With the fault `members`, the last machine is not a founder. */
   readonly #machines: readonly Machine[]
   readonly #voting: VotingLiars
   readonly #working: WorkingLiars

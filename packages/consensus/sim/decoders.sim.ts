@@ -14,9 +14,9 @@ import { gatherDecoders } from './decoders/corpus.ts'
 export const name = 'decoders'
 
 const INPUTS = 100
-/** Signatures cost twenty times what reading does. */
+/** Only one input in this many is verified, because that costs twenty times as much as decoding. */
 const CHECKED_ONE_IN = 10
-/** Heads of CBOR: long and endless lengths, maps, tags, floats, `undefined`. */
+/** CBOR header bytes: long and indefinite lengths, maps, tags, floats and `undefined`. */
 const HEADS = [0x18, 0x1b, 0x3b, 0x5a, 0x5f, 0x7b, 0x81, 0x9a, 0x9f, 0xa1, 0xc2, 0xf7, 0xf9, 0xff]
 const ODD: readonly CborValue[] = [
   ...[0, 1, -1, 32, 701, 2 ** 32, Number.MAX_SAFE_INTEGER],
@@ -51,7 +51,7 @@ function damageBytes(random: Random, bytes: Uint8Array): Uint8Array {
   return Buffer.concat([bytes.subarray(0, at), put, bytes.subarray(at + skipped)])
 }
 
-/** It stays canonical CBOR, and so reaches the shapes behind that. */
+/** Corrupts a value but keeps it canonical CBOR, so that it reaches the schema checks. */
 function damageTree(random: Random, value: CborValue): CborValue {
   if (value instanceof Uint8Array && value.length > 0 && random.below(2) === 0)
     return damageBytes(random, value)

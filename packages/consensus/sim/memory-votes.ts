@@ -5,7 +5,10 @@ import type { StoredRecord, VoteStore } from '../src/vote-store.ts'
 export class MemoryVotes implements VoteStore {
   readonly signer: Signer
   heights: Uint8Array[][] = []
-  /** Before a write is durable, and before its writer learns it: a crash never resolves them. */
+  /**
+   * These hooks run before a write is durable, and before its writer is told. After a crash they
+   * never resolve.
+   */
   beforeWrite: (() => Promise<void>) | undefined
   afterWrite: (() => Promise<void> | undefined) | undefined
   #snapshot: Uint8Array | undefined

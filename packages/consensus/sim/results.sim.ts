@@ -205,7 +205,7 @@ export function simulate(seed: number): SimulationResult {
     honest.every(({ calls }) => calls.size === 0),
     'L1: a call does not settle',
   )
-  // A worker signs for no expiry that it has seen pass, even by a clock which was ahead.
+  // A worker never signs for an expiry that it has seen pass, even if its clock was ahead then.
   clock.advanceSync(7_300_000)
   const before = record.certificates.length
   record.pick(honest)?.ask()

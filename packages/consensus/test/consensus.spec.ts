@@ -1,3 +1,4 @@
+/** Tests decisions and membership changes through the public API. */
 import { describe, expect, test } from 'vitest'
 import { DAY_MS, HOUR_MS, TURN_MESSAGES_MAX } from '../src/constants.ts'
 import { decodeMessage, encodeMessage, type Message } from '../src/core/messages.ts'

@@ -5,7 +5,9 @@ import { encodeMessage } from '../src/core/messages.ts'
 import { entryOf, times } from './core/replica-kit.ts'
 import { change, Group } from './group-kit.ts'
 
-/** Whether an offer is read that comes during one write, behind messages of these lengths. */
+/**
+ * Returns whether an offer is read that arrives during one write, behind messages of these lengths.
+ */
 async function isReadBehind(lengthsOf: (offerBytes: number) => number[]): Promise<boolean> {
   const group = await new Group(1, 1).start([0])
   const [member, peer] = [group.machines[0]!, group.machines[1]!]

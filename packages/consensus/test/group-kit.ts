@@ -36,7 +36,7 @@ export interface Machine {
 export class Group {
   readonly clock: VirtualClock = createVirtualClock()
   readonly links: MemoryTransports
-  /** In the order of their ids; the founders first. */
+  /** The machines, founders first, in the order of their ids. */
   readonly machines: readonly Machine[]
   genesis: LogGenesis
   snapshotHeights = 4
@@ -78,7 +78,7 @@ export class Group {
     return this.machines[index]!.node
   }
 
-  /** Starts or restarts these; by default all. */
+  /** Starts or restarts the given machines, by default all. */
   async start(indexes: Iterable<number> = this.machines.keys()): Promise<this> {
     for (const index of indexes) {
       const machine = this.machines[index]!
@@ -107,7 +107,7 @@ export class Group {
     return this
   }
 
-  /** Lets time pass until it settles, and all that is due by then has happened. */
+  /** Advances time until the promise settles and everything due by then has run. */
   async run<Value>(promise: Promise<Value>): Promise<Value> {
     let isSettled = false
     void Promise.allSettled([promise]).then(() => (isSettled = true))

@@ -1,3 +1,4 @@
+/** Tests trust scores, and the evidence that proves a member faulty. */
 import { createCrypto } from '@mycelium/identity'
 import { expect, test } from 'vitest'
 import { DAY_MS } from '../src/constants.ts'

@@ -1,8 +1,9 @@
+/** The invariant checker of the lease simulation. */
 import assert from 'node:assert/strict'
 import type { LeaseView } from '@mycelium/interface'
 import type { World } from '@mycelium/simulator'
 
-/** One grant as its holder believes in it, in true time. */
+/** One grant as its holder sees it, in true time. */
 export interface Claim {
   readonly client: string
   readonly epoch: bigint
@@ -10,14 +11,14 @@ export interface Claim {
   isOver: boolean
 }
 
-/** Sees everything, and throws when something must not be. */
+/** Observes all processes, and throws when an invariant is violated. */
 export class LeaseOracle {
   readonly #world: World
   readonly #claims: Claim[] = []
-  /** Versions of records, which are all different, as the grantor persisted them. */
+  /** The version under which the grantor persisted each record. All records are distinct. */
   readonly #versions = new Map<string, bigint>()
   #epochMax = 0n
-  /** Reads that begin now must show at least this. */
+  /** A read that starts now must return at least this version. */
   versionMin = 0n
   grants = 0
 
@@ -43,7 +44,7 @@ export class LeaseOracle {
     this.#checkAlone(claim)
   }
 
-  /** The holder stopped acting: lost, released, crashed. */
+  /** Records that the holder stopped acting, because it lost or released the lease, or crashed. */
   ended(claim: Claim): void {
     claim.isOver = true
     this.#note(`ended ${claim.client} ${claim.epoch}`, claim.until)
@@ -59,7 +60,7 @@ export class LeaseOracle {
     if (version > this.versionMin) this.versionMin = version
   }
 
-  /** @param versionMin - of the moment when the read began */
+  /** @param versionMin - the minimum version at the time when the read started */
   read(view: LeaseView, versionMin: bigint): void {
     this.#world.coverage.hit('read')
     assert.ok(view.version >= versionMin, `read ${view.version} after ${versionMin}`)

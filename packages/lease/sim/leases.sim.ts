@@ -18,10 +18,13 @@ export const name = 'leases'
 
 const CLIENTS = ['a', 'b', 'c']
 const FAULTS_END_MS = 15_000
-/** Enough for what is under way to be lost, to run out, and for each to have a turn. */
+/**
+ * The fault-free time: enough for pending requests to be lost, leases to expire, and each client to
+ * get a turn.
+ */
 const CALM_MS = 12_000
 const STEPS_MAX = 400_000
-/** Incarnations travel as one byte. */
+/** Crashes are limited because an incarnation number is sent as one byte. */
 const CRASHES_MAX = 200
 
 /** Crashes `process` at random moments and brings it back, until the faults are over. */
@@ -47,11 +50,11 @@ function crashSometimes(
   again()
 }
 
-/** @param bug - a mistake to put in; the simulation must then throw for some seeds */
+/** @param bug - a known bug to inject; the simulation must then throw for some seeds */
 export function simulate(seed: number, bug?: LeaseBug): SimulationResult {
   const world = createWorld({ seed })
   const { clock, random, network } = world
-  // Not all faults in all seeds: they would hide each other.
+  // Each seed gets only some of the faults, because they would mask each other.
   const pick = (value: number): number => (random.below(2) === 0 ? value : 0)
   network.setFaults({
     delayMsMax: 1 + pick(100),

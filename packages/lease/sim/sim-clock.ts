@@ -1,11 +1,11 @@
 import type { Clock, Random } from '@mycelium/interface'
 
-/** Two clocks that differ by at most 1 % differ by half of that from the true time. */
+/** Each clock drifts at most 0.5 % from true time, so any two differ by at most 1 %. */
 const DRIFT_PER_MILLION_MAX = 5_000
 const OFFSET_MS_MAX = 1_000_000
 const ROUNDING_MS = 1e-6
 
-/** A machine's own clock: an arbitrary zero, and a little too fast or too slow. */
+/** A machine's clock, with an arbitrary origin and a slightly wrong rate. */
 export class DriftingClock {
   readonly #clock: Clock
   readonly #rate: number
@@ -27,7 +27,7 @@ export class DriftingClock {
   }
 
   schedule(at: number, callback: () => void): () => void {
-    // Rounding must not make it early: who is called too early waits for the same moment again.
+    // Rounding must not fire a timer early: the callback would schedule the same time again.
     return this.#clock.schedule(this.toTrue(at) + ROUNDING_MS, callback)
   }
 }

@@ -1,3 +1,4 @@
+/** The simulated lease server and its disk. */
 import type { Random } from '@mycelium/interface'
 import type { Boot, Host, World } from '@mycelium/simulator'
 import { DurableGate } from '../src/core/durable-gate.ts'
@@ -12,7 +13,7 @@ import { DriftingClock } from './sim-clock.ts'
 const BATCH_ENTRIES_MAX = 4
 const SYNC_MS_MAX = 30
 
-/** Mistakes that the simulation must find; see `leases.sim.spec.ts`. */
+/** Known bugs that the simulation must find; see `leases.sim.spec.ts`. */
 export type LeaseBug =
   | 'reply-before-persist'
   | 'ttl-from-grant'
@@ -21,7 +22,7 @@ export type LeaseBug =
   | 'sent-at-after-sending'
   | 'undo-forgets'
 
-/** What outlives a crash of the grantor. */
+/** The state that survives a crash of the grantor. */
 class Disk {
   readonly entries = new Map<string, LeaseEntry>()
   #inFlight: readonly LeaseEntry[] = []
@@ -30,7 +31,7 @@ class Disk {
     this.#inFlight = batch
   }
 
-  /** Any number of the first entries of what was being written survive, the rest does not. */
+  /** Keeps a random prefix of the entries that were being written, and loses the rest. */
   crash(random: Random): void {
     this.write(this.#inFlight.slice(0, random.below(this.#inFlight.length + 1)))
   }
@@ -41,7 +42,7 @@ class Disk {
   }
 }
 
-/** The lease server around its cores, on a slow disk that fails at times. */
+/** Builds a lease server from the real cores, on a slow disk that sometimes fails. */
 export function createSimGrantor(
   world: World,
   oracle: LeaseOracle,

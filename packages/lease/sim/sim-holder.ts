@@ -1,3 +1,4 @@
+/** The simulated client that competes for the lease. */
 import type { NodeId } from '@mycelium/interface'
 import type { Host, World } from '@mycelium/simulator'
 import { LEASE_TOKEN_BYTES } from '../src/core/lease-messages.ts'
@@ -16,14 +17,19 @@ export const TTL_MS_MAX = 600
 const TTL_MS_MIN = 100
 const THINK_MS_MAX = 400
 const ACT_MS_MAX = 500
-/** So that no holder outlasts, by chance, the time in which a new grant is expected. */
+/**
+ * This limit keeps a holder from outlasting, by chance, the time in which a new grant is expected.
+ */
 const ACTS_MAX = 8
 const PAUSE_MS_MAX = 1_500
 const UNAVAILABLE_AFTER_MS = 3_000
-/** For the bug: what may pass between sending and a look at the clock that comes too late. */
+/** For the injected bug: the longest delay between sending a request and reading the clock. */
 const STALL_MS_MAX = 60
 
-/** One life of a process that wants the lease, acts with it, and lets it go in all ways. */
+/**
+ * One run of a process that acquires the lease, acts under it, and gives it up in every possible
+ * way.
+ */
 export class HolderLife {
   readonly #world: World
   readonly #oracle: LeaseOracle
@@ -39,7 +45,7 @@ export class HolderLife {
   #pending:
     { readonly op: 'update' | 'transfer' | 'release'; readonly record: Uint8Array } | undefined
   readonly #reads = new Map<number, bigint>()
-  /** The version of the last view: what a candidate bases its decision on. */
+  /** The version that was last read, on which a candidate bases its decision. */
   #seen: bigint | undefined
   #pausedUntil = 0
 
@@ -61,14 +67,14 @@ export class HolderLife {
     this.#pauseSometimes()
   }
 
-  /** The process is dead: it acts no more. */
+  /** Records that the process crashed and no longer acts. */
   die(): void {
     this.#end()
   }
 
   receive(message: Uint8Array): void {
     this.#awake(() => {
-      if (message[0] !== this.#host.incarnation) return // for an earlier life
+      if (message[0] !== this.#host.incarnation) return // addressed to an earlier run
       const { id, reply } = decodeLeaseServerFrame(message.subarray(1))
       const versionMin = this.#reads.get(id)
       if (versionMin !== undefined) this.#onRead(id, reply, versionMin)
@@ -80,7 +86,9 @@ export class HolderLife {
     return this.#host.random.below(bound)
   }
 
-  /** A stopped process does nothing until it goes on; then everything comes at once. */
+  /**
+   * Defers the callback while the process is paused. All deferred callbacks run when it resumes.
+   */
   #awake(callback: () => void): void {
     const { clock } = this.#host
     if (clock.now() >= this.#pausedUntil) callback()
@@ -194,7 +202,7 @@ export class HolderLife {
         this.#act(this.#claim)
         break
       case 'valid':
-        // After its hand-over or release was asked for, the holder does not act any more.
+        // A holder no longer acts once it has requested a transfer or release.
         if (this.#claim?.isOver === false) {
           this.#oracle.extended(this.#claim, this.#clock.toTrue(effect.validUntil))
         }
@@ -236,7 +244,7 @@ export class HolderLife {
     this.#pending = undefined
   }
 
-  /** Something is done with the lease after a while, until it is over. */
+  /** Uses the lease at random intervals until the claim ends. */
   #act(claim: Claim, actsLeft = ACTS_MAX): void {
     this.#after(this.#below(ACT_MS_MAX), () => {
       if (this.#claim !== claim || claim.isOver) return
@@ -261,7 +269,7 @@ export class HolderLife {
     } else {
       const op = chance < 17 ? 'release' : 'transfer'
       const to = this.#peers[this.#below(this.#peers.length)] as NodeId
-      // What it protects stops first.
+      // The work that the lease protects stops first.
       this.#oracle.ended(claim)
       this.#pending = { op, record: this.#record() }
       this.#step({ type: 'change', change: op === 'release' ? { op } : { op, to } })

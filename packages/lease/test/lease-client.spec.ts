@@ -9,7 +9,7 @@ import { MemoryGrantor, type MemoryLink } from './memory-grantor.ts'
 const TTL_MS = 1_000
 const record = new Uint8Array([1])
 
-/** What was asked since the last look. */
+/** Returns the requests that were sent since the last call. */
 function asked(link: MemoryLink): string[] {
   const frames: LeaseClientFrame[] = link.sent.splice(0)
   return frames.map((frame) => ('cancel' in frame ? 'cancel' : frame.request.op))
@@ -91,7 +91,8 @@ describe('a client', () => {
     await other.leases.giveBack(held.releaseMessage())
     const next = await other.leases.acquire('x', { ttlMs: TTL_MS, record, wait: false })
     assert.equal(next.epoch, held.epoch + 1n)
-    await other.leases.giveBack(held.releaseMessage()) // the older grant is over: nothing happens
+    // the older grant has ended, so nothing happens
+    await other.leases.giveBack(held.releaseMessage())
     assert.equal(next.lost.aborted, false)
     await other.leases.read('x')
   })

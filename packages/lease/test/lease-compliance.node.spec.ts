@@ -12,10 +12,10 @@ import type { LeaseClient } from '../src/lease-client.ts'
 import { createLeaseServer } from '../src/lease-server.ts'
 import { clock } from './real-clock.ts'
 
-/** Short, so that cases which wait for it are quick; long against a pause of a busy machine. */
+/** This is short enough to wait for, and longer than a pause of a busy machine. */
 const TTL_MS = 600
 
-/** A client whose wire can be cut. */
+/** A client whose connection can be cut. */
 class CutClient {
   readonly self: NodeId
   readonly leases: LeaseClient

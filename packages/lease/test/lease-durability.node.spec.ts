@@ -15,7 +15,7 @@ import { createLeaseServer } from '../src/lease-server.ts'
 import { clock } from './real-clock.ts'
 
 let folder: string
-/** What was done to files, in order. */
+/** The file operations so far, in order. */
 let done: string[]
 let diskAnswers: Promise<void>
 let isDiskFull: boolean
@@ -33,7 +33,7 @@ afterEach(async () => {
   for (const each of undo.splice(0).reverse()) await each()
 })
 
-/** Has all file handles of this process, which work on, tell what they do. */
+/** Makes all file handles of this process record their operations. They keep working. */
 async function record(): Promise<void> {
   const any = await open(folder, 'r')
   const handles = Object.getPrototypeOf(any) as FileHandle
@@ -131,7 +131,7 @@ describe('the server', () => {
     const granted = client.acquire('vm', { ttlMs: 60_000, record: new Uint8Array() }).then(() => {
       done.push('granted')
     })
-    // The request is before these on the same connection.
+    // The request precedes these reads on the same connection.
     for (let turn = 0; turn < 3; turn++) await client.read('other')
     await vi.waitUntil(() => done.includes('datasync') || done.includes('granted'))
     await client.read('other')

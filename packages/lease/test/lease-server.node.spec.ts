@@ -1,3 +1,4 @@
+/** Tests the lease server over real sockets and files, including crashes and a full disk. */
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
@@ -25,9 +26,9 @@ import {
 import { clock } from './real-clock.ts'
 
 const TTL_MS = 400
-/** For leases that must not run out while a busy machine does other things. */
+/** The TTL of leases that must not expire while the machine is busy. */
 const TTL_MS_LONG = 4_000
-/** A server that is started again on a busy machine is away for seconds. */
+/** On a busy machine, a restarting server is unreachable for seconds. */
 const UNAVAILABLE_AFTER_MS = 60_000
 
 let folder: string
@@ -93,7 +94,7 @@ describe('kill -9', () => {
       const waiting = b.acquire('vm', { ttlMs: TTL_MS, record: empty }).then((lease) => {
         return { lease, at: clock.now(), validUntil: held.validUntil }
       })
-      // Changes under way, so that it dies in the middle of something.
+      // Updates keep running, so that the server is killed in the middle of one.
       const busy = (async () => {
         for (let i = 0; i < 1_000; i++) await held.update(new Uint8Array(1_000))
       })().catch((error: unknown) => error)
@@ -162,7 +163,7 @@ describe('the folder', () => {
     const second = createLeaseServer({ clock }, { folder })
     await assert.rejects(second.start(), { code: 'ERR_LEASE_FOLDER_LOCKED' })
     await second.stop()
-    await createClient('a').read('vm') // the first one serves on
+    await createClient('a').read('vm') // the first server keeps serving
     await server.stop()
     await startServer()
   })
@@ -282,7 +283,7 @@ describe('bounds and bad input', () => {
     more.resume()
     await once(more, 'close')
     sockets[0]?.destroy()
-    await createClient('a').read('vm') // by its retries, once the place is free
+    await createClient('a').read('vm') // its retries succeed once a slot is free
   })
 })
 

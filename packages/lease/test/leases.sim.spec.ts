@@ -3,9 +3,9 @@ import { runSeeds } from '@mycelium/simulator'
 import { describe, test } from 'vitest'
 import * as leases from '../sim/leases.sim.ts'
 
-/** Enough to see all that is rare. `npm run sim -- lease` runs more. */
+/** This is enough to cover all rare events. `npm run sim -- lease` runs more. */
 const SEEDS = 60
-/** Within so many each known bug is found. */
+/** Each known bug must be found within this many seeds. */
 const SEEDS_TO_FIND = 200
 
 test(`${SEEDS} seeds: one holder, no epoch twice, no lost update, and grants go on`, async () => {

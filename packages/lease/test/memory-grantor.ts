@@ -1,3 +1,4 @@
+/** An in-memory lease server with links and clients, on a virtual clock. */
 import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
 import type { LeaseEntry } from '../src/core/lease-entry.ts'
@@ -7,9 +8,9 @@ import { createLeaseClientOver, type LeaseClient } from '../src/lease-client.ts'
 import type { LeaseLink, LeaseLinkHandlers } from '../src/lease-link.ts'
 import type { LeaseClientFrame, LeaseServerFrame } from '../src/wire.ts'
 
-/** The end of a link at a grantor in memory. Frames take a turn of the event loop and no time. */
+/** A link to an in-memory grantor. Frames take one event loop turn and no virtual time. */
 export class MemoryLink implements LeaseLink {
-  /** What the client sent while it was up. */
+  /** The frames that the client sent while the link was up. */
   readonly sent: LeaseClientFrame[] = []
   readonly #handlers: LeaseLinkHandlers
   readonly #onFrame: (frame: LeaseClientFrame) => void
@@ -48,14 +49,14 @@ export class MemoryLink implements LeaseLink {
     this.#settle()
   }
 
-  /** Down and up again, if it was up. */
+  /** Disconnects and reconnects the link, if it was connected. */
   reset(): void {
     if (!this.#isConnected) return
     this.setConnected(false)
     this.setConnected(true)
   }
 
-  /** What is on its way when the link goes down is lost. */
+  /** Delivers a frame, which is lost if the link goes down first. */
   answer(frame: LeaseServerFrame): void {
     queueMicrotask(() => {
       if (this.#isUp) this.#handlers.onFrame(frame)
@@ -78,11 +79,11 @@ export interface MemoryClient {
   readonly link: MemoryLink
 }
 
-/** A table whose disk is instant, and clients of it over links in memory; all on virtual time. */
+/** A lease table with an instant disk, and its clients on in-memory links, all in virtual time. */
 export class MemoryGrantor {
   readonly clock: VirtualClock = createVirtualClock()
   readonly disk = new Map<string, LeaseEntry>()
-  /** Answers about requests go nowhere, though they are carried out. */
+  /** If true, requests are executed but their replies are dropped. */
   isMute = false
   readonly #links = new Set<MemoryLink>()
   #table = new LeaseTable([], 0)
@@ -108,7 +109,7 @@ export class MemoryGrantor {
     return { self: self as NodeId, leases, link: made }
   }
 
-  /** Another takes its place, with what is on the disk, as a leader does. */
+  /** Replaces the table with a new one loaded from the disk, as a new leader does. */
   restart(): void {
     this.#askers.clear()
     this.#table = new LeaseTable(this.disk.values(), this.clock.now())

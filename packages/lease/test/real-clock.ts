@@ -1,5 +1,5 @@
 import type { Clock } from '@mycelium/interface'
 import { createSystemClock } from '@mycelium/interface/system'
 
-/** Real time for tests; they sleep through no suspend, so it need not be CLOCK_BOOTTIME. */
+/** The real clock for tests. They never span a suspend, so it need not be CLOCK_BOOTTIME. */
 export const clock: Clock = createSystemClock()

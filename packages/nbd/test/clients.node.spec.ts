@@ -35,7 +35,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true })
 })
 
-/** An image with data at some places, `[at, length]` in MiB. */
+/** The ranges of the test image that hold data, as `[at, length]` in MiB. */
 const DATA = [
   [0, 3],
   [7, 1],
@@ -55,7 +55,9 @@ function makeImage(): string {
   return path
 }
 
-/** Byte for byte, also on disk: what the volume keeps is a raw image. */
+/**
+ * Asserts that the volume equals the image byte for byte, also on disk, where it is a raw image.
+ */
 async function assertIsImage(image: string): Promise<void> {
   await volume.flush()
   const kept = await readFile(join(folder, 'disk/image'))
@@ -63,7 +65,7 @@ async function assertIsImage(image: string): Promise<void> {
   for await (const offset of findDamage(volume)) assert.fail(`damaged at ${offset}`)
 }
 
-/** Where data is, as a client sees it: `[at, length]` in MiB. */
+/** Returns the data ranges that a client sees, as `[at, length]` in MiB. */
 async function mapOf(): Promise<readonly (readonly [number, number])[]> {
   const { stdout } = await run('qemu-img', ['map', '--output=json', '-f', 'raw', uri])
   const extents = JSON.parse(stdout) as { start: number; length: number; data: boolean }[]

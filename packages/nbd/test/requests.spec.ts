@@ -53,7 +53,7 @@ async function contentOf(offset: number, length: number): Promise<Buffer> {
   return blocks.subarray(offset, offset + length)
 }
 
-/** Lets everything happen that can. */
+/** Lets all pending asynchronous work run. */
 async function rest(): Promise<void> {
   for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => void setImmediate(resolve))
 }
@@ -107,7 +107,7 @@ test('what clients ask for reaches the volume', async () => {
     { command: WRITE_ZEROES, length: 4_096 },
     { command: WRITE_ZEROES, length: 4_096, flags: FUA | NO_HOLE },
     { command: TRIM, length: 4_096, flags: FUA },
-    { command: TRIM, offset: 1, length: 4_096 }, // no whole block: nothing
+    { command: TRIM, offset: 1, length: 4_096 }, // covers no whole block, so it does nothing
     { command: CACHE, length: 4_096 },
     { command: FLUSH },
   ]) {
@@ -214,7 +214,7 @@ describe('errors', () => {
 })
 
 describe('many requests', () => {
-  /** Holds up all operations; returns what lets the oldest of them go on. */
+  /** Stalls all operations. Each function in `held` resumes one, the oldest first. */
   function hold(): { readonly held: (() => void)[]; release(): void } {
     const held: (() => void)[] = []
     disk.onOperation = () => new Promise((resolve) => void held.push(resolve))
@@ -273,7 +273,7 @@ describe('many requests', () => {
         begun = 0
         const replies = Array.from({ length: fits + 2 }, () => client.send(command))
         await rest()
-        // What the client has begun to read it takes one answer ahead.
+        // The client's stream reads one response ahead, which can admit one more read.
         const count = begun + held.length
         assert.ok(count === fits || (count === fits + 1 && command.command === READ), `${count}`)
         release()

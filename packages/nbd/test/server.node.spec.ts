@@ -63,7 +63,7 @@ test('so many connections, and no more', async () => {
   await new RawClient(dial(server)).ended()
   one.stream.destroy()
   await two.request({ command: 3 })
-  // The place is free when the server has seen the end.
+  // The slot is free once the server has seen the connection close.
   for (let isIn = false; !isIn;) {
     const client = new RawClient(dial(server))
     isIn = await client.go().then(

@@ -1,3 +1,4 @@
+/** Tests a witness that is a directory. */
 import { execFileSync } from 'node:child_process'
 import { chmodSync, mkdirSync, readdirSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { open, readdir } from 'node:fs/promises'
@@ -14,7 +15,7 @@ const beside = [{ path: 'vote/1', data }]
 const stack = new AsyncDisposableStack()
 afterAll(() => stack.disposeAsync())
 
-/** Who reads it hangs as on a dead mount, until somebody writes. */
+/** Creates a FIFO, whose readers hang as on a dead mount until something writes to it. */
 function hanging(path: string): string {
   mkdirSync(dirname(path), { recursive: true })
   execFileSync('mkfifo', [path])

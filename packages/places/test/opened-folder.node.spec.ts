@@ -1,3 +1,4 @@
+/** Tests a witness directory behind the cache of an NFS client. */
 import { readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
@@ -11,7 +12,7 @@ const data = Uint8Array.of(1)
 const stack = new AsyncDisposableStack()
 afterAll(() => stack.disposeAsync())
 
-/** Adds the cache of an NFS client: a name that was missing stays so until its folder is opened. */
+/** Simulates an NFS client's cache: a missing name stays missing until its directory is opened. */
 class CachingFiles extends FileProcess {
   readonly #folders = new Map<string, string>()
   readonly #missing = new Set<string>()

@@ -1,3 +1,4 @@
+/** Tests the race that proves that a witness lets only one of two writers win. */
 import { dirname } from 'node:path/posix'
 import { createMemoryPlace } from '@mycelium/interface/testing'
 import { expect, it } from 'vitest'

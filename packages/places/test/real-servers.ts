@@ -13,14 +13,14 @@ import { freePorts, scratch, startServer } from './server-process.ts'
 import type { Stack } from './server-process.ts'
 
 export const APACHE = '/usr/sbin/apache2'
-/** The folder of `minio`, `weed` and `garage`; set by `npm run place-servers`. */
+/** The directory of `minio`, `weed` and `garage`. `npm run place-servers` sets it. */
 export const PROGRAMS: string = process.env['MYCELIUM_PLACE_SERVERS'] ?? ''
 
 const hex = (bytes: number): string => randomBytes(bytes).toString('hex')
-/** Of the form that Garage asks for. */
+/** Credentials in the format that Garage requires. */
 export const login: PlaceLogin = { user: `GK${hex(12)}`, password: hex(32) }
 
-/** Gives the URL of a new, empty place. */
+/** Returns the URL of a new, empty witness. */
 export type NewPlace = () => string
 
 const oddName = (): string => `${hex(4)} grün+(1)`
@@ -101,7 +101,8 @@ export async function startSeaweed(stack: Stack): Promise<NewPlace> {
   const ports = await freePorts(8)
   const parts = ['s3', 'master', 'volume', 'filer']
   for (const [at, part] of parts.entries()) {
-    const socket = `/tmp/seaweedfs-${part}-grpc-${ports[2 * at + 1]}.sock` // no option moves it
+    // no option changes this path
+    const socket = `/tmp/seaweedfs-${part}-grpc-${ports[2 * at + 1]}.sock`
     stack.defer(() => rmSync(socket, { force: true }))
   }
   const credentials = [{ accessKey: login.user, secretKey: login.password }]

@@ -1,3 +1,4 @@
+/** Helpers that run a server process for the duration of a test. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -16,7 +17,7 @@ export function scratch(stack: Stack): string {
   return folder
 }
 
-/** For servers that cannot choose their own. */
+/** Finds free ports for servers that cannot choose their own. */
 export async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
   await Promise.all(servers.map((server) => once(server, 'listening')))
@@ -29,11 +30,14 @@ interface ServerInit {
   readonly command: readonly string[]
   readonly folder: string
   readonly env?: Readonly<Record<string, string>>
-  /** Throws until it serves. */
+  /** Throws until the server is ready. */
   readonly probe: () => unknown
 }
 
-/** A server of one process, which sees no variable of ours and dies with this process. */
+/**
+ * Starts a single-process server that inherits no environment variables and exits with this
+ * process.
+ */
 export async function startServer(stack: Stack, init: ServerInit): Promise<void> {
   const env = { PATH: '/usr/bin:/bin', HOME: init.folder, TMPDIR: init.folder, ...init.env }
   const args = ['--pdeathsig', 'KILL', ...init.command]

@@ -1,3 +1,4 @@
+/** Tests witnesses on real WebDAV and S3 servers. */
 import { existsSync } from 'node:fs'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { placeCases } from '@mycelium/interface/testing'
@@ -8,7 +9,7 @@ import type { Stack } from './server-process.ts'
 import { startS3StandIn } from './stand-ins.ts'
 
 const { login } = real
-/** SeaweedFS lets writers of one name queue for long. */
+/** SeaweedFS can queue writers of the same name for a long time. */
 const init = { login, timeoutMs: 60_000 }
 const data = Uint8Array.of(1)
 const noApache = existsSync(real.APACHE) ? '' : ' (skipped without apache2-bin)'

@@ -1,3 +1,4 @@
+/** Fake servers that run in the test's process. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { RequestListener } from 'node:http'
@@ -7,7 +8,7 @@ import { bucketAt, login } from './real-servers.ts'
 import type { NewPlace } from './real-servers.ts'
 import type { Stack } from './server-process.ts'
 
-/** Gives its port on loopback. */
+/** Starts an HTTP server on loopback and returns its port. */
 export async function serve(stack: Stack, listener: RequestListener): Promise<number> {
   const server = createServer(listener).listen(0, '127.0.0.1')
   stack.defer(() => server.close().closeAllConnections())
@@ -15,7 +16,9 @@ export async function serve(stack: Stack, listener: RequestListener): Promise<nu
   return (server.address() as AddressInfo).port
 }
 
-/** As much of S3 as a place uses. Signatures are checked by the real servers alone. */
+/**
+ * Starts a fake with the part of S3 that a witness uses. Only the real servers check signatures.
+ */
 export async function startS3StandIn(stack: Stack, heedsCondition = true): Promise<NewPlace> {
   const objects = new Map<string, Buffer>()
   const port = await serve(stack, (request, response) => {

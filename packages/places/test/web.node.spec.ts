@@ -1,3 +1,4 @@
+/** Tests how HTTP witnesses handle misbehaving servers. */
 import type { RequestListener } from 'node:http'
 import { inspect } from 'node:util'
 import { PLACE_FILE_BYTES_MAX } from '@mycelium/interface'

@@ -19,7 +19,7 @@ const SAMPLES = 21
 const KEYS = 10_000
 const SNAPSHOT_KEYS = 100_000
 const VALUE_BYTES = 100
-/** Requests in one message. */
+/** The number of requests in one message. */
 const TOGETHER = 100
 
 type Put = Extract<Command, { readonly type: 'client' }>
@@ -47,7 +47,7 @@ interface Pair {
   readonly peer: () => number
 }
 
-/** Processor time of `run` for each of `count`, in microseconds. */
+/** Returns the CPU time of `run` divided by `count`, in microseconds. */
 function usOfEach(count: number, run: () => void): number {
   const before = process.cpuUsage()
   run()
@@ -64,7 +64,7 @@ function json(one: unknown): unknown {
   )
 }
 
-/** A state with as many keys, and what it costs to put each of them anew. */
+/** Measures overwriting each key of a state with `KEYS` keys. */
 function applying(): Pick<Pair, 'ours' | 'peer'> {
   const state = new PrimaryState()
   const data = puts.map(({ operation }) => encodeCommand({ type: 'server', operation }))
@@ -88,7 +88,7 @@ function applying(): Pick<Pair, 'ours' | 'peer'> {
   }
 }
 
-/** Taking a snapshot and reading it again. */
+/** Measures taking a snapshot and restoring it. */
 function snapshots(): Pick<Pair, 'ours' | 'peer'> {
   const state = new PrimaryState()
   for (let at = 0; at < SNAPSHOT_KEYS; at++) {

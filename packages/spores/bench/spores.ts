@@ -24,17 +24,17 @@ import {
 const NODES = 100
 const SERVICES = 1_000
 const ROUNDS = 21
-/** Signatures that are made and verified alone; the time of all is reckoned from them. */
+/** The number of signatures that are timed alone. The total is extrapolated from them. */
 const SIGNATURES = 1_000
-/** All nodes wait for this one process, which is busy for long. */
+/** The election timeout is long, because all nodes share this one busy process. */
 const ELECTION_TICKS = 50
 const POLL_INTERVAL_MS = 20
-/** Until all nodes know something. */
+/** The longest wait for a change to reach all nodes. */
 const KNOWN_MS_MAX = 600_000
 
 const crypto = createCrypto()
 
-/** How many nodes have seen the change that is under way, and what happens when all have. */
+/** Tracks which nodes have seen the current change, and resolves when all have. */
 class Round {
   readonly #wanted: string
   readonly #seen = new Set<NodeId>()
@@ -85,7 +85,9 @@ function recordOf({ id, signer }: RegistryNode, version: string): Uint8Array {
   return signRecord(signer, { network: NETWORK, key: NODES_PREFIX + id }, { at: 1, content })
 }
 
-/** Milliseconds until each other node has been sent a record, has verified it, and has said so. */
+/**
+ * Returns the milliseconds until every other node has received, verified and acknowledged a record.
+ */
 async function measureBareRounds(nodes: readonly RegistryNode[]): Promise<readonly number[]> {
   const [writer] = nodes
   if (writer === undefined) throw new Error('no node')
@@ -108,7 +110,10 @@ async function measureBareRounds(nodes: readonly RegistryNode[]): Promise<readon
   return times
 }
 
-/** Milliseconds to sign all services, and verify each at all nodes, and before at the leader. */
+/**
+ * Returns the milliseconds needed to sign all services and verify each at the leader and at all
+ * nodes.
+ */
 function measureSignatures(writer: RegistryNode): number {
   const place = { network: NETWORK, key: NODES_PREFIX + writer.id }
   const startedAt = performance.now()
@@ -119,7 +124,9 @@ function measureSignatures(writer: RegistryNode): number {
   return ((signedAt - startedAt + verifyMs * (NODES + 1)) * SERVICES) / SIGNATURES
 }
 
-/** Milliseconds until all nodes know what one of them, another each time, says of itself. */
+/**
+ * Returns the milliseconds until all nodes see a node's new record. Each round uses another node.
+ */
 async function measureRounds(
   { nodes }: RegistryNetwork,
   begin: (round: Round) => void,
@@ -181,7 +188,9 @@ async function measure(folder: string, voters: 3 | 5): Promise<readonly object[]
   ]
 }
 
-/** The second network comes after the first in one process: its memory is beside that. */
+/**
+ * Both networks run in one process, so the second one's memory is measured on top of the first's.
+ */
 export async function bench(): Promise<readonly object[]> {
   const figures: object[] = []
   for (const voters of [3, 5] as const) {

@@ -18,26 +18,29 @@ import {
 } from './calls.ts'
 import { encodeFrame } from './frames.ts'
 
-/** An ask who leads is given up after so long. */
+/** The timeout of a request for the leader's identity. */
 const ASK_TIMEOUT_MS = 400
-/** A leader that owes an answer for so long may be frozen. */
+/** A leader that has not responded for this long may be frozen. */
 const LEADER_SILENT_MS = 150
-/** Answers that owe so long are lost. */
+/** A batch without a response for this long counts as lost. */
 const BATCH_TIMEOUT_MS = 900
 const BATCHES_MAX = 2
 const CALLS_IN_BATCH_MAX = 3
-/** Pause after `busy`. */
+/** The pause after a `busy` response. */
 const HOLD_MS = 20
-/** Ids of asks of one life. */
+/** The number of request ids reserved for one run of the process. */
 const ASKS_OF_ONE_LIFE = 2 ** 24
 
 export interface CallerDeps {
   readonly host: Host
-  /** Who may be asked, likely leaders first. */
+  /** Returns the nodes that may be asked, likely leaders first. */
   readonly nodes: () => readonly NodeId[]
 }
 
-/** What came back from one message. `group`: of who answered, for the judge. */
+/**
+ * Receives the responses to one message. `group` is the responder's group, for the invariant
+ * checker.
+ */
 type Answered = (answers: readonly PrimaryAnswer[] | undefined, group: string) => void
 
 interface Message {
@@ -81,9 +84,9 @@ export class SimCaller implements LeaderSource {
     return this.#deps.host.clock.now()
   }
 
-  // ---- what its users ask
+  // ---- API
 
-  /** Executed at most once; `done` is told what became of it by `deadline` at the latest. */
+  /** Executes an operation at most once. `done` gets the outcome by `deadline` at the latest. */
   execute(
     operation: Operation,
     deadline: MonotonicMs,
@@ -93,7 +96,7 @@ export class SimCaller implements LeaderSource {
     this.#begin(new Execution({ session: this.#session, operation, deadline, done, needSession }))
   }
 
-  /** Asks the leader until it answers; `undefined`: nobody did. */
+  /** Retries a request until the leader responds. `done` gets `undefined` if none did. */
   ask(
     request: PrimaryRequest,
     deadline: MonotonicMs,
@@ -102,12 +105,12 @@ export class SimCaller implements LeaderSource {
     this.#begin(new IdempotentCall({ request, deadline, done }))
   }
 
-  /** One question to one member, once. */
+  /** Sends one request to one member, without retries. */
   askOne(node: NodeId, request: PrimaryRequest, timeoutMs: MonotonicMs, answered: Answered): void {
     this.#send(node, [request], timeoutMs, answered)
   }
 
-  /** What is called in the same turn travels together. */
+  /** Queues a call. Calls made in the same turn are sent together. */
   #begin(call: Call): void {
     this.#calls.push(call)
     this.#timer.arm(call.deadline)
@@ -141,7 +144,7 @@ export class SimCaller implements LeaderSource {
     this.#pumpSoon()
   }
 
-  // ---- who leads
+  // ---- leader discovery
 
   get leader(): NodeId | undefined {
     return this.#search.leader
@@ -225,7 +228,7 @@ export class SimCaller implements LeaderSource {
     this.#deps.host.send(target, encodeFrame({ type: 'ask', id, requests }))
   }
 
-  /** An answer came from the network. */
+  /** Handles a response from the network. */
   answered(id: number, group: string, answers: readonly PrimaryAnswer[]): void {
     const message = this.#messages.get(id)
     if (message === undefined) return
@@ -262,7 +265,7 @@ export class SimCaller implements LeaderSource {
         requests.push(request)
       }
     }
-    // One that opens a session may have come meanwhile.
+    // A call that opens a session may have been added meanwhile.
     const newOnes = this.#calls.filter((one) => !calls.includes(one) && !left.includes(one))
     this.#calls = [...newOnes.filter(({ isSettled }) => !isSettled), ...left]
     if (calls.length === 0) return false
@@ -289,7 +292,7 @@ export class SimCaller implements LeaderSource {
     this.#pump()
   }
 
-  /** What the answers say about who gave them. */
+  /** Passes what the responses reveal about their sender to the leader search. */
   #tellSearch(target: NodeId, answers: readonly PrimaryAnswer[]): void {
     for (const answer of answers) {
       if (answer.type !== 'failed') continue
@@ -306,7 +309,7 @@ export class SimCaller implements LeaderSource {
     this.#end(batch, '', () => ({ type: 'lost' }))
   }
 
-  /** What is to be repeated goes first. */
+  /** Ends a batch. Calls to be retried go to the front of the queue. */
   #end(batch: Batch, group: string, outcome: (at: number) => CopyOutcome): void {
     batch.isOver = true
     this.#batches.delete(batch)

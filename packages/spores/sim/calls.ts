@@ -14,26 +14,26 @@ import type {
   PrimaryRequest,
 } from '../src/core/model.ts'
 
-/** About the copy that came back. */
+/** Describes the attempt that got a response. */
 export interface CopyInfo {
   readonly sentAt: MonotonicMs
-  /** Of who answered. */
+  /** The responder's group. */
   readonly group: string
 }
 
 export interface Call {
   readonly deadline: MonotonicMs
   readonly isSettled: boolean
-  /** The request as it leaves now. */
+  /** Returns the request to send now. */
   depart(now: MonotonicMs): PrimaryRequest | 'wait' | 'settled'
-  /** A copy came back, or is lost. It is settled, or to be repeated. */
+  /** Handles an attempt's response or loss. The call is then settled or must be retried. */
   returned(outcome: CopyOutcome, copy: CopyInfo): void
   giveUp(): void
 }
 
-/** What became of an operation. */
+/** The outcome of an operation. */
 export type ExecutionOutcome =
-  /** `sentAt`: when its first copy left. `group`: of who answered. */
+  /** `sentAt` is when the first attempt was sent, and `group` is the responder's group. */
   | {
       readonly type: 'result'
       readonly result: OperationResult
@@ -41,9 +41,9 @@ export type ExecutionOutcome =
       readonly group: string
     }
   | { readonly type: 'failed'; readonly why: PrimaryFailure }
-  /** Surely not executed. */
+  /** The operation was certainly not executed. */
   | { readonly type: 'unavailable' }
-  /** Perhaps executed. */
+  /** The operation may have been executed. */
   | { readonly type: 'unknown' }
 
 export interface ExecutionInit {
@@ -51,11 +51,11 @@ export interface ExecutionInit {
   readonly operation: Operation
   readonly deadline: MonotonicMs
   readonly done: (outcome: ExecutionOutcome) => void
-  /** It cannot leave without one. */
+  /** Called when the operation cannot be sent because there is no session. */
   readonly needSession: () => void
 }
 
-/** An operation of a session: at most once. */
+/** An operation in a session, which is executed at most once. */
 export class Execution implements Call {
   readonly deadline: MonotonicMs
   readonly #init: ExecutionInit
@@ -107,7 +107,7 @@ export class Execution implements Call {
   }
 }
 
-/** What a question brought. */
+/** The response to a request. */
 export interface Asking extends CopyInfo {
   readonly answer: PrimaryAnswer
 }

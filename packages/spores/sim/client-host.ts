@@ -12,7 +12,7 @@ import { SimLeaseTransport } from './lease-transport.ts'
 import { TtlClient } from './ttl-client.ts'
 import { Watcher } from './watcher.ts'
 
-/** Of the first there may be leases that last for as long as any may. */
+/** Only the first lease may get the maximum TTL. */
 const LEASES = ['vm/1', 'vm/2'] as const
 
 export interface ClientHostDeps {
@@ -68,7 +68,7 @@ export class ClientHost {
         onFrame: ({ id, reply }) => void this.#holders.some((one) => one.onReply(id, reply)),
       },
     )
-    // What it does in a later microtask never comes: `SimCaller.follow` does the same by the clock.
+    // The link's later microtasks never run here. `SimCaller.follow` does their work on the clock.
     link.want()
     return link
   }
@@ -102,7 +102,7 @@ export class ClientHost {
     this.#caller.down(peer as NodeId)
   }
 
-  /** The run is over. */
+  /** Ends this run of the process. */
   close(): void {
     void this.#link.close()
   }

@@ -15,7 +15,7 @@ import type { SimOptions } from './options.ts'
 import type { SimReplica } from './sim-replica.ts'
 import { readLog, writeLog } from './sim-log.ts'
 
-/** A machine that may keep the state. */
+/** A machine that can be a replica. */
 export interface ReplicaMachine {
   readonly name: string
   readonly process: SimulatedProcess
@@ -30,7 +30,7 @@ export interface ClientMachine {
 }
 
 const START = { term: 1, index: 1 } as const
-/** Longest pause between operations of a client. */
+/** The longest pause between a client's operations. */
 const THINK_MS_MAX = 200
 const QUIET_THINK_MS_MAX = 2_000
 
@@ -41,15 +41,17 @@ export class Cluster {
   readonly history: KvHistory
   readonly replicas: readonly ReplicaMachine[]
   readonly clients: readonly ClientMachine[]
-  /** Of the newest group. */
+  /** The name of the newest group. */
   group: string
-  /** Clients do little. */
+  /** Whether clients send only few requests. */
   isQuiet = false
-  /** There is a backup: what comes now, it does not know. */
+  /** Whether a backup has been taken. It lacks everything that happens from then on. */
   isBackedUp = false
-  /** Nobody takes time-to-live leases any more. */
+  /** Whether clients have stopped taking TTL leases. */
   isTtlOver = false
-  /** Members whose disks are gone, of the newest group, while it may count on them. */
+  /**
+   * Members of the newest group that have lost their disks while the group may still count on them.
+   */
   #lost = new Set<string>()
 
   constructor(world: World, options: SimOptions) {
@@ -72,7 +74,7 @@ export class Cluster {
 
   // ---- groups
 
-  /** The first: of one founder, or of all who may vote, to save the time it takes to grow. */
+  /** Creates the first group, with one founder or, to save the time of growing, with all voters. */
   #begin(disks: readonly SimulatedDisk[], names: readonly string[]): string {
     const { features, votersMax } = this.options
     const count = features.has('one founder') ? 1 : Math.min(votersMax, names.length)
@@ -88,8 +90,8 @@ export class Cluster {
   }
 
   /**
-   * As `restoreGroup` of `src/founding.ts`: one machine goes on with a state from elsewhere, as the
-   * only member of another group.
+   * Mirrors `restoreGroup` in `src/founding.ts`: one machine continues from the given state as the
+   * only member of a new group.
    */
   restore(machine: ReplicaMachine, data: Uint8Array): void {
     const { random, clock, coverage, trace } = this.world
@@ -120,13 +122,16 @@ export class Cluster {
     machine.process.restart()
   }
 
-  /** All that a machine's own log holds, also what it does not know to be committed. */
+  /**
+   * Returns the state after all entries of a machine's log, including those not known to be
+   * committed.
+   */
   readOwnState({ disk }: ReplicaMachine): Uint8Array | undefined {
     const file = newestFile(disk)
     if (file === undefined) return undefined
     const storage = readLog(disk, file)
     const snapshot = storage.snapshot()
-    if (snapshot === undefined) return undefined // it knows nothing yet
+    if (snapshot === undefined) return undefined // it has no state yet
     const state = new PrimaryState(this.options.state)
     state.restore(snapshot.data)
     const first = Math.max(storage.firstIndex, snapshot.id.index + 1)
@@ -179,14 +184,14 @@ export class Cluster {
     return Object.assign(machine, { name, process })
   }
 
-  /** @param withPower - what was not synchronised is lost with the power */
+  /** @param withPower - whether the power fails too, which loses unsynced data */
   crash({ process, disk }: ReplicaMachine, withPower: boolean): void {
     if (!process.isRunning) return
     process.crash()
     if (withPower) disk.crash()
   }
 
-  /** Nothing is left of what it knew; it comes back as nobody. */
+  /** Wipes a machine's disk. The machine restarts without state or Raft identity. */
   loseDisk(machine: ReplicaMachine, number: number): void {
     machine.process.crash()
     const raftId = this.raftIdOf(machine)
@@ -196,15 +201,15 @@ export class Cluster {
     this.world.trace.add(`${this.world.clock.now()} disk of ${machine.name} lost`)
   }
 
-  /** Its name in the newest group, by what is on its disk. */
+  /** Returns the machine's Raft id in the newest group, according to its disk. */
   raftIdOf({ name, disk }: ReplicaMachine): string | undefined {
     const file = disk.files.find((one) => groupOf(one) === this.group)
     return file === undefined ? undefined : `${name}/${file.slice(this.group.length + 1)}`
   }
 
   /**
-   * May one more disk be lost without losing the group? Whoever is a member, or may become a voter
-   * by a change that is under way, counts.
+   * Returns whether the group survives the loss of this machine's disk. It counts every member, and
+   * every node that a pending change may make a voter.
    */
   mayLose(machine: ReplicaMachine): boolean {
     const { voters, votersOutgoing, learners } = this.judge.group(this.group).membership
@@ -216,20 +221,20 @@ export class Cluster {
     return lost.size <= Math.floor((voters.length - 1) / 2)
   }
 
-  /** Voters of the newest group that are there. */
+  /** The machines whose disks hold a voter of the newest group. */
   get voters(): readonly ReplicaMachine[] {
     const { voters } = this.judge.group(this.group).membership
     return this.replicas.filter((machine) => voters.includes(this.raftIdOf(machine) ?? ''))
   }
 
-  /** Those that can be asked now. */
+  /** The replicas that are running and not paused. */
   get awake(): readonly SimReplica[] {
     return this.replicas.flatMap(({ process, host }) => {
       return process.isRunning && !process.isPaused ? (host?.replica ?? []) : []
     })
   }
 
-  /** Of the newest group. */
+  /** The leaders of the newest group. */
   get leaders(): readonly SimReplica[] {
     return this.awake.filter(({ isLeader, group }) => isLeader && group === this.group)
   }

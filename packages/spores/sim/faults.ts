@@ -5,13 +5,13 @@ import type { ClientMachine, Cluster, ReplicaMachine } from './cluster.ts'
 import type { Feature } from './options.ts'
 
 const CALM = { delayMsMax: 3, lossPerMille: 0, duplicationPerMille: 0, reorders: false } as const
-/** Two clocks that differ by at most 1 % differ by half of that from the true time. */
+/** Each clock drifts at most 0.5 % from true time, so any two differ by at most 1 %. */
 const DRIFT_PER_MILLE_MAX = 5
-/** About what an election takes. */
+/** The approximate duration of an election. */
 const ELECTION_MS = 600
-/** What is to happen when there are leases waits for so long, and looks again. */
+/** A fault that needs a lease holder retries after this long if there is none. */
 const LEASELESS_MS = 100
-/** Of answers on a link that is clogged: most leases last longer. */
+/** The delay of responses on a congested link. Most leases last longer. */
 const LATE_MS_MIN = 100
 const LATE_MS_MAX = 500
 
@@ -23,7 +23,7 @@ export class Faults {
   #isOver = false
   #cuts = 0
   #disks = 0
-  /** A majority is, and nobody has restored the state yet. */
+  /** Whether the majority is lost and the state has not been restored yet. */
   #isLost = false
 
   constructor(cluster: Cluster) {
@@ -56,7 +56,7 @@ export class Faults {
     this.#often('compaction', 500, () => this.#cluster.leader?.compact())
   }
 
-  /** @param meanMs - between two */
+  /** @param meanMs - the mean interval between two actions */
   #often(feature: Feature, meanMs: number, action: () => void): void {
     if (!this.#cluster.options.features.has(feature)) return
     const { clock } = this.#world
@@ -79,7 +79,7 @@ export class Faults {
     return values[this.#random.below(Math.max(1, values.length))]
   }
 
-  /** The leader's machine as often as any other. */
+  /** Picks the leader's machine half of the time, and otherwise a random one. */
   #anyReplica(): ReplicaMachine | undefined {
     const leader = this.#cluster.machineOf(this.#cluster.leader)
     const other = this.#pick(this.#cluster.replicas)
@@ -112,7 +112,10 @@ export class Faults {
     this.#later(this.#random.below(2) === 0 ? 60 : 900, () => restart(machine))
   }
 
-  /** Longer than most leases last, or so short that whoever led leads still. */
+  /**
+   * Pauses a replica, either for longer than most leases last or so briefly that a leader stays
+   * leader.
+   */
   #pause(): void {
     const machine = this.#anyReplica()
     machine?.process.pause()
@@ -151,8 +154,8 @@ export class Faults {
   }
 
   /**
-   * Who led is still asked by some clients, as a rule by them alone, while others elect anew. Those
-   * are who has leases, so that others wait for them.
+   * Isolates the leader with some clients while the other replicas elect a new one. These clients
+   * are the lease holders, so that the others wait for them.
    */
   #leaveAlone(): void {
     if (this.#isOver) return
@@ -176,13 +179,13 @@ export class Faults {
     ])
     this.#healLater(ELECTION_MS)
     if (this.#random.below(4) === 0) return
-    // Their connections have ended, and they elect at once; it has not noticed.
+    // The others see their connections end and elect at once. The old leader has not noticed.
     for (const { process, host, name } of this.#cluster.replicas) {
       if (name !== old.name && process.isRunning && !process.isPaused) host?.peerDown(old.name)
     }
   }
 
-  /** A client hears late what it was answered, and by then reaches nobody any more. */
+  /** Delays a client's responses, and cuts it off by the time they arrive. */
   #mute(): void {
     const { network, coverage } = this.#world
     const machine = this.#anyClient()
@@ -198,7 +201,7 @@ export class Faults {
     })
   }
 
-  /** Not what was cut since. */
+  /** Heals the network later, unless it has been cut again since. */
   #healLater(msMin = 0): void {
     const number = ++this.#cuts
     const { clock } = this.#world
@@ -213,7 +216,7 @@ export class Faults {
     this.#world.network.clog(this.#pick(names) ?? '', this.#pick(names) ?? '', ms)
   }
 
-  /** Two learn that their connection has ended. */
+  /** Tells two machines that their connection has ended. */
   #disconnect(): void {
     const { replicas, clients } = this.#cluster
     const replica = this.#anyReplica()
@@ -243,11 +246,11 @@ export class Faults {
     this.#later(900, () => restart(machine))
   }
 
-  /** An operator wants somebody to vote, or not; or has no wish any more. */
+  /** Acts as an operator who pins a node as a voter or non-voter, or removes the pin. */
   #pin(): void {
     const { leader, options } = this.#cluster
     const machine = this.#pick(this.#cluster.replicas)
-    // Fewer voters bear fewer losses: of that the other faults know nothing.
+    // Fewer voters tolerate fewer lost disks, and the other faults do not account for that.
     const areDisksLost = options.features.has('lost disks')
     const types = areDisksLost ? (['add', 'promote'] as const) : PINS
     const type = this.#pick(types)
@@ -258,7 +261,7 @@ export class Faults {
     })
   }
 
-  /** Every node may do what it can again. */
+  /** Removes the pins of all nodes. */
   unpin(): void {
     const { leader, replicas } = this.#cluster
     for (const { name } of replicas) {
@@ -268,10 +271,10 @@ export class Faults {
   }
 
   /**
-   * A majority of the voters loses its disks for good. Some time later somebody restores the state,
-   * from a backup or from what one of the others has, and those who lost theirs come back.
+   * Destroys the disks of a majority of the voters. Later the state is restored from a backup or
+   * from a surviving replica, and the wiped machines return.
    *
-   * @param backup - of before; absent: there is none
+   * @param backup - an earlier backup, if there is one
    */
   loseMajority(backup: Uint8Array | undefined): void {
     const { voters, replicas, judge, group } = this.#cluster
@@ -309,7 +312,9 @@ export class Faults {
     if (this.#random.below(2) === 0) this.#cutOffHolders()
   }
 
-  /** Who has leases is where the majority was lost, and hears nothing of the restore. */
+  /**
+   * Partitions the lease holders with the lost majority, so that they do not learn of the restore.
+   */
   #cutOffHolders(): void {
     if (this.#isOver) return
     const { replicas, judge } = this.#cluster
@@ -321,7 +326,7 @@ export class Faults {
     this.#healLater(2 * ELECTION_MS)
   }
 
-  /** Nothing goes wrong any more; what was cut, frozen or down is right again. */
+  /** Stops injecting faults, heals the network, and resumes or restarts all machines. */
   stop(): void {
     this.#isOver = true
     this.#cuts++

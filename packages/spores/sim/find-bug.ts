@@ -33,12 +33,12 @@ function patched(text: string, right: string, wrong: string): string {
 
 export interface Found {
   readonly bug: KnownBug
-  /** The first that found it; `undefined`: none did. */
+  /** The first seed that found the bug, or `undefined` if none did. */
   readonly seed: number | undefined
   readonly words: string
 }
 
-/** This package in `scratch`, and with it a copy of the one that has the bug. */
+/** Copies this package into `scratch`, with a patched copy of the package that gets the bug. */
 function copyWithBug(scratch: string, { file, right, wrong, also }: KnownBug): void {
   const [packageName = ''] = file.split('/')
   for (const folder of ['src', 'sim']) {
@@ -52,7 +52,7 @@ function copyWithBug(scratch: string, { file, right, wrong, also }: KnownBug): v
     const copy = join(scratch, 'packages', name)
     symlinkSync(name === packageName ? copy : origin, join(scope, name))
     if (name === packageName) {
-      // Not below `node_modules`, where sources are not taken.
+      // The copy is outside `node_modules`, where Node does not run TypeScript sources.
       mkdirSync(copy, { recursive: true })
       cpSync(join(origin, 'src'), join(copy, 'src'), { recursive: true })
       cpSync(join(origin, 'package.json'), join(copy, 'package.json'))
@@ -81,7 +81,7 @@ export async function findBug(
         await simulate(seed)
       } catch (error) {
         const isFound = error instanceof AssertionError || error instanceof RangeError
-        // Anything else is a mistake of the change that makes the bug.
+        // Any other error means that the patch itself is broken.
         if (!isFound) throw error
         return { bug, seed, words: error.message.split('\n')[0] ?? '' }
       }

@@ -7,19 +7,19 @@ import { decodeAnswers, decodeRequests, encodeAnswers, encodeRequests } from '..
 
 export type Frame =
   | { readonly type: 'raft'; readonly group: string; readonly messages: readonly Message[] }
-  /** `id`: of one life of who asks. */
+  /** `id` is unique to one run of the sender. */
   | { readonly type: 'ask'; readonly id: number; readonly requests: readonly PrimaryRequest[] }
-  /** `group`: of who answered; for the judge, clients do not look at it. */
+  /** `group` is the responder's group. Only the invariant checker reads it. */
   | {
       readonly type: 'answer'
       readonly id: number
       readonly group: string
       readonly answers: readonly PrimaryAnswer[]
     }
-  /** `number`: grows from the first to the last that one life sends to one other. */
+  /** `number` increases with each message that one run of a process sends to one peer. */
   | { readonly type: 'lease'; readonly number: number; readonly message: Uint8Array }
 
-/** As it arrives. */
+/** A frame as the receiver decodes it. */
 export type ReceivedFrame =
   | Exclude<Frame, { readonly type: 'ask' }>
   | { readonly type: 'ask'; readonly id: number; readonly requests: readonly AskedRequest[] }

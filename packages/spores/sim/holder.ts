@@ -26,9 +26,9 @@ export interface HolderDeps {
   readonly coverage: Coverage
   readonly lease: string
   readonly peers: readonly string[]
-  /** Nobody wants it before. */
+  /** The lease is not requested before this time. */
   readonly fromMs: MonotonicMs
-  /** May a lease run for as long as any? */
+  /** Returns whether a lease may have the maximum TTL. */
   mayBeLong(): boolean
   nextId(): number
   send(frame: LeaseClientFrame): void
@@ -47,10 +47,10 @@ export class Holder {
   #pending: Pending | undefined
   #cancelTimer: (() => void) | undefined
   #isUp = false
-  /** Renews, and changes little: a change that is stuck would hold up renewals. */
+  /** A steady holder renews but rarely updates, because a stuck update would block renewals. */
   #isSteady = false
   #records = 0
-  /** Version of the last view: what a candidate bases its decision on. */
+  /** The version that was last read, on which a candidate bases its decision. */
   #seen: bigint | undefined
   readonly #reads = new Map<number, bigint>()
 
@@ -79,7 +79,7 @@ export class Holder {
     this.#step({ type: 'link', isUp })
   }
 
-  /** @returns false: it is for somebody else */
+  /** @returns false if the reply is for another holder */
   onReply(id: number, reply: LeaseReply): boolean {
     const versionMin = this.#reads.get(id)
     if (versionMin !== undefined) {
@@ -98,7 +98,7 @@ export class Holder {
     this.#later(READ_MS_MAX, () => {
       const { lease: name, judge, nextId, send } = this.#deps
       const id = nextId()
-      this.#reads.clear() // one at a time: an older one got lost
+      this.#reads.clear() // one read at a time: an older one was lost
       this.#reads.set(id, judge.versionMin(name))
       if (this.#isUp) send({ id, request: { op: 'read', name } })
       this.#readLater()
@@ -184,7 +184,7 @@ export class Holder {
         coverage.hit('lease granted')
         return this.#granted(effect)
       case 'valid':
-        // After its hand-over or release was asked for, the holder does not act any more.
+        // A holder no longer acts once it has requested a transfer or release.
         if (this.#claim?.isOver === false) judge.extended(this.#claim, effect.validUntil)
         return
       case 'refused':
@@ -226,7 +226,7 @@ export class Holder {
   #actLater(claim: Claim): void {
     this.#later(ACT_MS_MAX, () => {
       if (this.#claim !== claim || claim.isOver) return
-      // Read before each effect, whatever timers did.
+      // The validity is checked before each action, regardless of timers.
       const holder = this.#holder
       if (holder === undefined || this.#now >= holder.validUntil) return
       this.#deps.judge.acts(claim)
@@ -247,7 +247,7 @@ export class Holder {
     }
     const op = chance < 9 ? 'release' : 'transfer'
     const to = peers[this.#below(peers.length)] as NodeId
-    // What it protects stops first.
+    // The work that the lease protects stops first.
     judge.ended(claim)
     this.#pending = { op, record: this.#record() }
     this.#step({ type: 'change', change: op === 'release' ? { op } : { op, to } })

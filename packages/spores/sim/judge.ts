@@ -30,23 +30,23 @@ export interface GroupRecord {
   readonly leaders: Map<number, string>
   readonly entries: Map<LogIndex, Applied>
   readonly digests: Map<LogIndex, string>
-  /** First result of each operation of each session. */
+  /** The first result of each operation of each session. */
   readonly executed: Map<string, string>
-  /** Of the newest change that somebody applied. */
+  /** The newest membership that any member has applied. */
   membership: Membership
   membershipIndex: LogIndex
   epochFloor: bigint
-  /** Texts at keys of clients when it began. */
+  /** The values of the clients' keys when the group started. */
   readonly firstValues: ReadonlyMap<string, string>
 }
 
-/** Where a value that a client wrote came to stand: each is written once. */
+/** The group and revision at which a client's value was written. Each value is written once. */
 export interface Execution {
   readonly group: string
   readonly revision: bigint
 }
 
-/** Indexes at which states are compared as a whole. */
+/** Whole states are compared at every index that is a multiple of this. */
 const DIGEST_EVERY = 32
 
 export class Judge {
@@ -64,7 +64,7 @@ export class Judge {
     this.ttl = new TtlJudge(deps)
   }
 
-  /** A group begins, with this state and these members. */
+  /** Records the start of a group with this state and membership. */
   began(name: string, state: PrimaryState, membership: Membership): void {
     const under = (prefix: string): readonly KeyValue[] =>
       state.range({ prefix }, { limit: Infinity }).items
@@ -97,7 +97,7 @@ export class Judge {
     return this.groups.reduce((sum, { leaders }) => sum + leaders.size, 0)
   }
 
-  /** Election safety. */
+  /** Checks election safety: a term has at most one leader. */
   elected(name: string, raftId: string, term: number): void {
     const { leaders } = this.group(name)
     const other = leaders.get(term)
@@ -115,7 +115,7 @@ export class Judge {
     group.membershipIndex = index
   }
 
-  /** Told within `apply`: the first member that makes a revision says what it is. */
+  /** Called during `apply`. The first member to create a revision defines its content. */
   revised(name: string, batch: ChangeBatch): void {
     const { history } = this.group(name)
     if (batch.revision <= history.newest) return
@@ -131,7 +131,7 @@ export class Judge {
     }
   }
 
-  /** An entry was applied: by all alike, in whatever life. */
+  /** Checks that all members, in all their runs, apply an entry with the same result. */
   applied(
     { name, raftId }: { readonly name: string; readonly raftId: string },
     entry: Entry,
@@ -157,7 +157,7 @@ export class Judge {
     if (index % DIGEST_EVERY === 0) this.state(name, raftId, index, state)
   }
 
-  /** The state after one index is the same at all. */
+  /** Checks that all members have the same state at an index. */
   state(name: string, raftId: string, index: LogIndex, state: PrimaryState): void {
     const { digests } = this.group(name)
     const digest = state.digest()
@@ -166,7 +166,7 @@ export class Judge {
     digests.set(index, digest)
   }
 
-  /** Somebody is the first to apply a command. */
+  /** Checks a command when the first member applies it. */
   #first(
     group: GroupRecord,
     data: Uint8Array,

@@ -4,16 +4,19 @@
  */
 export interface KnownBug {
   readonly name: string
-  /** Below `packages/`. */
+  /** The path, relative to `packages/`. */
   readonly file: string
-  /** What stands there once. */
+  /** The text to replace, which occurs once in the file. */
   readonly right: string
   readonly wrong: string
-  /** Found it; any other may do so too. */
+  /** A seed that found the bug. Others may find it too. */
   readonly seed: number
-  /** Needed for the first to matter; in the same file, or another of the same package. */
+  /** A second patch that the first needs to have an effect, in the same file or package. */
   readonly also?: { readonly file?: string; readonly right: string; readonly wrong: string }
-  /** Which finds it. @default 'primary' */
+  /**
+   * The simulation that finds the bug.
+   * @default 'primary'
+   */
   readonly simulation?: 'primary' | 'pair'
 }
 

@@ -15,7 +15,7 @@ export interface KvClientDeps {
   readonly history: KvHistory
   readonly coverage: Coverage
   readonly replicas: readonly string[]
-  /** Longest pause between operations; asked each time. */
+  /** Returns the longest pause between operations. It is called before each pause. */
   thinkMsMax(): number
 }
 
@@ -25,7 +25,7 @@ export class KvClient {
   readonly #deps: KvClientDeps
   #serial = 0
   #underWay = 0
-  /** What it saw last. */
+  /** The last value that this client saw of each key. */
   readonly #known = new Map<string, { readonly value: string; readonly modRevision: Revision }>()
   #revision: Revision = 0n
 
@@ -83,7 +83,7 @@ export class KvClient {
     })
   }
 
-  /** A delete leaves a mark, by which the log tells that it was done. */
+  /** A delete also writes a marker, so that the log shows that it was executed. */
   #transaction({ value, keys, expected, isDelete }: Written, modRevision: Revision): Transaction {
     const [first = ''] = keys
     const byRevision = this.#deps.host.random.below(2) === 0 || expected === ''
@@ -125,7 +125,7 @@ export class KvClient {
     })
   }
 
-  /** Whatever one member knows, now or as of a revision. */
+  /** Reads one member's local state, either current or at a past revision. */
   #look(): void {
     const { host, caller, history, coverage, replicas } = this.#deps
     const { random, name } = host

@@ -12,15 +12,18 @@ export const REGISTERS = ['kv/r/a', 'kv/r/b', 'kv/r/c'] as const
 export const REGISTERS_RANGE: KeyRange = { prefix: 'kv/r/' }
 
 export interface Written {
-  /** Unlike all others. */
+  /** A value that no other write uses. */
   readonly value: string
   readonly keys: readonly string[]
-  /** Only if the first key holds this; `''`: does not exist. Absent: in any case. */
+  /**
+   * If set, the write happens only if the first key has this value. `''` means that it does not
+   * exist.
+   */
   readonly expected: string | undefined
   readonly isDelete: boolean
 }
 
-/** Newest revision of each group that somebody was told of. */
+/** For each group, the newest revision that any client has seen. */
 type Floors = ReadonlyMap<string, Revision>
 
 export interface NotedWrite extends Written {
@@ -28,9 +31,9 @@ export interface NotedWrite extends Written {
   readonly invokedAt: number
   readonly floors: Floors
   returnedAt: number
-  /** Absent: nobody knows, or not yet. */
+  /** This is undefined while the outcome is unknown. */
   outcome: 'done' | 'differs' | 'not executed' | undefined
-  /** Of who answered. */
+  /** The responder's group. */
   group: string
 }
 
@@ -42,7 +45,7 @@ interface NotedRead {
   readonly values: ReadonlyMap<string, string>
 }
 
-/** One register, for the checker. */
+/** An operation on one register, for the linearizability checker. */
 interface Input {
   readonly key: string
   readonly kind: 'get' | 'set' | 'compare-and-set'
@@ -69,7 +72,7 @@ export class KvHistory {
     return writes.length + this.#reads.length
   }
 
-  /** With one clock for all. */
+  /** Returns the next time of a logical clock that all clients share. */
   next(): number {
     return ++this.#sequence
   }
@@ -98,7 +101,10 @@ export class KvHistory {
     return noted
   }
 
-  /** A write was answered: by a revision of the log, after all that was known when it was asked. */
+  /**
+   * Checks a write's response: its revision is in the log, and follows all that were seen before
+   * the request.
+   */
   wrote(
     noted: NotedWrite,
     answer: { readonly group: string; readonly succeeded: boolean; readonly revision: Revision },
@@ -127,7 +133,10 @@ export class KvHistory {
 
   // ---- reads
 
-  /** Items as the log has them at that revision. @param floors - of when it was asked */
+  /**
+   * Checks that a read returned the items that the log has at its revision. `floors` is from the
+   * time of the request.
+   */
   read(
     about: {
       readonly client: string
@@ -135,7 +144,7 @@ export class KvHistory {
       readonly range: KeyRange
       readonly limit: number
       readonly invokedAt: number
-      /** Absent: it may be of any revision. */
+      /** If this is absent, the read may return any revision. */
       readonly floors?: Floors
     },
     answer: {
@@ -163,7 +172,7 @@ export class KvHistory {
 
   // ---- at the end
 
-  /** @throws {AssertionError} no order of operations explains what clients were told */
+  /** @throws {AssertionError} if no order of the operations explains the clients' results */
   check(): void {
     for (const noted of this.#writes) {
       const { value, outcome } = noted
@@ -199,12 +208,14 @@ export class KvHistory {
   }
 }
 
-/** What was never answered and stands in the log was done; otherwise it did nothing. */
+/**
+ * A write without a response counts as executed if it is in the log, and otherwise had no effect.
+ */
 function of(noted: NotedWrite): Operation<Input, string>[] {
   const { client, keys, value, expected, isDelete, invokedAt, returnedAt, outcome } = noted
   if (outcome === 'not executed') return []
   const written = isDelete ? '' : value
-  // With several keys: each by itself, and only the first one is compared.
+  // A write to several keys is checked per key, and only its first key is compared.
   return keys.flatMap((key, at) => {
     if (at > 0 && outcome === 'differs') return []
     const kind = expected === undefined || at > 0 ? 'set' : 'compare-and-set'

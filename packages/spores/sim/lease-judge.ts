@@ -4,31 +4,31 @@ import type { Clock, LeaseView, MonotonicMs } from '@mycelium/interface'
 import { decodeLeaseEntry, type LeaseEntry } from '@mycelium/lease/core'
 import type { Coverage, Trace } from '@mycelium/simulator'
 
-/** One grant as its holder believes in it. */
+/** One grant as its holder sees it. */
 export interface Claim {
   readonly name: string
   readonly holder: string
   readonly epoch: bigint
-  /** Of the machine, also when the process is frozen or dead: its guard goes on. */
+  /** The machine's clock. It also runs while the process is frozen or dead, as the guard does. */
   readonly clock: Pick<Clock, 'now'>
-  /** By that clock. */
+  /** The expiry time, by that clock. */
   validUntil: MonotonicMs
-  /** What the lease protects has stopped before. */
+  /** Whether the work that the lease protects has already stopped. */
   isOver: boolean
 }
 
-/** What the log says of one name, of all groups. */
+/** What the logs of all groups hold about one lease name. */
 interface Written {
-  /** Newest of each group. */
+  /** The newest entry in each group. */
   readonly entries: Map<string, LeaseEntry>
   epochMax: bigint
-  /** Versions before each grant; by epoch. */
+  /** For each epoch, the holder and the version before the grant. */
   readonly grants: Map<bigint, { readonly holder: string; readonly before: bigint }>
-  /** Nobody has claimed what was handed over. `at`: when that was asked for, or before. */
+  /** A transfer that has not been claimed yet. `at` is no later than the time of its request. */
   handedOver: { readonly to: string; readonly at: MonotonicMs; readonly ttlMs: number } | undefined
 }
 
-/** The clock of a grantor may be too fast by half a per cent, and shows whole milliseconds. */
+/** A grantor's clock may be 0.5 % fast, and is rounded to milliseconds. */
 const FAST_CLOCK = 1.005
 const ROUNDING_MS = 2
 
@@ -40,9 +40,9 @@ export class LeaseJudge {
   readonly #written = new Map<string, Written>()
   readonly #granted = new Map<string, bigint>()
   readonly #acted = new Map<string, bigint>()
-  /** When holders stopped, to hand over or for another reason, by name and epoch. */
+  /** The times at which holders stopped, for a transfer or another reason, by name and epoch. */
   readonly #askedAt = new Map<string, MonotonicMs>()
-  /** Versions of records, which are all different. */
+  /** The version of each record. All records are distinct. */
   readonly #versions = new Map<string, bigint>()
   readonly #versionMin = new Map<string, bigint>()
   grants = 0
@@ -55,13 +55,13 @@ export class LeaseJudge {
 
   // ---- the log
 
-  /** A group begins with an entry. */
+  /** Records an entry that a group starts with. */
   began(group: string, value: Uint8Array): void {
     const entry = decodeLeaseEntry(value)
     this.#of(entry.name).entries.set(group, entry)
   }
 
-  /** An entry about a name was applied for the first time. */
+  /** Checks a lease entry when it is first applied. */
   written(group: { readonly name: string; readonly epochFloor: bigint }, value: Uint8Array): void {
     const entry = decodeLeaseEntry(value)
     const { name, epoch, version, holder, record } = entry
@@ -86,7 +86,7 @@ export class LeaseJudge {
     return written
   }
 
-  /** The same grant: an update, a release, or who it was handed over to claims it. */
+  /** Checks an entry that continues a grant: an update, a release, or the claim of a transfer. */
   #goesOn(written: Written, last: LeaseEntry, entry: LeaseEntry): void {
     const { name, epoch, holder } = entry
     const isRelease = holder === undefined
@@ -121,7 +121,7 @@ export class LeaseJudge {
 
   // ---- holders
 
-  /** @param expected - the version that its acquisition was bound to */
+  /** @param expected - the version on which the acquisition was conditional */
   granted(claim: Claim, expected: bigint | undefined): void {
     const { name, holder, epoch } = claim
     this.#note('granted', claim)
@@ -141,14 +141,14 @@ export class LeaseJudge {
 
   extended(claim: Claim, validUntil: MonotonicMs): void {
     assert.ok(validUntil > claim.validUntil, `${claim.name}: validity shrank`)
-    // A guard that went off has killed it: nothing brings that back.
+    // After the expiry the guard has killed the holder, so no extension can revive it.
     assert.ok(claim.clock.now() < claim.validUntil, `${claim.name}: extended when it was over`)
     claim.validUntil = validUntil
     this.#note('extended', claim)
     this.#alone(claim)
   }
 
-  /** What the lease protects has stopped. */
+  /** Records that the work that the lease protects has stopped. */
   ended(claim: Claim): void {
     claim.isOver = true
     this.#claims.delete(claim)
@@ -156,12 +156,12 @@ export class LeaseJudge {
     this.#note('ended', claim)
   }
 
-  /** Who may act now. */
+  /** The holders that may act now. */
   get holders(): ReadonlySet<string> {
     return new Set([...this.#claims].filter(isActing).map(({ holder }) => holder))
   }
 
-  /** The holder does something that others see. */
+  /** Checks that the holder may perform an externally visible action. */
   acts(claim: Claim): void {
     const { name, holder, epoch } = claim
     this.#coverage.hit('acted')
@@ -186,7 +186,7 @@ export class LeaseJudge {
 
   // ---- readers
 
-  /** Reads that begin now must show this at least. */
+  /** Returns the lowest version that a read starting now may return. */
   versionMin(name: string): bigint {
     return this.#versionMin.get(name) ?? 0n
   }
@@ -197,7 +197,7 @@ export class LeaseJudge {
     this.#atLeast(name, version)
   }
 
-  /** @param versionMin - of the moment when the read began */
+  /** @param versionMin - the minimum version at the time when the read started */
   read({ name, version }: LeaseView, versionMin: bigint): void {
     this.#coverage.hit('lease read')
     assert.ok(version >= versionMin, `${name}: read version ${version} after ${versionMin}`)

@@ -27,7 +27,7 @@ export class SimLeaseTransport implements LeaseTransport {
   }
 
   send(to: NodeId, message: Uint8Array): boolean {
-    // Later lives go on above.
+    // Later runs of the process use higher numbers.
     const before = this.#sent.get(to) ?? this.#host.incarnation * 2 ** 20
     this.#sent.set(to, before + 1)
     this.#host.send(to, encodeFrame({ type: 'lease', number: before + 1, message }))
@@ -45,7 +45,7 @@ export class SimLeaseTransport implements LeaseTransport {
     options.signal?.addEventListener('abort', () => all.delete(listener))
   }
 
-  /** One came from the network: what was overtaken is lost. */
+  /** Delivers a message from the network, unless a later one has overtaken it. */
   receive(from: string, number: number, message: Uint8Array): void {
     if (number <= (this.#received.get(from) ?? 0)) return
     this.#received.set(from, number)

@@ -42,12 +42,12 @@ export interface SimOptions {
   readonly tickMs: number
   readonly electionTicks: number
   readonly heartbeatTicks: number
-  /** Longest time of one synchronisation. */
+  /** The longest duration of one disk sync. */
   readonly syncMsMax: number
-  /** Entries applied between snapshots, and kept before one. */
+  /** The number of entries applied between snapshots, and the number kept before a snapshot. */
   readonly snapshotEntries: number
   readonly keptEntries: number
-  /** Nobody wants a fencing lease before: a backup may know of none. */
+  /** No fencing lease is requested before this time, so that a backup may contain none. */
   readonly leasesFromMs: number
   readonly state: PrimaryStateInit
 }
@@ -55,7 +55,7 @@ export interface SimOptions {
 const HISTORY = { revisionsMax: 12, bytesMax: 2 ** 20 }
 const SESSIONS = { sessionsMax: 3, resultsOfOneMax: 3, resultsMax: 6 }
 
-/** All of one seed. */
+/** Chooses all options of one seed. */
 export function chooseOptions(deps: {
   readonly random: Random
   readonly coverage: Coverage
@@ -63,7 +63,7 @@ export function chooseOptions(deps: {
   const features = new Set(chooseSwarm(deps, FEATURES))
   const random = deps.random.fork('options')
   const coin = (): boolean => random.below(2) === 0
-  // A restore takes a minute of virtual time, and most of what follows it is alike.
+  // Restores are made rarer: each takes a minute of virtual time, and what follows varies little.
   if (coin()) features.delete('lost majority')
   if (coin()) features.delete('one founder')
   const voters = coin() ? 3 : 5

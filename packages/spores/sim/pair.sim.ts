@@ -68,7 +68,7 @@ async function befall(garden: Garden): Promise<void> {
     if (machines.length > 2 && random.below(4) === 0) {
       void garden.bench(random.below(5) === 0 ? undefined : machine)
     }
-    // Half of them strike while a record is on its way.
+    // Half of the faults strike while a record is being written.
     const strikeAt = random.below(2) === 0 ? place.sent.create + 1 + random.below(2) : Infinity
     const until = clock.now() + random.below(BETWEEN_FAULTS_MS_MAX)
     while (clock.now() < until && place.sent.create < strikeAt) await garden.run(STEP_MS)
@@ -80,7 +80,7 @@ async function heal(garden: Garden): Promise<void> {
   const { world, places } = garden
   world.network.setFaults(RELIABLE_NETWORK)
   for (const place of places) Object.assign(place, { weather: 'well', answerMs: 120 })
-  // What is still on its way to a place arrives.
+  // Requests that are still in flight to a witness arrive.
   await garden.run(FAULT_MS_MAX)
   await pairUp(garden)
   await garden.checkPlaces()

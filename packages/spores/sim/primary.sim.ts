@@ -19,17 +19,17 @@ export const name = 'primary'
 
 const FAULTS_MS = 6_000
 const STEPS_MAX = 300_000
-/** Elections, catching up, changes of members, waiting leases. */
+/** The time allowed for elections, catching up, membership changes and waiting leases. */
 const HEALING_MS = 3_000
-/** Everybody is served. */
+/** The time in which every client must be served. */
 const SERVING_MS = 2_500
-/** Holders of leases may all be steady for so many times {@link SERVING_MS}. */
+/** Lease holders may all keep their leases for this many times {@link SERVING_MS}. */
 const SERVING_LOOKS = 5
-/** A backup that did not succeed is begun once more. */
+/** The delay before a failed backup is retried. */
 const BACKUP_AGAIN_MS = 100
-/** Time-to-live leases end. */
+/** The time in which TTL leases must expire. */
 const ENDING_MS = 3_500
-/** Watches catch up: most have. */
+/** The interval of checks that the watches have caught up. Most already have. */
 const WATCH_LOOK_MS = 50
 const WATCH_LOOKS = 50
 
@@ -43,7 +43,7 @@ export function simulate(seed: number): SimulationResult {
   run(FAULTS_MS)
   faults.stop()
   run(HEALING_MS / 2)
-  // Who was removed hears of nothing any more, and waits for what never comes.
+  // A removed node gets no more updates, and would wait forever.
   faults.unpin()
   run(HEALING_MS / 2)
   if (world.coverage.counts['restored'] !== undefined) waitForLeases(cluster, run)
@@ -59,7 +59,7 @@ export function simulate(seed: number): SimulationResult {
   return world.result()
 }
 
-/** First somebody takes a backup, which is of the past then, and more so the second time. */
+/** Takes a backup first, which is out of date at the loss, and more so at the second loss. */
 function loseMajority(cluster: Cluster, faults: Faults): void {
   const { clock, random } = cluster.world
   let backup: Uint8Array | undefined
@@ -77,7 +77,7 @@ function loseMajority(cluster: Cluster, faults: Faults): void {
   clock.schedule(clock.now() + 5_000, () => faults.loseMajority(backup))
 }
 
-/** After a restore nobody is granted a lease until all that there may be have run out. */
+/** After a restore, no lease is granted until all possible earlier ones have expired. */
 function waitForLeases(cluster: Cluster, run: (ms: number) => void): void {
   cluster.isQuiet = true
   run(LEASE_TTL_MS_MAX)
@@ -112,7 +112,10 @@ function checkAgreement(cluster: Cluster): void {
   }
 }
 
-/** Each has seen at some moment what was there at the begin; it may be reading anew just now. */
+/**
+ * Checks that each watcher at some point reaches the revision that was newest at the start. It may
+ * be rereading at any given time.
+ */
 function checkWatched(cluster: Cluster, run: (ms: number) => void): void {
   const { newest } = cluster.judge.group(cluster.group).history
   let behind = cluster.clients

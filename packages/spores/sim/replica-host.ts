@@ -16,7 +16,7 @@ import { SimLog, writeLog } from './sim-log.ts'
 import { MemoryStorage } from '@mycelium/raft'
 import type { Coverage } from '@mycelium/simulator'
 
-/** More often than in earnest, so that runs may be short. */
+/** This is shorter than in production, to keep runs short. */
 const POLL_INTERVAL_MS = 900
 const LOOK_TIMEOUT_MS = 200
 const ATTACH_TIMEOUT_MS = 1_000
@@ -25,16 +25,18 @@ const DISK_ID_BYTES = 2
 export interface ReplicaHostDeps {
   readonly host: Host
   readonly disk: SimulatedDisk
-  /** All that may keep the state. */
+  /** All nodes that can be replicas. */
   readonly peers: readonly string[]
   readonly judge: Judge
   readonly coverage: Coverage
   readonly options: SimOptions
-  /** Questions that came, in all lives: the transport of `primary` brings none twice. */
+  /**
+   * The requests received in all runs, because the real `primary` transport delivers none twice.
+   */
   readonly asked: Set<string>
 }
 
-/** Files of a group: `<group>/<disk id>`. */
+/** Returns the name of a group's log file: `<group>/<disk id>`. */
 export function fileOf(group: string, diskId: string): string {
   return `${group}/${diskId}`
 }
@@ -49,7 +51,7 @@ export function groupOf(file: string): string {
   return file.split('/', 1)[0] ?? ''
 }
 
-/** One life of its process. */
+/** One run of the machine's process. */
 export class ReplicaHost {
   replica: SimReplica | undefined
   readonly #deps: ReplicaHostDeps
@@ -79,7 +81,7 @@ export class ReplicaHost {
     this.replica = new SimReplica({ host, group, raftId, log, leases, judge, coverage, options })
   }
 
-  /** What is not synchronised when a keeper ends stays in its file. */
+  /** Stops the replica. Its unsynced data stays in its file. */
   #close(): void {
     this.replica?.stop()
     this.replica = undefined

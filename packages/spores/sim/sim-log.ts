@@ -21,16 +21,16 @@ export interface SimLogDeps {
   readonly clock: Clock
   readonly random: Random
   readonly coverage: Coverage
-  /** Longest time of one synchronisation. 0: at once. */
+  /** The longest duration of one sync. With 0, a sync completes at once. */
   readonly syncMsMax: number
 }
 
-/** What a frame says: a record of the driver, the begin of a log that was cut, a kept snapshot. */
+/** A frame holds a driver record, the start of a compacted log, or a saved snapshot. */
 const KINDS = ['record', 'base', 'kept'] as const
 type Kind = (typeof KINDS)[number]
 
 const HEAD_BYTES = 9
-/** Longest time until a snapshot is in its file. */
+/** The longest time that saving a snapshot takes. */
 const SAVE_MS_MAX = 20
 const NOTHING = {
   membership: {
@@ -53,7 +53,7 @@ function frameOf(kind: Kind, record: LogRecord): Uint8Array {
   return frame
 }
 
-/** All that a log holds, in the fewest frames. */
+/** Encodes a whole log in the fewest frames. */
 function framesOf(storage: MemoryStorage): Uint8Array {
   const { hardState, firstIndex, lastIndex } = storage
   const snapshot = storage.snapshot()
@@ -69,7 +69,7 @@ function framesOf(storage: MemoryStorage): Uint8Array {
   ])
 }
 
-/** Takes what one frame says. */
+/** Applies one frame to the storage. */
 function take(storage: MemoryStorage, kind: Kind, record: LogRecord): MemoryStorage {
   const { snapshot, hardState, entries } = record
   switch (kind) {
@@ -84,7 +84,7 @@ function take(storage: MemoryStorage, kind: Kind, record: LogRecord): MemoryStor
   }
 }
 
-/** What stands in the file, up to where it is torn. */
+/** Reads a file's frames up to the first torn one. */
 function scan(bytes: Uint8Array): { readonly storage: MemoryStorage; readonly length: number } {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   let storage = new MemoryStorage()
@@ -98,27 +98,27 @@ function scan(bytes: Uint8Array): { readonly storage: MemoryStorage; readonly le
     storage = take(storage, kind, decodeRecord(Uint8Array.from(body)))
     at += HEAD_BYTES + length
   }
-  // An own snapshot is of what was committed, even if that was only known in memory.
+  // A local snapshot covers only committed entries, even if the commit index was never written.
   const commit = Math.max(storage.hardState.commit, storage.snapshot()?.id.index ?? 0)
   storage.hardState = { ...storage.hardState, commit }
   return { storage, length: at }
 }
 
-/** What a file holds, also what nobody knows to be committed. */
+/** Reads a log file, including entries that are not known to be committed. */
 export function readLog(disk: SimulatedDisk, file: string): MemoryStorage {
   return scan(disk.read(file) ?? new Uint8Array()).storage
 }
 
-/** A log begins with this, durable at once. */
+/** Creates a log with this content, which is durable at once. */
 export function writeLog(disk: SimulatedDisk, file: string, storage: MemoryStorage): void {
   disk.replace(file, framesOf(storage))
 }
 
 export class SimLog {
-  /** What was found; the driver keeps it up to date. */
+  /** The log as it was recovered. The driver keeps it up to date. */
   readonly storage: MemoryStorage
   readonly #deps: SimLogDeps
-  /** What stands in the file, durable or not. */
+  /** The content of the file, whether durable or not. */
   readonly #written: MemoryStorage
   #waiting: (() => void)[] = []
   #isSyncing = false
@@ -126,7 +126,7 @@ export class SimLog {
   constructor(deps: SimLogDeps) {
     this.#deps = deps
     const { disk, file, coverage } = deps
-    // What another life wrote and did not synchronise may be here, and still be lost.
+    // The file may hold unsynced data of an earlier run, which could still be lost.
     disk.sync(file)
     const bytes = disk.read(file) ?? new Uint8Array()
     const { storage, length } = scan(bytes)
@@ -146,7 +146,7 @@ export class SimLog {
     this.#sync()
   }
 
-  /** One for all that wait. */
+  /** Runs one sync for all waiting writers. */
   #sync(): void {
     const { disk, file, clock, random, syncMsMax } = this.#deps
     if (this.#isSyncing || this.#waiting.length === 0) return
@@ -166,7 +166,7 @@ export class SimLog {
     })
   }
 
-  /** A snapshot of the own state; entries before `keepFrom` go. */
+  /** Saves a local snapshot, and drops the entries before `keepFrom`. */
   save(snapshot: Snapshot, keepFrom: LogIndex, done: () => void): void {
     const { clock, random, disk, file, coverage } = this.#deps
     clock.schedule(clock.now() + random.below(SAVE_MS_MAX + 1), () => {

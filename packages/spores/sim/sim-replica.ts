@@ -31,9 +31,9 @@ import type { SimLeaseTransport } from './lease-transport.ts'
 import type { SimOptions } from './options.ts'
 import type { SimLog } from './sim-log.ts'
 
-/** Turns in one moment that find no end are a livelock. */
+/** More rounds than this without time passing count as a livelock. */
 const ROUNDS_MAX = 1_000
-/** Between two looks at who should vote: more often than in earnest. */
+/** The interval of membership planning, which is shorter than in production. */
 const PLAN_EVERY_MS = 250
 const SNAPSHOT_MS_MAX = 100
 
@@ -215,10 +215,10 @@ export class SimReplica implements DriverPorts<CommandResult> {
     return `${this.raftId} of ${this.group}: ${role} of ${leader} ${numbers} ${members}`
   }
 
-  // ---- what comes
+  // ---- inputs
 
   receive(from: string, messages: readonly Message[]): void {
-    // Nobody speaks for others, and what is for a disk that is gone is for nobody.
+    // Messages with another node's sender id, or addressed to a lost disk, are dropped.
     const own = messages.filter((one) => one.to === this.raftId && nodeOf(one.from) === from)
     if (this.#isStopped || own.length === 0) return
     this.#driver.step(own, this.#now)
@@ -249,7 +249,7 @@ export class SimReplica implements DriverPorts<CommandResult> {
     this.#turnSoon()
   }
 
-  /** What an operator asks for. */
+  /** Compacts the history, as an operator would request. */
   compact(): void {
     const revision = this.state.revision - 1n
     if (!this.isInCharge || revision < 1n) return
@@ -257,7 +257,7 @@ export class SimReplica implements DriverPorts<CommandResult> {
     this.#turnSoon()
   }
 
-  /** The state when all that was acknowledged before this call is applied here. */
+  /** Captures the state once everything acknowledged before this call has been applied here. */
   capture(then: (state: Uint8Array) => void): void {
     this.#driver.readIndex((outcome) => {
       if (outcome === 'readable') then(joined(this.state.capture()))
@@ -271,7 +271,7 @@ export class SimReplica implements DriverPorts<CommandResult> {
     return this.#deps.host.clock.now()
   }
 
-  /** What comes in one moment is carried out together. */
+  /** Schedules a turn, so that inputs of the same instant are processed together. */
   #turnSoon(): void {
     if (this.#isTurnDue || this.#isStopped) return
     this.#isTurnDue = true
@@ -335,7 +335,7 @@ export class SimReplica implements DriverPorts<CommandResult> {
     host.send(nodeOf(to), encodeFrame({ type: 'raft', group, messages }))
   }
 
-  /** A transport knows after a while how it went, or thinks so. */
+  /** The transport reports an outcome after a delay, and may be wrong about it. */
   sendSnapshot(message: MessageOf<'snapshot'>, parts: Iterable<Uint8Array>): void {
     const { coverage, host } = this.#deps
     const { to, snapshot } = message
@@ -358,7 +358,7 @@ export class SimReplica implements DriverPorts<CommandResult> {
     this.#deps.log.save({ id, membership, data: joined(parts) }, keepFrom, this.#guarded(done))
   }
 
-  /** Nothing is told to a member that has ended. */
+  /** Wraps a callback so that it does nothing after the replica has stopped. */
   #guarded(done: () => void): () => void {
     return () => {
       if (this.#isStopped) return

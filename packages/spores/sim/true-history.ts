@@ -16,10 +16,10 @@ export class TrueHistory {
   readonly #versions = new Map<string, Version[]>()
   readonly #batches: ChangeBatch[] = []
   #newest: Revision
-  /** Below nobody can be asked: the group began with it, or everything was declared past. */
+  /** The oldest readable revision: the group started with it, or the revisions jumped to it. */
   #begin: Revision
 
-  /** @param state - with which the group begins */
+  /** @param state - the group's initial state */
   constructor(state: PrimaryState) {
     this.#newest = this.#begin = state.revision
     for (const item of state.range({ prefix: '' }, { limit: Infinity }).items) {
@@ -27,7 +27,7 @@ export class TrueHistory {
     }
   }
 
-  /** Is this one of those that the group has made, or begun with? */
+  /** Returns whether the group created this revision or started with it. */
   has(revision: Revision): boolean {
     return revision >= this.#begin && revision <= this.#newest
   }
@@ -36,7 +36,7 @@ export class TrueHistory {
     return this.#newest
   }
 
-  /** A revision was made, as the first member that made it says. */
+  /** Records a revision as reported by the first member that created it. */
   made(batch: ChangeBatch): void {
     assert.equal(batch.revision, this.#newest + 1n, 'a revision was left out')
     this.#newest = batch.revision
@@ -48,7 +48,7 @@ export class TrueHistory {
     }
   }
 
-  /** Revisions go on from here, with the same keys. */
+  /** Records that revisions continue from this number, with the same keys. */
   jumped(revision: Revision): void {
     assert.ok(revision >= this.#newest, `revision ${this.#newest} became ${revision}`)
     this.#newest = this.#begin = revision
@@ -59,7 +59,7 @@ export class TrueHistory {
     return this.#versions.get(key)?.findLast(({ since }) => since <= revision)?.item
   }
 
-  /** Items of a range as of a revision, in order of keys (which have plain letters here). */
+  /** Returns the items of a range at a revision, in key order. Keys are ASCII here. */
   itemsAt(range: KeyRange, revision: Revision): readonly KeyValue[] {
     const keys = [...this.#versions.keys()].filter((key) => isInRange(range, key)).sort()
     return keys.flatMap((key) => this.valueAt(key, revision) ?? [])
@@ -76,7 +76,7 @@ export class TrueHistory {
   }
 }
 
-/** One line for what a key holds. */
+/** Formats an item as one line. */
 export function describeItem({ key, value, createRevision, modRevision }: KeyValue): string {
   return `${key}=${Buffer.from(value).toString('latin1')}@${createRevision}/${modRevision}`
 }

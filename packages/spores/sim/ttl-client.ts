@@ -56,11 +56,14 @@ export class TtlClient {
     })
   }
 
-  /** Of a moment of the own clock, as if it had been right since: it errs by milliseconds. */
+  /**
+   * Converts a time of the local clock to true time. It ignores drift since then, so it is off by
+   * milliseconds.
+   */
   #trueTime(own: MonotonicMs): MonotonicMs {
     const { judge, host } = this.#deps
     const sinceMs = host.clock.now() - own
-    // Earlier rather than later: then less was promised.
+    // It rounds to an earlier time, which makes the promise weaker.
     return judge.clock.now() - Math.ceil(sinceMs * 1.006) - 1
   }
 
@@ -101,7 +104,7 @@ export class TtlClient {
     })
   }
 
-  /** It ends by itself, as a rule. */
+  /** Usually lets the lease expire, and sometimes revokes it. */
   #leave(lease: Lease): void {
     const { host, caller } = this.#deps
     const { clock, random } = host

@@ -3,15 +3,15 @@ import assert from 'node:assert/strict'
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 import type { Coverage } from '@mycelium/simulator'
 
-/** The leader's clock may be too fast by half a per cent, and shows whole milliseconds. */
+/** The leader's clock may be 0.5 % fast, and is rounded to milliseconds. */
 const FAST_CLOCK = 1.005
 const ROUNDING_MS = 2
 
 interface Lease {
-  /** It may not end before, in true time. */
+  /** The earliest true time at which the lease may expire. */
   until: MonotonicMs
   endedAt: MonotonicMs | undefined
-  /** By its client: then it may end at any time. */
+  /** Whether its client revoked it. It may then end at any time. */
   isRevoked: boolean
 }
 
@@ -34,7 +34,9 @@ export class TtlJudge {
     return lease
   }
 
-  /** A client was told that it has the lease, or has it still. @param sentAt - when it had asked */
+  /**
+   * Records that a client's grant or renewal was confirmed. `sentAt` is the time of the request.
+   */
   alive(
     group: string,
     id: bigint,
@@ -45,7 +47,7 @@ export class TtlJudge {
     this.#check(id, lease)
   }
 
-  /** The leader ended it. */
+  /** Records that the leader ended the lease. */
   ended(group: string, id: bigint): void {
     const lease = this.#lease(group, id)
     lease.endedAt ??= this.#clock.now()

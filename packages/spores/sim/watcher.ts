@@ -25,11 +25,11 @@ export interface WatcherDeps {
 export class Watcher {
   readonly #deps: WatcherDeps
   readonly #choice: MemberChoice
-  /** What it has been told, by key. */
+  /** The watcher's view, by key. */
   readonly #known = new Map<string, string>()
-  /** Everything before has come; absent: it has to read first. */
+  /** The next revision that it expects. If undefined, it must read the keys first. */
   #next: Revision | undefined
-  /** Of who answered last. */
+  /** The group of the last responder. */
   group = ''
 
   constructor(deps: WatcherDeps) {
@@ -83,7 +83,7 @@ export class Watcher {
     })
   }
 
-  /** Every change once, in order, without a gap: as the log of this group has them. */
+  /** Checks that the changes match this group's log: each once, in order and without gaps. */
   #took(from: Revision, answer: PrimaryAnswer, group: GroupRecord): void {
     const { coverage } = this.#deps
     if (answer.type === 'failed') {
@@ -106,11 +106,11 @@ export class Watcher {
       }
     }
     this.#next = next
-    // In another group it may be of the future, until it is told that it is of the past.
+    // In another group its revision may be in the future, until it is told that it was compacted.
     if (group.history.has(this.progress)) this.#holds(group)
   }
 
-  /** What it knows is what the log says of that revision. */
+  /** Checks that the watcher's view matches the log at its revision. */
   #holds({ name, history }: GroupRecord): void {
     if (this.group !== '' && this.group !== name) this.#deps.coverage.hit('watch in another group')
     this.group = name

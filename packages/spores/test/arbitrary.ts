@@ -10,7 +10,10 @@ import type {
   PrimaryRequest,
 } from '../src/index.ts'
 
-/** Few letters, so that keys meet; on both sides of each border between lengths and orders. */
+/**
+ * Key text uses few characters, so that keys collide. They lie on both sides of each boundary of
+ * encoded length and sort order.
+ */
 export const keyText: fc.Arbitrary<string> = fc.string({
   unit: fc.constantFrom(
     '\0',
@@ -26,7 +29,7 @@ export const keyText: fc.Arbitrary<string> = fc.string({
   ),
   maxLength: 3,
 })
-/** Most often one of a few: then they meet. */
+/** A key is usually one of a few, so that operations collide. */
 export const key: fc.Arbitrary<string> = fc.oneof(
   { weight: 3, arbitrary: fc.constantFrom('a', 'ab', 'b', '\uffff', '💡') },
   { weight: 1, arbitrary: keyText.filter((text) => text !== '') },
@@ -43,7 +46,7 @@ export const range: fc.Arbitrary<KeyRange> = fc.oneof(
   fc.record({ start: keyText, end: keyText }),
 )
 
-/** `leaseId` and `modRevision` as they may come from anybody. */
+/** Any `leaseId` or `modRevision` that a client could send. */
 const anyId = fc.oneof(fc.bigInt(0n, 9n), uint64)
 
 const compareOf = (modRevision: fc.Arbitrary<bigint>): fc.Arbitrary<Compare> => {

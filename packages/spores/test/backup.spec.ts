@@ -21,7 +21,7 @@ function pack(head: BackupHead, parts: Iterable<Uint8Array>): Uint8Array {
   return Uint8Array.from(Buffer.concat([...packBackup(head, parts)]))
 }
 
-/** As anybody can make one: the check sum is right, whatever it is of. */
+/** Appends a valid checksum to any content, as anyone could. */
 function sealed(content: Uint8Array): Uint8Array {
   return Buffer.concat([content, createHash('sha256').update(content).digest()])
 }

@@ -14,7 +14,7 @@ it('a disk that fails ends what the node keeps, and not the node', async () => {
   const args = ['--conditions=@mycelium/source', PROGRAM, folder]
   const child = spawn(process.execPath, args, {
     stdio: ['ignore', 'pipe', 'pipe'],
-    // Not measured: what it would write at its end no file takes.
+    // Coverage is off, because the process could not write its report at exit.
     env: { ...process.env, NODE_V8_COVERAGE: undefined },
   })
   onTestFinished(() => {
@@ -31,7 +31,7 @@ it('a disk that fails ends what the node keeps, and not the node', async () => {
   })
   const exited = once(child, 'exit')
   await Promise.race([leads, exited])
-  // From now on no file takes a byte beyond its first.
+  // From now on, the process cannot write beyond the first byte of any file.
   execFileSync('prlimit', ['--pid', `${child.pid}`, '--fsize=1'])
   const [code] = (await exited) as [number | null]
   expect({ complaint: await complaint, code }).toEqual({ complaint: '', code: 0 })

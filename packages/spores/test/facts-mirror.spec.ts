@@ -12,7 +12,7 @@ const ISSUER = signingNode(1)
 const fact = (number: number): Uint8Array => factOf(ISSUER, { network: NETWORK, number })
 const keyOf = (number: number): string => factKey(ISSUER.id, number)
 
-/** What a node knows of facts: some of its own, and what it has been told. */
+/** A fake source of facts, with a node's own facts and those that it has learned. */
 class Facts implements FactSource {
   readonly own: Uint8Array[] = []
   readonly learned: Uint8Array[] = []

@@ -44,7 +44,7 @@ afterEach(async () => {
 
 const found = (): Promise<string> => foundGroup({ random }, { folder, self: SELF })
 
-/** A state with one key, captured. */
+/** Returns a snapshot of a state with one key. */
 function stateWith(key: string): Uint8Array {
   const kit = new Kit()
   kit.do(transact(put(key)))
@@ -65,7 +65,7 @@ function keysOf(state: PrimaryState): readonly string[] {
   return state.range({ prefix: '' }, { limit: Infinity }).items.map(({ key }) => key)
 }
 
-/** The node at work, alone. */
+/** Starts the node as the only member. */
 async function started(): Promise<Primary> {
   const [raft, primary, leases] = [1, 2, 3].flatMap(
     () =>
@@ -180,7 +180,7 @@ describe('a restored group', () => {
       generations.push(generationOf((await restore(data, asked)).group))
     }
     expect(generations).toEqual([1, 5, 6, 7, 9])
-    expect(await readdir(folder)).toHaveLength(5) // those before stay
+    expect(await readdir(folder)).toHaveLength(5) // the earlier groups remain
     expect(generationOf((await findGroup(folder)) ?? '')).toBe(9)
   })
 
@@ -260,7 +260,7 @@ describe("a node's own state", () => {
 })
 
 describe('a damaged folder', () => {
-  /** As each file of the group may be lost or changed, one after the other. */
+  /** Damages each file of the group in turn, and returns how `act` ends each time. */
   async function damaged(
     act: () => Promise<unknown>,
     damage: (file: string, bytes: Uint8Array) => Promise<void>,

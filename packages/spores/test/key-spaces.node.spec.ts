@@ -10,7 +10,7 @@ import { createPrimary, decodeRequests, foundGroup, OPEN_POLICY } from '../src/i
 
 const PATIENCE = { timeout: 60_000, interval: 20 }
 const NAMES = ['one', 'two', 'three'] as unknown as readonly NodeId[]
-/** Its timeouts of seconds pass ten times as fast. */
+/** The clock runs ten times as fast, to shorten timeouts of several seconds. */
 const SPEED = 10
 
 const PUT = (key: string, lease = 0n) => {
@@ -18,7 +18,7 @@ const PUT = (key: string, lease = 0n) => {
   return { type: 'transact', compare: [], success, failure: [] } as const
 }
 
-/** As the release has it: a request of an unknown kind cannot be decoded. */
+/** Mimics the previous release, which cannot decode a request of an unknown kind. */
 function ofRelease(transport: MessageTransport, refused: () => void): MessageTransport {
   const handle: MessageTransport['handle'] = (handler) =>
     transport.handle((from, message, options) => {
@@ -52,7 +52,7 @@ async function makeGroup() {
     rmSync(folder, { recursive: true })
   })
   await foundGroup({}, { folder: join(folder, '0'), self: NAMES[0]! })
-  /** @param refused - given: it is of the release */
+  /** @param refused - if given, the node behaves like the previous release */
   return async (at: number, refused?: () => void) => {
     const own = refused ? ofRelease(primary[at]!, refused) : primary[at]!
     const transports = { raft: raft[at]!, primary: own, leases: leases[at]! }

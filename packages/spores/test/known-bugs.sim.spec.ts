@@ -1,9 +1,10 @@
+/** Checks that the simulations find each known bug. */
 import { describe, expect, it } from 'vitest'
 import { findBug } from '../sim/find-bug.ts'
 import { KNOWN_BUGS } from '../sim/known-bugs.ts'
 import { PAIR_BUGS } from '../sim/pair/known-bugs.ts'
 
-/** Seeds that CI runs when the one that found a bug before does not any more. */
+/** The number of seeds to try when the recorded seed no longer finds a bug. */
 const SEEDS = 60
 
 describe(`within ${SEEDS} seeds the simulation finds`, () => {

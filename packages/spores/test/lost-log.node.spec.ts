@@ -33,7 +33,10 @@ afterEach(async () => {
   await rm(root, { recursive: true })
 })
 
-/** By default the leader stays, however busy the machine: only it knows what was acknowledged. */
+/**
+ * The default timeout keeps the leader even on a busy machine, because only it knows what was
+ * acknowledged.
+ */
 async function start(index: number, electionTicks = 600): Promise<Primary> {
   const [raft, primary, leases] = networks.map(({ transports }) => transports[index])
   if (!raft || !primary || !leases) throw new Error('no transport')
@@ -55,7 +58,10 @@ async function stop(index: number): Promise<void> {
   running.delete(index)
 }
 
-/** Its name in Raft, once it is one of three that vote, has all, and is not who it was. */
+/**
+ * Waits until the node is one of three voters, caught up and with an id other than `before`.
+ * Returns its Raft id.
+ */
 async function untilVoting(leader: Primary, index: number, before?: string): Promise<string> {
   return await vi.waitUntil(async () => {
     const { members } = await leader.members()

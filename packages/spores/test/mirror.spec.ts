@@ -13,7 +13,7 @@ const PREFIX = 'a/'
 let clock: VirtualClock
 let group: MemoryKeyValueStates
 let mirrors: AsyncDisposableStack
-/** What mirrors have told: `<key>@<revision>`, or `-<key>`. */
+/** The events that mirrors have reported: `<key>@<revision>` or `-<key>`. */
 let told: string[]
 
 beforeEach(() => {
@@ -28,7 +28,7 @@ afterEach(async () => {
   await group.stop()
 })
 
-/** Of the writer; mirrors have the other one. */
+/** Returns the writer's state. Mirrors use the other one. */
 function writer(): KeyValueState {
   const [, state] = group.states
   if (state === undefined) throw new Error('no state')
@@ -62,7 +62,7 @@ async function erase(key: string): Promise<void> {
   await writer().transact({ compare: [], success: [remove({ key })] })
 }
 
-/** Everything that need not wait for time is done. */
+/** Runs everything that is not waiting for a timer. */
 async function settle(): Promise<void> {
   await clock.advance(0)
 }
@@ -71,7 +71,7 @@ function take(): readonly string[] {
   return told.splice(0)
 }
 
-/** As a member that has been away for so long that the past is forgotten. */
+/** Disconnects the reader for so long that the history it needs is compacted. */
 async function away(meanwhile: () => Promise<void>): Promise<void> {
   group.disconnect(0)
   await meanwhile()
@@ -80,7 +80,7 @@ async function away(meanwhile: () => Promise<void>): Promise<void> {
   await settle()
 }
 
-/** Pages of so many items. */
+/** Returns a state whose ranges come in pages of `limit` items. */
 function paged(limit: number, between = async (): Promise<void> => {}): MirrorDeps['state'] {
   const state = reader()
   return {

@@ -1,3 +1,4 @@
+/** Tests the registry across a network of nodes in one process. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -5,7 +5,7 @@ import * as pair from '../sim/pair.sim.ts'
 
 const SEEDS = searchSize(10, 16)
 
-/** A run that never saw one of these has not tested it. */
+/** The rare events that the seeds must cover. */
 const RARE = [
   'disk suffix lost',
   'place: outcome unknown',

@@ -13,7 +13,7 @@ const clock = createSystemClock()
 const random = createSystemRandom()
 const [REPLICA, CLIENT] = ['keeper', 'client'] as unknown as readonly [NodeId, NodeId]
 
-/** One that keeps the state alone, and one that asks it, not connected yet. */
+/** Starts a sole replica and a client, which are not connected yet. */
 async function startTwo(): Promise<{
   readonly replica: Primary
   readonly client: Primary

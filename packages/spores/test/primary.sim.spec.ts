@@ -5,7 +5,7 @@ import * as primary from '../sim/primary.sim.ts'
 
 const SEEDS = searchSize(24, 60)
 
-/** A run that never saw one of these has not tested it. */
+/** The rare events that the seeds must cover. */
 const RARE = [
   'clock rate changed',
   'disk lost',

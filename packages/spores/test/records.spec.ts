@@ -12,7 +12,7 @@ const PLACE: RecordPlace = { network: NETWORK, key: 'nodes/a' }
 const CONTENT = Uint8Array.from({ length: 40 }, (_, index) => index)
 const RECORD = signRecord(A.signer, PLACE, { at: 7, content: CONTENT })
 
-/** Whatever body somebody signs, and as whatever. */
+/** Signs any body as any kind of envelope. */
 function signed(
   body: Parameters<typeof encodeCanonical>[0],
   signers: readonly Signer[] = [A.signer],

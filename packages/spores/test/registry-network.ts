@@ -1,3 +1,4 @@
+/** A network of registries in one process, for tests and benchmarks. */
 import { join } from 'node:path'
 import {
   createCrypto,
@@ -23,7 +24,7 @@ import {
   Registry,
 } from '../src/index.ts'
 
-/** As a daemon has them. */
+/** These limits are the same as a daemon's. */
 const MESSAGE_BYTES_MAX = 2 * 2 ** 20
 const QUEUE_BYTES_MAX = 4 * MESSAGE_BYTES_MAX
 const HANDLERS_MAX = 1_024
@@ -31,8 +32,8 @@ const HANDLERS_MAX = 1_024
 const SEED_BYTES = 32
 
 /**
- * Services that are being registered at once: all mirrors verify each in this one process, and
- * calls must be answered meanwhile.
+ * The number of concurrent registrations. All mirrors verify each in this one process, which must
+ * still answer calls.
  */
 const UNDER_WAY = 16
 const TRIES_MAX = 10
@@ -40,22 +41,23 @@ const VOTERS_MS_MAX = 120_000
 const POLL_INTERVAL_MS = 20
 
 export interface RegistryNetworkInit {
-  /** Where those that keep the state keep it; exists. */
+  /** An existing directory for the replicas' data. */
   readonly folder: string
-  /** All of them. */
+  /** The total number of nodes. */
   readonly nodes: number
-  /** Of these, how many keep the state: 1, 3, 5 or 7. The others read it. */
+  /** How many of the nodes are voters. The others only read the state. */
   readonly voters: 1 | 3 | 5 | 7
   /**
-   * Ticks without a leader until an election. More: that this one process is busy does not look
-   * like a dead leader. Fewer: it begins sooner. @default 10
+   * The ticks without a leader before an election. More keep a busy process from looking like a
+   * failed leader; fewer make the start faster.
+   * @default 10
    */
   readonly electionTicks?: number
-  /** A node has seen that the record of another one, or its own, has changed. */
+  /** Called when a node sees a change of any node's record, including its own. */
   readonly onNode?: (seenBy: NodeId, record: KnownNode | undefined) => void
 }
 
-/** One node of the network: what a daemon has, without a socket. */
+/** One node of the network, with a daemon's parts but no socket. */
 export interface RegistryNode {
   readonly id: NodeId
   readonly signer: Signer
@@ -70,18 +72,18 @@ const random = createSystemRandom()
 const crypto = createCrypto()
 const logger = { log: (): void => {} }
 
-/** Of all records in it. */
+/** The network id of all records. */
 export const NETWORK: NetworkId = networkIdOf(
   crypto,
   createSigner(new Uint8Array(SEED_BYTES)).publicKey,
 )
 
 /**
- * Nodes in one process, each connected with each, with real time, real signatures, and real disks
- * under those that keep the state.
+ * Fully connected nodes in one process, with real time, real signatures, and real disks for the
+ * replicas.
  */
 export class RegistryNetwork implements AsyncDisposable {
-  /** Those that keep the state come first. */
+  /** All nodes, with the replicas first. */
   readonly nodes: readonly RegistryNode[]
   readonly #ends: AsyncDisposableStack
 
@@ -90,7 +92,7 @@ export class RegistryNetwork implements AsyncDisposable {
     this.#ends = ends
   }
 
-  /** Settled when all voters vote, and each node knows all there is, which is nothing. */
+  /** Resolves when all voters have joined and every node has loaded the empty registry. */
   static async begin(init: RegistryNetworkInit): Promise<RegistryNetwork> {
     const identities = Array.from({ length: init.nodes }, (): Identity => {
       const signer = createSigner(random.bytes(SEED_BYTES))
@@ -110,7 +112,7 @@ export class RegistryNetwork implements AsyncDisposable {
     return new RegistryNetwork(nodes, ends.move())
   }
 
-  /** Has so many instances of services registered, by all nodes in turn. */
+  /** Registers this many service instances, through all nodes in turn. */
   async register(services: number): Promise<void> {
     let next = 0
     const one = async (): Promise<void> => {
@@ -131,10 +133,7 @@ export class RegistryNetwork implements AsyncDisposable {
   }
 }
 
-/**
- * Does something again that does no harm twice, while the answer does not come in time: this one
- * process may be slow.
- */
+/** Retries an idempotent action after a timeout, because this one process may be slow. */
 export async function patiently(act: () => Promise<void>): Promise<void> {
   for (let tries = 1; ; tries++) {
     try {
@@ -147,7 +146,7 @@ export async function patiently(act: () => Promise<void>): Promise<void> {
   }
 }
 
-/** What a node says of itself, which differs with the version alone. */
+/** Returns a node record that varies only by version. */
 export function nodeRecordOf(version: string): NodeRecord {
   const addresses = ['/ip4/192.0.2.1/tcp/7752']
   const roles: readonly string[] = []

@@ -56,7 +56,7 @@ function registryOf(
   return registries.use(registry)
 }
 
-/** Whatever somebody has signed, wherever it is put: no leader has looked at it. */
+/** Writes any signed content to any key, bypassing the leader's checks. */
 async function write(
   { signer }: SigningNode,
   key: string,
@@ -216,7 +216,7 @@ describe('a record is ignored', () => {
   const nodeKey = `nodes/${ONE.id}`
   const serviceKey = `services/web/${ONE.id}/a`
 
-  /** Each of them, with as many warnings. */
+  /** Expects the registry to ignore each write, and to log `count` warnings. */
   async function expectIgnored(
     acts: readonly (() => Promise<void>)[],
     count = acts.length,

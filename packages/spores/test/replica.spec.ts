@@ -36,7 +36,7 @@ describe('a keeper', () => {
     const [server] = group.servers
     if (server === undefined) throw new Error('no server')
     await group.start(server)
-    // No election would be over so soon.
+    // No election could finish this soon.
     await group.until(() => keeperOf(group).isInCharge, 50)
     expect(keeperOf(group).leader).toBe(server.name)
     expect(keeperOf(group).view()).toMatchObject({ leader: server.name, revision: 0n })
@@ -99,7 +99,7 @@ describe('a keeper whose disk fails', () => {
     await group.until(() => group.leader !== undefined)
     await write(group, 'b')
     expect(group.leader).not.toBe(failing)
-    // None of its timers acts on what has ended.
+    // None of its timers acts after the stop.
     await group.elapse(10_000)
   })
 })
@@ -131,7 +131,7 @@ describe('requests to a keeper', () => {
     const reason = new Error('no more')
     given.abort(reason)
     await expect(asked).rejects.toBe(reason)
-    await write(group, 'a') // whose change nobody waits for
+    await write(group, 'a') // nobody waits for its change
   })
 
   it('that wait are told when it stops that it keeps nothing any more', async () => {
@@ -152,7 +152,7 @@ describe('requests to a keeper', () => {
     expect(answer).toEqual({ type: 'changes', batches: [], next: 99n })
     const waited = group.clock.now() - begin
     expect(waited).toBeGreaterThanOrEqual(2_000)
-    expect(waited).toBeLessThanOrEqual(2_200) // two looks
+    expect(waited).toBeLessThanOrEqual(2_200) // two poll intervals
   })
 })
 

@@ -31,7 +31,7 @@ export function networkOf(number: number): NetworkId {
   return networkIdOf(crypto, signingNode(number).signer.publicKey)
 }
 
-/** The envelope of a fact, as its issuer makes it, or `signers` do. */
+/** Returns the envelope of a fact, signed by its issuer or by `signers`. */
 export function factOf(
   { signer }: SigningNode,
   init: { readonly network: NetworkId; readonly number: number; readonly signers?: Signer[] },

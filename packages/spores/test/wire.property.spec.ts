@@ -28,7 +28,9 @@ const requests: Codec<readonly PrimaryRequest[]> = {
 }
 const answers: Codec<readonly PrimaryAnswer[]> = { encode: encodeAnswers, decode: decodeAnswers }
 
-/** Accepted bytes are those that the encoder writes; all others are an error of ours. */
+/**
+ * Checks that accepted bytes are canonical, and that all others cause one of this package's errors.
+ */
 function isCanonical<T>(bytes: Uint8Array, { decode, encode }: Codec<T>): void {
   let value: T
   try {

@@ -38,7 +38,10 @@ const execute: Extract<PrimaryRequest, { type: 'execute' }> = {
     },
   },
 }
-/** Comes back as it was: told by its bytes, for comparing long values takes seconds. */
+/**
+ * Expects a command to survive a round trip. It compares bytes, because comparing long values takes
+ * seconds.
+ */
 function expectSame(command: Command): void {
   const encoded = encodeCommand(command)
   expect(Buffer.compare(encodeCommand(decodeCommand(encoded)), encoded)).toBe(0)
@@ -93,7 +96,7 @@ describe('a command', () => {
       expect(() => encodeCommand(transact(wrong))).toThrow(RangeError)
     }
     const longest = encodeCommand(transact(put('k', new Uint8Array(VALUE_BYTES_MAX))))
-    // Its length, 2^20, is 80 80 40: one more, and the same bytes otherwise.
+    // The length 2^20 is encoded as 80 80 40. This adds one and leaves the other bytes alone.
     longest[longest.indexOf(0x40) - 2] = 0x81
     expect(() => decodeCommand(longest)).toThrow(/above 1048576/)
   })

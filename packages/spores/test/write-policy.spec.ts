@@ -67,7 +67,7 @@ describe('a put', () => {
     for (const from of [OTHER, AUTHORITY]) {
       const reason = `${key} belongs to another node`
       expect(putRefusal(from, key, recordOf(from, key))).toBe(reason)
-      // What the owner has signed, nobody else brings back later.
+      // No other node may replay a record that the owner has signed.
       expect(putRefusal(from, key, recordOf(OWNER, key))).toBe(reason)
     }
     expect(putRefusal(OWNER, key, recordOf(OTHER, key))).toBe(`${key}: signed by another node`)

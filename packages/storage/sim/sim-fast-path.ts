@@ -10,7 +10,7 @@ export type SimLane = (order: DeputyOrder, onReply: (reply: Reply) => void) => v
 interface Host {
   now(): number
   answer(id: number, reply: Reply): void
-  /** It wants to be recalled. */
+  /** Asks the owner to recall the delegation. */
   stop(): void
 }
 
@@ -51,7 +51,10 @@ export class SimFastPath {
     }
   }
 
-  /** @returns also what the owner must answer: a write, which is in the account, by a flush */
+  /**
+   * @returns the account, and the requests that the owner must still answer. A write that is in the
+   * account is returned as a flush.
+   */
   recall(): { account: Account; open: (readonly [number, Query | { type: 'flush' }])[] } {
     this.#hasEnded = true
     const now = this.#host.now()

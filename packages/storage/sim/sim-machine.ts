@@ -104,7 +104,7 @@ export class SimMachine {
     this.#alarm.set(core.nextDeadline())
   }
 
-  /** As native/src/storage/loan.cc. */
+  /** Mirrors native/src/storage/loan.cc. */
   obey(loan: number, order: DeputyOrder): Reply {
     const lent = this.#lent
     if (lent?.loan !== loan) {
@@ -122,9 +122,10 @@ export class SimMachine {
     return reply
   }
 
-  /** The process dies; the cache stays. */
+  /** Kills the process. The page cache survives. */
   kill(downMs: number): void {
-    // A failure that nobody has noted yet dies with it: the README names that limit.
+    // A failure that has not been recorded yet is lost with the process. The README lists this
+    // limit.
     if (this.hasFailed && this.header?.failedBoot !== this.boot) this.#losePower()
     this.#lent = undefined
     this.#isPoisoned = false

@@ -25,7 +25,10 @@ const isOrdinary = (operation: Operation): operation is DeputyOrder =>
 export class SimOwner {
   isOpen = false
   isDead = false
-  /** A write was answered: so no copy in sync is left that has not caught up with this owner. */
+  /**
+   * Whether a write was acknowledged, which implies that every in-sync replica has caught up with
+   * this owner.
+   */
   hasWritten = false
   frozenUntil = 0
   readonly #cluster: Cluster
@@ -60,7 +63,7 @@ export class SimOwner {
     return this.#answers.size
   }
 
-  /** @returns its cancel */
+  /** @returns a function that cancels the operation */
   begin(operation: Operation, answer: (outcome: Outcome) => void = () => {}): () => void {
     const id = ++this.#lastId
     this.#answers.set(id, (outcome) => {
@@ -74,7 +77,10 @@ export class SimOwner {
     }
   }
 
-  /** At any moment: the core must know when it may not. @returns whether it has asked */
+  /**
+   * Requests a delegation at any moment, since the core must know when to refuse.
+   * @returns whether it made the request
+   */
   askForMandate(): boolean {
     if (this.#fastPath || !this.isOpen) return false
     const cancel = this.begin({ type: 'lend', loan: ++this.#cluster.lastSession })
@@ -169,7 +175,7 @@ export class SimOwner {
     })
   }
 
-  /** Late, but in order. */
+  /** Returns a lane that delivers with delays, but in order. */
   #lane(notBefore: () => number): (arrive: () => void) => void {
     const { clock, random } = this.#cluster
     let at = 0

@@ -7,14 +7,22 @@ export function demand(holds: boolean, what: string): void {
   if (!holds) throw new Error(`violated: ${what}`)
 }
 
-/** Writes are told by their tags. Time is counted in calls, so that all is before or after. */
+/**
+ * Identifies writes by their tags. Time is counted in calls, so that all events are totally
+ * ordered.
+ */
 export class StorageOracle {
   record: VolumeRecord
   readonly #machines: ReadonlyMap<NodeId, SimMachine>
-  /** Of each block, when each write to it was over: answered, or its owner succeeded. */
+  /**
+   * For each block, when each write to it ended: it was acknowledged, or its owner was replaced.
+   */
   readonly #writes = Array.from({ length: BLOCKS_MAX }, () => [{ tag: 0, endedAt: 0 }])
   readonly #promised = new Map<string, bigint>()
-  /** Of each block, when the latest such write began: what was over before must not be seen. */
+  /**
+   * For each block, when the latest acknowledged or flushed write began. Writes that ended before
+   * must not be visible.
+   */
   #answered: number[] = new Array<number>(BLOCKS_MAX).fill(0)
   #flushed: number[] = [...this.#answered]
   #time = 0
@@ -24,7 +32,7 @@ export class StorageOracle {
     this.record = record
   }
 
-  /** Recorded so, and still with the disk of which it was said. */
+  /** Returns the replicas that are recorded as in sync and still have the recorded disk. */
   inSync(record: VolumeRecord = this.record): { machine: SimMachine; isIntact: boolean }[] {
     return record.copies.filter(isInSync).flatMap(({ node, disk, boot }) => {
       const machine = this.#machines.get(node)!
@@ -32,7 +40,7 @@ export class StorageOracle {
     })
   }
 
-  /** @returns to be called with the answer, as those of the next two */
+  /** @returns a function to call with the response, as the next two methods do */
   write(blocks: readonly number[], tag: number): () => void {
     const [beganAt, write] = [++this.#time, { tag, endedAt: Infinity }]
     for (const block of blocks) this.#writes[block]!.push(write)
@@ -79,7 +87,7 @@ export class StorageOracle {
     this.check()
   }
 
-  /** @param isWhole - the owner has heard of all that are in sync */
+  /** @param isWhole - whether the owner has heard from all in-sync replicas */
   opened(isWhole: boolean): void {
     if (!isWhole) return
     const now = ++this.#time

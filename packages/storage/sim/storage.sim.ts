@@ -45,7 +45,7 @@ export function simulate(seed: number): SimulationResult {
 
 class Run {
   readonly #cluster: Cluster
-  /** Blocks that have rotted anywhere. */
+  /** The blocks that were corrupted on any replica. */
   readonly #rotted = new Set<number>()
   readonly #hasDeputies: boolean
   #owner: SimOwner
@@ -208,7 +208,8 @@ class Run {
     const isLost = (block: number): boolean =>
       left.every(({ machine }) => machine.rotten.has(block))
     if (left.length === 0) return coverage.hit('every copy in sync was wiped')
-    // Opened with too few copies, an owner takes nothing from those that come later: see Limits.
+    // An owner that opened with too few replicas takes no data from later ones: see Limits in the
+    // README.
     const { copies, copiesMin } = oracle.record
     const isHarmed = this.#rotted.size > 0 || left.length < copies.filter(isInSync).length
     const isHeldUp = copiesMin > 1 && !this.#owner.hasWritten && isHarmed

@@ -1,3 +1,4 @@
+/** Tests a volume with an unreachable replica. */
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { createUnixChannels } from '@mycelium/rhizomorph'

@@ -1,3 +1,4 @@
+/** Runs the block volume compliance suite against a replicated volume. */
 import type { NodeId } from '@mycelium/interface'
 import {
   blockVolumeCases,

@@ -1,3 +1,4 @@
+/** Tests volumes on a file system that fills up. */
 import { execFile, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'

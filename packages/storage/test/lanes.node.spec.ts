@@ -11,7 +11,7 @@ import { A, B, ID, MIB, Network } from './storage-kit.ts'
 const BLOCK = 4096
 const DETOUR = '127.0.0.77'
 
-/** As where large packets get lost: a lane to B opens, and is stuck from its first write on. */
+/** Simulates a route that drops large packets: a lane to B opens, and stalls at its first write. */
 async function startBehindNarrowWay(network: Network, onStuck: () => void): Promise<void> {
   await network.start(B, { lanes: { hosts: ['127.0.0.1'], reachable: () => [DETOUR] } })
   const { channels } = network.nodes.get(A)!

@@ -41,7 +41,7 @@ describe.skipIf(noRing)(`both paths ${noRing}`, () => {
   test('leave the same files', async () => {
     const writes = [
       [0, randomBytes(BLOCK)],
-      [4 * MIB - 3 * BLOCK, randomBytes(MIB + BLOCK)], // across a page of sums, and a mark
+      [4 * MIB - 3 * BLOCK, randomBytes(MIB + BLOCK)], // crosses a checksum page and a mark
       [4 * MIB, Buffer.alloc(2 * BLOCK)],
       [sizeBytes - BLOCK, randomBytes(BLOCK)],
     ] as const

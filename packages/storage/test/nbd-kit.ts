@@ -1,3 +1,4 @@
+/** Helpers for tests that use a volume over NBD. */
 import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import type { NodeId } from '@mycelium/interface'
@@ -7,7 +8,10 @@ import type { EmbeddedEngine, ReplicatedVolume, VolumeAttachment } from '../src/
 import { ID, type Network } from './storage-kit.ts'
 
 const chosen = choosePath('auto', false)
-/** Why tests of the native path cannot run here. An addon that does not load is no excuse. */
+/**
+ * The reason why native path tests cannot run here, if any. An addon that fails to load does not
+ * skip them.
+ */
 export const noRing: string = typeof chosen === 'string' && /io_uring/.test(chosen) ? chosen : ''
 
 type Attachment = VolumeAttachment<ReplicatedVolume>
@@ -46,7 +50,7 @@ export class Guest implements AsyncDisposable {
     return error === 0 && bytes.equals(payload.subarray(-bytes.length))
   }
 
-  /** Repeats one request until the thread has answered it. */
+  /** Repeats one request until the native thread has answered it. */
   async natively(request = (): Promise<unknown> => this.ask({ command: 3 })): Promise<void> {
     assert.deepEqual(this.#engine.dataPath, { kind: 'native' })
     for (const before = this.#engine.nativeRequests; this.#engine.nativeRequests === before;)

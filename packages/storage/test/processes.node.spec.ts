@@ -11,7 +11,7 @@ import { A, B, C, ID, MIB, Network } from './storage-kit.ts'
 
 const ALL = 'in-sync in-sync in-sync'
 const D = 'd' as NodeId
-/** Of an owner that is to die: long enough for a busy machine. */
+/** The lease TTL of an owner that will be killed. It is still long enough for a busy machine. */
 const SHORT_TTL_MS = 5_000
 const missing =
   missingTools(['fio'], 'fio') ??
@@ -48,7 +48,9 @@ function run(program: string, args: string[]): Promise<string> {
   return running.then(() => 'ok', String)
 }
 
-/** Blocks hold their offset and the round, so that one of an earlier round does not pass. */
+/**
+ * Runs fio. Each block holds its offset and the round, so that a stale block fails verification.
+ */
 const fio = (uri: string, round: number, ...more: string[]): Promise<string> =>
   run('fio', [
     ...'--name=job --thread --ioengine=nbd --rw=randwrite --bs=16k --iodepth=16'.split(' '),

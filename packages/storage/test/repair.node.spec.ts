@@ -8,7 +8,7 @@ test('reads that meet the same damage share one repair', async () => {
   const volume = await network.open(A)
   const data = randomBytes(8192)
   await volume.write(0, data, { fua: true })
-  // Each repair of the region names the second block, which no copy has.
+  // Each repair of the region reports the second block, which is damaged on every replica.
   await Promise.all([network.spoil(A, 0), network.spoil(A, 4096), network.spoil(B, 4096)])
   let repairs = 0
   network.engine(A).addEventListener('damaged', () => repairs++)

@@ -1,3 +1,4 @@
+/** Starts a storage engine with its channels and lease client, for tests. */
 import { join } from 'node:path'
 import { createLeaseClient, type LeaseClient } from '@mycelium/lease'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'

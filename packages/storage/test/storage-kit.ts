@@ -1,3 +1,4 @@
+/** An in-process network of storage engines, and helpers for tests. */
 import { readdirSync } from 'node:fs'
 import { mkdtemp, open, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -30,7 +31,7 @@ export const C = 'c' as NodeId
 export class Network implements AsyncDisposable {
   readonly root: string
   readonly socketPath: string
-  /** Nodes that have none keep their blocks in files. */
+  /** The in-memory disks. Nodes without one keep their blocks in files. */
   readonly disks: Map<NodeId, MemoryDisk> = new Map()
   readonly nodes: Map<NodeId, TestNode> = new Map()
   readonly logged: string[] = []
@@ -83,7 +84,7 @@ export class Network implements AsyncDisposable {
     for (const node of nodes) await this.start(node)
   }
 
-  /** The last writer is fenced without having closed. */
+  /** Releases the lease, which fences the last writer without closing it. */
   async release(): Promise<void> {
     while (this.writer) {
       try {

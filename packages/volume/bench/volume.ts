@@ -11,7 +11,7 @@ import { sumOf } from '../src/block-sums.ts'
 import { openFileVolume } from '../src/index.ts'
 
 const SAMPLES = 21
-/** Of one sample. */
+/** The duration of one sample. */
 const SAMPLE_MS = 100
 const SIZE_BYTES = 2 ** 28
 
@@ -39,7 +39,7 @@ function figureOf(name: string, { ours, peer }: Samples, peerName: string): obje
 
 type Operation = (offset: number, buffer: Uint8Array) => Promise<void>
 
-/** Microseconds of the processor for one operation, in all threads. */
+/** Returns the CPU time of one operation across all threads, in microseconds. */
 async function costUs({ bytes, atOnce, isRandom }: Pattern, operation: Operation): Promise<number> {
   const places = SIZE_BYTES / bytes
   const startedAt = performance.now()
@@ -58,7 +58,7 @@ async function costUs({ bytes, atOnce, isRandom }: Pattern, operation: Operation
   return (user + system) / done
 }
 
-/** Microseconds for the sum of one block. */
+/** Returns the microseconds needed for one block's checksum. */
 function sumUs(): number {
   const blocks = Array.from({ length: 256 }, (_, index) => new Uint8Array(4_096).fill(index + 1))
   const before = process.cpuUsage()
@@ -95,7 +95,7 @@ export async function bench(): Promise<readonly object[]> {
         const found: { readonly ours: number[]; readonly peer: number[] } = { ours: [], peer: [] }
         for (let sample = 0; sample <= SAMPLES; sample++) {
           const both = [await costUs(pattern, ours), await costUs(pattern, peer)] as const
-          if (sample === 0) continue // it makes what the others find
+          if (sample === 0) continue // this run creates the data that the others use
           found.ours.push(both[0])
           found.peer.push(both[1])
         }

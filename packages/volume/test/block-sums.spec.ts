@@ -45,7 +45,7 @@ async function sealOf(region: number): Promise<number | undefined> {
   await files.sums.read(new Uint8Array(seal.buffer), region * PAGE_BYTES)
   return seal[0]
 }
-/** Lets what only waits for turns of the event loop happen. */
+/** Yields to the event loop until the condition holds. */
 async function until(isTrue: () => Promise<boolean>): Promise<void> {
   while (!(await isTrue())) await new Promise((resolve) => void setImmediate(resolve))
 }
@@ -83,7 +83,7 @@ describe('damage is found', () => {
     open()
     await opened.image.rot(BLOCK_BYTES)
     await isDamaged(read(1))
-    // Nobody knows any more what was there: it is taken as it is found.
+    // The block's checksum is no longer known, so its content is accepted as found.
     await opened.image.rot(REGION_BLOCKS * BLOCK_BYTES)
     const target = new Uint8Array(BLOCK_BYTES)
     await opened.volume.read(REGION_BLOCKS * BLOCK_BYTES, target)

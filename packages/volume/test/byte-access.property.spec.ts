@@ -28,7 +28,7 @@ test('every byte is what was written last, or zero', async () => {
           for (let turn = (calls++ * 5) % 7; turn > 0; turn--) await Promise.resolve()
         }
         for (const [index, changes] of steps.entries()) {
-          // Those of one step run together and share blocks, but no byte.
+          // The changes of one step run concurrently and share blocks, but no bytes.
           const taken = new Uint8Array(SIZE)
           await Promise.all(
             changes.map(async ({ type, ends }, at) => {
@@ -37,7 +37,7 @@ test('every byte is what was written last, or zero', async () => {
               taken.fill(1, start, end)
               if (type === 'discard') {
                 await access.discard(start, end - start)
-                // Undefined, and here zeroes: but of whole blocks only.
+                // Discarded data is unspecified. Here it reads as zeroes, but only in whole blocks.
                 const [first, last] = [Math.ceil(start / 8) * 8, Math.floor(end / 8) * 8]
                 if (last > first) model.fill(0, first, last)
               } else if (type === 'zeroes') {

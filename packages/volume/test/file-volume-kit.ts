@@ -1,8 +1,9 @@
+/** Helpers that open a file volume on unreliable files. */
 import { FileVolume, type FileVolumeInit } from '../src/file-volume.ts'
 import type { StoredFile } from '../src/stored-file.ts'
 import { createMemoryFile, UnreliableFile } from './unreliable-file.ts'
 
-/** The two files of a volume, which outlive what opens them. */
+/** The two files of a volume, which persist across openings. */
 export interface Files {
   readonly image: StoredFile
   readonly sums: StoredFile
@@ -38,7 +39,7 @@ export function openUnreliable(
   return { volume, image, sums }
 }
 
-/** The power fails; the volume is of no use afterwards. */
+/** Simulates a power failure, after which the volume is unusable. */
 export async function losePower(
   { volume, image, sums }: Opened,
   isKept: () => boolean = () => false,

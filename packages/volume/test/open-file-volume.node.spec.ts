@@ -116,7 +116,7 @@ describe('opening', () => {
       await using again = await openFileVolume(folder, { writer })
       assert.deepEqual(await damage(again), [5 * BLOCK_BYTES])
     }
-    rmSync(join(folder, 'sums')) // so it is said to be right
+    rmSync(join(folder, 'sums')) // this declares the content to be correct
     await using accepted = await openFileVolume(folder, { writer })
     assert.deepEqual(await damage(accepted), [])
   })

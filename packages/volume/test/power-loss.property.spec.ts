@@ -8,7 +8,7 @@ import { losePower, memoryFiles, openUnreliable } from './file-volume-kit.ts'
 
 const SECTOR_BYTES = 512
 const REGIONS = 4
-/** Work around these: where regions begin, and so that writes meet. */
+/** I/O clusters around these blocks, so that it crosses region boundaries and writes overlap. */
 const PLACES = [0, REGION_BLOCKS - 2, REGION_BLOCKS + 9, 2 * REGION_BLOCKS - 1, 3 * REGION_BLOCKS]
 const BLOCKS_MAX = 5
 
@@ -21,7 +21,7 @@ const change = fc.record({
 const step = fc.record({
   changes: fc.array(change, { maxLength: 6 }),
   then: fc.constantFrom('nothing', 'flush', 'quiet', 'reopen', 'power loss', 'power loss at work'),
-  /** Turns of the work that are done when the power fails. */
+  /** The number of turns for which the I/O runs before the power fails. */
   turns: fc.nat(60),
   chances: fc.array(fc.boolean(), { minLength: 1, maxLength: 20 }),
 })
@@ -39,7 +39,7 @@ class Model {
     return found
   }
 
-  /** Checks what was read: each sector is one of those that are possible. */
+  /** Checks that each sector that was read has one of its possible values. */
   check(block: number, found: Uint8Array): void {
     for (let at = 0; at < BLOCK_BYTES; at += SECTOR_BYTES) {
       const sector = found.subarray(at, at + SECTOR_BYTES)
@@ -64,7 +64,7 @@ test('no power loss loses what is durable, nor makes a block look damaged', asyn
     fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 12 }), async (steps) => {
       const files = memoryFiles()
       const sizeBytes = REGIONS * REGION_BLOCKS * BLOCK_BYTES
-      // So little memory for sums that regions come and go.
+      // The checksum cache is so small that regions are evicted and reloaded.
       const open = () => openUnreliable(files, { sizeBytes, regionsMax: 2 })
       const model = new Model()
       let opened = open()

@@ -1,7 +1,8 @@
+/** In-memory files, and a wrapper that injects disk faults. */
 import assert from 'node:assert/strict'
 import type { StoredFile } from '../src/stored-file.ts'
 
-/** What disks write as a whole or not at all. */
+/** The unit that disks write atomically. */
 const SECTOR_BYTES = 512
 
 const systemError = (code: string): Error => Object.assign(new Error(code), { code })
@@ -47,13 +48,16 @@ export function createMemoryFile(): StoredFile {
   }
 }
 
-/** A file that loses what was not synchronised, and more. */
+/**
+ * A file that loses unsynced data at a power failure, and can fill up, fail to sync or corrupt
+ * data.
+ */
 export class UnreliableFile implements StoredFile {
   readonly #file: StoredFile
   readonly #isNew: boolean
-  /** Sectors that have changed since the last synchronisation began, as they were then. */
+  /** The old contents of the sectors that have changed since the last sync began. */
   #before = new Map<number, Uint8Array>()
-  /** The same of the synchronisation under way. */
+  /** The old contents of the sectors that the running sync covers. */
   #syncing = new Map<number, Uint8Array>()
   readonly #written = new Set<number>()
   isFull = false
@@ -61,13 +65,13 @@ export class UnreliableFile implements StoredFile {
   #isLost = false
   #callsCount = 0
 
-  /** @param isNew - nothing was ever written: what was there need not be read */
+  /** @param isNew - whether the file was never written, so that old contents need not be read */
   constructor(file: StoredFile, isNew: boolean) {
     this.#file = file
     this.#isNew = isNew
   }
 
-  /** Calls overtake each other, as they do in the threads of Node. */
+  /** Delays calls so that they overtake each other, as they do in Node's thread pool. */
   async #begin(): Promise<void> {
     const turns = (this.#callsCount++ * 7) % 5
     for (let turn = 0; turn < turns; turn++) await Promise.resolve()
@@ -127,7 +131,10 @@ export class UnreliableFile implements StoredFile {
     await this.#file.resize(sizeBytes)
   }
 
-  /** From now on this object is of no use. Of each sector that was not durable, it is chosen. */
+  /**
+   * Simulates a power failure, after which this object is unusable. `isKept` decides for each
+   * unsynced sector whether it survives.
+   */
   async losePower(isKept: () => boolean): Promise<void> {
     this.#isLost = true
     for (const [sector, before] of [...this.#before, ...this.#syncing]) {
@@ -135,7 +142,7 @@ export class UnreliableFile implements StoredFile {
     }
   }
 
-  /** Turns one bit. */
+  /** Flips one bit. */
   async rot(position: number): Promise<void> {
     const byte = new Uint8Array(1)
     await this.#file.read(byte, position)

@@ -23,16 +23,16 @@ export interface Card {
 
 export type Level = 'unverified' | 'verified' | 'final'
 
-/** Those that measure give how often it was done in a second. */
+/** The parent's commands. Those that measure return operations per second. */
 export interface Orders {
   join(genesis: LogGenesis, cards: readonly Card[]): Promise<void>
-  /** Of all that this member sends from now on. */
+  /** Delays everything that this member sends from now on. */
   delay(ms: number): Promise<void>
   decide(callers: number, ms: number): Promise<number>
-  /** Only the signatures and writes of a height with so many changes. */
+  /** Measures only the signatures and writes of a height with this many changes. */
   floor(changes: number, ms: number): Promise<number>
   roundTrip(ms: number): Promise<number>
-  /** A task of so many bytes, by the other members. */
+  /** Measures tasks of this size, which the other members compute. */
   compute(level: Level, bytes: number, callers: number, ms: number): Promise<number>
 }
 
@@ -109,7 +109,7 @@ const orders: Orders = {
     const crypto = createCrypto()
     const file = await createWholeFile(join(folder, 'floor'), CHANGE, { isWriteThrough: true })
     let offset = 0
-    // To approve, to notarize, to finalize: each is signed, checked for a quorum, and written.
+    // Each of the three phases (approve, notarize, finalize) signs, verifies a quorum, and writes.
     return await rateOf(ms, async () => {
       for (const bytes of [new Uint8Array(changes * CHANGE.length), CHANGE, CHANGE]) {
         const signature = signer.sign(CHANGE)

@@ -42,7 +42,7 @@ export class VotingLiars {
   readonly #entries: Entry[] = []
   readonly #approvals: Approval[] = []
 
-  /** @param everybody - the keys of the honest sign only what they would sign in another log */
+  /** @param everybody - all keys; honest keys sign only what they would sign in another log */
   constructor(oracle: Oracle, everybody: readonly Keys[], tricks: ReadonlySet<string>) {
     this.#oracle = oracle
     this.#tricks = tricks
@@ -98,7 +98,7 @@ export class VotingLiars {
       this.#lead(vote.height, vote.view + 1)
   }
 
-  /** To one member only. */
+  /** Sends a quorum to one member only. */
   #show(quorum: Quorum | undefined): void {
     if (quorum === undefined) return
     const { kind, height, view, value } = quorum.vote
@@ -152,7 +152,7 @@ export class VotingLiars {
     })
   }
 
-  /** As few notarizations as the liars can get away with. */
+  /** Builds a proof with as few notarizations as the Byzantine members can get away with. */
   #proof(height: number, view: number): Proof {
     const casts = this.#oracle.castsAt(height).filter(({ vote }) => vote.view === view - 1)
     const find = (kind: Vote['kind']): Quorum[] =>
@@ -195,7 +195,10 @@ export class VotingLiars {
     return batch.value
   }
 
-  /** Decided before, not approved, or evidence that is forged, foreign or perhaps expired. */
+  /**
+   * Returns an invalid entry: already decided, not approved, or with evidence that is forged, from
+   * another log or possibly expired.
+   */
   #falseEntry(): Entry {
     const oracle = this.#oracle
     const liar = oracle.pick(this.#liars)
@@ -230,7 +233,9 @@ export class VotingLiars {
     return ids.length === 0 ? [] : this.#liars.map((liar) => sign(liar, APPROVAL, body))
   }
 
-  /** The true ones that were heard; else forged or foreign ones. */
+  /**
+   * Returns the real approvals that were overheard, or else forged ones or those of another log.
+   */
   #approvalsFor(entries: readonly Entry[]): Approval[] {
     const own = this.#approve(entries)
     const [first] = own
@@ -245,7 +250,7 @@ export class VotingLiars {
     return [...(heard.length > 0 ? heard : madeUp), ...own]
   }
 
-  /** A height that is not, a flipped bit, and a list whose length is not in its shortest form. */
+  /** Sends garbage: an invalid height, a flipped bit, and a list with a non-canonical length. */
   #babble(message: Message): void {
     const oracle = this.#oracle
     const { network, random } = oracle.world

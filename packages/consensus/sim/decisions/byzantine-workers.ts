@@ -41,7 +41,7 @@ export class WorkingLiars {
   readonly #oracle: Oracle
   readonly #liars: readonly Keys[]
   readonly #jobs = new Map<Hash, Job>()
-  /** Of another seal. */
+  /** The proof of another seal. */
   #sealProof: Uint8Array | undefined
 
   constructor(oracle: Oracle, liars: readonly Keys[]) {
@@ -49,7 +49,7 @@ export class WorkingLiars {
     this.#liars = liars
   }
 
-  /** Asks, to learn results before its seal is decided. */
+  /** Requests a task, to try to learn results before its seal is decided. */
   ask(): void {
     const { ledger, time, world } = this.#oracle
     const [liar] = this.#liars

@@ -23,9 +23,9 @@ export interface Site {
   readonly oracle: Oracle
   readonly genesis: LogGenesis
   readonly nodes: readonly NodeId[]
-  /** Before the network has it. */
+  /** Called with each message before the network gets it. */
   overhear(from: NodeId, message: Uint8Array): void
-  /** Before and after each write: a moment to crash. */
+  /** Called before and after each write, where the machine may be crashed. */
   atWrite(machine: Machine): void
 }
 
@@ -35,7 +35,7 @@ export class Machine {
   votes: MemoryVotes
   /** This is absent while the node is down or starting. */
   member: Member | undefined
-  /** Of this life. */
+  /** The pending calls of the current run. */
   openCalls: Set<unknown> = new Set()
   readonly #site: Site
   #listeners: (readonly [string, (event: never) => void])[] = []
@@ -51,7 +51,7 @@ export class Machine {
     })
   }
 
-  /** As its transport. */
+  /** Emits an event as the member's transport would. */
   tell(type: string, detail: object): void {
     for (const [of, listener] of this.#listeners) if (of === type) listener({ detail } as never)
   }
@@ -72,7 +72,7 @@ export class Machine {
     this.#seenHeight = 0
   }
 
-  /** It must settle, and fail only as the contract says. */
+  /** Makes a call, which must settle and may fail only as the contract allows. */
   call(work: (member: Member) => Promise<unknown>): void {
     const { member, openCalls } = this
     const { oracle } = this.#site

@@ -15,7 +15,7 @@ import { hashOf } from '../../src/core/signed.ts'
 import { decode, type Hash } from '../../src/wire.ts'
 import { crypto } from '../results/record.ts'
 
-/** No honest member approves it. */
+/** A change that no honest member approves. */
 export const FORBIDDEN = 'forbidden'
 
 export interface Cast extends Ballot {
@@ -23,7 +23,7 @@ export interface Cast extends Ballot {
 }
 
 export class Oracle {
-  /** As far as any honest node has decided. */
+  /** The ledger up to the highest height that any honest node has decided. */
   readonly ledger: Ledger
   readonly world: World
   readonly liars: readonly NodeId[]
@@ -31,7 +31,7 @@ export class Oracle {
   readonly isOverrun: boolean
   violation: string | undefined
   forkedHeight: number | undefined
-  /** Days that pass for all at once. */
+  /** The total of the clock jumps, of days each, that all nodes make together. */
   leaptMs = 0
   readonly #casts = new Map<number, Cast[]>()
   /** For each height, the value that is decided, or would be if the Byzantine members signed it. */
@@ -39,7 +39,7 @@ export class Oracle {
   readonly #keys = new Map<string, number>()
   readonly #seals = new Map<Hash, Hash>()
   readonly #decided = new Set<Hash>()
-  /** True times of the heights. */
+  /** The true time of each height. */
   readonly #times: UnixMs[]
 
   constructor(world: World, genesis: LogGenesis, liars: readonly NodeId[]) {
@@ -63,7 +63,7 @@ export class Oracle {
     return values[this.world.random.below(Math.max(1, values.length))]!
   }
 
-  /** True once in so many times. */
+  /** Returns true with a probability of 1 in `count`. */
   oneIn(count: number): boolean {
     return this.world.random.below(count) === 0
   }
@@ -78,7 +78,7 @@ export class Oracle {
     )
   }
 
-  /** False: it is a repetition. */
+  /** Records and checks a vote. Returns false if it was seen before. */
   seeVote(by: NodeId, { vote, signature }: Ballot): boolean {
     const { height, view, kind, value } = vote
     for (const { by: other, vote: earlier } of this.castsAt(height)) {
@@ -103,7 +103,7 @@ export class Oracle {
     this.demand(this.#seals.get(spec) === seal, 'S4: revealed before its seal is decided')
   }
 
-  /** The records of a height at an honest node. False: they have no decision yet. */
+  /** Checks an honest node's records of a height. Returns false if they hold no decision yet. */
   seeRecords(records: readonly Uint8Array[]): boolean {
     const last = decodeNote(records.at(-1)!)
     if (last.type !== 'quorum' || last.quorum.vote.kind !== 'finalize') return false

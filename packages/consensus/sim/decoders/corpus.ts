@@ -36,7 +36,7 @@ import { change, Group } from '../../test/group-kit.ts'
 
 export interface Decoder {
   readonly samples: readonly Uint8Array[]
-  /** What the bytes are when they are written again, and the check of what they say. */
+  /** Decodes the bytes. Returns their re-encoding and a function that verifies their content. */
   read(bytes: Uint8Array): { readonly again: Uint8Array; check(): void }
 }
 
@@ -62,12 +62,14 @@ const ofCodec = <Value>(codec: Codec<Value>, ...values: NoInfer<Value>[]): Decod
     values,
   )
 
-/** The last of each type. */
+/** Returns the last value of each type. */
 const eachType = <Value extends { type: string }>(values: readonly Value[]): Value[] => [
   ...new Map(values.map((value) => [value.type, value])).values(),
 ]
 
-/** With those that a calm group has no need of. */
+/**
+ * Returns the decoders of log messages. The samples include types that a healthy group never sends.
+ */
 function messagesOf(
   heard: readonly Uint8Array[],
   written: readonly Uint8Array[],

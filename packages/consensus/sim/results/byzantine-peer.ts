@@ -57,7 +57,7 @@ export class Liar {
     if (to !== undefined && message !== undefined) this.#send(to, message)
   }
 
-  /** Tries to learn results before it is bound, and to have a wrong one signed. */
+  /** Tries to learn results before it has committed, and to get a wrong one signed. */
   ask(): void {
     const record = this.#record
     const { random } = this.#host
@@ -142,7 +142,7 @@ export class Liar {
     this.#send(spec.asker, { type: 'reveal', opening: sign(this.#author, OPENING, body), head })
   }
 
-  /** As soon as it is said anywhere. */
+  /** Calls `act` as soon as `find` finds something in anyone's messages. */
   #when<Found>(find: () => Found | undefined, act: (found: Found) => void): void {
     const listen = (): void => {
       const found = find()

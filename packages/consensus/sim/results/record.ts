@@ -39,7 +39,7 @@ export function authorOf(index: number): Author {
 }
 
 export const PIECE_BYTES = 8
-/** A boolean, which is easy to guess, as often as the input is long. */
+/** The result is one boolean, which is easy to guess, repeated to the length of the input. */
 export const compute = (input: Uint8Array): Uint8Array => input.map(() => (input[0] ?? 0) & 1)
 export const opposite = (bytes: Uint8Array): Uint8Array => bytes.map((byte) => byte ^ 1)
 
@@ -47,7 +47,7 @@ export interface Asking {
   readonly id: Hash
   readonly spec: Spec
   readonly input: Uint8Array
-  /** Who has computed it before committing. */
+  /** The workers that computed the result before they committed. */
   readonly knowing: Set<NodeId>
   readonly seals: Map<Hash, Signed<Seal>>
   /** The seal that the group has decided. */
@@ -64,7 +64,7 @@ export class SeedRecord {
   readonly openings: Signed<Opening>[] = []
   readonly certificates: ResultCertificate[] = []
   readonly listeners: Set<() => void> = new Set()
-  /** The seal that each life of a worker has opened for a spec. */
+  /** The seal that each run of a worker has opened for a spec. */
   readonly #opened = new Map<string, Hash>()
 
   constructor(world: World, { honest, liars }: Pick<SeedRecord, 'honest' | 'liars'>) {
@@ -80,7 +80,7 @@ export class SeedRecord {
     return items[this.world.random.below(Math.max(1, items.length))]
   }
 
-  /** Few inputs, so that tasks come again. */
+  /** Creates a request. There are few distinct inputs, so that tasks repeat. */
   ask({ name, clock, random }: Host): Asking {
     const input = new Uint8Array(random.below(3) === 0 ? 20 : 1).fill(random.below(2))
     const spec: Spec = {
@@ -104,7 +104,9 @@ export class SeedRecord {
     return this.askings.get(spec) ?? assert.fail('a spec that nobody made')
   }
 
-  /** A message travels as its number: nobody changes one, and encoding would take most time. */
+  /**
+   * Only a message's index is sent: nobody modifies messages, and encoding would dominate the time.
+   */
   send(host: Host, to: NodeId, message: ResultMessage): void {
     if (message.type === 'commit') this.commitments.push(message.commitment)
     if (message.type === 'reveal') this.openings.push(message.opening)
@@ -140,7 +142,7 @@ export class SeedRecord {
     this.#opened.set(keyOf(body.spec), body.seal)
   }
 
-  /** Tries the right boolean with salts that others, or other tasks, have shown. */
+  /** Tries to guess a commitment from the right result and the salts of other workers or tasks. */
   #checkCommitment({ body, signer }: Signed<Commitment>): void {
     const isOwn = (one: Signed<Commitment | Opening>): boolean =>
       one.signer === signer && one.body.spec === body.spec

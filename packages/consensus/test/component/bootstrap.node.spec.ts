@@ -1,3 +1,4 @@
+/** Tests how the founders agree on and sign a genesis. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -30,7 +31,7 @@ import {
 
 let net: PaperNetwork
 let folder: string
-/** What other nodes answer. */
+/** The genesis that other nodes respond with. */
 let shown: SignedGenesis
 const cards = new Map<NodeId, Card>()
 

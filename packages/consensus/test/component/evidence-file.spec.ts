@@ -1,3 +1,4 @@
+/** Tests the verification of exported evidence files. */
 import { createCrypto } from '@mycelium/identity'
 import { expect, it } from 'vitest'
 import { checkEvidenceFile, evidenceFileOf } from '../../src/component/evidence-file.ts'

@@ -17,7 +17,7 @@ import type { Seat } from '../../src/core/members.ts'
 import type { Author } from '../../src/core/signed.ts'
 import { createSeat } from '../../src/documents.ts'
 
-/** When all but the first were admitted, in seconds. */
+/** The time at which all nodes but the first were admitted, in seconds. */
 export const ADMITTED_AT = 1_700_000_000
 
 export function authorOf(seed: Uint8Array = randomBytes(32)): Author {
@@ -35,7 +35,7 @@ export function stateBy(state: MandatedState, { signer }: Author, statement: Sta
 }
 
 export interface PaperNetwork {
-  /** Of the first. */
+  /** The first node's membership. */
   readonly membership: Membership
   readonly state: MandatedState
   readonly all: readonly [Author, Author, Author, Author]

@@ -1,3 +1,4 @@
+/** Tests how members exchange their cards through peer RPC. */
 import type { NodeId } from '@mycelium/interface'
 import { createMemoryTransports } from '@mycelium/interface/testing'
 import { createVirtualClock } from '@mycelium/simulator'
@@ -28,7 +29,8 @@ it('tells of a new card at the next look if the transport took no word of it', a
   await other.settled()
 
   log = 'ab'.repeat(32)
-  // As a fabric does for a moment after the other, whose component was off, has refused a stream.
+  // A fabric drops messages like this briefly after a peer, whose component was off, refused a
+  // stream.
   const send = vi.spyOn(transports[0]!, 'send').mockReturnValueOnce(false)
   for (let polls = 0; polls < 3; polls++) founder.poll(nodes)
   await vi.waitFor(() => expect(other.cards.get(nodes[0]!)?.log).toBe(log))

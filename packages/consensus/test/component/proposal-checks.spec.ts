@@ -1,3 +1,4 @@
+/** Tests which proposals a member refuses to sign. */
 import { expect, it } from 'vitest'
 import { checkJudges } from '../../src/component/running.ts'
 import {

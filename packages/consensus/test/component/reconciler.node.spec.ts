@@ -25,7 +25,10 @@ interface Running {
   readonly stop: () => Promise<void>
 }
 
-/** Machines by index. Each is a full node from its first start on, and none is revoked. */
+/**
+ * A network of machines, addressed by index. Each is a full node from its first start, and none is
+ * revoked.
+ */
 class Network {
   readonly #group: Group
   readonly #lobbies: ReturnType<typeof createMemoryTransports>
@@ -54,7 +57,7 @@ class Network {
     return this.#group.node(index)
   }
 
-  /** As the first machine sees them. */
+  /** The members as the first machine sees them. */
   get members(): number[] {
     const { machines } = this.#group
     return this.at(0).reconciler.deciders.map((id) => machines.findIndex(({ node }) => node === id))
@@ -73,7 +76,7 @@ class Network {
     await running.stop()
   }
 
-  /** Virtual time stands still while a member writes to its disk. */
+  /** Advances virtual time, except while a member writes to its disk. */
   async pass(ms: number): Promise<void> {
     for (let left = ms; left > 0; left -= STEP_MS) {
       await this.#group.clock.advance(STEP_MS)

@@ -8,7 +8,7 @@ const nodes = (count: number): NodeId[] =>
   Array.from({ length: count }, (_, at) => `${at}` as NodeId)
 const GONE = '0' as NodeId
 
-/** The log has had these numbers of members while one of them was unreachable. */
+/** Returns the state after the log had these member counts while one member was unreachable. */
 function after(...counts: number[]): Absences {
   const absences = new Absences()
   for (const count of counts) absences.observe(nodes(count), (node) => node !== GONE, 0)

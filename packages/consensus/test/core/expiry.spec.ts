@@ -1,4 +1,7 @@
-/** An entry that begins a height and then expires would leave it empty, and count for no quota. */
+/**
+ * Tests entries that expire after starting a height. They would leave it empty and escape the
+ * quotas.
+ */
 import { expect, test } from 'vitest'
 import { crypto } from '../../sim/results/record.ts'
 import { DAY_MS, EVIDENCE_DAYS } from '../../src/constants.ts'
@@ -37,7 +40,10 @@ function evidenceOf(countsUntil: number): Entry {
   return { type: 'evidence', data: encodeEvidence({ type: 'commitments', pair }) }
 }
 
-/** The entries that the member proposes two views later; nothing if it gives up no view. */
+/**
+ * Returns how many entries the member proposes two views later, or undefined if it abandons no
+ * view.
+ */
 function outcomeOf(bench: Bench, entry: Entry): number | undefined {
   const { replica, now } = bench
   bench.offer(1, [entry])

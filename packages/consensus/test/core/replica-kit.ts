@@ -1,3 +1,4 @@
+/** Helpers that drive one replica core with hand-made messages. */
 import { authorOf, crypto } from '../../sim/results/record.ts'
 import { batchOf, leafOf, type Batch, type Quorum } from '../../src/core/batch.ts'
 import { VOTE, type Header, type Vote } from '../../src/core/certificate.ts'
@@ -44,7 +45,7 @@ export function sized(key: number, sizeBytes: number): ChangeEntry {
   return entryOf(key, { data: new Uint8Array(sizeBytes - headBytes) })
 }
 
-/** Member 0, and what the others can say to it. */
+/** Member 0, with methods that send it messages from the others. */
 export class Bench {
   readonly ledger: Ledger
   readonly replica: Replica
@@ -77,7 +78,7 @@ export class Bench {
     return this.replica.endTurn(this.now)
   }
 
-  /** @returns how many more wait */
+  /** @returns how many entries this added to the waiting pool */
   offer(from: number, entries: readonly Entry[], approvals: readonly Approval[] = []): number {
     const { size } = this.replica.pool.waiting
     this.hear(from, { type: 'offer', log: this.ledger.roster.log, height: 1, entries, approvals })

@@ -17,7 +17,7 @@ const lie: Compute = async () => await Promise.resolve(Uint8Array.of(9))
 const never: Compute = async () => await new Promise(() => {})
 const TASK: Task = { program: 'echo', input: Uint8Array.of(1, 2) }
 
-/** The first one asks them all. */
+/** Creates peers, of which the first sends its requests to all. */
 async function peersOf(computes: readonly (Compute | undefined)[], messageBytesMax = 262_144) {
   const clock = createVirtualClock()
   const signerOf = (index: number) => createSigner(new Uint8Array(32).fill(index))

@@ -68,7 +68,7 @@ it('has 64 tasks of an asker and 1,024 of all; one that is revealed gives way', 
       expect(bench.task({}, asker).open()).toMatchObject(COMPUTE)
     expect(bench.task({}, asker).open()).toMatchObject(BUSY)
   }
-  // One of those who have most gives way, and cannot take the place back.
+  // A requester with the most tasks loses one, and cannot take the slot back.
   expect(bench.task({}, 17).open()).toMatchObject([{ type: 'abort' }, ...BUSY, ...COMPUTE])
   expect(bench.task({}, 1).open()).toMatchObject(BUSY)
 })
@@ -83,7 +83,7 @@ it('holds 128 MiB for an asker and 512 MiB for all, results included', () => {
   }
   const last = bench.task({}, 5)
   expect(last.open()).toMatchObject(COMPUTE)
-  // Inputs that are announced and never sent shut nobody out.
+  // Inputs that are announced and never sent do not block others.
   expect(last.compute(1)).toMatchObject([...BUSY, { type: 'commit' }])
   expect(bench.task({ inputBytes: PAYLOAD_BYTES_MAX }, 1).open()).toMatchObject(BUSY)
 })

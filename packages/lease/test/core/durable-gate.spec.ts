@@ -1,3 +1,4 @@
+/** Tests that replies are held back until the entries they depend on are durable. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { describe, test } from 'vitest'
@@ -75,7 +76,10 @@ describe('the gate', () => {
     fc.assert(
       fc.property(fc.array(action, { maxLength: 60 }), (actions) => {
         const gate = new DurableGate()
-        /** Per name: persists so far, durable ones, and for each reply key the first of these. */
+        /**
+         * These count the persists and the durable persists per name, and the persists that each
+         * reply needs.
+         */
         const persisted = new Map<string, number>()
         const durable = new Map<string, number>()
         const needs = new Map<number, { readonly of: string; readonly count: number }>()

@@ -1,3 +1,4 @@
+/** Tests which names a full lease table evicts. */
 import { expect, test } from 'vitest'
 import { forgettableNames, LEASE_NAMES_MAX } from '../../src/core/eviction.ts'
 import { a, acquireOf, Grantor, token, TTL_MS } from './lease-table-kit.ts'
@@ -15,7 +16,7 @@ function useOnce(grantor: Grantor, name: string, record = EMPTY) {
   return granted
 }
 
-/** With room for so many more names. */
+/** Returns a grantor with room for only `room` more names. */
 function crowded(room: number): Grantor {
   const grantor = new Grantor()
   for (let at = room; at < LEASE_NAMES_MAX; at++) useOnce(grantor, `kept${at}`, Uint8Array.of(1))

@@ -9,7 +9,7 @@ import { TTL_MS, a, acquireOf, b } from './lease-table-kit.ts'
 const STOP_BUDGET_MS = 20
 const UNAVAILABLE_AFTER_MS = 5_000
 
-/** A holder, and what it did since the last look. */
+/** A holder under test, with helpers to inspect its effects. */
 class Probe {
   now = 0
   readonly holder: LeaseHolder
@@ -40,7 +40,7 @@ class Probe {
     return this.step({ type: 'reply', id, reply }, at)
   }
 
-  /** Granted at 1 what was asked at 0. */
+  /** Returns a holder that requested the lease at time 0 and got it at time 1. */
   static held(): Probe {
     const probe = new Probe()
     const id = probe.sent(probe.step({ type: 'link', isUp: true }), 'acquire')

@@ -1,3 +1,4 @@
+/** Tests how the lease table reports expired leases. */
 import assert from 'node:assert/strict'
 import { test } from 'vitest'
 import { a, acquireOf, b, Grantor, TTL_MS } from './lease-table-kit.ts'

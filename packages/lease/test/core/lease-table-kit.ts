@@ -1,3 +1,4 @@
+/** Helpers that drive a lease table in tests. */
 import type { NodeId } from '@mycelium/interface'
 import type { AcquireRequest, LeaseReply, LeaseRequest } from '../../src/core/lease-messages.ts'
 import { LEASE_TOKEN_BYTES } from '../../src/core/lease-messages.ts'
@@ -62,7 +63,7 @@ export class Grantor {
     return this.replies.get(this.ask(request))
   }
 
-  /** Lets time pass as a shell does: a tick at every deadline. */
+  /** Advances time as the I/O layer does, with a tick at every deadline. */
   elapse(ms: number): void {
     const until = this.now + ms
     for (;;) {

@@ -1,3 +1,4 @@
+/** Checks the lease table's guarantees under random requests, restarts and restores. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import type { NodeId } from '@mycelium/interface'
@@ -8,16 +9,18 @@ import { Grantor, TTL_MS, acquireOf, token } from './lease-table-kit.ts'
 
 const RUNS = 1_000
 
-/** Each process has a token of its own; several may be of one node. */
+/** Each process has its own token, and several may belong to one node. */
 const process = fc.integer({ min: 1, max: 4 })
 const nodeOf = (number: number): NodeId => `node-${number % 3}` as NodeId
 const record = fc.uint8Array({ maxLength: 4 })
 const back = fc.constantFrom(0n, 0n, 0n, 0n, 1n, 2n)
 
-/** A step that does something with the grantor, as it stands then. */
+/** A step that acts on the grantor's current state. */
 type Step = (grantor: Grantor, judge: Judge) => void
 
-/** Mostly the one who holds it with its own epoch, at times somebody or something else. */
+/**
+ * A claim is usually the holder's with its own epoch, and sometimes has another process or epoch.
+ */
 const claim = fc.record({ by: fc.option(process, { freq: 2 }), back }).map((choice) => {
   return (grantor: Grantor) => {
     const entry = grantor.disk.get('x')
@@ -86,7 +89,7 @@ const failWrite: Step = (grantor, judge) => {
   judge.restored()
 }
 
-/** The disk becomes what it was at some time; only the floor knows of what was granted since. */
+/** Restores the disk to an earlier state. Only the epoch floor reflects the grants made since. */
 const restore = fc.nat({ max: 40 }).map((age): Step => (grantor, judge) => {
   judge.restoreFrom(age)
   grantor.restart({ epochFloor: judge.floor })
@@ -104,13 +107,13 @@ const step = fc.oneof(
   { weight: 1, arbitrary: restore },
 )
 
-/** What the outside may rely on, whatever anybody sends. */
+/** Checks the guarantees that must hold whatever clients send. */
 class Judge {
   readonly grantor = new Grantor()
-  /** Of the current grant: until when its process may believe in it. */
+  /** The time until which the current grant's process may consider it valid. */
   #believedUntil = -Infinity
   #entry: LeaseEntry | undefined
-  /** All that ever was on the disk, and the highest epoch there was. */
+  /** Every entry that was ever on the disk, and the highest epoch so far. */
   readonly #backups: LeaseEntry[] = []
   #epochMax = 0n
   /** The highest epoch at the last restore. */
@@ -149,7 +152,8 @@ class Judge {
     }
     const isHandOver = entry.prior?.epoch === before.epoch
     assert.ok(!isHandOver || entry.token.length === 0, 'a hand-over has no token yet')
-    // Handed over before a restore, and claimed under an epoch that surely is new.
+    // A lease that was transferred before a restore is claimed under an epoch that is certainly
+    // new.
     const isUnclaimed = before.token.length === 0 && before.epoch <= this.floor
     const isLifted = isUnclaimed && entry.holder === before.holder
     if (before.holder === undefined || isHandOver || isLifted) return

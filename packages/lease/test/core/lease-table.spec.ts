@@ -342,7 +342,7 @@ describe('a floor of epochs', () => {
 })
 
 describe('an answer must be confirmed', () => {
-  /** @returns per reply of the last step, in order */
+  /** @returns `mustConfirm` of each reply of the last step, in order */
   const confirmations = ({ effects }: Grantor): boolean[] =>
     effects.flatMap((effect) => (effect.type === 'reply' ? [effect.mustConfirm] : []))
 
@@ -353,9 +353,9 @@ describe('an answer must be confirmed', () => {
     const release = { op: 'release', ...claim(b, 2, 2n) } as const
     for (const [request, mustConfirm] of [
       [acquireOf(a, 1), false],
-      [acquireOf(a, 1), true], // the same grant once more, which makes it longer
+      [acquireOf(a, 1), true], // repeats the grant, which extends it
       [{ op: 'renew', ...claim(a, 1, 1n) }, true],
-      [{ op: 'renew', ...claim(b, 9, 1n) }, true], // refused: its grant may be another grantor's
+      [{ op: 'renew', ...claim(b, 9, 1n) }, true], // refused: another grantor may have granted it
       [acquireOf(c, 3, { wait: false }), true],
       [{ op: 'read', name: 'x' }, true],
       [update, false],

@@ -110,7 +110,7 @@ test('options: any bytes are answered, skipped or refused, and cost no more than
       return Buffer.concat([head, data])
     })
   const flags = fc.constantFrom(Buffer.of(0, 0, 0, 3), Buffer.of(0, 0, 0, 0), Buffer.of(9, 9, 9, 9))
-  /** All that is answered, as one text. */
+  /** Returns all responses as one string. */
   const run = (pieces: readonly Uint8Array[]): string => {
     const queue = new ByteQueue()
     const handshake = new Handshake(queue)

@@ -12,10 +12,10 @@ interface Scene {
   readonly place: SimWitness
 }
 
-/** Returns what ends it. */
+/** Injects a fault, and returns the function that ends it. */
 type Fault = (scene: Scene) => () => void
 
-/** No fault lasts longer. */
+/** The maximum duration of a fault. */
 export const FAULT_MS_MAX = 5_000
 
 const NOTHING = (): void => {}
@@ -51,7 +51,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       () => machine.start(),
       () => others.forEach((one) => one.start()),
     ]
-    // Long enough for each to go on alone, if it may.
+    // The steps are far enough apart for each machine to continue alone, if it may.
     const times = [0, 2_000, 2_000, 2_000 + random.below(1_000), 3_000, FAULT_MS_MAX]
     steps.forEach((step, at) => clock.schedule(clock.now() + (times[at] ?? 0), step))
     return NOTHING
@@ -85,7 +85,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
   'place not mounted': ({ garden: { world }, place, machine }) => {
     place.unmountedAt.add(machine.node)
-    // Only who is alone has any business there.
+    // Only a machine that is cut off from the other uses the witness.
     world.network.partition([])
     return () => {
       place.unmountedAt.delete(machine.node)
@@ -94,14 +94,17 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
   'place restored': restorePlace,
   'place taken off the list': ({ garden: { machines, places }, place, random }) => {
-    // Seldom: a new pair takes seconds, in which no vote is lent.
+    // This is kept rare, because a new pair takes seconds to form, in which no vote is lent.
     if (random.below(3) > 0) return NOTHING
     for (const one of machines) one.places = places.filter((listed) => listed !== place)
     return () => machines.forEach((one) => (one.places = places))
   },
 }
 
-/** It loses records that both have on their disks. The loss of newer ones cannot be noticed. */
+/**
+ * Rolls the witness back, losing records that both machines have on disk. The loss of newer ones
+ * cannot be detected.
+ */
 function restorePlace({ garden, place, random }: Scene): () => void {
   const { third = '', judge, machines, world } = garden
   const { number = 0, pair = [] } = judge.witnesses.get(pathOf(third, '')) ?? {}

@@ -21,7 +21,7 @@ export class Garden {
   readonly world: World
   readonly judge: Judge
   readonly places: readonly [SimWitness, SimWitness]
-  /** None runs yet. */
+  /** The machines, which are not started at first. */
   readonly machines: readonly [Machine, Machine, ...Machine[]]
 
   constructor(world: World, init: GardenInit) {
@@ -52,7 +52,7 @@ export class Garden {
     return this.machines.find(({ life }) => life?.replica.raft.state.role === 'leader')
   }
 
-  /** As the leader has them. */
+  /** The voters according to the leader. */
   get voters(): readonly string[] {
     return this.leader?.life?.replica.raft.status().membership.voters ?? []
   }
@@ -73,7 +73,7 @@ export class Garden {
     }
   }
 
-  /** Lets time pass until it is settled. */
+  /** Advances time until the promise settles. */
   async during<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false
     const settle = (): void => void (isSettled = true)
@@ -82,7 +82,7 @@ export class Garden {
     return await promise
   }
 
-  /** Until both voters say that either may die. */
+  /** Runs until both voters report that either may fail. */
   async whole(msMax?: number): Promise<{ readonly leader: Machine; readonly follower: Machine }> {
     const sure = (): Machine[] =>
       this.machines.filter((one) => this.voters.includes(one.raftId) && one.standing?.mayDie[1])
@@ -93,7 +93,7 @@ export class Garden {
     return { leader, follower }
   }
 
-  /** Until this machine has acknowledged a write made from now on. */
+  /** Runs until this machine has acknowledged a write made after this call. */
   async writes(machine: Machine, msMax?: number): Promise<void> {
     const from = this.world.clock.now()
     await this.until('a write is answered', () => machine.wroteAt > from, msMax)
@@ -103,7 +103,9 @@ export class Garden {
     await this.during(Promise.all(asked.map(async ({ life }) => life?.replica.witnesses?.check())))
   }
 
-  /** An operator wants all to vote but this one. False: not all of that is written down. */
+  /**
+   * Pins all machines but this one as voters. Returns false if not all of the changes were stored.
+   */
   async bench(benched: Machine | undefined): Promise<boolean> {
     const requests = this.machines.map((one) => {
       const change: MembersChange = { type: one === benched ? 'demote' : 'add', node: one.node }

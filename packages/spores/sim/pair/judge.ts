@@ -9,22 +9,22 @@ import type { Coverage, Host } from '@mycelium/simulator'
 import { RECORD_BYTES_MAX } from '../../src/constants.ts'
 import { pathOf } from '../../src/witness/record-wire.ts'
 
-/** A third voter as it would be if it were a machine, and its newest record. */
+/** The state that a witness voter would have if it were a machine, and its newest record. */
 export interface TrueThird {
   number: number
-  /** All who may take it. */
+  /** The members that may take its vote. */
   pair: readonly RaftId[]
-  /** The life that has made the newest record, if that is held. */
+  /** The process run that created the newest record, if the vote is held. */
   speaker: Host | undefined
-  /** The last in which it voted. */
+  /** The last term in which it voted. */
   term: number
   acknowledged: EntryId
 }
 
 export class Judge {
-  /** By folder, with `/` at its end. */
+  /** The witness voters by directory, with a trailing `/`. */
   readonly witnesses: Map<string, TrueThird> = new Map<string, TrueThird>()
-  /** What is durable at each member. */
+  /** Each member's durable log. */
   readonly disks: Map<RaftId, MemoryStorage> = new Map<RaftId, MemoryStorage>()
   /** The last index that was applied anywhere. */
   agreed = 0
@@ -37,7 +37,9 @@ export class Judge {
     this.#coverage = coverage
   }
 
-  /** Not thrown at once: a member would take it for a failure of its own. */
+  /**
+   * A violation is recorded instead of thrown, because a member would treat it as its own failure.
+   */
   expect(isSo: boolean, otherwise: string): void {
     if (!isSo) this.#violation ??= otherwise
   }
@@ -94,7 +96,7 @@ export class Judge {
     if (disk === undefined) return
     this.expect(disk.hardState.term >= term, `a member lacks the third's term, and ${though}`)
     const index = Math.min(acknowledged.index, this.agreed)
-    // While voters change, not all that a third acknowledges is agreed on.
+    // While the voters change, not everything that a witness voter acknowledges is committed.
     if ((this.#terms.get(index) ?? Infinity) > acknowledged.term) return
     const has = index < disk.firstIndex || disk.term(index) === this.#terms.get(index)
     this.expect(has, `a member lacks entry ${index}, and ${though}`)

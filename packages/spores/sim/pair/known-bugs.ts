@@ -27,7 +27,7 @@ const BUGS: readonly KnownBug[] = [
     file: VOTE,
     right: 'mayGoOn && hasAll && hasThisTerm',
     wrong: 'mayGoOn && hasAll',
-    // What a taking records as agreed on hides it nearly always.
+    // The commit index that is recorded when the vote is taken nearly always masks this bug.
     also: { file: VOTE, right: 'this.#reach(agreed)', wrong: '{}' },
   },
   {

@@ -28,7 +28,7 @@ export interface MachineDeps {
   readonly places: readonly SimWitness[]
   readonly nodes: () => readonly NodeId[]
   readonly syncMsMax: number
-  /** Longest time between two writes, and reads. */
+  /** The longest interval between two writes or reads. */
   readonly loadMsMax: number
 }
 
@@ -51,7 +51,7 @@ const REPLICA = {
   snapshots: { snapshotEntries: 25, snapshotBytes: 512, keptEntries: 3 },
 } as const
 const ATTACH_MS = 1_000
-/** Changes nothing: the judge goes by the log. */
+/** A command that changes nothing. The invariant checker looks only at the log. */
 const WRITE = encodeCommand({ type: 'compact', revision: 0n })
 
 export class Machine {
@@ -60,11 +60,11 @@ export class Machine {
   readonly disk: SimulatedDisk
   readonly marks: Map<RaftId, RecordBytes> = new Map<RaftId, RecordBytes>()
   places: readonly SimWitness[]
-  /** From its next start on it knows no third voters. */
+  /** If true, the machine restarts as an older release without witness voters. */
   isOld = false
-  /** What it writes is never reported as durable. */
+  /** If true, its writes are never reported as durable. */
   isDiskStuck = false
-  /** When the newest write was made that it has acknowledged, by the world's clock. */
+  /** The world time at which the newest write that it has acknowledged was made. */
   wroteAt = -1
   process: SimulatedProcess | undefined
   life: Life | undefined
@@ -91,21 +91,21 @@ export class Machine {
     } else if (!this.process.isRunning) this.process.restart()
   }
 
-  /** A power cut. */
+  /** Simulates a power cut. */
   crash(): void {
     this.process?.crash()
     this.disk.crash()
     this.life = undefined
   }
 
-  /** In good order. */
+  /** Shuts the machine down gracefully. */
   async stop(): Promise<void> {
     const { life } = this
     await life?.replica.stop()
     if (this.life === life) this.crash()
   }
 
-  /** Its connection with this node has ended. */
+  /** Tells the machine that its connection to `peer` has ended. */
   lose(peer: NodeId): void {
     const { host, transports = [] } = this.life ?? {}
     host?.clock.schedule(host.clock.now(), () => transports.forEach((one) => one.down(peer)))
@@ -209,7 +209,10 @@ export class Machine {
     life.client.ask({ type: 'attach', candidate }).then(again, again)
   }
 
-  /** A read must see all that anybody was told before: leases rest on the same rounds. */
+  /**
+   * Generates load. A read must see everything acknowledged before, because leases rely on the same
+   * quorum rounds.
+   */
   #load(life: Life): void {
     const { world, judge, loadMsMax } = this.#deps
     const { clock, random } = life.host

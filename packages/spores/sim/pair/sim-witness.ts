@@ -3,7 +3,7 @@ import { type Place, PlaceFullError, PlaceUnavailableError } from '@mycelium/int
 import { createMemoryPlace, type MemoryPlaceCall } from '@mycelium/interface/testing'
 import type { Host, World } from '@mycelium/simulator'
 
-/** `late`: some calls are reported as failed, and carried out before or long after. */
+/** With `late`, some calls report a failure but are executed, either before or long after. */
 export type Weather = 'well' | 'away' | 'full' | 'late'
 
 type Files = Map<string, Uint8Array>
@@ -13,12 +13,12 @@ const LATE_MS_MAX = 5_000
 export class SimWitness {
   readonly id: string
   readonly files: Files = new Map()
-  /** Machines that see a folder of their own disk in its stead. */
+  /** The machines on which the witness is unmounted, so that they see a local directory instead. */
   readonly unmountedAt: Set<string> = new Set<string>()
   weather: Weather = 'well'
-  /** There and back. */
+  /** The round-trip time. */
   answerMs = 20
-  /** Calls that were sent to it. */
+  /** The number of calls sent to the witness, by type. */
   readonly sent: Record<MemoryPlaceCall['type'], number> = {
     create: 0,
     read: 0,
@@ -39,14 +39,14 @@ export class SimWitness {
     this.#created = created
   }
 
-  /** What the folder holds on which a machine mounts it. */
+  /** Returns the local contents of a machine's mount point. */
   mountPointOf(machine: string): Files {
     const files = this.#mountPoints.get(machine) ?? new Map<string, Uint8Array>()
     this.#mountPoints.set(machine, files)
     return files
   }
 
-  /** As one life of a process finds it now. */
+  /** Opens the witness as one run of a process sees it now. */
   open(host: Host): Place {
     if (this.unmountedAt.has(host.name))
       return createMemoryPlace({ files: this.mountPointOf(host.name) })

@@ -13,7 +13,7 @@ import type { Host } from '@mycelium/simulator'
 type Handler = Parameters<MessageTransport['handle']>[0]
 
 const KINDS = ['message', 'question', 'answer'] as const
-/** Protocol, kind, number. */
+/** The header holds the protocol, the kind and the number. */
 const HEAD_BYTES = 6
 const ANSWER_MS_MAX = 3_000
 
@@ -35,7 +35,7 @@ export class SimTransport extends TypedTarget<MessageTransportEvents> implements
     this.self = host.name as NodeId
     this.#host = host
     this.#protocol = protocol
-    // Later lives go on above.
+    // Later runs of the process use higher numbers.
     this.#number = host.incarnation * 2 ** 20
   }
 
@@ -82,7 +82,7 @@ export class SimTransport extends TypedTarget<MessageTransportEvents> implements
     else if (kind === 'question') {
       this.#handler?.(from, message, new AbortController()).then(
         (answer) => this.#send(from, 'answer', number, answer),
-        () => {}, // the asker gives up
+        () => {}, // the requester times out
       )
     } else if (number > (this.#received.get(from) ?? 0)) {
       this.#received.set(from, number)

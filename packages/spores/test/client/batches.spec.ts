@@ -1,3 +1,4 @@
+/** Tests how a client batches its calls into messages. */
 import { describe, expect, it } from 'vitest'
 import {
   CALLS_WAITING_MAX,
@@ -8,7 +9,7 @@ import {
 import type { PrimaryAnswer } from '../../src/core/model.ts'
 import { A, ScriptedMembers } from './scripted-members.ts'
 
-/** Answers to executions and reads wait until they are let go. */
+/** Holds back the responses to executions and reads until `letGo` is called. */
 function holding(members: ScriptedMembers): { letGo(): void } {
   const held: (() => void)[] = []
   members.script = async (request, by): Promise<PrimaryAnswer> => {
@@ -95,7 +96,7 @@ describe('calls of a client', () => {
   it('are never counted shorter than they are, whatever is in them', async () => {
     await using members = new ScriptedMembers()
     await members.drive(members.put('first'))
-    // As much framing as there can be beside the keys: 128 of one byte, each on a lease.
+    // This maximizes the framing overhead: 128 one-byte keys, each with a lease.
     const value = new Uint8Array()
     const leaseId = 2n ** 64n - 1n
     const success = Array.from({ length: 128 }, () => ({
@@ -149,7 +150,7 @@ describe('calls of a client', () => {
     for (const call of calls) call.catch(() => {})
     const more = members.client.get('k')
     await expect(more).rejects.toMatchObject({ code: 'ERR_KV_UNAVAILABLE' })
-    const writes = members.put('k') // of another kind: its queue is another
+    const writes = members.put('k') // another kind of call, with its own queue
     members.connect(A)
     await members.drive(Promise.all([...calls, writes]))
     await members.drive(members.client.get('k'))

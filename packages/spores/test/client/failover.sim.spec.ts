@@ -1,16 +1,17 @@
+/** Tests clients and leases while leaders fail. */
 import type { Random } from '@mycelium/interface'
 import { createSeededRandom } from '@mycelium/simulator'
 import { describe, expect, it } from 'vitest'
 import { TestGroup } from './group-kit.ts'
 
-/** Within so many ms after a new leader is there, clients must have found it. */
+/** Clients must find a new leader within this time after its election. */
 const FOUND_WITHIN_MS = 60
 
 function codeOf(error: unknown): unknown {
   return error instanceof Error && 'code' in error ? error.code : error
 }
 
-/** Creates a key that nobody else creates: executed twice, it would not succeed. */
+/** Creates a key that nobody else creates, so a second execution would not succeed. */
 async function create(group: TestGroup, index: number, key: string): Promise<unknown> {
   const { client } = group.node(index)
   try {
@@ -54,7 +55,7 @@ describe('after the death of a leader', () => {
   })
 })
 
-/** Kills and starts members and cuts clients off, as chance will have it. */
+/** Randomly kills and starts members, and disconnects clients. */
 async function trouble(group: TestGroup, random: Random): Promise<void> {
   const [servers, clients] = [group.servers, group.nodes.slice(0, 3)]
   const server = servers[random.below(servers.length)]

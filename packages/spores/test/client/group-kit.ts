@@ -1,3 +1,4 @@
+/** A test group of real replicas and clients on in-memory disks and transports. */
 import type { NodeId, Revision } from '@mycelium/interface'
 import { createMemoryTransports, type MemoryTransports } from '@mycelium/interface/testing'
 import type { LeaseClient } from '@mycelium/lease'
@@ -17,16 +18,22 @@ import { MemoryDisk } from './memory-disk.ts'
 const GROUP = '0.00000000deadbeef'
 
 export interface TestGroupInit {
-  /** Nodes that keep the state. @default 3 */
+  /**
+   * The number of replicas.
+   * @default 3
+   */
   readonly servers?: number
-  /** Nodes that only ask. @default 3 */
+  /**
+   * The number of nodes that are only clients.
+   * @default 3
+   */
   readonly clients?: number
   readonly state?: PrimaryStateInit
   readonly client?: PrimaryClientInit
   readonly seed?: number
 }
 
-/** One node of the group, whether it keeps the state or only asks. */
+/** One node of the group, which is a replica or only a client. */
 export interface TestNode {
   readonly name: NodeId
   readonly client: PrimaryClient
@@ -44,7 +51,7 @@ interface Server {
 export class TestGroup implements AsyncDisposable {
   readonly clock: VirtualClock = createVirtualClock()
   readonly servers: readonly Server[]
-  /** First those that only ask. */
+  /** All nodes, with those that are only clients first. */
   readonly nodes: readonly TestNode[]
   /** Nodes that report a fault of their disk. */
   readonly faulty: Set<NodeId> = new Set()
@@ -101,7 +108,7 @@ export class TestGroup implements AsyncDisposable {
     await this.clock.advance(ms)
   }
 
-  /** Lets time pass until `promise` settles. */
+  /** Advances time until `promise` settles. */
   async drive<T>(promise: Promise<T>, msMax = 60_000): Promise<T> {
     let isSettled = false
     const settle = (): void => {
@@ -114,7 +121,7 @@ export class TestGroup implements AsyncDisposable {
     return await promise
   }
 
-  /** Lets time pass until it holds. */
+  /** Advances time until `isDone` returns true. */
   async until(isDone: () => boolean, msMax = 60_000): Promise<void> {
     const end = this.clock.now() + msMax
     while (!isDone()) {
@@ -153,7 +160,7 @@ export class TestGroup implements AsyncDisposable {
     this.#connectAll()
   }
 
-  /** As with a power cut: its connections end, and what was not on its disk is gone. */
+  /** Simulates a power cut: the server's connections end, and it loses what is not on its disk. */
   async kill(server: Server): Promise<void> {
     const { replica } = server
     server.replica = undefined
@@ -172,7 +179,7 @@ export class TestGroup implements AsyncDisposable {
     this.#connectAll()
   }
 
-  /** Forgets the past at all members that are connected. */
+  /** Compacts the history on all connected members. */
   async compact(revision: Revision): Promise<void> {
     const data = encodeCommand({ type: 'compact', revision })
     await this.drive(this.leader?.replica?.raft.propose(data) ?? Promise.reject(new Error('none')))

@@ -1,10 +1,11 @@
+/** Runs the key-value compliance suite against a group of three replicas. */
 import { keyValueStateCases, type KeyValueStateSetup } from '@mycelium/interface/testing'
 import { describe, it } from 'vitest'
 import { TestGroup } from './group-kit.ts'
 
 const QUOTA_BYTES = 6 * 1_024 * 1_024
 
-/** @param isMember - clients are the nodes that keep the state */
+/** @param isMember - whether the clients run on the replicas */
 function setupWith(isMember: boolean): () => Promise<KeyValueStateSetup> {
   return async () => {
     const group = await TestGroup.begin({
@@ -36,7 +37,9 @@ describe('clients of a group of three keep the contract', () => {
   for (const { name, run } of keyValueStateCases) it(name, () => run(setupWith(false)))
 })
 
-/** A member that was cut off hears first what came, and then that it is compacted. */
+/**
+ * A member that was cut off gets the missed changes first, and only then learns of the compaction.
+ */
 const NOT_AT_MEMBERS = 'a watch whose next revision was compacted while cut off ends'
 
 describe('members of a group of three, as its clients, keep the contract', () => {

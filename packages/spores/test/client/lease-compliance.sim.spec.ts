@@ -1,11 +1,12 @@
+/** Runs the fencing lease compliance suite against a group of three replicas. */
 import { fencingLeasesCases, type FencingLeasesSetup } from '@mycelium/interface/testing'
 import { describe, it } from 'vitest'
 import { TestGroup } from './group-kit.ts'
 
-/** Longer than a restart with an election, so that a holder outlives it. */
+/** This is longer than a restart with an election, so that a lease survives one. */
 const TTL_MS = 8_000
 
-/** @param isMember - clients are the nodes that keep the state */
+/** @param isMember - whether the clients run on the replicas */
 function setupWith(isMember: boolean): () => Promise<FencingLeasesSetup> {
   return async () => {
     const group = await TestGroup.begin({ clients: isMember ? 0 : 3 })

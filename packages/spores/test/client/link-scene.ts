@@ -1,3 +1,4 @@
+/** Fixtures for the tests of the lease link to the leader. */
 import type { NodeId } from '@mycelium/interface'
 import { createMemoryTransports, type MemoryTransports } from '@mycelium/interface/testing'
 import type { LeaseClientFrame, LeaseServerFrame } from '@mycelium/lease/core'
@@ -10,7 +11,7 @@ import { LeaseSwitch } from '../../src/lease-switch.ts'
 
 export const [SELF, A, B] = ['self', 'a', 'b'] as NodeId[] as [NodeId, NodeId, NodeId]
 
-/** Believes what the test says, and keeps what it is told. */
+/** A fake leader source that reports the leader that the test sets, and records what it is told. */
 class Leaders implements LeaderSource {
   leader: NodeId | undefined
   readonly told: string[] = []
@@ -68,7 +69,7 @@ function describeFrame(frame: LeaseClientFrame): string {
   return 'cancel' in frame ? `cancels ${frame.cancel}` : `asks ${frame.id}`
 }
 
-/** Drops what leaves for as long as it is told to. */
+/** A transport that drops outgoing messages while `isLossy` is set. */
 class LossyTransport implements LeaseTransport {
   readonly #inner: LeaseTransport
   isLossy = false
@@ -130,7 +131,7 @@ export class Scene implements AsyncDisposable {
     )
   }
 
-  /** With a link to `a`. */
+  /** Returns a scene whose link to `a` is up. */
   static async linked(): Promise<Scene> {
     const scene = new Scene()
     scene.a.end.inCharge(true)

@@ -13,13 +13,13 @@ export class MemoryDisk {
     this.#stored = new MemoryStorage({ snapshot: start })
   }
 
-  /** Nothing is made durable any more, in this life of its member. */
+  /** Fails the disk: nothing more becomes durable in the member's current run. */
   fail(): void {
     this.#lives++
     this.#failure.abort(new Error('the disk fails'))
   }
 
-  /** Writes wait until the result is called. */
+  /** Stalls writes until the returned function is called. */
   hang(): () => void {
     const waiting: (() => void)[] = (this.#hanging = [])
     return () => {
@@ -28,7 +28,7 @@ export class MemoryDisk {
     }
   }
 
-  /** As a member finds it when it starts. What an earlier member has not finished is lost. */
+  /** Opens the log as a starting member does. Unfinished writes of an earlier run are lost. */
   open(): MemberLog {
     const stored = this.#stored
     const life = ++this.#lives

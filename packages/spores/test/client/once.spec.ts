@@ -1,3 +1,4 @@
+/** Tests that a client's retries execute an operation at most once. */
 import type { NodeId } from '@mycelium/interface'
 import { describe, expect, it } from 'vitest'
 import {
@@ -16,7 +17,7 @@ async function begun(init = {}): Promise<ScriptedMembers> {
   return members
 }
 
-/** The first execution from now on gets these answers, one each; then all goes on as usual. */
+/** Gives these responses to the next executions, one each, and then responds normally. */
 function answerFirst(
   members: ScriptedMembers,
   ...answers: readonly (PrimaryAnswer | Error | undefined)[]

@@ -11,7 +11,7 @@ import { decodeRequests, encodeAnswers } from '../../src/wire.ts'
 export const [A, B, C] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]
 const SELF = 'self' as NodeId
 
-/** One message that a member got. */
+/** One message that a member received. */
 export interface Heard {
   readonly by: NodeId
   readonly requests: readonly PrimaryRequest[]
@@ -19,7 +19,10 @@ export interface Heard {
   readonly at: number
 }
 
-/** Undefined: no answer, until the asker goes. An error: refused with it. */
+/**
+ * Decides a response. `undefined` means none until the caller gives up, and an error rejects the
+ * request.
+ */
 export type Script = (
   request: PrimaryRequest,
   by: NodeId,
@@ -30,9 +33,9 @@ export class ScriptedMembers implements AsyncDisposable {
   readonly clock: VirtualClock = createVirtualClock()
   readonly client: PrimaryClient
   readonly network: MemoryTransports
-  /** Who leads, as all of them say. */
+  /** The leader that all members name. */
   leader: NodeId | undefined = A
-  /** Instead of what a leader, or a member that does not lead, says. */
+  /** Overrides the members' default responses. */
   script: Script | undefined
   readonly heard: Heard[] = []
   #lastSession = 99
@@ -54,7 +57,7 @@ export class ScriptedMembers implements AsyncDisposable {
     this.client = createPrimaryClient({ clock, random, transport, nodes: () => names }, init)
   }
 
-  /** Requests of that type, in order. */
+  /** Returns the received requests of a type, in order. */
   requests<T extends PrimaryRequest['type']>(
     type: T,
   ): readonly Extract<PrimaryRequest, { type: T }>[] {
@@ -99,7 +102,7 @@ export class ScriptedMembers implements AsyncDisposable {
     this.network.connect(SELF, name)
   }
 
-  /** As a member answers that leads, or does not. */
+  /** Returns a member's default response, which depends on whether it is the leader. */
   answer(request: PrimaryRequest, by: NodeId): PrimaryAnswer {
     if (request.type === 'members') return this.#view(by)
     if (request.type === 'poll') return { type: 'changes', batches: [], next: request.from }

@@ -4,12 +4,12 @@ import { type Changes, WatchFeed, type WatchPorts } from '../../src/client/watch
 import { WATCH_BURST_BATCHES, WATCH_UNREAD_BYTES_MAX } from '../../src/constants.ts'
 import type { ChangeBatch } from '../../src/core/model.ts'
 
-/** A history that grows, asked through the ports of a watch. */
+/** A growing history that a watch reads through its ports. */
 class History implements WatchPorts {
   newestRevision: Revision = 0n
-  /** Bytes of each value. */
+  /** The size of each value. */
   valueBytes = 0
-  /** Batches of one answer. */
+  /** The maximum number of batches in one response. */
   batchesMax = 100
   readonly calls: string[] = []
   failure: Error | undefined
@@ -78,7 +78,7 @@ async function turn(): Promise<void> {
   })
 }
 
-/** Reads so many batches; their revisions. */
+/** Reads `count` batches and returns their revisions. */
 async function read(feed: WatchFeed, count: number): Promise<readonly Revision[]> {
   const revisions: Revision[] = []
   for (let at = 0; at < count; at++) {
@@ -92,7 +92,7 @@ function revisions(from: number, count: number): readonly Revision[] {
   return Array.from({ length: count }, (_, at) => BigInt(from + at))
 }
 
-/** What is written one by one arrives one by one. */
+/** Writes one revision per turn, so that each arrives separately. */
 async function writeOneByOne(history: History, count: number): Promise<void> {
   for (let at = 0; at < count; at++) {
     history.write(1)

@@ -6,10 +6,10 @@ import { A, B, C, failed, ScriptedMembers } from './scripted-members.ts'
 
 type Poll = Extract<PrimaryRequest, { type: 'poll' }>
 
-/** Long polls wait at members; short ones find nothing. */
+/** Scripts members so that they hold long polls, and answer short ones with no changes. */
 class PollReplica {
   readonly members: ScriptedMembers
-  /** Who holds which poll. */
+  /** The pending polls, and the member that holds each. */
   readonly held: { readonly by: NodeId; readonly poll: Poll; answer(what: PrimaryAnswer): void }[] =
     []
 

@@ -10,7 +10,7 @@ const session = (node: NodeId, nodeType: NodeType): MemberSession => {
   return { node, nodeType, roles: [], score: 500, isDegraded: false, certificateUntil: 0 }
 }
 
-/** What a membership says and tells. */
+/** A fake membership whose members and events the test controls. */
 class Said extends TypedTarget<MembershipEvents> {
   readonly node = SELF
   readonly #members: readonly MemberSession[]

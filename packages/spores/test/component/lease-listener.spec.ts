@@ -9,7 +9,7 @@ import { LeaseDoor } from '../../src/component/lease-listener.ts'
 const HOST = 'a/db' as NodeId
 const NODE = 'b' as NodeId
 
-/** To other nodes. */
+/** A fake transport to other nodes. */
 class Nodes extends TypedTarget<MessageTransportEvents> implements LeaseTransport {
   readonly self = 'self' as NodeId
   readonly messageBytesMax = 1_000
@@ -45,7 +45,10 @@ function textOf(message: Bytes): string {
   return Buffer.from(message as Uint8Array).toString()
 }
 
-/** A host of a VM comes. Returns its end of the channel, and when it is served no more. */
+/**
+ * Connects a VM host. Returns its end of the channel, and a promise that resolves when serving
+ * ends.
+ */
 function come(delegate = HOST): { readonly channel: BulkChannel; readonly served: Promise<void> } {
   const { opener, acceptor } = createMemoryChannelPair({ bufferBytesMax: 2 ** 20 })
   return { channel: opener, served: door.serve(delegate, acceptor) }

@@ -1,3 +1,4 @@
+/** Tests how a node takes part in the race that checks a witness. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,7 +15,7 @@ import { sealLogin } from '../../src/component/witness/store.ts'
 const OTHER = 'other' as NodeId
 const OPENED = '{"hasSubfolders":true}'
 
-/** A founder, and a folder for it to race in. */
+/** Creates a founder, and a directory for its races. */
 async function racer() {
   const membership = await createMembership({ store: createMemoryStore() })
   await membership.createNetwork({ name: 'garden' })

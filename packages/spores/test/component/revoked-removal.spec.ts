@@ -1,3 +1,4 @@
+/** Tests that a revoked node's Raft membership and records are removed. */
 import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it } from 'vitest'
@@ -6,7 +7,7 @@ import { POLL_INTERVAL_MS, RevokedRemoval } from '../../src/component/revoked-re
 const WELL = 'well' as NodeId
 const REVOKED = 'revoked' as NodeId
 
-/** A network of two nodes that keep the state and have a record each, until they are removed. */
+/** Creates a network of two replicas, each of which has a record until it is removed. */
 function makeNetwork() {
   const clock = createVirtualClock()
   const state = {

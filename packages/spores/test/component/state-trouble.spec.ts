@@ -1,3 +1,4 @@
+/** Tests the explanation that users get when the shared state is unavailable. */
 import {
   KeyValueOutcomeUnknownError,
   KeyValueUnavailableError,

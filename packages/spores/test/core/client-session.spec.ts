@@ -31,7 +31,7 @@ function opened(id = 100): ClientSession {
   return session
 }
 
-/** Sends a copy; returns its numbers. */
+/** Sends one attempt and returns its sequence numbers. */
 function send(session: ClientSession, ticket: Ticket): { sequence: number; below: number } {
   const departure = session.depart(ticket)
   if (departure.type !== 'numbered') throw new Error(departure.type)

@@ -1,3 +1,4 @@
+/** Tests how responses are fitted into the size limit of one message. */
 import type { KeyValue } from '@mycelium/interface'
 import { describe, expect, it } from 'vitest'
 import { MESSAGE_BYTES_MAX } from '../../src/constants.ts'

@@ -20,7 +20,7 @@ describe('history', () => {
       kit.do(transact(put('b')))
       counts.push(kit.state.stats().versions)
     }
-    // What says that `a` was deleted by revision 7 goes when nothing before 7 can be read.
+    // The tombstone of `a` at revision 7 is dropped once no earlier revision can be read.
     expect(counts).toEqual([1, 2, 3, 4, 4, 4, 4, 4, 4, 3, 4])
     expect(kit.state.compactRevision).toBe(8n)
   })

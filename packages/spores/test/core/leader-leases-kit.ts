@@ -1,3 +1,4 @@
+/** Helpers for the tests of `LeaderLeases`. */
 import type { KeyValue, NodeId } from '@mycelium/interface'
 import {
   decodeLeaseEntry,
@@ -14,11 +15,11 @@ import type { Operation } from '../../src/core/model.ts'
 export const [A, B, C] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]
 export const TTL_MS = 1_000
 
-/** What the desk has proposed: `settle` says what became of it. */
+/** A proposed entry. `settle` reports its outcome. */
 export interface Proposal {
   readonly key: string
   readonly entry: LeaseEntry
-  /** What has to stand there; `undefined`: nothing. */
+  /** The entry that the key must currently hold, or `undefined` if it must be absent. */
   readonly before: LeaseEntry | undefined
   readonly settle: (isApplied: boolean) => void
 }
@@ -35,9 +36,9 @@ export const record = (number: number): Uint8Array => Uint8Array.of(number)
 /** A `LeaderLeases` whose log and quorum the test controls. */
 export class LeaderLeasesScene {
   readonly leaderLeases: LeaderLeases
-  /** Not settled yet, in order. */
+  /** The unsettled proposals, in order. */
   readonly proposals: Proposal[] = []
-  /** Rounds that are not heard yet, in order. */
+  /** The unconfirmed quorum rounds, in order. */
   readonly rounds: (() => void)[] = []
   readonly replies: Reply[] = []
   now: number
@@ -58,7 +59,7 @@ export class LeaderLeasesScene {
     )
   }
 
-  /** @returns the number of the request */
+  /** @returns the id of the request */
   acquire(from: NodeId, number: number, { name = 'n', holder = from, wait = true } = {}): number {
     const rest = { holder, token: token(number), ttlMs: TTL_MS, record: record(0), wait }
     return this.#ask(from, { op: 'acquire', name, ...rest })
@@ -85,7 +86,7 @@ export class LeaderLeasesScene {
     this.leaderLeases.frame(from, { cancel: id }, this.now)
   }
 
-  /** The oldest entry is applied, or, with false, surely not. */
+  /** Settles the oldest proposal as applied or, with false, as certainly not applied. */
   settle(isApplied = true): Proposal {
     const proposal = this.proposals.shift()
     if (proposal === undefined) throw new Error('nothing is proposed')
@@ -93,14 +94,14 @@ export class LeaderLeasesScene {
     return proposal
   }
 
-  /** The oldest round was heard by a quorum. */
+  /** Confirms the oldest quorum round. */
   hear(): void {
     const round = this.rounds.shift()
     if (round === undefined) throw new Error('nothing is to be confirmed')
     round()
   }
 
-  /** Replies since the last time. */
+  /** Returns the replies since the last call. */
   take(): readonly Reply[] {
     return this.replies.splice(0)
   }

@@ -5,7 +5,7 @@ import { A, B, C, LeaderLeasesScene, heldBy, record, token, TTL_MS } from './lea
 
 const FLOOR = 2n ** 32n
 
-/** A desk with a grant to `A`, which is applied and told. */
+/** Returns a scene in which a grant to `A` has been applied and acknowledged. */
 function granted(): LeaderLeasesScene {
   const scene = new LeaderLeasesScene()
   scene.acquire(A, 1)
@@ -309,7 +309,7 @@ describe('a request that waits and is asked again under another number', () => {
   it('is answered under each number, if that is what grants it', () => {
     const scene = granted()
     const ids = [scene.acquire(B, 2)]
-    scene.now = TTL_MS // and no tick came yet
+    scene.now = TTL_MS // before any tick has run
     ids.push(scene.acquire(B, 2))
     scene.settle()
     expect(scene.take().map(({ id, reply }) => [id, reply.kind])).toEqual(
@@ -368,7 +368,7 @@ describe('a new leader', () => {
     scene.acquire(B, 3, { name: 'm' })
     scene.tick(TTL_MS)
     const [first, second] = [scene.settle(), scene.settle()]
-    // What stands there is compared as it stands there.
+    // The comparison uses the entry exactly as it is stored.
     expect(first.before).toEqual(held)
     expect(first.entry).toMatchObject({ holder: B, epoch: FLOOR + 1n, version: FLOOR + 8n })
     expect(second.entry).toMatchObject({ holder: B, epoch: FLOOR + 6n, version: FLOOR + 1n })

@@ -12,10 +12,10 @@ const MEMBERSHIP = {
   autoLeave: false,
 }
 
-/** Changes that a leader with two learners makes; `match`: what they have said that they hold. */
+/** Returns the changes made by a leader whose two learners have acknowledged index `match`. */
 function changes(match: number): readonly MembershipChange[] {
   const made: MembershipChange[] = []
-  // One that was just added counts as heard of.
+  // A learner that was just added counts as active.
   const learner = { match, isActive: true }
   const progress = new Map([
     ['a/1', { match: 9, isActive: true }],

@@ -11,7 +11,7 @@ function newSearch(): LeaderSearch {
   return new LeaderSearch(createSeededRandom(1))
 }
 
-/** Believes in `leader`, since it was asked at 0. */
+/** Returns a search that confirmed `leader` at time 0. */
 function believing(leader: NodeId): LeaderSearch {
   const search = newSearch()
   search.next([leader], 0)
@@ -20,7 +20,7 @@ function believing(leader: NodeId): LeaderSearch {
   return search
 }
 
-/** Lets time pass until somebody is asked. */
+/** Advances time until the search asks a node. */
 function nextAsked(
   search: LeaderSearch,
   from: number,
@@ -103,7 +103,7 @@ describe('a search for the leader', () => {
       expect(pause).toBeLessThanOrEqual(most)
       expect(pause).toBeGreaterThanOrEqual(most / 2)
     }
-    // Of 20 s, in which 2,000 of the shortest pauses have room.
+    // This covers 20 s, which would fit 2,000 of the shortest pauses.
     expect(pauses.size).toBeLessThan(120)
   })
 

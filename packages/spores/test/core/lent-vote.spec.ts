@@ -1,3 +1,4 @@
+/** Tests the witness's vote while one machine of a pair holds it. */
 import { expect, it } from 'vitest'
 import { GIVE_BACK_MS } from '../../src/constants.ts'
 import { LentVote, NO_ENTRY, type Observation } from '../../src/core/lent-vote.ts'

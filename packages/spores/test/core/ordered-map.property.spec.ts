@@ -6,7 +6,7 @@ import { key, keyText } from '../arbitrary.ts'
 
 const bytesOrder = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b))
 
-/** A map and a sorted array, changed alike. */
+/** A map and a sorted array that get the same changes. */
 class Pair {
   readonly map = new OrderedMap<string>()
   #sorted: string[] = []
@@ -51,7 +51,7 @@ it('is a sorted array, whatever comes and goes', () => {
   )
 })
 
-/** Enough keys for several chunks, that are divided and joined. */
+/** This is enough keys for several chunks, which split and merge. */
 const COUNT = 2_000
 const number = fc.nat(COUNT - 1)
 const name = (at: number): string => `key ${String(at).padStart(6, '0')}`
@@ -62,7 +62,7 @@ it('stays in order through thousands of keys that come in any order and go in an
     fc.property(orders, orders, fc.integer({ min: 1, max: 97 }), number, (come, go, prime, at) => {
       const order = (way: string): number[] => {
         const numbers = Array.from({ length: COUNT }, (_, index) => index)
-        // Prime to the count: each number once.
+        // The step is coprime to the count, so each number occurs once.
         if (way === 'mixed') return numbers.map((index) => (index * (2 * prime * 3 + 1)) % COUNT)
         return way === 'up' ? numbers : numbers.reverse()
       }

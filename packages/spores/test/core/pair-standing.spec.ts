@@ -1,3 +1,4 @@
+/** Tests when a pair with a witness reports that it tolerates a failure. */
 import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
 import { type PairSide, type SeatReport, standingOf } from '../../src/core/pair-standing.ts'

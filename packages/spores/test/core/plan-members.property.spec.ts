@@ -33,7 +33,7 @@ const keeperArbitrary = (raftId: string): fc.Arbitrary<Replica> =>
       ...(pin && { pin }),
     }))
 
-/** Groups as they can come to be: the leader is a voter and active, as is a majority. */
+/** Generates reachable group states: the leader is an active voter, and a majority is active. */
 const inputArbitrary: fc.Arbitrary<PlanInput> = fc
   .record({ voters: fc.integer({ min: 1, max: 7 }), learners: fc.nat(5), others: fc.nat(3) })
   .chain(({ voters, learners, others }) => {
@@ -68,7 +68,7 @@ const inputArbitrary: fc.Arbitrary<PlanInput> = fc
       })
   })
 
-/** What a plan makes of a group. */
+/** Returns the group after a plan has been executed. */
 function carriedOut(input: PlanInput, plan: Plan): PlanInput {
   if (plan.type === 'hand-over') return { ...input, self: plan.to }
   const voters = new Set(input.membership.voters)
@@ -82,7 +82,7 @@ function carriedOut(input: PlanInput, plan: Plan): PlanInput {
   return {
     ...input,
     membership: { ...input.membership, voters: [...voters], learners: [...learners] },
-    // Whoever joins answers and catches up; who is removed offers itself no more.
+    // An added node responds and catches up. A removed node no longer offers itself.
     replicas: input.replicas
       .filter(({ raftId, pin }) => voters.has(raftId) || learners.has(raftId) || !pin)
       .map((one) =>
@@ -93,7 +93,7 @@ function carriedOut(input: PlanInput, plan: Plan): PlanInput {
   }
 }
 
-/** Until nothing is due; the inputs on the way. */
+/** Executes plans until none is due, and returns every state on the way. */
 function settled(input: PlanInput): readonly PlanInput[] {
   const all = [input]
   for (let steps = 0; steps < 40; steps++) {
@@ -161,10 +161,10 @@ describe('planMembers', () => {
         return pin !== 'removed' && pin !== 'learner'
       }
       const active = voters.filter((id) => id === end.self || replicas.get(id)?.isActive)
-      // Where too few are heard nothing can be changed, and somebody must vote.
+      // Nothing can change while too few voters are active, and some node must remain a voter.
       if (active.length < voters.length || !voters.some(isGood)) return
       expect(voters.filter((id) => !isGood(id))).toEqual([])
-      // Whoever is not ready yet is waited for, rather than voters sent away for a while.
+      // The planner waits for learners that are not ready, instead of demoting voters temporarily.
       const isReady = (id: string): boolean => {
         const one = replicas.get(id)
         return !one?.maySteer || (one.isActive && (one.lag ?? 0) <= 1_000)

@@ -1,3 +1,4 @@
+/** Helpers for the tests of `PrimaryServer`. */
 import type { NodeId } from '@mycelium/interface'
 import type { LeaseClientFrame, LeaseReply } from '@mycelium/lease/core'
 import { LeaderMembership } from '../../src/core/leader-membership.ts'
@@ -30,16 +31,16 @@ export interface Proposal {
 export class ServerScene {
   readonly kit: Kit
   readonly server: PrimaryServer
-  /** Not settled yet, in order. */
+  /** The unsettled proposals, in order. */
   readonly proposals: Proposal[] = []
-  /** Not heard yet, in order. */
+  /** The unconfirmed quorum rounds, in order. */
   readonly rounds: ((isConfirmed: boolean) => void)[] = []
   readonly answers = new Map<number, readonly PrimaryAnswer[]>()
   readonly replies: { readonly to: NodeId; readonly reply: LeaseReply }[] = []
   readonly charges: boolean[] = []
-  /** What the policy was asked. */
+  /** The operations that the policy was asked about. */
   readonly asked: Operation[] = []
-  /** What the policy says. */
+  /** The policy's reason for refusing, if it refuses. */
   reason: string | undefined
   mayKeep = true
   now = 0
@@ -87,7 +88,7 @@ export class ServerScene {
     )
   }
 
-  /** In charge of an empty state. */
+  /** Returns a scene whose server is the serving leader of an empty state. */
   static inCharge(kit?: Kit): ServerScene {
     const scene = new ServerScene(kit)
     scene.lead(1)
@@ -107,12 +108,12 @@ export class ServerScene {
     this.server.changed({ isLeader: false, term, ...(leader && { leader }) })
   }
 
-  /** The entry without a command, which every leader begins with, is applied. */
+  /** Applies the empty entry with which every leader starts its term. */
   begin(term = this.#term): void {
     this.server.applied(term, undefined, this.now)
   }
 
-  /** @returns what it is answered under */
+  /** @returns the key under which the response appears */
   ask(...requests: PrimaryRequest[]): number {
     const key = ++this.#lastKey
     const asked = requests.map((request) => ({ request }))
@@ -120,12 +121,12 @@ export class ServerScene {
     return key
   }
 
-  /** The answer to one request; `undefined`: none yet. */
+  /** Returns the response to one request, or `undefined` if there is none yet. */
   answer(key: number): PrimaryAnswer | undefined {
     return this.answers.get(key)?.[0]
   }
 
-  /** The oldest proposal, made in `term`, is applied. */
+  /** Applies the oldest proposal, as made in `term`. */
   apply(term = this.#term): CommandResult {
     const { command, settle } = this.next()
     const result = this.applied(command, term)
@@ -133,14 +134,14 @@ export class ServerScene {
     return result
   }
 
-  /** Something that this server has not proposed is applied. */
+  /** Applies a command that this server did not propose. */
   applied(command: Command, term = this.#term): CommandResult {
     const result = this.kit.apply(command)
     this.server.applied(term, result, this.now)
     return result
   }
 
-  /** The oldest proposal comes to nothing, or nobody knows. */
+  /** Settles the oldest proposal as dropped, or with an unknown outcome. */
   lose(kind: 'dropped' | 'unknown'): void {
     this.next().settle({ kind })
   }

@@ -6,7 +6,7 @@ import { Kit, put, transact } from './state-kit.ts'
 
 const TTL_MS = 1_000
 
-/** A time-to-live lease, granted while the server is in charge. */
+/** Grants a TTL lease while the server is the serving leader. */
 function grant(scene: ServerScene): bigint {
   const operation = { type: 'grant', ttlMs: TTL_MS } as const
   const result = scene.applied({ type: 'server', operation })
@@ -240,7 +240,7 @@ describe('a fencing lease', () => {
 })
 
 describe('after a restore', () => {
-  /** In charge of a restored group, whose leases nobody has opened yet. */
+  /** Returns the serving leader of a restored group, in which leases are not enabled yet. */
   function restored(): ServerScene {
     const kit = new Kit()
     kit.apply({ type: 'restored', generation: 1 })

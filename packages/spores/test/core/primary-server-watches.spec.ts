@@ -123,7 +123,7 @@ describe('a poll', () => {
     scene.server.cancel(1)
     const last = scene.ask(poll(2n))
     expect(scene.answers.has(last)).toBe(false)
-    // What need not wait is answered all the same.
+    // A poll that need not wait is still answered.
     expect(seen(scene.answer(scene.ask(poll(1n))))).toEqual([['1: a'], 2n])
     change(scene, 'a')
     scene.server.flush()

@@ -73,7 +73,7 @@ describe('a snapshot', () => {
         if (modRevision < other.compactRevision) continue
         expect(other.changedKeys(modRevision)).toContain(key)
       }
-      // What is read is what would be written: nothing is taken for something else.
+      // Whatever is accepted encodes to the same bytes, so nothing was misread.
       expect(Buffer.concat([...other.capture()])).toEqual(Buffer.from(changed))
     }
   })

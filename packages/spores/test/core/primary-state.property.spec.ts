@@ -12,7 +12,7 @@ import { NODE } from './state-kit.ts'
 const RUNS = 200
 const ALL: KeyRange = { prefix: '' }
 
-/** Few, so that compares are true and puts find their leases. */
+/** The ranges are small, so that comparisons succeed and puts find their leases. */
 const revision = fc.bigInt(0n, 9n)
 const leaseId = fc.bigInt(1n, 4n)
 const transaction = transactionOf(revision, leaseId)
@@ -32,7 +32,7 @@ const modelStep: fc.Arbitrary<ModelStep> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: fc.constant('compact'), back: fc.bigInt(0n, 6n) }) },
 )
 
-/** A state and the model, changed alike and compared. */
+/** A state and the model, which get the same changes and are compared. */
 class Pair {
   readonly state: PrimaryState
   readonly #model = new KeyValueModel({ leasesMax: 3 })
@@ -53,7 +53,7 @@ class Pair {
       const result = this.#apply({ type: 'server', operation })
       expect(result).toEqual({ type: 'result', result: this.#expected(operation) })
     }
-    // What is forgotten by itself is checked elsewhere.
+    // Automatic compaction is tested elsewhere.
     this.#model.compact(this.state.compactRevision)
     expect(this.#model.compactRevision).toBe(this.state.compactRevision)
     expect(this.#model.revision).toBe(this.state.revision)
@@ -138,7 +138,7 @@ it('does what the contract says, now and in the past, also after a restore', () 
   )
 })
 
-// ---- the same at all members
+// ---- determinism across members
 
 type Step =
   | { readonly type: 'open' }
@@ -170,7 +170,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
       session: fc.nat(9),
       sequence: fc.integer({ min: 1, max: 9 }),
       open: fc.nat(4),
-      // Now and then not the one that opened it.
+      // Sometimes this is not the node that opened the session.
       node: fc.constantFrom(NODE, NODE, NODE, 'other' as NodeId),
       operation,
     }),
@@ -187,7 +187,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
 )
 
-/** Small enough that everything is forgotten now and then. */
+/** The limits are small enough that every kind of eviction happens sometimes. */
 const init: PrimaryStateInit = {
   quotaBytes: 1_800,
   leasesMax: 3,
@@ -195,7 +195,10 @@ const init: PrimaryStateInit = {
   sessions: { sessionsMax: 3, resultsOfOneMax: 3, resultsMax: 6 },
 }
 
-/** Entries of a log; leases and sessions are those that the state has given, where it has any. */
+/**
+ * Encodes a step as a log entry. It uses leases and sessions that the state has issued, if there
+ * are any.
+ */
 function dataOf(step: Step, sessions: readonly number[]): Uint8Array {
   switch (step.type) {
     case 'open':
@@ -233,7 +236,7 @@ it('comes to the same state wherever it is captured and restored', () => {
       (steps) => {
         const whole = new PrimaryState(init)
         let restored = new PrimaryState(init)
-        /** Captured at some entry, and what was applied since. */
+        /** A snapshot taken at some entry, and what was applied since. */
         let later: { parts: Iterable<Uint8Array>; digest: string; since: number } | undefined
         const entries: { index: number; data: Uint8Array }[] = []
         const sessions: number[] = []

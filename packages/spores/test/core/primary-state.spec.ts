@@ -62,7 +62,7 @@ describe('the quota', () => {
 })
 
 describe('one revision', () => {
-  /** So many of the longest keys can be deleted at once. */
+  /** The number of maximum-length keys that can be deleted at once. */
   const countMax = Math.floor(REVISION_BYTES_MAX / (KEY_BYTES_MAX + CHANGE_OVERHEAD_BYTES))
   const name = (at: number): string => String(at).padStart(KEY_BYTES_MAX, '0')
   const rest = REVISION_BYTES_MAX % (KEY_BYTES_MAX + CHANGE_OVERHEAD_BYTES)
@@ -83,7 +83,7 @@ describe('one revision', () => {
     expect(kit.do(transact(remove(ALL)))).toEqual(tooLarge)
     expect(kit.state.revision).toBe(revision)
     const most = remove({ start: '', end: name(countMax) })
-    // However often it is said: it bounds the work, too.
+    // A repeated deletion counts again, because the limit also bounds the work.
     expect(kit.do(transact(most, most))).toEqual(tooLarge)
     expect(kit.do(transact(most))).toMatchObject({ revision: revision + 1n })
     expect(kit.keys).toEqual([name(countMax)])
@@ -95,7 +95,7 @@ describe('one revision', () => {
   it('bounds what hangs on one lease, for its end is one revision', () => {
     const kit = new Kit({ history: { revisionsMax: 3, bytesMax: 1_000 } })
     const leaseId = kit.grant()
-    // Longer by one byte than what is left.
+    // This key is one byte longer than the remaining room.
     const more = 'x'.repeat(rest - CHANGE_OVERHEAD_BYTES + 1)
     for (let at = 0; at < countMax; at += 128) {
       const count = Math.min(128, countMax - at)
@@ -104,7 +104,7 @@ describe('one revision', () => {
       )
     }
     expect(kit.do(transact(put(more, bytes(0), leaseId)))).toEqual(tooLarge)
-    // A key that hangs there already, and one that makes room.
+    // A key that is already attached to the lease fits, and detaching one makes room.
     expect(kit.do(transact(put(name(0), bytes(1), leaseId)))).toMatchObject({ succeeded: true })
     kit.do(transact(put(name(0))))
     expect(kit.do(transact(put(more, bytes(0), leaseId)))).toMatchObject({ succeeded: true })
@@ -237,7 +237,7 @@ describe('a restore', () => {
     expect(kit.apply({ ...client, session: 1 })).toEqual({ type: 'result', result: lost })
     const opened = kit.apply({ type: 'open-session', node: NODE })
     expect(opened).toEqual({ type: 'session', session: generation * 2 ** 20 + 7 })
-    // What was granted before is still there, and ends as any other.
+    // A lease that was granted before still exists, and ends like any other.
     expect(kit.do({ type: 'revoke', leaseId: lease })).toEqual({ type: 'revoked' })
     expect(kit.keys).toEqual([])
   })

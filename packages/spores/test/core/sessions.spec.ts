@@ -6,7 +6,7 @@ import { Sessions } from '../../src/core/sessions.ts'
 const NODE = 'node' as NodeId
 const LOST = { type: 'refused', why: { code: 'session-lost' } }
 
-/** Counts what was executed; a result says the how-manieth it was. */
+/** Counts executions. Each result holds its execution's ordinal number. */
 class Kit {
   readonly sessions: Sessions
   executed = 0
@@ -49,7 +49,7 @@ describe('an operation', () => {
     expect(kit.execute(1, 3)).toEqual(nth(4))
     expect(kit.execute(7, 1)).toEqual(LOST)
     expect(kit.executed).toBe(4)
-    // What was answered once does not come back.
+    // A result that the client has acknowledged is not returned again.
     expect(kit.execute(1, 2, 1)).toEqual(LOST)
   })
 
@@ -80,7 +80,7 @@ describe('what is forgotten', () => {
     for (let sequence = 1; sequence <= 5; sequence++) kit.execute(1, sequence)
     expect(kit.execute(1, 1)).toEqual(LOST)
     expect(kit.execute(1, 2)).toEqual(nth(2))
-    // One that comes late and is the lowest is executed, and then forgotten at once.
+    // A late operation with the lowest number is executed, and its result is evicted at once.
     const late = new Kit()
     late.open(1)
     for (const sequence of [2, 3, 4, 5]) late.execute(1, sequence)
@@ -112,7 +112,7 @@ describe('what is forgotten', () => {
     expect(kit.sessions.size).toBe(1)
     expect(kit.execute(1, 1)).toEqual(LOST)
     expect(kit.execute(2, 1)).toEqual(nth(4))
-    // The room of what is forgotten is there again.
+    // Evicted results free their room.
     kit.open(3)
     for (const sequence of [1, 2]) kit.execute(3, sequence)
     expect(kit.sessions.size).toBe(2)
@@ -154,6 +154,6 @@ it('goes on from an image as if nothing had been', () => {
   expect(again.capture()).toEqual(image)
   const run = (): OperationResult => ({ type: 'revoked' })
   again.execute(1, { node: NODE, sequence: 2, answeredBelow: 1, index: 900 }, run)
-  // Five results: the oldest with any goes, not the one without.
+  // With five results, the oldest session that has any is evicted, not the one without.
   expect(again.capture().map(({ id }) => id)).toEqual([1, 3])
 })

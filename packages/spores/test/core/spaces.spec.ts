@@ -1,4 +1,4 @@
-/** What a transaction does is compared with etcd, in `@mycelium/etcd`. */
+/** Tests key spaces. Their transaction semantics are compared with etcd in `@mycelium/etcd`. */
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { ITEM_OVERHEAD_BYTES, REVISIONS_PER_GENERATION, SPACES_MAX } from '../../src/constants.ts'
@@ -7,7 +7,7 @@ import type { SpaceChange, SpaceOutcome, SpaceStep } from '../../src/core/spaces
 import type { Space } from '../../src/core/spaces/space.ts'
 import { bytes, Kit } from './state-kit.ts'
 
-/** Of an item that {@link put} makes. */
+/** The size of an item that {@link put} creates. */
 const ITEM = 1 + 43 + ITEM_OVERHEAD_BYTES
 const limits = { itemBytesMax: 3 * ITEM, bytesMax: 6 * ITEM, allBytesMax: 8 * ITEM }
 
@@ -113,7 +113,7 @@ it('a member that restores a snapshot after each change answers as one that neve
     fc.record({ type: fc.constant('revoke'), lease }),
     fc.record({ type: fc.constant('compact'), revision: fc.nat(12) }),
   )
-  // What was deleted before an item came is no part of it.
+  // A `previous` value that only marks an earlier deletion is ignored.
   const seen = (value: unknown): string =>
     JSON.stringify(value, (name, one: { version?: number } | bigint | undefined) => {
       if (typeof one === 'bigint') return `${one}`

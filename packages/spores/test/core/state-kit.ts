@@ -5,9 +5,9 @@ import { PrimaryState, type PrimaryStateInit } from '../../src/core/primary-stat
 import { encodeCommand } from '../../src/wire.ts'
 
 export const ALL: KeyRange = { prefix: '' }
-/** Who asks, unless a test says otherwise. */
+/** The default requester. */
 export const NODE = 'node' as NodeId
-/** So many, all alike. */
+/** Returns `length` equal bytes. */
 export const bytes = (length: number, fill = 0): Uint8Array => new Uint8Array(length).fill(fill)
 export const put = (key: string, value = bytes(0), leaseId?: bigint): Mutation => {
   return { type: 'put', key, value, ...(leaseId !== undefined && { leaseId }) }
@@ -32,13 +32,13 @@ export class Kit {
     return this.state.apply({ index: ++this.#index, data: encodeCommand(command) })
   }
 
-  /** What the leader itself does. */
+  /** Applies an operation of the leader itself. */
   do(operation: Operation): unknown {
     const result = this.apply({ type: 'server', operation })
     return result.type === 'result' ? result.result : result
   }
 
-  /** What a client asks for. */
+  /** Applies an operation of a client. */
   ask(operation: Operation, node = NODE): unknown {
     let session = this.#sessions.get(node)
     if (session === undefined) {

@@ -1,3 +1,4 @@
+/** Tests the wording of the shared state's status. */
 import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
 import type { MemberView } from '../../src/core/model.ts'

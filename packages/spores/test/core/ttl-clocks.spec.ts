@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { TTL_CLOCKS_MAX, TTL_ENDS_AT_ONCE_MAX } from '../../src/constants.ts'
 import { TtlClocks } from '../../src/core/ttl-clocks.ts'
 
-/** Clocks of leases that are all there until the test takes one away. */
+/** Returns the TTL clocks of leases that exist until the test adds them to `gone`. */
 function clocksOf(
   leases: readonly (readonly [bigint, number])[],
   now = 0,

@@ -13,7 +13,7 @@ it('a member goes on with a state whose past is forgotten, and tells who waits f
   const state = new PrimaryState({ history: HISTORY })
   const answers: PrimaryAnswer[] = []
   const policy = { refusal: () => undefined, membersRefusal: () => undefined }
-  const members = {} as MembersPort // nobody asks for them
+  const members = {} as MembersPort // never called
   const server = new PrimaryServer(
     { state, policy, members },
     {
@@ -32,7 +32,7 @@ it('a member goes on with a state whose past is forgotten, and tells who waits f
       0,
     )
   poll(1, 2n)
-  // The driver restores the machine before anything is applied, and tells nobody.
+  // The driver restores the state machine before anything is applied, without notifying the server.
   state.restore(Buffer.concat([...before.state.capture()]))
   server.applied(1, { type: 'done' }, 0)
   server.flush()

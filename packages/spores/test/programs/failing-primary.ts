@@ -11,7 +11,7 @@ import { createPrimary, foundGroup } from '../../src/index.ts'
 
 const [folder = ''] = process.argv.slice(2)
 const say = (line: string): void => void process.stdout.write(`${line}\n`)
-// Otherwise the system ends the process.
+// Without a handler, this signal kills the process.
 process.on('SIGXFSZ', () => {})
 const clock = createSystemClock()
 const random = createSystemRandom()

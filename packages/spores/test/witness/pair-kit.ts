@@ -1,3 +1,4 @@
+/** Helpers that set up a simulated pair of machines with a witness. */
 import { createWorld } from '@mycelium/simulator'
 import { expect } from 'vitest'
 import { Garden, type GardenInit } from '../../sim/pair/garden.ts'

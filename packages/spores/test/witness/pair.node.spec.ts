@@ -41,7 +41,7 @@ it('goes on without the founder, and knows after a restart what the place had', 
   }
   await foundGroup({}, { folder: join(root, '0'), self: nodes[0].id })
   const [founder, other] = [await start(0), await start(1)]
-  // What is no note does no harm.
+  // A message that is not a valid note does no harm.
   networks[1]?.transports[0]?.send(nodes[1].id, Uint8Array.of(9, 9))
   await expect
     .poll(() => other.status().message, PATIENCE)

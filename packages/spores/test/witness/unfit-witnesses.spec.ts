@@ -38,7 +38,7 @@ describe('a place loses two records of a holder', () => {
 
   it('the holder stops when it finds that the other has got in', async () => {
     const { garden, leader, follower } = await lost()
-    garden.judge.expect = () => {} // the harm is done
+    garden.judge.expect = () => {} // the violation is expected
     follower.start()
     await garden.writes(follower)
     await garden.checkPlaces()
@@ -100,7 +100,7 @@ describe('one machine has a copy of the place', () => {
 
   it('and both have gone on: they say so, also after a restart', async () => {
     const { garden, nas, follower } = await whole()
-    garden.judge.expect = () => {} // the harm cannot be kept off
+    garden.judge.expect = () => {} // the violation cannot be prevented
     await garden.run(1_000)
     copy(nas, follower)
     garden.world.network.partition([])

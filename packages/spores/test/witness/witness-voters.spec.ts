@@ -1,3 +1,4 @@
+/** Tests a pair of machines whose third voter is a witness. */
 import { describe, expect, it } from 'vitest'
 import { POLL_INTERVAL_MS, WITNESS_AWAY_MS_MAX } from '../../src/constants.ts'
 import { pathOf } from '../../src/witness/record-wire.ts'

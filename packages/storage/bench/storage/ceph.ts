@@ -59,7 +59,7 @@ export async function startCeph(site: Site): Promise<Contender> {
     pids.push(serve('ceph-osd', id))
   }
   await run('ceph', 'osd', 'pool', 'create', 'rbd', '32')
-  // So that it does not begin with two of them.
+  // This keeps the pool from starting with only two OSDs.
   await run('ceph', 'osd', 'pool', 'set', 'rbd', 'min_size', String(OSDS.length))
   await run('rbd', 'create', '--size', `${SIZE_BYTES}B`, IMAGE)
   const [, , version] = (await run('ceph-osd', '--version')).stdout.split(' ')

@@ -1,3 +1,4 @@
+/** The type of a benchmarked storage system, and a helper that starts its servers. */
 import { join } from 'node:path'
 import type { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { MemberProcess } from '@mycelium/test-support/member-process'
@@ -11,7 +12,7 @@ export interface Contender {
   readonly reach: { readonly nbd: string } | { readonly rbd: string; readonly config: string }
 }
 
-/** An empty folder, and what ends the processes. */
+/** An empty directory, and the stack that stops the processes. */
 export interface Site {
   readonly folder: string
   readonly stack: InstanceType<typeof AsyncDisposableStack>

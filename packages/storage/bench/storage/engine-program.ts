@@ -1,4 +1,7 @@
-/** `FOLDER NODE`: one node of `FOLDER/plan`. Writes `FOLDER/NODE.ready` when it serves. */
+/**
+ * Runs one node of `FOLDER/plan`, given the arguments `FOLDER NODE`. It writes `FOLDER/NODE.ready`
+ * once it serves.
+ */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
@@ -21,7 +24,7 @@ export interface Plan {
 }
 
 export interface Ready {
-  /** Empty but for the owner. */
+  /** This is empty except on the owner. */
   readonly uri: string
   readonly dataPath: string
 }

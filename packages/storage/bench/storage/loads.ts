@@ -1,3 +1,4 @@
+/** The workloads of the storage benchmark. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
@@ -6,7 +7,7 @@ import { type Contender, SIZE_BYTES } from './contender.ts'
 
 const SAMPLE_SECONDS = 1
 const DURABLE_WRITES = 8_000
-/** A prime number of blocks: steps of it lead all over the disk. */
+/** The stride is a prime number of blocks, so that its steps cover the whole disk. */
 const STRIDE_BYTES = 7_919 * 4_096
 
 export interface Load {
@@ -21,7 +22,7 @@ function job({ reach }: Contender, args: readonly string[]): Promise<Requests> {
   return fio([...image, ...all], { ...process.env, CEPH_CONF: reach.config })
 }
 
-/** Nobody is measured on holes. */
+/** Fills the disk, so that no contender is measured on holes. */
 export async function fill(contender: Contender): Promise<void> {
   await job(contender, ['--rw=write', '--bs=1m', '--iodepth=4'])
 }
@@ -37,7 +38,10 @@ export const small = (verb: 'read' | 'write', depth: number): Load =>
 export const large = (verb: 'read' | 'write'): Load =>
   timed(`${verb} 1 MiB in a row`, 4, [`--rw=${verb}`, '--bs=1m'])
 
-/** Each with FUA, which fio does not send by NBD. Ceph answers every write only when it is. */
+/**
+ * Writes with FUA, which fio does not send over NBD. Ceph acknowledges every write only once it is
+ * durable.
+ */
 export const durable: Load = {
   name: 'write 4 KiB durably, 16 at once',
   run: async (contender) => {

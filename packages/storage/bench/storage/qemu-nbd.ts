@@ -1,3 +1,4 @@
+/** Runs qemu-nbd as a contender of the storage benchmark. */
 import { access, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Contender, type Site, SIZE_BYTES, startServer } from './contender.ts'

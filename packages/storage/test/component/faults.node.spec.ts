@@ -1,3 +1,4 @@
+/** Tests how the disk probe detects and reports disk faults. */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'

@@ -18,17 +18,20 @@ const HOSTS = 4
 interface Host {
   /** What was written last to each region. */
   content: number[]
-  /** Of a replica. */
+  /** The disk history, if the host holds a replica. */
   history: DiskHistory | undefined
-  /** Of one on which the guest ran. */
+  /** The disk's origin, if the guest has run on this host. */
   used: DiskOrigin | undefined
-  /** It gets epochs. */
+  /** Whether the host receives checkpoints. */
   isFollowing: boolean
-  /** The record names it. */
+  /** Whether the lease record names the host. */
   isCandidate: boolean
 }
 
-/** One guest on one of several hosts. What the record and the epochs allow, no more. */
+/**
+ * A model of one guest on one of several hosts. It does only what the lease record and the
+ * checkpoints allow.
+ */
 class World {
   readonly hosts: readonly Host[] = Array.from({ length: HOSTS }, () => ({
     content: Array.from({ length: REGIONS }, () => 0),
@@ -40,7 +43,7 @@ class World {
   active = 0
   histories: DiskHistory[] = [new DiskHistory(1n, SIZE_BYTES)]
   released = 0
-  /** Regions that were compared, and those that there were at all. */
+  /** These count the regions that were compared, and the joins. */
   compared = 0
   joins = 0
   #tag = 0
@@ -60,7 +63,7 @@ class World {
     }
   }
 
-  /** @param lost - hosts that do not get this epoch, and none after it */
+  /** @param lost - the hosts that miss this checkpoint and all later ones */
   epoch(regions: readonly number[], lost: readonly number[]): void {
     this.write(regions)
     const epoch = this.current.epoch + 1
@@ -76,7 +79,7 @@ class World {
     if (this.hosts.every((host) => host.isFollowing || !host.isCandidate)) this.released = epoch
   }
 
-  /** The record names those that hold the last epoch. */
+  /** Updates the lease record to name the hosts that hold the last checkpoint. */
   update(): void {
     for (const host of this.hosts) host.isCandidate = host.isFollowing
     this.released = this.current.epoch
@@ -98,7 +101,7 @@ class World {
     for (const host of this.hosts) host.isFollowing = host.isCandidate = false
   }
 
-  /** Right after an epoch was captured. */
+  /** Adds a host right after a checkpoint was captured. */
   join(index: number): void {
     const host = this.host(index)
     if (index === this.active || host.isFollowing || host.isCandidate) return
@@ -147,6 +150,6 @@ test('a disk that comes back lacks nothing but where it may differ', () => {
     }),
     { numRuns: 2_000 },
   )
-  // Else everything is compared each time, which is right, and of no use.
+  // Comparing everything each time would also be correct, but useless.
   expect(compared / joins).toBeLessThan(0.9 * REGIONS)
 })

@@ -11,7 +11,7 @@ import type { CopyState, VolumeRecord } from '../../src/core/record.ts'
 
 const ids = (letters = ''): NodeId[] => [...letters] as NodeId[]
 
-/** As `a b:stale c:in-sync:leaving`. */
+/** Parses replicas given as `a b:stale c:in-sync:leaving`. */
 function recordOf(text: string, copiesMin = 1): VolumeRecord {
   const copies = text.split(' ').map((word) => {
     const [node, state = 'in-sync', leaving] = word.split(':') as [NodeId, CopyState?, string?]

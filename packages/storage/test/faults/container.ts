@@ -1,3 +1,4 @@
+/** Starts the fault rig in its own process, mount and network namespaces. */
 import { type ChildProcessByStdio, spawn, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,7 +7,10 @@ import { missingTools } from '@mycelium/test-support/system'
 import type { EmbeddedEngineInit } from '../../src/index.ts'
 import { NODE } from './tools.ts'
 
-/** However its parent ends: all processes end, and with them mounts, loop devices and filters. */
+/**
+ * However the parent ends, all processes end, and their mounts, loop devices and filters go with
+ * them.
+ */
 const CONTAINER = '--pdeathsig KILL unshare --pid --fork --kill-child --mount-proc --net'.split(' ')
 /** The first process touches no disk, so that it can always be killed. */
 const INIT = ['sh', '-c', '"$@"; exit "$?"', 'sh']
@@ -24,16 +28,16 @@ export const WORKLOADS = ['fio', 'ext4', 'sqlite'] as const
 export type Workload = (typeof WORKLOADS)[number]
 
 export interface RigInit extends Required<Pick<EmbeddedEngineInit, 'dataPath'>> {
-  /** Names of `FAULTS`. */
+  /** The faults to inject, as keys of `FAULTS`. */
   readonly faults: readonly string[]
   readonly workloads: readonly Workload[]
-  /** So many power cuts at most under each workload, evenly spread over its log. */
+  /** The maximum number of power cuts per workload, spread evenly over its log. */
   readonly cutsMax: number
   /** The injected bug that shows whether the checks work. */
   readonly ignoresFlush?: boolean
 }
 
-/** It prints a line for each trial, and ends with 1 at the first that fails. */
+/** Starts the rig, which prints a line per trial and exits with 1 at the first failure. */
 export function startRig(init: RigInit): ChildProcessByStdio<null, Readable, null> {
   const program = [...NODE, join(import.meta.dirname, 'programs/trials.ts'), JSON.stringify(init)]
   return spawn('setpriv', [...CONTAINER, ...INIT, ...program], {

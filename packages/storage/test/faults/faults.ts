@@ -7,11 +7,14 @@ import { BALLAST_BYTES, each, type Rig } from './rig.ts'
 import { run, until } from './tools.ts'
 import { fioOn, USED_BYTES } from './users.ts'
 
-/** A prime, so that every place in a chunk is met. */
+/** The stride is prime, so that every position in a chunk is hit. */
 const FLIP_STRIDE = 37
-/** The owner leaves nobody behind: damage to the last copy would be an error with good reason. */
+/**
+ * This is so long that the owner drops no replica. Damage to the last replica would rightly be an
+ * error.
+ */
 const PATIENT_MS = 20_000
-/** About a round of fio, any moment of which a fault should meet. */
+/** This is about one round of fio, so that a fault can hit any moment of it. */
 const DELAY_MS_MAX = 400
 
 interface Fault {
@@ -19,7 +22,7 @@ interface Fault {
   readonly copiesMin?: number
   readonly ttlMs?: number
   readonly slowMs?: number
-  /** When it resolves, all machines run and nothing hinders them. */
+  /** Injects the fault. When it resolves, all machines are running and healthy again. */
   strike(rig: Rig, machines: Rig['machines']): Promise<void>
 }
 
@@ -73,7 +76,7 @@ const ofAllCopies = (harm: Harm): Fault => ({
   strike: (rig) => waitingFor(rig, harm, rig.keepers),
 })
 const ofOwner = (harm: Harm): Fault => ({
-  copiesMin: 2, // else a busy machine may have left it with the only copy in sync
+  copiesMin: 2, // otherwise a busy machine may have left it as the only in-sync replica
   async strike(rig, [a, b]) {
     await rig.failOver(b, () => harm.begin(a))
     await rig.users.progress()
@@ -81,7 +84,9 @@ const ofOwner = (harm: Harm): Fault => ({
   },
 })
 
-/** It runs for moments between pauses, which lie on both sides of the owner's patience. */
+/**
+ * Lets a machine run briefly between pauses, some shorter and some longer than the owner's timeout.
+ */
 async function slowDown(machine: Machine): Promise<void> {
   for (const share of [0.05, 0.05, 0.3, 1.1, 0.05, 0.3]) {
     machine.setFrozen(true)
@@ -91,7 +96,10 @@ async function slowDown(machine: Machine): Promise<void> {
   }
 }
 
-/** No two of them in the same block. The users read all again, and a scrub finds the rest. */
+/**
+ * Flips bits in different blocks on each machine. The users reread everything, and a scrub finds
+ * the rest.
+ */
 async function flipBits(rig: Rig, machines: readonly Machine[]): Promise<void> {
   await writeBallast(rig, 1)
   await each(machines, (one, first) => one.flipBits(rig.id, { first, stride: FLIP_STRIDE }))
@@ -114,7 +122,7 @@ async function writeBallast({ uri }: Rig, byte: number, ...more: string[]): Prom
   ])
 }
 
-/** Strikes when `c` stands frozen with some of what it had missed, and without the rest. */
+/** Injects a fault while `c` is frozen halfway through a resync. */
 const inResync = (strike: Fault['strike'], more?: Omit<Fault, 'strike'>): Fault => ({
   ...more,
   async strike(rig, machines) {
@@ -189,7 +197,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   'copies-mute': ofAllCopies(MUTE),
   'copies-slow': { owner: 'd', strike: (rig) => each(rig.keepers, slowDown) },
   'copies-rebooted': ofAllCopies(REBOOTED),
-  // The users flush so often that little is ever at stake. An owner does it once in `slowMs`.
+  // The users flush so often that little is ever at risk. An owner flushes once per `slowMs`.
   'copies-rebooted-unflushed': {
     owner: 'd',
     slowMs: 10_000,
@@ -248,7 +256,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     },
     { slowMs: PATIENT_MS },
   ),
-  // The successor has the half-filled copy nearest.
+  // The successor's local replica is the half-filled one.
   'resync-owner-killed': inResync((rig, [a, , c]) =>
     rig.failOver(c, async () => {
       await Promise.all([briefly(KILLED, [a]), FROZEN.end(c)])
@@ -259,7 +267,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   ),
 }
 
-/** On a new volume, while its users work. */
+/** Injects a fault on a new volume while its workloads run. */
 export async function tryFault(rig: Rig, fault: Fault): Promise<void> {
   const owner = rig.machines[fault.owner === 'd' ? 3 : 0]
   if (fault.slowMs) {

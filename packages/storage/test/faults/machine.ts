@@ -11,15 +11,15 @@ import type { EngineSetup, Orders } from './programs/engine.ts'
 import { kill, makeExt4, NODE, ROOT, run, until } from './tools.ts'
 
 const DISK_BYTES = 96 * 2 ** 20
-/** With less, a busy machine seldom gets onto the native path. */
+/** With a shorter time, a busy machine seldom gets onto the native path. */
 export const SLOW_MS = 2_000
 
 /** An engine with its own disk and address. Faults are injected only from outside. */
 export class Machine {
   readonly name: NodeId
-  /** The file below the file system that holds its copies. */
+  /** The image file of the file system that holds its replicas. */
   readonly disk: string
-  /** Where that is mounted. */
+  /** The mount point of that file system. */
   readonly copies: string
   readonly #setup: EngineSetup
   readonly #note: (line: string) => void
@@ -45,7 +45,9 @@ export class Machine {
     await chmod(this.copies, 0o700)
   }
 
-  /** Files of an io_uring are closed some time after the end of their process. */
+  /**
+   * Retries the unmount, because an io_uring's files are closed some time after their process ends.
+   */
   async unmount(): Promise<void> {
     await until(() =>
       run(['umount', this.copies]).then(
@@ -76,7 +78,7 @@ export class Machine {
     this.#note('started')
   }
 
-  /** One at a time. */
+  /** Sends a command to the engine. Only one may be pending at a time. */
   async order<Name extends keyof Orders>(
     name: Name,
     ...args: Parameters<Orders[Name]>
@@ -101,12 +103,14 @@ export class Machine {
     this.#process?.kill(isFrozen ? 'SIGSTOP' : 'SIGCONT')
   }
 
-  /** Its file system writes nothing more, not even its journal, and answers with errors. */
+  /**
+   * Shuts the file system down: it writes nothing more, not even its journal, and returns errors.
+   */
   async failDisk(): Promise<void> {
     await run(['xfs_io', '-x', '-c', 'shutdown', this.copies])
   }
 
-  /** What was not flushed is gone. It stays off until `start`. */
+  /** Cuts the power, which loses unflushed data. The machine stays off until `start`. */
   async losePower(): Promise<void> {
     await this.kill()
     await this.failDisk()
@@ -114,7 +118,7 @@ export class Machine {
     await this.mount()
   }
 
-  /** Silently drops the packets that go to its copies, or that come from them. */
+  /** Silently drops the packets to or from its replicas. */
   async drop(way: 'requests' | 'replies'): Promise<void> {
     const field = way === 'requests' ? 'daddr' : 'saddr'
     const match = `ip ${field} ${this.#setup.channels.listen?.host}`
@@ -140,7 +144,7 @@ export class Machine {
     return join(this.copies, name!, 'image')
   }
 
-  /** One bit in every `stride`th block that holds data, from block `first` on. */
+  /** Flips one bit in every `stride`th block that holds data, starting at block `first`. */
   async flipBits(id: string, { first, stride }: { first: number; stride: number }): Promise<void> {
     const file = await open(this.imageOf(id), 'r+')
     const image = await file.readFile()

@@ -22,8 +22,8 @@ import { kill, ROOT, run, until, withMounted } from './tools.ts'
 import type { Durable } from './users.ts'
 
 /**
- * The log is that of Linux's dm-log-writes: a sector with the count of entries at the last flush,
- * then for each entry a sector with its place, length and flags, and its data.
+ * The log has the format of Linux's dm-log-writes. The first sector holds the entry count at the
+ * last flush. Each entry is a sector with its position, length and flags, followed by its data.
  */
 const SECTOR_BYTES = 4096
 const COUNT_AT = 16
@@ -38,7 +38,7 @@ interface Sector {
   readonly bytes: Uint8Array
 }
 
-/** The writes between two flushes, and the count of entries with the second. */
+/** The writes between two flushes, and the entry count up to and including the second flush. */
 interface Batch {
   readonly sectors: readonly Sector[]
   readonly entries: number
@@ -80,7 +80,9 @@ export async function* tryPowerCuts(rig: Rig, cutsMax: number): AsyncGenerator<v
   await machine.mount()
 }
 
-/** The copy is filled from another: what it got that way must be durable too. */
+/**
+ * Records the write log. The replica is filled from another one, and that data must be durable too.
+ */
 async function record(rig: Rig, machine: Machine): Promise<Told[]> {
   await machine.kill()
   await machine.unmount()
@@ -142,6 +144,6 @@ function apply(disk: string, sectors: readonly Sector[]): void {
   closeSync(file)
 }
 
-/** Into a new file: a loop device that lingers must not be taken for its own. */
+/** Copies into a new file, so that a lingering loop device is not mistaken for this file's. */
 const copy = (from: string, to: string): Promise<void> =>
   run(['cp', '--remove-destination', from, to])

@@ -10,11 +10,16 @@ import { Machine } from './machine.ts'
 import { ROOT, run, until } from './tools.ts'
 import { type Durable, USED_BYTES, Users } from './users.ts'
 
-/** Behind the users' part of the volume: work for a copy that catches up. */
+/**
+ * The space after the workloads' part of the volume, which gives a resyncing replica work to do.
+ */
 export const BALLAST_BYTES: number = 12 * 2 ** 20
-/** No load takes a lease away. For an owner that is dead, the grantor's clock jumps. */
+/**
+ * The TTL is so long that no load makes a lease expire. After an owner is killed, the grantor's
+ * clock jumps.
+ */
 const TTL_MS = 60_000
-/** In a network namespace that nobody else has. */
+/** A fixed port is safe, because the rig has its own network namespace. */
 const PORT = 7_000
 
 /** The test rig: four machines, a lease grantor, and one volume at a time with its users. */
@@ -95,14 +100,14 @@ export class Rig {
     this.uri = await owner.order('attach', this.id, ttlMs)
   }
 
-  /** Resolves when they have found all that was durable. */
+  /** Starts the workloads, and resolves when they have verified all durable data. */
   async startUsers(durable?: Durable): Promise<void> {
     this.#note(`users start from ${JSON.stringify(durable)}`)
     this.users = new Users(this.uri, this.workloads, durable)
     await this.users.start()
   }
 
-  /** Until the users work on the data path that is to be tried. */
+  /** Waits until the workloads use the data path under test. */
   async onPath(): Promise<void> {
     const before = await this.owner.order('look')
     if (before.dataPath !== 'native') return
@@ -110,7 +115,7 @@ export class Rig {
     await until(async () => (await this.owner.order('look')).nativeRequests > before.nativeRequests)
   }
 
-  /** The users die with their owner, and start on its successor. */
+  /** Crashes the workloads with their owner, and restarts them on its successor. */
   async failOver(successor: Machine, death: () => Promise<void>): Promise<void> {
     void this.users.expectErrors()
     await death()
@@ -120,7 +125,7 @@ export class Rig {
     await this.startUsers(this.users.durable)
   }
 
-  /** Until the record says so of all these machines at once. */
+  /** Waits until the lease record shows this state for all these machines at once. */
   async recorded(
     state: CopyState | 'behind',
     machines: readonly Machine[] = this.keepers,
@@ -133,13 +138,16 @@ export class Rig {
     }
   }
 
-  /** All catch up, are equal byte for byte, and another owner finds all that was durable. */
+  /**
+   * Checks that all replicas catch up and are identical, and that another owner finds all durable
+   * data.
+   */
   async conclude(): Promise<void> {
     await this.users.progress()
     await this.recorded('in-sync')
     await this.users.crash()
     await this.owner.order('detach')
-    // A busy machine may have left one behind in the last moment.
+    // A busy machine may have dropped a replica at the last moment.
     const record = decodeRecord((await this.#leases.read(`volume/${this.id}`)).record)
     const [first, ...others] = this.keepers.filter(({ name }) => isInSync(copyOn(record, name)))
     await each(others, (other) => run(['cmp', first!.imageOf(this.id), other.imageOf(this.id)]))
@@ -147,7 +155,7 @@ export class Rig {
     await this.owner.order('remove', this.id)
   }
 
-  /** Of a volume that is closed, before and after. */
+  /** Verifies a volume, which is closed before and after this call. */
   async verify(owner: Machine, durable: Durable): Promise<void> {
     await this.attach(owner)
     const { repairedBytes, lostBytes } = await owner.order('scrub')
@@ -158,7 +166,7 @@ export class Rig {
   }
 }
 
-/** All at once. */
+/** Runs `work` on all machines concurrently. */
 export async function each(
   machines: readonly Machine[],
   work: (machine: Machine, index: number) => Promise<void>,

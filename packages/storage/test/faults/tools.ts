@@ -4,11 +4,11 @@ import { once } from 'node:events'
 import { setTimeout } from 'node:timers/promises'
 import { promisify } from 'node:util'
 
-/** A file system in memory is mounted here, for the rig alone: nothing is left to remove. */
+/** The rig mounts a private tmpfs here, so nothing is left to clean up. */
 export const ROOT = '/dev/shm'
 export const NODE: readonly string[] = [process.execPath, '--conditions=@mycelium/source']
 
-/** Rejects with all that it has said. */
+/** Runs a program. If it fails, the error holds all its output. */
 export async function run(
   [program = '', ...args]: readonly string[],
   signal?: AbortSignal,
@@ -33,7 +33,7 @@ export async function kill(
   if (child?.kill(signal)) await once(child, 'exit')
 }
 
-/** For what has no event. The rig bounds each trial as a whole. */
+/** Polls a condition that has no event. It needs no timeout, because the rig limits each trial. */
 export async function until(isSo: () => boolean | Promise<boolean>): Promise<void> {
   while (!(await isSo())) await setTimeout(5)
 }
@@ -54,8 +54,9 @@ export async function makeExt4(file: string, sizeBytes: number): Promise<void> {
 }
 
 /**
- * What runs a command with a file of FUSE mounted, in a mount namespace of its own. Were the server
- * of that file the last process in the namespace, its end would wait for itself, beyond any signal.
+ * Returns a command prefix that mounts a FUSE-backed file in its own mount namespace. If the FUSE
+ * server were the last process in the namespace, its exit would deadlock, and no signal could end
+ * it.
  */
 export function withMounted(file: string, folder: string): string[] {
   const script = 'mount -t ext4 -o loop "$1" "$2" && chmod 700 "$2" && shift 2 && exec "$@"'

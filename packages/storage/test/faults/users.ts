@@ -14,14 +14,14 @@ const FILE_SYSTEM_BYTES = 32 * MIB
 /** Each round of fio writes the next of these areas, so that earlier ones can be verified. */
 const AREAS = 16
 const AREA_BYTES = MIB
-/** What lies behind is not theirs. */
+/** The workloads use nothing beyond this offset. */
 export const USED_BYTES: number = FILE_SYSTEM_BYTES + AREAS * AREA_BYTES
 
-/** What users were told is durable. */
+/** What the workloads were told is durable. */
 export interface Durable {
-  /** Of fio. */
+  /** The rounds of fio. */
   rounds: number
-  /** In the file system. */
+  /** The steps in the file system. */
   steps: number
 }
 
@@ -30,7 +30,7 @@ export const fioOn = (uri: string): string[] => [
   ...['--verify_state_save=0', `--uri=${uri}`],
 ]
 
-/** Blocks hold their offset and the round, so that one of an earlier round does not pass. */
+/** Each block holds its offset and the round, so that a stale block fails verification. */
 const jobOf = (round: number): string[] => [
   `--name=round${round}`,
   `--offset=${FILE_SYSTEM_BYTES + (round % AREAS) * AREA_BYTES}`,
@@ -40,10 +40,10 @@ const jobOf = (round: number): string[] => [
   `--verify_pattern=%o"round${round}"`,
 ]
 
-/** One run of the users, from a cold start, at which they verify everything, until they crash. */
+/** One run of the workloads, from a cold start that verifies everything until they crash. */
 export class Users {
   readonly durable: Durable
-  /** The last step that was there at the start. */
+  /** The last step that was found at the start. */
   foundSteps = 0
   /** Called when `durable` has grown. */
   onDurable: (() => void) | undefined
@@ -58,7 +58,7 @@ export class Users {
   #fuse: ChildProcess | undefined
   #guest: ChildProcess | undefined
 
-  /** @param durable - absent: the volume is new */
+  /** @param durable - what must be found on the volume; absent for a new volume */
   constructor(uri: string, workloads: readonly Workload[], durable?: Durable) {
     this.#uri = uri
     this.#hasFio = workloads.includes('fio')
@@ -67,25 +67,30 @@ export class Users {
     this.durable = { rounds: 0, steps: 0, ...durable }
   }
 
-  /** Resolves when all that was durable is found. Later errors are unhandled, and end the rig. */
+  /** Resolves when all durable data is verified. Later errors are unhandled, and end the rig. */
   async start(): Promise<void> {
     await Promise.all([this.#startFio(), this.#startGuest()])
   }
 
-  /** Until each has made more durable. */
+  /** Waits until each workload has made more data durable. */
   async progress(): Promise<void> {
     const before = { ...this.durable }
     if (this.#hasFio) await until(() => this.durable.rounds > before.rounds)
     if (this.#guest) await until(() => this.durable.steps >= before.steps + 3)
   }
 
-  /** Their owner is about to go. Resolves when each has ended of an error, or crashed. */
+  /**
+   * Allows errors, because the owner is about to fail. Resolves when each workload has failed or
+   * crashed.
+   */
   async expectErrors(): Promise<void> {
     this.#mayFail = true
     await Promise.all(this.#work)
   }
 
-  /** The disk goes first, so that the file system cannot put itself in order. */
+  /**
+   * Crashes the workloads. The disk goes first, so that the file system cannot shut down cleanly.
+   */
   async crash(): Promise<void> {
     const ended = this.expectErrors()
     this.#crashed.abort()
@@ -115,7 +120,7 @@ export class Users {
 
   async #runFio(): Promise<void> {
     const { signal } = this.#crashed
-    // At full speed it would spend its time starting, and faults would meet no write.
+    // At full speed, fio would spend most of its time starting, and faults would hit no write.
     const options = ['--rate=,4m', '--end_fsync=1']
     while (!signal.aborted) {
       await run([...fioOn(this.#uri), ...options, ...jobOf(this.durable.rounds + 1)], signal)

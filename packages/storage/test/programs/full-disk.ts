@@ -14,7 +14,7 @@ writeFileSync(join(folder, 'filler'), new Uint8Array(3 * MIB))
 await network.start(A)
 await network.engine(A).create(ID, { sizeBytes: 16 * MIB }, [A])
 const guest = await Guest.on(network, A)
-if (!noRing) await guest.natively() // the thread meets it first, then the core
+if (!noRing) await guest.natively() // the native thread hits it first, then the core
 network.engine(A).addEventListener('waiting', ({ detail }) => {
   if (detail.reason === 'full') rmSync(join(folder, 'filler'), { force: true })
 })

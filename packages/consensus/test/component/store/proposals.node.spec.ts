@@ -1,3 +1,4 @@
+/** Tests the on-disk store of proposals. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -16,14 +16,14 @@ import {
 import { DatabaseSync } from 'node:sqlite'
 import { setTimeout } from 'node:timers/promises'
 
-/** Steps whose data stays: the file system has room for so many. */
+/** The number of steps whose data is kept, which is what the file system has room for. */
 const KEPT = 1_000
-/** So that a trial is over before what it may have lost is removed. */
+/** Steps are paced, so that a trial ends before the data that it may have lost is removed. */
 const PACE_MS = 20
 
 interface Store {
   get(step: number): Uint8Array | undefined
-  /** Durable when it returns. */
+  /** The step is durable when this returns. */
   put(step: number): void
 }
 

@@ -1,4 +1,4 @@
-/** `npm run storage-faults`: the whole table, or some of it. */
+/** The program of `npm run storage-faults`, which runs all trials or the selected ones. */
 import { once } from 'node:events'
 import { parseArgs } from 'node:util'
 import { argumentFault, EXIT_MACHINE_LACKS } from '@mycelium/test-support/system'

@@ -8,7 +8,7 @@ import { tryPowerCuts } from '../power-cuts.ts'
 import { Rig } from '../rig.ts'
 import { ROOT, run } from '../tools.ts'
 
-/** Of one fault or cut, which takes seconds. */
+/** The time limit of one fault or power cut, which normally takes seconds. */
 const TRIAL_MS_MAX = 300_000
 const STORY_LINES_MAX = 60
 
@@ -36,7 +36,7 @@ function begin(name: string): void {
   deadline.refresh()
 }
 
-// Shared: a disk that is unmounted here goes from the namespaces of guests too.
+// The mount is shared, so that unmounting a disk here also removes it from the guests' namespaces.
 await run(['mount', '--make-shared', '-t', 'tmpfs', '-o', 'mode=700', 'none', ROOT])
 await run(['ip', 'link', 'set', 'lo', 'up'])
 const rig = new Rig(init, note)
