@@ -27,14 +27,14 @@ beforeEach(() => {
 })
 afterEach(() => parent.remove())
 
-/** Locks and releases. */
+/** Returns true if the directory can be locked, and releases the lock again. */
 async function isFree(path = folder): Promise<boolean> {
   const release = await lockFolder(path, PURPOSE)
   await release?.()
   return release !== undefined
 }
 
-/** While `body` runs, nothing but the lock's file says who has the folder. */
+/** Runs `body` while only the lock file shows that another process holds the directory. */
 async function holdByFile(body: (mark: string) => Promise<void>): Promise<void> {
   const holder = programOf('hold-lock.ts', folder, 'mycelium-disk-other')
   const onLine = (): Promise<void> => body(readFileSync(file, 'utf8'))
@@ -84,7 +84,7 @@ describe('a folder', () => {
 
   test('is free after the end of a holder whose parent never asks how it ended', async () => {
     const [node, ...args] = programOf('hold-lock.ts', folder, PURPOSE)
-    // The shell becomes a program that waits for no child.
+    // The shell replaces itself with a program that never reaps its child.
     const parent = spawn('sh', ['-c', '"$@" & exec sleep 60', 'sh', node, ...args])
     try {
       await once(parent.stdout, 'data')

@@ -43,7 +43,7 @@ afterEach(async () => {
   for (const each of undo.splice(0).reverse()) await each()
 })
 
-/** Has all file handles of this process do as told instead, with the real method at hand. */
+/** Overrides a method of all file handles. The original runs if `method` returns `undefined`. */
 async function replaceMethod(
   name: 'sync' | 'write' | 'read',
   method: (file: FileHandle, ...args: unknown[]) => Promise<unknown> | undefined,

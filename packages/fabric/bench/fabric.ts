@@ -22,7 +22,7 @@ async function startNode(): Promise<Fabric> {
   return fabric
 }
 
-/** Resolves when every one is connected with every other. */
+/** Resolves when all nodes are connected to each other. */
 async function meshed(fabrics: readonly Fabric[]): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>()
   const ask = (): void => {
@@ -35,7 +35,7 @@ async function meshed(fabrics: readonly Fabric[]): Promise<void> {
   await promise
 }
 
-/** One question on a stream of its own. */
+/** Sends one request on a new stream, and waits for the echo. */
 async function askPlain(connection: Connection, question: Uint8Array): Promise<void> {
   const stream = await connection.newStream(PLAIN)
   let bytes = 0
@@ -99,7 +99,7 @@ async function benchRequests(): Promise<object> {
   }
 }
 
-/** Beside bare libp2p hosts of the same making, of which one side of each pair dials once. */
+/** Times mesh formation against identical bare libp2p hosts, where each pair is dialled once. */
 async function benchFormation(): Promise<object> {
   const [ours, plain]: [number[], number[]] = [[], []]
   for (let sample = 0; sample < FORMATIONS; sample++) {

@@ -1,3 +1,4 @@
+/** Simulates the reconnect and link cores of several nodes under faults. */
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
 import { createWorld, type SimulationResult, type World } from '@mycelium/simulator'
@@ -8,20 +9,25 @@ export const name = 'reconnect'
 
 const FAULTS_END_MS = 120_000
 
-/** The longest delay, a dial into the void before it, half-open remains found, and lingering. */
+/**
+ * The time allowed for healing: the longest backoff, a dial that times out before it, and the time
+ * to detect half-open connections and close spare ones.
+ */
 const HEALED_MS = 30_000 + 10_000 + 20_000
 
-/** Quiet time in which nothing may change any more. */
+/** The quiet period after healing, in which no connection may change. */
 const CALM_MS = 60_000
 
-/** Far more than 12 nodes need; a livelock fails. */
+/** The step limit. It is far more than 12 nodes need, so only a livelock exceeds it. */
 const STEPS_MAX = 500_000
 
 /**
- * Nodes that know each other, of some pairs only one the other; crashes, power losses, partitions
- * and connections that end at once; in a third of the seeds one node is revoked. Then all heals,
- * and every pair must use one connection, the same at both ends, and keep it. In a quarter of the
- * seeds there are no faults, all start at once and dial each other: nobody may lose a peer.
+ * Runs one seed. In each pair of nodes, at least one knows the other. The faults are crashes, power
+ * losses, partitions and flapping connections, and a third of these seeds revoke a node. After
+ * healing, each pair must use one connection, the same at both ends, and keep it.
+ *
+ * A quarter of all seeds have no faults: the nodes start together and dial each other, and none may
+ * lose a peer.
  */
 export function simulate(seed: number): SimulationResult {
   const world = createWorld({ seed, network: {} })
@@ -54,7 +60,7 @@ export function simulate(seed: number): SimulationResult {
   return world.result()
 }
 
-/** Of each pair at least one knows the other. */
+/** Chooses the peers that each node knows. In each pair, at least one knows the other. */
 function whoKnowsWhom({ random }: World, names: readonly NodeId[]): Map<NodeId, NodeId[]> {
   const knows = new Map(names.map((node) => [node, [] as NodeId[]]))
   for (const [index, one] of names.entries()) {
@@ -95,7 +101,7 @@ function scheduleFaults(
   }
 }
 
-/** The others learn of it one after the other. */
+/** Revokes a node. The others learn of it at different times. */
 function revoke({ random, clock }: World, nodes: readonly ToyNode[], revoked: NodeId): void {
   const at = random.below(FAULTS_END_MS / 2)
   for (const node of nodes) {
@@ -104,7 +110,7 @@ function revoke({ random, clock }: World, nodes: readonly ToyNode[], revoked: No
   }
 }
 
-/** The connections in use, one for each pair. */
+/** Checks that each pair uses exactly one connection, and returns those connections. */
 function checkAll(nodes: readonly ToyNode[], revoked: NodeId | undefined): string[] {
   const used: string[] = []
   for (const [index, one] of nodes.entries()) {

@@ -3,11 +3,11 @@ import type { NodeId } from '@mycelium/interface'
 import type { World } from '@mycelium/simulator'
 import type { ConnectionName } from '../src/core/links.ts'
 
-/** Milliseconds until a dial into the void, or a ping, is given up: as in the real shell. */
+/** The dial and ping timeouts, which match those of the real fabric. */
 const DIAL_TIMEOUT_MS = 10_000
 const PING_TIMEOUT_MS = 5_000
 
-/** Longest time under way: enough that faults hit dials in the middle. */
+/** The maximum one-way delay. It is long enough for faults to interrupt dials. */
 export const ONE_WAY_MS_MAX = 150
 
 /** A node, as the network sees it. */
@@ -34,16 +34,19 @@ export interface ToyEnd {
   readonly isOutbound: boolean
   isOpen: boolean
   isPinged: boolean
-  /** The dialler's end is not there yet: what is sent waits for it. */
+  /** True while the dialler's end does not exist yet. Pings wait for it. */
   isAwaited: boolean
   other: ToyEnd | undefined
 }
 
-/** Connections as TCP has them: half open after a power loss or a cut, until somebody asks. */
+/**
+ * A simulated network of TCP-like connections. After a power loss or a partition, a connection
+ * stays half open until it is pinged.
+ */
 export class ToyNet {
   readonly world: World
   readonly nodes = new Map<NodeId, ToyHost>()
-  /** Per mille of connections that end for no reason soon after they began. */
+  /** The share of connections, per mille, that close spontaneously soon after opening. */
   flapPerMille = 0
   #groups: readonly (readonly NodeId[])[] | undefined
   #nextName = 1
@@ -79,7 +82,7 @@ export class ToyNet {
   #connect(from: ToyHost, target: ToyHost, incarnation: number, ended: () => void): void {
     const theirs = this.#end(target, from.name, false)
     theirs.isAwaited = true
-    // The dialler knows of it later, and may be dead by then, or cut off.
+    // The dialler learns of the connection later, and may have crashed or been cut off by then.
     this.#later(() => {
       theirs.isAwaited = false
       if (from.incarnation !== incarnation) {
@@ -145,7 +148,7 @@ export class ToyNet {
     this.#later(arrive)
   }
 
-  /** A killed process: its system tells the peers. After a power loss nobody does. */
+  /** Crashes a node. Its kernel closes the connections, except after a power loss. */
   crash(node: ToyHost, { isPowerLoss }: { readonly isPowerLoss: boolean }): void {
     this.world.coverage.hit(isPowerLoss ? 'power loss' : 'crash')
     const ends = [...node.ends.values()]

@@ -28,16 +28,16 @@ const LINKS = {
   connectionsPerPeerMax: 4,
 } as const
 
-/** Dials of one peer in ten seconds that backoff cannot explain. */
+/** The most dials of one peer in ten seconds that backoff can explain. */
 const DIALS_PER_WINDOW_MAX = 30
 const WINDOW_MS = 10_000
 
-/** A node of the simulation: both cores, and the shell that carries their effects out. */
+/** A simulated node, which runs the reconnect and link cores and executes their effects. */
 export class ToyNode {
   readonly name: NodeId
   readonly ends = new Map<number, ToyEnd>()
   isAlive = false
-  /** How often a peer was lost. */
+  /** The number of times that this node lost a peer. */
   downs = 0
   incarnation = 0
   reconnect!: Reconnect
@@ -77,7 +77,7 @@ export class ToyNode {
     this.#dialling.clear()
   }
 
-  /** Is told that a peer is revoked: drops it, and keeps it out. */
+  /** Drops a revoked peer, and refuses it from now on. */
   revoke(peer: NodeId): void {
     this.#refused.add(peer)
     if (!this.isAlive) return
@@ -97,7 +97,7 @@ export class ToyNode {
 
   opened(end: ToyEnd): void {
     this.ends.set(end.name, end)
-    // As the gate of the real shell does: a revocation may have come while it was made.
+    // Check again, as the real fabric does: the peer may have been revoked while connecting.
     if (!this.accepts(end.peer)) {
       this.#net.close(end)
       return
@@ -126,7 +126,7 @@ export class ToyNode {
     return [...this.ends.values()].filter((end) => end.peer === peer && end.isOpen)
   }
 
-  /** The one connection of a pair that both use, if it is the only one. */
+  /** Returns the connection to `peer` if it is the only open one and is in use. */
   usesOne(peer: NodeId): ToyEnd | undefined {
     const ends = this.#openTo(peer)
     const [end] = ends

@@ -21,7 +21,7 @@ async function start(init: Partial<FabricInit> = {}): Promise<Fabric> {
 it('over a relay, between two that cannot reach each other', async () => {
   const relay = await start({ relay: true })
   const via = `${relay.addresses[0]}/p2p-circuit`
-  // It listens nowhere but at the relay, which it must know for that.
+  // This node listens only through the relay, so it must know the relay.
   const hidden = await start({ listen: [via] })
   const caller = await start({ listen: [] })
   await whenever([relay], () => isUp(relay, hidden.nodeId))
@@ -32,12 +32,12 @@ it('over a relay, between two that cannot reach each other', async () => {
   const transport = caller.transport('test-2')
   hidden.transport('test-2').handle(async (_, message) => message)
   expect(await transport.request(hidden.nodeId, question)).toEqual(question)
-  // More than a relay grants to strangers.
+  // This message is larger than a relay's default limit for unknown peers.
   const long = new Uint8Array(transport.messageBytesMax).fill(7)
   expect(await transport.request(hidden.nodeId, long)).toEqual(long)
 })
 
-/** Whether this machine hears its own multicast at all: containers often do not. */
+/** Returns true if this machine receives its own multicast. Containers often do not. */
 async function hasMulticast(port: number): Promise<boolean> {
   const socket = createSocket({ type: 'udp4', reuseAddr: true })
   try {

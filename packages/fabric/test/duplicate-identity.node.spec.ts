@@ -25,7 +25,7 @@ async function connect(from: Fabric, to: Fabric): Promise<void> {
   await meshed([from, to])
 }
 
-/** A node, with a witness of its own that does each step when the test says so. */
+/** Starts a node and a peer that observes it, whose steps the test triggers by hand. */
 async function witnessed(init: Partial<FabricInit> = {}) {
   const [node, witness] = [await start(init), await start()]
   await connect(node, witness)

@@ -112,7 +112,7 @@ describe('the gate', () => {
     expect(transport.send(b.nodeId, bytes('x'))).toBe(false)
     await whenever([a, b], () => !isUp(b, a.nodeId))
     expect(log).toEqual(['b: down'])
-    // The other goes on calling.
+    // The dropped peer keeps dialling.
     await refusals(b, a, 3)
     expect(log).not.toContain('a: up')
     a.learn(b.nodeId, b.addresses)
@@ -131,7 +131,7 @@ describe('the gate', () => {
     a.libp2p.addEventListener('connection:open', () => opened++)
     await expect(dial(a, b)).rejects.toMatchObject({ name: 'DialDeniedError' })
     await refusals(b, a, 2)
-    // Refused by the host itself, before a connection is one.
+    // The libp2p host refused the peer before any connection opened.
     expect(opened).toBe(0)
     banned.clear()
     introduce([a, b])
@@ -253,7 +253,7 @@ async function dial(from: Fabric, to: Fabric): Promise<Connection> {
   return await from.libp2p.dial(to.addresses.map((address) => multiaddr(address)))
 }
 
-/** Asks at each such event of any of them. */
+/** Resolves when `holds` returns true. It is checked at each `type` event of any node. */
 async function happening(
   fabrics: readonly Fabric[],
   type: 'connection:open' | 'connection:close',
@@ -269,7 +269,7 @@ async function happening(
   for (const { libp2p } of fabrics) libp2p.removeEventListener(type, ask)
 }
 
-/** `from` calls so many times, and every time is refused: at once, or as soon as it is in. */
+/** Dials `count` times, and waits for each dial to be refused or closed right after opening. */
 async function refusals(from: Fabric, to: Fabric, count: number): Promise<void> {
   for (let call = 0; call < count; call++) {
     try {

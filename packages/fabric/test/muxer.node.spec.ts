@@ -3,7 +3,7 @@ import { tls, type TLSComponents } from '@libp2p/tls'
 import { expect, it } from 'vitest'
 import { meshed, newFabric } from './kit/hosts.ts'
 
-/** TLS that counts the pieces which it is given: each becomes a record and a packet. */
+/** Wraps TLS to count the buffers that it is given. Each becomes a record and a packet. */
 function countingTls(counted: { pieces: number }) {
   const count = (secured: SecuredConnection): SecuredConnection => {
     const { connection } = secured
@@ -39,6 +39,6 @@ it('a short question and its answer are two packets, also beyond the largest win
     const question = Buffer.alloc(16_000, number)
     expect(question.equals(await echo.request(bob.nodeId, question))).toBe(true)
   }
-  // Six each with yamux as it comes. The rest: grants, and what a new connection says.
+  // Unmodified yamux needs six per request. The margin covers window updates and connection setup.
   expect(counted.pieces).toBeLessThan(3 * requests)
 })

@@ -2,11 +2,11 @@ import type { Connection, Stream } from '@libp2p/interface'
 import { describe, expect, it } from 'vitest'
 import { Outbox, type OutgoingFrame } from '../src/outbox.ts'
 
-/** As much of a stream of libp2p as an outbox uses. */
+/** The part of a libp2p stream that an outbox uses. */
 class ToyStream extends EventTarget {
   readonly sent: number[] = []
   readonly protocol = '/mycelium/toy/1.0'
-  /** Frames until it asks to wait. */
+  /** The number of frames until the stream signals backpressure. */
   room = Infinity
   state: 'open' | 'closed' | 'aborted' = 'open'
 

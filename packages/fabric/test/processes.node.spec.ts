@@ -1,3 +1,4 @@
+/** Tests reconnection when a node's process is killed or frozen. */
 import { describe, expect, it } from 'vitest'
 import type { Fabric } from '../src/index.ts'
 import { introduce, isUp, meshed, newFabric, newKey, whenever } from './kit/hosts.ts'
@@ -26,7 +27,7 @@ describe('five nodes, one of them a process', () => {
     let child = await NodeProcess.start(init)
     const seesIt = (fabric: Fabric): boolean => isUp(fabric, child.nodeId)
     await Promise.all([meshed(fabrics), whenever(fabrics, () => fabrics.every(seesIt))])
-    // Once it has told where it listens, they can call it.
+    // The others can dial the child once it has announced its address.
     await whenever(fabrics, () => fabrics.every(({ known }) => known.length === 4))
     const listen = child.addresses.map(withoutId)
 
@@ -38,7 +39,7 @@ describe('five nodes, one of them a process', () => {
 
     await child.kill()
     await whenever(fabrics, () => !fabrics.some(seesIt))
-    // This time it knows nobody.
+    // This time the child knows no peers.
     child = await NodeProcess.start({ ...init, listen, peers: [] })
     await whenever(fabrics, () => fabrics.every(seesIt))
     for (const fabric of fabrics) {

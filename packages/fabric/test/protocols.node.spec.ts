@@ -1,3 +1,4 @@
+/** Tests transport version negotiation, and peers that violate the protocol. */
 import type { Stream } from '@libp2p/interface'
 import type { NodeId } from '@mycelium/interface'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -11,7 +12,7 @@ afterEach(async () => {
   await Promise.all(started.splice(0).map((fabric) => fabric.stop()))
 })
 
-/** Connected nodes, each with a transport of one name. */
+/** Starts connected nodes, each with a transport of the same name. */
 async function connected(
   ...inits: readonly TransportInit[]
 ): Promise<{ readonly fabrics: Fabric[]; readonly transports: FabricTransport[] }> {
@@ -87,7 +88,7 @@ describe('versions', () => {
 describe('a peer that breaks the rules', () => {
   const MESSAGE_BYTES_MAX = 1_000
 
-  /** A stream to the transport of `to`, in the hands of somebody without manners. */
+  /** Opens a raw stream to the transport of `to`, on which a test can violate the protocol. */
   async function rawStream(from: Fabric, to: Fabric): Promise<Stream> {
     const [connection] = from.libp2p
       .getConnections()

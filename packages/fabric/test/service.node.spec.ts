@@ -1,3 +1,4 @@
+/** Tests the fabric as a service of an existing libp2p host. */
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
 import { identify } from '@libp2p/identify'
 import type { Connection, Libp2p, PrivateKey, Stream } from '@libp2p/interface'
@@ -63,7 +64,7 @@ async function startMember(init?: FabricServiceInit): Promise<Member> {
   return { membership, privateKey, host: await withEcho(host), fabric: host.services.fabric }
 }
 
-/** A host that proves its key, and no membership. */
+/** Starts a host that proves its key but not its membership. */
 async function startUnproven(privateKey: PrivateKey): Promise<Libp2p> {
   const more = { connectionEncrypters: [tls()], services: { identify: identify() } }
   return await withEcho(await createLibp2p({ ...plain, ...more, privateKey }))
@@ -95,7 +96,7 @@ async function expectAnswer(from: FabricService, to: FabricService): Promise<voi
   expect(await from.transport('echo').request(to.nodeId, BYTES)).toEqual(BYTES)
 }
 
-/** Resolves when the other end has ended the stream. */
+/** Sends a message and closes the stream. Resolves when the stream is no longer open. */
 async function sendAndEnd(stream: Stream): Promise<void> {
   stream.send(encodeFrame('message', undefined, [BYTES]))
   await stream.close()

@@ -1,3 +1,4 @@
+/** Runs the message transport compliance suite over libp2p. */
 import type { NodeId } from '@mycelium/interface'
 import { messageTransportCases, type MessageTransportSetup } from '@mycelium/interface/testing'
 import { describe, it } from 'vitest'
@@ -14,8 +15,8 @@ async function setup(): Promise<MessageTransportSetup> {
     fabric.transport('test', { handlersMax: HANDLERS_MAX, messageBytesMax: 100_000 }),
   )
   await Promise.all(fabrics.map((fabric) => fabric.start()))
-  // One of each two calls. Where both do, one connection is closed a second later, and a request
-  // that a case keeps open on it is lost, as the contract allows.
+  // Only one node of each pair dials. If both did, one connection would be closed a second later,
+  // and a request still open on it would be lost, as the contract allows.
   for (const [index, one] of fabrics.entries()) {
     for (const other of fabrics.slice(index + 1)) one.learn(other.nodeId, other.addresses)
   }

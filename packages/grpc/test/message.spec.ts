@@ -15,7 +15,7 @@ import {
   string,
 } from '../src/index.ts'
 
-// Under the conditions of vitest it does not find this itself, and would round large numbers.
+// Under vitest, protobufjs does not find `Long` by itself, and would round large numbers.
 protobuf.util.Long = Long
 protobuf.configure()
 

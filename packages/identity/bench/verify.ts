@@ -16,7 +16,7 @@ import {
   signEnvelope,
 } from '../src/index.ts'
 
-/** Bytes of a fact with its prefix. */
+/** The size of a fact with its prefix. */
 const MESSAGE_BYTES = 300
 const SAMPLES = 31
 const PER_SAMPLE = 40
@@ -30,7 +30,7 @@ const seedOf = (n: number): Uint8Array => {
 }
 const message = new Uint8Array(MESSAGE_BYTES)
 
-/** Microseconds for each call. */
+/** Returns the mean time per call, in microseconds. */
 function timeOf(run: (index: number) => unknown, count: number = PER_SAMPLE): number {
   const start = performance.now()
   for (let index = 0; index < count; index++) run(index)

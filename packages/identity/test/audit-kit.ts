@@ -1,3 +1,4 @@
+/** Helpers that write audit logs in memory, tamper with them and verify them. */
 import { createCrypto, createSigner } from '../src/crypto.ts'
 import { AuditChecker } from '../src/core/audit-checker.ts'
 import type { AuditHead, AuditResult } from '../src/core/audit-checker.ts'
@@ -20,20 +21,20 @@ export const crypto = createCrypto()
 export const own = createSigner(new Uint8Array(32).fill(1))
 export const stranger = createSigner(new Uint8Array(32).fill(2))
 
-/** What lies on the disk: payloads of each segment, by its first number, and of the head. */
+/** The contents of the disk: each segment's payloads by its first entry number, and the head. */
 export interface Image {
   readonly segments: ReadonlyMap<number, readonly Uint8Array[]>
   readonly head: Uint8Array | undefined
 }
 
-/** A core with the disk that its effects make. */
+/** An audit core whose effects are applied to an in-memory disk. */
 export class LogInMemory {
   readonly segments = new Map<number, Uint8Array[]>()
   head: Uint8Array | undefined
   readonly core: AuditCore
   readonly effects: AuditEffect[] = []
   now = 0
-  /** The most that lay there at one time. */
+  /** The peak disk usage. */
   bytesMax = 0
   #bytes = 0
 
@@ -69,7 +70,7 @@ export class LogInMemory {
       this.#bytes -= segmentOf(this.segments.get(effect.segment) ?? []).length
       this.segments.delete(effect.segment)
     }
-    // The head is written beside the one before.
+    // The head counts twice, because a new one is written before the old one is replaced.
     this.bytesMax = Math.max(this.bytesMax, this.#bytes + 2 * (this.head?.length ?? 0))
   }
 }
@@ -90,7 +91,7 @@ export function payloadsOf(bytes: Uint8Array): readonly Uint8Array[] {
   return payloads
 }
 
-/** Bytes of files, by the first number of the segment. */
+/** The contents of segment files, by each segment's first entry number. */
 export type Files = ReadonlyMap<number, Uint8Array>
 
 export function filesOf({ segments }: Image): Files {
@@ -113,7 +114,7 @@ export function check(
   return { result: checker.result(), records }
 }
 
-/** The kind of the problem, or `ok`. */
+/** Verifies a log, and returns the kind of problem found, or `ok`. */
 export function verdictOf(...args: Parameters<typeof check>): string {
   const { result } = check(...args)
   return 'summary' in result ? 'ok' : result.problem.kind
@@ -121,13 +122,15 @@ export function verdictOf(...args: Parameters<typeof check>): string {
 
 export const bodyOf = (payload: Uint8Array): AuditBody => decodeAuditPayload(payload).body
 
-/** An entry as somebody would forge it. */
+/** Encodes a forged entry, which is signed if `signer` is given. */
 export function forge(body: AuditBody, signer?: Signer): Uint8Array {
   const bytes = encodeAuditBody({ ...body, ...(signer && { key: signer.publicKey }) })
   return encodeAuditPayload(bytes, signer?.sign(signedBytes('audit', bytes)))
 }
 
-/** Gives each entry the hash of the one before it, as who changes one would; keeps signatures. */
+/**
+ * Recomputes the hash chain, as an attacker would after changing an entry. Keeps the signatures.
+ */
 export function rechain(payloads: readonly Uint8Array[]): readonly Uint8Array[] {
   const chained: Uint8Array[] = []
   for (const payload of payloads) {

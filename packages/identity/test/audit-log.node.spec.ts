@@ -130,7 +130,7 @@ describe('a log in a folder', () => {
           try {
             return statSync(file(name)).size
           } catch {
-            return 0 // dropped meanwhile
+            return 0 // The segment was deleted meanwhile.
           }
         })
         const bytes = sizes.reduce((sum, size) => sum + size, 0)
@@ -345,7 +345,7 @@ describe('a disk that takes nothing for a while', () => {
     const complaints: unknown[] = []
     const logger: Logger = { log: (level, event) => complaints.push([level, event]) }
     await using log = await createAuditLog({ ...deps, clock: virtual, logger }, { folder })
-    // Entries go to the file, the head cannot get its name.
+    // Entries can still be written, but renaming the new head into place fails.
     rmSync(file('head'))
     mkdirSync(join(file('head'), 'in-the-way'), { recursive: true })
     log.append({ event: 'first' })

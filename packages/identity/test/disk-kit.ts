@@ -1,3 +1,4 @@
+/** Helpers for tests on real disks: temporary directories, child processes and a small tmpfs. */
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -17,13 +18,13 @@ export function makeFolder(): { readonly path: string; remove(): void } {
 const pathOf = (program: string): string => new URL(`programs/${program}`, import.meta.url).pathname
 
 export interface Run {
-  /** Each line that it wrote. */
+  /** The lines that the program printed. */
   readonly lines: readonly string[]
-  /** What it wrote to standard error. */
+  /** The program's standard error. */
   readonly complaint: string
 }
 
-/** Runs a program until it has written so many lines, and kills it in the middle of its work. */
+/** Runs a program until it has printed `linesMax` lines, then kills it. */
 export function runUntilKilled(
   program: string,
   args: readonly string[],
@@ -50,11 +51,11 @@ export function runUntilKilled(
 }
 
 const mounting = spawnSync('unshare', ['--mount', 'mount', '-t', 'tmpfs', 'none', '/mnt'])
-/** Why {@link runOnSmallDisk} cannot be used here; empty: it can. */
+/** Why {@link runOnSmallDisk} cannot be used here, or an empty string if it can. */
 export const noSmallDisk: string =
   mounting.status === 0 ? '' : ' (not tried: needs the right to mount)'
 
-/** Runs a program whose first argument is a folder on a file system of its own of this size. */
+/** Runs a program whose first argument is a private tmpfs of the given size. */
 export function runOnSmallDisk(
   program: string,
   { mountPoint, bytes }: { readonly mountPoint: string; readonly bytes: number },

@@ -25,7 +25,7 @@ import { DocumentError, TokenError } from '../src/errors.ts'
 import { decodeCanonical, encodeCanonical, type CborValue } from '../src/wire.ts'
 import { crypto } from './kit/documents.ts'
 
-/** Inputs to the decoders in all. */
+/** The total number of fuzz inputs to the decoders. */
 const FUZZ_INPUTS = searchSize(32_000, 160_000)
 const FUZZ_SEED = 20_260
 
@@ -223,19 +223,22 @@ describe.each(formats)('$name', ({ values: arbitrary, encode, decode }) => {
         throw error
       }
       accepted++
-      // White space in a token is no part of it.
+      // Whitespace in a token is ignored.
       const text = Buffer.from(input).toString('latin1').replaceAll(/\s/g, '')
       const expected = input[0] === 0x6d ? Buffer.from(text, 'latin1') : input
       expect(Buffer.from(encode(value)).equals(expected)).toBe(true)
     }
-    // Also changes of one byte in a key are other documents, so some of them get through.
+    // Some mutations, such as a changed byte in a key, yield another valid document.
     expect(accepted).toBeGreaterThan(0)
   })
 })
 
 type SeededRandom = ReturnType<typeof createSeededRandom>
 
-/** One to four changes: bits, bytes, cuts, repetitions, heads of other types, or noise alone. */
+/**
+ * Applies one to four mutations: bit flips, changed bytes, cuts, repetitions, CBOR headers of other
+ * types, or pure noise.
+ */
 function damaged(sample: Uint8Array, random: SeededRandom): Uint8Array {
   let input = Uint8Array.from(sample)
   for (let changes = 1 + random.below(4); changes > 0; changes--) {

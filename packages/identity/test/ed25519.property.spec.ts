@@ -25,7 +25,7 @@ const challenge = (...parts: readonly Uint8Array[]): bigint =>
 const times = (point: EdwardsPoint, scalar: bigint): EdwardsPoint =>
   point.multiplyUnsafe(scalar % ORDER)
 
-/** The rule, word by word, with the points of noble. */
+/** Implements the verification rule literally, with noble's point arithmetic. */
 function isValidByTheRule(key: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
   const [r, s] = [signature.slice(0, 32), numberOf(signature.slice(32))]
   if (s >= ORDER) return false
@@ -50,7 +50,7 @@ interface Signed {
 const scalar = fc.bigInt({ min: 1n, max: ORDER - 1n })
 const eighth = fc.oneof(fc.constant(0n), fc.bigInt({ min: 0n, max: 7n }))
 
-/** Key and R with parts of small order of one's choice. */
+/** Signatures whose key and R have chosen small-order components. */
 const signed: fc.Arbitrary<Signed & { readonly isPlain: boolean }> = fc
   .record({ a: scalar, r: scalar, t: eighth, u: eighth, message: fc.uint8Array({ maxLength: 40 }) })
   .map(({ a, r, t, u, message }) => {
@@ -111,7 +111,10 @@ const mutated: fc.Arbitrary<Signed> = fc
     }
   })
 
-/** Of small order on purpose: S = 0 and such hold for many messages by the equation alone. */
+/**
+ * Deliberately small-order inputs. With S = 0, for example, the equation alone holds for many
+ * messages.
+ */
 const degenerate: fc.Arbitrary<Signed> = fc.record({
   key: special,
   message: fc.uint8Array({ maxLength: 4 }),
@@ -145,7 +148,7 @@ describe('verify', () => {
       }),
       { numRuns: searchSize(300, RUNS) },
     )
-    // Noble's equation has the cofactor in either mode.
+    // Noble uses the cofactored equation in both of its modes.
     expect(differences).toBeGreaterThan(0)
   })
 })

@@ -1,3 +1,4 @@
+/** Tests the libp2p encrypter against a man in the middle, replays and floods, on loopback. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
@@ -19,7 +20,7 @@ import type { TestNode, TestNodeInit } from './kit/libp2p-node.ts'
 const PROTOCOL = `${HANDSHAKE_PROTOCOL}/tls/1.0.0`
 type Multiaddr = ReturnType<Libp2p['getMultiaddrs']>[number]
 
-/** Code of `/p2p/`. */
+/** The multiaddr code of `/p2p/`. */
 const P2P = 421
 
 const stops: (() => unknown)[] = []
@@ -33,7 +34,7 @@ async function start(init: TestNodeInit = {}): Promise<TestNode> {
   return node
 }
 
-/** A node that does TLS as it should, and what it likes behind it. */
+/** Starts a node that completes TLS correctly, and then hands the stream to `behind`. */
 async function startAttacker(
   behind: (stream: MessageStream, isInbound: boolean) => void,
 ): Promise<Libp2p> {
@@ -53,7 +54,7 @@ async function startAttacker(
               ? await inner.secureInbound(connection, options)
               : await inner.secureOutbound(connection, options)
             behind(secured.connection, isInbound)
-            // Libp2p must not begin to speak: what goes over the stream is ours.
+            // Keep the upgrade pending, so that libp2p writes nothing to the stream.
             const closed = Promise.withResolvers<never>()
             secured.connection.addEventListener('close', () => closed.reject(new Error('closed')))
             return closed.promise
@@ -95,7 +96,7 @@ describe('somebody in the middle with TLS keys of its own', () => {
         outbound.resolve(stream)
         return
       }
-      // Its own connection to the victim's peer; everything is passed on, both ways.
+      // The attacker dials the victim's peer, and forwards everything in both directions.
       void middle.dial(addressOf(first.libp2p)).catch(() => undefined)
       const reader = createFrameReader()
       void outbound.promise.then((other) => {
@@ -110,7 +111,7 @@ describe('somebody in the middle with TLS keys of its own', () => {
         other.addEventListener('close', () => stream.abort(new Error('closed')))
       })
     })
-    // Told the right node, TLS itself sees through it; told only an address, the proof does.
+    // If the address names the expected node, TLS detects the attacker. Otherwise the proof does.
     const bare = addressOf(middle).decapsulateCode(P2P)
     const wrong = bare.encapsulate(`/p2p/${first.membership.node}`)
     await expect(second.libp2p.dial(wrong)).rejects.toThrow()
@@ -173,7 +174,7 @@ describe('behind a right TLS', () => {
     const { text } = await member.membership.createToken()
     await other.membership.join(text, { dial: () => other.libp2p.dial(addressOf(member.libp2p)) })
     await other.libp2p.hangUp(member.libp2p.peerId)
-    // What the member says to somebody that it dials is recorded, then sent to another member.
+    // Record what the member sends when it dials, then replay that to another member.
     const recorded: Uint8Array[] = []
     const listener = await startAttacker((stream) => {
       const reader = createFrameReader()
@@ -222,7 +223,7 @@ describe('without the proof of membership', () => {
 })
 
 describe('a flood of half-open handshakes', () => {
-  /** Speaks until the encryption is chosen, and says no more. */
+  /** Opens a connection that negotiates the encryption protocol and then stays silent. */
   async function halfOpen(address: Multiaddr, localAddress: string): Promise<Socket> {
     const [, , host = '', , port = ''] = address.toString().split('/')
     const socket = connect({ host, port: Number(port), localAddress })
@@ -239,7 +240,7 @@ describe('a flood of half-open handshakes', () => {
   }
 
   test('takes so many places and no more; then members get in again', async () => {
-    // No deadline ever comes: places get free because the flood hangs up.
+    // No timeout ever fires, so slots are freed only when the flood disconnects.
     const clock = { ...createSystemClock(), schedule: () => () => undefined }
     const [member, other] = [await start({ clock }), await start()]
     await member.membership.createNetwork({ name: 'home' })
@@ -259,7 +260,7 @@ describe('a flood of half-open handshakes', () => {
     await expect(dial(other, member)).rejects.toThrow()
 
     for (const socket of sockets) socket.destroy()
-    // Each that ends is one refusal: the places are free when all have.
+    // Each closed connection counts as one refusal. All slots are free once all are counted.
     await until([member], () => reasonsOf(member).length >= 16 + 1 + HALF_OPEN_MAX)
     await dial(other, member)
     expect(isConnected(other, member)).toBe(true)

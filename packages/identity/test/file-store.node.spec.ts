@@ -92,7 +92,7 @@ describe('privacy', () => {
     chmodSync(file('tokens'), 0o604)
     await using(async (store) => {
       assert.equal(await codeOf(() => store.read('tokens')), 'ERR_IDENTITY_UNSAFE_PATH')
-      // What is written is a new file, private again.
+      // A write creates a new file, which is private again.
       await store.write('tokens', bytesOf('new'))
       assert.equal(textOf(await store.read('tokens')), 'new')
     })
@@ -115,7 +115,7 @@ describe('privacy', () => {
         assert.equal(await codeOf(() => store.read('tokens')), 'ERR_IDENTITY_UNSAFE_PATH')
       }
       rmSync(file('tokens'), { recursive: true })
-      // Writing replaces a link, also one in the place of the unfinished file: never its target.
+      // A write replaces a symlink, even one at the temporary path, and never changes its target.
       symlinkSync(secret, file('tokens'))
       symlinkSync(secret, file('tokens.new'))
       const before = readFileSync(secret)
@@ -222,7 +222,7 @@ describe('kill -9 in the middle of writes', () => {
         const facts = (await store.facts()).map(textOf)
         const newest = Number(facts.at(-1)?.slice(1))
         assert.ok(newest >= acknowledged, `fact ${newest} of ${acknowledged}`)
-        // Whole groups, without a gap, up to the newest.
+        // The facts must form complete groups, without a gap, up to the newest.
         const oldest = Number(facts[0]?.slice(1))
         const expected = Array.from({ length: newest - oldest + 1 }, (_, i) => oldest + i)
         assert.deepEqual(

@@ -1,3 +1,4 @@
+/** Tests running a handshake over a stream, including its timeout and leftover bytes. */
 import type { MessageStream } from '@libp2p/interface'
 import { createSeededRandom, createVirtualClock } from '@mycelium/simulator'
 import { describe, expect, test } from 'vitest'
@@ -19,12 +20,12 @@ const callbacks: HandshakeCallbacks = {
   learned: () => undefined,
 }
 
-/** One end of a stream as libp2p has them, as far as a handshake uses it. */
+/** One end of a libp2p stream, with only the parts that a handshake uses. */
 class End extends EventTarget {
   status = 'open'
   readonly rest: number[] = []
   other: End | undefined
-  /** What is sent together arrives together. */
+  /** The bytes held back so that they arrive together. */
   #held: number[] | undefined
 
   send(data: Uint8Array): boolean {

@@ -12,7 +12,7 @@ function onDisk(): Promise<IdentityStoreSetup> {
   let copies = 0
   return Promise.resolve({
     open: () => createFileStore({ folder }),
-    // What lies there now, as the death of the process would leave it.
+    // Copy the current files, which is what a process crash would leave.
     crash: () => {
       const copy = join(parent, `copy-${++copies}`)
       cpSync(folder, copy, { recursive: true })

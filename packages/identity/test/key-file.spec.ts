@@ -10,7 +10,7 @@ const random: Random = createSeededRandom(1)
 const seed = Uint8Array.from(randomBytes(32))
 const { publicKey } = createSigner(seed)
 const kind = 'node-key'
-/** The cheapest that is allowed: 16 MiB and 40 ms. */
+/** The lowest allowed cost, which takes 16 MiB and 40 ms. */
 const costLog2 = 14
 const passphrase = 'correct horse'
 const plain = await sealKeyFile({ random }, { kind, seed })
@@ -109,7 +109,7 @@ describe('a key file', () => {
 
   test('takes the cost of the advice if none is given', async () => {
     const file = await sealKeyFile({ random }, { kind, seed, passphrase })
-    // The text "costLog2" and then 17 in CBOR.
+    // Look for the text "costLog2" followed by 17 in CBOR.
     assert.ok(has(file, Uint8Array.of(...new TextEncoder().encode('costLog2'), 17)))
     assert.deepEqual((await openKeyFile(file, { kind, passphrase })).seed, seed)
   })

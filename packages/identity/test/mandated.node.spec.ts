@@ -1,3 +1,4 @@
+/** Tests a network in which a mandate limits what a single authority can change. */
 import { expect, onTestFinished, test } from 'vitest'
 import { mandatedOf } from '../src/membership.ts'
 import { dial, isConnected, startNode, type TestNode, until } from './kit/libp2p-node.ts'

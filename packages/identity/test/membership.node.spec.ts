@@ -274,7 +274,8 @@ describe('a rotation of the network key', () => {
     await second.membership.rotateNetworkKey('emergency')
     await until([third], () => rotations(third) === 2)
     await second.membership.renew()
-    // Its certificate is of an epoch that nobody who was away can know: it is brought along.
+    // The certificate is of a key epoch that absent nodes cannot know, so the rotations accompany
+    // it.
     expect(second.membership.status().network?.certificate.epoch).toBe(2)
   })
 })
@@ -291,7 +292,7 @@ describe('a rotation of a node’s key', () => {
       const authorities = first.membership.status().network?.authorities ?? []
       return authorities.includes(next) && !authorities.includes(old)
     })
-    // It goes on under the old key until it is started anew.
+    // The node keeps using the old key until it restarts.
     expect(isConnected(second, first)).toBe(true)
     await second.membership.renew()
     await second.destroy()
@@ -321,7 +322,7 @@ describe('a rotation of a node’s key', () => {
   test('that a crash cut in two is finished at the next start', async () => {
     const disk = createMemoryDisk()
     const store = disk.open()
-    // The power goes when the next key is noted, before it is in its place.
+    // Simulate a power loss after the next key is recorded, but before it replaces the old one.
     const failing = new Proxy(store, {
       get(target, key) {
         if (key !== 'write') return bound(target, key)
@@ -354,7 +355,7 @@ describe('a disk', () => {
     const [second, third] = [await start(), await start()]
     const release = disk.hold()
     const joining = second.membership.join(text, { dial: () => dial(second, first) })
-    // As far as the use of the token: it waits for the disk.
+    // The join proceeds until the token's use must be written, and then waits for the disk.
     await until([second], () => second.libp2p.getDialQueue().length === 1)
     expect(second.membership.state).toBeUndefined()
     release()
@@ -368,7 +369,7 @@ describe('a disk', () => {
     ])
     const refused = third.membership.join(text, { dial: () => dial(third, again) })
     await expect(refused).rejects.toThrow('the token was used by another node before')
-    // The node that used it comes in by its certificate.
+    // The node that used the token connects with its certificate.
     await dial(second, again)
     await until([again], () => isConnected(again, second))
   })

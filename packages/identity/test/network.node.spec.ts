@@ -1,3 +1,4 @@
+/** Tests joining, renewal and revocation between real libp2p nodes. */
 import { afterEach, describe, expect, test } from 'vitest'
 import type { NetworkId } from '../src/core/model.ts'
 import { JoinError } from '../src/errors.ts'
@@ -17,7 +18,7 @@ afterEach(async () => {
   await Promise.all(nodes.splice(0).map((node) => node.destroy()))
 })
 
-/** By a token of `issuer`, dialled at the address inside it. */
+/** Joins with a new token from `issuer`, by dialling the address in the token. */
 async function join(node: TestNode, issuer: TestNode, init?: CreateTokenInit): Promise<NetworkId> {
   const { text } = await issuer.membership.createToken(init)
   return joinBy(node, issuer, text)
@@ -51,7 +52,7 @@ describe('three nodes', () => {
     expect(await join(second, first)).toBe(network)
     await until([second], () => second.membership.status().network?.isAuthority === true)
     expect(membersOf(second)).toEqual([first.membership.node])
-    // The dialling side is done first: its last message is on the way.
+    // The dialler finishes first, while its last message is still in flight.
     await until([first], () => membersOf(first).includes(second.membership.node))
 
     await first.destroy()
@@ -95,7 +96,7 @@ describe('three nodes', () => {
     for (const member of [first, second]) {
       await expect(dial(foreign, member)).rejects.toThrow('refused by the peer: wrong-network')
       await expect(dial(member, foreign)).rejects.toThrow('wrong-network')
-      // Without a network there is nothing to say.
+      // A node without a network cannot start a handshake.
       await expect(dial(stranger, member)).rejects.toThrow('member of no network')
       await expect(dial(member, stranger)).rejects.toThrow('wrong-network')
       expect(member.audit).toContainEqual(

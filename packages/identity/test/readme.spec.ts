@@ -15,7 +15,7 @@ function chapter(name: string): string {
   return body
 }
 
-/** Cells of the tables of a chapter, without their heads. */
+/** Returns the table cells of a README section, without the header row. */
 function tableOf(name: string): string[][] {
   return chapter(name)
     .split('\n')

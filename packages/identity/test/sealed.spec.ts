@@ -1,3 +1,4 @@
+/** Tests secrets that are encrypted for one node and one purpose. */
 import { expect, it } from 'vitest'
 import { createSigner, nodeIdOf, openSealed, sealForNode } from '../src/index.ts'
 

@@ -13,7 +13,7 @@ const hex = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex
 const limits = { bytesMax: 1_000 }
 
 describe('canonical CBOR', () => {
-  // RFC 8949, appendix A.
+  // These vectors are from RFC 8949, appendix A.
   it.each([
     ['00', 0],
     ['17', 23],

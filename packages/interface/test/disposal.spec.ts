@@ -3,7 +3,9 @@ import { AsyncDisposableStack as StandIn } from '../src/disposal.ts'
 
 const { AsyncDisposableStack: Native } = globalThis as { AsyncDisposableStack?: typeof StandIn }
 
-/** The global is the model: what holds of it must hold of the stand-in. */
+/**
+ * The same tests run on the native class, if there is one, to show that the stand-in matches it.
+ */
 const stacks = [
   ['the stand-in', StandIn],
   ...(Native === undefined ? [] : [['the global', Native] as const]),
@@ -23,7 +25,7 @@ describe.each(stacks)('AsyncDisposableStack, %s', (_, AsyncDisposableStack) => {
     expect(stack.adopt('adopt', slowly)).toBe('adopt')
     expect(stack.defer(() => slowly('defer'))).toBe(undefined)
     const disposed = stack.disposeAsync()
-    expect(log).toEqual(['defer begins']) // at once
+    expect(log).toEqual(['defer begins']) // Disposal starts synchronously.
     expect(await disposed).toBe(undefined)
     const order = ['defer', 'adopt', 'use'].flatMap((name) => [`${name} begins`, `${name} ends`])
     expect(log).toEqual(order)

@@ -31,7 +31,7 @@ it('a signal removes all its listeners, also after a garbage collection', async 
   for (const name of ['first', 'last']) {
     bell.addEventListener('rung', () => heard.push(name), { signal: end.signal })
   }
-  await setImmediate() // what is held weakly stays for the turn in which it was made
+  await setImmediate() // Weakly held objects survive the turn in which they were created.
   setFlagsFromString('--expose-gc')
   runInNewContext('gc()')
   end.abort()

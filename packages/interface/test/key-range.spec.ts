@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { KEY_BYTES_MAX, keyRangeAfter, type KeyRange, RANGE_BOUND_BYTES_MAX } from '../src/index.ts'
 
-/** Where the last byte, or the last half of a surrogate pair, is not simply one less. */
+/** Boundary code points, whose predecessor differs in more than the last byte or surrogate. */
 const POINTS = [0, 0x61, 0x7f, 0x80, 0x7ff, 0x800, 0xd7ff, 0xe000, 0xffff, 0x10000, 0x10ffff]
 const characters = POINTS.map((point) => String.fromCodePoint(point))
 const pairs = characters.flatMap((one) => characters.map((other) => one + other))

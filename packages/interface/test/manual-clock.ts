@@ -5,7 +5,7 @@ interface Job {
   readonly callback: () => void
 }
 
-/** Time that moves when told; this package rests on none that has a clock. */
+/** A manually advanced clock. This package cannot depend on the simulator's. */
 export class ManualClock implements Pick<Clock, 'now' | 'schedule'> {
   readonly #jobs = new Set<Job>()
   #now = 0
@@ -20,7 +20,7 @@ export class ManualClock implements Pick<Clock, 'now' | 'schedule'> {
     return () => this.#jobs.delete(job)
   }
 
-  /** Runs what falls due, in order, each at its own time. */
+  /** Advances the clock, and runs each due timer in order at its scheduled time. */
   elapse(ms: number): void {
     const end = this.#now + ms
     for (let job = this.#next(end); job !== undefined; job = this.#next(end)) {

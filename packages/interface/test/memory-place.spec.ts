@@ -1,3 +1,4 @@
+/** Runs the witness (place) compliance suite on the in-memory implementation. */
 import { expect, it } from 'vitest'
 import { createMemoryPlace, placeCases } from '../src/testing.ts'
 

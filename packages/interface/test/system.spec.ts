@@ -1,3 +1,4 @@
+/** Tests the system clock and the system random source. */
 import { uptime } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import {

@@ -35,11 +35,11 @@ export interface NodeOptions extends Omit<RaftInit, 'storage' | 'appliedIndex' |
   readonly syncMsMax: number
   /** The longest delay before committed entries are applied, with `isAsync`. */
   readonly applyMsMax: number
-  /** Entries applied at once. */
+  /** The maximum number of entries applied at once. */
   readonly applyCountMax: number
-  /** Entries applied between snapshots. */
+  /** The number of entries applied between snapshots. */
   readonly snapshotEvery: number
-  /** Entries kept before a snapshot, for followers that are slow. */
+  /** The number of entries kept before a snapshot, for slow followers. */
   readonly keptEntries: number
   /** Whether the input of one millisecond is processed as one batch. */
   readonly gathersTurns: boolean

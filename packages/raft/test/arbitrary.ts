@@ -1,4 +1,4 @@
-/** Values of the protocol for property tests. */
+/** Generators of protocol values for property tests. */
 import fc from 'fast-check'
 import type {
   Entry,
@@ -31,7 +31,7 @@ const proposal: fc.Arbitrary<Proposal> = fc.oneof(
   fc.record({ kind: fc.constant('change'), change }),
 )
 
-/** That follow each other from `first` on. */
+/** Generates consecutive entries that start at index `first`. */
 const entriesFrom = (first: number): fc.Arbitrary<readonly Entry[]> => {
   return fc
     .array(fc.tuple(number, proposal), { maxLength: 5 })

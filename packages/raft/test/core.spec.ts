@@ -308,7 +308,7 @@ describe('raw node', () => {
     feed(3, [entry(3, 2)])
     const last = feed(4, [entry(2, 2)])
     node.persisted(first.number)
-    // It would be read from the storage, which may have the one of term 3 there.
+    // The entry would be read from storage, which may still hold the one of term 3 at that index.
     node.step({
       type: 'vote-response',
       from: 'b',

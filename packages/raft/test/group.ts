@@ -36,7 +36,7 @@ export class Group {
     this.#seed = seed
   }
 
-  /** Voters are single letters. All hold one snapshot at 1/1. */
+  /** Starts one voter for each letter of `ids`, all with a snapshot at term 1, index 1. */
   static start(ids: string, init: Omit<RaftInit, 'storage'> = {}, seed = 1): Group {
     const group = new Group(init, seed)
     const voters = [...ids]
@@ -49,7 +49,7 @@ export class Group {
     return group
   }
 
-  /** One that knows nothing. */
+  /** Adds a member with empty storage. */
   add(id: RaftId): void {
     this.#boot(id, new MemoryStorage())
   }
@@ -84,7 +84,7 @@ export class Group {
     return this.raw(id).status()
   }
 
-  /** Entries of the durable log. */
+  /** Returns the entries of the durable log. */
   entries(id: RaftId): readonly Entry[] {
     const { firstIndex, lastIndex } = this.storage(id)
     return this.storage(id).entries(firstIndex, lastIndex + 1, Infinity)
@@ -94,7 +94,7 @@ export class Group {
     return this.entries(id).map(({ term }) => term)
   }
 
-  /** What was applied, without empty entries and changes. */
+  /** Returns the applied texts, without empty entries and membership changes. */
   texts(id: RaftId): readonly string[] {
     const { applied } = this.#member(id)
     const texts = applied.map((entry) =>
@@ -114,7 +114,7 @@ export class Group {
     this.pump(id)
   }
 
-  /** An append of a leader that is not there. */
+  /** Delivers an append from an imaginary leader. */
   feed(
     id: RaftId,
     previous: EntryId,
@@ -160,7 +160,7 @@ export class Group {
     this.pump(id)
   }
 
-  /** Snapshot of all that is applied, and nothing before it. */
+  /** Takes a snapshot of everything applied, and discards the log up to it. */
   compact(id: RaftId): void {
     const { storage, raw } = this.#member(id)
     const { applied: index, membership } = raw.status()
@@ -177,7 +177,7 @@ export class Group {
     this.#cut.clear()
   }
 
-  /** Makes `id` the leader, by the votes of all. */
+  /** Makes `id` the leader, with the votes of all members. */
   elect(id: RaftId): void {
     for (const other of this.#members.keys()) this.raw(other).forgetLeader()
     this.campaign(id)
@@ -186,7 +186,7 @@ export class Group {
 
   // ---- ready
 
-  /** Carries out all there is to do at once. */
+  /** Executes all of a member's pending `Ready`s synchronously. */
   pump(id: RaftId): void {
     const { raw } = this.#member(id)
     for (let round = 0; raw.hasReady; round++) {
@@ -219,7 +219,7 @@ export class Group {
     }
   }
 
-  /** Takes what `id` has sent off the wire. */
+  /** Removes and returns the undelivered messages from `id`. */
   out(id: RaftId): readonly Message[] {
     const out = this.#wire.filter(({ from }) => from === id)
     this.#wire = this.#wire.filter(({ from }) => from !== id)
@@ -235,7 +235,7 @@ export class Group {
     }
   }
 
-  /** Delivers until nothing is on its way. */
+  /** Delivers messages until none is in flight. */
   settle(): void {
     for (let round = 0; this.#wire.length > 0; round++) {
       if (round > ROUNDS_MAX) throw new Error('messages find no end')

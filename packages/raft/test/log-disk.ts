@@ -27,11 +27,11 @@ const NEW_LOG: Omit<FoundLog, 'entries' | 'last'> = {
   position: { segment: 1, offset: FORMAT.alignment, frame: 1 },
 }
 
-/** Files of one disk. Writes are durable; tearing them is for the test. */
+/** The files of one disk. Writes are durable, and tests tear them explicitly. */
 export class LogDisk {
-  /** By number; zeros up to {@link SEGMENT_BYTES}. */
+  /** The segments by number, padded with zeros to {@link SEGMENT_BYTES}. */
   readonly segments = new Map<number, Uint8Array>()
-  /** By name. */
+  /** The names of the snapshot files. */
   readonly snapshots = new Set<string>()
 
   copy(): LogDisk {
@@ -63,7 +63,7 @@ export class LogDisk {
     return reader.finish()
   }
 
-  /** As a shell would, but with snapshots that have no bytes. */
+  /** Recovers the log as the real one does, except that snapshots have no data. */
   recover(): { readonly storage: MemoryStorage; readonly writer: LogWriter } {
     const found = this.find()
     const isThere = ({ id }: Snapshot): boolean => this.snapshots.has(snapshotName(id))
@@ -84,7 +84,7 @@ export function newWriter(): LogWriter {
   return new LogWriter(INIT, NEW_LOG)
 }
 
-/** What a log should hold. */
+/** A model of what a log should contain. */
 export class LogModel {
   hardState: HardState = NEW_LOG.hardState
   snapshot: ReferredSnapshot | undefined
@@ -122,7 +122,7 @@ export class LogModel {
     this.lastIndex = first.index + entries.length - 1
   }
 
-  /** Is it all there, and nothing else? */
+  /** Checks that `storage` holds exactly what the model expects. */
   check(storage: MemoryStorage): void {
     const { term, vote, commit } = this.hardState
     const snapshotIndex = this.snapshot?.id.index ?? 0
@@ -131,7 +131,7 @@ export class LogModel {
     expect(storage.membership.voters).toEqual(this.snapshot?.membership.voters ?? [])
     expect(storage.lastIndex).toBe(this.lastIndex)
     expect(storage.firstIndex).toBeLessThanOrEqual(snapshotIndex + 1)
-    // The first entry that is found only tells the term before the others.
+    // The first entry found only supplies the term that precedes the others.
     expect(storage.firstIndex).toBeLessThanOrEqual(this.keepFrom + 1)
     const { firstIndex } = storage
     const all = [...this.entries.values()].filter(({ index }) => index >= firstIndex)

@@ -1,3 +1,4 @@
+/** Tests that the log's files recover correctly after crashes, torn writes and corruption. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { FILE_HEAD_BYTES } from '../src/core/file-headers.ts'
@@ -64,7 +65,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
     arbitrary: fc.record({ kind: fc.constant('kept' as const), back: fc.nat(4), keeps: fc.nat(9) }),
   },
 )
-/** What is written as one frame. */
+/** Batches of steps. Each batch is written as one frame. */
 const batches = fc.array(fc.array(step, { minLength: 1, maxLength: 3 }), {
   minLength: 1,
   maxLength: 12,
@@ -75,7 +76,7 @@ function membershipOf(index: number): Membership {
   return { voters: [`v${index}`], ...none }
 }
 
-/** Makes items of steps, as a member of a group would give them. */
+/** Turns steps into the log items that a Raft member would write. */
 class Author {
   #term = 1
   #last = 0
@@ -98,7 +99,7 @@ class Author {
         this.#commit = Math.min(this.#last, this.#commit + one.commits)
         return undefined
       case 'received': {
-        // It may replace entries of this log that are not committed.
+        // A received snapshot may replace uncommitted entries.
         const index = this.#commit + one.ahead
         this.#term++
         this.#last = this.#commit = this.#snapshot = index
@@ -139,7 +140,7 @@ function record(one: LogRecord): LogItem {
   return { type: 'record', record: one }
 }
 
-/** Writes all; calls back around each frame. */
+/** Writes all batches, and calls the hooks before each frame and after each removal. */
 function writeAll(
   list: readonly (readonly Step[])[],
   around: {
@@ -198,7 +199,7 @@ describe('a log of several files', () => {
         })
         const { storage, writer } = disk.recover()
         model.check(storage)
-        // And another one fits behind.
+        // Check that the recovered log accepts another entry.
         const { term } = model.hardState
         const index = model.lastIndex + 1
         const item = record({ entries: [{ kind: 'normal', term, index, data: new Uint8Array(9) }] })
@@ -221,7 +222,7 @@ describe('a log of several files', () => {
             const bytes = tear(frame, way)
             const torn = disk.copy()
             torn.write({ ...frame, bytes })
-            // What is missing may be nothing but padding.
+            // The frame is still complete if only padding was lost.
             const end = contentEnd(frame.bytes)
             const isWhole =
               Buffer.compare(bytes.subarray(0, end), frame.bytes.subarray(0, end)) === 0
@@ -235,7 +236,7 @@ describe('a log of several files', () => {
   })
 })
 
-/** Three segments, of which the last one is written to. */
+/** A log of three segments, the last of which is still open. */
 const LOG: readonly (readonly Step[])[] = [
   [{ kind: 'entries', back: 0, sizes: [100, 100, 100] }],
   [{ kind: 'entries', back: 1, sizes: [100, 100, 100] }],
@@ -247,7 +248,7 @@ const LOG: readonly (readonly Step[])[] = [
 ]
 
 describe('damage', () => {
-  /** Where the content of each frame ends, and what the log holds from there on. */
+  /** The end of each frame's content, and what the log holds once that frame is written. */
   const marks: { readonly segment: number; readonly end: number; readonly model: LogModel }[] = []
   const { disk, model } = writeAll(LOG, {
     beforeFrame: (_, { segment, offset, bytes }, [, after]) => {
@@ -286,7 +287,7 @@ describe('damage', () => {
         harmless++
       }
     }
-    // Padding, and what is behind the last frame.
+    // Damage is harmless only in padding and after the last frame.
     expect(harmless).toBeLessThan((newest * SEGMENT_BYTES) / 2)
   })
 
@@ -354,12 +355,12 @@ describe('damage', () => {
   })
 })
 
-/** Bytes of a frame without its padding. */
+/** Returns the length of a frame without its padding. */
 function contentEnd(frame: Uint8Array): number {
   return 20 + Buffer.from(frame).readUInt32LE(0)
 }
 
-/** Some of the sectors are written; never all of them. */
+/** Simulates a torn write, in which some but not all of the sectors are written. */
 function tear({ offset, bytes }: PlacedFrame, way: number): Uint8Array {
   const torn = bytes.slice()
   const sectors: [number, number][] = []

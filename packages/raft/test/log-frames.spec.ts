@@ -8,11 +8,11 @@ import { LogCorruptError } from '../src/index.ts'
 const RUNS = 1_000
 const SECTOR_BYTES = 512
 
-/** Alignments with which frames share sectors, begin with one, or fill many. */
+/** Formats whose alignment makes frames share a sector, start at one, or fill several. */
 const formats = fc
   .tuple(fc.constantFrom(32, 512, 1_024), fc.integer({ min: 0, max: 2 ** 32 - 1 }))
   .map(([alignment, salt]): FrameFormat => ({ checksum: crc32, salt, alignment }))
-/** Without zeros: a sector of them would be taken for one that was not written. */
+/** Contents without zeros, because a sector of zeros would look unwritten. */
 const contents = fc.array(fc.uint8Array({ min: 1, maxLength: 1_300 }), { maxLength: 5 })
 const first = fc.maxSafeNat().map((number) => Math.min(number, Number.MAX_SAFE_INTEGER - 10))
 

@@ -24,7 +24,7 @@ describe('a disk', () => {
     const proposed = leader.member.propose(bytes('y'))
     const reading = leader.member.readIndex()
     await group.clock.advance(10_000)
-    await reading // needs no disk
+    await reading // A read does not need the disk.
     for (const { member } of group.nodes) expect(member.state).toMatchObject({ term })
     expect(leader.member.state.role).toBe('leader')
     await group.until(() => leader.machine.texts.length === 2)

@@ -13,7 +13,7 @@ afterEach(async () => {
   await Promise.all(groups.splice(0).map((group) => group.stop()))
 })
 
-/** Milliseconds until somebody else leads. */
+/** Returns the milliseconds until another member is the leader. */
 async function replaced(group: TestGroup, old: TestNode): Promise<number> {
   const from = group.clock.now()
   const others = group.others(old)
@@ -21,7 +21,7 @@ async function replaced(group: TestGroup, old: TestNode): Promise<number> {
   return group.clock.now() - from
 }
 
-/** A heartbeat is 100 ms, an election timeout 1 to 2 s, as by default. */
+/** These tests use the defaults: a heartbeat of 100 ms and an election timeout of 1 to 2 s. */
 describe('when the leader is gone', () => {
   for (const nodes of [3, 5]) {
     it(`and its connections end, one of ${nodes} is replaced in two heartbeats`, async () => {
@@ -36,13 +36,13 @@ describe('when the leader is gone', () => {
     })
   }
 
-  // Each of them stands before it hears of the other, and must not take the other's vote.
+  // Both followers campaign before hearing from each other, and must not split the vote.
   it.each([20, 60, 150])('and messages take %i ms, one is replaced after four', async (delayMs) => {
     const group = await started({ nodes: 3, delayMs })
     const leader = await group.leader()
     await group.clock.advance(1_000)
     await group.kill(leader)
-    // Four, and whose turn it is.
+    // Allow four message delays, plus the wait for a member's turn to campaign.
     expect(await replaced(group, leader)).toBeLessThan(4 * delayMs + 100)
   })
 
@@ -60,7 +60,7 @@ describe('when the leader is gone', () => {
     const [first, second] = group.others(leader) as [TestNode, TestNode]
     await leader.member.propose(bytes('x'))
     await group.clock.advance(1_000)
-    // Only the second one, in the order of names, hears of the last entry.
+    // Only the follower whose name sorts second receives the last entry.
     leader.transport.filter = ({ type, to }) => type !== 'append' || to === second.id
     await leader.member.propose(bytes('y'))
     await group.clock.advance(10)

@@ -1,4 +1,4 @@
-/** Members on transports in memory, a virtual clock, and logs in memory. */
+/** A test group of Raft members with in-memory transports and logs, on a virtual clock. */
 import { createMemoryTransports, type MemoryTransports } from '@mycelium/interface/testing'
 import type { MessageTransport, MessageTransportEvents, NodeId } from '@mycelium/interface'
 import { createSeededRandom, createVirtualClock, type VirtualClock } from '@mycelium/simulator'
@@ -27,7 +27,7 @@ export const text = (data: Uint8Array): string => decoder.decode(data)
 
 const GROUP = 'test'
 
-/** All texts that were agreed on; answers how many there are. */
+/** A state machine that collects the committed texts, and returns their count. */
 export class TextMachine implements StateMachine<number> {
   texts: string[] = []
   isBroken = false
@@ -47,11 +47,11 @@ export class TextMachine implements StateMachine<number> {
   }
 }
 
-/** What outlives a member: its durable records. */
+/** A member's durable records, which survive restarts. */
 export class TestDisk {
   readonly diskId: string
   records: LogRecord[] = []
-  /** Time that a write takes; `Infinity`: for ever. */
+  /** The time that a write takes. With `Infinity` it never completes. */
   delayMs = 0
 
   constructor(diskId: string) {
@@ -59,7 +59,7 @@ export class TestDisk {
   }
 }
 
-/** One opening of a disk. */
+/** A log opened on a {@link TestDisk}, for one run of a member. */
 export class TestLog implements MemberLog {
   readonly diskId: string
   readonly storage: MemoryStorage = new MemoryStorage()
@@ -122,7 +122,7 @@ export class TestLog implements MemberLog {
   }
 }
 
-/** What a disk holds after a snapshot, as records. */
+/** Returns the records that a disk holds after a snapshot. */
 function compacted(
   records: readonly LogRecord[],
   snapshot: Snapshot,
@@ -144,7 +144,7 @@ function compacted(
 export interface TestNode {
   readonly name: NodeId
   readonly id: RaftId
-  /** One of those that begin the group. */
+  /** True if the node is one of the group's founders. */
   readonly isFirst: boolean
   readonly transport: CountingTransport
   readonly disk: TestDisk
@@ -154,18 +154,18 @@ export interface TestNode {
   entries: Entry[]
 }
 
-/** Counts what is sent, by type. */
+/** A transport that counts the sent Raft messages by type. */
 export class CountingTransport implements MessageTransport {
   readonly #inner: MessageTransport
   readonly #delay: (send: () => void) => void
   readonly sent = new Map<string, number>()
-  /** Messages of the transport. */
+  /** The number of transport messages, each of which is a batch of Raft messages. */
   batches = 0
   requests = 0
-  /** Told of each message before it is sent; false: it is lost. */
+  /** Called before each message is sent. Returning false drops its batch. */
   filter: (message: Message) => boolean = () => true
 
-  /** @param delay - calls `send` when a message has arrived; absent: at once */
+  /** @param delay - calls `send` when the message should arrive; by default immediately */
   constructor(inner: MessageTransport, delay?: (send: () => void) => void) {
     this.#inner = inner
     this.#delay = delay ?? ((send) => send())
@@ -222,7 +222,7 @@ export class TestGroup {
   readonly #start: Snapshot
   #lives = 0
 
-  /** The first `voters` of the nodes begin the group. */
+  /** Creates the nodes. The first `voters` of them found the group. */
   constructor({
     nodes,
     voters = nodes,
@@ -236,7 +236,7 @@ export class TestGroup {
     readonly init?: Partial<RaftMemberInit>
     readonly messageBytesMax?: number
     readonly mayTakePart?: (node: NodeId) => boolean
-    /** One way; 0: as fast as memory. */
+    /** The one-way message delay, or 0 for none. */
     readonly delayMs?: number
   }) {
     this.#init = init
@@ -291,7 +291,7 @@ export class TestGroup {
     await Promise.all(this.nodes.map(({ member }) => member.start()))
   }
 
-  /** Runs until somebody leads, and says who. */
+  /** Runs until there is a leader, and returns it. */
   async leader(): Promise<TestNode> {
     await this.until(() => this.#leader !== undefined)
     return this.#leader as TestNode
@@ -310,32 +310,32 @@ export class TestGroup {
     await this.clock.runUntil(done, { stepsMax: 100_000 })
   }
 
-  /** Lets time pass until it is settled. */
+  /** Advances the clock until `promise` settles. */
   async during<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false
     const settled = promise.finally(() => {
       isSettled = true
     })
-    settled.catch(() => {}) // whoever awaits the promise sees it
+    settled.catch(() => {}) // The caller sees the rejection through `promise`.
     await this.until(() => isSettled)
     return await promise
   }
 
-  /** As `kill -9`: its connections end, and what was not on the disk is gone. */
+  /** Kills a node like `kill -9`: its connections close, and unwritten data is lost. */
   async kill(node: TestNode): Promise<void> {
     node.log.isOpen = false
     for (const other of this.others(node)) this.network.disconnect(node.name, other.name)
     await node.member.stop()
   }
 
-  /** A member is started with the same settings each time. */
+  /** Restarts a node, by default with the same settings as before. */
   async restart(node: TestNode, { isFirst = node.isFirst } = {}): Promise<void> {
     Object.assign(node, this.#live(node.transport, node.disk, isFirst))
     for (const other of this.others(node)) this.network.connect(node.name, other.name)
     await node.member.start()
   }
 
-  /** Both ends notice. */
+  /** Disconnects two nodes, and both notice. */
   disconnect(one: TestNode, other: TestNode): void {
     this.network.disconnect(one.name, other.name)
   }

@@ -139,7 +139,7 @@ describe('a late joiner', () => {
     await group.until(() => spare.machine.texts.length === 90 + count)
     expect(spare.machine.texts).toEqual(leader.machine.texts)
     expect(leader.member.stats).toMatchObject({ snapshotsSent: 1 })
-    // 90 kB in pieces of 4 kB.
+    // The snapshot of 90 kB is sent in chunks of 4 kB.
     expect(leader.transport.requests).toBeGreaterThan(20)
     expect(spare.disk.records.some(({ snapshot }) => snapshot !== undefined)).toBe(true)
     await group.kill(spare)

@@ -37,7 +37,7 @@ describe('messages', () => {
     await group.until(() => group.nodes.every(({ machine }) => machine.texts.length === 40))
     for (const { machine } of group.nodes) expect(machine.texts).toEqual(texts)
     expect(leader.transport.requests).toBeGreaterThan(100)
-    // Nothing was refused: that would be sent again.
+    // No message was dropped, which a retransmission would otherwise hide.
     const rejected = group.others(leader).map(({ member }) => member.stats.droppedMessages)
     expect(rejected).toEqual([0, 0])
   })
@@ -57,9 +57,9 @@ describe('messages', () => {
       round: 1,
     }
     const { transport } = other
-    transport.send(one.name, batch('another', append)) // another group
-    transport.send(one.name, batch('test', { ...append, to: `${one.name}/old` })) // another disk
-    transport.send(one.name, batch('test', { ...append, from: leader.id })) // another's name
+    transport.send(one.name, batch('another', append)) // wrong group
+    transport.send(one.name, batch('test', { ...append, to: `${one.name}/old` })) // wrong disk
+    transport.send(one.name, batch('test', { ...append, from: leader.id })) // forged sender
     await group.clock.advance(0)
     expect(one.member.stats).toMatchObject({ foreignMessages: 3, malformedMessages: 0 })
     const good = batch('test', append)
@@ -145,7 +145,7 @@ describe('messages', () => {
     const leader = await group.leader()
     await leader.member.propose(bytes('first'))
     await group.clock.advance(1_000)
-    // Far more in one turn than the queues hold.
+    // Propose far more in one turn than the queues can hold.
     const texts = Array.from({ length: 300 }, (_, at) => `${at} ${'x'.repeat(500)}`)
     const answers = texts.map((text) => leader.member.propose(bytes(text)))
     await Promise.all([...answers, group.until(() => leader.machine.texts.length === 301)])

@@ -37,7 +37,7 @@ describe('a member', () => {
     const sent = leader.transport.sent.get('append') ?? 0
     await Promise.all(numbers(100).map((text) => leader.member.propose(bytes(text))))
     expect(leader.log.appends - appends).toBe(1)
-    // To each follower the entries, and then that they are committed.
+    // Each follower gets one append with the entries, and one with the commit index.
     expect((leader.transport.sent.get('append') ?? 0) - sent).toBeLessThanOrEqual(4)
   })
 
@@ -181,7 +181,7 @@ describe('a member', () => {
       reason: 'not-running',
     })
     await expect(leader.member.readIndex()).rejects.toMatchObject({ code: 'ERR_RAFT_READ_DROPPED' })
-    await expect(leader.member.start()).resolves.toBeUndefined() // it was
+    await expect(leader.member.start()).resolves.toBeUndefined() // It was already started.
     expect(() => leader.member.status()).toThrow(TypeError)
   })
 

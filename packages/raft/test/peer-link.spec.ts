@@ -30,7 +30,7 @@ function snapshotTo(to: string): MessageOf<'snapshot'> {
   return { type: 'snapshot', from: 'a/1', to, term: 1, snapshot: startOf(['a/1']) }
 }
 
-/** Links from `a`, and what the others see of it. */
+/** Creates the links from `a`, and records what the other nodes receive. */
 function setUp({ names = ['a', 'b'], messageBytesMax = 4_096 } = {}) {
   const clock = createVirtualClock()
   const init = { messageBytesMax, queueBytesMax: 64 * MIB }
@@ -86,7 +86,7 @@ describe('links to other members', () => {
     links.send('b/1', all)
     await clock.advance(0)
     expect(seen).toEqual(all)
-    // Twelve of about 330 bytes in each.
+    // Each batch holds twelve messages of about 330 bytes.
     expect(counts()).toEqual({ asked: 0, batches: 3 })
   })
 
@@ -175,7 +175,7 @@ describe('links to other members', () => {
 
   it('keep only so much waiting', async () => {
     const { links, unreachable } = setUp({ messageBytesMax: MIB })
-    // The first leaves, so that two of half the bytes do not fit beside each other's heads.
+    // The first message leaves at once. The other two exceed the limit because of their headers.
     const data = new Uint8Array(WAITING_BYTES_MAX / 2)
     for (let index = 2; index < 5; index++) links.send('b/1', [append(index, 0, { data })])
     expect(unreachable).toEqual(['b/1'])

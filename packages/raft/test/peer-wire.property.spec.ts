@@ -23,7 +23,7 @@ function batchOf(name: Uint8Array, messages: readonly Message[]): Uint8Array {
   return Uint8Array.from(Buffer.concat([batchPrefix(name), ...parts]))
 }
 
-/** Undefined: it is refused, as bytes that nobody has written. */
+/** Returns the decoded value, or `'refused'` if decoding throws a {@link WireError}. */
 function read<T>(decode: () => T): T | 'refused' {
   try {
     return decode()

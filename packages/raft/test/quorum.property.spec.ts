@@ -14,7 +14,7 @@ const IDS = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
 const ids = fc.subarray(IDS).map((list) => new Set(list))
 
 describe('quorums', () => {
-  /** Every set of members that is more than half. */
+  /** Returns every subset that holds more than half of the members. */
   function majorities(of: ReadonlySet<string>): readonly (readonly string[])[] {
     const all = [...of]
     const subsets = Array.from({ length: 2 ** all.length }, (_, bits) => {
@@ -61,7 +61,7 @@ describe('quorums', () => {
   })
 })
 
-/** The same rules on plain lists, one member after the other. */
+/** A naive model of membership changes, which applies them one by one to plain lists. */
 function dumbly(
   old: Membership,
   { transition, changes }: MembershipChange,
@@ -143,7 +143,10 @@ describe('membership', () => {
     )
   })
 
-  /** Any majority of one meets any majority of the other: nobody can be agreed on in both. */
+  /**
+   * Checks that every majority of one configuration overlaps every majority of the other, so that
+   * they cannot elect different leaders.
+   */
   function checkOverlap(one: Membership, other: Membership): void {
     const configs = [configOf(one), configOf(other)] as const
     const members = [...new Set([...one.voters, ...other.voters, ...one.votersOutgoing])]

@@ -4,11 +4,11 @@ import { Worker } from 'node:worker_threads'
 import { expect, it } from 'vitest'
 
 const PROGRAM = new URL('programs/run-seeds.ts', import.meta.url)
-/** Enough to see all that is rare. `npm run sim -- raft` runs more. */
+/** These seeds cover all rare events. `npm run sim -- raft` runs more. */
 const SEEDS = 62
 const FIRST_SEED = 18
 
-/** A run that never saw one of these has not tested it. */
+/** The rare events that the seeds must cover between them. */
 const RARE = [
   'clock leapt',
   'disk bit turned',
@@ -69,7 +69,7 @@ it(`the invariants hold and clients see one copy, over ${SEEDS} seeds of faults`
   expect(times('leader terms')).toBeGreaterThan(SEEDS * 3)
 })
 
-/** All seeds, by as many threads as there are processors. How often each event came. */
+/** Runs all seeds in one thread per CPU, and returns how often each event occurred. */
 async function runApart(): Promise<ReadonlyMap<string, number>> {
   const threads = availableParallelism()
   const sum = new Map<string, number>()

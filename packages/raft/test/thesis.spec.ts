@@ -1,6 +1,6 @@
 /**
- * Sentences of Ongaro, "Consensus: Bridging Theory and Practice", 2014, with the number of their
- * section. Without quotation marks: in our words.
+ * Tests statements of Ongaro, "Consensus: Bridging Theory and Practice", 2014, by section number.
+ * Titles without quotation marks are paraphrases.
  */
 import { describe, expect, it } from 'vitest'
 import type { Message, MessageType } from '../src/index.ts'

@@ -1,3 +1,4 @@
+/** Replays the transcripts in `traces/` against the Raft core, and compares the output. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -5,10 +6,10 @@ import type { RaftInit } from '../src/index.ts'
 import { RaftScript, runTranscript } from '../src/testing.ts'
 
 const folder = join(import.meta.dirname, 'traces')
-/** `UPDATE_TRACES=1` writes them anew: to be read before they are committed. */
+/** `UPDATE_TRACES=1` rewrites the transcripts. Review them before you commit them. */
 const mayUpdate = process.env['UPDATE_TRACES'] === '1'
 
-/** Each with its word in a transcript; the compiler asks for those that are missing. */
+/** The keyword for each setting in a transcript. The compiler reports missing settings. */
 const SETTINGS = {
   electionTicks: 'election-ticks',
   heartbeatTicks: 'heartbeat-ticks',

@@ -12,7 +12,7 @@ import { message, record } from './arbitrary.ts'
 
 const RUNS = 1_000
 
-/** Accepted bytes are those that the encoder writes; all others are a {@link WireError}. */
+/** Checks that `bytes` either re-encode to themselves or are rejected with a {@link WireError}. */
 function isCanonical<T>(
   bytes: Uint8Array,
   { decode, encode }: { decode: (bytes: Uint8Array) => T; encode: (value: T) => Uint8Array },

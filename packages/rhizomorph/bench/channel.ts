@@ -1,6 +1,7 @@
 /**
- * Throughput of a channel over a unix socket between two processes, messages of 1 MiB in place,
- * beside the bare socket with the same work: each message put together in memory of its own.
+ * Measures the throughput of a channel over a Unix socket between two processes, with uncopied
+ * messages of 1 MiB. The baseline is a bare socket that also assembles each message in its own
+ * buffer.
  */
 import { fork } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -40,10 +41,10 @@ async function sendBare(folder: string): Promise<void> {
   })
 }
 
-/** What the child process runs. */
+/** The senders that the child process can run, by command-line flag. */
 const SENDERS = { '--send-by-channel': sendByChannel, '--send-bare': sendBare } as const
 
-/** GB/s over what came after the first message. */
+/** Returns the throughput in GB/s, not counting the first message. */
 function speed(startMs: number): number {
   return ((MESSAGES - 1) * MESSAGE_BYTES) / (performance.now() - startMs) / 1e6
 }

@@ -19,10 +19,10 @@ const THREE = { megabits: [200, 200, 200], bytes: 2 ** 30 } as const
 const TWO = { megabits: [200, 200], bytes: 2 ** 28 } as const
 const OUTAGE_MS = 3_000
 const STOPPED_BYTES: number = 2 ** 28
-/** All but a sixteenth of the default buffer at each end, for bulk. */
+/** The capacity of both ends for bulk messages, which is 15/16 of each default buffer. */
 const FULL_BYTES: number = 2 * 60 * 2 ** 20
 
-/** Of the specification. */
+/** The limits that the specification sets. */
 const GAP_MS_MAX = 300
 const RECOVERY_MS_MAX = 1_000
 const ADDED_MS_MAX = 2_000

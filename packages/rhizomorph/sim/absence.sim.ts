@@ -12,12 +12,15 @@ export const name = 'absence'
 
 const STEPS_MAX = 1_000_000
 const ABSENCES = 4
-/** A link that stands still is given up after half a second. */
+/** A single end pauses for less than the 500 ms after which a stalled link is dropped. */
 const ALONE_MS_MAX = 450
 const TOGETHER_MS_MAX = 30_000
 const RECOVERY_MS = 300
 
-/** One seed. @throws {AssertionError} a link was lost, or nothing goes on */
+/**
+ * Runs one seed.
+ * @throws {AssertionError} if a link was lost or traffic did not resume
+ */
 export function simulate(seed: number): SimulationResult {
   const world = createWorld({ seed })
   const { clock, random, coverage, trace } = world

@@ -11,25 +11,25 @@ import type { PacedStream } from './paced-stream.ts'
 
 type Effect = SessionEffect<OutgoingMessage>
 
-/** Bytes of message that arrive at a time, as records of TLS do. */
+/** The message bytes that arrive at a time, like a TLS record. */
 const PIECE_BYTES = 16
-/** Of frames without a message; the scale of the others makes them small. */
+/** The size of a frame without data, which is tiny because all sizes are scaled down. */
 const FRAME_BYTES = 0.05
-/** Pieces of one link that are read in one turn. */
+/** The maximum number of pieces read from one link in one turn. */
 const READS_MAX = 128
 const TURN_MS = 0.05
 
 export interface BusyEndInit {
   readonly session: Session<OutgoingMessage>
-  /** How much longer than usual a turn takes. */
+  /** Returns the extra time that a turn takes. */
   readonly pauseMs: () => number
   readonly effect?: (effect: Effect) => void
 }
 
 /**
- * An end in a process that has one event loop: in each turn it reads what has come, ticks, lets the
- * consumer have it, and only then hands frames out, as `DuplexChannel` does. It always has
- * something to send, once it has begun.
+ * One end of a session in a process with a single event loop. As in `DuplexChannel`, each turn
+ * reads input, ticks, delivers to the consumer, and only then writes frames. After `sendAlways` it
+ * always has something to send.
  */
 export class BusyEnd {
   readonly #clock: World['clock']
@@ -50,13 +50,13 @@ export class BusyEnd {
     this.session = init.session
   }
 
-  /** From now on there is always one message more than there is room for. */
+  /** From now on, keeps one more message queued than the session has room for. */
   sendAlways(message: () => OutgoingMessage): void {
     this.#message = message
     this.#wake()
   }
 
-  /** What goes out over `link` arrives at `peer`, under the same number. */
+  /** Connects `link` to `peer`, which knows it by the same number. */
   attach(link: number, stream: PacedStream, peer: BusyEnd): void {
     this.#out.set(link, { stream, peer })
   }

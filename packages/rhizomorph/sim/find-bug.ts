@@ -1,7 +1,8 @@
 /**
- * Puts known bugs into a copy of the sources, one at a time, and counts the seeds until the
- * simulation finds it: `node --conditions=@mycelium/source find-bug.ts [--seeds N] [WORDS ...]`.
- * Exit code 1: one was not found.
+ * Patches known bugs into a copy of the sources, one at a time, and counts the seeds until the
+ * simulation finds each. It exits with 1 if one is not found.
+ *
+ * Usage: `node --conditions=@mycelium/source find-bug.ts [--seeds N] [WORDS ...]`
  */
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -21,7 +22,7 @@ function patched(text: string, right: string, wrong: string): string {
 
 export interface Found {
   readonly bug: KnownBug
-  /** The first that found it; `undefined`: none did. */
+  /** The first seed that found it, or `undefined` if none did. */
   readonly seed: number | undefined
   readonly words: string
 }

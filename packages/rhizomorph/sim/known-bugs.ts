@@ -4,12 +4,12 @@
  */
 export interface KnownBug {
   readonly name: string
-  /** Below `src/`. */
+  /** The path below `src/`. */
   readonly file: string
-  /** What stands there once. */
+  /** The correct text, which must occur exactly once. */
   readonly right: string
   readonly wrong: string
-  /** Found it; any other may do so too. */
+  /** A seed that finds the bug. */
   readonly seed: number
 }
 

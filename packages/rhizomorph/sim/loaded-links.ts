@@ -8,7 +8,7 @@ import { PacedStream, type PacedStreamInit } from './paced-stream.ts'
 
 const FRAGMENT_BYTES = 64
 const MESSAGE_BYTES: number = 4 * FRAGMENT_BYTES
-/** As by default, for fragments that are 1024 times as long. */
+/** The default configuration, with sizes scaled down by 1024. */
 const CONFIG: Omit<SessionConfig, 'role' | 'strategy'> = {
   messageBytesMax: MESSAGE_BYTES,
   bufferBytesMax: 64 * 1024,
@@ -25,18 +25,18 @@ const CONFIG: Omit<SessionConfig, 'role' | 'strategy'> = {
 export interface LoadedLinksInit {
   readonly links: readonly PacedStreamInit[]
   readonly strategy: Strategy
-  /** How much longer than usual a turn of an end takes. */
+  /** Returns the extra time that a turn of `end` takes. */
   readonly pauseMs: (end: 'sender' | 'receiver') => number
   readonly effect?: (effect: SessionEffect<OutgoingMessage>) => void
 }
 
-/** An end that sends as much as it can over links of known speed, and one that receives it. */
+/** A sender that saturates links of known speed, and its receiver. */
 export class LoadedLinks {
   readonly #world: World
   readonly #init: LoadedLinksInit
   readonly sender: BusyEnd
   readonly receiver: BusyEnd
-  /** Of each link, there and back. */
+  /** The forward and return streams of each link. */
   readonly streams: (readonly PacedStream[])[] = []
 
   constructor(world: World, init: LoadedLinksInit) {
@@ -71,7 +71,7 @@ export class LoadedLinks {
     })
   }
 
-  /** Once over each path: what is made anew leads nowhere. */
+  /** Connects each path only once. Later attempts never complete. */
   #connect(link: number, path: number): void {
     const init = this.#init.links[path]
     if (init === undefined || this.streams[path] !== undefined) return

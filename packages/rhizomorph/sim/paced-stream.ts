@@ -1,13 +1,13 @@
 import type { World } from '@mycelium/simulator'
 
 export interface PacedStreamInit {
-  /** Bytes in a millisecond. */
+  /** The speed in bytes per millisecond. */
   readonly speed: number
-  /** From one end to the other, without a queue. */
+  /** The one-way delay, without queueing. */
   readonly delayMs: number
 }
 
-/** One direction of a connection of known speed: what is written waits, and arrives in order. */
+/** One direction of a connection of known speed. Writes are queued, and arrive in order. */
 export class PacedStream {
   readonly #clock: World['clock']
   readonly #delayMs: number
@@ -28,12 +28,12 @@ export class PacedStream {
     this.#carry()
   }
 
-  /** From now on nothing arrives, and nobody is told. */
+  /** Silently drops everything from now on. */
   silence(): void {
     this.#isSilent = true
   }
 
-  /** Nothing moves for so long, as after a loss that only a timeout of TCP finds. */
+  /** Stalls the stream for `ms`, like a packet loss that only a TCP timeout detects. */
   hold(ms: number): void {
     this.#holdsUntil = this.#clock.now() + ms
   }

@@ -16,7 +16,10 @@ const WINDOW_MS = 500
 const WINDOWS = 2
 const SHARE = 0.9
 
-/** One seed. @throws {AssertionError} the links that are left carry less than they can */
+/**
+ * Runs one seed.
+ * @throws {AssertionError} if the remaining links run below their capacity
+ */
 export function simulate(seed: number): SimulationResult {
   const world = createWorld({ seed })
   const { clock, random, coverage } = world
@@ -32,7 +35,7 @@ export function simulate(seed: number): SimulationResult {
   clock.advanceSync(random.below(200), { stepsMax: STEPS_MAX })
   for (const stream of streams[1] ?? []) stream.hold(100 + random.below(200))
   clock.advanceSync(RECOVERY_MS_MAX, { stepsMax: STEPS_MAX })
-  // Each fragment goes over both.
+  // The redundant strategy sends each fragment over both links.
   const copies = strategy === 'redundant' ? 2 : 1
   const speed = links.slice(1).reduce((sum, link) => sum + link.speed, 0) / copies
   for (let window = 0; window < WINDOWS; window++) {

@@ -28,16 +28,19 @@ export const name = 'session'
 
 const STEPS_MAX = 300_000
 const STEP_MS = 20
-/** What was lost with a link that nobody knows to be dead is said again by then, and answered. */
+/** The time within which data lost on an undetected dead link must be resent and acknowledged. */
 const REST_MS_MAX: number = 3 * TIMES.keepAliveMs
 
-/** One seed. @throws {AssertionError} something was lost, doubled, reordered or damaged */
+/**
+ * Runs one seed.
+ * @throws {AssertionError} if a message was lost, duplicated, reordered or corrupted
+ */
 export function simulate(seed: number): SimulationResult {
   const world = createWorld({ seed })
   const { clock, random, coverage } = world
-  // Swarm: some seeds have a grace time that a run of bad luck can exceed, some a crash.
+  // Swarm testing: some seeds have a grace period that bad luck can exceed, and some a crash.
   const graceMs = random.below(5) === 0 ? 400 : 60_000
-  // With patience for silence, a link is given up for standing still instead.
+  // With a long silence timeout, a link is dropped for stalling instead.
   const silenceMs = random.below(4) === 0 ? 2_000 : 300
   const crashes = random.below(8) === 0
   const pathCount = 1 + random.below(PATHS_MAX)
@@ -73,7 +76,7 @@ export function simulate(seed: number): SimulationResult {
   acceptor.begin()
   if (crashes) {
     clock.schedule(random.below(FAULTS_END_MS), () => {
-      if (acceptor.end === undefined) return // nothing there to crash yet
+      if (acceptor.end === undefined) return // There is no acceptor to crash yet.
       coverage.hit('crash')
       acceptor.end.crash()
     })
@@ -86,7 +89,7 @@ export function simulate(seed: number): SimulationResult {
   return world.result()
 }
 
-/** On some seeds one path is taken away and given back, or a new one is added. */
+/** On some seeds, removes a path and adds it back, or adds a new one. */
 function changePaths(world: World, opener: SimEnd, pathCount: number): void {
   const { clock, random, coverage } = world
   if (random.below(3) !== 0) return
@@ -101,7 +104,7 @@ function changePaths(world: World, opener: SimEnd, pathCount: number): void {
   })
 }
 
-/** Liveness: over a link that works something is delivered again and again until all is. */
+/** Checks liveness: while a link works, deliveries must continue until all have arrived. */
 function deliver(
   { clock, coverage }: World,
   users: readonly SimUser[],
@@ -121,7 +124,10 @@ function deliver(
   }
 }
 
-/** Liveness: on a healed network everything arrives, both ends end, and the session closes. */
+/**
+ * Checks liveness: on a healed network everything arrives, both ends finish, and the session
+ * closes.
+ */
 function finish(
   world: World,
   opener: SimUser,

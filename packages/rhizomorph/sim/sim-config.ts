@@ -1,3 +1,4 @@
+/** The limits and timings of the session simulation. */
 import type { BulkPriority } from '@mycelium/interface'
 
 export const PRIORITIES: readonly BulkPriority[] = ['control', 'bulk']
@@ -13,9 +14,9 @@ export const TIMES = {
 }
 export const PATHS_MAX = 4
 export const FAULTS_END_MS = 3_000
-/** A stream that froze goes on by itself, also when there are no faults any more. */
+/** The longest freeze of a stream. A freeze runs its course even after the faults end. */
 export const FREEZE_MS_MAX = 1_000
-/** From then on every link that was broken is given up, and the others must stay. */
+/** By this time every broken link has been dropped, and the others must stay up. */
 export const HEALED_MS: number = FAULTS_END_MS + 5_000
-/** Messages are sent until then, so that much is over before the faults are. */
+/** Sending ends at this time, so that many transfers finish while faults still occur. */
 export const SENDING_END_MS = 2_000

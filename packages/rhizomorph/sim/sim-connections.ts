@@ -6,30 +6,30 @@ import type { SimEnd, SimLink, SimPath } from './sim-end.ts'
 import { SimStream } from './sim-stream.ts'
 import type { SimUser } from './sim-user.ts'
 
-/** Of 100 frames over a path that damages them. */
+/** The percentage of frames that a corrupting path corrupts. */
 const DAMAGED_PERCENT = 2
 
-/** A connection and a greeting there and back take less than `connectMs`: each path can work. */
+/** The maximum delay. Connecting and the handshake fit in `connectMs`, so every path can work. */
 const DELAY_MS_MAX = 60
 
-/** What one way to the peer is like, while there are faults. */
+/** The behaviour of one path while faults are enabled. */
 interface Nature {
   readonly delayMs: number
-  /** Between two portions. */
+  /** The pause between two chunks. */
   readonly pauseMs: number
-  /** Of 1000 portions, how many wait for long. */
+  /** The number of chunks per thousand that freeze the stream. */
   readonly freezes: number
   readonly damages: boolean
 }
 
-/** By the numbers that the opener and the acceptor know it by. */
+/** A connection, which the opener knows by `attempt` and the acceptor by `number`. */
 interface Connection {
   readonly attempt: number
   readonly number: number
   readonly streams: readonly SimStream[]
 }
 
-/** Makes connections for an opener and gives them to the acceptor, as a listener would. */
+/** Creates the opener's connections and passes them to the acceptor, as a listener would. */
 export class SimConnections {
   readonly #world: World
   readonly #opener: SimUser
@@ -38,7 +38,7 @@ export class SimConnections {
   readonly #openingPaths: number
   readonly #natures: readonly Nature[]
   readonly #connections: Connection[] = []
-  /** The newest connection over each path that the acceptor has heard of. */
+  /** The newest attempt that the acceptor has seen on each path. */
   readonly #newest = new Map<number, number>()
   #faults = true
   #count = 0
@@ -70,7 +70,7 @@ export class SimConnections {
     for (const { streams } of this.#connections) for (const stream of streams) stream.heal()
   }
 
-  /** Both ends have a link over which everything arrives, there and back. */
+  /** True if both ends share a link that works in both directions. */
   get areGood(): boolean {
     const near = linksOf(this.#opener)
     const far = linksOf(this.#acceptor)
@@ -82,7 +82,7 @@ export class SimConnections {
   connect(attempt: number, path: number): void {
     const { clock, random, coverage } = this.#world
     const chance = (percent: number): boolean => this.#faults && random.below(100) < percent
-    // Mostly the first one works: what cannot open has nothing to lose.
+    // First attempts rarely fail, because a session that never opens tests little.
     if (chance(attempt <= this.#openingPaths ? 2 : 20)) {
       coverage.hit('connect failed')
       clock.schedule(clock.now() + random.below(50), () => {
@@ -111,7 +111,7 @@ export class SimConnections {
       if (attempt <= this.#openingPaths) return 300 + random.below(8_000)
       return random.below(6) === 0 ? 1 + random.below(120) : 1 + random.below(8_000)
     }
-    // A slow connection: its hello may arrive after that of a newer one.
+    // Some connections are slow, so that their hello may arrive after that of a newer one.
     const isLate = this.#faults && attempt > this.#openingPaths && random.below(8) === 0
     const nature = this.#natures[path]
     const delayMs = (isLate ? random.below(400) : 0) + (nature?.delayMs ?? 0)
@@ -132,7 +132,7 @@ export class SimConnections {
         if (far.end !== undefined) return far.end.read(number, bytes)
         const link = { out: toOpener, decoder: far.decoder, path: way }
         const onFrame = (frame: WireFrame): void => {
-          // The frames behind a hello belong to the session, also those of the same chunk.
+          // The frames after a hello belong to the session, even those in the same chunk.
           if (far.end === undefined) far.end = this.#greet(frame, number, link)
           else if (frame.type !== 'hello') far.end.step({ type: 'frame', link: number, frame })
         }
@@ -161,7 +161,7 @@ export class SimConnections {
     return 100 + random.below(FREEZE_MS_MAX - 100)
   }
 
-  /** A way that may damage frames, as a relay could; only so that each damage must be seen. */
+  /** Creates a path that may corrupt frames, as a relay could, but only in detectable ways. */
   #way(nature: Nature | undefined): SimPath {
     const { random, coverage } = this.#world
     const way: SimPath = {
@@ -177,7 +177,7 @@ export class SimConnections {
     return way
   }
 
-  /** A cut is noticed by both sides, by one, or by none: then only silence tells. */
+  /** Makes both sides, one or neither notice a cut. If neither does, only silence reveals it. */
   #wireCuts(
     attempt: number,
     number: number,
@@ -198,7 +198,7 @@ export class SimConnections {
     }
   }
 
-  /** All connections break at once, and both ends see it. */
+  /** Breaks all connections at once, and both ends notice. */
   breakAll(): void {
     for (let number = 1; number <= this.#count; number++) this.#acceptor.end?.gone(1_000 + number)
     for (const attempt of this.#newest.values()) this.#opener.end?.gone(attempt)
@@ -238,12 +238,13 @@ function linksOf({ end }: SimUser): ReadonlySet<number> {
 const TYPE_DATA = 4
 const TYPE_STATE = 5
 
-/** The receiver cannot take it for another frame: its decoder refuses it, or its session. */
+/** Corrupts a frame header so that the receiver's decoder or session must reject it. */
 function damage(head: Uint8Array, forSession: boolean): void {
   const flip = (at: number, bits: number): void => {
     head[at] = (head[at] ?? 0) ^ bits
   }
-  // A fragment that begins beside its place, more bytes than were sent; else bits that must be 0.
+  // For the session, misalign a fragment or acknowledge more bytes than were sent. For the decoder,
+  // set a reserved bit.
   if (forSession && head[0] === TYPE_DATA) flip(8 + 8, 1)
   else if (forSession && head[0] === TYPE_STATE) flip(8 + 5, 1)
   else flip(3, 0x80)

@@ -15,21 +15,23 @@ const INTRODUCTION = { sessionId: new Uint8Array(16), from: 'o', to: 'a', purpos
 
 /** What happens to the bytes of one connection on their way, in both directions. */
 export interface SimPath {
-  /** May damage the head of a frame, so that it must be refused. */
+  /** May corrupt a frame header, in a way that the receiver must reject. */
   damage(head: Uint8Array): void
   isDamaged: boolean
 }
 
-/** The present connection of one end: where it writes, and how it lets go. */
+/** One end's view of a connection. */
 export interface SimLink {
   readonly out: SimStream
   readonly decoder: ChannelDecoder
   readonly path: SimPath
-  /** Tells the other side, some time later. */
+  /** Notifies the other side of the close, after a delay. */
   readonly hangUp: () => void
 }
 
-/** What is needed around a session to run it: links by number, effects in order, one timer. */
+/**
+ * Drives a session: it holds the links by number, executes effects in order, and runs one timer.
+ */
 export class SimEnd {
   readonly name: string
   readonly session: Session<SimMessage>
@@ -38,11 +40,11 @@ export class SimEnd {
   readonly #onEffect: (effect: SessionEffect<SimMessage>) => void
   readonly #onFree: (message: SimMessage) => void
   #cancelTimer: () => void = () => {}
-  /** Over which link each fragment went last, how often it did since, and after what losses. */
+  /** For each fragment: its last link, its resends since the last loss, and the loss count then. */
   readonly #went = new Map<string, { readonly link: number; again: number; losses: number }>()
-  /** Links that were lost or stood still, so far. */
+  /** The number of link losses and stalls so far. */
   #losses = 0
-  /** How often each link stood still, and what it had sent by then. */
+  /** How often each link stalled, and how many bytes it had sent by then. */
   readonly #stood = new Map<number, { readonly stalls: number; readonly sentBytes: number }>()
   isAlive = true
 
@@ -52,7 +54,7 @@ export class SimEnd {
     session: Session<SimMessage>,
     on: {
       readonly effect: (effect: SessionEffect<SimMessage>) => void
-      /** Nothing reads its memory any more. */
+      /** Called when nothing reads the message's memory any more. */
       readonly free: (message: SimMessage) => void
     },
   ) {
@@ -85,7 +87,7 @@ export class SimEnd {
     this.#arm()
   }
 
-  /** Only who was damaged may be blamed. */
+  /** Checks that only a link that corrupted a frame is blamed for a protocol violation. */
   #checkBlame({ link, why }: SessionEffect<SimMessage> & { readonly type: 'disconnect' }): void {
     if (!/broke the protocol/.test(why)) return
     assert.ok(this.#links.get(link)?.path.isDamaged, `${this.name}: ${why}`)
@@ -112,7 +114,7 @@ export class SimEnd {
     return this.#links.has(number)
   }
 
-  /** Bytes arrived. */
+  /** Handles bytes that arrived on a link. */
   read(number: number, bytes: Uint8Array): void {
     const link = this.#links.get(number)
     if (link === undefined || !this.isAlive) return
@@ -122,7 +124,7 @@ export class SimEnd {
     })
   }
 
-  /** What cannot be decoded costs its link. */
+  /** Decodes bytes, and drops the link if they are malformed. */
   decode(
     number: number,
     decoder: ChannelDecoder,
@@ -141,7 +143,7 @@ export class SimEnd {
     }
   }
 
-  /** The other side hung up, or the cut was noticed. */
+  /** Handles a link that the other side closed, or whose cut was noticed. */
   gone(number: number): void {
     if (!this.isAlive || !this.#links.has(number)) return
     this.#links.get(number)?.out.close()

@@ -2,13 +2,13 @@ import type { BulkPriority } from '@mycelium/interface'
 import type { World } from '@mycelium/simulator'
 import type { OutgoingMessage } from '../src/core/session-types.ts'
 
-/** Bytes that a simulated stream takes before it asks to wait. */
+/** The bytes that a simulated stream buffers before it signals backpressure. */
 const STREAM_BYTES_MAX = 300
 
 /**
- * One direction of a connection. What is written is read in place, a random number of bytes at a
- * time, some time later; arrives after a random delay, in order; and vanishes from a random byte
- * on.
+ * One direction of a connection. It reads written buffers later, without copying them first, in
+ * chunks of random size. The chunks arrive in order after a random delay. From a random byte on,
+ * everything is lost.
  */
 export class SimStream {
   readonly #world: World
@@ -22,7 +22,7 @@ export class SimStream {
   #lastArrival = 0
   #busy = false
   #isOpen = true
-  /** Called once, when the first byte has vanished. */
+  /** Called once, when the stream starts to lose bytes. */
   onCut: () => void = () => {}
 
   constructor(
@@ -30,7 +30,7 @@ export class SimStream {
     init: {
       bytesLeft: number
       delayMs: number
-      /** Between two portions: how slow it is just now. */
+      /** Returns the current pause between two chunks. */
       pauseMs: () => number
       arrive: (bytes: Uint8Array) => void
       writable: () => void
@@ -44,12 +44,12 @@ export class SimStream {
     this.#writable = init.writable
   }
 
-  /** Something that was written has vanished. */
+  /** True once the stream has started to lose bytes. */
   get isCut(): boolean {
     return this.#bytesLeft <= 0
   }
 
-  /** From now on nothing vanishes, unless it has begun to. */
+  /** Cancels the stream's future cut, unless it has already happened. */
   heal(): void {
     if (!this.isCut) this.#bytesLeft = Number.MAX_SAFE_INTEGER
   }
@@ -58,7 +58,7 @@ export class SimStream {
     return this.#isOpen && this.#queuedBytes < STREAM_BYTES_MAX
   }
 
-  /** `done`: nothing of `parts` is read any more. */
+  /** Queues `parts`, and calls `done` when the stream no longer reads them. */
   write(parts: readonly Uint8Array[], done: () => void = () => {}): void {
     if (!this.#isOpen) return done()
     parts.forEach((bytes, index) => {
@@ -68,7 +68,9 @@ export class SimStream {
     this.#work()
   }
 
-  /** The writer lets go: nothing more is read from its memory; what is under way still arrives. */
+  /**
+   * Closes the writing side. Queued buffers are released unread, and bytes in flight still arrive.
+   */
   close(): void {
     this.#isOpen = false
     for (const { done } of this.#queue.splice(0)) done()
@@ -110,14 +112,14 @@ export class SimStream {
   }
 }
 
-/** A message of the simulation: its content follows from class and number. */
+/** A simulated message, whose content is derived from its priority and number. */
 export interface SimMessage extends OutgoingMessage {
   readonly number: number
   accepted: boolean
   releasedCount: number
-  /** Writes that still read its memory. */
+  /** The number of writes that still read its memory. */
   holds: number
-  /** It is to be released when none is left. */
+  /** True if it is to be released once `holds` reaches 0. */
   isFree: boolean
   rejectedCount: number
 }

@@ -7,7 +7,7 @@ import { HEALED_MS, LIMITS, MESSAGES_PER_CLASS, PRIORITIES, SENDING_END_MS } fro
 import type { SimEnd } from './sim-end.ts'
 import { contentOf, type SimMessage } from './sim-stream.ts'
 
-/** A user at one end: sends, consumes slowly, and checks what it gets. */
+/** The application at one end, which sends, consumes slowly, and checks what it receives. */
 export class SimUser {
   readonly #world: World
   readonly name: string
@@ -17,7 +17,7 @@ export class SimUser {
   readonly #outbox: SimMessage[] = []
   end: SimEnd | undefined
   peer: SimUser | undefined
-  /** Memory of messages that have come in part, or are not consumed. */
+  /** The memory of messages that are partly received or not yet consumed. */
   #heldBytes = 0
   #acceptedCount = 0
   #ended = false
@@ -68,7 +68,7 @@ export class SimUser {
     }
   }
 
-  /** Before there is a session, messages wait. */
+  /** Sends the queued messages. They wait until there is a session. */
   sendAll(): void {
     if (this.end === undefined) return
     for (const message of this.#outbox.splice(0)) this.end.step({ type: 'send', message })
@@ -125,7 +125,7 @@ export class SimUser {
     }
   }
 
-  /** On some seeds the end comes while the network is still bad. */
+  /** On some seeds, finishes sending while the network is still faulty. */
   #endSoon(): void {
     const { clock, random } = this.#world
     if (random.below(2) === 0) return
@@ -133,12 +133,12 @@ export class SimUser {
   }
 
   finishSending(): void {
-    if (this.#ended) return // an end that is lost must be repeated by the session
+    if (this.#ended) return // The session itself must repeat a lost `end`.
     this.#ended = true
     this.end?.step({ type: 'end' })
   }
 
-  /** From now on the memory is the user's again, and it uses it. */
+  /** Takes back a message's memory, and overwrites it at once. */
   release(message: SimMessage): void {
     assert.equal(message.accepted, true, 'released before it was accepted')
     assert.equal(++message.releasedCount, 1, 'released twice')
@@ -148,7 +148,7 @@ export class SimUser {
     assert.ok(message.number < delivered, 'released before it was delivered')
   }
 
-  /** Memory for a message that comes in: filled, so that what is missing is seen. */
+  /** Allocates memory for an incoming message, prefilled so that missing bytes show. */
   allocate(bytes: number): Uint8Array {
     this.#heldBytes += bytes
     assert.ok(this.#heldBytes <= LIMITS.bufferBytesMax, `holds ${this.#heldBytes} bytes`)

@@ -1,3 +1,4 @@
+/** Helpers for running the channel compliance suite over real sockets. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,7 +17,7 @@ export async function removeFolder(folder: string): Promise<void> {
 
 export const OPENER = 'opener' as NodeId
 export const ACCEPTOR = 'acceptor' as NodeId
-/** Small, so that the cases fill the buffers quickly; no real time decides anything. */
+/** Small buffers, so that tests fill them quickly, and timeouts too long to expire in real time. */
 export const TEST_INIT = {
   bufferBytesMax: 2 ** 20,
   messageBytesMax: 2 ** 18,
@@ -35,7 +36,7 @@ async function until(channel: BulkChannel, state: BulkChannel['state']): Promise
   }
 }
 
-/** What a suite needs, from two providers and the cable between them. */
+/** Builds the compliance suite's setup from two providers and the cable between them. */
 export async function setupOver(wiring: {
   readonly opener: BulkChannelProvider
   readonly acceptor: BulkChannelProvider

@@ -60,7 +60,7 @@ const stream = Buffer.concat([
   ...encodeFrame({ ...data, priority: 'control', offset: 0, parts: [content] }),
 ])
 
-/** Frames of `bytes` given in portions; parts of one data frame put together again. */
+/** Decodes `bytes` in chunks, and joins the pieces of each data frame again. */
 function decode(bytes: Uint8Array, portion: (at: number) => number): WireFrame[] {
   const decoder = new ChannelDecoder()
   const frames: WireFrame[] = []
@@ -125,14 +125,14 @@ describe('channel wire', () => {
     refused((bytes) => bytes.writeUInt32LE(701, 16), dataHead)
     refused((bytes) => bytes.writeUInt32LE(2 ** 21, 8 + 4), dataHead)
     refused((bytes) => bytes.writeUInt8(2, 16 + 32), stateFrame)
-    refused((bytes) => bytes.writeUInt32LE(2 ** 21, 8 + 4), stateFrame) // bytes of the link
+    refused((bytes) => bytes.writeUInt32LE(2 ** 21, 8 + 4), stateFrame) // `linkBytes`
     refused((bytes) => bytes.writeUInt32LE(2 ** 21, 16 + 4), stateFrame)
     refused((bytes) => bytes.writeUInt32LE(2 ** 21, 8 + 12), end)
     refused((bytes) => bytes.writeUInt32LE(8, 4), end)
     refused((bytes) => bytes.writeDoubleLE(NaN, 8), ping)
     refused((bytes) => bytes.writeUInt8(4, 8), encodeRefusal('no-listener'))
     refused((bytes) => bytes.writeUInt8(0, 8), greeting)
-    refused((bytes) => bytes.writeUInt8(1, 12), greeting) // the version before
+    refused((bytes) => bytes.writeUInt8(1, 12), greeting) // the previous version
     refused((bytes) => bytes.writeUInt8(3, 12), greeting)
     refused((bytes) => bytes.writeUInt8(2, 13), greeting)
     refused((bytes) => bytes.writeUInt8(LINKS_MAX, 14), greeting)
@@ -140,7 +140,7 @@ describe('channel wire', () => {
     refused((bytes) => bytes.writeUInt8(0xff, greeting.byteLength - 1), greeting)
     refused((bytes) => bytes.writeUInt32LE(HEADER_BYTES_MAX - 8 + 1, 4), greeting)
     refused((bytes) => bytes.writeUInt32LE(10, 4), greeting)
-    refused((bytes) => bytes.writeUInt32LE(0, 36), greeting) // messages of 0 bytes
+    refused((bytes) => bytes.writeUInt32LE(0, 36), greeting) // a message limit of 0
   })
 
   it('a whole fragment passes, at the bound', () => {
@@ -169,7 +169,7 @@ const frameStarts = (() => {
   return starts
 })()
 
-/** One input: a frame or some, with flipped bits, a wrong length, a cut end, or pure noise. */
+/** Decodes one fuzz input: frames with flipped bits, a wrong length or a cut end, or pure noise. */
 function fuzz(
   random: ReturnType<typeof createSeededRandom>,
   tally: { frames: number; refused: number },
@@ -209,7 +209,7 @@ function fuzz(
   }
 }
 
-/** What the core relies on. Written without `expect`, which would take most of the time. */
+/** Checks the bounds that the core relies on. It avoids `expect`, which would dominate the time. */
 function checkBounds(frame: WireFrame): void {
   const isCount = (value: number): boolean => Number.isSafeInteger(value) && value >= 0
   let holds = true

@@ -1,3 +1,4 @@
+/** Tests delegated certificates, with which another process opens links in a node's name. */
 import { generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypto'
 import type { NodeId } from '@mycelium/interface'
 import { createMemoryTransports } from '@mycelium/interface/testing'

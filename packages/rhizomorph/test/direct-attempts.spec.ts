@@ -1,3 +1,4 @@
+/** Tests when failed direct connection attempts allow the fallback to be tried. */
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
 import { describe, expect, it } from 'vitest'
 import { DirectAttempts, FAILED_MAX } from '../src/direct-attempts.ts'
@@ -5,7 +6,7 @@ import { DirectAttempts, FAILED_MAX } from '../src/direct-attempts.ts'
 const PATIENCE_MS = 1_000
 const { signal } = new AbortController()
 
-/** One attempt, to be decided by the test. */
+/** A connection attempt whose outcome the test decides. */
 interface Attempt extends PromiseWithResolvers<string> {
   readonly made: Promise<string>
 }
@@ -17,7 +18,7 @@ class Rig {
   begin(address: string, ends: AbortSignal = signal): Attempt {
     const decision = Promise.withResolvers<string>()
     const made = this.attempts.make(address, async () => await decision.promise, ends)
-    made.catch(() => {}) // the test looks at what others are told
+    made.catch(() => {}) // The test checks only what other callers see.
     return { ...decision, made }
   }
 
@@ -27,7 +28,7 @@ class Rig {
     await made.catch(() => {})
   }
 
-  /** Whether the fallback has its turn now. */
+  /** Returns true if the fallback may be tried now. */
   async isTurn(...addresses: string[]): Promise<boolean> {
     const ends = new AbortController()
     const turn = this.attempts
@@ -60,7 +61,8 @@ describe('direct attempts', () => {
     await rig.fail('one')
     await rig.fail('other')
     const one = rig.begin('one')
-    expect(await rig.isTurn('one', 'other')).toBe(true) // what is known counts until it is not so
+    // The earlier failure counts until this attempt succeeds.
+    expect(await rig.isTurn('one', 'other')).toBe(true)
     one.resolve('connected')
     expect(await one.made).toBe('connected')
     expect(await rig.isTurn('one', 'other')).toBe(false)

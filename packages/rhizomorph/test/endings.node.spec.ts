@@ -1,3 +1,4 @@
+/** Tests terminating a thread or a process in the middle of a transfer. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
@@ -6,7 +7,7 @@ import { expect, it } from 'vitest'
 const module = new URL('endless-transfer.ts', import.meta.url).href
 const BEGIN = `const { transferForEver } = await import('${module}'); await transferForEver();`
 const CONDITIONS = '--conditions=@mycelium/source'
-/** Each ends at another moment. */
+/** The number of rounds. Each is terminated at a different moment. */
 const ROUNDS = 2
 
 it('a thread that is terminated in the middle of a transfer ends alone', async () => {

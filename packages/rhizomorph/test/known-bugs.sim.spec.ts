@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { findBug } from '../sim/find-bug.ts'
 import { KNOWN_BUGS } from '../sim/known-bugs.ts'
 
-/** Seeds that CI runs when the one that found a bug before does not any more. */
+/** The number of seeds to try if the recorded seed no longer finds a bug. */
 const SEEDS = 200
 
 describe(`within ${SEEDS} seeds the simulation finds`, () => {

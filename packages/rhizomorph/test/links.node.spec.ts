@@ -1,3 +1,4 @@
+/** Tests link failures between network namespaces, and backpressure from a stopped receiver. */
 import { describe, expect, it } from 'vitest'
 import { breakAll, breakOne, breakRelay, type FaultReport } from '../bench/links/faults.ts'
 import { stopReceiver } from '../bench/links/memory.ts'
@@ -14,7 +15,7 @@ const STOPPED_BYTES: number = 144 * MEGABYTE
 const lack = whyNoShapedNetwork()
 const why = lack === '' ? '' : ` (not tried: ${lack})`
 
-/** For people: `npm run bench -- links` measures them. */
+/** Logs the gap for information only. `npm run bench -- links` measures it properly. */
 function tell(what: string, { gapMs }: FaultReport): void {
   console.log(`${what}: nothing came for ${gapMs.toFixed(0)} ms`)
 }
@@ -65,7 +66,7 @@ describe.skipIf(lack !== '')(`links between network namespaces${why}`, () => {
 
 describe('a receiver that does not read', () => {
   it('holds up the sender: both hold their buffers, and no more', async () => {
-    // Each end holds what it may of bulk, which is all but a sixteenth.
+    // Each end fills its share for bulk messages, which is 15/16 of its buffer.
     const { bufferBytesMax } = resolveChannelConfig({})
     const fullBytes = (2 * 15 * bufferBytesMax) / 16
     const { heldBytes, fullMegabytes } = await stopReceiver(STOPPED_BYTES, fullBytes)

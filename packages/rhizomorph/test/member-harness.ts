@@ -1,3 +1,4 @@
+/** Helpers that set up a small network of members and open channels between them. */
 import { randomBytes } from 'node:crypto'
 import type { BulkChannel } from '@mycelium/interface'
 import type { BulkChannelSetup } from '@mycelium/interface/testing'
@@ -10,7 +11,7 @@ import { TEST_INIT } from './channel-harness.ts'
 
 export const INIT = { ...TEST_INIT, retryMs: 1 }
 
-/** Who opens, who accepts and is reached over wires, and who leads on. */
+/** A network of an opener, an acceptor that is reached over `cables`, and a relay. */
 export interface Net {
   readonly net: MemberNet
   readonly opener: NetMember
@@ -26,8 +27,9 @@ afterEach(async () => {
 })
 
 /**
- * The acceptor is reached over so many wires; without one, straight. `webSockets`: it takes links
- * there, the wires lead to them, and nobody answers at their direct port. The rest is the opener's.
+ * Creates a network whose acceptor is reached over `wires` cables, or directly if that is 0. With
+ * `webSockets`, the cables lead to the acceptor's WebSocket port, and its direct port is
+ * unreachable. The other options apply to the opener.
  */
 export async function createNet(
   wires: number,
@@ -74,7 +76,8 @@ export async function until(isTrue: () => boolean): Promise<void> {
 export async function exchange(from: BulkChannel, to: BulkChannel): Promise<void> {
   const sent = Array.from({ length: 64 }, () => randomBytes(20_000))
   const received: Uint8Array[] = []
-  const messages = to.receive()[Symbol.asyncIterator]() // leaving it would close the channel
+  // Leaving a `for await` loop would close the channel.
+  const messages = to.receive()[Symbol.asyncIterator]()
   const receiving = (async () => {
     while (received.length < sent.length) {
       const { value } = await messages.next()
@@ -87,7 +90,7 @@ export async function exchange(from: BulkChannel, to: BulkChannel): Promise<void
   expect(Buffer.concat(received).equals(Buffer.concat(sent))).toBe(true)
 }
 
-/** For the compliance suite. */
+/** Builds the setup for the channel compliance suite. */
 export async function setupOver(world: Net): Promise<BulkChannelSetup> {
   const { near: opener, far: acceptor } = await open(world)
   const { net, cables } = world

@@ -100,7 +100,8 @@ describe('createNodeChannels', () => {
     opener.relays = [relay.node, acceptor.node]
     const { near, far } = await open(world)
     await until(() => near.links().length === 2)
-    net.wires.disconnect(opener.node, acceptor.node) // so that it does not hear of the new address
+    // This keeps the opener from learning the new address.
+    net.wires.disconnect(opener.node, acceptor.node)
     acceptor.hosts = [after]
     cables[0]?.cut()
     await until(() => near.links()[0]?.name === `through ${relay.node}`)
@@ -117,7 +118,7 @@ describe('createNodeChannels', () => {
     const { opener, acceptor, relay } = world
     const [host, port] = ['127.0.0.203', acceptor.channels.port ?? 0]
     const seen: Buffer[] = []
-    // All that the relay hands on, as it has it.
+    // Record everything that the relay forwards, as the relay sees it.
     const listener = createServer((near) => {
       const far = connect(port, '127.0.0.1')
       near.on('data', (chunk) => seen.push(chunk))
@@ -221,18 +222,24 @@ const HELLO = {
 
 describe('a connection that proves nothing is closed', () => {
   interface Attempt {
-    /** Who connects. @default the opener */
+    /**
+     * The member that connects.
+     * @default the opener
+     */
     readonly as?: 'opener' | 'relay'
     readonly purpose?: LinkPurpose
     readonly secret?: (token: Uint8Array) => Uint8Array
-    /** Bytes instead of a proof. */
+    /** The bytes to send instead of a proof. */
     readonly bytes?: Uint8Array
-    /** Between the introduction and the connection. */
+    /** The delay between the introduction and the connection. */
     readonly waitMs?: number
     readonly exporter?: Uint8Array
-    /** How often, with the same token. */
+    /** The number of connections made with the same token. */
     readonly times?: number
-    /** What the connection says then. @default a frame that no session begins with */
+    /**
+     * The hello to send after the proof.
+     * @default a frame that cannot start a session
+     */
     readonly hello?: (session: Uint8Array) => Partial<Introduction>
   }
 
@@ -259,12 +266,12 @@ describe('a connection that proves nothing is closed', () => {
       const ends = { from, to: acceptor.node }
       const mac = macOf(secret(token), { purpose, id: session }, ends, exporter)
       socket.write(attempt.bytes ?? encodeLinkProof({ purpose, id: session, mac }))
-      // A link that was taken closes only after it.
+      // An accepted link is closed only after this next frame.
       const said = { ...ends, sessionId: session, purpose: 'test/x', ...attempt.hello?.(session) }
       if (attempt.hello) socket.write(encodeHello(HELLO, said))
       else if (attempt.bytes === undefined) socket.write(Buffer.alloc(8))
     }
-    socket?.on('error', () => {}) // it is closed, however
+    socket?.on('error', () => {}) // It does not matter how the socket closes.
     if (socket !== undefined && !socket.closed) await once(socket.resume(), 'close')
   }
 

@@ -14,7 +14,7 @@ describe('certificate of a node', () => {
   it('of a key that exists: another certificate, the same key', () => {
     const [one, other] = [certifyNodeKey('node', seed), certifyNodeKey('node', seed)]
     expect(one.fingerprint).toBe(other.fingerprint)
-    expect(one.certificate).not.toBe(other.certificate) // another serial number
+    expect(one.certificate).not.toBe(other.certificate) // The serial numbers differ.
     const certificate = new X509Certificate(one.certificate)
     expect(certificate.subject).toBe('CN=node')
     expect(certificate.verify(certificate.publicKey)).toBe(true)

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { SendTicket } from '../src/send-ticket.ts'
 
-/** A ticket, and how often its memory was given back. */
+/** Returns a ticket, and a count of how often its memory was released. */
 function lent(bytes = 4, signal?: AbortSignal) {
   const memory = new Uint8Array(bytes).fill(7)
   const count = { released: 0 }
@@ -25,7 +25,7 @@ describe('send ticket', () => {
   it('gives memory back only when no link writes any more, whatever was acknowledged', () => {
     const { ticket, count } = lent()
     ticket.accept()
-    ticket.hold() // the same message goes over two links
+    ticket.hold() // The same message is written to two links.
     ticket.hold()
     ticket.letGo()
     ticket.release()

@@ -28,11 +28,11 @@ function createDialler(
 interface Peer {
   readonly hosts: readonly string[]
   readonly webSockets: readonly string[]
-  /** Links to it that work. */
+  /** The working links to this peer. */
   readonly up: readonly string[]
 }
 
-/** Names of the ways to a peer. */
+/** Returns the keys of the paths to a peer. */
 function paths(
   { hosts = ['10.0.0.1'], up = [], webSockets = [ADDRESS] }: Partial<Peer>,
   dialler = createDialler(),

@@ -4,7 +4,7 @@ import * as session from '../sim/session.sim.ts'
 
 it('200 seeds: no message lost, doubled, reordered or damaged, no window exceeded', async () => {
   const { coverage } = await runSeeds(session, { packageName: 'rhizomorph', seeds: 200 })
-  // A run that saw none of these has not tested them.
+  // The seeds must cover each of these events often enough.
   for (const [event, atLeast] of [
     ['suspended', 280],
     ['resumed', 250],

@@ -35,7 +35,7 @@ function createNode(
 const openerPeer = { node: OPENER, fingerprint: keys.opener.fingerprint }
 const acceptorPeer = { node: ACCEPTOR, fingerprint: keys.acceptor.fingerprint }
 
-/** Who encrypts at the opener and at the acceptor: they understand each other. */
+/** The pairs of TLS engines at the opener and the acceptor, which must interoperate. */
 const ENGINES: readonly (readonly [TlsEngine, TlsEngine])[] = [
   ['native', 'native'],
   ['native', 'node'],

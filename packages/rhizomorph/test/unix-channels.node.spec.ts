@@ -18,7 +18,7 @@ import {
   TEST_INIT,
 } from './channel-harness.ts'
 
-/** Two folders, so that a cable fits between the opener's and the acceptor's. */
+/** Uses separate directories for the opener and the acceptor, so that a cable fits between them. */
 async function setup(): Promise<BulkChannelSetup> {
   const folder = await temporaryFolder()
   const clock = new JumpingClock()
@@ -110,7 +110,7 @@ describe('createUnixChannels', () => {
     expect(await codeOf(create('a').start())).toBe('ERR_RHIZOMORPH_SOCKET_FOLDER')
     await first.stop()
     const dead = new Promise<void>((resolve) => {
-      // A socket file without a listener, as SIGKILL leaves it.
+      // Create a socket file without a listener, as SIGKILL would leave it.
       void writeFile(first.socketPath('a' as NodeId), '').then(resolve)
     })
     await dead
@@ -142,7 +142,7 @@ describe('createUnixChannels', () => {
     await expect(next).rejects.toThrow('enough')
     expect(await accepted.next()).toEqual({ done: true, value: undefined })
     expect(await codeOf(opener.open(ACCEPTOR, 'x/2'))).toBe('ERR_BULK_REFUSED')
-    expect(channel.state).toBe('open') // an accepted channel outlives the listening
+    expect(channel.state).toBe('open') // An accepted channel outlives its listener.
   })
 
   it('the listener with the longest prefix gets the channel', async () => {
@@ -167,7 +167,7 @@ describe('createUnixChannels', () => {
     expect(await codeOf(opener.open(ACCEPTOR, 'x/more'))).toBe('ERR_BULK_REFUSED')
     expect((await accepted.next()).value).toMatchObject({ purpose: 'x/0' })
     await opener.open(ACCEPTOR, 'x/again')
-    // Leaving: whoever was not taken is let go.
+    // Ending the iteration aborts the channels that were not yet accepted.
     const gone = new Promise((resolve) => {
       opened[5]?.addEventListener('closed', ({ detail }) => resolve(detail.reason))
     })
@@ -198,7 +198,7 @@ describe('createUnixChannels', () => {
       channel.addEventListener('closed', ({ detail }) => resolve(detail.reason))
     })
     cable.cut()
-    // The same address, another process: it has never heard of the session.
+    // Restart the acceptor at the same address, so that it does not know the session.
     await acceptor.stop()
     const reborn = await started(ACCEPTOR)
     reborn.accept('x/')
@@ -225,7 +225,7 @@ describe('createUnixChannels', () => {
           }),
       ),
     )
-    await closed(connect({ path })) // one too many
+    await closed(connect({ path })) // This connection exceeds the limit.
     clock.jump(TEST_INIT.connectMs)
     await Promise.all(silent.map(closed))
     await create('o').open(ACCEPTOR, 'x/1')

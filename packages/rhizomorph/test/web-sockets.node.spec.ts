@@ -32,7 +32,7 @@ import {
 import { createNet, exchange, INIT, open, setupOver, until } from './member-harness.ts'
 
 const HOST = '127.0.0.1'
-/** Where nobody listens. */
+/** An address on which nothing listens. */
 const NOWHERE = '127.0.0.99'
 const webSockets = { port: 0 }
 
@@ -42,13 +42,13 @@ describe('a channel inside a WebSocket keeps the contract', () => {
   }
 })
 
-/** What a test made beside the members. */
+/** Cleanup functions for whatever a test created besides the members. */
 const closing: (() => void)[] = []
 afterEach(() => {
   for (const close of closing.splice(0)) close()
 })
 
-/** @returns its port, and what cuts all connections */
+/** Starts `server`, and returns its port and a function that cuts all its connections. */
 async function listen(
   server: Server,
   address = { host: HOST, port: 0 },
@@ -64,7 +64,7 @@ async function listen(
   return { port: (server.address() as { readonly port: number }).port, cut }
 }
 
-/** A port of the member at another host. */
+/** Forwards the same port at `host` to one of the member's ports. */
 async function lead(member: NetMember, host: string, to: 'port' | 'webSocketPort'): Promise<Cable> {
   const port = member.channels[to] ?? 0
   const cable = new Cable({ host: HOST, port })
@@ -156,7 +156,7 @@ describe('links inside WebSockets are the fallback', () => {
   })
 })
 
-/** A plain reverse proxy: HTTPS ends here, and goes on as HTTP to a port of this machine. */
+/** Creates a plain reverse proxy, which terminates HTTPS and forwards HTTP to a local port. */
 function createProxy(to: () => number): Server {
   const { certificate: cert, privateKey: key } = createNodeCertificate('proxy')
   const server = createHttpsServer({ cert, key })
@@ -171,7 +171,7 @@ function createProxy(to: () => number): Server {
         [near, far],
         [far, near],
       ] as const) {
-        one.on('error', () => {}) // the other end sees it close
+        one.on('error', () => {}) // The other end sees it close.
         one.on('close', () => other.destroy())
         one.pipe(other)
       }
@@ -193,7 +193,7 @@ describe('the stream in a WebSocket', () => {
     const received: Buffer[] = []
     for await (const chunk of far as AsyncIterable<Buffer>) {
       received.push(chunk)
-      // All that had come.
+      // Each chunk is everything that was buffered.
       expect(chunk.byteLength).toBeLessThan(4 * WEB_SOCKET_MESSAGE_BYTES_MAX)
       for (let turn = 0; turn < 10; turn++) await setImmediate()
     }
@@ -219,7 +219,7 @@ describe('the stream in a WebSocket', () => {
 })
 
 describe('the port for WebSockets', () => {
-  /** The status that HTTP answers with. */
+  /** Sends an HTTP request, and returns the response. */
   async function ask(port: number, options: RequestOptions): Promise<IncomingMessage> {
     const asked = request({ host: HOST, port, agent: false, ...options })
     asked.end()
@@ -256,7 +256,7 @@ describe('the port for WebSockets', () => {
       const address = `ws://${HOST}:${acceptor.channels.webSocketPort}${WEB_SOCKET_PATH}`
       const socket = new WebSocket(address)
       await once(socket, 'open')
-      socket.on('error', () => {}) // it is closed, however
+      socket.on('error', () => {}) // It does not matter how the socket closes.
       socket.send(Buffer.alloc(bytes))
       codes.push(((await once(socket, 'close')) as [number])[0])
     }
@@ -272,7 +272,7 @@ describe('the port for WebSockets', () => {
     const stranger = createNodeCertificate('stranger')
     const inner = await dialTls({ socket: outer }, stranger, () => {}, signal)
     const closed = [inner, outer].map(async (stream) => {
-      stream.on('error', () => {}) // it is closed, however
+      stream.on('error', () => {}) // It does not matter how the stream closes.
       await new Promise((resolve) => {
         stream.once('close', resolve)
       })
@@ -297,7 +297,7 @@ describe('the port for WebSockets', () => {
     await lead(acceptor, NOWHERE, 'webSocketPort')
     const { near } = await open(world)
     expect(linksOf(near)).toHaveLength(1)
-    // Who has proven nothing does not hold up the end.
+    // An unauthenticated connection must not delay `stop`.
     await once(connect({ host: HOST, port }), 'connect')
     await acceptor.channels.stop()
   })
@@ -336,7 +336,7 @@ describe('the port for WebSockets', () => {
   })
 })
 
-/** From now on questions with a `version` are refused, as they were before there was one. */
+/** Makes a transport reject requests that have a `version`, as releases before that field did. */
 function makeOlder(transport: MessageTransport): void {
   const handle = transport.handle.bind(transport)
   transport.handle = (handler) =>

@@ -21,7 +21,7 @@ describe('simulated disk', () => {
       expect(left).toEqual(bytes(1, 2, 3, 4, 5).slice(0, left.length))
       kept.add(left.length)
       Object.assign(seen, coverage.counts)
-      // What has survived once does so again.
+      // Data that survived one crash survives the next.
       disk.crash()
       expect(disk.read('log')).toEqual(left)
     }

@@ -13,7 +13,7 @@ type Input =
   | { readonly kind: 'add'; readonly value: number; readonly key?: string }
 type Call = Operation<Input, number>
 
-/** A register; `add` answers with the sum. */
+/** A model of a register, whose `add` returns the sum. */
 const register: SequentialModel<number, Input, number> = {
   initial: 0,
   apply: (state, input) => {
@@ -26,7 +26,7 @@ const register: SequentialModel<number, Input, number> = {
   partitionOf: ({ key = '' }) => key,
 }
 
-/** `w1@0-5`, `r1@3-9`, `a2=3@1-2`, `w1@4-` (never answered). */
+/** Parses operations such as `w1@0-5`, `r1@3-9`, `a2=3@1-2` and `w1@4-` (never answered). */
 function history(text: string): readonly Call[] {
   return text.split(' ').map((word, at) => {
     const match = /^([a-z]?:)?([rwa])(\d+)(?:=(\d+))?@(\d+)-(\d*)$/.exec(word)
@@ -104,7 +104,10 @@ describe('queues, after figure 1 of Herlihy and Wing (1990)', () => {
     keyOf: String,
     partitionOf: () => 'queue',
   }
-  /** `A:Ex@0-5`: A enqueues x. `B:Dx@6-9`: B dequeues and is given x. `D`: no answer yet. */
+  /**
+   * Checks a queue history. In `A:Ex@0-5`, A enqueues x. In `B:Dx@6-9`, B dequeues x. A bare `D`
+   * has no response yet.
+   */
   const isQueue = (text: string): boolean => {
     const calls = text.split(' ').map((word): Operation<QueueInput, string> => {
       const [, client = '', kind, item = '', from, to] =
@@ -131,7 +134,10 @@ describe('queues, after figure 1 of Herlihy and Wing (1990)', () => {
   })
 })
 
-/** All orders of all answered operations, of all keys at once, and of any of the others. */
+/**
+ * Checks linearizability by trying every order of the answered operations and any of the unanswered
+ * ones, across all keys at once.
+ */
 function byBruteForce(calls: readonly Call[]): boolean {
   const isAnswered = ({ output }: Call): boolean => output !== undefined
   const go = (rest: readonly Call[], states: Readonly<Record<string, number>>): boolean => {

@@ -25,7 +25,7 @@ describe('seeded random', () => {
       const value = random.below(6)
       counts[value] = (counts[value] ?? 0) + 1
     }
-    // 6 standard deviations of a fair die; the seed is fixed, so this cannot flicker.
+    // The bound is 6 standard deviations of a fair die. The seed is fixed, so this is not flaky.
     for (const count of counts) expect(Math.abs(count - 10_000)).toBeLessThan(550)
     expect(random.below(1)).toBe(0)
     expect(random.below(2 ** 32)).toBeLessThan(2 ** 32)

@@ -18,7 +18,7 @@ const replace = (bytes: Uint8Array): Promise<string> =>
 
 say(await replace(Buffer.from('old')))
 const { bavail, bsize } = statfsSync(folder)
-// One page is left: not enough for what comes.
+// Leave one page free, which is too little for the next write.
 writeFileSync(filler, Buffer.alloc((bavail - 1) * bsize))
 say(await replace(new Uint8Array(20_000)))
 say(readFileSync(path, 'utf8'))

@@ -8,5 +8,5 @@ import { lockFolder } from '../../src/folder-lock.ts'
 const [folder = '', purpose = ''] = process.argv.slice(2)
 const release = await lockFolder(folder, purpose)
 process.stdout.write(release === undefined ? 'refused\n' : 'locked\n')
-// The lock alone keeps no process alive.
+// The lock alone does not keep the process alive.
 if (release !== undefined) setInterval(() => {}, 2 ** 30)

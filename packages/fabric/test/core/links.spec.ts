@@ -111,7 +111,7 @@ describe('two connections', () => {
     expect(links.used(z)).toBe(1)
     expect(links.step(pong(1), 20)).toEqual([])
     expect(links.step(pong(2), 30)).toEqual([{ type: 'use', peer: z, connection: 2 }])
-    // Answers under way on the old one arrive meanwhile.
+    // The old connection lingers, so that responses in flight can arrive.
     expect(links.step({ type: 'tick' }, 1_029)).toEqual([])
     expect(links.step({ type: 'tick' }, 1_030)).toEqual([{ type: 'close', connection: 1 }])
     expect(links.used(z)).toBe(2)
@@ -197,7 +197,7 @@ describe('two lives of one peer', () => {
     life: { name, startedAt: name === 'old' ? -100 : 0 },
   })
 
-  /** The old life has a ping under way when the new one connects. */
+  /** Connects a peer's new incarnation while a ping to its old one is in flight. */
   function both(): Links {
     const links = create()
     links.step(open(z, 1), 0)

@@ -4,7 +4,7 @@ import * as reconnect from '../../sim/reconnect.sim.ts'
 
 const SEEDS = 200
 
-/** A run that never saw one of these has not tested it. */
+/** The rare events that the seeds must cover between them. */
 const RARE = [
   'crash',
   'cut: dropped',

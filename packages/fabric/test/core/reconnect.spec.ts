@@ -38,7 +38,7 @@ function learn(core: Reconnect, peers: readonly NodeId[], now = 0): ReconnectEff
   return peers.flatMap((peer) => core.step({ type: 'learn', peer, addresses: [`at ${peer}`] }, now))
 }
 
-/** Ticks at the deadlines until something is dialled. */
+/** Ticks at each deadline until a peer is dialled. */
 function untilDial(core: Reconnect): { readonly at: number; readonly effects: ReconnectEffect[] } {
   for (;;) {
     const at = core.nextDeadline()
@@ -73,7 +73,7 @@ describe('a known peer', () => {
       delays.push((at - last) / range)
       last = at
     }
-    // Full jitter: uniform, so the mean is about the half and both ends are near.
+    // Full jitter is uniform, so the mean is about a half and samples come near both bounds.
     expect(delays.reduce((sum, share) => sum + share) / delays.length).toBeCloseTo(0.5, 0)
     expect(Math.min(...delays)).toBeLessThan(0.1)
     expect(Math.max(...delays)).toBeGreaterThan(0.9)
@@ -186,7 +186,7 @@ describe('bounds', () => {
     learn(core, [a, b])
     let now = 1_000
     let [dial] = core.step({ type: 'tick' }, now)
-    // Both fail in turns; one is being dialled, the other is due, at every moment.
+    // The two peers fail in turn: at any time one is being dialled and the other is due.
     for (let round = 0; round < 10; round++) {
       now += 20_000
       ;[dial] = core.step({ type: 'dialled', peer: dial?.peer ?? e }, now)

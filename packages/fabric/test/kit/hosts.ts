@@ -1,3 +1,4 @@
+/** Helpers that create fabrics on loopback and wait for their connections. */
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import type { PrivateKey } from '@libp2p/interface'
 import type { Clock, NodeId } from '@mycelium/interface'
@@ -12,7 +13,7 @@ import {
 
 const LOOPBACK = ['/ip4/127.0.0.1/tcp/0']
 
-/** The system's time, which can be moved on for what was scheduled on it. */
+/** A system clock that a test can advance, which runs the timers that become due. */
 export class ElasticClock implements Clock {
   readonly #clock = createSystemClock()
   readonly #jobs = new Set<{ readonly at: number; run: () => void }>()
@@ -65,7 +66,7 @@ export async function newFabric(
   return createFabric({ clock, random }, { listen: LOOPBACK, ...init, privateKey })
 }
 
-/** Each knows the addresses of all. */
+/** Gives each node the addresses of all nodes. */
 export function introduce(fabrics: readonly FabricService[]): void {
   for (const one of fabrics) {
     for (const other of fabrics) one.learn(other.nodeId, other.addresses)
@@ -76,7 +77,7 @@ export function isUp(one: FabricService, peer: NodeId): boolean {
   return one.peers.some((view) => view.peer === peer)
 }
 
-/** Resolves when `holds`, which is asked at each event of any of them. */
+/** Resolves when `holds` returns true. It is checked at each peer event of any node. */
 export async function whenever(
   fabrics: readonly FabricService[],
   holds: () => boolean,
@@ -96,7 +97,7 @@ export async function whenever(
   controller.abort()
 }
 
-/** Every one of them is connected with every other. */
+/** Resolves when all nodes are connected to each other. */
 export async function meshed(fabrics: readonly FabricService[]): Promise<void> {
   await whenever(fabrics, () =>
     fabrics.every((one) => fabrics.every((other) => one === other || isUp(one, other.nodeId))),

@@ -17,7 +17,7 @@ export interface NodeProcessInit {
   readonly heartbeatMs?: number
 }
 
-/** A fabric in a process of its own, for what only a process can suffer. */
+/** A fabric in a child process, so that a test can freeze or kill it. */
 export class NodeProcess implements AsyncDisposable {
   readonly nodeId: NodeId
   readonly addresses: readonly string[]
@@ -54,7 +54,7 @@ export class NodeProcess implements AsyncDisposable {
     await exited
   }
 
-  /** Ends it in order. Returns its exit code. */
+  /** Stops the process cleanly, and returns its exit code. */
   async end(): Promise<number | null> {
     const exited = once(this.#child, 'exit') as Promise<[number | null]>
     this.#child.stdin.end()

@@ -1,4 +1,4 @@
-/** Prints which of the packages in its arguments are loaded: after the import, after a start. */
+/** Prints which of the packages in its arguments are loaded after the import, and after a start. */
 import { registerHooks } from 'node:module'
 
 const loaded = new Set<string>()

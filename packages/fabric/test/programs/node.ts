@@ -1,6 +1,6 @@
 /**
- * A node in a process of its own. Argument: JSON of {key: base64, listen, heartbeatMs, peers}.
- * Prints its addresses as a line of JSON once it listens; ends when its standard input does.
+ * Runs a fabric node until its standard input closes. The argument is the JSON of `{key: base64,
+ * listen, heartbeatMs, peers}`. Once it listens, it prints its addresses as one line of JSON.
  */
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
 import { createFabric, createSystemClock, createSystemRandom } from '../../src/index.ts'

@@ -28,13 +28,13 @@ function logOf(entries: number, { isClosed = true, bytesMax = 2 ** 18, id = 0 } 
 }
 
 const small = logOf(20)
-/** Several segments, the oldest dropped. */
+/** A log of several segments, whose oldest ones were dropped. */
 const large = logOf(2500)
 const firsts = [...large.segments.keys()].toSorted((one, other) => one - other)
 const smallFile = segmentOf(small.segments.get(1) ?? [])
 const smallPayloads = small.segments.get(1) ?? []
 
-/** Any entry of the large log: its segment and its index there. */
+/** An arbitrary entry of the large log, as its segment and its index there. */
 const place = fc
   .nat({ max: firsts.length - 1 })
   .chain((segment) =>
@@ -202,7 +202,7 @@ describe('entries', () => {
     assert.equal(verdict(forge({ ...next, event: 'forged' })), 'unsigned')
     assert.equal(verdict(forge({ ...next, event: 'audit:opened' })), 'unsigned')
     assert.equal(verdict(forge({ ...next, event: 'audit:head' }, own)), 'unsigned')
-    // As the node would go on, signed by somebody else in his own name or in that of the node.
+    // Forge a plausible next entry, signed by another key that names either itself or the node.
     const liar = { publicKey: own.publicKey, sign: (bytes: Uint8Array) => stranger.sign(bytes) }
     for (const signer of [stranger, liar]) {
       assert.equal(verdict(forge({ ...next, event: 'audit:opened' }, signer)), 'signature')

@@ -40,7 +40,7 @@ describe('one address', () => {
     assert.equal(windows.nextDeadline(), 30_000)
     assert.equal(sum(windows.due(29_999)), 0)
     assert.equal(sum(windows.due(30_000)), 50)
-    // Quiet for a whole window: forgotten, and the next one is written at once.
+    // After a quiet window the event is forgotten, so the next one is written at once.
     assert.equal(sum(windows.due(40_000)), 0)
     assert.equal(windows.nextDeadline(), undefined)
     assert.equal(sum(windows.take(refused('busy', 'a'), 40_001)), 1)

@@ -158,7 +158,7 @@ describe('the budget', () => {
       assert.ok(log.core.bytes <= bytesMax)
     }
     assert.ok(log.bytesMax <= bytesMax, `${log.bytesMax} bytes`)
-    // A budget that is not used would hold too.
+    // Check that the budget is used, since an empty log would also stay within it.
     assert.ok(log.bytesMax > bytesMax / 2)
     let cut = 0
     for (const effect of log.effects) {

@@ -18,7 +18,7 @@ import {
   type FactInit,
 } from '../kit/documents.ts'
 
-/** Of one exchange. */
+/** The byte limit of one exchange. */
 const BYTES_MAX = 20_000
 
 const signers = [1, 2, 3, 4, 5].map(signerOf)
@@ -28,11 +28,11 @@ const networks = [
   paperNetwork({ nodes: [signerAt(0), signerAt(1)], threshold: 2 }),
 ] as const
 
-/** Signatures have tests of their own; here they would take nearly all of the time. */
+/** Skips signature checks, which have their own tests and would dominate the run time. */
 const trusting: Crypto = { ...crypto, verify: () => true }
 
 const who = fc.nat(4)
-/** More often one that is an authority from the start. */
+/** An issuer, biased towards the initial authorities. */
 const issuers = fc.constantFrom(0, 0, 0, 1, 1, 2, 3, 4)
 const fill = fc.nat(2)
 const reason = fc.constantFrom('left' as const, 'removed' as const, 'compromised' as const)
@@ -98,7 +98,7 @@ const facts: fc.Arbitrary<readonly FactInit[]> = fc.array(
   { minLength: 1, maxLength: 24, size: 'max' },
 )
 
-/** All that can be asked of a state. */
+/** Returns everything observable about a state. */
 function pictureOf(state: NetworkState): object {
   return {
     authorities: state.authorities,
@@ -141,7 +141,8 @@ describe('the state of a network', () => {
         const picture = pictureOf(atOnce)
         expect(pictureOf(singly)).toEqual(picture)
         expect(pictureOf(create(order))).toEqual(picture)
-        // What counts is complete: whoever gets it alone knows the same.
+        // The facts in effect are self-contained: a node that receives only them has the same
+        // state.
         const copy = create(atOnce.missing(new Map(), Infinity))
         expect({ ...pictureOf(copy), held: 0 }).toEqual({ ...picture, held: 0 })
         expect(atOnce.missing(copy.vector(), Infinity)).toEqual([])
@@ -149,10 +150,10 @@ describe('the state of a network', () => {
         if (network.nodes.some(({ publicKey }) => !hasKey(atOnce, publicKey))) seen.removed++
         if (new Set(atOnce.facts().map(slotIn)).size < atOnce.factCount) seen.disputes++
       }),
-      // Fewer, and chance leaves one of the counts below too small: of 600 runs one had 16.
+      // With fewer runs, a count below can be too small by chance: it was once 16 in 600 runs.
       { numRuns: 1_200 },
     )
-    // The scenarios are worth something.
+    // Check that the scenarios covered the interesting cases.
     for (const [name, count] of Object.entries(seen)) expect(count, name).toBeGreaterThan(20)
   })
 

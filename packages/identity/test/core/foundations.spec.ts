@@ -1,3 +1,4 @@
+/** Tests the facts sent with a certificate, so that a member that was offline can verify it. */
 import { createSeededRandom } from '@mycelium/simulator'
 import { describe, expect, test } from 'vitest'
 import { foundationsFor } from '../../src/core/foundations.ts'
@@ -9,7 +10,7 @@ import type { TestMember } from '../kit/network.ts'
 
 const random = createSeededRandom(6, 'foundations')
 
-/** The genesis node made b an authority, b made c one; c certified a member. */
+/** Builds a chain: the genesis node makes b an authority, b adds c, and c certifies a member. */
 function chained(): {
   away: TestMember
   member: TestMember

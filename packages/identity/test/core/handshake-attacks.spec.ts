@@ -32,7 +32,7 @@ describe('somebody in the middle', () => {
   })
 
   test('who is a member itself, and passes the claims of others on', () => {
-    // The middle makes the proofs itself, and passes the claim of the victim on as its own.
+    // The attacker makes its own proofs, but forwards the victim's claim as its own.
     const middle = createTestMember(network)
     const victim = createTestMember(network)
     const toMiddle = runPair(pairOf({ initiator: victim, responder: middle }))
@@ -184,7 +184,7 @@ describe('an expired certificate on a connection that stands', () => {
     expect(initiator).toHaveProperty('proven')
     expect(stored).toHaveLength(1)
     expect(order.indexOf('initiator store')).toBeLessThan(order.indexOf('initiator proven'))
-    // The side that renews wants a member that is one.
+    // The renewing side requires its peer to have a valid certificate.
     const expired = createTestMember(network, { notBefore: NOW - WEEK_S, notAfter: NOW - 3600 })
     const both = renewing(NOW - 3600)
     const lame = runPair({ ...both, responder: { ...both.responder, ...expired } })

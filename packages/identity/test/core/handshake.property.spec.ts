@@ -18,7 +18,7 @@ const pair: PairInit = {
   initiator: createTestMember(network),
   responder: createTestMember(network),
 }
-/** 8 frames: see the test of two members. */
+/** The number of frames in a handshake between two members. */
 const FRAMES = 8
 
 describe('whatever is done to a frame on its way', () => {
@@ -37,7 +37,7 @@ describe('whatever is done to a frame on its way', () => {
         })
         const sides = [result.initiator, result.responder]
         expect(sides.some((side) => side !== undefined && 'refused' in side)).toBe(true)
-        // The one that got the changed frame never believes it.
+        // The receiver of the changed frame never accepts its peer.
         const victim = result.frames[target]?.from === 'initiator' ? 'responder' : 'initiator'
         const isHello = target < 2
         if (!isHello) expect(result[victim]).not.toHaveProperty('proven')
@@ -61,7 +61,7 @@ describe('whatever is done to a frame on its way', () => {
     )
   })
 
-  // The last frame of each side is left out: what comes behind it is no part of the handshake.
+  // Each side's last frame is excluded, because what follows it is not part of the handshake.
   test('any bytes in its place, or lost, or twice: nobody is proven that was not', () => {
     const bytes = fc.uint8Array({ maxLength: 200 })
     const change = fc.oneof(

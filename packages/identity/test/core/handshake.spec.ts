@@ -80,7 +80,8 @@ describe('who is refused', () => {
     const init = pairOf({ initiator: createTestMember(foreign) })
     const { initiator, responder, frames } = runPair(init)
     expect(refusal(responder)).toBe('by self: wrong-network')
-    expect(refusal(initiator)).toBe('by peer: wrong-network') // its reading of no reason
+    // It infers this from a refusal without a reason.
+    expect(refusal(initiator)).toBe('by peer: wrong-network')
     const toStranger = frames.filter(({ from }) => from === 'responder')
     expect(toStranger.map(({ frame }) => decodeMessage(frame))).toEqual([
       { kind: 'welcome-hello', min: 1, max: 1, version: 1, nonce: expect.any(Uint8Array) },
@@ -188,14 +189,14 @@ describe('who is refused', () => {
   test('a stolen certificate without its key', () => {
     const victim = createTestMember(network)
     const thief = network.newSigner()
-    // Over an encryption that proves nothing: it says that the thief is the victim.
+    // First, the encryption layer authenticates nothing, and reports the thief as the victim.
     const stolen = {
       ...victim,
       signer: { ...thief, publicKey: victim.signer.publicKey, sign: thief.sign.bind(thief) },
     }
     expect(refusal(runPair(pairOf({ initiator: stolen })).responder)).toBe('by self: no-possession')
     expect(refusal(runPair(pairOf({ responder: stolen })).initiator)).toBe('by self: no-possession')
-    // Over one that proves the key of the thief.
+    // Then the encryption layer authenticates the thief's own key.
     const honest = { ...victim, signer: thief }
     expect(refusal(runPair(pairOf({ initiator: honest })).responder)).toBe(
       'by self: certificate-of-another',
@@ -250,7 +251,7 @@ describe('networks that differ only a little', () => {
     })
     const pair = (initiator: TestMember, responder: TestMember): string =>
       refusal(runPair(pairOf({ initiator, responder })).responder)
-    // Each took the next random key of its own.
+    // Each twin rotated to a different random key.
     expect(one!.membership.state.rotations).toHaveLength(1)
     expect(pair(one!, one!)).toBe('not refused')
     expect(pair(one!, other!)).toBe('by self: stale-key-chain')
@@ -299,7 +300,7 @@ describe('versions', () => {
     [
       'the responder speaks, and its choice',
       change('welcome-hello', (hello) => ({ ...hello, version: 1, max: 1 })),
-      // It looks right to the initiator: the proofs show that both saw different hellos.
+      // The initiator sees nothing wrong, until the proofs show that the hellos differed.
       'wrong-network',
     ],
   ]

@@ -90,7 +90,7 @@ describe('a node with a token', () => {
     })
     expect(result.stored[0]?.network?.isolationKeys).toEqual([network.isolationKey])
     const { order } = result
-    // The proof that names nothing goes first; the welcome only after the use was made durable.
+    // The anonymous proof comes first. The welcome is sent only once the token's use is durable.
     expect(order).toEqual([
       'initiator send', // hello
       'responder send', // hello
@@ -236,7 +236,7 @@ describe('a welcome', () => {
   test.each(bad)('%s is not stored', (_, make, reason) => {
     const { init, joiner } = joinOf()
     const right = welcomeOf(network, issuer, joiner)
-    // An issuer that lies: its own check passes, something else goes out.
+    // A dishonest issuer checks a valid welcome, but sends a different one.
     const wrong = encodeWelcome(make(joiner)).map((part) => encodeMessage(part))
     const result = runPair({
       ...init,

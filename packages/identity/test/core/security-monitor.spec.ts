@@ -24,7 +24,7 @@ function observe(
 
 describe('rules', () => {
   for (const { rule, causes, perSource, inAll } of RULES) {
-    // A cause that breaks no other rule at these counts, where there is one.
+    // If possible, choose a cause that triggers no other rule at these counts.
     const cause = rule === 'rate' ? 'abuse' : (causes[0] ?? 'abuse')
 
     test(`${rule}: one source breaks it at ${perSource} in a minute, not below`, () => {

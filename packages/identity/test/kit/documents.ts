@@ -22,7 +22,7 @@ export const crypto: Crypto = createCrypto()
 export const NOW = 1_800_000_000
 export const DAY = 86_400
 
-/** The n-th signer: the same one in each run. */
+/** Returns the n-th signer, which is the same in every run. */
 export const signerOf = (n: number): Signer =>
   createSigner(crypto.sha256(new TextEncoder().encode(`signer ${n}`)))
 
@@ -102,7 +102,7 @@ export interface FactInit {
   readonly statement: Statement
   readonly at?: number
   readonly expiresAt?: number
-  /** Besides the issuer. */
+  /** The signers other than the issuer. */
   readonly coSigners?: readonly Signer[]
 }
 

@@ -26,9 +26,15 @@ export interface Side {
   readonly signer: Signer
   readonly membership?: OwnMembership | undefined
   readonly versions?: { readonly min: number; readonly max: number }
-  /** Key of the other side as this one sees it. @default the other side's */
+  /**
+   * The peer's key as this side sees it.
+   * @default the peer's real key
+   */
   readonly sees?: Uint8Array
-  /** @default 0: seconds by which its wall clock is ahead */
+  /**
+   * The seconds by which this side's wall clock is ahead.
+   * @default 0
+   */
   readonly skewS?: number
   readonly trust?: TrustSource
   readonly expired?: HandshakeInit['expired']
@@ -43,7 +49,7 @@ export interface PairInit {
     admit?(tokenId: Uint8Array): Welcome | RefusalReason
     renew?(): Welcome | RefusalReason
   }
-  /** What arrives in place of a frame; an empty list: nothing. */
+  /** Returns the frames to deliver instead of `frame`. An empty list drops it. */
   tamper?(frame: Uint8Array, from: 'initiator' | 'responder', index: number): readonly Uint8Array[]
 }
 
@@ -56,9 +62,9 @@ export interface PairResult {
     readonly frame: Uint8Array
   }[]
   readonly stored: readonly CheckedWelcome[]
-  /** Facts that either side learned of the other. */
+  /** The facts that either side learned from the other. */
   readonly learned: readonly Uint8Array[]
-  /** What happened, in order: effects of both without their contents. */
+  /** The kinds of both sides' effects, in order. */
   readonly order: readonly string[]
 }
 
@@ -106,7 +112,7 @@ export function newResponder({ random, initiator, responder }: PairInit): Handsh
   )
 }
 
-/** Runs both to their end, or until nothing is left to deliver. */
+/** Runs both sides until they finish or nothing is left to deliver. */
 export function runPair(init: PairInit): PairResult {
   const sides = { initiator: newInitiator(init), responder: newResponder(init) }
   const outcomes: { initiator: Outcome; responder: Outcome } = {

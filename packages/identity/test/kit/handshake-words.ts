@@ -11,7 +11,7 @@ export const refusal = (outcome: Outcome): string =>
     ? `${outcome.isByPeer ? 'by peer' : 'by self'}: ${outcome.refused}`
     : 'not refused'
 
-/** Changes one message on its way. */
+/** Returns a `tamper` function that edits messages of one kind in transit. */
 export function change<Kind extends HandshakeMessage['kind']>(
   kind: Kind,
   edit: (message: Extract<HandshakeMessage, { kind: Kind }>) => HandshakeMessage,

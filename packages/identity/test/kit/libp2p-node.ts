@@ -16,9 +16,9 @@ import type { IdentityStore } from '../../src/store.ts'
 export interface TestNode extends AsyncDisposable {
   readonly membership: Membership
   readonly libp2p: Libp2p<{ membership: MembershipService }>
-  /** What the audit log would hold. */
+  /** The entries that the audit log would hold. */
   readonly audit: readonly AuditEntry[]
-  /** The node dies without a word: connections break, nothing is said. */
+  /** Stops the node without notifying its peers, whose connections just break. */
   destroy(): Promise<void>
 }
 
@@ -45,7 +45,7 @@ export async function startNode(init: TestNodeInit = {}): Promise<TestNode> {
     connectionEncrypters: [membership.secure(tls())],
     streamMuxers: [yamux()],
     services: { membership: membership.service },
-    // All of these tests come from one address.
+    // Raise the limits, because all test connections come from one address.
     connectionManager: {
       inboundConnectionThreshold: 1000,
       maxIncomingPendingConnections: 1000,
@@ -60,14 +60,14 @@ export async function startNode(init: TestNodeInit = {}): Promise<TestNode> {
   return { membership, libp2p, audit, destroy, [Symbol.asyncDispose]: destroy }
 }
 
-/** Dials text: the multiaddr package is libp2p's own, taken from an address that it made. */
+/** Dials the first address that `to` listens on. */
 export async function dial(from: TestNode, to: TestNode): Promise<void> {
   const [address] = to.libp2p.getMultiaddrs()
   if (address === undefined) throw new Error('the node does not listen')
   await from.libp2p.dial(address)
 }
 
-/** What may have changed something that a test waits for. */
+/** The events after which {@link until} checks its condition. */
 const MEMBERSHIP_EVENTS = [
   'member:admitted',
   'member:proven',
@@ -77,11 +77,11 @@ const MEMBERSHIP_EVENTS = [
   'fact',
 ] as const
 const LIBP2P_EVENTS = ['connection:open', 'connection:close'] as const
-/** Some of what is waited for tells nobody: a dial that was begun, a key that arrived. */
+/** The polling interval, for changes that emit no event, such as a started dial or a new key. */
 const LOOK_INTERVAL_MS = 50
 const UNTIL_TIMEOUT_MS = 15_000
 
-/** Resolves when `check` holds: asks after each event of the nodes. */
+/** Resolves when `check` returns true. It is called after each event, and periodically. */
 export async function until(
   nodes: readonly TestNode[],
   check: () => boolean,
@@ -90,7 +90,7 @@ export async function until(
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   const end = new AbortController()
   const { signal } = end
-  // After the others have heard of it as well.
+  // Check only after the other listeners have handled the event.
   const look = (): void => {
     setImmediate(() => {
       if (check()) resolve()

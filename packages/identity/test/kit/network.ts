@@ -26,12 +26,12 @@ export interface TestNetwork {
   readonly isolationKey: Uint8Array
   /** The genesis node. */
   readonly authority: Signer
-  /** Facts so far. */
+  /** The facts issued so far. */
   readonly facts: readonly Uint8Array[]
   newSigner(): Signer
-  /** Signed by the genesis node, or by another. */
+  /** Issues a certificate, signed by the genesis node unless `by` is given. */
   certify(subject: Uint8Array, changes?: Partial<Certificate>, by?: Signer): Uint8Array
-  /** Of the genesis node, or of another; kept for states that are made later. */
+  /** Issues a fact, by default as the genesis node. States created later include it. */
   issueFact(statement: Statement, init?: { readonly by?: Signer }): Uint8Array
   /** Rotates the network key to a new one. */
   rotate(): void
@@ -101,7 +101,7 @@ export function createTestNetwork(
   }
 }
 
-/** To a key that is not of the seeded stream: twins differ by it. */
+/** Creates a rotation to an unseeded random key, so that networks of the same seed diverge. */
 function newRotation(network: NetworkId, old: Signer): Uint8Array {
   const next = createSigner(randomBytes(32))
   const body = encodeKeyRotation({

@@ -12,7 +12,7 @@ import {
   type PaperNetwork,
 } from './documents.ts'
 
-/** Two genesis nodes, and three others. */
+/** The signers of two genesis nodes and three other nodes. */
 export const [g1, g2, a, b, c] = [1, 2, 3, 4, 5].map(signerOf) as [
   Signer,
   Signer,
@@ -20,9 +20,9 @@ export const [g1, g2, a, b, c] = [1, 2, 3, 4, 5].map(signerOf) as [
   Signer,
   Signer,
 ]
-/** One genesis node, threshold 1. */
+/** A network with one genesis node and threshold 1. */
 export const paper: PaperNetwork = paperNetwork({ nodes: [g1] })
-/** Two genesis nodes, threshold 2. */
+/** A network with two genesis nodes and threshold 2. */
 export const pair: PaperNetwork = paperNetwork({ nodes: [g1, g2], threshold: 2 })
 
 export const stateOf = (
@@ -42,7 +42,7 @@ export const removal = (node: Signer, lastNumber: number): Statement => ({
   lastNumber,
 })
 
-/** A statement that can be seen at once, named by a number. */
+/** Returns a statement whose effect is easy to observe: it revokes the token numbered `fill`. */
 export const spent = (fill: number): Statement => ({
   kind: 'token-revoked',
   tokenId: bytesOf(16, fill),

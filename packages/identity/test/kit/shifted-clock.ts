@@ -1,11 +1,11 @@
 import type { Clock } from '@mycelium/interface'
 import { createSystemClock } from '@mycelium/interface/system'
 
-/** Real time, with leaps on demand: what waits for a time that was leapt over happens at once. */
+/** A real-time clock that can jump forward. Timers that a jump passes fire at once. */
 export interface ShiftedClock extends Clock {
-  /** Both clocks. */
+  /** Advances both the monotonic clock and the wall clock. */
   leap(ms: number): void
-  /** Only the time of day, as if somebody set it. */
+  /** Shifts only the wall clock, as if someone had set it. */
   leapWall(ms: number): void
 }
 

@@ -20,7 +20,7 @@ const store = await createFileStore({ folder: join(folder, 'identity') })
 await store.write('tokens', Buffer.from('old'))
 await store.appendFacts([Buffer.from('first')])
 const { bavail, bsize } = statfsSync(folder)
-// One page is left: not enough for what comes.
+// Leave one page free, which is too little for the next write.
 writeFileSync(filler, Buffer.alloc((bavail - 1) * bsize))
 const facts = Array.from({ length: 4 }, () => new Uint8Array(8000).fill(1))
 say(await outcome(store.write('tokens', new Uint8Array(20_000))))

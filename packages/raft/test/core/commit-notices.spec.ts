@@ -2,7 +2,10 @@ import { expect, it } from 'vitest'
 import { NOTICE_WAIT_MS } from '../../src/core/commit-notices.ts'
 import { type Bench, leaderOfThree } from './driver-bench.ts'
 
-/** Proposes one entry, which `b` acknowledges. @returns the appends to `b` meanwhile */
+/**
+ * Proposes one entry, which `b` acknowledges.
+ * @returns the appends sent to `b` meanwhile
+ */
 function commitOne(bench: Bench): readonly string[] {
   bench.propose()
   bench.settle()
@@ -18,7 +21,7 @@ function appendsOf({ sent }: Bench): readonly string[] {
   })
 }
 
-/** Entry 4 is committed, and nobody was told. */
+/** Returns a leader that has committed entry 4 but has not announced that yet. */
 function leaderInRow(): Bench {
   const bench = leaderOfThree()
   commitOne(bench)

@@ -21,7 +21,7 @@ import {
 } from '../../src/index.ts'
 import { bytes, startOf, text } from '../member-group.ts'
 
-/** Counts what is applied; a state is that number. */
+/** A state machine whose state is the number of applied entries. */
 class CountingMachine implements StateMachine<number> {
   count = 0
 
@@ -105,12 +105,12 @@ export class Bench implements DriverPorts<number> {
     this.calls.push(`voters ${voters.join('')} from ${index}`)
   }
 
-  /** Takes what was asked for since. */
+  /** Returns and clears the recorded calls. */
   take(): readonly Call[] {
     return this.calls.splice(0)
   }
 
-  /** The disk is done with all it was given. */
+  /** Completes all pending writes. */
   sync(): void {
     for (const { done } of this.writes.splice(0)) done()
   }
@@ -123,7 +123,7 @@ export class Bench implements DriverPorts<number> {
     }
   }
 
-  /** Until nothing is under way. */
+  /** Runs turns and completes writes until none is pending. */
   settle(): void {
     for (;;) {
       this.turn()
@@ -132,7 +132,7 @@ export class Bench implements DriverPorts<number> {
     }
   }
 
-  /** The only voter leads. */
+  /** Makes the only voter the leader. */
   lead(): void {
     this.driver.campaign(this.now)
     this.settle()
@@ -157,7 +157,7 @@ export class Bench implements DriverPorts<number> {
   }
 }
 
-/** `a` leads, elected by `b`; its first entry is durable and agreed on. */
+/** Returns leader `a`, elected by `b`, with its first entry durable and committed. */
 export function leaderOfThree(init: DriverInit & Partial<RaftInit> = {}): Bench {
   const bench = new Bench(['a', 'b', 'c'], { preVote: false, ...init })
   bench.driver.campaign(0)

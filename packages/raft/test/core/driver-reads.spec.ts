@@ -65,7 +65,7 @@ describe('reads', () => {
     bench.receive({ type: 'heartbeat', from: 'c', term: 3, commit: 1, round: 1 })
     bench.turn()
     expect(asked()).toEqual(['b', 'b', 'c'])
-    // A late answer to the first is as good.
+    // A late response to the first request also completes the read.
     const first = bench.sent.find(({ type }) => type === 'read-index')
     const context = first?.type === 'read-index' ? first.context : new Uint8Array()
     bench.receive({ type: 'read-index-response', from: 'c', context, index: 1 })
@@ -75,7 +75,7 @@ describe('reads', () => {
 
   it('do not rely on a lease that ran out while the process was frozen', () => {
     const bench = new Bench(['a', 'b', 'c'], { preVote: false, reads: 'lease' })
-    bench.now = 2_500 // stands for election by itself
+    bench.now = 2_500 // The election timeout has passed, so it campaigns.
     bench.settle()
     bench.receive({ type: 'vote-response', isGranted: true, commit: { term: 1, index: 1 } })
     bench.settle()
@@ -127,7 +127,7 @@ describe('a lost leader', () => {
     bench.turn()
     expect(bench.driver.state.leader).toBeUndefined()
     const at = bench.driver.nextDeadline
-    expect(at).toBeLessThan(25) // the first in the order of names
+    expect(at).toBeLessThan(25) // It campaigns first because its name sorts first.
     for (bench.now = 0; bench.now < 900; bench.now++) bench.turn()
     expect(votesAsked(bench)).toBe(4)
   })

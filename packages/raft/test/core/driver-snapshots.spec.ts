@@ -31,7 +31,7 @@ describe('snapshots', () => {
     const bench = new Bench(['a'], { snapshotEntries: 1 }, storage)
     bench.lead()
     expect(bench.machine.count).toBe(1)
-    // 16 for the first entry of the term, and 17 for each.
+    // The term's first entry counts as 16 bytes, and each proposal as 17.
     for (let count = 0; count < 10; count++) bench.propose()
     bench.settle()
     expect(bench.saves).toHaveLength(0)
@@ -68,7 +68,7 @@ describe('snapshots', () => {
     bench.settle()
     answer(8)
     expect(bench.machine.count).toBe(6)
-    // Only now are its parts asked for: they are of the entry that the message names.
+    // The parts are read only now, but must show the state at the entry that the message names.
     const [captured] = bench.captured
     expect(captured?.id).toEqual({ term: 2, index: 7 })
     expect([...(captured?.parts ?? [])].map(text)).toEqual(['5'])

@@ -9,7 +9,7 @@ describe('a driver', () => {
     bench.lead()
     const outcomes = bench.propose()
     bench.turn()
-    // The commit index of the entry before goes with this one.
+    // The previous entry's commit index is written with this entry.
     expect(bench.take()).toEqual(['write 1 2'])
     bench.turn()
     expect(bench.take()).toEqual([])
@@ -44,7 +44,7 @@ describe('a driver', () => {
     bench.take()
     bench.now = 60_000
     bench.turn()
-    // It was frozen for a minute, and heard nobody: first it steps down.
+    // It was frozen for a minute and heard from no one, so it steps down first.
     expect(bench.take()[0]).toBe('candidate')
     expect(bench.machine.count).toBe(0)
   })
@@ -77,7 +77,7 @@ describe('a driver', () => {
     const sizes = [20, 1, 1, 30, 1, 1, 1, 20, 1]
     const all = sizes.map((size) => bench.propose('x'.repeat(size)))
     bench.turn()
-    // Together 76 bytes; of those of 20 and 30 only the first fits beside the 50.
+    // They total 76 bytes. Of those of 20 and 30 bytes, only the first fits alongside the 50.
     expect(bench.take().filter((call) => call.startsWith('send'))).toEqual(['send b append'])
     bench.receive({ type: 'append-response', index: 3 + 8 })
     bench.settle()
@@ -151,7 +151,7 @@ describe('a driver', () => {
     expect(bench.machine.count).toBe(8)
     expect(bench.driver.applied).toEqual({ term: 1, index: 9 })
     expect(bench.take()).toContain('voters ab from 9')
-    // Its bytes are not kept beside the machine.
+    // The snapshot's data is not kept in addition to the state machine.
     expect(bench.storage.snapshot()?.data.byteLength).toBe(0)
     expect(bench.sent.at(-1)).toMatchObject({ type: 'append-response', index: 9 })
   })

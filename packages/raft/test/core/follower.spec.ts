@@ -2,7 +2,9 @@ import { createSeededRandom } from '@mycelium/simulator'
 import { expect, it } from 'vitest'
 import { LogBehindError, MemoryStorage, RawNode } from '../../src/index.ts'
 
-/** What a follower commits that is in term 2, and has entry 2 of it. */
+/**
+ * Returns the commit index after a heartbeat, for a follower in term 2 with entry 2 of that term.
+ */
 function commitAfter(heartbeat: { readonly term: number; readonly commit: number }): number {
   const others = { votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false }
   const membership = { voters: ['a', 'b', 'c'], ...others }

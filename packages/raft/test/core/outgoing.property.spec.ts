@@ -30,7 +30,7 @@ function joined(messages: readonly Message[], appendBytesMax = 2 ** 20): readonl
   return outgoing.take().flatMap(([, all]) => all)
 }
 
-/** What a follower holds after these, and the last that it says. */
+/** Returns a follower's state after these messages, and its last response. */
 function follow(messages: readonly Message[]): unknown {
   const storage = new MemoryStorage({ snapshot: startOf(['a', 'b', 'c']) })
   const node = new RawNode('b', { random: createSeededRandom(1) }, { storage })
@@ -80,7 +80,7 @@ describe('messages of one turn', () => {
     expect(joined(older)).toEqual(older)
     const newer = [append(1, 2, 1), { ...append(3, 2, 1), term: 3 }]
     expect(joined(newer)).toEqual(newer)
-    // 17 bytes each.
+    // Each entry counts as 17 bytes.
     expect(joined([append(1, 2, 1), append(3, 2, 1)], 68)).toHaveLength(1)
     expect(joined([append(1, 2, 1), append(3, 2, 1)], 67)).toHaveLength(2)
   })

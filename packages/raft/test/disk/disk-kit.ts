@@ -20,7 +20,7 @@ export const SEGMENT_BYTES: number = 64 * 2 ** 10
 
 export interface Folder extends Disposable {
   readonly path: string
-  /** Names of files, ascending, those of segments without their zeros. */
+  /** The sorted file names, without the leading zeros of their numbers. */
   readonly names: readonly string[]
 }
 
@@ -55,13 +55,13 @@ export function entryOf(index: number, bytes = 20, term = 1): Entry {
   return { kind: 'normal', term, index, data: new Uint8Array(bytes).fill(index) }
 }
 
-/** With a sum in place of its data: the test runner needs seconds to compare that. */
+/** Replaces the data with its length and checksum, since comparing the data takes seconds. */
 export function summed(one: Entry | Snapshot | undefined): object | undefined {
   if (one === undefined || !('data' in one)) return one
   return { ...one, data: `${one.data.length} bytes, ${crc32(one.data)}` }
 }
 
-/** Entries `from`..`to`. */
+/** Returns a record with the entries `from` to `to`, inclusive. */
 export function recordOf(from: number, to: number = from, bytes = 20): LogRecord {
   return { entries: Array.from({ length: to + 1 - from }, (_, at) => entryOf(from + at, bytes)) }
 }
@@ -70,17 +70,17 @@ export function hardStateOf(term: number, commit: number): HardState {
   return { term, vote: 'a', commit }
 }
 
-/** Resolves when it is durable. */
+/** Appends a record, and resolves when it is durable. */
 export function append(log: DiskLog, record: LogRecord, mustSync = true): Promise<void> {
   return new Promise((done) => log.append(record, mustSync, done))
 }
 
-/** With small segments. */
+/** Opens a log with small segments. */
 export function open(folder: Folder, init: Partial<DiskLogInit> = {}): Promise<DiskLog> {
   return openDiskLog({ folder: folder.path, segmentBytes: SEGMENT_BYTES, ...init })
 }
 
-/** Of the entries that a log holds. */
+/** Returns the indexes of the entries in a log. */
 export function indexesOf({ storage }: DiskLog): readonly number[] {
   const { firstIndex, lastIndex } = storage
   return storage.entries(firstIndex, lastIndex + 1, Infinity).map(({ index }) => index)
@@ -90,7 +90,7 @@ export function numbers(from: number, to: number): readonly number[] {
   return Array.from({ length: to + 1 - from }, (_, at) => from + at)
 }
 
-/** Makes entries up to `to` durable, two for each segment. */
+/** Durably appends entries up to `to`, two per segment. */
 export async function fill(log: DiskLog, to: number): Promise<void> {
   for (let index = log.storage.lastIndex + 1; index <= to; index++) {
     const record = recordOf(index, index, 20_000)
@@ -103,13 +103,13 @@ const pathOf = (program: string): string => new URL(`programs/${program}`, impor
 const CONDITION = '--conditions=@mycelium/source'
 
 export interface Run {
-  /** Each line that it wrote. */
+  /** The lines that the program printed. */
   readonly lines: readonly string[]
-  /** What it wrote to standard error. */
+  /** The program's standard error. */
   readonly complaint: string
 }
 
-/** Runs a program until it has written so many lines, and kills it in the middle of its work. */
+/** Runs a program until it has printed `linesMax` lines, then kills it. */
 export function runUntilKilled(
   program: string,
   args: readonly string[],
@@ -133,7 +133,7 @@ export function runUntilKilled(
   })
 }
 
-/** Runs a program in a shell that was told to bound something first. */
+/** Runs a program after the shell command `limit`, such as a `ulimit`. */
 export function runLimited(program: string, args: readonly string[], limit: string): Run {
   const node = [process.execPath, CONDITION, pathOf(program), ...args]
   const { stdout, stderr } = spawnSync('sh', ['-c', `${limit} && exec "$@"`, 'sh', ...node], {
@@ -143,11 +143,11 @@ export function runLimited(program: string, args: readonly string[], limit: stri
 }
 
 const mounting = spawnSync('unshare', ['--mount', 'mount', '-t', 'tmpfs', 'none', '/mnt'])
-/** Why {@link runOnSmallDisk} cannot be used here; empty: it can. */
+/** Why {@link runOnSmallDisk} cannot be used here, or an empty string if it can. */
 export const noSmallDisk: string =
   mounting.status === 0 ? '' : ' (not tried: needs the right to mount)'
 
-/** Runs a program whose first argument is a folder on a file system of its own of this size. */
+/** Runs a program whose first argument is a private tmpfs of the given size. */
 export function runOnSmallDisk(
   program: string,
   { mountPoint, bytes }: { readonly mountPoint: string; readonly bytes: number },
@@ -160,7 +160,7 @@ export function runOnSmallDisk(
   return { lines: stdout.split('\n').filter((line) => line !== ''), complaint: stderr }
 }
 
-/** An error about a file as it is told of this folder: with the whole path. */
+/** Prefixes the file name in an error's message with the directory, as the log reports it. */
 export function within({ path }: { readonly path: string }, error: Error): Error {
   return Object.assign(error, { message: `${path}/${error.message}` })
 }

@@ -108,7 +108,7 @@ describe('a log on disk', () => {
       }
       if (next % 3 > 0) continue
       const before = durable
-      // What lies there now, as the death of the process would leave it.
+      // Copy the current files, which is what a process crash would leave.
       const path = join(copies.path, String(next))
       cpSync(folder.path, path, { recursive: true })
       chmodSync(path, 0o700)
@@ -131,7 +131,7 @@ describe('a log on disk', () => {
     for (const index of numbers(1, 300)) log.append(recordOf(index), true, () => called.push(index))
     expect(called).toEqual([])
     expect(log.stats()).toMatchObject({ appends: 300, waiting: 300, syncs: 0 })
-    // After the microtasks of this turn the disk has its work.
+    // By the end of this turn's microtasks, the first write has started.
     setImmediate(() => {
       for (const index of numbers(301, 600)) {
         log.append(recordOf(index), true, () => {
@@ -148,7 +148,7 @@ describe('a log on disk', () => {
   it('frames have a bound, unless it is one record', async () => {
     using folder = makeFolder()
     await using log = await open(folder)
-    // With what each counts for: 1 MiB.
+    // With its overhead, each entry counts as 1 MiB.
     const bytes = 2 ** 20 - 16
     await Promise.all(numbers(1, 4).map((index) => append(log, recordOf(index, index, bytes))))
     expect(log.stats().syncs).toBe(1)
@@ -175,11 +175,11 @@ describe('a log on disk', () => {
       expect(log.stats().syncs).toBe(2)
     }
     {
-      // What was not written went with the end.
+      // Closing the log wrote the pending hard state.
       await using log = await open(folder)
       expect(log.storage.hardState).toEqual(hardStateOf(1, 4))
       await append(log, { hardState: hardStateOf(1, 5), entries: [] }, false)
-      // Overtaken by what goes with it.
+      // The next hard state supersedes this one in the same write.
       await append(log, { hardState: hardStateOf(2, 5), entries: [] })
     }
     await using log = await open(folder)

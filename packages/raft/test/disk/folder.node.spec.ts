@@ -50,7 +50,8 @@ describe('a torn end', () => {
     }
     const path = join(folder.path, segmentName(1))
     const bytes = readFileSync(path)
-    // Head, start, 2..4, then a frame of two pages and a bit: its second page was not written.
+    // The file holds the header, the start, entries 2 to 4, and a frame of just over two pages.
+    // Erase that frame's second page.
     bytes.fill(0, 4 * 4_096, 5 * 4_096)
     writeFileSync(path, bytes)
     {
@@ -136,7 +137,7 @@ describe('a folder', () => {
     const path = join(folder.path, 'disk')
     const identity = readFileSync(path)
     {
-      // "In the making", as a crash before the last step would leave it.
+      // Mark the disk as still being created, as a crash before the last step would leave it.
       using other = makeFolder()
       cpSync(folder.path, other.path, { recursive: true })
       chmodSync(other.path, 0o700)
@@ -201,7 +202,7 @@ describe('a folder', () => {
       writeFileSync(at('disk'), bytes)
     })
     expect(version).toEqual(within(folder, new LogVersionError('disk', { version: 7, known: 1 })))
-    // What has another name is somebody else's business.
+    // Files with other names are ignored.
     expect(await attempt(() => writeFileSync(at('lost+found'), ''))).toBeUndefined()
   })
 })

@@ -1,4 +1,4 @@
-/** Logs under processes that are killed, and on a disk that is full. */
+/** Tests the log in processes that are killed, and on a full disk. */
 import { mkdirSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { LogLockedError, openDiskLog } from '../../src/index.ts'
@@ -29,7 +29,7 @@ test('a process that is killed loses nothing that was called back', async () => 
     const { storage } = log
     expect(storage.lastIndex).toBeGreaterThanOrEqual(durable)
     expect(storage.snapshot()?.id.index).toBeGreaterThanOrEqual(saved)
-    // Entries that were written by the process are of a length that only it knows.
+    // The child process chose the entries' lengths at random, so take them as found.
     const first = Math.max(2, storage.firstIndex)
     for (const entry of storage.entries(first, storage.lastIndex + 1, Infinity)) {
       const bytes = entry.kind === 'normal' ? entry.data.length : 0
@@ -52,7 +52,8 @@ test('while one process has a log open, no other can open it', async () => {
 
 test('a write that fails is an end, and loses nothing that was called back', async () => {
   using folder = makeFolder()
-  // Blocks of 512 or 1,024 bytes, as the shell likes: enough for a segment, not for the long frame.
+  // The unit is 512 or 1,024 bytes, depending on the shell. Either way a segment fits, and the long
+  // frame does not.
   const { lines, complaint } = runLimited('failing-log.ts', [folder.path], 'ulimit -f 250')
   expect(complaint).toBe('')
   const [failure, ...more] = lines

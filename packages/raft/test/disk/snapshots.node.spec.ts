@@ -1,4 +1,4 @@
-/** Snapshots beside a log. */
+/** Tests the snapshot files of a log on disk. */
 import { mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -41,11 +41,11 @@ describe('snapshots', () => {
       }
       await log.saveSnapshot({ ...snapshotOf(9, second), parts: parts() }, 7)
       expect(log.stats()).toMatchObject({ segments: 4, snapshotBytes: 700_000 })
-      // Of what is older than the newest there is nothing to be kept.
+      // A snapshot older than the newest one is not kept.
       await log.saveSnapshot({ ...snapshotOf(8, first), parts: [first] }, 1)
       expect(log.stats().snapshotBytes).toBe(700_000)
     }
-    // The spare segment is made in the background, and given up by the close.
+    // The spare segment is created in the background and abandoned on close, so ignore it.
     expect(folder.names.filter((name) => name !== 'log-7')).toEqual([
       'disk',
       ...numbers(3, 6).map((number) => `log-${number}`),
@@ -88,7 +88,7 @@ describe('snapshots', () => {
         snapshot: snapshotOf(20, data),
         entries: [entryOf(21)],
       }
-      // One that is overtaken while it is written.
+      // This snapshot is superseded while it is being written.
       const own = log.saveSnapshot({ ...snapshotOf(8, data), parts: [data] }, 3)
       log.append(record, true, () => order.push(2))
       await append(log, recordOf(22))

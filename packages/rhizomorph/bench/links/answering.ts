@@ -7,10 +7,10 @@ export interface Question<Order> {
 export type Answer =
   | { readonly id: number; readonly report: unknown }
   | { readonly id: number; readonly failure: string }
-  /** Not asked for. */
+  /** An unsolicited event. */
   | { readonly event: string }
 
-/** Answers questions of the parent, several at a time, until it goes. */
+/** Handles the parent's requests concurrently, and exits when the parent disconnects. */
 export function answerParent<Order>(answer: (order: Order) => Promise<unknown>): void {
   process.on('message', ({ id, order }: Question<Order>) => {
     answer(order).then(

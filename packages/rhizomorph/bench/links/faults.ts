@@ -9,43 +9,43 @@ import type { Fault } from './shaped-network.ts'
 
 const RELAY = new URL('relay.ts', import.meta.url)
 
-/** Small: what waits for a part that is lost waits for as little else as possible. */
+/** Messages are small, so that one that waits for a lost fragment waits for little else. */
 const MESSAGE_BYTES: number = 256 * 1024
-/** So long the rate before is measured. */
+/** The period before the fault over which the baseline is measured. */
 const BEFORE_MS = 1_000
-/** So long after the fault its consequences are looked for. */
+/** The period after the fault in which its effects are measured. */
 const AFTER_MS = 3_000
 const REACHED_SHARE = 0.9
 
 export interface FaultInit {
-  /** Of each link. The first breaks. */
+  /** The speed of each link in Mbit/s. The first link is the one that fails. */
   readonly megabits: readonly number[]
-  /** To be transferred. */
+  /** The number of bytes to transfer. */
   readonly bytes: number
 }
 
 export interface FaultReport {
-  /** Megabits per second in the second before. */
+  /** The throughput in Mbit/s during the second before the fault. */
   readonly rateBefore: number
-  /** Longest time without a message at the receiver, in the second before. */
+  /** The longest gap between deliveries during the second before the fault. */
   readonly gapBeforeMs: number
-  /** The same after the fault. */
+  /** The longest gap between deliveries after the fault. */
   readonly gapMs: number
-  /** Until 0.9 of what is left are carried, and stay so; infinite: never. */
+  /** The time until throughput stays at 90% of the remaining capacity, or `Infinity` if never. */
   readonly recoveryMs: number
-  /** At the end. */
+  /** The number of links that are up at the end. */
   readonly linksUp: number
   readonly resentBytes: number
 }
 
-/** One of several links breaks. Rejects if something is lost, or the link is not given up. */
+/** Breaks one of several links. Rejects if data is lost, or if the sender keeps the link. */
 export async function breakOne(fault: Fault, init: FaultInit): Promise<FaultReport> {
   await using setting = await Setting.create(init.megabits)
   await setting.open(setting.paths())
   return await breakFirst(setting, init, () => setting.network.break([0], fault))
 }
 
-/** The first of several links goes through a relay, which is killed or changes bits. */
+/** Routes the first of several links through a relay, which is then killed or corrupts data. */
 export async function breakRelay(how: 'kill' | 'spoil', init: FaultInit): Promise<FaultReport> {
   await using setting = await Setting.create(init.megabits)
   const { ends, network } = setting
@@ -84,9 +84,9 @@ async function breakFirst(
 }
 
 /**
- * All links break, and the first works again `outageMs` later.
+ * Breaks all links, and restores the first after `outageMs`.
  *
- * @returns milliseconds from then to the next message at the receiver
+ * @returns the milliseconds from then until the next delivery
  */
 export async function breakAll(
   fault: Fault,
@@ -109,13 +109,13 @@ export async function breakAll(
 
 interface Harmed {
   readonly deliveries: readonly Delivery[]
-  /** When the harm began and when it was done. */
+  /** When the fault injection started and finished. */
   readonly harm: { readonly fromMs: number; readonly toMs: number }
 }
 
 /**
- * Starts a transfer, does `harm` when half of it has come, and then `heals`. A quarter is sent
- * after the harm, however slow this process is. Rejects if something is lost.
+ * Runs a transfer, calls `harm` when half has arrived, and then calls `heal`. The last quarter is
+ * always sent after `harm`, however slow this process is. Rejects if data is lost.
  */
 async function transferThrough(
   { ends }: Setting,

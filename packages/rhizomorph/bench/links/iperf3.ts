@@ -1,3 +1,4 @@
+/** Runs iperf3 as the baseline for throughput. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { promisify } from 'node:util'
@@ -6,17 +7,17 @@ import type { ShapedNetwork } from './shaped-network.ts'
 
 const IPERF3 = 'iperf3'
 
-/** Why there is no iperf3, for people; empty: there is. */
+/** Returns a message that says why iperf3 is unavailable, or an empty string if it is available. */
 export function whyNoIperf3(): string {
   return missingTools([IPERF3], IPERF3) ?? ''
 }
 
-/** The fields of its report that are looked at. */
+/** The fields of iperf3's JSON report that are used here. */
 interface Iperf3Report {
   readonly end: { readonly sum_received: { readonly bits_per_second: number } }
 }
 
-/** Megabits that iperf3 gets over `link` in a second, after the first one. */
+/** Returns iperf3's throughput over `link` in Mbit/s, not counting the first second. */
 export async function measureIperf3(
   { near, far, links }: ShapedNetwork,
   { link, seconds }: { readonly link: number; readonly seconds: number },

@@ -5,7 +5,7 @@ import { Ends } from './setting.ts'
 
 const MESSAGE_BYTES: number = 1024 * 1024
 const POLL_MS = 100
-/** More would be accepted in this time, if more were accepted. */
+/** The wait that shows whether the sender would accept more. */
 const STILL_MS = 1_000
 
 interface Megabytes {
@@ -14,16 +14,16 @@ interface Megabytes {
 }
 
 export interface StoppedReport {
-  /** Resident, before and while the buffers are full. */
+  /** The resident memory before the transfer. `fullMegabytes` is the same with full buffers. */
   readonly idleMegabytes: Megabytes
   readonly fullMegabytes: Megabytes
-  /** Accepted by the sender and not read by the receiver, at most. */
+  /** The peak number of bytes that the sender had accepted and the receiver had not read. */
   readonly heldBytes: number
 }
 
 /**
- * Sends `bytes` to a receiver that reads nothing until `fullBytes` are held; they are more. Rejects
- * if something is lost.
+ * Sends `bytes` to a receiver that reads nothing until `fullBytes` are buffered. `bytes` must be
+ * the larger. Rejects if data is lost.
  */
 export async function stopReceiver(bytes: number, fullBytes: number): Promise<StoppedReport> {
   await using ends = await Ends.create()

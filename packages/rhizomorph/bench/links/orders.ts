@@ -3,7 +3,7 @@ import type { BulkStats } from '@mycelium/interface'
 import type { LinkStats } from '../../src/linked-channel.ts'
 import type { TlsPath } from '../../src/tls-channels.ts'
 
-/** Of one end, as the only argument of its program, in JSON. */
+/** The configuration of one end, which is passed as JSON in its program's only argument. */
 export interface EndConfig {
   readonly certificate: string
   readonly privateKey: string
@@ -13,14 +13,17 @@ export interface EndConfig {
 export interface TransferOrder {
   readonly bytes: number
   readonly messageBytes: number
-  /** Both ends hash, and the sender makes each part of each message another one. */
+  /** If true, both ends hash the data, and the sender makes every block of it unique. */
   readonly isHashed: boolean
-  /** The sender keeps the last quarter back until it is told to go on. @default false */
+  /**
+   * If true, the sender holds back the last quarter until `go-on`.
+   * @default false
+   */
   readonly isHeld?: boolean
 }
 
 export type SenderOrder =
-  /** Closes the channel before, if there is one, and opens one over `paths`. */
+  /** Closes the previous channel, if any, and opens one over `paths`. */
   | { readonly kind: 'open'; readonly paths: readonly TlsPath[] }
   | { readonly kind: 'set-paths'; readonly paths: readonly TlsPath[] }
   | ({ readonly kind: 'send' } & TransferOrder)
@@ -29,7 +32,7 @@ export type SenderOrder =
 
 export type ReceiverOrder =
   | { readonly kind: 'listen' }
-  /** `half` is told when half has come. */
+  /** Receives a transfer, and emits the event `half` at its midpoint. */
   | ({ readonly kind: 'receive' } & TransferOrder)
   | { readonly kind: 'status' }
 
@@ -41,12 +44,12 @@ export interface SendReport {
   readonly sha256: string
 }
 
-/** When so many bytes had been delivered, in all. */
+/** A time, and the total number of bytes delivered by then. */
 export type Delivery = readonly [atMs: number, bytes: number]
 
 export interface ReceiveReport {
   readonly sha256: string
-  /** Of each message, on the clock that all processes share. */
+  /** One entry per message, timed by {@link sharedNow}. */
   readonly deliveries: readonly Delivery[]
 }
 
@@ -55,7 +58,7 @@ export interface StatusReport extends BulkStats {
   readonly links: readonly LinkStats[]
 }
 
-/** Milliseconds on a clock that all processes of a machine share. */
+/** Returns the milliseconds on a clock that all processes of a machine share. */
 export function sharedNow(): number {
   return Number(process.hrtime.bigint()) / 1e6
 }

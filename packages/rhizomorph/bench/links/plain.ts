@@ -1,6 +1,6 @@
 /**
- * The references on loopback: a bare socket, or one with TLS, from one process to another. The
- * receiver dials, so that it can read into one buffer.
+ * The loopback baselines: a transfer between two processes over a bare or TLS socket. The receiver
+ * dials, so that it can read into one reused buffer.
  */
 import { once } from 'node:events'
 import * as net from 'node:net'
@@ -16,7 +16,7 @@ export type PlainOrder =
   | { readonly kind: 'listen'; readonly isEncrypted: boolean; readonly bytes: number }
   | { readonly kind: 'receive'; readonly isEncrypted: boolean; readonly port: number }
 
-/** Of the receiver: from the first byte to the last. */
+/** The receiver's measurement, from the first byte to the last. */
 export interface PlainReport {
   readonly bytes: number
   readonly ms: number

@@ -6,7 +6,7 @@ import { cpuSecondsOf } from '@mycelium/test-support/cpu-time'
 import type { Answer, Question } from './answering.ts'
 import type { Namespace } from './shaped-network.ts'
 
-/** Another process of the benchmark, which does what it is told. */
+/** A child process of the benchmark, which takes commands over IPC. */
 export class Program<Order> implements AsyncDisposable {
   readonly #child: ChildProcess
   readonly #exited: Promise<unknown>
@@ -14,7 +14,7 @@ export class Program<Order> implements AsyncDisposable {
   readonly #awaited = new Map<string, PromiseWithResolvers<void>>()
   #questions = 0
 
-  /** @param namespace - where it runs; absent: in ours */
+  /** @param namespace - the network namespace to run in; by default that of this process */
   constructor(program: URL, config: unknown, namespace?: Namespace) {
     const args = [...process.execArgv, fileURLToPath(program), JSON.stringify(config)]
     const [command, rest] = namespace?.commandLine(process.execPath, args) ?? [
@@ -28,7 +28,7 @@ export class Program<Order> implements AsyncDisposable {
     })
   }
 
-  /** Processor time since its start, in milliseconds, user and system. */
+  /** Returns the process's user and system CPU time so far, in milliseconds. */
   processorMs(): number {
     return cpuSecondsOf(this.#child.pid ?? 0) * 1_000
   }
@@ -41,7 +41,7 @@ export class Program<Order> implements AsyncDisposable {
     return (await asked.promise) as Report
   }
 
-  /** Resolves when it tells `event` the next time. */
+  /** Resolves when the process next emits `event`. */
   async told(event: string): Promise<void> {
     const awaited = this.#awaited.get(event) ?? Promise.withResolvers<void>()
     this.#awaited.set(event, awaited)

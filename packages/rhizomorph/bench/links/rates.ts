@@ -10,24 +10,24 @@ interface Span {
 const WINDOW_MS = 500
 const STEP_MS = 5
 
-/** Bytes that had been delivered at `atMs`. */
+/** Returns the number of bytes delivered by `atMs`. */
 function bytesAt(deliveries: readonly Delivery[], atMs: number): number {
   return deliveries.findLast(([at]) => at <= atMs)?.[1] ?? 0
 }
 
-/** Megabits in a second between two moments. */
+/** Returns the throughput between two times, in Mbit/s. */
 export function rateBetween(deliveries: readonly Delivery[], { fromMs, toMs }: Span): number {
   const bytes = bytesAt(deliveries, toMs) - bytesAt(deliveries, fromMs)
   return (bytes * 8) / 1e3 / (toMs - fromMs)
 }
 
-/** Megabits in a second, after the first `skippedMs`. */
+/** Returns the throughput after the first `skippedMs`, in Mbit/s. */
 export function rateOf(deliveries: readonly Delivery[], skippedMs: number): number {
   const fromMs = (deliveries[0]?.[0] ?? 0) + skippedMs
   return rateBetween(deliveries, { fromMs, toMs: endOf(deliveries) })
 }
 
-/** Longest time without a delivery that began before `toMs` and ended after `fromMs`. */
+/** Returns the longest gap between deliveries that overlaps the span. */
 export function longestGapMs(deliveries: readonly Delivery[], { fromMs, toMs }: Span): number {
   let longest = 0
   let before = deliveries[0]?.[0] ?? fromMs
@@ -38,15 +38,15 @@ export function longestGapMs(deliveries: readonly Delivery[], { fromMs, toMs }: 
   return longest
 }
 
-/** Time from `fromMs` to the next delivery; infinite: there was none. */
+/** Returns the time from `fromMs` to the next delivery, or `Infinity` if there is none. */
 export function nextAfterMs(deliveries: readonly Delivery[], fromMs: number): number {
   const [at] = deliveries.find(([each]) => each > fromMs) ?? [Infinity]
   return at - fromMs
 }
 
 /**
- * How long after `fromMs` the half second begins from which on every half second up to `toMs`
- * carries `megabits`; infinite: none does.
+ * Returns the time from `fromMs` until every 500 ms window up to `toMs` reaches `megabits`, or
+ * `Infinity` if that never happens.
  */
 export function settledAfterMs(
   deliveries: readonly Delivery[],

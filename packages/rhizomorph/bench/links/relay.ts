@@ -1,4 +1,4 @@
-/** A relay that knows only ciphertext: forwards what comes to a port, and can change bits in it. */
+/** A relay process that forwards encrypted traffic to a port, and can corrupt it. */
 import type { AddressInfo } from 'node:net'
 import { Cable } from '../../src/testing/cable.ts'
 import { answerParent } from './answering.ts'

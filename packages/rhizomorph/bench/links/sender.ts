@@ -7,7 +7,7 @@ import { createTlsChannels } from '../../src/tls-channels.ts'
 import { answerParent } from './answering.ts'
 import type { EndConfig, SenderOrder, SendReport, StatusReport, TransferOrder } from './orders.ts'
 
-/** No two of them are the same, so that a part in a wrong place is seen. */
+/** Each block of this size gets a unique stamp, so that misplaced data changes the hash. */
 const STAMPED_BYTES = 4_096
 
 const { peerFingerprint, ...keys } = JSON.parse(process.argv[2] ?? '') as EndConfig
@@ -16,7 +16,7 @@ const channels = createTlsChannels(
   { clock: createSystemClock(), random: createSystemRandom() },
   { ...keys, local: 'sender' as NodeId, peers: [{ node: remote, fingerprint: peerFingerprint }] },
 )
-/** Memory of messages that were sent: its first use costs more than sending it. */
+/** Buffers for reuse, because first touching new memory costs more than sending it. */
 let free: Buffer[] = []
 let channel: LinkedChannel | undefined
 let goesOn = Promise.withResolvers<void>()

@@ -1,3 +1,4 @@
+/** Sets up the sender and receiver processes, on loopback or on a shaped network. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { createNodeCertificate } from '../../src/self-signed-certificate.ts'
 import type { TlsPath } from '../../src/tls-channels.ts'
@@ -17,15 +18,17 @@ import { ShapedNetwork } from './shaped-network.ts'
 const SENDER = new URL('sender.ts', import.meta.url)
 const RECEIVER = new URL('receiver.ts', import.meta.url)
 
-/** Longest wait for links: a silent one is given up after 5 s, a lost one tried again after 5 s. */
+/**
+ * The longest wait for links. A silent link is dropped after 5 s, and a lost one retried after 5 s.
+ */
 const LINKS_MS_MAX = 60_000
 const LINKS_POLL_MS = 20
 
-/** Two ends that know each other. */
+/** A sender process and a receiver process that trust each other's certificates. */
 export class Ends implements AsyncDisposable {
   readonly sender: Program<SenderOrder>
   readonly receiver: Program<ReceiverOrder>
-  /** Where the receiver listens, on all of its addresses. */
+  /** The port on which the receiver listens, on all of its addresses. */
   readonly port: number
 
   private constructor(
@@ -38,7 +41,7 @@ export class Ends implements AsyncDisposable {
     this.port = port
   }
 
-  /** @param network - the sender is at its near end; absent: both are on loopback */
+  /** @param network - has the sender at its near end; without it, both ends use loopback */
   static async create(network?: ShapedNetwork): Promise<Ends> {
     const [near, far] = [createNodeCertificate('sender'), createNodeCertificate('receiver')]
     const nearConfig: EndConfig = { ...near, peerFingerprint: far.fingerprint }
@@ -52,7 +55,7 @@ export class Ends implements AsyncDisposable {
     await this.sender.ask({ kind: 'open', paths })
   }
 
-  /** @throws {Error} something else came than was sent */
+  /** @throws {Error} if the received data differs from the sent data */
   async transfer(order: TransferOrder): Promise<ReceiveReport> {
     const [received, sent] = await Promise.all([
       this.receiver.ask<ReceiveReport>({ kind: 'receive', ...order }),
@@ -62,7 +65,7 @@ export class Ends implements AsyncDisposable {
     return received
   }
 
-  /** Resolves when the sender has so many links. Rejects after a minute. */
+  /** Resolves when the sender has `count` links up. Rejects after a minute. */
   async untilLinksUp(count: number): Promise<StatusReport> {
     const endMs = performance.now() + LINKS_MS_MAX
     for (;;) {
@@ -96,7 +99,7 @@ export class Setting implements AsyncDisposable {
     this.ends = ends
   }
 
-  /** @param megabits - of each link */
+  /** @param megabits - the speed of each link in Mbit/s */
   static async create(megabits: readonly number[]): Promise<Setting> {
     const network = await ShapedNetwork.create(megabits)
     try {
@@ -107,7 +110,7 @@ export class Setting implements AsyncDisposable {
     }
   }
 
-  /** Ways over the links of these numbers; absent: over all. */
+  /** Returns the paths over the links with these numbers, by default over all links. */
   paths(numbers: readonly number[] = [...this.network.links.keys()]): readonly TlsPath[] {
     return numbers.map((number) => {
       const { near: localAddress, far: host } = this.network.links[number] ?? { near: '', far: '' }
@@ -115,7 +118,7 @@ export class Setting implements AsyncDisposable {
     })
   }
 
-  /** Opens a channel, and waits until it has a link over each of the ways. */
+  /** Opens a channel, and waits until it has a link over each path. */
   async open(paths: readonly TlsPath[]): Promise<void> {
     await this.ends.open(paths)
     await this.ends.untilLinksUp(paths.length)

@@ -6,27 +6,32 @@ import { missingTools } from '@mycelium/test-support/system'
 const TOOLS = ['ip', 'tc', 'nft', 'nsenter', 'setpriv', 'unshare']
 const DEBIAN_PACKAGES = 'iproute2 nftables util-linux'
 
-/** Longest wait in the queue of a link. */
+/** The maximum queueing delay of a link. */
 const QUEUE_MS = 20
 /** A burst holds the largest packet, 64 KiB, and what is due between two wake-ups of the shaper. */
 const BURST_BYTES_MIN: number = 128 * 1024
 const BURST_MS = 2
 
 const TABLE = 'fault'
-/** How packets end that come in over the interface, in the words of nftables. */
+/** The nftables rule for each fault, which applies to packets that arrive on `device`. */
 const FAULTS = {
-  /** Nobody is told. */
+  /** Drops packets silently. */
   drop: (device: string): string => `iifname "${device}" drop`,
-  /** Both ends see their connections reset; new ones are refused. */
+  /** Resets connections at both ends, and refuses new ones. */
   reset: (device: string): string =>
     `iifname "${device}" tcp flags & rst == 0 reject with tcp reset`,
 } as const
 export type Fault = keyof typeof FAULTS
 
-/** Ends with this process, whatever ends it: so does a namespace when its last process is gone. */
+/**
+ * The `setpriv` arguments that kill a child when this process dies, for whatever reason. A
+ * namespace disappears with its last process.
+ */
 const WITH_US = ['--pdeathsig', 'KILL']
 
-/** Makes and shapes a link and breaks it, in a namespace that ends with the shell. */
+/**
+ * A script that creates, shapes and breaks a link, to probe for support in a temporary namespace.
+ */
 const PROBE = `
 ip link add probe0 type veth peer name probe1
 tc qdisc add dev probe0 root tbf rate 1mbit burst 64kb latency 20ms
@@ -34,7 +39,7 @@ ${nftInput('probe0', 'reset')
   .map((rule) => `nft '${rule}'`)
   .join('\n')}`
 
-/** Why this machine has no {@link ShapedNetwork}, for people; empty: it has. */
+/** Returns why a {@link ShapedNetwork} cannot be created here, or an empty string if it can. */
 export function whyNoShapedNetwork(): string {
   const missing = missingTools(TOOLS, DEBIAN_PACKAGES)
   if (missing !== undefined) return missing
@@ -59,7 +64,7 @@ export class Namespace {
     const script = 'ip link set lo up && echo ready && exec cat'
     const args = [...WITH_US, 'unshare', '--net', 'sh', '-c', script]
     const holder = spawn('setpriv', args, { stdio: ['pipe', 'pipe', 'inherit'] })
-    // Until then its process may still be in our own namespace.
+    // Until the child prints, it may still be in this process's namespace.
     await Promise.race([
       once(holder.stdout, 'data'),
       once(holder, 'exit').then(() => Promise.reject(new Error('no network namespace was made'))),
@@ -68,13 +73,16 @@ export class Namespace {
     return new Namespace(holder, holder.pid)
   }
 
-  /** The command line that runs `command` in here, until this process ends at the latest. */
+  /** Returns a command line that runs `command` in this namespace, and dies with this process. */
   commandLine(command: string, args: readonly string[]): [string, string[]] {
     const enter = [`--net=/proc/${this.pid}/ns/net`, 'setpriv', ...WITH_US]
     return ['nsenter', [...enter, command, ...args]]
   }
 
-  /** Runs `command` to its end. @throws {Error} it failed */
+  /**
+   * Runs `command` and returns its output.
+   * @throws {Error} if it fails
+   */
   run(command: string, args: readonly string[]): string {
     return execFileSync(...this.commandLine(command, args), { encoding: 'utf8' })
   }
@@ -86,7 +94,7 @@ export class Namespace {
   }
 }
 
-/** One link: an address at each end, in a network of its own. */
+/** The addresses at the two ends of a link, which has its own subnet. */
 export interface ShapedLink {
   readonly near: string
   readonly far: string
@@ -104,7 +112,7 @@ export class ShapedNetwork {
     this.links = links
   }
 
-  /** @param megabits - what each link carries in a second, headers included, each way */
+  /** @param megabits - the speed of each link in Mbit/s per direction, including headers */
   static async create(megabits: readonly number[]): Promise<ShapedNetwork> {
     const [near, far] = await Promise.all([Namespace.create(), Namespace.create()])
     const links = megabits.map((_, index) => ({
@@ -134,7 +142,7 @@ export class ShapedNetwork {
     }
   }
 
-  /** From now on nothing passes over these links, and over all others something does. */
+  /** Applies `fault` to these links, and restores all others. */
   break(links: readonly number[], fault: Fault): void {
     const rules = links.flatMap((link) => nftInput(deviceOf(link), fault))
     for (const side of [this.near, this.far]) {
@@ -151,7 +159,7 @@ function deviceOf(link: number): string {
   return `link${link}`
 }
 
-/** Commands of nft that do harm to whatever comes in over `device`. */
+/** Returns the nft commands that apply `fault` to all packets that arrive on `device`. */
 function nftInput(device: string, fault: Fault): readonly string[] {
   return [
     `add table inet ${TABLE}`,

@@ -10,17 +10,17 @@ import { Ends, Setting } from './setting.ts'
 
 const PLAIN = new URL('plain.ts', import.meta.url)
 const MESSAGE_BYTES: number = 1024 * 1024
-/** A connection has found its speed by then. */
+/** The warm-up time, after which a connection has reached its full speed. */
 const SKIPPED_MS = 1_000
 const SUM_SHARE = 0.9
 
-/** What so many megabits per second carry in `seconds`, in whole messages. */
+/** Returns a transfer of whole messages that takes `seconds` at `megabits` Mbit/s. */
 function transferOf(megabits: number, seconds: number): TransferOrder {
   const messages = Math.ceil((megabits * 1e6 * seconds) / 8 / MESSAGE_BYTES)
   return { bytes: messages * MESSAGE_BYTES, messageBytes: MESSAGE_BYTES, isHashed: false }
 }
 
-/** Megabits in a second over these links of a setting, by a channel of its own. */
+/** Returns the throughput of a new channel over the given links, in Mbit/s. */
 async function measureChannel(
   setting: Setting,
   {
@@ -36,7 +36,7 @@ async function measureChannel(
   return rateOf(deliveries, SKIPPED_MS)
 }
 
-/** Rates in megabits per second, one of each block. */
+/** Throughput samples in Mbit/s, one per block of the benchmark. */
 export interface Compared {
   readonly ours: number[]
   readonly peer: number[]
@@ -47,7 +47,7 @@ interface Extent {
   readonly seconds: number
 }
 
-/** One link beside iperf3 over the same. */
+/** Compares a channel with iperf3 over the same link. */
 export async function besideIperf3(
   megabits: number,
   { blocks, seconds }: Extent,
@@ -61,11 +61,7 @@ export async function besideIperf3(
   return compared
 }
 
-/**
- * Several links beside one.
- *
- * @param megabits - of the several, then of the one
- */
+/** Compares a channel over several links with one over a single link. Speeds are in Mbit/s. */
 export async function besideOne(
   { several, one }: { readonly several: readonly number[]; readonly one: number },
   { blocks, seconds }: Extent,
@@ -86,8 +82,8 @@ function sum(values: readonly number[]): number {
 }
 
 /**
- * How long after a second link is added, as fast as the first, 0.9 of both are carried, in
- * milliseconds; infinite: never.
+ * Adds a second link of the same speed during a transfer. Returns the milliseconds until throughput
+ * reaches 90% of both links, or `Infinity` if it never does.
  */
 export async function addLink(megabits: number, seconds: number): Promise<number> {
   await using setting = await Setting.create([megabits, megabits])
@@ -104,17 +100,17 @@ export async function addLink(megabits: number, seconds: number): Promise<number
   return settledAfterMs(deliveries, { fromMs, toMs: Infinity, megabits: both })
 }
 
-/** One of each block. */
+/** Loopback samples, one per block of the benchmark. */
 export interface LoopbackSeries {
-  /** In a second. */
+  /** The throughput in MB/s. */
   readonly megabytes: number[]
-  /** Processor seconds of both ends for 1 GiB. */
+  /** The CPU seconds that both ends together use per GiB. */
   readonly processorSeconds: number[]
 }
 
 /**
- * A channel over one link of loopback, a bare socket, one with TLS, and what remains when nothing
- * but the cipher and the socket takes time (`sealed`, in MB/s).
+ * Measures loopback throughput of a one-link channel, a bare socket and a TLS socket. `sealed` is
+ * the upper bound in MB/s, where only the cipher and the socket take time.
  */
 export async function measureLoopback({
   blocks,

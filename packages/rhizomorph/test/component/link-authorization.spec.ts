@@ -14,7 +14,7 @@ function sessionOf(node: NodeId, certificateUntil: number): MemberSession {
   return { node, nodeType, roles: [], score: 500, isDegraded: false, certificateUntil }
 }
 
-/** As much of a membership as a standing looks at. */
+/** The part of a membership that link authorization uses. */
 class Members {
   readonly node = self
   readonly revoked = new Set<string>()

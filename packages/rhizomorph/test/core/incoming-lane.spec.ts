@@ -7,7 +7,7 @@ import { SessionViolation } from '../../src/core/session-violation.ts'
 
 const FRAGMENT_BYTES = 10
 
-/** A lane, and how much memory it took. */
+/** A lane that counts the memory it allocates. */
 class Rig {
   allocatedBytes = 0
   readonly lane: IncomingLane
@@ -25,12 +25,12 @@ class Rig {
     })
   }
 
-  /** A whole fragment, as one piece. */
+  /** Feeds a whole fragment as one piece. */
   fragment(sequence: number, offset: number, totalBytes: number): void {
     expect(this.lane.piece(pieceOf(sequence, totalBytes, offset), undefined)).toBeUndefined()
   }
 
-  /** All of a message, in order. */
+  /** Feeds all fragments of a message in order. */
   message(sequence: number, totalBytes: number): void {
     for (let offset = 0; offset < totalBytes; offset += FRAGMENT_BYTES) {
       this.fragment(sequence, offset, totalBytes)
@@ -48,7 +48,7 @@ function contentOf(sequence: number, totalBytes: number): Uint8Array {
   return Uint8Array.from({ length: totalBytes }, (_, index) => (sequence * 31 + index) & 0xff)
 }
 
-/** From `offset` on, up to the end of the fragment or so many bytes. */
+/** Returns a piece from `offset` to the end of its fragment, of at most `sizeMax` bytes. */
 function pieceOf(
   sequence: number,
   totalBytes: number,
@@ -67,7 +67,7 @@ describe('incoming lane', () => {
     rig.fragment(0, 20, 25)
     rig.fragment(1, 0, 15)
     rig.fragment(0, 0, 25)
-    expect(rig.takeAll()).toEqual([]) // message 1 is whole, message 0 is not
+    expect(rig.takeAll()).toEqual([]) // Message 1 is complete, but message 0 is not.
     expect(rig.lane.state.delivered).toBe(0)
     rig.fragment(0, 10, 25)
     expect(rig.takeAll()).toEqual([contentOf(0, 25), contentOf(1, 15)])
@@ -94,7 +94,7 @@ describe('incoming lane', () => {
     rig.fragment(0, 0, 20)
     rig.fragment(0, 0, 20)
     expect(rig.lane.take()).toBeUndefined()
-    // Two links bring the same fragment in pieces; the first that is whole counts, once.
+    // Two links deliver the same fragment in pieces. Only the first complete copy counts.
     const begun = rig.lane.piece(pieceOf(0, 20, 10, 3), undefined)
     rig.fragment(0, 10, 20)
     expect(rig.takeAll()).toEqual([contentOf(0, 20)])
@@ -103,7 +103,7 @@ describe('incoming lane', () => {
     expect(rig.takeAll()).toEqual([])
     expect(rig.lane.state.delivered).toBe(1)
     expect(rig.allocatedBytes).toBe(20)
-    rig.message(1, 20) // they cost no credit
+    rig.message(1, 20) // The duplicates used no credit.
   })
 
   it('a fragment that breaks off comes again from its beginning over another link', () => {
@@ -123,7 +123,7 @@ describe('incoming lane', () => {
     rig.fragment(1, 0, 10)
     rig.fragment(0, 10, 20)
     expect(rig.takeAll()).toHaveLength(2)
-    // Delivered is not read: still no credit.
+    // The messages are delivered but not consumed, so there is still no credit.
     expect(() => rig.lane.piece(pieceOf(2, 1, 0), undefined)).toThrow(/1 bytes without credit/)
     rig.lane.consumed(29)
     expect(() => rig.lane.piece(pieceOf(2, 30, 0), undefined)).toThrow(/30 bytes without credit/)
@@ -181,7 +181,9 @@ describe('incoming lane', () => {
   })
 })
 
-/** Each link brings all fragments that it was given, in order; each fragment went over 1 to 3. */
+/**
+ * Sends each fragment over 1 to 3 links, each of which delivers in order, and checks the result.
+ */
 function compareWithList(seed: number): void {
   const random = createSeededRandom(seed, 'incoming')
   const rig = new Rig(1e4)

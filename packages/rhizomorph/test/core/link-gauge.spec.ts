@@ -4,7 +4,7 @@ import { LinkGauge } from '../../src/core/link-gauge.ts'
 const WINDOW_MS = 10_000
 const SAMPLES = 16
 
-/** Sends `bytes` at `sentAt`; they arrive alone, `ms` later. */
+/** Sends `bytes` at `sentAt`, and reports their arrival `ms` later. */
 function roundTrip(gauge: LinkGauge, bytes: number, sentAt: number, ms: number): void {
   gauge.arrived(gauge.sent(bytes, sentAt), sentAt + ms)
 }
@@ -48,10 +48,10 @@ describe('link gauge', () => {
 
   it('measures bytes in a millisecond by all that arrived meanwhile', () => {
     const gauge = new LinkGauge()
-    // Four in a row over a path of 100 bytes in a millisecond, 10 ms long.
+    // Send four in a row over a path of 100 bytes per millisecond with a delay of 10 ms.
     const sent = [0, 1, 2, 3].map(() => gauge.sent(1_000, 0))
     sent.forEach((one, index) => gauge.arrived(one, 10 + 10 * (index + 1)))
-    expect(gauge.bandwidth).toBe(80) // 4000 bytes in 50 ms: the round trip is in it
+    expect(gauge.bandwidth).toBe(80) // 4000 bytes took 50 ms, including the round trip.
     const more = [4, 5, 6, 7].map(() => gauge.sent(1_000, 50))
     more.forEach((one, index) => gauge.arrived(one, 50 + 10 * (index + 1)))
     expect(gauge.bandwidth).toBe(100)
@@ -60,7 +60,7 @@ describe('link gauge', () => {
   it('forgets the best after so many others, and does not divide by zero', () => {
     const gauge = new LinkGauge()
     roundTrip(gauge, 1_000, 0, 0)
-    expect(gauge.bandwidth).toBe(100_000) // as if after a hundredth of a millisecond
+    expect(gauge.bandwidth).toBe(100_000) // Zero time counts as 0.01 ms.
     for (let sample = 1; sample < SAMPLES; sample++) roundTrip(gauge, 100, 100 * sample, 10)
     expect(gauge.bandwidth).toBe(100_000)
     roundTrip(gauge, 100, 100 * SAMPLES, 10)
@@ -76,7 +76,7 @@ describe('link gauge', () => {
     }
     expect(gauge.bandwidth).toBeUndefined()
     expect(gauge.roundTripMs).toBe(10)
-    // A row of them without a pause: the first go after the pause, the others do not.
+    // Send back to back: only the first send follows an idle period.
     roundTrip(gauge, 1_000, 10_000, 10)
     roundTrip(gauge, 1_000, 10_010, 10)
     expect(gauge.bandwidth).toBe(100)

@@ -10,7 +10,7 @@ import {
 
 const FRAGMENT = { bytes: 1_000, waitingBytes: 1_000 }
 
-/** Link `number` of 100 bytes in a millisecond, idle, 20 ms round trip. */
+/** Returns an idle link of 100 bytes per millisecond with a round trip of 20 ms. */
 function link(number: number, init: Partial<Choosable> = {}): Choosable {
   return {
     number,
@@ -36,7 +36,7 @@ function numbers(links: readonly Choosable[]): number[] {
   return links.map(({ number }) => number)
 }
 
-/** How often each link was chosen in so many turns, by weight. */
+/** Returns how often each link is chosen in `count` turns. */
 function turns(
   scheduler: LinkScheduler,
   links: readonly Choosable[],
@@ -64,8 +64,8 @@ describe('every strategy', () => {
 
 describe('adaptive', () => {
   const scheduler = new LinkScheduler('adaptive')
-  const fast = link(1, { bandwidth: 1_000, flightBytes: 24_000 }) // there in 4 + 1 + 10 ms
-  const slow = link(2, { bandwidth: 10 }) // there in 100 + 10 ms
+  const fast = link(1, { bandwidth: 1_000, flightBytes: 24_000 }) // It delivers in 4 + 1 + 10 ms.
+  const slow = link(2, { bandwidth: 10 }) // It delivers in 100 + 10 ms.
 
   it('waits for a full fast link rather than take a slow one', () => {
     expect(numbers(scheduler.choose([slow, fast], FRAGMENT, always))).toEqual([1])
@@ -88,7 +88,7 @@ describe('adaptive', () => {
     const much = (waitingBytes: number) => ({ ...FRAGMENT, waitingBytes })
     expect(numbers(scheduler.choose([slow, fast], much(95_000), except(1)))).toEqual([2])
     expect(scheduler.choose([slow, fast], much(94_999), except(1))).toEqual([])
-    // Two carry it in half the time.
+    // Two fast links drain the backlog in half the time.
     const full = [fast, { ...fast, number: 3 }]
     expect(scheduler.choose([slow, ...full], much(189_999), except(1, 3))).toEqual([])
     expect(numbers(scheduler.choose([slow, ...full], much(190_000), except(1, 3)))).toEqual([2])
@@ -96,7 +96,7 @@ describe('adaptive', () => {
 
   it('holds nothing up for more than 100 ms, however much waits', () => {
     const endless = { ...FRAGMENT, waitingBytes: Infinity }
-    const far = { ...slow, roundTripLeastMs: 30 } // there in 100 + 15 ms
+    const far = { ...slow, roundTripLeastMs: 30 } // It delivers in 100 + 15 ms.
     expect(numbers(scheduler.choose([far, fast], endless, except(1)))).toEqual([2])
     const farther = { ...slow, roundTripLeastMs: 30.1 }
     expect(scheduler.choose([farther, fast], endless, except(1))).toEqual([])
@@ -154,7 +154,7 @@ describe('weighted round robin', () => {
     const cycle = Array.from({ length: 7 }, () =>
       numbers(scheduler.choose(links, FRAGMENT, always)),
     ).flat()
-    expect(cycle).toEqual([1, 1, 2, 1, 3, 1, 1]) // as in the smooth round robin of nginx
+    expect(cycle).toEqual([1, 1, 2, 1, 3, 1, 1]) // This is the order of nginx's smooth round robin.
   })
 
   it('property: for any whole weights every cycle is exact', () => {

@@ -11,7 +11,7 @@ function laneOf(windowBytes: number): OutgoingLane<OutgoingMessage> {
   return new OutgoingLane({ priority: 'bulk', windowBytes, fragmentBytes: FRAGMENT_BYTES })
 }
 
-/** A lane that has accepted messages of these sizes. */
+/** Returns a lane that has accepted messages of these sizes. */
 function laneWith(windowBytes: number, sizes: readonly number[]): OutgoingLane<OutgoingMessage> {
   const lane = laneOf(windowBytes)
   for (const bytes of sizes) {
@@ -21,7 +21,7 @@ function laneWith(windowBytes: number, sizes: readonly number[]): OutgoingLane<O
   return lane
 }
 
-/** Hands out up to `countMax` fragments. */
+/** Takes up to `countMax` fragments from the lane. */
 function take(lane: OutgoingLane<OutgoingMessage>, countMax = Infinity): Fragment[] {
   const taken: Fragment[] = []
   for (let next = lane.next(); next !== undefined; next = lane.next()) {
@@ -83,7 +83,7 @@ describe('outgoing lane', () => {
     lane.arrived(b)
     lane.lost(c)
     lane.arrived(c)
-    lane.lost(c) // it has arrived: over another link
+    lane.lost(c) // This is ignored, since it arrived over another link.
     expect(lane.isOpen(a)).toBe(true)
     expect(lane.isOpen(b)).toBe(false)
     expect(names(take(lane))).toEqual(['0/0+10', '1/0+10', '1/10+10', '2/0+10'])
@@ -95,9 +95,9 @@ describe('outgoing lane', () => {
     const [first] = take(lane)
     if (first === undefined) throw new Error('nothing to take')
     expect(lane.rescue(first)).toBe(true)
-    expect(lane.rescue(first)).toBe(false) // it waits
+    expect(lane.rescue(first)).toBe(false) // It is already queued.
     expect(names(take(lane))).toEqual(['0/0+10'])
-    expect(lane.rescue(first)).toBe(false) // it went
+    expect(lane.rescue(first)).toBe(false) // It was already resent.
     for (let again = 0; again < 3; again++) {
       lane.lost(first)
       expect(names(take(lane))).toEqual(['0/0+10'])
@@ -119,7 +119,7 @@ describe('outgoing lane', () => {
     expect(take(lane)).toHaveLength(5)
     expect(lane.acknowledge(delivered(1))).toEqual([all[0]])
     expect(lane.accept()).toBe(all[2])
-    expect(take(lane)).toEqual([]) // delivered is not read
+    expect(take(lane)).toEqual([]) // The message is delivered but not yet consumed.
     lane.acknowledge(delivered(1, 1))
     expect(take(lane)).toHaveLength(1)
   })
@@ -176,8 +176,9 @@ describe('outgoing lane', () => {
 })
 
 /**
- * A dumb model: fragments that go again are a sorted list without doubles, and a message is
- * delivered when all of its fragments have arrived and those before it are delivered.
+ * Compares the lane with a naive model. Fragments to resend are a sorted list without duplicates,
+ * and a message is delivered once all its fragments have arrived and all earlier messages are
+ * delivered.
  */
 function compareWithList(seed: number): void {
   const random = createSeededRandom(seed, 'outgoing')

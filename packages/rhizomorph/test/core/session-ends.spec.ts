@@ -1,3 +1,4 @@
+/** Tests that a session repeats credit, end and close frames over its other links. */
 import { describe, expect, it } from 'vitest'
 import { bulkState, data, fragments, only, SessionRig, typesOf, zero } from './session-rig.ts'
 
@@ -45,7 +46,7 @@ describe('several links: saying it again over another link', () => {
     rig.step({ type: 'end' })
     const end = { type: 'end', control: 0, bulk: 1 }
     expect(rig.all(only(1))).toMatchObject([{ link: 1, frame: end }])
-    rig.tickAt(110) // link 1 stands still
+    rig.tickAt(110) // Link 1 stalls.
     expect(rig.all(only(2)).map(({ frame }) => frame)).toContainEqual(end)
     rig.cut(2)
     expect(rig.all(only(3)).map(({ frame }) => frame)).toContainEqual(end)

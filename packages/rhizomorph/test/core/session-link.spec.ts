@@ -16,7 +16,7 @@ function readyLink(unreliableUntil = -Infinity): SessionLink {
   return link
 }
 
-/** Hands out `count` fragments at `now`, numbered on from what was handed out. */
+/** Sends `count` fragments at `now`, numbered after those already sent. */
 function send(link: SessionLink, count: number, now: number): void {
   const first = link.report().sentBytes / FRAGMENT_BYTES
   for (let index = 0; index < count; index++) link.sent(fragment(first + index), now)
@@ -51,11 +51,11 @@ describe('session link', () => {
     const link = readyLink()
     expect(link.stallsAt(true)).toBeUndefined()
     send(link, 1, 10)
-    expect(link.stallsAt(true)).toBe(10 + 2 * 500 + 50) // no round trip is known
+    expect(link.stallsAt(true)).toBe(10 + 2 * 500 + 50) // No round trip is known yet.
     link.gauge.roundTrip(30, 20)
     expect(link.stallsAt(true)).toBe(10 + 2 * 30 + 50)
     send(link, 1, 60)
-    expect(link.stallsAt(true)).toBe(10 + 110) // what is sent is no progress
+    expect(link.stallsAt(true)).toBe(10 + 110) // Sending does not count as progress.
     expect(sequences(link.stall())).toEqual([0, 1])
     expect(link.isStalled).toBe(true)
     expect(link.report().stalls).toBe(1)
@@ -133,7 +133,7 @@ describe('session link', () => {
   })
 
   it('its window grows with bandwidth x round trip', () => {
-    /** Fragments that go before it has no room, after `count` arrived together `ms` later. */
+    /** Returns how many fragments fit in the window, after `count` arrived together `ms` later. */
     const room = (count: number, ms: number): number => {
       const link = readyLink()
       send(link, count, 0)
@@ -142,7 +142,8 @@ describe('session link', () => {
       for (; link.hasRoom; fit++) send(link, 1, ms)
       return fit
     }
-    // 4 and what its path holds in 2 round trips, or in one and 20 ms.
+    // The window is 4 fragments, plus what the path carries in two round trips, or in one plus 20
+    // ms if that is longer.
     expect(room(4, 4)).toBe(4 + 24)
     expect(room(10, 50)).toBe(4 + 20)
     expect(room(20, 50)).toBe(4 + 40)

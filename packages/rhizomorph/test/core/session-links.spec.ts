@@ -70,7 +70,7 @@ describe('several links: losing one', () => {
         const { link } = effect
         return typesOf(rig.step({ type: 'disconnected', link, why: 'refused', isRefused: true }))
       })
-    expect(refuse(rig.cut(1))).toEqual([]) // the other works
+    expect(refuse(rig.cut(1))).toEqual([]) // The other link still works.
     expect(refuse(rig.cut(2))).toEqual(['over'])
   })
 
@@ -170,7 +170,7 @@ describe('several links: standing still', () => {
     rig.send(40)
     rig.fragments(only(1))
     rig.tickAt(110)
-    expect(rig.fragments()).toHaveLength(3) // now they are under way over 2 as well
+    expect(rig.fragments()).toHaveLength(3) // Now they are in flight on link 2 as well.
     rig.tickAt(400)
     expect(rig.session.links().map(({ stalls }) => stalls)).toEqual([1, 0])
     const alone = SessionRig.measured(1)
@@ -203,7 +203,7 @@ describe('several links: standing still', () => {
     expect(rig.poll()).toContain('ping')
     rig.send(10)
     rig.fragments(only(1))
-    expect(rig.tickAt(5_000)).toEqual([]) // this process has not run
+    expect(rig.tickAt(5_000)).toEqual([]) // This process was paused.
     expect(rig.next(only(1))).toMatchObject({ frame: { type: 'ping', token: 5_000 } })
     rig.frame({ type: 'pong', token: rig.now }, 2)
     expect(rig.tickAt(5_089)).toEqual([])
@@ -243,7 +243,7 @@ describe('several links: standing still', () => {
 
 describe('several links: what is late', () => {
   for (const strategy of STRATEGIES) {
-    if (strategy === 'redundant') continue // everything goes over two links already
+    if (strategy === 'redundant') continue // It already sends everything over two links.
     it(`${strategy}: goes over the other one, once`, () => {
       const rig = SessionRig.measured(2, { strategy })
       // Link 1 has the shorter round trip, the larger weight, and the first turn.
@@ -264,7 +264,7 @@ describe('several links: what is late', () => {
     const rig = SessionRig.measured(2)
     rig.send(10)
     rig.fragments(only(1))
-    rig.now = 40 // twice half a round trip, twice nothing in the queue, and 10
+    rig.now = 40 // The limit is twice the one-way delay and the (empty) queue, plus 10 ms.
     expect(rig.fragments()).toEqual([])
     rig.now = 60
     rig.send(5)
@@ -281,7 +281,7 @@ describe('several links: paths', () => {
     rig.greet(2)
     rig.step({ type: 'path-removed', path: 5 })
     rig.send(10)
-    expect(rig.fragments(only(2))).toEqual(['2 0/0']) // its link goes on
+    expect(rig.fragments(only(2))).toEqual(['2 0/0']) // The removed path's link keeps working.
     expect(rig.cut(2)).toMatchObject([{ type: 'link-down', link: 2 }])
     expect(rig.fragments()).toEqual(['1 0/0'])
     expect(typesOf(rig.tickAt(20_000))).not.toContain('connect')
@@ -292,16 +292,16 @@ describe('several links: paths', () => {
     const changed = { type: 'path-added', path: 0, weight: 3 } as const
     expect(rig.step(changed)).toEqual([{ type: 'connect', link: 3, path: 0 }])
     expect(rig.greet(3)).toEqual([{ type: 'link-up', link: 3, path: 0 }])
-    // The peer gives the former up for it, as it should: nothing is tried again.
+    // The peer drops the old link for the new one, as it should, so nothing is retried.
     expect(rig.cut(1)).toEqual([{ type: 'link-down', link: 1, path: 0, why: 'cut' }])
     expect(rig.session.counts.linksUp).toBe(2)
     rig.step(changed)
-    rig.step({ type: 'tick' }) // link 3 is new: it pings
-    expect(rig.session.nextDeadline()).toBe(rig.now + 50) // the new connection has so long
+    rig.step({ type: 'tick' }) // Link 3 is new, so it pings.
+    expect(rig.session.nextDeadline()).toBe(rig.now + 50) // This is the connect timeout.
     expect(rig.cut(4)).toEqual([])
     const deadline = rig.session.nextDeadline() ?? NaN
     expect(deadline).toBeGreaterThanOrEqual(rig.now + 100)
-    // What becomes of the former says nothing about the new one.
+    // Losing the old link does not affect the retry of the new path.
     expect(rig.cut(3)).toMatchObject([{ type: 'link-down', link: 3 }])
     expect(rig.session.nextDeadline()).toBe(deadline)
     expect(rig.tickAt(deadline)).toMatchObject([{ type: 'connect', link: 5, path: 0 }])
@@ -401,7 +401,7 @@ describe('several links: which takes what', () => {
 
   it('adaptive: a link that carried only small messages takes its part of many', () => {
     const rig = SessionRig.measured(2, { strategy: 'adaptive', bufferBytesMax: 16_000 })
-    // Control goes over link 1 alone: its round trip is shorter.
+    // Control messages use only link 1, because its round trip is shorter.
     rig.now = 24
     rig.tickAt(10_000)
     rig.all()

@@ -13,7 +13,7 @@ function pathsOf(count: number, seed = 1): SessionPaths {
   return paths
 }
 
-/** Waits after failures in a row at time 0. */
+/** Returns the retry delays after `count` consecutive failures at time 0. */
 function waits(paths: SessionPaths, count: number, how: typeof alone): number[] {
   return Array.from({ length: count }, () => {
     paths.down(0, how, 0)

@@ -1,3 +1,4 @@
+/** A test rig that steps one session by hand, and builders for its frames. */
 import { createSeededRandom } from '@mycelium/simulator'
 import { expect } from 'vitest'
 import { Session } from '../../src/core/session.ts'
@@ -18,7 +19,7 @@ const config: SessionConfig = {
   role: 'opener',
   strategy: 'adaptive',
   messageBytesMax: 100,
-  bufferBytesMax: 160, // control 10, bulk 150
+  bufferBytesMax: 160, // Control gets 10 bytes, and bulk 150.
   keepAliveMs: 100,
   silenceMs: 300,
   graceMs: 1_000,
@@ -53,7 +54,7 @@ export function data(init: Partial<ReceivedFrame & { type: 'data' }> = {}): Rece
   }
 }
 
-/** All fragments of a bulk message, in order. */
+/** Returns all fragments of a bulk message, in order. */
 export function fragments(sequence: number, totalBytes: number): ReceivedFrame[] {
   const { fragmentBytes } = config
   return Array.from({ length: Math.ceil(totalBytes / fragmentBytes) }, (_, index) => {
@@ -63,7 +64,7 @@ export function fragments(sequence: number, totalBytes: number): ReceivedFrame[]
   })
 }
 
-/** A state of the peer that has `delivered` messages of bulk and is done with `consumedBytes`. */
+/** Returns the state of a peer that has `delivered` bulk messages and consumed `consumedBytes`. */
 export function bulkState(delivered: number, consumedBytes = 0): SessionState {
   return { ...zero, bulk: { delivered, consumedBytes } }
 }
@@ -72,18 +73,18 @@ export function typesOf(effects: readonly { readonly type: string }[]): string[]
   return effects.map(({ type }) => type)
 }
 
-/** For {@link SessionRig.next}: the others are full. */
+/** Returns a filter for {@link SessionRig.next} that treats all other links as full. */
 export const only = (number: number) => (link: number) => link === number
 
-/** A session that writes whatever it is given, at time 0. */
+/** A session whose links accept every frame, on a manual clock that starts at 0. */
 export class SessionRig {
   readonly session: Session<OutgoingMessage>
-  /** Over which the peer speaks unless told otherwise. */
+  /** The link on which the peer's frames arrive by default. */
   link = 1
   now = 0
-  /** Memory that was taken for messages, given back or not. */
+  /** The total memory allocated for messages, including memory since released. */
   allocatedBytes = 0
-  /** Bytes of messages that were handed to each link. */
+  /** The message bytes written to each link. */
   readonly sentBytes = new Map<number, number>()
 
   constructor(init: Partial<SessionConfig> = {}) {
@@ -95,7 +96,7 @@ export class SessionRig {
     this.session = new Session(deps, { ...config, ...init })
   }
 
-  /** With links 1 to `links`, each over a path of its own; nothing is owed. */
+  /** Returns a session with links 1 to `links`, each on its own path, and no pending frames. */
   static opened(links = 1, init: Partial<SessionConfig> = {}): SessionRig {
     const rig = new SessionRig(init)
     const numbers = Array.from({ length: links }, (_, index) => index + 1)
@@ -112,17 +113,19 @@ export class SessionRig {
     return rig
   }
 
-  /** Links whose round trip is 20 ms: they stand still after 90. The time is 20 then. */
+  /**
+   * Returns a session at time 20 whose links have a 20 ms round trip, so they stall after 90 ms.
+   */
   static measured(links: number, init: Partial<SessionConfig> = {}): SessionRig {
     const times = { keepAliveMs: 10_000, silenceMs: 30_000 }
-    // Not adaptive: that keeps what it has while a better link is busy.
+    // Avoid the adaptive strategy, which holds fragments back while a better link is busy.
     const rig = SessionRig.opened(links, { ...times, strategy: 'least-connections', ...init })
     rig.now = 20
     for (let link = 1; link <= links; link++) rig.frame({ type: 'pong', token: 0 }, link)
     return rig
   }
 
-  /** Connection `link` is there and the peer welcomes it. */
+  /** Completes the connection and handshake of `link`. */
   greet(link: number, state = zero): Effect[] {
     expect(this.step({ type: 'connected', link })).toEqual([])
     expect(this.session.poll(this.now, (number) => number === link)).toMatchObject({
@@ -148,7 +151,7 @@ export class SessionRig {
     return this.step({ type: 'frame', link, frame })
   }
 
-  /** The peer says what it has, and that all came which was handed to `link`. */
+  /** Delivers the peer's `state`, which also acknowledges everything written to `link`. */
   acknowledge(state: SessionState, link = this.link): Effect[] {
     return this.frame({ type: 'state', state, linkBytes: this.sentBytes.get(link) ?? 0 }, link)
   }
@@ -166,7 +169,7 @@ export class SessionRig {
     return next
   }
 
-  /** Everything that is ready, for those links that `canTake` a frame. */
+  /** Returns all frames that are ready for the links that `canTake` allows. */
   all(canTake?: (link: number) => boolean): LinkFrame<OutgoingMessage>[] {
     const all: LinkFrame<OutgoingMessage>[] = []
     for (let next = this.next(canTake); next !== undefined; next = this.next(canTake)) {
@@ -183,7 +186,7 @@ export class SessionRig {
     return typesOf(this.frames())
   }
 
-  /** `link sequence/offset` of each fragment that is ready. */
+  /** Returns each fragment that is ready, as `link sequence/offset`. */
   fragments(canTake?: (link: number) => boolean): string[] {
     return this.all(canTake).flatMap(({ link, frame }) =>
       frame.type === 'data' ? `${link} ${frame.sequence}/${frame.offset}` : [],

@@ -107,7 +107,7 @@ describe('session', () => {
       typesOf(rig.step({ type: 'send', message: message(bytes) }))
     expect([send(100), send(50), send(1)]).toEqual([['accepted'], ['accepted'], []])
     expect(rig.session.waitingCount).toBe(1)
-    // At first as much as fills any path; what arrives makes room for the rest.
+    // Only the initial window is sent at first. Acknowledgements make room for the rest.
     const portions: number[] = []
     for (let count = rig.poll().length; count > 0; count = rig.poll().length) {
       portions.push(count)
@@ -116,7 +116,7 @@ describe('session', () => {
     expect(portions[0]).toBe(4)
     expect(portions.reduce((sum, count) => sum + count)).toBe(7 + 4)
     expect(typesOf(rig.acknowledge(bulkState(1)))).toEqual(['released', 'accepted'])
-    expect(rig.poll()).toEqual([]) // delivered, but nobody has read it
+    expect(rig.poll()).toEqual([]) // The message is delivered but not yet consumed.
     rig.acknowledge(bulkState(1, 100))
     expect(rig.poll()).toEqual(['data'])
   })
@@ -240,16 +240,16 @@ describe('session', () => {
 })
 
 /**
- * Frames that mostly fit, in any order, over two links, against a session that also sends.
+ * Feeds mostly valid frames in random order over two links to a session that also sends.
  *
- * @returns messages delivered
+ * @returns the number of delivered messages
  */
 function bombard(seed: number): number {
   const random = createSeededRandom(seed, 'bombard')
   const rig = SessionRig.opened(2)
   const links = [1, 2]
   let delivered = 0
-  /** Most messages have one size, as they should. */
+  /** Most frames of a message agree on its size, as they should. */
   const sizes = Array.from({ length: 6 }, () => 1 + random.below(60))
   for (let count = 0; count < 200; count++) {
     rig.now += random.below(20)
@@ -281,7 +281,7 @@ function bombard(seed: number): number {
       rig.next((number) => number === effect.link)
       rig.frame(welcome, effect.link)
     }
-    // Without `expect`, which would take most of the time.
+    // Avoid `expect` here, which would dominate the run time.
     if (rig.allocatedBytes > 160) throw new Error(`took ${rig.allocatedBytes} bytes`)
   }
   return delivered

@@ -1,6 +1,5 @@
 /**
- * Appends to a log until the system refuses a write in its middle (`ulimit -f`), and says what
- * happens. One line for each step.
+ * Appends to a log until a write fails partway (`ulimit -f`), and prints each step's outcome.
  *
  * usage: failing-log.ts FOLDER
  */
@@ -9,12 +8,12 @@ import { append, recordOf, SEGMENT_BYTES, START } from '../disk-kit.ts'
 
 const [folder = ''] = process.argv.slice(2)
 const say = (line: string): void => void process.stdout.write(`${line}\n`)
-// Otherwise the system ends the process.
+// Without a handler, this signal would kill the process.
 process.on('SIGXFSZ', () => {})
 await using log = await openDiskLog({ folder, start: START, segmentBytes: SEGMENT_BYTES })
 await append(log, recordOf(2))
 const failed = new Promise((resolve) => log.failed.addEventListener('abort', resolve))
-// Longer than a segment, and than a file may be.
+// This entry exceeds both the segment size and the file size limit.
 log.append(recordOf(3, 3, 400_000), true, () => say('called back: 3'))
 log.append(recordOf(4), true, () => say('called back: 4'))
 await failed

@@ -1,5 +1,5 @@
 /**
- * Fills the disk under a log and says what happens. One line for each step.
+ * Fills the disk under a log, and prints the outcome of each step.
  *
  * usage: full-disk-log.ts FOLDER
  */

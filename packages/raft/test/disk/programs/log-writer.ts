@@ -1,5 +1,5 @@
 /**
- * Appends to a log without end, and says up to where it is durable. To be killed.
+ * Appends to a log until it is killed, and prints the last durable index.
  *
  * usage: log-writer.ts FOLDER SEED
  */
@@ -9,7 +9,7 @@ import { membershipOf, recordOf, SEGMENT_BYTES, START } from '../disk-kit.ts'
 const [folder = '', seed = '1'] = process.argv.slice(2)
 const log = await openDiskLog({ folder, start: START, segmentBytes: SEGMENT_BYTES })
 let random = Number(seed)
-/** 0..max. */
+/** Returns a pseudo-random integer from 0 to `max`, inclusive. */
 const upTo = (max: number): number => {
   random = (random * 48_271) % 2_147_483_647
   return random % (max + 1)
