@@ -34,7 +34,7 @@ static int Fail(void) {
   return EXIT_FAILURE;
 }
 
-// The value of the attribute `type`, which is empty if there is none.
+// Returns the value of the attribute `type`, or an empty value if there is none.
 static Bytes Find(Bytes all, int type) {
   for (size_t at = 0; at + NLA_HDRLEN <= all.length;) {
     struct nlattr head;
@@ -55,7 +55,7 @@ static bool Read(Bytes all, int type, void* value, size_t length) {
   return true;
 }
 
-// Fails unless the tuple is of UDP.
+// Parses a tuple. Returns false unless it is a UDP tuple.
 static bool ReadTuple(Bytes all, Tuple* tuple) {
   const Bytes addresses = Find(all, CTA_TUPLE_IP), ports = Find(all, CTA_TUPLE_PROTO);
   uint8_t protocol;
@@ -118,7 +118,7 @@ static void AddTuple(Request* request, const Tuple* tuple) {
   EndNest(request, whole);
 }
 
-// Sends the request, and prints the flows in the answer. Sets errno if it fails.
+// Sends the request and prints the flows in the response. Sets errno on failure.
 static bool Exchange(int kernel, const Request* request) {
   if (send(kernel, request, request->head.nlmsg_len, 0) < 0) return false;
   // The kernel puts at most 32 KiB into one datagram.
@@ -128,7 +128,7 @@ static bool Exchange(int kernel, const Request* request) {
     if (length < 0) return false;
     for (struct nlmsghdr* one = answer; NLMSG_OK(one, length); one = NLMSG_NEXT(one, length)) {
       if (one->nlmsg_type == NLMSG_DONE || one->nlmsg_type == NLMSG_ERROR) {
-        int status;  // Both begin with it: 0, or a negated errno.
+        int status;  // Both payloads start with 0 or a negated errno.
         memcpy(&status, NLMSG_DATA(one), sizeof status);
         errno = -status;
         return status == 0;

@@ -1,5 +1,5 @@
-// The plugin that a container runtime calls. It hands the call to the daemon, which listens at
-// `mycelium.sock` beside this program, and the answer back: see src/wire.ts.
+// The CNI plugin that a container runtime calls. It forwards the call to the daemon, which listens
+// at `mycelium.sock` beside this program, and prints the response. See src/wire.ts.
 #define _GNU_SOURCE
 #include <libgen.h>
 #include <limits.h>
@@ -13,10 +13,10 @@
 
 #include "conntrack.h"
 
-// 11: try again later.
+// CNI error code 11 means "try again later".
 #define FAILURE(why) "{\"cniVersion\":\"1.0.0\",\"code\":11,\"msg\":\"" why "\"}\n"
 
-// Runtimes give up sooner. This is for those that do not.
+// The time limit of a call. It matters only for runtimes that have no shorter limit of their own.
 enum { kSecondsMax = 300 };
 
 static bool Put(int to, const char* bytes, size_t length) {
@@ -42,7 +42,7 @@ static int Say(const char* text, int status) {
   return Put(STDOUT_FILENO, text, strlen(text)) ? status : EXIT_FAILURE;
 }
 
-// From within the folder, whose path may be too long for the address of a socket.
+// Connects to the daemon by a relative path, since the full one may not fit in a socket address.
 static int Connect(void) {
   char self[PATH_MAX] = {0};
   if (readlink("/proc/self/exe", self, sizeof self - 1) < 0 || chdir(dirname(self)) != 0) return -1;
@@ -66,7 +66,7 @@ static bool Ask(int daemon) {
 }
 
 int main(int count, char** arguments) {
-  // The daemon runs it for these. A runtime gives no arguments.
+  // Only the daemon uses these subcommands. A runtime passes no arguments.
   if (count == 2 && strcmp(arguments[1], "list-flows") == 0) return ListFlows();
   if (count == 2 && strcmp(arguments[1], "delete-flows") == 0) return DeleteFlows();
   const char* command = Variable("CNI_COMMAND");

@@ -10,7 +10,7 @@ import { makeNetworkKit, type NetworkHost, whyNoDatabase } from '../test/network
 const INTERVAL_MS = 50
 const KILLS = 10
 const BOOTS = 3
-/** Transfers before a kill, so that the guest is warm, and after it. */
+/** The number of transfers before a kill, to warm up the guest, and after it. */
 const TRANSFERS = 50
 
 function check({ problems }: { readonly problems: readonly string[] }): void {

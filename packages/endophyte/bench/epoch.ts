@@ -19,22 +19,22 @@ import { boot, prepareGuestHost, startGuest } from './kit/guest.ts'
 
 const MEMORY_BYTES = 256 * 2 ** 20
 const INTERVAL_MS = 100
-/** 2,000 pages in 100 ms. */
+/** This load writes 2,000 pages in 100 ms. */
 const LOAD = { memoryMebibytes: 64, pagesPerTick: 400, tickMs: 20 } as const
 const BLOCKS = 12
 const SAMPLES_PER_BLOCK = 20
 
-/** The guest did the work of so much time, whatever the clock says: see guest/load.c. */
+/** Intervals are counted in ticks of guest work, not in wall time. See guest/load.c. */
 const TICKS_PER_INTERVAL: number = INTERVAL_MS / LOAD.tickMs
 
 interface Block {
   readonly pausesMs: readonly number[]
   readonly dirtyPages: readonly number[]
-  /** Processor time of the guest per tick, in milliseconds. */
+  /** The guest's CPU time per tick, in milliseconds. */
   readonly guestMs: number
 }
 
-/** What takes epochs, and what else belongs to it. */
+/** The objects and state needed to take checkpoints. */
 interface Setting {
   readonly qemu: Qemu
   readonly primary: RamPrimary
@@ -42,7 +42,7 @@ interface Setting {
   lastState: Uint8Array | undefined
 }
 
-/** As `ActiveVm` does it. */
+/** Takes a checkpoint in the same way as `ActiveVm`. */
 async function takeEpoch(
   setting: Setting,
 ): Promise<{ readonly pauseMs: number; readonly dirtyPages: number }> {
@@ -76,7 +76,7 @@ async function takeFloor({
   return { pauseMs: performance.now() - startMs, dirtyPages: 0 }
 }
 
-/** Of a thread of QEMU so far, in milliseconds. */
+/** Returns the CPU time that a QEMU thread has used, in milliseconds. */
 function threadMs(pid: number, thread: number): number {
   const [ns] = readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1').split(' ')
   return Number(ns) / 1e6

@@ -41,25 +41,25 @@ import {
 const MIB = 2 ** 20
 const HASH_BYTES = 8
 
-/** MiB of guest and of its working set, and how often each way is taken. */
+/** The guest sizes and working sets, and the number of samples for each method. */
 const VARIANTS = [
   { memoryMebibytes: 256, workingSetMebibytes: 160, samples: 7 },
   { memoryMebibytes: 1_024, workingSetMebibytes: 800, samples: 3 },
 ] as const
 
-/** `undefined`: one stream. */
+/** `undefined` means a single stream. */
 const MULTIFD_CHANNELS = [undefined, 2, 4] as const
 
-/** 100 GB/s: none. QEMU's default is 128 MiB/s. */
+/** 100 GB/s is effectively no limit. QEMU's default is 128 MiB/s. */
 const BANDWIDTH_BYTES_PER_S = 100_000_000_000
 
-/** Large enough to end as soon as QEMU can: the guest stands still anyway. */
+/** The allowed downtime is large so that QEMU finishes early. The guest is paused anyway. */
 const DOWNTIME_MS = 10_000
 
-/** How often the active looks whether the backup lacks little enough, in milliseconds. */
+/** How often the active host checks whether the standby is close enough to join. */
 const POLL_INTERVAL_MS = 5
 
-/** One way of one variant, over all its samples. */
+/** All samples of one method for one variant. */
 interface Samples {
   readonly megabytesPerSecond: number[]
   readonly cpuSeconds: number[]
@@ -70,9 +70,9 @@ interface Sample {
   readonly cpuSeconds: number
 }
 
-/** Bytes of the pages of a guest that are not zero. */
+/** Returns the total size of a guest's non-zero pages, in bytes. */
 async function contentBytes({ region }: Guest): Promise<number> {
-  const hashes = await region.hashPages() // 0 for a page of zeroes
+  const hashes = await region.hashPages() // A zero page has the hash 0.
   let pages = 0
   for (let at = 0; at < hashes.byteLength; at += HASH_BYTES) {
     if (hashes.subarray(at, at + HASH_BYTES).some((byte) => byte !== 0)) pages++
@@ -80,13 +80,13 @@ async function contentBytes({ region }: Guest): Promise<number> {
   return pages * PAGE_BYTES
 }
 
-/** What the ways have in common. */
+/** The setup that all methods share. */
 interface Setting {
   readonly host: GuestHost
-  /** Of the waiting side; the running side differs in its role only. */
+  /** The waiting guest's configuration. The running guest differs only in its role. */
   readonly waiting: GuestInit
   readonly source: Guest
-  /** Of sockets. */
+  /** The directory for sockets. */
   readonly folder: string
 }
 
@@ -94,7 +94,7 @@ function expectEqual(ours: string, theirs: string, what: string): void {
   if (ours !== theirs) throw new Error(`${what}: the image is not that of the source`)
 }
 
-/** Milliseconds and CPU seconds of `work`, with that of the processes that `others` tells. */
+/** Measures the wall time and CPU time of `work`, including the CPU time that `others` reports. */
 async function measure(others: () => Promise<number>, work: () => Promise<void>): Promise<Sample> {
   const cpuBefore = ownCpuSeconds() + (await others())
   const startMs = performance.now()
@@ -105,7 +105,7 @@ async function measure(others: () => Promise<number>, work: () => Promise<void>)
 
 // ---- ours
 
-/** A backup joins, and returns only when it holds a complete epoch. */
+/** Lets a standby join, and returns once it holds a complete checkpoint. */
 async function synchronise(primary: RamPrimary, qemu: Qemu): Promise<void> {
   for (;;) {
     const [status] = primary.backups()
@@ -119,7 +119,7 @@ async function synchronise(primary: RamPrimary, qemu: Qemu): Promise<void> {
   }
 }
 
-/** As the epoch loop does, but as soon as the backup can join and not at the next interval. */
+/** Takes a checkpoint like the checkpoint loop, but without waiting for the next interval. */
 async function takeEpoch(primary: RamPrimary, qemu: Qemu): Promise<void> {
   const epoch = await primary.beginEpoch()
   const { stopped, state } = qemu.stopAndSaveState()
@@ -195,7 +195,7 @@ async function measurePeer(
   multifdChannels: number | undefined,
 ): Promise<Sample> {
   await using target = await startGuest(host, { ...waiting, isSandboxed: false })
-  // QEMU does not migrate twice what has not run in between.
+  // QEMU refuses to migrate a guest again unless it has run in between.
   await source.qemu.cont()
   await source.qemu.stopAndSaveState().state
   const pids = [source.qemu.pid, target.qemu.pid]
@@ -226,7 +226,7 @@ const nameOf = (way: Way): string => {
   return way === undefined ? 'QEMU' : `QEMU, multifd with ${way} channels`
 }
 
-/** All ways, one after the other, `samples` times. */
+/** Measures all methods in turn, `samples` times. */
 async function measureVariant(
   host: GuestHost,
   { memoryMebibytes, workingSetMebibytes, samples }: (typeof VARIANTS)[number],
@@ -242,7 +242,7 @@ async function measureVariant(
   let bytes = 0
   try {
     await boot(source, 1)
-    // The first round does not count: it takes memory from the system that later ones use again.
+    // The first round is discarded, because it allocates memory that later rounds reuse.
     for (let sample = -1; sample < samples; sample++) {
       await ticksOf(source.qemu, 3)
       await source.qemu.stopAndSaveState().state

@@ -16,7 +16,7 @@ import type { LoadCommand, LoadReport } from './kit/redis-load.ts'
 const INTERVAL_MS = 50
 const BLOCK_MS = 2_000
 const BLOCKS = 8
-/** Of the neighbour. */
+/** The number of clients that write to the neighbour. */
 const CLIENTS = 20
 
 interface Pair {

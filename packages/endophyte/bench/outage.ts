@@ -18,10 +18,10 @@ import {
 } from '../test/network/network-kit.ts'
 import type { BareCommand, BareReport } from './kit/bare-guest.ts'
 
-/** Of each kind. */
+/** The number of rounds of each kind. */
 const ROUNDS = 10
 const BOOTS = 3
-/** Answers before a kill or move, so that the guest is warm, and after it. */
+/** The number of responses before a kill or migration, to warm up the guest, and after it. */
 const ANSWERS = 200
 
 type Kind = 'repeated' | 'forgotten' | 'moved' | 'bareWait' | 'bareStood'

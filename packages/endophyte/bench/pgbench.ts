@@ -12,15 +12,18 @@ import { PostgresTools, type RunningTool } from './kit/postgres-tools.ts'
 const INTERVAL_MS = 50
 const KILLS = 3
 const CLIENTS = 4
-/** Seconds of work before and after each death, and so many of the calm run. */
+/** The seconds of work before and after each kill, and of the run without failures. */
 const WORK_SECONDS = 5
 const CALM_SECONDS = 20
-/** It is ended before, in order, by its own signal. */
+/** This limit is never reached: a signal ends pgbench cleanly before. */
 const SECONDS_MAX = 3_600
-/** Of one second in which something was committed. */
+/** Matches the progress line of a second in which something was committed. */
 const WORKED = /^progress: .* s, (?!0\.0 tps)/
 
-/** How many were done. @throws {Error} pgbench reports something else, or that one failed */
+/**
+ * Returns the number of transactions.
+ * @throws {Error} if the report is unexpected or a transaction failed
+ */
 function transactionsIn(report: string): number {
   const figure = (pattern: RegExp): number => Number(pattern.exec(report)?.[1])
   const transactions = figure(/^number of transactions actually processed: (\d+)/m)
@@ -30,14 +33,16 @@ function transactionsIn(report: string): number {
   throw new Error(`pgbench reports: ${report}`)
 }
 
-/** In milliseconds, from the logs that pgbench has written: `client number microseconds ...`. */
+/**
+ * Returns the longest transaction in milliseconds. Log lines are `client number microseconds ...`.
+ */
 function longestIn(folder: string, name: string): number {
   const logs = readdirSync(folder).filter((file) => file.startsWith(`${name}.`))
   const lines = logs.flatMap((file) => readFileSync(join(folder, file), 'utf8').split('\n'))
   return lines.reduce((most, line) => Math.max(most, Number(line.split(' ')[2] ?? 0) / 1e3), 0)
 }
 
-/** A script that fails unless all sums are one, and every transaction was written once. */
+/** Returns a script that fails unless all sums are equal and each transaction was written once. */
 function checkOf(transactions: number): string {
   const sums = ['accounts.abalance', 'branches.bbalance', 'tellers.tbalance', 'history.delta']
     .map((column) => column.split('.'))
@@ -80,7 +85,7 @@ export async function bench(): Promise<readonly object[]> {
   }
   load.kill('SIGALRM')
   const shaken = transactionsIn(await load.ended)
-  // Afterwards: at first a database has everything yet to read.
+  // The baseline runs last, because the database starts with cold caches.
   const calm = transactionsIn(await start('calm', CALM_SECONDS).ended)
   const check = join(tools.folder, 'check.sql')
   writeFileSync(check, checkOf(shaken + calm))

@@ -22,12 +22,12 @@ import type { LoadCommand, LoadReport } from './kit/redis-load.ts'
 
 const LOAD = new URL('kit/redis-load.ts', import.meta.url)
 const LOAD_MS = 1_000
-/** Clients that each wait for their answer. */
+/** The number of clients, each with one request in flight. */
 const CLIENTS = 50
-/** Of a guest that only computes: about half a second between two answers. */
+/** The rounds per response of a guest that only computes. They take about half a second. */
 const SILENT_ROUNDS = 50
 const PAUSES = 300
-/** Between the epochs of a guest whose output nobody waits for, on a LAN. */
+/** The checkpoint interval on a LAN for a guest with no waiting output. */
 const EPOCH_MS = 50
 const MEMORY_GIB = 0.25
 
@@ -36,12 +36,12 @@ const PEER_NAME = 'the same guest without a backup'
 interface Setting {
   readonly name: string
   readonly backups: number
-  /** Absent: as VMs have it. */
+  /** The checkpoint interval. If absent, the default for VMs applies. */
   readonly intervalMs?: number
   readonly blocks: number
 }
 
-/** Many blocks: a shared machine's speed changes by more than what a guest that computes loses. */
+/** Many blocks are needed, because a shared machine's speed varies by more than the overhead. */
 const USUAL: Setting = { name: 'epochs as needed, 1 backup', backups: 1, blocks: 25 }
 const SETTINGS: readonly Setting[] = [
   USUAL,
@@ -49,13 +49,13 @@ const SETTINGS: readonly Setting[] = [
   { name: 'epochs of 50 ms', backups: 1, intervalMs: 50, blocks: 2 },
 ]
 
-/** Of one block, with or without backups. */
+/** The results of one block, with or without standbys. */
 interface Block {
   readonly answerMs: number
   readonly answers: number
   readonly rounds: number
   readonly silentRounds: number
-  /** Processor time of replication, per second, while many clients ask. */
+  /** The CPU time that replication uses per second, under load from many clients. */
   readonly cpus: number
 }
 
@@ -65,7 +65,7 @@ async function measureBlock(
 ): Promise<Block> {
   const load = (clients: number, rounds = 1): Promise<LoadReport> =>
     client.ask({ clients, ms: LOAD_MS, rounds } satisfies LoadCommand)
-  // Without QEMU: that is the guest.
+  // QEMU's CPU time is excluded, because it belongs to the guest.
   const cpuSeconds = (): number =>
     hosts.reduce((sum, { process }) => sum + cpuSecondsOf(process.pid ?? 0), 0)
   const { answerMs } = await load(1)
@@ -94,7 +94,7 @@ async function measure({ backups, intervalMs, blocks }: Setting) {
   return { ours, peer }
 }
 
-/** Of a guest that does nothing, with nothing copied: until the devices are saved, and in all. */
+/** Measures an idle guest's pause with no copying: until its devices are saved, and in total. */
 async function measureQemu(): Promise<{ readonly savedMs: number; readonly pauseMs: number }> {
   const load = { memoryMebibytes: 1, pagesPerTick: 0, tickMs: 100 }
   const init = { role: 'run', memoryBytes: MEMORY_GIB * 2 ** 30, load } as const
@@ -112,7 +112,7 @@ async function measureQemu(): Promise<{ readonly savedMs: number; readonly pause
   return { savedMs: median(saves), pauseMs: median(pauses) }
 }
 
-/** If pages took no time to be found, sent and acknowledged. */
+/** Computes the results if finding, sending and acknowledging pages took no time. */
 async function floorsOf(peer: readonly Block[]): Promise<readonly object[]> {
   const { savedMs, pauseMs } = await measureQemu()
   const answerMs = median(peer.map((block) => block.answerMs))
@@ -128,7 +128,7 @@ async function floorsOf(peer: readonly Block[]): Promise<readonly object[]> {
   ]
 }
 
-/** Pauses also cost a guest what the processor and the emulator have cached. */
+/** Measures what pauses alone cost a computing guest, including lost CPU and emulator caches. */
 async function floorOfComputing(): Promise<object> {
   await using bare = startBare<BareReport>(new URL('kit/bare-guest.ts', import.meta.url))
   await bare.until('service', ([ready]) => ready)

@@ -8,7 +8,7 @@ import type { Faults, Grantor, History, Judge, Node } from './protection-world.t
 
 const INTERVAL_MS = 50
 const PAUSE_MS_MAX = 5
-/** Before an update that failed is answered to the core. */
+/** The delay before a failed update is reported to the core. */
 const RETRY_MS = 20
 
 export interface ActiveDeps {
@@ -16,11 +16,14 @@ export interface ActiveDeps {
   readonly faults: Faults
   readonly judge: Judge
   readonly grantor: Grantor
-  /** The record says that the guest has stopped. */
+  /** Called when the lease record says that the guest has stopped. */
   readonly onStopped: () => void
 }
 
-/** One life of the guest: prints without end, takes epochs, and shows what the core allows. */
+/**
+ * One run of the guest on a host. It prints continuously, takes checkpoints, and releases the
+ * output that the core allows.
+ */
 export class Active {
   readonly life: number
   readonly #deps: ActiveDeps
@@ -38,7 +41,7 @@ export class Active {
   #releasedEpoch = 0
   #sequence = 0
   #isUpdating = false
-  /** Who has to acknowledge the epoch on its way, and who has. */
+  /** The standbys that must acknowledge the checkpoint in flight, and those that have. */
   #flight: { readonly awaited: Set<NodeId>; readonly by: NodeId[] } | undefined
 
   constructor(deps: ActiveDeps, core: ProtectionCore, life: number, parent?: History) {
@@ -59,20 +62,20 @@ export class Active {
     this.#isAlive = false
   }
 
-  /** The guest is done. */
+  /** Simulates the guest shutting down. */
   shutDown(): void {
     this.#isShutDown = true
     this.#step({ type: 'shutdown', isCaptured: this.#below(2) === 0 })
   }
 
-  /** @param keepsImage - the backup lacks so little that its image stays an epoch meanwhile */
+  /** @param keepsImage - the standby is so close that its image stays valid while it catches up */
   attach(node: Node, keepsImage: boolean): void {
     this.#deps.world.coverage.hit(keepsImage ? 'attached: resumed' : 'attached: filled')
     this.#attached.set(node.id, node)
     this.#fill(node, keepsImage)
   }
 
-  /** Its image is found wrong: it is filled anew over the same link. */
+  /** Refills a standby whose image was found to be wrong, over the same link. */
   refill(node: Node): void {
     this.#deps.world.coverage.hit('filled anew')
     this.#left(node)
@@ -80,7 +83,7 @@ export class Active {
     this.#complete()
   }
 
-  /** The link is gone. Only this side knows it. */
+  /** Drops the link to a standby. Only the active host knows of the loss. */
   detach(node: Node): void {
     this.#attached.delete(node.id)
     this.#left(node)
@@ -140,10 +143,10 @@ export class Active {
         ...(this.#parent && { parent: this.#parent }),
       }
       const epoch = ++this.#epoch
-      // Before it is sealed: it may be acknowledged, or output may pass, in the same turn.
+      // Hold the output before sealing, because it may be released in the same turn.
       this.#held.push({ epoch, outputs: this.#open })
       this.#open = []
-      // Encoding takes a while; what comes and goes meanwhile counts.
+      // Encoding takes time, during which standbys may join or leave.
       this.#after(this.#below(10), () => this.#send(image))
     })
   }
@@ -157,7 +160,7 @@ export class Active {
       const isOwn = (): boolean => node.session === session
       const { delayMsMax } = this.#deps.faults
       const { clock } = this.#deps.world
-      // A message that has left arrives, also when its sender is dead by then.
+      // A sent message arrives even if its sender has failed since.
       clock.schedule(clock.now() + this.#below(delayMsMax + 1), () => {
         if (!isOwn()) return
         node.image = image

@@ -6,8 +6,8 @@ import type { UnprotectedPolicy } from '../src/core/protection.ts'
 import type { VmRecord } from '../src/core/vm-record.ts'
 
 /**
- * What a guest has gone through: outputs 1 to `count` of one life, after what it was loaded from.
- * A takeover begins a new life, in which other outputs have the same numbers.
+ * A guest's history: outputs 1 to `count` of one life, following the history that it was loaded
+ * from. A life is one run on one host. A takeover starts a new life, which reuses output numbers.
  */
 export interface History {
   readonly life: number
@@ -23,24 +23,24 @@ function contains(history: History, life: number, count: number): boolean {
 }
 
 export interface Faults {
-  /** In thousandths of all updates of the record. */
+  /** The failure rate of record updates, in thousandths. */
   updateFailure: number
-  /** Mean times; none: never. */
+  /** The mean times between faults. Undefined means never. */
   departureMs: number | undefined
   crashMs: number | undefined
   shutdownMs: number | undefined
   delayMsMax: number
-  /** Of an update of the record, each way. */
+  /** The longest one-way delay of a record update. */
   updateMsMax: number
 }
 
-/** One node. Its image outlives its links, not its process. */
+/** A simulated node. Its image survives the loss of a link, but not of its process. */
 export class Node {
   readonly id: NodeId
   image: History | undefined
-  /** An image that is lost, as long as the active does not know it. */
+  /** An image that was lost, kept until the active host learns of the loss. */
   lost: History | undefined
-  /** Changes with every link and every restart: what belongs to an older one is void. */
+  /** Changes with every link and restart. Events of an older session are ignored. */
   session = 0
   phase: 'away' | 'filling' | 'joining' | 'in-sync' | 'active' = 'away'
 
@@ -54,7 +54,7 @@ export class Node {
     this.lost = undefined
   }
 
-  /** Its process dies, with the image. */
+  /** Simulates a crash of its process, which loses the image. */
   forget(): void {
     this.lost = this.image
     this.image = undefined
@@ -67,16 +67,16 @@ export class Node {
 }
 
 /**
- * Knows what was seen outside, and throws when somebody who may take over does not hold it. Where
- * output is to be held it also throws when anything is seen that the active alone holds, as far as
- * that can know.
+ * The invariant checker. It records released output, and throws if a node that may take over lacks
+ * any of it. Under the `hold` policy it also throws if output is released that only the active host
+ * has, as far as that host can know.
  */
 export class Judge {
   readonly #world: World
   readonly #nodes: readonly Node[]
   readonly #grantor: Grantor
   readonly #policy: UnprotectedPolicy
-  /** The last output seen of each life of this VM. */
+  /** The last output released in each life of this VM. */
   #seen = new Map<number, number>()
 
   constructor(world: World, nodes: readonly Node[], grantor: Grantor, policy: UnprotectedPolicy) {
@@ -86,7 +86,7 @@ export class Judge {
     this.#policy = policy
   }
 
-  /** Another VM begins from nothing. */
+  /** Starts over with a freshly booted VM. */
   reset(): void {
     this.#seen = new Map()
   }
@@ -108,12 +108,12 @@ export class Judge {
     return this.#seen.get(life) ?? 0
   }
 
-  /** Whoever may take over at this moment contains whatever was seen. */
+  /** Asserts that every node that may take over now has all released output. */
   check(): void {
     const { record } = this.#grantor
     if (record.state === 'stopped') return
     for (const { id, image } of this.#nodes) {
-      // Without an image it does not take over, whatever the record says.
+      // A node without an image never takes over, whatever the record says.
       if (image === undefined || !record.inSync.includes(id)) continue
       for (const [life, output] of this.#seen) {
         assert.ok(
@@ -126,7 +126,9 @@ export class Judge {
   }
 }
 
-/** Holds the record. Updates take effect in the order of their numbers, and of one life only. */
+/**
+ * Stores the lease record. It applies updates in sequence order, and only from the current life.
+ */
 export class Grantor {
   readonly #world: World
   readonly #faults: Faults
@@ -139,7 +141,7 @@ export class Grantor {
     this.#faults = faults
   }
 
-  /** Everything of earlier lives is refused from now on. */
+  /** Grants the lease to a new life, and refuses updates from earlier ones. */
   grant(life: number, record: VmRecord): void {
     this.#life = life
     this.#sequence = 0
@@ -161,7 +163,7 @@ export class Grantor {
     if (way === 'never') {
       clock.schedule(delay(), () => answer(false))
     } else if (way === 'later') {
-      // Still on its way when it is given up. A later one supersedes it.
+      // The update is still in flight when it is reported as failed. A later one supersedes it.
       clock.schedule(delay(), () => answer(false))
       clock.schedule(delay() + random.below(200), () => this.#commit(life, sequence, record))
     } else {
@@ -189,5 +191,5 @@ export class Grantor {
   onCommit: () => void = () => {}
 }
 
-/** Not done, done in spite of the answer, and done some time after it. */
+/** A failed update is never applied, applied before the failure is reported, or applied later. */
 const WAYS_TO_FAIL = ['never', 'done, not answered', 'later'] as const

@@ -18,12 +18,12 @@ import { type Faults, Grantor, Judge, Node } from './protection-world.ts'
 export const name = 'protection'
 
 const FAULTS_MS = 6_000
-/** Time for all to return, to be filled, and for two epochs. */
+/** The time allowed for all standbys to return, be filled and receive two checkpoints. */
 const HEALING_MS = 3_000
 const STEPS_MAX = 200_000
-/** Longest time that a lease of a dead active still has to run. */
+/** The longest remaining duration of a failed active host's lease. */
 const LEASE_MS_MAX = 300
-/** Output older than this is seen when nothing fails. */
+/** The time within which output is released if nothing fails. */
 const FLOW_MS = 500
 
 class Cluster {
@@ -36,7 +36,7 @@ class Cluster {
   readonly judge: Judge
   active: Active | undefined
   #life = 0
-  /** Nobody returns. */
+  /** True if standbys no longer return. */
   isDeserted = false
 
   constructor(
@@ -73,7 +73,7 @@ class Cluster {
     )
   }
 
-  /** All nodes but the active's. */
+  /** All nodes except the active one. */
   get backups(): readonly NodeId[] {
     return this.nodes.filter(({ phase }) => phase !== 'active').map(({ id }) => id)
   }
@@ -83,14 +83,14 @@ class Cluster {
     if (active === undefined || active.isShutDown) return
     active.shutDown()
     const { clock, random } = this.#world
-    // Before the record says so, now and then.
+    // Sometimes crash the host before the record shows the shutdown.
     if (this.#faults.crashMs === undefined || random.below(2) === 0) return
     clock.schedule(clock.now() + random.below(2 * this.#faults.updateMsMax), () => {
       if (this.active === active) this.#crash()
     })
   }
 
-  /** All backups are gone for good. */
+  /** Removes all standbys permanently. */
   desert(): void {
     this.isDeserted = true
     for (const node of this.nodes) if (this.#isAttached(node)) this.#leave(node)
@@ -100,7 +100,7 @@ class Cluster {
     return node.phase !== 'away' && node.phase !== 'active'
   }
 
-  /** @param meanMs - asked each time; none: not now */
+  /** @param meanMs - called each time; undefined suspends the action */
   #sometimes(meanMs: () => number | undefined, action: () => void): void {
     const { clock, random } = this.#world
     const again = (): void => {
@@ -146,7 +146,7 @@ class Cluster {
   #stopped(): void {
     const { active } = this
     if (active === undefined) return
-    // In a turn of its own, as a shell would: effects of the same step may follow.
+    // Use a separate turn, as a real shell would, because more effects of this step may follow.
     const { clock } = this.#world
     clock.schedule(clock.now(), () => {
       assert.equal(this.judge.seenOf(active.life), active.printed, 'the last words were not seen')
@@ -183,7 +183,7 @@ class Cluster {
       return
     }
     coverage.hit('takeovers')
-    // As it stands: whoever it names holds what was seen.
+    // The record is kept unchanged, since every node that it names has all released output.
     this.#run(++this.#life, record, node)
   }
 
@@ -194,7 +194,7 @@ class Cluster {
     const away = this.nodes.filter(({ phase }) => phase === 'away')
     const node = away[random.below(Math.max(away.length, 1))]
     if (node === undefined) return
-    // Only an epoch of this very life is known to its active.
+    // The active host recognizes only checkpoints of its own life.
     const isKnown = node.image?.life === active.life
     active.attach(node, isKnown && random.below(2) === 0)
   }
@@ -217,12 +217,14 @@ class Cluster {
     this.#leave(node)
   }
 
-  /** What is on its way is lost at once; the active learns it later. */
+  /**
+   * Disconnects a standby. Messages in flight are lost at once, and the active host learns later.
+   */
   #leave(node: Node): void {
     const { active } = this
     const { clock, random } = this.#world
     const session = ++node.session
-    node.phase = 'filling' // attached, as far as the active knows
+    node.phase = 'filling' // The active host still considers it attached.
     clock.schedule(clock.now() + random.below(this.#faults.delayMsMax + 1), () => {
       if (node.session !== session || this.active !== active) return
       node.leave()
@@ -243,7 +245,7 @@ function swarm(random: World['random']): Faults {
   }
 }
 
-/** @param Core - another one: with a bug that must be found */
+/** @param Core - a replacement with a known bug that the simulation must find */
 export function simulate(
   seed: number,
   Core: typeof ProtectionCore = ProtectionCore,

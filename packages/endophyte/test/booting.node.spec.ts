@@ -44,7 +44,7 @@ test.skipIf(why !== '')(
       const volume = parts.use(await openFileVolume(join(folder, 'disk'), init))
       if (count === 1) {
         await writeImage(guest.diskPath, volume)
-        await volume[Symbol.asyncDispose]() // every request fails
+        await volume[Symbol.asyncDispose]() // Every request fails from now on.
       }
       const exports = [{ name: 'disk', volume }]
       const server = createNbdServer({ folder: join(folder, `nbd${count}`), exports })
@@ -71,7 +71,8 @@ test.skipIf(why !== '')(
     lose()
     await vi.waitFor(() => expect(said).toContain('starting PostgreSQL'), PATIENCE)
     expect(said).not.toContain('I/O error')
-    // Its RAM is private, and so can have huge pages: a mapping of that size with the advice `hg`.
+    // Its RAM is private and may use huge pages, so expect a mapping of that size with the flag
+    // `hg`.
     const mappings = (await readFile(`/proc/${pid}/smaps`, 'utf8')).split(/^(?=[\da-f]+-)/m)
     const ram = mappings.filter((one) => /^Size: +262144 kB/m.test(one))
     expect(ram).toEqual([expect.stringMatching(/^\S+ rw-p [^]*^VmFlags:.* hg/m)])

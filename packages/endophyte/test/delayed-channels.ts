@@ -14,7 +14,7 @@ export function delayChannels(
         await delay(message instanceof Uint8Array ? message.byteLength : 0, channel.remote)
         await channel.send(message, options)
       }
-      // Everything else works on the channel itself, whose fields are private.
+      // Bind all other methods to the real channel, because its fields are private.
       return new Proxy(channel, {
         get: (_, name) => {
           if (name === 'send') return send

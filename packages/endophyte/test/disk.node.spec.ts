@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { makeNetworkKit, type NetworkHost, whyNoDatabase } from './network/network-kit.ts'
 
 const INTERVAL_MS = 50
-/** It takes 40 s, and several times that beside others who compute. */
+/** The test takes 40 s, and several times that on a busy machine. */
 const BUSY_MS_MAX = 300_000
 const why = whyNoDatabase()
 
@@ -22,7 +22,7 @@ describe.skipIf(why !== '')(`the database of a guest${why && ` (not tried: ${why
         expect(await client.resume(10)).toMatchObject({ problems: [] })
         return backup
       }
-      // From the third on they come back with a disk that lacks little.
+      // From the third round on, hosts return with a nearly current disk.
       for (const id of ['second', 'first', 'second']) {
         const backup = await protect(id)
         await active.kill()

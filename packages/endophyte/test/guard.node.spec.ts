@@ -1,3 +1,4 @@
+/** Tests the guard, the native process that kills a program when its lease expires. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { on, once } from 'node:events'
@@ -16,13 +17,13 @@ import type { GuardedInit, GuardedProcess, SocketPlace } from '../src/guard.ts'
 import { clock, isDead, sampleProcess, until, untilTime } from './process-kit.ts'
 
 const BUSY = ['-c', 'while :; do :; done']
-/** Long enough to set the scene on a busy machine. */
+/** This lease is long enough to set up a test on a busy machine. */
 const TTL_MS = 1_500
 
-/** Nothing that shall happen before the deadline takes so long. */
+/** This lease is long enough that its deadline never interferes. */
 const TTL_MS_MAX = 60_000
 
-/** For what a busy machine may prevent now and then. */
+/** The number of attempts for outcomes that a busy machine sometimes prevents. */
 const ATTEMPTS_MAX = 10
 
 const stack: (() => void)[] = []
@@ -67,7 +68,7 @@ describe('the guarded program', () => {
     assert.ok(input !== null && input !== undefined && 'end' in input)
     input.end('through descriptor 3')
     const output = await text(guard.stdout as Readable)
-    // 4 is the folder that ls reads.
+    // Descriptor 4 is the directory that ls reads.
     assert.deepEqual(output.split('\n'), [
       ...['0', '1', '2', '3', '4'],
       'NoNewPrivs:\t1',
@@ -116,7 +117,8 @@ describe('the guarded program', () => {
 describe('the deadline', () => {
   test('kills, and not later than it says', async () => {
     const reasons: string[] = []
-    // The guard itself kills a little earlier. If it gets no CPU time, the kernel does, in time.
+    // The guard kills slightly before the deadline. If it gets no CPU time, the kernel kills on
+    // time.
     for (let attempt = 0; attempt < ATTEMPTS_MAX && !reasons.includes('deadline'); attempt++) {
       const guarded = await start()
       const deadline = clock.now() + 300
@@ -193,7 +195,7 @@ describe('with a host process of its own', () => {
   interface Family {
     readonly pids: { readonly pid: number; readonly guardPid: number; readonly hostPid: number }
     readonly deadline: number
-    /** What came to the lease server's socket. */
+    /** The message that arrived at the lease server's socket. */
     readonly released: Promise<Buffer>
   }
 
@@ -247,7 +249,7 @@ describe('with a host process of its own', () => {
       await until(() => isDead(pids.guardPid), 'the guard is dead too')
       const { state, cpuTicks } = sampleProcess(pids.pid)
       if (stopped.includes('pid') && state !== 'gone') {
-        // To die takes some time itself; running in between would be over a hundred.
+        // Exiting uses some CPU time. Had it kept running, it would have used over a hundred ticks.
         assert.ok(cpuTicks - before.cpuTicks <= 2, `ran for ${cpuTicks - before.cpuTicks} ticks`)
       }
       for (const who of ['hostPid', 'guardPid'] as const) {
@@ -263,7 +265,7 @@ describe('with a host process of its own', () => {
 describe('a will', () => {
   interface Heir {
     readonly place: SocketPlace
-    /** What the next connection brings. */
+    /** Returns the data of the next connection. */
     readonly next: () => Promise<string>
   }
 
@@ -280,7 +282,7 @@ describe('a will', () => {
     return { place: { host, port }, next }
   }
 
-  /** Somebody listens, but takes no connection, and there is no room for one more to wait. */
+  /** Creates a listener that never accepts, and whose backlog is full. */
   async function createSilentHeir(): Promise<SocketPlace> {
     const script = `
       const server = require('node:net').createServer()
@@ -294,13 +296,13 @@ describe('a will', () => {
     const place = { host: '127.0.0.1', port: Number(line) }
     for (let count = 0; count < 2; count++) {
       const socket = connect(place)
-      socket.on('error', () => {}) // the end of the child
+      socket.on('error', () => {}) // The socket fails when the child exits.
       await once(socket, 'connect')
     }
     return place
   }
 
-  /** Messages come in the order of their connections. */
+  /** Asserts that no message has arrived. This relies on connections being accepted in order. */
   async function assertNothingCame({ place, next }: Heir): Promise<void> {
     connect(place).end('nothing came before')
     assert.equal(await next(), 'nothing came before')
@@ -338,7 +340,8 @@ describe('a will', () => {
     const guarded = await startWith([await createSilentHeir(), refusing, ...places])
     guarded.kill()
     assert.deepEqual(await Promise.all(heirs.map(({ next }) => next())), ['will', 'will'])
-    assert.equal((await guarded.exited).reason, 'signal') // it waits for nobody for long
+    // The guard does not wait long for any receiver.
+    assert.equal((await guarded.exited).reason, 'signal')
   })
 
   test('is not sent when the deadline killed: the lease has run out', async () => {
@@ -386,7 +389,8 @@ describe('a will', () => {
       [new Uint8Array(1281), []],
       [new Uint8Array(1), new Array<SocketPlace>(17).fill(heir)],
       [new Uint8Array(1), [{ host: 'localhost', port: 1 }]],
-      [new Uint8Array(1), [{ host: 'fe80::1%lo', port: 1 }]], // a zone means nothing to the guard
+      // The guard does not support IPv6 zones.
+      [new Uint8Array(1), [{ host: 'fe80::1%lo', port: 1 }]],
     ]
     for (const will of refused) assert.throws(() => guarded.setWill(...will), RangeError)
   })

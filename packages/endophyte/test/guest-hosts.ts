@@ -31,7 +31,7 @@ export const MEBIBYTE: number = 2 ** 20
 export interface GuestHost {
   readonly id: NodeId
   readonly host: EndophyteHost
-  /** What each event said last. */
+  /** The latest payload of each event. */
   readonly told: { [Name in keyof EndophyteEvents]?: EndophyteEvents[Name] }
 }
 
@@ -39,15 +39,18 @@ export interface GuestHostsInit {
   readonly ids: readonly string[]
   readonly load?: GuestLoad
   readonly config?: Partial<VmConfig>
-  /** Of each host. @default the one that is installed */
+  /**
+   * Returns the QEMU of each host.
+   * @default the installed one
+   */
   readonly qemuOf?: (id: string) => QemuProbe
-  /** Awaited before each message of replication. */
+  /** Awaited before each replication message. */
   readonly delay?: (bytes: number) => Promise<void> | undefined
-  /** Of QEMU on one of the hosts, beside what all have. */
+  /** Extra QEMU device arguments, by host. */
   readonly devices?: Readonly<Record<string, readonly string[]>>
 }
 
-/** Everything ends with the test. */
+/** Creates the hosts, and stops them when the test ends. */
 export async function makeGuestHosts(init: GuestHostsInit): Promise<readonly GuestHost[]> {
   const { ids, load, config, delay = () => undefined, qemuOf = () => qemu, devices = {} } = init
   const folder = await mkdtemp(join(tmpdir(), 'guest-hosts-'))
@@ -89,7 +92,7 @@ export async function makeGuestHosts(init: GuestHostsInit): Promise<readonly Gue
   return await Promise.all(hosts)
 }
 
-/** If the last line that the guest printed is whole. */
+/** Returns the guest's last tick, if its last line is complete. */
 export function tickOf({ told }: GuestHost): GuestTick | undefined {
   return parseGuestTick(told.console?.lines.at(-1) ?? '')
 }

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { makeGuestHosts, tickOf } from './guest-hosts.ts'
 import { until } from './process-kit.ts'
 
-/** Emulated, and on a busy machine. */
+/** This allows for emulation on a busy machine. */
 const BOOT_MS_MAX = 60_000
 
 it('goes on where it stood when its target dies with it, and is moved to the next', async () => {

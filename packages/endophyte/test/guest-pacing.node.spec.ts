@@ -6,10 +6,10 @@ import { makeGuestHosts, MEBIBYTE, tickOf } from './guest-hosts.ts'
 import { clock, until, untilTime } from './process-kit.ts'
 import { groupOf, throttled } from './vcpu-group.ts'
 
-/** Emulated, and on a busy machine. */
+/** This allows for emulation on a busy machine. */
 const BOOT_MS_MAX = 60_000
 const WORKING_SET_MEBIBYTES = 32
-/** Full before all of the working set waits, and whenever an epoch is slow the guest is slowed. */
+/** The buffer is smaller than the working set, and any slow checkpoint throttles the guest. */
 const PACING = {
   bufferBytes: (WORKING_SET_MEBIBYTES / 2) * MEBIBYTE,
   throttle: {
@@ -26,7 +26,7 @@ const PACING = {
   emergencyPause: true,
 } as const
 
-/** Processor time of the guest so far, in nanoseconds. */
+/** Returns the guest's CPU time, in nanoseconds. */
 function vcpuTime({ pid, vcpuThreads }: EndophyteEvents['machine']): number {
   const times = vcpuThreads.map((thread) =>
     Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1').split(' ')[0]),
@@ -34,8 +34,7 @@ function vcpuTime({ pid, vcpuThreads }: EndophyteEvents['machine']): number {
   return times.reduce((sum, time) => sum + time, 0)
 }
 
-/** Waits for a while in which the guest did nothing: many of its ticks, and of its quota's periods.
- */
+/** Waits until the guest has used no CPU time for many ticks and quota periods. */
 async function standsStill(machine: EndophyteEvents['machine']): Promise<void> {
   for (let before = -1, count = 0; before !== vcpuTime(machine); count++) {
     if (count > 100) throw new Error('the guest runs on')
@@ -64,13 +63,13 @@ it('is slowed down, stands still at a full buffer, goes on, and outlives its hos
   if (machine === undefined) throw new Error('it has a machine')
   const group = groupOf(machine.pid)
 
-  // Slow: each message takes longer than it takes to notice.
+  // Delay each message long enough for pacing to notice.
   delay = () => untilTime(clock.now() + 100)
   await until(() => (active.told.pacing?.intensity ?? 0) > 0, 'it is slowed down')
   skip(!existsSync(group), 'this process may not make control groups')
   await until(() => throttled(group) > 10, 'its vCPU waits')
 
-  // Nothing arrives any more.
+  // Block replication entirely.
   const blocked = Promise.withResolvers<void>()
   delay = () => blocked.promise
   await until(() => active.host.stats()?.pacing.state === 'paused', 'its buffer is full')

@@ -10,7 +10,7 @@ export class LinkCable {
   })
   readonly #target: string
   #isCut = false
-  /** Bytes that may still go to the target. */
+  /** The number of bytes that may still reach the target. */
   #left = Infinity
   #cutting = Promise.withResolvers<void>()
 
@@ -24,7 +24,7 @@ export class LinkCable {
     await once(this.#server, 'listening')
   }
 
-  /** Resolves when so many bytes have gone to the target, and it is cut. */
+  /** Cuts the link after `bytes` more have reached the target, and then resolves. */
   async cutAfter(bytes: number): Promise<void> {
     this.#cutting = Promise.withResolvers()
     this.#left = bytes
@@ -48,7 +48,7 @@ export class LinkCable {
       [far, near],
     ] as const) {
       this.#sockets.add(socket)
-      socket.on('error', () => {}) // 'close' follows
+      socket.on('error', () => {}) // A 'close' event follows.
       socket.on('close', () => {
         this.#sockets.delete(socket)
         other.destroy()

@@ -14,13 +14,14 @@ import { frameOf, numbersIn } from './number-frames.ts'
 export const PAGES = 64
 const HEAD = new TextEncoder().encode('head of a machine without QEMU')
 const TICK_MS = 2
-/** Its pages lie all over the disk. */
+/** The disk size. The guest's pages are spread evenly across the disk. */
 export const DISK_BYTES: number = 64 * 2 ** 20
 const placeOnDisk = (page: number): number => page * (DISK_BYTES / PAGES)
 
 /**
- * At each tick the guest counts on, writes the count to both ends of a page, and prints it. Device
- * state is the count. A guest that was loaded compares both with what it finds.
+ * A fake machine. At each tick its guest increments a counter, writes it to both ends of a page,
+ * and prints it. The device state is the counter. After a load, the guest checks its pages against
+ * it.
  */
 export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine {
   readonly region: Region
@@ -31,39 +32,39 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   readonly machineType = undefined
   readonly disk: GuestDisk | undefined
   count = 0
-  /** Pages that are not what the count says, when the state was loaded. */
+  /** The number of pages that did not match the counter when the state was loaded. */
   errors = 0
   isBound = false
-  /** What a guard would say to the lease server when the guest is dead. */
+  /** The release message that a guard would send to the lease server when the guest dies. */
   lastWord: Uint8Array = new Uint8Array()
   heirs: Heirs | undefined
-  /** What the guest had from its network. */
+  /** The numbers of the frames that the guest has received. */
   readonly delivered: number[] = []
   onSaveHead: () => void = () => {}
   /** Awaited whenever the state is saved. */
   onSave: () => Promise<void> | undefined = () => undefined
-  /** Awaited before each flush of the files of its disk. */
+  /** Awaited before each flush of the disk's files. */
   onFlush: () => Promise<void> | undefined = () => undefined
-  /** It prints nothing by itself. */
+  /** If true, the guest prints no ticks. */
   isSilent = false
-  /** It has nothing to do, as far as its host can tell. */
+  /** If true, the guest appears idle to its host. */
   isIdle = false
-  /** As a QEMU that has been stopped by a signal for long: it saves no state. */
+  /** If true, saving the state never finishes, as with a QEMU stopped by a signal. */
   hangs = false
-  /** False: as on a host without control groups. */
+  /** False simulates a host without cgroups. */
   canThrottle = true
-  /** What it was told last. */
+  /** The last throttle intensity that was set. */
   intensity = 0
-  /** Ticks that are still to be left out. */
+  /** The ticks that throttling has yet to skip. */
   #restTicks = 0
   #isScribbling = false
   #ending: 'flushes' | 'flushed' | undefined
-  /** Asked of the disk, and not answered yet. */
+  /** The pending disk requests. */
   readonly #asked = new Set<Promise<void>>()
   #phase: 'new' | 'paused' | 'running' | 'paused by other' | 'gone' = 'new'
   #timer: NodeJS.Timeout | undefined
 
-  /** @param disk - the guest writes to it what it writes to its memory, page by page */
+  /** @param disk - the guest mirrors each page that it writes to this disk */
   constructor(
     disk?: DiskInit,
     region: Region = createRegion({ bytes: PAGES * PAGE_BYTES, name: 'memory-machine' }),
@@ -106,7 +107,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
     this.#phase = 'paused'
   }
 
-  /** As the guard does: the guest ends with its lease. */
+  /** Ends the guest when its lease is lost, as the guard does. */
   bind(lease: HeldLease): void {
     this.isBound = true
     this.lastWord = lease.releaseMessage()
@@ -164,7 +165,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
     return this.canThrottle
   }
 
-  /** It ends its work, flushes, and is off as soon as it runs again. */
+  /** Makes the guest finish its writes, flush, and power off at its next tick. */
   async pressPowerButton(): Promise<void> {
     this.#ending = 'flushes'
     await Promise.all(this.#asked)
@@ -190,7 +191,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
     if (Buffer.compare(head, HEAD) !== 0) throw new TypeError('another head was loaded')
     this.count = new Float64Array(new Uint8Array(state).buffer)[0] ?? Number.NaN
     for (let page = 0; page < PAGES; page++) {
-      // The last count that fell on this page; its first and its last word carry it.
+      // The page's first and last words must hold the last count that was written to it.
       const last = this.count - ((((this.count - page) % PAGES) + PAGES) % PAGES)
       const expected = Math.max(last, 0)
       if (this.#words(page).some((word) => word !== expected)) this.errors++
@@ -198,7 +199,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
     }
   }
 
-  /** What the guest wrote last to a page of its disk. */
+  /** Returns the count that the guest last wrote to a page of its disk. */
   async readDisk(page: number): Promise<number> {
     const bytes = Buffer.alloc(PAGE_BYTES)
     await this.disk?.volume.read(placeOnDisk(page), bytes)
@@ -232,7 +233,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
     region.close()
   }
 
-  // ---- what happens to it ----------------------------------------------------------------------
+  // ---- simulated events
 
   die(reason: string): void {
     if (this.#phase === 'gone') return
@@ -265,7 +266,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
     this.emit('console', { lines: [line] })
   }
 
-  /** At its next tick the guest writes noise into every page, between the counts. */
+  /** Makes the guest fill every page with noise at its next tick, except for the counts. */
   scribble(): void {
     this.#isScribbling = true
   }

@@ -6,7 +6,7 @@ import { makeNetworkKit, whyNoTap } from './network/network-kit.ts'
 const INTERVAL_MS = 50
 const CLOCK_CLIENT = new URL('programs/clock-client.ts', import.meta.url)
 const CLOCK_MS_MAX = 100
-/** In a row: for seconds, of a guest that is protected. */
+/** The number of consecutive clock readings, which span seconds of a protected guest. */
 const READINGS = 10
 const why = whyNoTap()
 
@@ -37,7 +37,7 @@ describe.skipIf(why !== '')(`a client of a guest${why && ` (not tried: ${why})`}
       active = backup
     }
     await keepsTime()
-    await clock[Symbol.asyncDispose]() // the guest has enough to do
+    await clock[Symbol.asyncDispose]() // Stop the clock client to reduce the guest's load.
     const { answered, problems } = await client.readAll()
     expect(problems).toEqual([])
     expect(answered).toBeGreaterThanOrEqual(160)

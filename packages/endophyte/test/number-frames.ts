@@ -2,14 +2,16 @@
 
 const GUEST_MAC = [0x52, 0x54, 0, 0, 0, 1]
 const GUEST_ADDRESS = [10, 0, 0, 1]
-/** How a gateway has to know the guest. */
+/** The guest's addresses, as a gateway needs them. */
 export const GUEST_NETWORK = { mac: '52:54:00:00:00:01', addresses: ['10.0.0.1'] }
 
 const HEAD_BYTES = 4
 const FRAME_BYTES = 60
 const NUMBER_AT: number = HEAD_BYTES + 34
 
-/** An IPv4 packet from the guest to the guest, behind its length: good for both directions. */
+/**
+ * Builds a length-prefixed IPv4 frame from the guest to itself, which is valid in both directions.
+ */
 export function frameOf(number: number): Uint8Array {
   const frame = new Uint8Array(HEAD_BYTES + FRAME_BYTES)
   const view = new DataView(frame.buffer)

@@ -9,7 +9,9 @@ import { fileURLToPath } from 'node:url'
 import { expect, onTestFinished, test } from 'vitest'
 
 const PROGRAM = fileURLToPath(new URL('programs/outliving-host.ts', import.meta.url))
-/** As systemd does for `PrivateTmp`: when it is removed it is still there, and takes no file. */
+/**
+ * Mimics systemd's `PrivateTmp`: once removed, the directory stays mounted but accepts no files.
+ */
 const IN_PRIVATE_TMP = 'mount --bind "$0" "$TMPDIR" && exec "$@"'
 
 test('a host needs no temporary folder, program or image that it began with', async ({ skip }) => {
@@ -17,7 +19,7 @@ test('a host needs no temporary folder, program or image that it began with', as
   const folder = mkdtempSync(join(tmpdir(), 'outliving-'))
   chmodSync(folder, 0o1777)
   const node = [process.execPath, '--conditions=@mycelium/source', PROGRAM]
-  // Not /tmp itself, in which this checkout may lie.
+  // Do not mount over /tmp itself, which may contain this checkout.
   const env = { ...process.env, TMPDIR: mkdtempSync(`${folder}-`) }
   onTestFinished(() => rmSync(env.TMPDIR, { recursive: true }))
   const args = ['--mount', 'sh', '-c', IN_PRIVATE_TMP, folder, ...node]

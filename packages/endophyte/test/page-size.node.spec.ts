@@ -13,7 +13,7 @@ let folder: string
 let library: string
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'page-size-'))
-  chmodSync(folder, 0o755) // started by root, QEMU is somebody else
+  chmodSync(folder, 0o755) // When root starts QEMU, it runs as another user.
   library = join(folder, 'page-size.so')
   const flags = ['-shared', '-fPIC', '-O1', '-Wall', '-Werror']
   execFileSync('gcc', [...flags, SOURCE, '-o', library])

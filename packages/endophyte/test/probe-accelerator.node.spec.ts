@@ -32,7 +32,7 @@ test('a KVM device of others: the reason does not say what to do, the fix does',
     await chmod(device, 0o660)
     const { gid } = await stat(device)
     await writeFile(groups, `one:x:1${gid}:\nvirtual:x:${gid}:somebody\n`)
-    // The group of root opens more than this device.
+    // Joining root's group would grant more than access to this device.
     const ofGroup = gid === 0 ? `sudo chown $USER ${device}` : 'sudo usermod -aG virtual $USER'
     expect(await accessFix(device, groups)).toMatch(ofGroup)
     if (gid === 0) {
@@ -66,7 +66,7 @@ test('a KVM device that may not be opened is the reason for emulation', async ({
 })
 
 test('a KVM that runs no guest is not chosen, whatever the device says', async () => {
-  // QEMU itself opens /dev/kvm; the kernel that is no kernel ends it on every machine.
+  // QEMU opens /dev/kvm itself. The invalid kernel makes it fail on every machine.
   const bad = { ...image, kernelPath: image.initrdPath }
   const probe = await probeAccelerator({ qemu, image: bad, kvmDevice: '/dev/null' })
   expect(probe.accelerator).toBe('tcg')
@@ -117,7 +117,7 @@ exec ${qemu.binary} "\${@/#kvm/tcg}"
   return { qemu: { ...qemu, binary }, lastStart: () => readFile(record, 'utf8') }
 }
 
-/** Without KVM, QEMU has no model `host`, so it is asked about `max`. */
+/** A spawner that queries the CPU model `max`, because QEMU has no `host` model without KVM. */
 const askingAboutMax: QemuSpawner = {
   spawn: async (...args) => {
     const child = await createDirectSpawner().spawn(...args)

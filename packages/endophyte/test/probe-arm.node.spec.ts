@@ -27,7 +27,7 @@ test('a host tells the kinds of all cores that are online, and the GICs of its K
   })
 })
 
-/** A device state with `count` registers, behind a count of something else. */
+/** Builds a device state with `count` registers, preceded by an unrelated count. */
 function stateWith(count: number, { step = 1n, value = 0 } = {}): Buffer {
   const list = Buffer.alloc(4 + 16 * count, value)
   list.writeUInt32BE(count)

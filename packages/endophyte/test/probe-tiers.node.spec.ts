@@ -9,7 +9,7 @@ test('a tier that works on a QEMU for guests, and one that does not, with its re
   const { works, rejected } = await probeTiers({
     guests: { qemu: await probeQemu(), guest: await prepareGuestImage() },
   })
-  // These need nothing of the kernel.
+  // These tiers need no kernel support.
   expect(works.slice(-3)).toEqual(['log', 'hash', 'shadow'])
   expect([...works, ...rejected.map(({ tier }) => tier)].toSorted()).toEqual(TIERS.toSorted())
   for (const { reason } of rejected) expect(reason).toMatch(/^(?!.*process \d).+/)

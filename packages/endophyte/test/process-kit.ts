@@ -1,15 +1,16 @@
+/** Helpers that inspect processes and wait for conditions in tests. */
 import { readFileSync } from 'node:fs'
 import { createBoottimeClock } from '@mycelium/ram'
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 
-/** Bound on what a test waits for; far above what anything here takes. */
+/** The time limit for one wait. It is far above what any test needs. */
 const WAIT_MS_MAX = 20_000
 const POLL_MS = 2
 
 export const clock: Clock = createBoottimeClock()
 
 export interface ProcessSample {
-  /** R, S, T (stopped), Z (dead, not reaped); `gone`: reaped. */
+  /** The state: R, S, T (stopped), Z (dead but not reaped), or `gone` (reaped). */
   readonly state: string
   /** User and system time, in clock ticks. */
   readonly cpuTicks: number
@@ -26,7 +27,7 @@ export function sampleProcess(pid: number): ProcessSample {
   return { state: fields[0] ?? '', cpuTicks: Number(fields[11]) + Number(fields[12]) }
 }
 
-/** Executes nothing any more, reaped or not. */
+/** Returns true if the process has exited, whether or not it has been reaped. */
 export function isDead(pid: number): boolean {
   return ['gone', 'Z', 'X'].includes(sampleProcess(pid).state)
 }
@@ -35,7 +36,7 @@ export function untilTime(at: MonotonicMs): Promise<void> {
   return new Promise((resolve) => clock.schedule(at, resolve))
 }
 
-/** Waits for something that says nothing by itself. */
+/** Polls until `condition` holds. */
 export async function until(
   condition: () => boolean,
   what: string,

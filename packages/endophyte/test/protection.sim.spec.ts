@@ -1,3 +1,4 @@
+/** Runs the simulation of output commit, and checks that it finds known bugs. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
@@ -7,10 +8,10 @@ import * as protection from '../sim/protection.sim.ts'
 import type { ProtectionCore } from '../src/core/protection.ts'
 
 const SEEDS = 200
-/** A rare mistake may need more than the correct core gets; the search ends at the first. */
+/** A rare bug may need more seeds than the correct core gets. The search stops at the first hit. */
 const SEEDS_TO_FIND = 1_000
 
-/** A run that never saw one of these has not tested it. */
+/** The rare events that the seeds must cover. */
 const RARE = [
   'attached: filled',
   'attached: resumed',
@@ -40,7 +41,7 @@ test(`whoever may take over holds what was seen, over ${SEEDS} seeds of faults`,
   expect(coverage['epochs to 2']).toBeGreaterThan(SEEDS * 20)
 })
 
-/** Pieces of the core's text, and what a mistake would make of them. */
+/** The known bugs, as text replacements in the core's source. */
 const BUGS: Readonly<Record<string, readonly (readonly [from: string, to: string])[]>> = {
   'output is held only once a backup counts': [
     [`return [{ type: 'hold' }]`, `return []`],
@@ -99,7 +100,7 @@ const BUGS: Readonly<Record<string, readonly (readonly [from: string, to: string
 
 const source = new URL('../src/core/protection.ts', import.meta.url)
 
-/** The core with a mistake in it. */
+/** Loads a copy of the core with a bug patched in. */
 async function coreWith(
   changes: readonly (readonly [from: string, to: string])[],
 ): Promise<typeof ProtectionCore> {

@@ -25,7 +25,7 @@ import { delayChannels } from './delayed-channels.ts'
 import { LinkCable } from './link-cable.ts'
 import { DISK_BYTES, MemoryMachine } from './memory-machine.ts'
 
-/** Bound on one wait. */
+/** The time limit for one wait. */
 const PATIENCE_MS = 30_000
 const TTL_MS = 1_500
 
@@ -34,34 +34,34 @@ export const VM = 'tested'
 type EventName = keyof EndophyteEvents
 
 export interface Blockade {
-  /** Settles when something has tried. */
+  /** Resolves when the first message has been blocked. */
   readonly isReached: Promise<void>
   end(): void
 }
 
-/** A host with all that is its own, and what it told. */
+/** A host with its own leases and channels, and the events that it has emitted. */
 export class RoleNode {
   readonly id: NodeId
   readonly host: VmHost
   readonly leases: LeaseClient
   readonly channels: UnixChannels
-  /** If the world has a gateway. */
+  /** The port to the gateway, if the world has one. */
   readonly port: VmPort | undefined
   readonly #told = new Map<EventName, unknown[]>()
   readonly #checks = new Set<() => void>()
   #machine: MemoryMachine | undefined
   ended: Error | undefined | 'not yet' = 'not yet'
-  /** Updates of the record that are reported as failed: without, or after, having happened. */
+  /** Makes record updates report failure, either without or after taking effect. */
   failingUpdates: 'none' | 'not done' | 'done' = 'none'
   failedUpdates = 0
-  /** Reads of the lease fail, as when nobody answers. */
+  /** Makes lease reads fail, as when the server does not respond. */
   isFailingReads = false
   failedReads = 0
-  /** What it is told of a lease that was read. */
+  /** Transforms the result of each lease read. */
   onRead: (view: LeaseView) => LeaseView = (view) => view
-  /** Awaited before each message of replication leaves. */
+  /** Awaited before each replication message is sent. */
   onSend: (to: NodeId) => Promise<void> | undefined = () => undefined
-  /** Called with each event, at once. */
+  /** Called synchronously with each event. */
   onEvent: (name: EventName) => void = () => {}
 
   constructor(
@@ -130,7 +130,7 @@ export class RoleNode {
     })
   }
 
-  /** Called when a state is loaded only to see whether it can be. */
+  /** Called during a trial load, which only checks that a state can be loaded. */
   onTry: () => void | Promise<void> = () => {}
   trials = 0
 
@@ -165,7 +165,7 @@ export class RoleNode {
     return this.told('in-sync').at(-1)?.members ?? []
   }
 
-  /** Waits until `find` finds something; asks at each event of this host. */
+  /** Waits until `find` returns a value. It is called after each event of this host. */
   async until<T>(what: string, find: () => T | undefined | false): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>()
     const check = (): void => {
@@ -189,7 +189,7 @@ export class RoleNode {
     await this.until(`${ids.join()} in sync`, () => [...this.inSync].sort().join() === ids.join())
   }
 
-  /** More lines that nothing will undo. */
+  /** Waits until `count` more lines have been released. */
   async shows(count: number): Promise<void> {
     const from = this.told('output').flatMap(({ lines }) => lines).length
     await this.until(
@@ -205,7 +205,7 @@ export class RoleNode {
     ).then(({ reason }) => reason)
   }
 
-  /** As if its process had died: nobody hears of it any more, and its lease runs out. */
+  /** Simulates a crash of its process: it goes silent and its lease expires. */
   async crash(): Promise<void> {
     this.machine.die('SIGKILL')
     await this.disconnect()
@@ -215,7 +215,7 @@ export class RoleNode {
     for (const check of [...this.#checks]) check()
   }
 
-  /** From now on nothing reaches its backups. */
+  /** Blocks all messages to its standbys from now on. */
   block(): Blockade {
     const reached = Promise.withResolvers<void>()
     const ended = Promise.withResolvers<void>()
@@ -248,7 +248,7 @@ export class RoleNode {
   }
 }
 
-/** One VM, its lease server, and what the world has seen of it. */
+/** One VM with its lease server, its hosts and the output that has been released. */
 export class RoleWorld {
   readonly clock = createBoottimeClock()
   readonly folder: string
@@ -256,19 +256,19 @@ export class RoleWorld {
   readonly nodes: RoleNode[] = []
   readonly cables: LinkCable[] = []
   readonly shown: string[] = []
-  /** First ticks after a takeover. */
+  /** The first tick after each takeover. */
   readonly #resumed = new Set<number>()
-  /** Of the hosts made from now on. */
+  /** The configuration of hosts that are created from now on. */
   config: Partial<VmConfig> = {}
-  /** Epochs come regularly, also of a quiet guest. */
+  /** If true, checkpoints are taken regularly even if the guest is quiet. */
   hasInterval = true
   /** The node of the VM's gateway; set before the first host. */
   gateway: NodeId | undefined
 
-  /** Hosts hear what the record of the lease becomes; else they must read it. */
+  /** If true, hosts are notified of changes to the lease record. Otherwise they must read it. */
   isFollowed = true
 
-  /** Guests of hosts that are made from now on have a disk. */
+  /** If true, the guests of hosts that are created from now on have a disk. */
   hasDisk = false
 
   constructor(folder: string, server: LeaseServer) {
@@ -276,7 +276,7 @@ export class RoleWorld {
     this.server = server
   }
 
-  /** Of the guest on a host. */
+  /** Returns the configuration of the guest's disk on a host. */
   diskOf(id: string): DiskInit | undefined {
     return this.hasDisk ? { folder: `${this.folder}-disk-${id}`, sizeBytes: DISK_BYTES } : undefined
   }
@@ -289,7 +289,7 @@ export class RoleWorld {
     this.shown.push(...lines)
   }
 
-  /** @param folder - of its channels; by default that of all */
+  /** @param folder - the directory for its channels; by default the shared one */
   async node(id: string, peers: readonly string[] = [], folder?: string): Promise<RoleNode> {
     const node = new RoleNode(this, id, peers, folder)
     this.nodes.push(node)
@@ -309,7 +309,7 @@ export class RoleWorld {
     return node
   }
 
-  /** An active and a backup in sync; what the guest prints is shown. */
+  /** Starts an active host and an in-sync standby, and waits for released output. */
   async pair(): Promise<{ readonly active: RoleNode; readonly backup: RoleNode }> {
     const backup = await this.backup('b')
     const active = await this.active('a', ['b'])
@@ -318,7 +318,7 @@ export class RoleWorld {
     return { active, backup }
   }
 
-  /** As {@link pair}; what goes from one to the other goes through a cable. */
+  /** Like {@link pair}, but the hosts are connected by a cable that can be cut. */
   async cabledPair(): Promise<{
     readonly active: RoleNode
     readonly backup: RoleNode
@@ -345,9 +345,9 @@ export class RoleWorld {
     return await promise
   }
 
-  /** Waits for the takeover, and holds it to what the world has seen. */
+  /** Waits for the takeover, and checks it against the output released so far. */
   async takenOverBy(backup: RoleNode): Promise<void> {
-    // Before the new active shows anything: its guest still stands where it was loaded.
+    // Sample at the takeover event, while the guest is still in the state that was loaded.
     let seen = 0
     let count = 0
     backup.onEvent = (name) => {
@@ -365,8 +365,9 @@ export class RoleWorld {
   }
 
   /**
-   * What the world has seen is what one guest could have printed that never died, but for lines
-   * that a dead host held back: they are part of the checkpoint, and nobody prints them again.
+   * Asserts that a guest without failures could have printed the released output. The only gaps
+   * allowed are lines that a failed host still held: the checkpoint contains them, so they are not
+   * printed again.
    */
   checkOutput(): void {
     const ticks = this.shown
@@ -394,7 +395,7 @@ export class RoleWorld {
   }
 }
 
-/** Everything ends with the test. */
+/** Creates a world that is torn down when the test ends. */
 export async function makeRoleWorld(): Promise<RoleWorld> {
   const folder = await mkdtemp(join(tmpdir(), 'mycelium-roles-'))
   const server = createLeaseServer(

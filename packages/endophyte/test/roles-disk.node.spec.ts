@@ -11,7 +11,7 @@ async function makeDiskWorld(): Promise<RoleWorld> {
   return world
 }
 
-/** The host's process has died, and nothing of it is left but its files. */
+/** Simulates a crash of the host process that leaves only its files. */
 async function die(node: RoleNode): Promise<void> {
   await node.crash()
   await node.host.stop()
@@ -168,7 +168,7 @@ describe('a guest with a disk', () => {
     const { active, backup } = await world.pair()
     const { folder = '' } = world.diskOf('a') ?? {}
     const image = await open(`${folder}/volume/image`, 'r+')
-    // Beside what the guest writes all the time.
+    // Corrupt a block that the guest does not keep overwriting.
     await image.write(Buffer.alloc(4_096, 7), 0, 4_096, 8_192)
     await image.close()
     const answer = active.machine.disk?.volume.read(8_192, new Uint8Array(4_096))

@@ -42,7 +42,7 @@ test('a disk that is removed on both hosts at once is saved from the open files'
 test('a backup takes over with a disk that was removed a moment ago', async () => {
   const world = await makeDiskWorld()
   const backup = await world.backup('b')
-  // Its checks find nothing until the active is gone.
+  // Hide the missing files from the standby's checks until the active host is gone.
   const disk = backup.machine.disk!
   const isMissing = disk.isMissing.bind(disk)
   disk.isMissing = async () => backup.status.length > 0 && (await isMissing())
@@ -63,7 +63,7 @@ test.each(['', 'volume', 'volume/image', 'state.json'])(
     await active.host.shutDown()
     await end(active)
     await remove(world, 'a', path)
-    // The first attempt makes the files anew.
+    // The first attempt recreates the files.
     for (let attempt = 0; attempt < 2; attempt++) {
       const next = await world.node('a')
       await expect(next.host.startActive()).rejects.toMatchObject({
@@ -106,7 +106,7 @@ test('a hung guest without a backup is kept, and can still be stopped', async ()
   const active = await world.active('a')
   await active.shows(5)
   active.machine.hangs = true
-  active.host.setPeers([world.nodes[0]!.id]) // its first epoch never comes
+  active.host.setPeers([world.nodes[0]!.id]) // Its first checkpoint never completes.
   expect(await faultOf(active)).toEqual({ name: 'qemu-hung', isPresent: true })
   expect(active.machine.isGone).toBe(false)
   await active.host.shutDown()

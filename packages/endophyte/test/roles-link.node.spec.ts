@@ -6,17 +6,17 @@ import type { LinkCable } from './link-cable.ts'
 import { PAGES } from './memory-machine.ts'
 import { makeRoleWorld, type RoleNode } from './role-kit.ts'
 
-/** Epochs in which nearly every page was written. */
+/** Counts the checkpoints in which most pages were dirty. */
 const large = (node: RoleNode): number =>
   node.told('epoch').filter(({ dirtyPages }) => dirtyPages > PAGES / 2).length
 
-/** Cuts the link when half of a large epoch is on the backup's side. */
+/** Cuts the link when half of a large checkpoint has reached the standby. */
 async function cutWithin(active: RoleNode, cable: LinkCable): Promise<void> {
   const before = large(active)
   const cut = cable.cutAfter((PAGES / 2) * PAGE_BYTES)
   active.machine.scribble()
   await cut
-  // Nobody has acknowledged it.
+  // The checkpoint was not acknowledged.
   expect(large(active)).toBe(before)
 }
 
@@ -60,7 +60,7 @@ describe('a link that is cut in the middle of an epoch', () => {
 
 it('a backup does not wait for the link to break when the lease is given back', async () => {
   const world = await makeRoleWorld()
-  world.config = { ttlMs: 60_000 } // no renewal tells the active of it
+  world.config = { ttlMs: 60_000 } // No renewal reveals the loss to the active host.
   const { active, backup } = await world.pair()
   active.machine.pauseByOther()
   connect(world.server.socketPath).end(active.machine.lastWord).resume()

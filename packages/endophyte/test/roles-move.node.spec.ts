@@ -17,7 +17,7 @@ describe('a running guest', () => {
     expect(await active.over()).toMatchObject({ message: 'the guest was moved to b' })
     const moved = { from: 'a', blackoutMs: expect.any(Number) as unknown }
     expect(backup.told('moved')).toEqual([moved])
-    // Nothing that the first copy has done is done again.
+    // The guest repeats none of the work that it did on the first host.
     expect(backup.machine.count).toBeGreaterThanOrEqual(active.machine.count)
     await backup.shows(5)
     expect(backup.machine.errors).toBe(0)
@@ -48,7 +48,7 @@ describe('a guest that cannot be moved runs on', () => {
 
   it('where it writes too much, at full speed again, and when its target dies', async () => {
     const world = await makeRoleWorld()
-    // However slow it is, each epoch brings several pages: more than a twentieth of the buffer.
+    // Even on a slow machine, each checkpoint has several pages, over a twentieth of the buffer.
     world.config = { intervalMs: 200, bufferBytes: PAGES * PAGE_BYTES, emergencyPause: false }
     const { active, backup } = await world.pair()
     active.machine.isSilent = true

@@ -11,7 +11,7 @@ import { makeRoleWorld, type RoleWorld, VM } from './role-kit.ts'
 
 const GATEWAY = 'gateway' as NodeId
 
-/** The outside of the gateway. */
+/** A fake of the network outside the gateway. */
 class Outside implements Segment {
   readonly seen: number[] = []
   #deliver: (frames: Uint8Array) => void = () => {}
@@ -74,7 +74,7 @@ test('what the network has seen of a guest no takeover undoes, and it goes on', 
   await backup.until('frames', () => (outside.seen.at(-1) ?? 0) > loaded + 5)
   const isGrowing = outside.seen.every((number, index) => number > (outside.seen[index - 1] ?? 0))
   expect(isGrowing, outside.seen.join()).toBe(true)
-  // Whatever the guest may have missed it gets again, in order.
+  // Frames that the guest may have missed are replayed in order.
   await backup.until('all frames', () => backup.machine.delivered.at(-1) === 3)
   expect(backup.machine.delivered.slice(-2)).toEqual([2, 3])
 })

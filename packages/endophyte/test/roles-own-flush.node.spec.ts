@@ -9,7 +9,7 @@ async function makeDiskWorld(): Promise<RoleWorld> {
   return world
 }
 
-/** From now on the flushes of its disk wait for the result. */
+/** Makes flushes of the host's disk wait until the returned promise is settled. */
 function holdFlushes({ machine }: RoleNode): PromiseWithResolvers<void> {
   const flushes = Promise.withResolvers<void>()
   machine.onFlush = () => flushes.promise
@@ -17,14 +17,16 @@ function holdFlushes({ machine }: RoleNode): PromiseWithResolvers<void> {
   return flushes
 }
 
-/** The guest writes, flushes and says so, and its backup acknowledges an epoch with all that. */
+/**
+ * Makes the guest write, flush and print, and waits until the standby has acknowledged all that.
+ */
 async function commitOn(active: RoleNode): Promise<PromiseWithResolvers<void>> {
   const { machine } = active
   const epochs = async (count: number): Promise<void> => {
     const wanted = active.told('epoch').length + count
     await active.until('epochs', () => active.told('epoch').length >= wanted)
   }
-  // The guest writes nothing more by itself.
+  // Keep the guest from writing on its own.
   machine.throttle = () => true
   machine.intensity = 1
   await epochs(2)

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import type { VmConfig } from '../src/index.ts'
 import { type Blockade, makeRoleWorld, type RoleNode, type RoleWorld } from './role-kit.ts'
 
-/** Half of what the guest writes: it is full soon, whatever the profile. */
+/** The buffer holds half of the guest's pages, so it fills quickly under any profile. */
 const SMALL = { bufferBytes: 32 * PAGE_BYTES, throttle: { threshold: 0, max: 0.5 } } as const
 const BEHIND = 'the standbys do not keep up with the guest: '
 
@@ -20,7 +20,7 @@ async function becomes(active: RoleNode, state: string): Promise<void> {
   await active.until(state, () => active.told('pacing').at(-1)?.state === state)
 }
 
-/** Milliseconds from each epoch to the next, from the `from`th on. */
+/** Returns the milliseconds between consecutive checkpoints, starting at index `from`. */
 function intervals(active: RoleNode, from: number): readonly number[] {
   const times = active.told('epoch').map(({ startedAt }) => startedAt)
   return times.slice(from + 1).map((at, index) => at - (times[from + index] ?? at))
@@ -30,13 +30,13 @@ it('an epoch comes as soon as output waits, and otherwise by the interval', asyn
   const intervalMs = 400
   const { active } = await pairWith({ intervalMs })
   active.machine.isSilent = true
-  // Of the one that comes next the guest may have printed something.
+  // Skip the next checkpoint, which may still contain output.
   const from = active.told('epoch').length + 1
   await active.until('regular epochs', () => intervals(active, from).length >= 2)
   expect(Math.min(...intervals(active, from))).toBeGreaterThanOrEqual(intervalMs)
   const { length } = active.told('epoch')
   active.onEvent = (name) => {
-    // In the middle of the wait for the next one.
+    // Print during the wait for the next checkpoint.
     if (name === 'epoch') setTimeout(() => active.machine.print('a word'), intervalMs / 8)
   }
   const isEarly = (ms: number): boolean => ms < intervalMs / 2
@@ -66,7 +66,7 @@ describe('a guest that writes faster than its backup takes', () => {
     expect(active.machine.intensity).toBe(0.5)
     expect(active.host.stats()?.pacing).toMatchObject({ state: 'paused', intensity: 0.5 })
     const { count } = active.machine
-    await world.backup('c') // takes a while
+    await world.backup('c') // This only lets time pass.
     expect(active.machine.count).toBe(count)
     blocked.end()
     await becomes(active, 'normal')
@@ -106,7 +106,7 @@ describe('a guest that writes faster than its backup takes', () => {
       `${BEHIND}its output is released before they have it, and a failover may undo it`,
     )
     blocked.end()
-    // What comes now waits again.
+    // New output is held again.
     const isCapturing = Promise.withResolvers<void>()
     const stuck = Promise.withResolvers<void>()
     active.machine.onSave = () => {
@@ -140,7 +140,7 @@ describe('a guest that writes faster than its backup takes', () => {
     const blockedAgain = await next.promise
     await blockedAgain.isReached
     const { count } = active.machine
-    await world.backup('c') // takes a while
+    await world.backup('c') // This only lets time pass.
     expect(active.machine.count).toBe(count)
     blockedAgain.end()
     await active.until('ticks', () => active.machine.count > count + 10)

@@ -20,7 +20,7 @@ describe('an active tells', () => {
     await isCapturing.promise
     await backup.crash()
     await active.until('its loss', () => active.told('backup').at(-1)?.phase === 'lost')
-    // When this epoch is complete nobody is there any more.
+    // This checkpoint completes when no standby is left.
     active.machine.onSave = () => undefined
     stuck.resolve()
     await world.backup('c')
@@ -29,7 +29,7 @@ describe('an active tells', () => {
     await active.shows(5)
     const epochs = active.told('epoch')
     expect(epochs.filter(({ acknowledgedBy }) => acknowledgedBy.length === 0)).toEqual([])
-    // There was one that is not told of.
+    // One checkpoint was not reported.
     const counters = epochs.map(({ name }) => Number(name.split('.')[1]))
     expect(counters.some((counter, index) => counter > (counters[index - 1] ?? 0) + 1)).toBe(true)
     expect(active.host.stats()?.lastAcknowledged).toBe(epochs.at(-1)?.name)

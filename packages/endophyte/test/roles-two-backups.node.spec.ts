@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { makeRoleWorld, type RoleNode } from './role-kit.ts'
 
-/** The number of the last epoch that a backup has acknowledged. */
+/** Returns the number of the last checkpoint that a standby has acknowledged. */
 const newestOf = (backup: RoleNode): number =>
   Number(backup.told('applied').at(-1)?.name.split('.').at(-1))
 
@@ -37,7 +37,7 @@ describe('a takeover with two backups', () => {
       return silence.promise
     }
     await held.promise
-    // What left before is older than what is held: this one gets no further.
+    // Only messages older than the blocked one were sent, so this standby stays behind.
     await newer.until('an epoch more', () => newestOf(newer) > newestOf(older))
     const { length } = active.told('console')
     await active.until('a while in which it says more', () => {

@@ -12,7 +12,7 @@ async function makeHoldingWorld({ hasDisk = false } = {}): Promise<RoleWorld> {
   return world
 }
 
-/** More lines, seen or not. */
+/** Waits until the guest has printed more lines, whether or not they are released. */
 async function printsMore(node: RoleNode): Promise<void> {
   const { count } = node.machine
   await node.until('lines', () => node.machine.count > count + 20)
@@ -25,7 +25,7 @@ async function isHeld(world: RoleWorld, active: RoleNode): Promise<void> {
   expect(world.shown.length).toBe(length)
 }
 
-/** The active dies, and output goes on, for the one that takes over has a backup too. */
+/** Crashes the active host. Output continues, because its successor also has a standby. */
 async function isSurvivedBy(world: RoleWorld, active: RoleNode, backup: RoleNode): Promise<void> {
   const next = await world.backup('next')
   backup.host.setPeers([next.id])
@@ -119,7 +119,8 @@ describe('a guest whose output is held', () => {
 
 it('a backup that had to refuse takes over when the epoch that it lacked comes', async () => {
   const world = await makeHoldingWorld()
-  world.config = { ...world.config, ttlMs: 60_000 } // no renewal tells the active of its loss
+  // No renewal reveals the loss to the active host.
+  world.config = { ...world.config, ttlMs: 60_000 }
   const { active, backup: before } = await world.pair()
   await before.host.stop()
   await before.disconnect()

@@ -1,3 +1,4 @@
+/** Tests the active and standby roles with real leases and channels, and no QEMU. */
 import { describe, expect, it, vi } from 'vitest'
 import { GuestEndedError, NotInSyncError, VmLeaseLostError } from '../src/errors.ts'
 import type { EndophyteEvents } from '../src/index.ts'
@@ -58,7 +59,7 @@ describe('no takeover', () => {
     })
     await active.shows(5)
     await active.crash()
-    // Nobody else is there either: the guest is started neither here nor from nothing.
+    // No other host may start the guest either, not even by booting it.
     const another = await world.node('d')
     await expect(another.host.startActive()).rejects.toThrow(NotInSyncError)
     expect(backup.told('takeover')).toEqual([])
@@ -69,7 +70,7 @@ describe('no takeover', () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     active.failingUpdates = 'not done'
-    // No epoch any more: whoever comes is filled, and never complete.
+    // Block checkpoints, so that a joining standby is filled but never gets in sync.
     const stuck = Promise.withResolvers<void>()
     active.machine.onSave = () => stuck.promise
     await backup.crash()
@@ -113,7 +114,7 @@ describe('an active', () => {
     const world = await makeRoleWorld()
     const active = await world.active('a')
     await active.shows(3)
-    // At once: nothing waits.
+    // Output is released at once.
     expect(lines(active, 'output')).toEqual(lines(active, 'console'))
     await world.backup('b')
     active.host.setPeers(['b' as RoleNode['id']])
@@ -121,7 +122,7 @@ describe('an active', () => {
     const stuck = Promise.withResolvers<void>()
     const from = lines(active, 'console').length
     await active.until('printing', () => lines(active, 'console').length > from)
-    // It runs, since it has just printed; the next checkpoint is stuck.
+    // The guest is running, since it has just printed. Block the next checkpoint.
     active.machine.onSave = () => stuck.promise
     active.machine.print('waits')
     await active.until('more', () => active.told('console').length > from + 1)
@@ -139,7 +140,7 @@ describe('an active', () => {
     const pausedAt = world.clock.now()
     const { length } = active.told('epoch')
     active.host.setPeers(['b' as RoleNode['id']])
-    await world.backup('c') // takes a while
+    await world.backup('c') // This only lets time pass.
     const resumedAt = world.clock.now()
     expect(active.status).toEqual([
       'the guest was paused externally: no checkpoints until it resumes',
@@ -209,7 +210,7 @@ describe('an active', () => {
   it('whose lease is lost ends, and is taken over', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
-    await active.leases.stop() // nobody renews it any more
+    await active.leases.stop() // The lease is no longer renewed.
     expect(await active.over()).toBeInstanceOf(VmLeaseLostError)
     expect(active.machine.isGone).toBe(true)
     await world.takenOverBy(backup)
@@ -226,9 +227,9 @@ describe('an active', () => {
       active.failingUpdates = failing
       active.host.setPeers([backup.id])
       await active.until('two failures', () => active.failedUpdates >= 2)
-      // It holds all: output goes on though nobody says whether it counts.
+      // The standby has every checkpoint, so output flows although the record is uncertain.
       await active.shows(5)
-      // Now it may count, and holds nothing more.
+      // Now the record may name the standby, but it receives no more checkpoints.
       await backup.channels.stop()
       await active.until('its loss', () => active.told('backup').at(-1)?.phase === 'lost')
       const { length } = world.shown
@@ -306,7 +307,7 @@ describe('an active', () => {
 })
 
 describe('stop', () => {
-  /** Everything of `node` is gone: its machine, its memory, its lease. */
+  /** Asserts that the node's machine is gone and its memory is closed. */
   const isGone = (node: RoleNode): void => {
     if (!node.hasMachine) return
     expect(node.machine.isGone).toBe(true)
@@ -337,11 +338,11 @@ describe('stop', () => {
     await stopped.promise
     await expect(active.host.ended).resolves.toBeUndefined()
     isGone(active)
-    // It was given back, or is the backup's by now.
+    // The lease was released, or belongs to the standby by now.
     expect(await world.holder()).not.toBe('a')
     await backup.host.stop()
     isGone(backup)
-    // Granted while it stopped, the lease is given back, long before it would run out.
+    // A lease that was granted during the stop is released long before it would expire.
     await vi.waitFor(async () => expect(await world.holder()).toBeUndefined())
   })
 

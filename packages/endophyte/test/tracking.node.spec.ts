@@ -4,7 +4,7 @@ import { readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it, vi } from 'vitest'
 
-/** Where sockets have a name for a moment. */
+/** The directory in which sockets briefly have a name. */
 const MEMORY_FOLDER = '/dev/shm'
 const program = fileURLToPath(new URL('./programs/tracked-guest.ts', import.meta.url))
 
@@ -14,7 +14,7 @@ interface Tracked {
   readonly mayReadPageMap: boolean
 }
 
-/** @param capabilities - that the host does not have; root has a QEMU of another user then */
+/** @param capabilities - the ones to drop; a root host then runs QEMU as another user */
 function track(...capabilities: readonly string[]): Tracked {
   const node = [process.execPath, '--conditions=@mycelium/source', program]
   const without = capabilities.map((name) => `-${name}`).join(',')
@@ -54,7 +54,7 @@ describe.skipIf(process.getuid?.() !== 0)(
     it('leaves no folder behind', async () => {
       const before = readdirSync(MEMORY_FOLDER)
       track()
-      // Others may have one for a moment.
+      // Other processes may briefly have a file there too.
       const isLeft = (name: string): boolean => !before.includes(name)
       await vi.waitUntil(() => !readdirSync(MEMORY_FOLDER).some(isLeft), { timeout: 10_000 })
     })

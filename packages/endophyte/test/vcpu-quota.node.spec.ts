@@ -7,7 +7,7 @@ import { sweepVcpuQuotas, VcpuQuota } from '../src/vcpu-quota.ts'
 import { sampleProcess, until } from './process-kit.ts'
 import { groupOf, throttled } from './vcpu-group.ts'
 
-/** A process whose only thread computes for ever. */
+/** Starts a single-threaded process in a busy loop. */
 async function computing(): Promise<{ readonly pid: number; kill(): Promise<void> }> {
   const child = spawn('sh', ['-c', 'while :; do :; done'], { stdio: 'ignore' })
   const exited = once(child, 'exit')
@@ -39,7 +39,7 @@ it('limits threads, lets them go, and leaves no group behind', async ({ skip }) 
   const lifted = throttled(group)
   const { cpuTicks } = sampleProcess(pid)
   await until(() => sampleProcess(pid).cpuTicks > cpuTicks + 5, 'a thread that runs')
-  // The period in which it was lifted may still count.
+  // The period in which the limit was lifted may still count as throttled.
   expect(throttled(group)).toBeLessThanOrEqual(lifted + 1)
   quota.restore()
   await until(() => throttled(group) > lifted + 1, 'a thread that waits again')

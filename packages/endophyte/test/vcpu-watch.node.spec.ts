@@ -1,13 +1,17 @@
+/** Tests the watch that reports when a vCPU thread goes to sleep. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { setImmediate as turn } from 'node:timers/promises'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { VcpuWatch } from '../src/vcpu-watch.ts'
 
-/** More than all naps of a watch. */
+/** The number of event loop turns to run, which outlasts all of a watch's short sleeps. */
 const TURNS = 50
 
-/** Computes until SIGUSR1, then sleeps. Its name looks like the end of a name, and a state. */
+/**
+ * Starts a process that spins until SIGUSR1 and then sleeps. Its name contains `) S`, to confuse a
+ * naive parser of /proc/PID/stat.
+ */
 async function startWorker() {
   const program = `echo 'a) S (b' >/proc/$$/comm; trap 'read line' USR1; echo; while :; do :; done`
   const child = spawn('sh', ['-c', program])

@@ -29,17 +29,17 @@ import { createEndpoint, type Endpoint, serveInstances } from '../src/index.ts'
 const HOST = '127.0.0.1'
 const ANY = { host: HOST, port: 0 }
 const SAMPLES = 7
-/** Of requests. */
+/** The duration of one sample of requests. */
 const SAMPLE_MS = 500
-/** Samples before those that count, until the code is hot. */
+/** The number of samples that are discarded while the code warms up. */
 const WARM_UPS = 3
-/** Connections of the client, which are kept. */
+/** The number of keep-alive connections of the client. */
 const CONCURRENCY = 16
 const DOWNLOAD_BYTES: number = 256 * 2 ** 20
 const SERVER = 'server' as NodeId
 const deps = { clock: createSystemClock(), random: createSystemRandom() }
 
-/** What the child process runs, until its parent goes. */
+/** Runs the serving side in the child process, until its parent exits. */
 async function serve(folder: string): Promise<void> {
   const chunk = Buffer.alloc(2 ** 20, 7)
   const web = createHttpServer(({ url }, response) => {
@@ -72,12 +72,12 @@ async function listen(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port
 }
 
-/** Where the second of two bare hops listens. */
+/** Returns the address of the second of two plain proxies. */
 function hopOf(folder: string, name = 'hop'): { readonly path: string } {
   return { path: join(folder, name) }
 }
 
-/** As little as a proxy can do. */
+/** Creates a minimal TCP proxy. */
 function createProxy(target: NetConnectOpts): Server {
   return createServer((near) => {
     const far = connect(target)
@@ -86,7 +86,10 @@ function createProxy(target: NetConnectOpts): Server {
   })
 }
 
-/** Less than any proxy on Node's HTTP server can do: it passes on no header and reads no answer. */
+/**
+ * Creates a lower bound for proxies on Node's HTTP server. It forwards no headers and parses no
+ * response.
+ */
 function createReadingProxy(target: NetConnectOpts): Server {
   const fars = new WeakMap<Socket, Socket>()
   return createHttpServer(({ socket }, response) => {
@@ -99,7 +102,7 @@ function createReadingProxy(target: NetConnectOpts): Server {
   })
 }
 
-/** Asks the service over a new connection whenever something comes. */
+/** Creates a proxy that opens a new connection to the service for each request. */
 function createConnectingProxy(port: number): Server {
   const post = 'POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\nConnection: close\r\n\r\n'
   return createServer((near) => {
@@ -123,7 +126,7 @@ async function bytesOf(port: number, path: string, agent: Agent, method = 'GET')
   return bytes
 }
 
-/** Requests per second. */
+/** Measures requests per second. */
 async function measureRequests(port: number, method = 'GET'): Promise<number> {
   const agent = new Agent({ keepAlive: true, maxSockets: CONCURRENCY })
   const startMs = performance.now()
@@ -137,7 +140,7 @@ async function measureRequests(port: number, method = 'GET'): Promise<number> {
   return perSecond
 }
 
-/** MB/s. */
+/** Measures the download speed in MB/s. */
 async function measureDownload(port: number): Promise<number> {
   const agent = new Agent()
   const startMs = performance.now()
@@ -153,7 +156,7 @@ function quantile(values: readonly number[], part: number): number {
 
 type Measure = (port: number) => Promise<number>
 
-/** A figure for each of `ports`, which take turns with the bare proxy. */
+/** Returns a result for each of `ports`, sampled in turn with the plain proxy. */
 async function compare(
   [what, unit, measure]: readonly [string, string, Measure],
   ports: Readonly<Record<string, number>>,

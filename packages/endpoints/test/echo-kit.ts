@@ -3,13 +3,13 @@ import type { Socket } from 'node:net'
 import type { Endpoint } from '../src/index.ts'
 import { connectTo, listenTcp, type Service, until } from './endpoint-kit.ts'
 
-/** Says its name at once, then echoes. */
+/** Starts a service that sends its name and then echoes. */
 export const echo = async (name: string): Promise<Service> =>
   await listenTcp((socket) => {
     socket.write(name)
     socket.pipe(socket)
   })
-/** The name of the instance behind a new connection, and the connection. */
+/** Connects to an endpoint, and returns the socket and the name of the instance behind it. */
 export async function reach(endpoint: Endpoint): Promise<{ name: string; socket: Socket }> {
   const socket = await connectTo(endpoint)
   const name = await new Promise<string>((resolve, reject) => {

@@ -87,6 +87,6 @@ it('the limits in the README are the constants', () => {
     `${HEADERS_MS / 1000} s`,
     `${CHANNELS_MAX_DEFAULT} by default`,
   ])
-  // First windows of all streams of an acceptor fit.
+  // The initial windows of all streams of an acceptor must fit in its receive buffer.
   expect(2 * STREAMS_MAX * WINDOW_BYTES_FIRST).toBeLessThanOrEqual(constants.RECEIVE_BYTES_MAX)
 })

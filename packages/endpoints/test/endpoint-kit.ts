@@ -1,3 +1,4 @@
+/** Test services, and a world of instances and endpoints connected by in-memory channels. */
 import { createServer as createHttpServer, type RequestListener } from 'node:http'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { createSystemClock } from '@mycelium/identity'
@@ -15,7 +16,7 @@ import { MemoryNetwork } from './memory-channels.ts'
 export const HOST = '127.0.0.1'
 export const SERVICE = 'web'
 
-/** A service on an own port, with its connections. */
+/** A service on its own port, with its connections. */
 export interface Service extends AsyncDisposable {
   readonly port: number
   readonly sockets: ReadonlySet<Socket>
@@ -52,7 +53,7 @@ export async function listening(server: Server): Promise<Service> {
   }
 }
 
-/** Instances over channels in memory, and an endpoint for them. */
+/** Instances that are connected by in-memory channels, and an endpoint for them. */
 export class World implements AsyncDisposable {
   readonly network: MemoryNetwork = new MemoryNetwork()
   readonly clock: Clock
@@ -106,15 +107,15 @@ export async function connectTo(endpoint: Endpoint): Promise<Socket> {
   socket.on('error', () => {})
   await new Promise<void>((resolve) => {
     socket.once('connect', resolve)
-    socket.once('close', () => resolve()) // turned away before this end knew that it had connected
+    socket.once('close', () => resolve()) // It was refused before 'connect' was emitted.
   })
   return socket
 }
 
-/** Bound on every wait of a test: what takes so long does not come. */
+/** The time limit for one wait. */
 const UNTIL_MS = 60_000
 
-/** Lets everything else go on until the condition holds. */
+/** Yields to the event loop until the condition holds. */
 export async function until(condition: () => boolean, untilMs: number = UNTIL_MS): Promise<void> {
   const deadline = performance.now() + untilMs
   while (!condition()) {

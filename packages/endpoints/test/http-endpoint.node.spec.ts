@@ -247,7 +247,7 @@ describe('requests that fail', () => {
     await world.instance(
       'one',
       await listenTcp((socket) => {
-        socket.once('data', (head: Buffer) => heads.push(head.toString())) // and no answer
+        socket.once('data', (head: Buffer) => heads.push(head.toString())) // It never responds.
       }),
     )
     await world.instance('two', await listenHttp(named('two')))
@@ -318,7 +318,7 @@ describe('requests that fail', () => {
     await world.instance('bad', await listenSilent([], answer))
     const endpoint = await openHttp(world)
     await expect(ask(endpoint)).rejects.toThrow()
-    // An old client, for which the end of the connection is the end of the answer.
+    // For an HTTP/1.0 client, the end of the connection marks the end of the response.
     const socket = await connectTo(endpoint)
     socket.write('GET / HTTP/1.0\r\nHost: x\r\n\r\n')
     await expect(text(socket)).rejects.toMatchObject({ code: 'ECONNRESET' })

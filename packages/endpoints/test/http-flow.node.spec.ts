@@ -1,3 +1,4 @@
+/** Tests backpressure in the HTTP endpoint. */
 import { createServer, type IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { describe, expect, it } from 'vitest'
@@ -63,14 +64,14 @@ it('an endpoint reads no more of an answer than its client does', async () => {
   const endpoint = await openHttp(world)
   const stopped = await connectTo(endpoint)
   stopped.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n')
-  // Others are served meanwhile, over the same channel, until nothing moves any more.
+  // Other requests are served over the same channel meanwhile. Repeat until writing stalls.
   for (let before = -1; before !== written || written === 0;) {
     before = written
     for (let count = 0; count < 20; count++) {
       expect(await ask(endpoint, { path: '/short' })).toMatchObject({ body: 'short' })
     }
   }
-  // The windows of two sockets of the system and of one stream.
+  // The bound covers the buffers of two sockets and the window of one stream.
   expect(written).toBeLessThan(40_000_000)
   stopped.destroy()
 })

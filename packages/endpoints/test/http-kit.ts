@@ -1,3 +1,4 @@
+/** HTTP clients and services for tests of endpoints. */
 import {
   type Agent,
   type IncomingMessage,
@@ -32,7 +33,7 @@ export async function ask(endpoint: Endpoint, init: Ask = {}): Promise<Answer> {
   return { status: answer.statusCode, headers: answer.headers, body: await text(answer) }
 }
 
-/** Sends raw bytes, and gives all that comes until the end. */
+/** Sends raw bytes, and returns everything received until the connection ends. */
 export async function askRaw(endpoint: Endpoint, bytes: string): Promise<string> {
   const socket = await connectTo(endpoint)
   socket.write(bytes, 'latin1')
@@ -43,7 +44,10 @@ export async function askRaw(endpoint: Endpoint, bytes: string): Promise<string>
 
 export const named: (name: string) => RequestListener = (name) => (_, response) =>
   response.end(name)
-/** Closes each connection as soon as it has seen a head, without a byte; counts them. */
+/**
+ * Starts a service that records each request line in `heads`, and then closes the connection. It
+ * responds only if `answer` is given.
+ */
 export async function listenSilent(heads: string[], answer?: string): Promise<Service> {
   return await listenTcp((socket) => {
     socket.once('data', (head: Buffer) => {

@@ -14,7 +14,7 @@ describe('what is joined with a connection over TCP', () => {
   let user: Duplex
 
   beforeEach(async () => {
-    // It reads nothing by itself.
+    // The server reads nothing on its own.
     server = createServer({ allowHalfOpen: true, pauseOnConnect: true }).listen(0, '127.0.0.1')
     await once(server, 'listening')
     const { port } = server.address() as AddressInfo
@@ -32,7 +32,7 @@ describe('what is joined with a connection over TCP', () => {
 
   it('ends with it, though it was not read', async () => {
     socket.pause()
-    service.end('answer', () => service.destroy()) // an end, then a reset for the question
+    service.end('answer', () => service.destroy()) // It sends a FIN, then a reset for the request.
     await once(service, 'close')
     socket.resume()
     expect(await text(user)).toBe('answer')

@@ -1,3 +1,4 @@
+/** Tests how an HTTP endpoint reuses streams for later requests. */
 import { Agent } from 'node:http'
 import type { Socket } from 'node:net'
 import { JumpingClock } from '@mycelium/rhizomorph/testing'
@@ -8,7 +9,7 @@ import { KEPT_MS } from '../src/kept-streams.ts'
 import { connectTo, listenHttp, listenTcp, type Service, until, World } from './endpoint-kit.ts'
 import { type Ask, ask, askRaw, openHttp } from './http-kit.ts'
 
-/** Moves by jumps alone, so that streams are kept however slow the machine is. */
+/** A clock that advances only by jumps, so that idle streams do not expire on a slow machine. */
 class StandingClock extends JumpingClock {
   #nowMs = 0
   override now(): number {
@@ -24,7 +25,10 @@ const answerOf = (body: string): string =>
   `HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`
 const getOf = (path: string): string => `GET ${path} HTTP/1.1\r\nHost: x\r\n`
 
-/** Answers with its name and the number of the connection; `onLater`: only once on each. */
+/**
+ * Starts a service that responds with its name and the connection's number. If `onLater` is given,
+ * it handles every request after the first on a connection.
+ */
 async function listenCounting(name: string, onLater?: (socket: Socket) => void): Promise<Service> {
   let count = 0
   return await listenTcp((socket) => {
@@ -37,7 +41,7 @@ async function listenCounting(name: string, onLater?: (socket: Socket) => void):
   })
 }
 
-/** Asks over one connection; gives the body, or the status of a failure. */
+/** Returns a client with one connection. It resolves to the body, or to the status of a failure. */
 function clientOf(endpoint: Endpoint): (init?: Ask) => Promise<unknown> {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 })
   return async (init) => {

@@ -2,13 +2,13 @@ import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interfa
 import { BulkRefusedError, BulkUnreachableError } from '@mycelium/interface'
 import { createMemoryChannelPair, type MemoryChannelPair } from '@mycelium/interface/testing'
 
-/** Providers of nodes in this process, over channels in memory whose faults a test owns. */
+/** Connects nodes in this process by in-memory channels, into which a test can inject faults. */
 export class MemoryNetwork {
   readonly #accepting = new Map<string, (channel: BulkChannel) => void>()
   readonly #dead = new Set<NodeId>()
-  /** Every channel that was opened, newest last, with who accepted it. */
+  /** Every channel that was opened, newest last, with the node that accepted it. */
   readonly pairs: { readonly to: NodeId; readonly pair: MemoryChannelPair }[] = []
-  /** Of all channels, in bytes. */
+  /** The buffer size of each channel. */
   bufferBytesMax: number = 2 ** 20
 
   provider(local: NodeId): BulkChannelProvider {
@@ -45,13 +45,13 @@ export class MemoryNetwork {
     }
   }
 
-  /** Its process dies: its channels are lost, and nobody reaches it. */
+  /** Simulates a crash: the node's channels are lost, and it becomes unreachable. */
   kill(node: NodeId): void {
     this.#dead.add(node)
     for (const { to, pair } of this.pairs) if (to === node) pair.lose()
   }
 
-  /** It can be reached again. */
+  /** Makes a node reachable again. */
   restart(node: NodeId): void {
     this.#dead.delete(node)
   }

@@ -16,7 +16,7 @@ interface Ends {
   readonly pair: MemoryChannelPair
   readonly client: MuxConnection
   readonly server: MuxConnection
-  /** What the server got, accepted. */
+  /** The streams that the server has accepted. */
   readonly streams: MuxStream[]
 }
 
@@ -81,7 +81,7 @@ describe('streams over a channel', () => {
       })
     }
     fill()
-    // Another stream gets through as often as it wants meanwhile.
+    // Another stream is not blocked meanwhile.
     const other = await client.open({ signal: never })
     streams[1]?.pipe(streams[1])
     for (let turn = 0; turn < 50; turn++) {
@@ -127,7 +127,7 @@ describe('streams over a channel', () => {
     })
     only.destroy()
     await until(() => client.streamCount === 0)
-    // The reset goes out before the next opening.
+    // The reset is sent before the next stream is opened.
     const again = await client.open({ signal: never })
     expect(again.destroyed).toBe(false)
   })
@@ -159,13 +159,13 @@ describe('bundles', () => {
   const COUNT = 8
   const words = Array.from({ length: COUNT }, (_, at) => `word ${at}`)
 
-  /** Says a word on each of several streams in one turn, and hears what comes back. */
+  /** Sends a word on each of several streams in one turn, and returns the responses. */
   async function sayAll(client: MuxConnection): Promise<string[]> {
     const streams = await Promise.all(words.map(() => client.open({ signal: never })))
     return await Promise.all(streams.map((stream, at) => text(stream.end(words[at]))))
   }
 
-  /** The streams of a version without bundles, which sends back what it gets. */
+  /** Runs an echoing peer of an older version that does not support bundles. */
   function withoutBundles(channel: BulkChannel, role: MuxRole, heard: string[] = []) {
     const mux = new StreamMux({ role, streamsMax: COUNT, dataBytesMax: DATA_BYTES_MAX })
     const send = (): void => {
@@ -176,7 +176,7 @@ describe('bundles', () => {
     const run = async (): Promise<void> => {
       for await (const { bytes } of channel.receive()) {
         const frame = decodeFrame(bytes)
-        // It would take that for credit of its first stream.
+        // An old opener would mistake such a frame for credit on its first stream.
         if (role === 'opener') expect(frame.type).not.toBe('credit')
         for (const effect of mux.step({ type: 'frame', frame })) {
           const { id } = effect

@@ -1,3 +1,4 @@
+/** Tests an endpoint's failover policies. */
 import { createServer } from 'node:http'
 import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
@@ -39,7 +40,7 @@ describe('an instance that goes', () => {
     for (let count = 0; count < 3; count++) expect((await reach(endpoint)).name).toBe('two')
     socket.end('still there')
     expect(await text(socket)).toBe('still there')
-    // With its last stream its channel goes.
+    // The channel closes with its last stream.
     await until(() => world.servers.get(one)?.channelCount === 0)
   })
 
@@ -115,7 +116,7 @@ describe('an instance that goes', () => {
     expect(await isReset(first.socket)).toBe(true)
     second.socket.end(' is still there')
     expect(await text(second.socket)).toBe(' is still there')
-    one?.pair.resume() // the channel itself was kept
+    one?.pair.resume() // The channel itself was kept.
     const names = [await reach(endpoint), await reach(endpoint)].map(({ name }) => name)
     expect(names.toSorted()).toEqual(['one', 'two'])
     expect(world.network.pairs.length).toBe(2)
@@ -138,7 +139,7 @@ describe('an instance that goes', () => {
 
   it('its channel loses its link while a stream is being opened: that goes elsewhere', async () => {
     await using world = new World()
-    const mute = 'mute' as NodeId // takes channels, and answers nothing
+    const mute = 'mute' as NodeId // This node accepts channels but never responds.
     const channels = world.network.provider(mute).accept('endpoint/')[Symbol.asyncIterator]()
     const two = await world.instance('two', await echo('two'))
     const endpoint = await world.endpoint({ instances: [{ node: mute }, { node: two }] })

@@ -19,7 +19,7 @@ afterEach(async () => {
   open = new AsyncDisposableStack()
 })
 
-/** A web service: its name, a download in two halves, and an echo after an upgrade. */
+/** A web service that serves its name, a download in two halves, and an echo after an upgrade. */
 class Web {
   readonly server: Server
   readonly goOn = Promise.withResolvers<void>()
@@ -34,7 +34,7 @@ class Web {
       socket.write(
         'HTTP/1.1 101 Switching Protocols\r\nUpgrade: echo\r\nConnection: Upgrade\r\n\r\n',
       )
-      socket.on('error', () => {}) // the client sees it
+      socket.on('error', () => {}) // The client sees the error.
       socket.pipe(socket)
     })
   }

@@ -2,7 +2,7 @@ import { buffer, text } from 'node:stream/consumers'
 import { describe, expect, it } from 'vitest'
 import { connectTo, listenTcp, type Service, until, World } from './endpoint-kit.ts'
 
-/** Says its name, then what it was told. */
+/** Starts a service that sends its name and then echoes. */
 const echo = async (name: string): Promise<Service> =>
   await listenTcp((socket) => {
     socket.write(`${name}:`)

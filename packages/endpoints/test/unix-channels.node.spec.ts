@@ -17,7 +17,7 @@ import { HOST, listening, portOf, SERVICE, until } from './endpoint-kit.ts'
 const [SERVER, CLIENT] = ['server', 'client'] as NodeId[] as [NodeId, NodeId]
 const DOWNLOAD = randomBytes(8_000_000)
 
-/** Of RFC 6455: short unfragmented texts are sent back; a client's are masked. */
+/** A minimal WebSocket server (RFC 6455) that echoes short, unfragmented text frames. */
 function echoTexts(request: IncomingMessage, socket: Socket): void {
   const key = `${request.headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`
   const accept = createHash('sha1').update(key).digest('base64')
@@ -60,7 +60,7 @@ async function connectedByCable(): Promise<{
       listen: { host: HOST, port: 0 },
       protocol: 'http',
       instances: [{ node: SERVER }],
-      policy: { type: 'drain', timeoutMs: 1_000_000 }, // a busy machine may take its time
+      policy: { type: 'drain', timeoutMs: 1_000_000 }, // This allows for a busy machine.
     },
   )
   stack.use(endpoint)
@@ -101,7 +101,7 @@ it('a WebSocket session goes on through cuts', async () => {
   })
   for (let turn = 1; turn <= 5; turn++) {
     cable.cut()
-    socket.send(`turn ${turn}`) // while there is no link
+    socket.send(`turn ${turn}`) // This is sent while the link is down.
     cable.mend()
     await until(() => got.length === turn)
   }

@@ -117,7 +117,7 @@ describe('the frames of streams', () => {
         const short = bytes.subarray(0, bytes.byteLength - (cut % 3))
         try {
           const got = decodeFrame(short)
-          expect(bytesOf(got).equals(short)).toBe(true) // one way to write each
+          expect(bytesOf(got).equals(short)).toBe(true) // Each frame has only one encoding.
         } catch (error) {
           expect(error).toBeInstanceOf(StreamFrameError)
         }

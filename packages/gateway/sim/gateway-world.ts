@@ -80,7 +80,7 @@ export class Authority {
   fencing = 0n
   record: ReadonlySet<NamedHost> = new Set()
 
-  /** @returns false: a newer lease was granted */
+  /** @returns false if a newer lease was granted */
   update(fencing: bigint, record: readonly NamedHost[]): boolean {
     if (fencing !== this.fencing) return false
     this.record = new Set(record)

@@ -9,15 +9,15 @@ const macBytes = (mac: string): number[] => mac.split(':').map((part) => Number.
 const ipBytes = (address: string): number[] => address.split('.').map(Number)
 
 export interface PacketInit {
-  /** MAC address of the receiver. */
+  /** The destination MAC address. */
   readonly to?: string
   readonly from?: { readonly mac: string; readonly address: string }
-  /** In the last four bytes. */
+  /** A number that identifies the packet, stored in its last four bytes. */
   readonly mark?: number
   readonly bytes?: number
 }
 
-/** An IPv4 packet in a frame. */
+/** Builds an Ethernet frame with an IPv4 packet. */
 export function packet(init: PacketInit = {}): Uint8Array {
   const { to = BROADCAST, from = GUEST, mark = 0, bytes = 60 } = init
   const frame = new Uint8Array(bytes)
@@ -27,7 +27,7 @@ export function packet(init: PacketInit = {}): Uint8Array {
   return frame
 }
 
-/** ARP, or with `type` 0x8035 RARP: `sender` says that it is there. */
+/** Builds an ARP frame that announces `sender`, or a RARP frame if `type` is 0x8035. */
 export function arp(
   sender: { readonly mac: string; readonly address: string },
   from: string = sender.mac,
@@ -39,7 +39,7 @@ export function arp(
   return frame
 }
 
-/** Frames behind their lengths. */
+/** Joins frames into a batch, each prefixed by its length. */
 export function batch(...frames: readonly Uint8Array[]): Uint8Array {
   const bytes = new Uint8Array(frames.reduce((sum, { length }) => sum + LENGTH_BYTES + length, 0))
   const view = new DataView(bytes.buffer)
@@ -52,7 +52,7 @@ export function batch(...frames: readonly Uint8Array[]): Uint8Array {
   return bytes
 }
 
-/** What {@link packet} has marked, in all batches. */
+/** Returns the marks that {@link packet} put into the frames of these batches. */
 export function marksIn(batches: readonly Uint8Array[]): readonly number[] {
   return batches.flatMap((bytes) => {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)

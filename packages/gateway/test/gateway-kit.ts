@@ -17,7 +17,7 @@ import {
 import type { Segment } from '../src/tap.ts'
 import { batch, GUEST, marksIn } from './frames.ts'
 
-/** Bound on one wait. */
+/** The time limit for one wait. */
 const PATIENCE_MS = 20_000
 
 export const VM = 'vm'
@@ -26,7 +26,7 @@ export const GUEST_VM: GatewayVm = { vm: VM, mac: GUEST.mac, addresses: [GUEST.a
 const clock = createSystemClock()
 const deps = { clock, random: createSystemRandom() }
 
-/** Waits for something that is seen only by looking. */
+/** Polls until `isSo` returns true. */
 export async function until(what: string, isSo: () => boolean): Promise<void> {
   const giveUpAt = clock.now() + PATIENCE_MS
   while (!isSo()) {
@@ -35,7 +35,7 @@ export async function until(what: string, isSo: () => boolean): Promise<void> {
   }
 }
 
-/** Batches of frames that came out somewhere. */
+/** Collects the batches of frames that a component emits. */
 export class Outlet {
   readonly batches: Uint8Array[] = []
 
@@ -55,7 +55,7 @@ export class Outlet {
   }
 }
 
-/** The outside of a gateway, in memory. */
+/** An in-memory fake of the network outside a gateway. */
 export class MemorySegment extends Outlet implements Segment {
   isClosed = false
   #deliver: (frames: Uint8Array) => void = () => {}
@@ -74,7 +74,7 @@ export class MemorySegment extends Outlet implements Segment {
     this.isClosed = true
   }
 
-  /** Frames from outside. */
+  /** Injects frames from outside. */
   arrive(...frames: readonly Uint8Array[]): void {
     this.#deliver(batch(...frames))
   }
@@ -83,13 +83,13 @@ export class MemorySegment extends Outlet implements Segment {
 export interface TestGateway {
   readonly gateway: Gateway
   readonly booted: string[]
-  /** Warnings. */
+  /** The warnings that it has logged. */
   readonly logged: string[]
   readonly segment: MemorySegment
   stop(): Promise<void>
 }
 
-/** Nodes that find each other in one folder; everything ends with the test. */
+/** Nodes whose sockets share one directory. They are stopped when the test ends. */
 export class World {
   readonly #folder: string
   readonly #stack = new AsyncDisposableStack()

@@ -7,7 +7,7 @@ import { createGateway, type GatewayDeps, type GatewayVm } from '../src/index.ts
 import { arp, batch, GUEST, marksIn, OTHER, packet } from './frames.ts'
 import { GUEST_VM, makeWorld, Outlet, type TestGateway, until, VM } from './gateway-kit.ts'
 
-/** What the guest sends, with marks. */
+/** Sends one packet per mark from the guest. */
 const send = (port: VmPort, ...marks: readonly number[]): void => {
   port.send(batch(...marks.map((mark) => packet({ mark }))))
 }
@@ -121,7 +121,7 @@ describe('a gateway', () => {
       batch(
         packet({ to: OTHER.mac, mark: 1 }),
         packet({ to: '52:54:00:00:00:99', mark: 2 }),
-        packet({ mark: 3 }), // to all
+        packet({ mark: 3 }), // This is a broadcast.
       ),
     )
     await otherCard.shows(1, 3)

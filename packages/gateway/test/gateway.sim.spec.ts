@@ -1,3 +1,4 @@
+/** Runs the gateway simulation, and checks that it finds known bugs. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
@@ -8,10 +9,10 @@ import { GatewayPort } from '../src/core/gateway-port.ts'
 import { HostPort } from '../src/core/host-port.ts'
 
 const SEEDS = 100
-/** A rare mistake may need more than the correct cores get; the search ends at the first. */
+/** A rare bug may need more seeds than the correct cores get. The search stops at the first hit. */
 const SEEDS_TO_FIND = 500
 
-/** A run that never saw one of these has not tested it. */
+/** The rare events that the seeds must cover. */
 const RARE = [
   'a zombie was fenced',
   'active frozen',
@@ -28,7 +29,7 @@ test(`nothing seen is undone and nothing kept is lost, over ${SEEDS} seeds of fa
 
 type Changes = readonly (readonly [from: string, to: string])[]
 
-/** Pieces of the gateway's core, and what a mistake would make of them. */
+/** The known bugs of the gateway's core, as text replacements in its source. */
 const GATEWAY_BUGS: Readonly<Record<string, Changes>> = {
   'a takeover shows all that its checkpoint contains': [
     [`for (const batch of this.#kept)`, `effects.push(...this.#release(0))\n$&`],
@@ -68,7 +69,7 @@ const GATEWAY_BUGS: Readonly<Record<string, Changes>> = {
   ],
 }
 
-/** The same of the host's core. */
+/** The known bugs of the host's core. */
 const HOST_BUGS: Readonly<Record<string, Changes>> = {
   'all frames belong to the first checkpoint': [[`this.#checkpoint++`, ``]],
   'what QEMU had at a checkpoint counts as the guest’s': [
@@ -78,7 +79,7 @@ const HOST_BUGS: Readonly<Record<string, Changes>> = {
   'a gateway that returns is told to wait': [[`= this.#isOpen`, `= false`]],
 }
 
-/** A class of `file` with a mistake in it. */
+/** Loads a class from `file` with a bug patched in. */
 async function wrong<Class>(file: string, name: string, changes: Changes): Promise<Class> {
   const source = new URL(`../src/core/${file}`, import.meta.url)
   let text = stripTypeScriptTypes(readFileSync(source, 'utf8'))

@@ -23,7 +23,7 @@ function answerTo(question: Uint8Array, length: number, flags = 0x8180): Uint8Ar
   return answer
 }
 
-/** A name server of which `answer` is what it says over UDP, and `rest` over TCP. */
+/** Starts a DNS server that responds with `answer` over UDP, and with `rest` over TCP. */
 async function startServer(
   answer: (question: Uint8Array) => readonly Uint8Array[],
   rest?: (question: Uint8Array) => Uint8Array,
@@ -77,7 +77,7 @@ test('reads whom this machine asks', async () => {
   expect(await ownNameServers(`${path}.missing`)).toEqual([{ address: '127.0.0.1', port: 53 }])
 })
 
-/** What a guest sends to port 53 of somebody, and what it hears. */
+/** Returns a fake guest that sends DNS queries and records the responses. */
 function guestOf(ask: (question: Uint8Array) => Promise<Uint8Array | undefined>) {
   const outside = new MemorySegment()
   const segment = withNames(withStandIn(outside, MAC), { mac: MAC, address: ADDRESS, ask })
@@ -102,14 +102,14 @@ test('a gateway answers for names, and only for itself', async () => {
   const { outside, segment, heard, send } = guestOf(() => Promise.resolve(answers.shift()))
   const others = [send('10.77.0.3'), send(ADDRESS, 123), send('9.9.9.9')]
   expect(outside.batches).toEqual(others)
-  send(ADDRESS, 53, answerTo(QUESTION, 12)) // no question
+  send(ADDRESS, 53, answerTo(QUESTION, 12)) // This is not a query.
   send(ADDRESS)
   await expect.poll(() => heard.length).toBe(1)
   const answer = readDatagram((heard.shift() ?? new Uint8Array()).subarray(4))
   expect(answer?.payload).toEqual(answerTo(QUESTION, 100))
   expect([answer?.from.port, answer?.to.port]).toEqual([53, 4_000])
   expect(answer?.from.address.join('.')).toBe(ADDRESS)
-  // Nobody can be asked; the answer is too long; the gateway whose address it was is gone.
+  // The servers give no response, then one that is too long. The address is a failed gateway's.
   segment.standInFor(['10.77.0.3'])
   heard.length = 0
   for (const flags of [0x8102, 0x8380]) {

@@ -1,4 +1,4 @@
-/** Whole packets for tests. */
+/** Builds and parses complete IP packets for tests. */
 import assert from 'node:assert/strict'
 import {
   addressOf,

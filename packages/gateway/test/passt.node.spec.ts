@@ -15,14 +15,14 @@ const OWN = { mac: '52:54:0a:4d:00:01', address: '10.77.0.1/24' }
 const MAC = '52:54:0a:4d:00:02'
 const PATIENCE = { timeout: 20_000, interval: 20 }
 
-/** The guest asks who has an address. */
+/** Builds the guest's ARP request for an address. */
 const question = (wanted: string): Uint8Array =>
   arpFrame('request', { mac: MAC, address: '10.77.0.2' }, { address: wanted })
 
 const { error } = spawnSync('passt', ['--version'], { stdio: 'ignore' })
 const why = error ? ' (not tried: passt is not installed)' : ''
 
-/** A guest with one port, on a port that was free a moment ago. */
+/** Returns a guest with one port, published on a host port that was just free. */
 async function newGuest(): Promise<PasstGuest & { readonly own: number }> {
   const server = createServer().listen(0, '127.77.0.2')
   await once(server, 'listening')
@@ -32,14 +32,14 @@ async function newGuest(): Promise<PasstGuest & { readonly own: number }> {
   return { mac: MAC, address: '10.77.0.2', reachedAt: '127.77.0.2', ports, own }
 }
 
-/** Processes with this text in their command line. */
+/** Returns the processes whose command line contains `text`. */
 function pidsWith(text: string): readonly number[] {
   const pids = readdirSync('/proc').map(Number).filter(Number.isInteger)
   return pids.filter((pid) => {
     try {
       return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(text)
     } catch {
-      return false // it has ended
+      return false // The process has exited.
     }
   })
 }
@@ -47,7 +47,7 @@ function pidsWith(text: string): readonly number[] {
 interface Opened {
   readonly segment: PasstSegment
   readonly frames: Buffer[]
-  /** Why guests could not be reached, in order. */
+  /** The logged reasons why guests were unreachable, in order. */
   readonly whys: unknown[]
 }
 
@@ -71,11 +71,11 @@ function open(): Opened {
   return { segment, frames, whys }
 }
 
-/** Connects until somebody takes it; the connection ends with the test. */
+/** Retries until a connection succeeds. It is closed when the test ends. */
 async function connected(port: number): Promise<void> {
   await vi.waitFor(async () => {
     const socket = connect(port, '127.77.0.2')
-    socket.on('error', () => {}) // a passt that ends before it has accepted resets it
+    socket.on('error', () => {}) // passt resets it if it exits before accepting.
     onTestFinished(() => void socket.destroy())
     await once(socket, 'connect')
   }, PATIENCE)

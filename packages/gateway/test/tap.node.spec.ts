@@ -1,3 +1,4 @@
+/** Tests TAP interfaces and virtual IPs against the kernel, in network namespaces. */
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
@@ -11,7 +12,7 @@ interface Ran {
   readonly stdout: string
   readonly stderr: string
   readonly status: number | null
-  /** It did not even start. */
+  /** Set if the program could not be started. */
   readonly error?: Error | undefined
 }
 
@@ -20,13 +21,13 @@ function run(...line: readonly string[]): Ran {
   return spawnSync(command, args, { cwd, encoding: 'utf8', timeout: 60_000 })
 }
 
-/** In a network namespace of its own. */
+/** Runs a test program in its own network namespace. */
 function runProgram(name: string): Ran {
   const program = `test/programs/${name}.ts`
   return run(...NAMESPACE, process.execPath, '--conditions=@mycelium/source', program)
 }
 
-/** Prints what a program of this text fails with. */
+/** Returns a program that runs `call` and prints its error. */
 const failing = (call: string): string => `
   const { openTap } = await import('./src/index.ts')
   try {

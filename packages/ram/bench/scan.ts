@@ -12,7 +12,7 @@ const VARIANTS = [
   { mebibytes: 1_024, percent: 1 },
 ] as const
 
-/** What `native/bench/pagemap_scan.cc` prints. */
+/** The output of `native/bench/pagemap_scan.cc`. */
 interface Report {
   readonly mebibytes: number
   readonly percent: number

@@ -17,7 +17,7 @@ export const name = 'replication'
 const FAULTS_MS = 4_000
 /** The time allowed for all backups to reconnect, compare and fill. */
 const HEALING_MS = 6_000
-/** Pause between attempts to connect. */
+/** The delay between attempts to connect. */
 const CONNECT_MS = 40
 /** More events than this in one seed are a livelock. */
 const STEPS_MAX = 400_000

@@ -22,7 +22,7 @@ export class ToyError extends Error {
   }
 }
 
-/** Hash of each value on each page; 0 for the zero page, as in the addon. */
+/** The hash of each value on each page. A zero page has the hash 0, as in the addon. */
 const HASHES: readonly bigint[] = Array.from({ length: PAGES * PAGE_VALUES }, (_, index) => {
   const value = index % PAGE_VALUES
   return value === 0 ? 0n : mix(BigInt(index))

@@ -28,7 +28,7 @@ export interface Faults {
   promotion: number
   /** The probability that the old primary keeps running after a promotion. */
   zombie: number
-  /** Chance that a backup cannot take an attachment. */
+  /** The probability that a backup rejects an attachment. */
   rejection: number
 }
 
@@ -54,7 +54,7 @@ export function makeRecords(seed: number): Omit<ToyWorld, 'faults' | 'checker' |
 export const chance = ({ random }: ToyWorld, perMille: number): boolean =>
   perMille > 0 && random.below(1000) < perMille
 
-/** FNV-1a, twice. */
+/** A 64-bit hash made of two variants of FNV-1a. */
 export const toyHash: Hasher = (bytes) => {
   let high = 0x811c9dc5
   let low = 0x9e3779b9

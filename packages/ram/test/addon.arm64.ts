@@ -1,6 +1,6 @@
 /**
- * The addon for arm64, under user-mode emulation: the codec with NEON, and whatever trackers work
- * there. With node:test: vitest's workers do not run in the emulator.
+ * Tests the arm64 addon under user-mode emulation: the NEON codec, and the trackers that work
+ * there. It uses node:test, because vitest's workers do not run in the emulator.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -41,10 +41,11 @@ describe('the addon', () => {
 
   it('hashes with XXH3-64', () => {
     const addon = loadAddon()
-    // From the specification of xxHash: nothing, with seed 0.
+    // The xxHash specification gives this hash for empty input and seed 0.
     expect(addon.hash64(new Uint8Array())).toBe(0x2d06800538d394c2n)
     const bytes = Uint8Array.from({ length: 4095 }, (_, index) => index * 31 + (index >> 8))
-    expect(addon.hash64(bytes)).toBe(0x3979e5849b774c20n) // by another build of xxHash
+    // This value comes from another xxHash build.
+    expect(addon.hash64(bytes)).toBe(0x3979e5849b774c20n)
     expect(addon.hash64(Buffer.from(bytes))).toBe(0x3979e5849b774c20n)
     for (const value of [
       undefined,
@@ -106,7 +107,7 @@ describe('the addon', () => {
     const messages = await Promise.all(workers.map(async (worker) => await once(worker, 'message')))
     expect(messages).toEqual([['done'], ['done'], ['done']])
     await Promise.all(workers.map(async (worker) => await worker.terminate()))
-    const replica = await createReplica() // the addon of this thread is none the worse
+    const replica = await createReplica() // This thread's addon is unaffected.
     await fill(replica)
     closeReplica(replica)
   })

@@ -18,10 +18,10 @@ import {
   startPrimary,
 } from './kit/cluster.ts'
 
-/** So many that to apply them takes long enough to be killed in the middle of it. */
+/** There are enough pages that a kill can arrive while they are being applied. */
 const PAGES = 2 ** 14
 const BACKUP = 'backup' as NodeId
-/** An apply that is over before the kill arrives was too quick for this machine: once more. */
+/** The number of attempts. A round is repeated if the apply finishes before the kill arrives. */
 const ROUNDS_MAX = 40
 
 const program = fileURLToPath(new URL('./programs/keeping-backup.ts', import.meta.url))
@@ -35,7 +35,7 @@ async function setup() {
   cleanups.push(() => removeFolder(folder))
   const side = await startPrimary(PAGES * PAGE)
   cleanups.push(() => side[Symbol.asyncDispose]())
-  /** What the backup writes: it outlives each of its processes. */
+  /** The backup's image, which outlives each of its processes. */
   const image = createRegion({ bytes: PAGES * PAGE })
   cleanups.push(() => {
     image.close()
@@ -75,7 +75,7 @@ async function until(condition: () => boolean): Promise<void> {
 
 it('killed while it receives or applies an epoch, it returns to the same image', async () => {
   const { region, primary, image, start } = await setup()
-  /** Per epoch that was not acknowledged: the pages of the image that were of it. */
+  /** For each unacknowledged checkpoint, the number of its pages that reached the image. */
   const applied: number[] = []
   const isHalf = (pages: number): boolean => pages > 0 && pages < PAGES
   const moments: ((round: number, sentBefore: number) => boolean)[] = [
@@ -106,7 +106,7 @@ it('killed while it receives or applies an epoch, it returns to the same image',
     const fresh = pages.filter(Boolean).length
     if (by.length === 0) applied.push(fresh)
     else expect(fresh, 'pages of an acknowledged epoch').toBe(PAGES)
-    // Pages that it has of a lost epoch, and that no epoch after its return will speak of.
+    // Zero some pages that the backup has from the lost checkpoint. No later checkpoint has them.
     region.buffer.fill(0, 0, 100 * PAGE)
     expect((await replicate({ primary })).by).toEqual([])
   }

@@ -1,10 +1,10 @@
-/** A region far larger than the copies that its primary keeps. */
+/** Tests a region that is far larger than the page copies that its primary keeps. */
 import { setImmediate as turn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { createBackup, createPrimary, createRegion, JOIN_PAGES_MAX } from '../src/index.ts'
 import { channelPair, PAGE } from './kit/cluster.ts'
 
-/** 64 MiB, twice what is always copied. */
+/** This is 64 MiB, twice the size that is always copied. */
 const PAGES = 16_384
 
 it.each([{ mayBlock: false, tier: 'hash' }, { mayBlock: true }] as const)(

@@ -1,9 +1,8 @@
 /**
- * Memory is looked through, copied, hashed, encoded and written on other threads than that of the
- * event loop.
+ * Tests that memory is scanned, copied, hashed, encoded and written off the event loop's thread.
  *
- * While all threads of the pool are held, each such call must stand still without having done
- * anything, and the event loop must go on. So the machine's speed and load do not matter.
+ * While all threads of the pool are blocked, each such call must stay pending and have no effect,
+ * and the event loop must keep running. So the machine's speed and load do not matter.
  */
 import { execFileSync } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
@@ -17,7 +16,7 @@ import { bringInSync, channelPair, nextEvent, PAGE } from './kit/cluster.ts'
 import { closeReplica, createReplica, OPTIONS } from './native-replica.ts'
 
 const BYTES = 64 * PAGE
-/** Threads of libuv's pool. */
+/** The number of threads in libuv's pool. */
 const THREADS = Number(process.env['UV_THREADPOOL_SIZE'] ?? 4)
 const TURNS = 100
 
@@ -34,7 +33,7 @@ beforeEach(async () => {
   execFileSync('mkfifo', [fifo])
 })
 
-/** Occupies every thread of the pool: to open a pipe for reading waits for who writes. */
+/** Blocks every thread of the pool in opening a FIFO that has no writer. Returns the release. */
 function holdPool(): () => Promise<void> {
   const held = Promise.all(Array.from({ length: THREADS }, () => open(fifo, 'r')))
   return async () => {
@@ -44,7 +43,7 @@ function holdPool(): () => Promise<void> {
   }
 }
 
-/** `check` looks at what the call must not have done yet. */
+/** Asserts that `work` waits for the pool. `check` asserts that it has had no effect yet. */
 async function expectBeside<T>(
   name: string,
   work: () => Promise<T>,
@@ -140,7 +139,7 @@ describe('the event loop goes on during', () => {
     await expectBeside('start', () => primary.start())
     const pair = channelPair('b')
     primary.attach(pair.opener)
-    // What its region holds is not hashed before, when it was made.
+    // The backup did not hash its region when it was created.
     expect(() => backup.hashes()).toThrow(expect.objectContaining({ code: 'ERR_RAM_ORDER' }))
     const hashes = await other.hashPages()
     await expectBeside('attach', () => backup.attach(pair.acceptor), holds(3))
@@ -174,7 +173,7 @@ describe('with mayBlock', () => {
     await bringInSync({ primary })
     region.buffer[0] = 1
     const small = await primary.beginEpoch()
-    await small.capture() // a tier that compares always needs one
+    await small.capture() // A comparing tier always needs a pool thread.
     const release = holdPool()
     const { by } = await (await small.seal()).acknowledged
     await release()

@@ -25,7 +25,7 @@ describe('the sender of fills', () => {
     expect(isDone).toBe(false)
     expect(messages.map(({ byteLength }) => byteLength)).toEqual(messages.map(() => 100))
     const other = createMemoryChannelPair()
-    await sender.send(other.opener, new Uint8Array(100)) // each channel by itself
+    await sender.send(other.opener, new Uint8Array(100)) // Each channel has its own limit.
     pair.resume()
     await sent
     await pair.opener.flush()

@@ -1,4 +1,4 @@
-/** Damaged, forged and random frames against a real backup: none changes what is applied. */
+/** Sends damaged, forged and random frames to a real backup. None may change its applied image. */
 import { zstdCompressSync } from 'node:zlib'
 import type { BulkChannel, BulkMessage, NodeId } from '@mycelium/interface'
 import { createMemoryChannelPair } from '@mycelium/interface/testing'
@@ -23,7 +23,7 @@ const RANDOM_PAYLOADS = 1_500
 
 type Encodable = Parameters<typeof encodeMessage>[0]
 
-/** A primary made of raw messages, and the backup at the other end. */
+/** A fake primary that sends raw messages, and the real backup that receives them. */
 class RawPrimary implements AsyncDisposable {
   readonly addon: RamAddon = loadAddon()
   readonly side = makeBackup('b', BYTES)
@@ -82,9 +82,9 @@ class RawPrimary implements AsyncDisposable {
 }
 
 let raw: RawPrimary
-/** Applied before each test, by a fill of nothing and one epoch. */
+/** The version that is applied before each test, by an empty fill and one checkpoint. */
 let first: Version
-/** The next epoch, as it should be: a difference. */
+/** The valid next checkpoint, which is encoded as a delta. */
 let epoch: { readonly chunk: EncodedChunk; readonly hashes: Uint8Array; footer: FooterMessage }
 let before: { readonly image: Uint8Array; readonly hashes: Uint8Array }
 
@@ -109,7 +109,7 @@ beforeEach(async () => {
   await raw.send(head(chunk, 'chunk', 1))
   await raw.send(raw.encode(footerOf(first)))
   expect(await raw.answer()).toMatchObject({ type: 'ack', counter: 1 })
-  // Zeroes, words, and a whole page.
+  // Change pages in three ways: zeroed, a few words, and entirely.
   bytes.fill(0, 3 * PAGE, 5 * PAGE)
   for (let at = 6 * PAGE; at < 9 * PAGE; at += 600) bytes[at] = 99
   bytes.set(createSeededRandom(1).bytes(PAGE), 25 * PAGE)
@@ -135,7 +135,7 @@ function footerOf({ name, root }: Version): FooterMessage {
   return { type: 'footer', ...address, root, chunkCount: 1, attachment: NO_ATTACHMENT }
 }
 
-/** The chunk as a message of its own. */
+/** Returns a copy of the chunk with a message header. */
 function head(
   { bytes, checksum }: Pick<EncodedChunk, 'bytes' | 'checksum'>,
   type: 'chunk' | 'fill',
@@ -156,7 +156,7 @@ function goodFrames(): readonly [chunk: Uint8Array, hashes: Uint8Array, footer: 
   ]
 }
 
-/** Sends frames after an offer that keeps the image; the last of them must be refused. */
+/** Sends frames after an offer that keeps the image, and returns the code of the refusal. */
 async function codeOf(...frames: readonly Uint8Array[]): Promise<string> {
   await raw.send(raw.offer('resume'))
   for (const frame of frames) await raw.send(frame)
@@ -232,7 +232,7 @@ describe('a frame is refused and changes nothing', () => {
       ['ERR_RAM_IMAGE', [chunk, forged({ root: 1n })]],
       ['ERR_RAM_IMAGE', [chunk, hashes, forged({ root: first.root })]],
       ['ERR_RAM_FENCED', [forged({ fencing: 4n })]],
-      // Last: a newer fencing epoch, once seen, is never unseen.
+      // This case comes last, because the backup never forgets a newer fencing epoch.
       ['ERR_RAM_ORDER', [chunk, forged({ fencing: 6n })]],
     ]
     for (const [index, [code, frames]] of cases.entries()) {
@@ -258,7 +258,7 @@ describe('a frame is refused and changes nothing', () => {
       const chunk = new Uint8Array(HEAD_BYTES + bytes.byteLength)
       chunk.set(bytes, HEAD_BYTES)
       const checksum = raw.addon.hash64(bytes)
-      // Whatever the addon lets pass does not give the image that the footer announces.
+      // Even if the addon accepts the payload, the image will not match the footer's root.
       const footer = raw.encode({ ...epoch.footer, root: epoch.footer.root ^ 1n })
       const code = await codeOf(head({ bytes: chunk, checksum }, 'chunk', 2), footer)
       outcomes.set(code, (outcomes.get(code) ?? 0) + 1)

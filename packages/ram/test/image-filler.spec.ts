@@ -10,7 +10,7 @@ import {
   PAGES,
 } from './native-replica.ts'
 
-/** One page in each chunk. */
+/** Each chunk has room for one page. */
 const CHUNK_BYTES = 2 * 4096
 
 let replica: NativeReplica
@@ -59,7 +59,7 @@ describe('the filler of an image', () => {
   it('lets at most so many wait', async () => {
     let added = 0
     const adding: Promise<void>[] = []
-    // The first is at work at once.
+    // The first fill starts at once and does not wait in the queue.
     for (let index = 0; index <= FILLS_WAITING_MAX; index++) {
       const fill = fillOf(index)
       adding.push(
@@ -86,7 +86,7 @@ describe('the filler of an image', () => {
     const { imageBytes, bytes } = replica
     expect(Buffer.compare(imageBytes.subarray(0, 4096), bytes.subarray(0, 4096))).toBe(0)
     expect(imageBytes.subarray(4096).every((byte) => byte === 0)).toBe(true)
-    await add(fillOf(1)) // and goes on
+    await add(fillOf(1)) // The filler keeps working.
     await filler.idle()
     expect(imageBytes[4096]).toBe(2)
     expect(failures).toHaveLength(1)

@@ -18,7 +18,7 @@ let chunk: EncodedChunk
 let root: bigint
 let payload: Uint8Array
 
-/** Page 2 is to become ones; the image still holds zeroes. */
+/** Prepare a chunk that fills page 2 with ones. The image still holds zeroes. */
 beforeEach(async () => {
   replica = await createReplica()
   const { bytes, source } = replica
@@ -32,7 +32,7 @@ beforeEach(async () => {
 })
 afterEach(() => closeReplica(replica))
 
-/** The pages that are not zero. */
+/** Returns a bitmap of the non-zero pages. */
 function bitmapOf(bytes: Uint8Array): Uint8Array {
   const set = new Uint8Array(PAGES / 8)
   bytes.forEach((byte, at) => {
@@ -82,7 +82,7 @@ describe('the native image', () => {
     await expect(image.fill([damaged, first])).rejects.toMatchObject(refused)
     expect(isUntouched()).toBe(true)
     await expect(image.fill([first, damaged, ...rest])).rejects.toMatchObject(refused)
-    expect(pagesOf(bitmapOf(imageBytes))).toEqual([2]) // what came before it
+    expect(pagesOf(bitmapOf(imageBytes))).toEqual([2]) // The earlier chunk was applied.
     expect((await image.fill([second, ...rest])).root).toBe(last)
     expect(image.root).toBe(last)
     expect(Buffer.compare(imageBytes, bytes)).toBe(0)

@@ -1,3 +1,4 @@
+/** Tests the errors for invalid arguments and for calls in the wrong order. */
 import type { BulkChannel, NodeId } from '@mycelium/interface'
 import { createMemoryChannelPair } from '@mycelium/interface/testing'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -147,7 +148,7 @@ describe('a primary', () => {
     await expect(epoch.hash()).rejects.toMatchObject(order)
     await expect(epoch.seal()).rejects.toMatchObject(order)
     const given = await primary.beginEpoch()
-    epoch.abandon() // of no effect on the one after it
+    epoch.abandon() // This does not affect the next checkpoint.
     await expect(primary.beginEpoch()).rejects.toMatchObject(order)
     given.abandon()
     await expect(given.seal()).rejects.toMatchObject(order)

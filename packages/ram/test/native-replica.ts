@@ -24,7 +24,7 @@ export interface NativeReplica {
   readonly image: NativeImage
 }
 
-/** Pages of the memories of tests: some host pages of 64 KiB, and a bitmap with a partial byte. */
+/** The size of test memories. It spans several 64 KiB host pages. */
 export const PAGES: number = 16 * 9
 
 export async function createReplica(pages: number = PAGES): Promise<NativeReplica> {
@@ -55,7 +55,7 @@ export function closeReplica({ memory, tracker, source, imageMemory, image }: Na
   imageMemory.close()
 }
 
-/** Stages what a chunk carries. Resolves to its number of pages. */
+/** Stages a chunk's pages, and resolves to their number. */
 export async function stageChunk(
   { addon, image }: NativeReplica,
   chunk: EncodedChunk,
@@ -64,7 +64,7 @@ export async function stageChunk(
   return pages
 }
 
-/** Brings the image up to the seed. */
+/** Seeds the source, and copies its pages into the image. */
 export async function fill(
   replica: NativeReplica,
   options: EncodeOptions = OPTIONS,
@@ -80,7 +80,7 @@ export async function fill(
   await replica.image.apply(replica.source.root)
 }
 
-/** One epoch, from capture to apply. Resolves to what `encode` gave. */
+/** Replicates one checkpoint from capture to apply, and resolves to the result of `encode`. */
 export async function runEpoch(
   replica: NativeReplica,
   options: EncodeOptions = OPTIONS,
@@ -100,7 +100,7 @@ export function pagesOf(bitmap: Uint8Array): number[] {
   return pages
 }
 
-/** mulberry32: small and seeded. */
+/** Creates a seeded random number generator (mulberry32). */
 export function createGenerator(seed: number): (end: number) => number {
   let state = seed
   return (end) => {

@@ -1,3 +1,4 @@
+/** Tests how the package behaves when its native addon is missing. */
 import { execFile } from 'node:child_process'
 import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -7,7 +8,7 @@ import { expect, it } from 'vitest'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 
-/** What a program sees that has the package, and no addon beside it. */
+/** A program that reports the errors of a copy of the package without the addon. */
 const PROGRAM = `
 import * as ram from './src/index.ts'
 
@@ -31,7 +32,7 @@ console.log(JSON.stringify({ exports: Object.keys(ram), codes, name }))
 
 it('can be imported without the addon, and says what it tried at the first call', async () => {
   await mkdir(join(root, 'build'), { recursive: true })
-  // Below the package, so that its dependencies are found.
+  // The copy must be inside the package, so that its dependencies are found.
   const folder = await mkdtemp(join(root, 'build', 'no-addon-'))
   try {
     await cp(join(root, 'src'), join(folder, 'src'), { recursive: true })

@@ -18,7 +18,7 @@ import {
 } from './kit/cluster.ts'
 
 const BYTES = 256 * PAGE
-/** More than may travel with a joining epoch: it is filled in the background first. */
+/** This is too large for a joining checkpoint, so the backup is first filled in the background. */
 const LARGE = 2 * JOIN_PAGES_MAX * PAGE
 
 const open: AsyncDisposable[] = []

@@ -1,4 +1,4 @@
-/** The README's tables say what the code does. */
+/** Checks the README's tables against the code. */
 import { readFileSync } from 'node:fs'
 import { CodedError } from '@mycelium/interface'
 import { describe, expect, it } from 'vitest'
@@ -9,7 +9,7 @@ import * as ram from '../src/index.ts'
 const read = (file: string): string => readFileSync(new URL(`../${file}`, import.meta.url), 'utf8')
 const readme = read('README.md')
 
-/** Cells of the tables of a chapter, without their heads. */
+/** Returns the cells of a chapter's tables, without their header rows. */
 function tableOf(chapter: string): string[][] {
   const [, text = ''] = readme.split(`\n## ${chapter}\n`)
   const [body = ''] = text.split('\n## ')

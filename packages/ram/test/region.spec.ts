@@ -8,7 +8,7 @@ describe('the boottime clock', () => {
     const uptimeMs = (): number => Number(readFileSync('/proc/uptime', 'utf8').split(' ')[0]) * 1e3
     const before = uptimeMs()
     const now = clock.now()
-    // In hundredths of a second, cut off.
+    // The uptime is truncated to hundredths of a second.
     expect(now).toBeGreaterThanOrEqual(before)
     expect(now).toBeLessThan(uptimeMs() + 10)
     expect(Math.abs(clock.unixMs() - Date.now())).toBeLessThan(10_000)

@@ -22,7 +22,7 @@ const BYTES = 512 * PAGE
 const PRIMARY = 'primary' as NodeId
 const BACKUP = 'backup' as NodeId
 const PURPOSE = 'ram/example/1'
-/** Minutes, so that only the test's own clock ends anything. */
+/** The timeouts are minutes long, so that only the test's clock triggers them. */
 const PATIENT = {
   graceMs: 600_000,
   silenceMs: 200_000,
@@ -30,11 +30,11 @@ const PATIENT = {
   backoffMs: 1,
   backoffMsMax: 4,
 }
-/** Larger than what the sockets and channels may hold on their way. */
+/** The channels' buffer limits, which exceed the data that may be in flight. */
 const ROOM = { bufferBytesMax: 2 ** 22, messageBytesMax: 2 ** 21 }
 
 interface Wiring {
-  /** Of the primary, which opens. */
+  /** The primary's provider, which opens the channels. */
   readonly near: BulkChannelProvider & Startable
   readonly far: BulkChannelProvider & Startable
   readonly cable: Cable
@@ -52,7 +52,7 @@ async function wireUnix(): Promise<Wiring> {
   const clock = new JumpingClock()
   const deps = { clock, random: createSystemRandom() }
   const init = { ...PATIENT, ...ROOM }
-  // A folder for each, and a cable from the one to the other.
+  // Each side has its own directory, and a cable connects them.
   const near = createUnixChannels(deps, { ...init, local: PRIMARY, folder: folders[0] })
   const far = createUnixChannels(deps, { ...init, local: BACKUP, folder: folders[1] })
   for (const channels of [near, far]) {
@@ -111,7 +111,7 @@ for (const [name, wire] of [
         region.close()
       })
       const accepted = wiring.far.accept('ram/')[Symbol.asyncIterator]()
-      /** A new session. */
+      /** Opens a new session. */
       const connect = async (): Promise<readonly [BulkChannel, BulkChannel]> => {
         const [near, far] = await Promise.all([wiring.near.open(BACKUP, PURPOSE), accepted.next()])
         if (far.done === true) throw new Error('no channel was accepted')

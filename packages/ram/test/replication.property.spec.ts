@@ -1,3 +1,4 @@
+/** Tests replication under random writes, checkpoints, channel losses and stops. */
 import type { Clock } from '@mycelium/interface'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -31,7 +32,7 @@ type Action =
   | { readonly type: 'lose' | 'return' | 'restart' | 'swap'; readonly backup: number }
   | { readonly type: 'turns'; readonly count: number }
 
-/** Long ones: a loss in the middle of something needs a middle. */
+/** Scripts are long, so that losses can hit operations in progress. */
 const SCRIPT = { minLength: 30, maxLength: 60, size: 'max' } as const
 
 const backup = fc.nat(BACKUPS - 1)
@@ -66,7 +67,9 @@ const turn = (): Promise<void> =>
     setImmediate(resolve)
   })
 
-/** A primary and two backups that compare whatever they apply with the image of that moment. */
+/**
+ * A primary and two backups, which compare each applied checkpoint with the memory at its capture.
+ */
 class Scene implements AsyncDisposable {
   readonly side: PrimarySide
   readonly others: BackupSide[] = []
@@ -92,7 +95,7 @@ class Scene implements AsyncDisposable {
     this.others[index] = other
   }
 
-  /** Within the call of a backup, before it acknowledges. */
+  /** Checks an applied checkpoint, before the backup acknowledges it. */
   #check({ region }: BackupSide, { version, mismatchPages }: AppliedEpoch): void {
     const { counter } = version.name
     const moment = this.#moments.get(counter)
@@ -148,7 +151,7 @@ class Scene implements AsyncDisposable {
   async return(index: number): Promise<void> {
     const other = this.others[index]
     if (other === undefined) return
-    // What was lost is told in a later turn.
+    // A loss is reported in a later turn.
     while (this.side.primary.backups().some(({ id }) => id === other.id)) {
       if (this.#lose[index] === undefined) return
       this.#lose[index]?.()
@@ -206,7 +209,7 @@ describe('random writes, epochs and losses', () => {
 describe('stopping at any moment', () => {
   const moments = Array.from({ length: 60 }, (_, index) => index)
 
-  /** Runs until after `delay` turns of promises, then stops both sides. */
+  /** Replicates for `delay` microtask turns, and then stops both sides. */
   async function run(delay: number, order: number): Promise<void> {
     const side = await startPrimary(BYTES)
     const other = makeBackup('b', BYTES)
@@ -276,7 +279,7 @@ describe('stopping at any moment', () => {
 
   it('does not wait for a backup that reads nothing', async () => {
     using region = createRegion({ bytes: BYTES })
-    // Whatever is to happen later happens at once.
+    // This clock fires every timer at once.
     const clock: Clock = {
       now: () => 0,
       unixMs: () => 0,
@@ -299,7 +302,7 @@ describe('stopping at any moment', () => {
     primary.addEventListener('acknowledged', ({ detail }) => events.push(detail))
     await primary.stop()
     expect(pair.opener.state).toBe('closed')
-    // Nobody has said that it holds the epoch, so that nothing may be shown for it.
+    // No backup has acknowledged the checkpoint, so its output must not be released.
     expect(events).toEqual([])
     expect(primary.stats().lastAcknowledged).toEqual(lastAcknowledged)
     await expect(acknowledged).rejects.toMatchObject({ code: 'ERR_RAM_CLOSED' })

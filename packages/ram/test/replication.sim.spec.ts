@@ -1,11 +1,12 @@
+/** Runs the replication simulation, and checks that it covers the rare events. */
 import { runSeeds } from '@mycelium/simulator'
 import { expect, it } from 'vitest'
 import * as replication from '../sim/replication.sim.ts'
 
-/** Enough to see all that is rare. `npm run sim -- ram` runs more. */
+/** These seeds cover all rare events. `npm run sim -- ram` runs more. */
 const SEEDS = 60
 
-/** A run that never saw one of these has not tested it. */
+/** The rare events that the seeds must cover. */
 const RARE = [
   'dropped: ERR_RAM_ORDER',
   'dropped: ERR_RAM_REFUSED',

@@ -18,7 +18,7 @@ import {
 } from './kit/cluster.ts'
 
 const BYTES = 256 * PAGE
-/** More than may travel with a joining epoch: it is filled in the background first. */
+/** This is too large for a joining checkpoint, so the backup is first filled in the background. */
 const LARGE = 2 * JOIN_PAGES_MAX * PAGE
 
 const open: AsyncDisposable[] = []
@@ -233,7 +233,7 @@ describe('a backup that returns', () => {
     await bringInSync(side)
     await expectSame(side, other)
     const sentBytes = side.primary.stats().sentBytes - before
-    // Two pages with their heads, out of 1 MiB.
+    // Only two pages and their headers are sent, out of 1 MiB.
     expect(sentBytes).toBeGreaterThan(PAGE)
     expect(sentBytes).toBeLessThan(4 * PAGE)
   })
@@ -313,7 +313,7 @@ describe('a loss', () => {
     await bringInSync(side)
     const lost: unknown[] = []
     side.primary.addEventListener('backup:lost', ({ detail }) => {
-      // Within the event: what still waits for room in the old channel fails after it.
+      // Reconnect inside the event, before the sends that wait on the old channel fail.
       if (lost.push(detail) === 1) void connect(side, other)
     })
     stampPages(side.region, 0, JOIN_PAGES_MAX)

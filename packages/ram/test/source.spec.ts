@@ -76,7 +76,7 @@ describe('the native source', () => {
     expect(chunks.map(({ pages }) => pages)).toEqual([3])
     const chunk = chunks[0]?.bytes ?? new Uint8Array()
     expect(chunk.subarray(0, addon.chunkHeadBytes).every((byte) => byte === 0)).toBe(true)
-    // A zero run, a difference of one word, and what is left.
+    // Expect a run of zero pages, a delta of one word, and the rest compressed.
     expect(encoded).toEqual({ zero: 8, words: 21, raw: 0, lz4: expect.any(Number) })
     const payloadBytes = chunk.length - addon.chunkHeadBytes
     expect(encoded.zero + encoded.words + encoded.lz4).toBe(payloadBytes)

@@ -1,3 +1,4 @@
+/** Tests pages that are written while a checkpoint is in flight. */
 import { expect, it, onTestFinished } from 'vitest'
 import {
   bringInSync,
@@ -25,7 +26,7 @@ it('what is written while an epoch travels counts once, and is part of the next'
   stampPages(region, 0, 30)
   await primary.stage()
   expect(primary.stats().waitingPages, 'without an epoch on its way').toBe(0)
-  // It is sealed, and its footer does not leave.
+  // The checkpoint is sealed, but its footer is blocked.
   const stuck = Promise.withResolvers<void>()
   const isSending = Promise.withResolvers<void>()
   const send = opener.send.bind(opener)

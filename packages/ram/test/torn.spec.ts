@@ -1,4 +1,4 @@
-/** A checkpoint is the image of one moment, if nobody writes before it has resolved. */
+/** Tests that a checkpoint is a consistent snapshot if nothing writes until it has resolved. */
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { afterEach, beforeEach, expect, it } from 'vitest'
@@ -8,7 +8,7 @@ import { bringInSync, connect, makeBackup, PAGE, replicate, startPrimary } from 
 const PAGES = 64
 const BYTES = PAGES * PAGE
 const CHECKPOINTS = 100
-/** Far more than it takes to catch the writer in the middle: the first few do. */
+/** The limit on attempts to catch the writer in mid-write. The first few usually succeed. */
 const ATTEMPTS_MAX = 2_000
 
 const RUN = 0
@@ -22,8 +22,7 @@ let worker: Worker
 let state: Int32Array<SharedArrayBuffer>
 
 beforeEach(async () => {
-  // The worker writes through a mapping of its own, which is not the one that is tracked: a tier
-  // that looks at the memory itself finds what it wrote all the same.
+  // The worker writes through its own untracked mapping, so use a tier that reads the memory.
   side = await startPrimary(BYTES, { tier: 'hash' })
   other = makeBackup('b', BYTES)
   await connect(side, other)
@@ -56,7 +55,7 @@ function resume(): void {
   Atomics.notify(state, 0)
 }
 
-/** All stamps in the image of the backup. */
+/** Returns all stamps in the backup's image. */
 function stamps(): Set<number> {
   const view = new DataView(other.region.buffer.buffer)
   const found = new Set<number>()

@@ -34,7 +34,7 @@ function createMemory(): NativeMemory {
   return memory
 }
 
-/** A child that has mapped the memory. Killed at the end of the test. */
+/** Starts a child that maps the memory. It is killed when the test ends. */
 async function startWriter(
   memory: NativeMemory,
   env: NodeJS.ProcessEnv = {},
@@ -66,7 +66,7 @@ async function open(memory: NativeMemory, options: NativeTrackerOptions): Promis
   return tracker
 }
 
-/** Skips the test on a machine where no tracker of tier `async` can be had, with the reason. */
+/** Skips the test, with the reason, if the tier `async` is unavailable on this machine. */
 function needAsync({ tier, rejected }: NativeTracker, skip: TestContext['skip']): void {
   const reasons = rejected.map(({ reason }) => reason).join('; ')
   skip(tier !== 'async', `tier async cannot be had here: ${reasons}`)

@@ -32,7 +32,7 @@ async function openTracker(
   return tracker
 }
 
-/** Why a tier cannot serve on this machine, or nothing if it can. */
+/** Returns why a tier is unavailable on this machine, or undefined if it works. */
 async function refusal(tier: (typeof TIERS)[number]): Promise<string | undefined> {
   try {
     const tracker = await openTracker(createMemory().memory, tier)
@@ -156,7 +156,7 @@ describe('native tracker', () => {
     await expect(tracker.scan()).rejects.toMatchObject({ code: 'ERR_RAM_BUSY' })
     tracker.close()
     tracker.close()
-    await scan // work at hand ends as if nothing had happened
+    await scan // A scan in progress completes normally.
     await expect(tracker.scan()).rejects.toMatchObject({ code: 'ERR_RAM_CLOSED' })
   })
 
@@ -181,7 +181,7 @@ describe('native tracker', () => {
       /^options\.method/,
     )
     expect(() => addon.openTracker(memory, { method: 'shim' })).toThrow(/^options/)
-    // A process that cannot exist: numbers end at 2^22.
+    // This process cannot exist, because pids end at 2^22.
     await expect(addon.openTracker(memory, { pid: 2 ** 30 })).rejects.toMatchObject({
       code: 'ESRCH',
       syscall: 'pidfd_open',

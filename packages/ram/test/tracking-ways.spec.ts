@@ -1,3 +1,4 @@
+/** Tests replication with each tier of dirty page tracking. */
 import { fstatSync } from 'node:fs'
 import { afterEach, describe, expect, it } from 'vitest'
 import {

@@ -8,7 +8,7 @@ import { decodeMessage, type RamMessage } from '../src/wire.ts'
 import { testHash } from './kit/hash.ts'
 import { encodeAny, PAGE, REGION_BYTES, samples } from './kit/messages.ts'
 
-/** Inputs to the decoder in all; one in ten thousand of them is read from scratch again. */
+/** The total number of inputs to the decoder. One in ten thousand is checked to stay unmodified. */
 const FUZZ_INPUTS = searchSize(120_000, 1_200_000)
 const FUZZ_SEED = 20_260
 
@@ -115,7 +115,7 @@ describe('the wire format', () => {
       if (message !== undefined) checkInside(message, input)
       if (before !== undefined) expect(input).toEqual(before)
     }
-    // A fuzzer whose inputs are all refused at the first check has tested only that.
+    // Require both outcomes: if every input failed the first check, nothing else would be tested.
     expect(counts.read).toBeGreaterThan(FUZZ_INPUTS / 20)
     expect(counts.refused).toBeGreaterThan(FUZZ_INPUTS / 2)
   })
@@ -136,7 +136,7 @@ function readOrRefuse(
   }
 }
 
-/** What was read lies within the input and the bounds. */
+/** Asserts that a decoded message lies within the input and the size limits. */
 function checkInside(message: RamMessage, input: Uint8Array): void {
   let length = 0
   if (message.type === 'chunk' || message.type === 'fill') length = message.payload.byteLength
@@ -157,7 +157,7 @@ interface Random {
   bytes(length: number): Uint8Array
 }
 
-/** One of: flipped bits, a cut, an extension, noise, a hostile number in a field. */
+/** Damages a message by bit flips, truncation, extension, noise or an extreme value in a field. */
 function damage(seed: Uint8Array, random: Random): Uint8Array {
   const way = random.below(8)
   if (way === 0) return random.bytes(random.below(200))
@@ -172,7 +172,7 @@ function damage(seed: Uint8Array, random: Random): Uint8Array {
     return bytes
   }
   const view = new DataView(bytes.buffer)
-  // The rest has right checksums: only what is behind them stands between it and the caller.
+  // The remaining cases get valid checksums, so that they reach the later checks.
   for (let changes = random.below(3); changes >= 0; changes--) {
     const at = random.below(bytes.byteLength)
     if (way === 4) bytes[at] = random.below(256)

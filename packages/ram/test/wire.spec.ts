@@ -15,7 +15,7 @@ import { ADDRESS, encodeAny, pagesMessage, REGION_BYTES, samples, VERSION } from
 const decode = (bytes: Uint8Array): RamMessage => decodeMessage(bytes, REGION_BYTES, testHash)
 const view = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset)
 
-/** Changes a message and makes its checksums right again: what a hostile sender would do. */
+/** Changes a message and repairs its checksums, as a hostile sender would. */
 function forge(message: RamMessage, change: (bytes: DataView) => void): Uint8Array {
   const bytes = encodeAny(message, testHash)
   change(view(bytes))

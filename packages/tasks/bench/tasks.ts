@@ -10,12 +10,12 @@ import { createTaskRunner, loadTaskModule } from '../src/index.ts'
 import { SUM } from '../test/kit/wasm.ts'
 
 const TASKS = 1_000
-/** Under way at the same time. */
+/** The number of concurrent tasks. */
 const AT_A_TIME = 32
 const SAMPLES = 7
 const INPUTS_BYTES = [64, 16_384] as const
 
-/** The same sum, in JavaScript. */
+/** A worker that computes the same sum in JavaScript. */
 const PLAIN = `
 const { parentPort } = require('node:worker_threads')
 parentPort.on('message', ({ id, input }) => {
@@ -26,7 +26,7 @@ parentPort.on('message', ({ id, input }) => {
 
 type Compute = (input: Uint8Array) => Promise<number>
 
-/** Tasks per second. */
+/** Measures tasks per second. */
 async function measure(compute: Compute, input: Uint8Array): Promise<number> {
   const expected = input.reduce((sum, byte) => sum + byte, 0)
   let left = TASKS
@@ -76,7 +76,7 @@ export async function bench(): Promise<readonly object[]> {
     const input = Uint8Array.from({ length: bytes }, (_, at) => at % 251)
     const ours: number[] = []
     const peer: number[] = []
-    await measure(task, input) // both are warm when it counts
+    await measure(task, input) // Warm up both before measuring.
     await measure(plain, input)
     for (let sample = 0; sample < SAMPLES; sample++) {
       ours.push(await measure(task, input))

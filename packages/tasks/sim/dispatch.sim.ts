@@ -73,7 +73,7 @@ class Judge {
       const offer = { slots, capabilities, specialties, memoryPagesMax }
       this.#offers.set(node, { ...offer, inputBytesMax: 1_000, timeoutMsMax: 5_000 })
     }
-    // One that can do all of it: so that what is asked of the calm can be done.
+    // Give one worker every capability, so that all tasks can run once the faults end.
     const all = this.#offers.get(NODES[0] as NodeId) as WorkerOffer
     this.#offers.set(NODES[0] as NodeId, { ...all, capabilities: CAPABILITIES })
     for (const node of NODES) this.connect(node)
@@ -98,7 +98,7 @@ class Judge {
     this.#input({ type: 'connected', worker: id, node })
   }
 
-  /** Some worker that is alive. */
+  /** Returns a random live worker. */
   anyWorker(): SimWorker | undefined {
     const alive = [...this.#workers.values()].filter(({ isOver }) => !isOver)
     return alive[this.#world.random.below(Math.max(1, alive.length))]
@@ -191,7 +191,7 @@ class Judge {
       assert.equal(isTrap, task.nature === 'traps', `task ${id}: ${JSON.stringify(answer)}`)
       if (answer.type === 'output') assert.equal(answer.output[0], id % 251, 'of another task')
     }
-    // Who had it was busy with others for all that time.
+    // The one worker that had the task was busy with other tasks all that time.
     if (end.type === 'unplaced') assert.ok(task.had.length <= 1)
   }
 }
@@ -206,7 +206,7 @@ function makeTask({ random }: World, areFaultsOver: boolean): SimTask {
   const program = random.below(80)
   const demand: TaskDemand = {
     module: `m${program}`,
-    // Some of 8 MiB, so that shelves are full.
+    // Some modules have 8 MiB, so that module caches fill up.
     moduleBytes: program % 10 === 0 ? 8 * 1024 * 1024 : 1_000,
     inputBytes: random.below(1_000),
     memoryPagesMax: random.below(100),
@@ -220,14 +220,17 @@ function makeTask({ random }: World, areFaultsOver: boolean): SimTask {
   return { demand, nature, had: [], end: undefined }
 }
 
-/** One seed. @throws {AssertionError} what must hold does not */
+/**
+ * Simulates one seed.
+ * @throws {AssertionError} if an invariant is violated
+ */
 export function simulate(seed: number): SimulationResult {
   const world = createWorld({ seed })
   const { clock, random } = world
   const judge = new Judge(world)
   for (let task = 1; task <= TASKS_DURING_FAULTS; task++) {
     const at = random.below(FAULTS_END_MS)
-    // On some seeds more at once than there is room for.
+    // Some seeds submit more tasks at once than there is room for.
     const isRush = seed % 4 === 0 && task > TASKS_DURING_FAULTS / 2
     clock.schedule(isRush ? FAULTS_END_MS / 2 : at, () => {
       judge.submit(task, makeTask(world, false))

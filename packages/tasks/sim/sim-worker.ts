@@ -11,19 +11,19 @@ import type {
 } from '../src/core/dispatch-types.ts'
 import { ModuleCache } from '../src/core/module-cache.ts'
 
-/** What a worker is told, with the task itself. */
+/** A message to a worker. An assignment includes the task's demand. */
 export type Told =
   | (Extract<DispatchEffect, { type: 'assign' }> & { readonly demand: TaskDemand })
   | Extract<DispatchEffect, { type: 'withdraw' | 'ping' }>
 
-/** What a worker says, without its number. */
+/** A message from a worker, without the worker's number. */
 type Said = DispatchInput extends infer Input
   ? Input extends { readonly worker: number }
     ? Omit<Input, 'worker'>
     : never
   : never
 
-/** What a task does to whoever computes it. */
+/** How a task behaves on the worker that runs it. */
 export type Nature = 'good' | 'traps' | 'kills'
 
 export interface SimWorkerInit {
@@ -32,18 +32,18 @@ export interface SimWorkerInit {
   readonly offer: WorkerOffer
   readonly areFaultsOver: () => boolean
   readonly natureOf: (task: number) => Nature
-  /** Reaches the dispatcher, as long as the channel lives. */
+  /** Delivers an input to the dispatcher while the channel is open. */
   readonly hear: (input: DispatchInput) => void
   readonly onDeath: () => void
 }
 
 interface Run {
   readonly cancel: () => void
-  /** It answers neither the task nor its withdrawal. */
+  /** If true, the worker responds to neither the task nor its withdrawal. */
   readonly isKept: boolean
 }
 
-/** Both ends of one channel in between: messages are late, in order, and gone with the channel. */
+/** A simulated worker and its channel. Messages are delayed, ordered, and lost with the channel. */
 export class SimWorker {
   readonly #world: World
   readonly #init: SimWorkerInit
@@ -74,7 +74,7 @@ export class SimWorker {
     this.#deliver('here', () => this.#receive(told))
   }
 
-  /** The process dies; who is at the other end learns of it soon, or only by its silence. */
+  /** Crashes the worker. The dispatcher either learns of it soon, or notices only the silence. */
   die(): void {
     if (this.#isOver) return
     const { clock, random, coverage } = this.#world
@@ -88,13 +88,13 @@ export class SimWorker {
     onDeath()
   }
 
-  /** Hears and says nothing for so long; then all of it at once. */
+  /** Delays all messages in both directions for `ms`, and then delivers them at once. */
   freeze(ms: number): void {
     this.#world.coverage.hit('frozen')
     this.#frozenUntil = this.#world.clock.now() + ms
   }
 
-  /** The channel is over. */
+  /** Closes the channel and cancels all running tasks. */
   drop(): void {
     this.#isOver = true
     for (const { cancel } of this.#runs.values()) cancel()
@@ -107,7 +107,7 @@ export class SimWorker {
         return this.#say({ type: 'pong', nonce: told.nonce })
       case 'withdraw': {
         const run = this.#runs.get(told.assignment)
-        if (run === undefined || run.isKept) return // answered already, or it never will be
+        if (run === undefined || run.isKept) return // It has responded already, or never will.
         run.cancel()
         const answer = { type: 'failure', code: 'ERR_TASKS_WITHDRAWN', why: '' } as const
         return this.#answer(told.assignment, answer)

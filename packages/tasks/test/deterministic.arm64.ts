@@ -1,3 +1,4 @@
+/** Checks under arm64 emulation that deterministic modules compute the same bytes as on x64. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { makeDeterministic } from '../src/core/deterministic.ts'

@@ -1,10 +1,11 @@
+/** Runs the dispatcher simulation, and checks that it covers the rare events. */
 import { runSeeds } from '@mycelium/simulator'
 import { expect, it } from 'vitest'
 import * as dispatch from '../sim/dispatch.sim.ts'
 
 it('100 seeds: every task settles once, and no worker is over its places', async () => {
   const { coverage } = await runSeeds(dispatch, { packageName: 'tasks', seeds: 100 })
-  // A run that saw none of these has not tested them.
+  // The seeds must cover all of these events.
   for (const event of [
     'answered twice',
     'cancelled',

@@ -20,7 +20,7 @@ function pairOf(messageBytesMax = 16): Pair {
   return { near, far, channels } as Pair
 }
 
-/** Reads so many frames; then the reader goes on. */
+/** Returns the first `count` frames. The reader keeps running afterwards. */
 async function take(frames: FrameChannel, count: number): Promise<readonly Uint8Array[]> {
   const taken: Uint8Array[] = []
   const all = Promise.withResolvers<void>()

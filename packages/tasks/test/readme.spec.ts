@@ -1,4 +1,4 @@
-/** The README's table of limits says what the code does. */
+/** Checks the README's table of limits against the code. */
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import * as constants from '../src/constants.ts'

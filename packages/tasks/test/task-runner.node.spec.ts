@@ -41,7 +41,7 @@ describe('runs a task', () => {
 
   it('in a fresh memory each time, compiled once', async () => {
     const at = i32Const(8)
-    // Adds one to a byte of its memory and gives it.
+    // This task increments a byte of its memory and returns it.
     const counts = loadTaskModule(
       task({
         run: [
@@ -85,8 +85,8 @@ describe('bounds', () => {
     const runner = runnerOf({ memoryPagesMax: 2 })
     const pages = async (max: number): Promise<Uint8Array> =>
       await runner.run(loadTaskModule(task({ run, memory: [0x01, 1, max] })), bytes())
-    expect(await pages(2)).toEqual(bytes(1, 0, 0, 0)) // it had one
-    expect(await pages(1)).toEqual(bytes(255, 255, 255, 255)) // refused
+    expect(await pages(2)).toEqual(bytes(1, 0, 0, 0)) // The previous size was one page.
+    expect(await pages(1)).toEqual(bytes(255, 255, 255, 255)) // Growing was refused.
     await expect(pages(3)).rejects.toMatchObject({
       code: 'ERR_TASKS_LIMIT',
       what: 'memory pages',
@@ -110,7 +110,7 @@ describe('bounds', () => {
   })
 
   it('an input for which the memory of the module has no room', async () => {
-    // One page, the input at 1,024.
+    // The memory has one page, and the input starts at 1,024.
     const runner = runnerOf()
     expect(await runner.run(echo, new Uint8Array(64_512))).toHaveLength(64_512)
     await expect(runner.run(echo, new Uint8Array(64_513))).rejects.toMatchObject({
@@ -134,9 +134,9 @@ describe('bounds', () => {
     const calls = [
       runner.run(endless, bytes(), { signal }),
       runner.run(echo, bytes(1, 2, 3), { signal }),
-      runner.run(echo, bytes(1, 2), { signal }), // five bytes
+      runner.run(echo, bytes(1, 2), { signal }), // This would queue five bytes.
       runner.run(echo, bytes(1), { signal }),
-      runner.run(echo, bytes(), { signal }), // a third
+      runner.run(echo, bytes(), { signal }), // This would be a third queued task.
     ]
     await expect(calls[2]).rejects.toMatchObject({ code: 'ERR_TASKS_QUEUE_FULL' })
     await expect(calls[4]).rejects.toMatchObject({ code: 'ERR_TASKS_QUEUE_FULL' })
@@ -183,7 +183,8 @@ describe('a task that goes wrong', () => {
   })
 
   it('is not what the engine takes', async () => {
-    const module = loadTaskModule(task({ run: i32Const(0) })) // an i32, where an i64 is promised
+    // It returns an i32 instead of the declared i64.
+    const module = loadTaskModule(task({ run: i32Const(0) }))
     await expect(runnerOf().run(module, bytes())).rejects.toMatchObject({
       code: 'ERR_TASKS_MODULE',
     })
@@ -198,7 +199,7 @@ describe('a task that goes wrong', () => {
 describe('a thread', () => {
   it('that dies rejects, and so does one that is gone', async () => {
     const thread = new TaskThread()
-    const nothing = null as never // no job: what the thread runs throws
+    const nothing = null as never // This invalid job makes the thread throw.
     await expect(thread.run(nothing)).rejects.toMatchObject({ code: 'ERR_TASKS_CRASHED' })
     expect(thread.isAlive).toBe(false)
     await expect(thread.run(nothing)).rejects.toMatchObject({ code: 'ERR_TASKS_CRASHED' })
@@ -236,7 +237,7 @@ function dataAt(offset: number): Uint8Array {
   return task({ run: i64Const(0), tail: wasm.section(11, wasm.vector([segment])) })
 }
 
-/** Three functions, of which the last is the start function and loops for ever. */
+/** Builds a module whose third function is the start function and loops forever. */
 function startsForEver(): Uint8Array {
   const { section, text, vector, functionType, I32, I64, body, u32 } = wasm
   const types = [functionType([I32], [I32]), functionType([I32, I32], [I64]), functionType([], [])]

@@ -1,4 +1,4 @@
-/** Dispatcher, service and runner together, over channels in memory. */
+/** Tests dispatcher, service and runner together, over in-memory channels. */
 import { createSystemClock } from '@mycelium/identity'
 import type { BulkChannel, Clock, NodeId } from '@mycelium/interface'
 import { createMemoryChannelPair, type MemoryChannelPair } from '@mycelium/interface/testing'
@@ -29,7 +29,7 @@ import {
 import * as wasm from './kit/wasm.ts'
 
 const clock = createSystemClock()
-/** Of dispatchers: a machine that is busy must not look like a worker that is silent. */
+/** A frozen clock for dispatchers, so that a busy machine does not look like a silent worker. */
 const STILL: Clock = { now: () => 0, unixMs: () => 0, schedule: () => () => {} }
 const echo = loadTaskModule(wasm.ECHO)
 const sum = loadTaskModule(wasm.SUM)
@@ -212,7 +212,7 @@ describe('a worker that goes', () => {
     await untilRunning(bob.runner)
     stopped.abort(new Error('enough'))
     await expect(result).rejects.toThrow('enough')
-    await untilIdle(bob.runner) // the withdrawal reached it
+    await untilIdle(bob.runner) // The withdrawal has reached it.
     expect(await dispatcher.run(echo, bytes(5))).toMatchObject({ worker: 'bob' })
   })
 
@@ -233,7 +233,7 @@ describe('a worker that goes', () => {
 })
 
 describe('a verifier', () => {
-  /** Has it computed by two, and takes it when they agree. */
+  /** A verifier that asks a second worker, and accepts the result if both agree. */
   const bothAgree: ResultVerifier = {
     verify: async (claim, { again }) => {
       const other = await again([claim.worker])
@@ -258,7 +258,7 @@ describe('a verifier', () => {
   })
 })
 
-/** A worker that answers one byte to everything, until its channel is over. */
+/** Runs a Byzantine worker that returns one byte for every task, until its channel closes. */
 async function lie(channel: BulkChannel): Promise<void> {
   const say = async (frame: Parameters<typeof encodeWorkerFrame>[0]): Promise<void> =>
     await channel.send([bytes(1), encodeWorkerFrame(frame)])
@@ -321,7 +321,7 @@ describe('a service', () => {
       said.push(Buffer.from(message.bytes).toString('latin1'))
       if (said.length === 2) break
     }
-    expect(said[1]).toContain('ERR_TASKS_MODULE') // after the offer
+    expect(said[1]).toContain('ERR_TASKS_MODULE') // The first frame is the offer.
   })
 
   it('takes so many channels, and ends with all of them', async () => {

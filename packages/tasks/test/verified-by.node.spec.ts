@@ -28,7 +28,7 @@ const lying: Compute = async () => await Promise.resolve(Uint8Array.of(6))
 const failing: Compute = async () => await Promise.reject(new Error('no memory'))
 const silent: Compute = async () => await new Promise(() => {})
 const INPUT = Uint8Array.of(1, 2)
-/** Workers are drawn in their order, and no result is judged by chance. */
+/** With this generator, workers are drawn in order and no result is picked for a random check. */
 const IN_ORDER: Random = { ...createSeededRandom(1), below: () => 1 }
 
 async function networkOf(computes: readonly Compute[], ranks: WorkerRank[] = []) {
@@ -48,7 +48,7 @@ async function networkOf(computes: readonly Compute[], ranks: WorkerRank[] = [])
   const trust = {
     standingOf: (node: NodeId) => ({ rank: ranks[nodes.indexOf(node)] ?? 'trusted' }),
   }
-  /** Without options it does not verify. */
+  /** Creates a dispatcher, which verifies results only if `options` are given. */
   const dispatch = (options?: Partial<VerifiedByOptions>) => {
     const own = options && {
       verifier: verifiedBy({ clock, random: IN_ORDER, verifier, ...options }),
@@ -64,7 +64,7 @@ async function networkOf(computes: readonly Compute[], ranks: WorkerRank[] = [])
       await dispatcher.run(loadTaskModule(module), INPUT, { waitsForWorkers: false, ...more })
     return { run, dispatcher }
   }
-  /** Five workers judge. */
+  /** The judge verifies with five workers. */
   const judge = {
     verifyFinally: vi.fn<ResultJudge['verifyFinally']>(async (task, options) => {
       const { output, certificate } = await verifier.verify(task, { ...options, liarsMax: 2 })

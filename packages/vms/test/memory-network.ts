@@ -2,13 +2,13 @@ import { BulkRefusedError, BulkUnreachableError } from '@mycelium/interface'
 import type { BulkChannel, BulkChannelProvider, NodeId } from '@mycelium/interface'
 import { createMemoryChannelPair, type MemoryChannelPair } from '@mycelium/interface/testing'
 
-/** Channels between nodes in this process. */
+/** Connects nodes in this process by in-memory channels. */
 export class MemoryNetwork {
-  /** Every channel that was opened, with who accepted it. */
+  /** Every channel that was opened, with the node that accepted it. */
   readonly opened: { readonly to: NodeId; readonly pair: MemoryChannelPair }[] = []
-  /** Nobody reaches them. */
+  /** The unreachable nodes. */
   readonly away = new Set<NodeId>()
-  /** By who accepts, and the prefix of what. */
+  /** The acceptors, by node and purpose prefix. */
   readonly #accepting = new Map<string, ReadableStreamDefaultController<BulkChannel>>()
 
   provider(local: NodeId): BulkChannelProvider {
@@ -41,7 +41,7 @@ export class MemoryNetwork {
     }
   }
 
-  /** The newest channel to a node. */
+  /** Returns the newest channel to a node. */
   lastTo(node: NodeId): MemoryChannelPair {
     const last = this.opened.findLast(({ to }) => to === node)
     if (last === undefined) throw new Error(`nobody has opened a channel to ${node}`)

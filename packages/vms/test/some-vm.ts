@@ -1,7 +1,7 @@
 import type { NodeId } from '@mycelium/interface'
 import type { VmDefinition } from '../src/component/definition.ts'
 
-/** A VM of the second version that was just made. */
+/** Returns the version 2 definition of a newly created VM. */
 export function someVm(changes: Partial<VmDefinition> = {}): VmDefinition {
   return {
     version: 2,

@@ -14,32 +14,32 @@ import { createUnixChannels } from '@mycelium/rhizomorph'
 import { ownCpuSeconds } from '@mycelium/test-support/cpu-time'
 import { type GuestHost, type GuestInit, startGuest } from './guest.ts'
 
-/** What the backup is told at its start. */
+/** The configuration that the standby receives at its start. */
 interface BackupInit {
   readonly host: GuestHost
   readonly guest: GuestInit
-  /** Of the channels' sockets. */
+  /** The directory for the channels' sockets. */
   readonly folder: string
   readonly id: NodeId
 }
 
-/** What comes over such a channel is written into the image, one piece behind the other. */
+/** Data on a channel with this purpose is written sequentially into the memory image. */
 export const BARE_PURPOSE = 'bench/bare'
 
 type Question = 'cpu' | 'hash'
 
-/** Answers of the backup, in this order: `ready`, then one to each question. */
+/** The standby's messages: first `ready`, then one response to each request. */
 type Answer = 'ready' | { readonly cpuSeconds: number } | { readonly hash: string }
 
 export interface BenchBackup extends AsyncDisposable {
   readonly id: NodeId
-  /** Of the process so far, user and system; the waiting QEMU is idle and does not count. */
+  /** Returns the process's user and system CPU time, excluding the idle waiting QEMU. */
   cpuSeconds(): Promise<number>
   /** See {@link hashOf}. */
   hash(): Promise<string>
 }
 
-/** One hash of all page hashes of a region. */
+/** Returns one hash over all page hashes of a region. */
 export async function hashOf(region: Region): Promise<string> {
   return createHash('sha256')
     .update(await region.hashPages())
@@ -75,7 +75,7 @@ export async function startBackup(init: BackupInit): Promise<BenchBackup> {
   }
 }
 
-/** In the child process. */
+/** Runs the standby. This is called in the child process. */
 async function serve({ host, guest, folder, id }: BackupInit): Promise<void> {
   const tell = (answer: Answer): void => void process.send?.(answer)
   await using waiting = await startGuest(host, guest)

@@ -14,16 +14,16 @@ import { probeQemu } from '../../src/qemu/probe.ts'
 import { startQemu } from './guest.ts'
 
 export type BareCommand =
-  /** Another QEMU is made to wait, over the same memory, and the one before ends. */
+  /** Starts a waiting QEMU on the same memory, and ends the previous one. */
   | { readonly type: 'prepare' }
-  /** The guest goes on in that. */
+  /** Resumes the guest in the waiting QEMU. */
   | { readonly type: 'move' }
-  /** Stops it, saves its devices and continues it, again and again for `ms`. */
+  /** Repeatedly pauses the guest, saves its devices and resumes it, for `ms`. */
   | { readonly type: 'pause'; readonly everyMs: number; readonly ms: number }
 
-/** When the guest serves, and when a command is done. */
+/** The message sent when the guest starts serving, and after each command. */
 export interface BareReport {
-  /** Of a move. */
+  /** The downtime of a migration. */
   readonly stoodMs?: number
 }
 
@@ -44,7 +44,7 @@ async function start(role: 'run' | 'wait'): Promise<Qemu> {
 
 let running = await start('run')
 let other: Qemu | undefined
-/** What comes while the guest runs nowhere. */
+/** The frames that arrive while the guest is not running in either QEMU. */
 let held: Uint8Array[] | undefined
 tap.receive(
   (frames) => (held ? held.push(frames) : running.deliver(frames)),

@@ -16,10 +16,10 @@ import { createQemu } from '../../src/qemu/qemu.ts'
 import type { Qemu } from '../../src/qemu/qemu-types.ts'
 import type { QemuSpawner } from '../../src/qemu/spawner.ts'
 
-/** How long a guest may take to boot: emulated and on a busy machine. */
+/** The time limit for a boot, which allows for emulation on a busy machine. */
 const BOOT_MS_MAX = 120_000
 
-/** What all guests of a benchmark have in common. Crosses processes as a message. */
+/** The setup that all guests of a benchmark share. It can be sent to another process. */
 export interface GuestHost {
   readonly qemu: QemuProbe
   readonly accelerator: 'kvm' | 'tcg'
@@ -30,9 +30,15 @@ export interface GuestInit {
   readonly role: 'run' | 'wait'
   readonly memoryBytes: number
   readonly load: GuestLoad
-  /** As in production; QEMU's own migration is measured without. @default true */
+  /**
+   * Sandboxes QEMU as in production. QEMU's own migration is measured without.
+   * @default true
+   */
   readonly isSandboxed?: boolean
-  /** QEMU uses memory of its own, and not the region. @default false */
+  /**
+   * Makes QEMU use its own memory instead of the region.
+   * @default false
+   */
   readonly isMemoryPrivate?: boolean
 }
 
@@ -41,7 +47,7 @@ type QemuSetting = Pick<GuestInit, 'role' | 'isSandboxed' | 'isMemoryPrivate'> &
 
 export interface Guest extends AsyncDisposable {
   readonly qemu: Qemu
-  /** Its RAM. */
+  /** The guest's RAM. */
   readonly region: Region
 }
 
@@ -51,7 +57,7 @@ export async function prepareGuestHost(): Promise<GuestHost> {
   return { qemu, accelerator, image }
 }
 
-/** Started, paused or waiting. */
+/** Starts a QEMU whose guest is paused or waits for a state to load. */
 export async function startGuest(host: GuestHost, init: GuestInit): Promise<Guest> {
   const region = createRegion({ bytes: init.memoryBytes, name: 'bench-guest' })
   const kernelArguments = guestKernelArguments(host.qemu.architecture, init.load)
@@ -66,7 +72,7 @@ export async function startGuest(host: GuestHost, init: GuestInit): Promise<Gues
   }
 }
 
-/** The same over memory that is there. */
+/** Starts a QEMU like {@link startGuest}, on an existing region. */
 export async function startQemu(host: GuestHost, region: Region, init: QemuSetting): Promise<Qemu> {
   const { role, kernelArguments, networkCard, isSandboxed = true, isMemoryPrivate = false } = init
   const { architecture, binary, machineType } = host.qemu
@@ -105,7 +111,7 @@ export async function boot({ qemu }: Guest, ticks: number): Promise<void> {
   await ticked
 }
 
-/** Resolves when the guest, which runs, has printed so many lines more. */
+/** Resolves when the running guest has printed `count` more ticks. */
 export async function ticksOf(qemu: Qemu, count: number): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   const timer = setTimeout(() => {
@@ -128,7 +134,9 @@ export async function ticksOf(qemu: Qemu, count: number): Promise<void> {
   }
 }
 
-/** No deadline is ever set: the program dies with this process, or when it is killed. */
+/**
+ * Spawns under a guard with no deadline, so the program runs until it or this process is killed.
+ */
 function createGuardSpawner(page: Region, isSandboxed: boolean): QemuSpawner {
   return {
     spawn: async (command, args, descriptors) => {

@@ -1,3 +1,4 @@
+/** Runs PostgreSQL's client tools for benchmarks. */
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
@@ -6,12 +7,12 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 
 export interface PostgresToolsInit {
-  /** Runs a command where the database is reached. */
+  /** The command prefix that enters the namespace from which the database is reachable. */
   readonly prefix: readonly string[]
   readonly host: string
 }
 
-/** A tool of PostgreSQL that runs. */
+/** A running PostgreSQL tool. */
 export interface RunningTool {
   /** Resolves with its output. Rejects unless its exit code is 0. */
   readonly ended: Promise<string>
@@ -20,14 +21,17 @@ export interface RunningTool {
   kill(signal: NodeJS.Signals): void
 }
 
-/** The distribution's pgbench and pg_amcheck, unpacked and not installed: that starts a server. */
+/**
+ * The distribution's pgbench and pg_amcheck. They are only unpacked, because installing them would
+ * start a server.
+ */
 export class PostgresTools implements Disposable {
-  /** Of its own, removed with it. */
+  /** A temporary directory that is removed on disposal. */
   readonly folder: string = mkdtempSync(join(tmpdir(), 'postgres-tools-'))
   readonly #programs: string
   readonly #init: PostgresToolsInit
 
-  /** @throws {Error} the packages cannot be had */
+  /** @throws {Error} if the packages cannot be downloaded */
   constructor(init: PostgresToolsInit) {
     this.#init = init
     const tree = join(this.folder, 'tree')
@@ -43,7 +47,7 @@ export class PostgresTools implements Disposable {
     this.#programs = join(tree, 'usr/lib/postgresql', version, 'bin')
   }
 
-  /** Connects as `postgres`. */
+  /** Starts a tool, which connects as the user `postgres`. */
   start(name: 'pgbench' | 'pg_amcheck', args: readonly string[]): RunningTool {
     const { prefix, host } = this.#init
     const [command = '', ...rest] = [...prefix, join(this.#programs, name), ...args]
@@ -63,7 +67,7 @@ export class PostgresTools implements Disposable {
       if (code === 0) return output
       throw new Error(`${name} ended with ${code}: ${complaint}`)
     })
-    ended.catch(() => {}) // whoever waits for a line hears of it first
+    ended.catch(() => {}) // A caller that waits for a line sees the failure first.
     return {
       ended,
       nextLine: async (pattern) => {

@@ -6,23 +6,26 @@
 import { connect, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 
-/** What it is to do for a time. */
+/** A load to run for a given time. */
 export interface LoadCommand {
-  /** Each waits for its answer before it asks again; 0: the guest computes instead. */
+  /** The number of clients, each with one request in flight. With 0, the guest computes instead. */
   readonly clients: number
   readonly ms: number
-  /** Of a guest that computes: rounds before each answer. @default 1 */
+  /**
+   * The rounds that a computing guest runs before each response.
+   * @default 1
+   */
   readonly rounds?: number
 }
 
 export interface LoadReport {
-  /** Answers, or rounds of the computation, a second. */
+  /** The responses, or rounds of computation, per second. */
   readonly perSecond: number
-  /** Median of the answers. */
+  /** The median response time. */
   readonly answerMs: number
 }
 
-/** Of a round, in a loop inside the guest: nothing but its processor matters. */
+/** The loop iterations per round. The loop runs in the guest and is purely CPU-bound. */
 const TURNS = 100_000
 const compute = (rounds: number): string =>
   `EVAL "local n = 0 for i = 1, ${rounds * TURNS} do n = n + i end return n" 0`
@@ -47,7 +50,7 @@ async function openClient(): Promise<{ readonly socket: Socket; next(): Promise<
 
 async function load({ clients, ms, rounds = 1 }: LoadCommand): Promise<LoadReport> {
   const answers: number[] = []
-  // So many at once that the guest computes while their answers wait.
+  // Keep enough requests in flight that the guest computes while responses are held.
   const computing = [compute(rounds), Math.ceil(20 / rounds)] as const
   const [command, count] = clients === 0 ? computing : ['INCR counter', clients]
   const startedAt = performance.now()

@@ -8,7 +8,7 @@ const V1 = [
   '41 31 0:38 / /sys/fs/cgroup/unified rw,relatime - cgroup2 cgroup2 rw',
 ].join('\n')
 const V2 = '35 24 0:30 / /sys/fs/cgroup rw,nosuid shared:4 - cgroup2 cgroup2 rw,nsdelegate\n'
-/** Of a container of version 1 that shares the groups of its host. */
+/** The mount of a cgroup v1 container that shares its host's hierarchy. */
 const PART = '99 31 0:29 /docker/ab /sys/fs/cgroup/cpu ro - cgroup cgroup rw,cpu\n'
 
 describe('the group of this process', () => {
@@ -44,7 +44,7 @@ it.each([
   [0.45, 1, 5_500],
   [0.45, 4, 22_000],
   [0.9, 1, 1_000],
-  [1, 1, 1_000], // the kernel takes no less
+  [1, 1, 1_000], // This is the kernel's minimum.
   [1, 8, 1_000],
 ])('at an intensity of %d, %d threads have %j us in 10 ms', (intensity, threads, expected) => {
   expect(quotaUs(intensity, threads)).toBe(expected)

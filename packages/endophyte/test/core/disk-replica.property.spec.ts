@@ -11,7 +11,7 @@ import { type DiskWrite, WRITE_HEAD_BYTES } from '../../src/core/disk-write.ts'
 
 const BLOCKS = 4
 
-/** Blocks of one byte. */
+/** Applies writes to a disk whose blocks are one byte each. */
 function apply(disk: number[], writes: readonly DiskWrite[]): void {
   for (const { offset, bytes } of writes) disk[offset] = bytes?.[0] ?? 0
 }
@@ -20,12 +20,12 @@ class World {
   readonly core = new DiskReplicaCore()
   readonly active = Array.from({ length: BLOCKS }, () => 0)
   readonly backup = Array.from({ length: BLOCKS }, () => 9)
-  /** What a crash leaves: nothing while the disk is of no moment. */
+  /** The disk that a crash would leave, or undefined while it matches no checkpoint. */
   durable: readonly number[] | undefined
   #isOpen = true
   #epoch = 0
   #tag = 0
-  /** What the guest wrote in the epoch under way. */
+  /** The guest's writes since the last checkpoint. */
   #writes: DiskWrite[] = []
   #isOffered = false
   #isMemoryWhole = false
@@ -49,14 +49,14 @@ class World {
     this.#isMemoryWhole = false
   }
 
-  /** @param isLost - its memory does not arrive as a whole */
+  /** @param isLost - the checkpoint's memory arrives incomplete */
   epoch(isLost: boolean): void {
     const epoch = ++this.#epoch
     const writes = this.#writes
     this.#writes = []
     if (!this.#isOffered) return
     const couldTakeOver = this.core.isWhole && this.#isMemoryWhole
-    // In two messages.
+    // Send the writes in two messages.
     for (const part of [writes.slice(0, 1), writes.slice(1)]) {
       const isMemoryWhole = this.#isMemoryWhole
       if (part.length > 0) {
@@ -72,7 +72,7 @@ class World {
     assert.deepEqual(this.durable, this.active)
   }
 
-  /** What is there is that of the last epoch that was whole, or the backup says that it is not. */
+  /** Asserts that the disk matches the last complete checkpoint, or is reported as incomplete. */
   promote(): void {
     const { durable } = this
     const { isWhole } = this.core

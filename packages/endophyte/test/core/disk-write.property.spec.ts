@@ -11,13 +11,13 @@ const write = fc
   .record({ first: fc.nat(7), count: fc.integer({ min: 1, max: 8 }), seed: fc.nat(9) })
   .map(({ first, count, seed }): DiskWrite => {
     const [offset, length] = [first * BLOCK, count * BLOCK]
-    // 0: zeroes, which have no bytes.
+    // Seed 0 gives a write of zeroes, which carries no bytes.
     return seed === 0
       ? { offset, length }
       : { offset, length, bytes: new Uint8Array(length).map((_, at) => at + seed) }
   })
 
-/** As a volume does it, which takes whole blocks only. */
+/** Applies writes like a volume, which accepts only whole blocks. */
 function apply(writes: readonly DiskWrite[]): Uint8Array {
   const disk = new Uint8Array(DISK.sizeBytes).fill(255)
   for (const { offset, length, bytes } of writes) {
@@ -30,7 +30,7 @@ function apply(writes: readonly DiskWrite[]): Uint8Array {
 }
 
 test('writes in groups do what they did before, and no group takes more than it may', () => {
-  // From a single block in a group to all that there is.
+  // The size limit ranges from one block per group to all blocks in one group.
   const room = fc.integer({ min: WRITE_HEAD_BYTES + BLOCK, max: 20 * BLOCK })
   fc.assert(
     fc.property(fc.array(write), room, (writes, bytesMax) => {

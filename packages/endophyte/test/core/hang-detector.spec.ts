@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { HangDetector, HUNG_SAMPLES, type QemuSample } from '../../src/core/hang-detector.ts'
 
-/** Threads in these states, of which each has used so much processor time. */
+/** Builds a sample with one thread per letter of `states`, each having used `cpuTicks`. */
 function sampleOf(states: string, { cpuTicks = 7, mayWaitForDisk = false } = {}): QemuSample {
   const lineOf = (state: string): string =>
     `41 (CPU 0) R (x) ${state} 1 41 41 0 -1 4194304 95 0 0 0 ${cpuTicks} 3 0 0 20 0 1 0 5`

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { answerTime, takeTimeRequests } from '../../src/core/host-time.ts'
 
-/** A frame of this type, behind its length. */
+/** Builds a length-prefixed frame of the given EtherType. */
 function frame(type: number, bytes: number, content = ''): Buffer {
   const frame = Buffer.alloc(4 + bytes)
   frame.writeUInt32BE(bytes)

@@ -1,3 +1,4 @@
+/** Tests the detection of pages that change when QEMU loads a device state. */
 import { createHash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { countChangedPages, findClockCandidates } from '../../src/core/loaded-memory.ts'
@@ -20,7 +21,7 @@ function writeClock(memory: Buffer, at: number, version: number): void {
   memory.writeUInt32LE(version * 1_000, at + 8)
 }
 
-/** Counts changed pages, if the state points to a clock at `at` and loading does `load`. */
+/** Counts the pages that `load` changes, given a state that points to a clock at `at`. */
 function changedBy(at: number, load: (memory: Buffer) => void): number {
   const memory = Buffer.alloc(PAGES * PAGE, 0x55)
   writeClock(memory, at, 2)

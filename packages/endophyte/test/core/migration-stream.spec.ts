@@ -11,7 +11,7 @@ import { MigrationStreamError } from '../../src/errors.ts'
 
 const HEADER = [0x51, 0x45, 0x56, 0x4d, 0, 0, 0, 3]
 const FOOTER = [0x7e, 0, 0, 0, 1]
-/** FULL section 0 "timer", instance 0, version 2. */
+/** The header of FULL section 0 "timer", instance 0, version 2. */
 const TIMER = [4, 0, 0, 0, 0, 5, ...Buffer.from('timer'), 0, 0, 0, 0, 0, 0, 0, 2]
 
 function bytes(...parts: (readonly number[])[]): Uint8Array {

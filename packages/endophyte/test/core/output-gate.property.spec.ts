@@ -11,7 +11,7 @@ describe('the output gate', () => {
     expect(gate.sealed(first, 1)).toEqual([])
     expect(gate.release(1)).toEqual(['a'])
     const second = gate.capture()
-    // Acknowledged before the sealing side knows its number.
+    // The checkpoint is acknowledged before the gate learns its number.
     expect(gate.release(2)).toEqual([])
     expect(gate.sealed(second, 2)).toEqual(['b'])
   })
@@ -43,7 +43,7 @@ describe('the output gate', () => {
         let released = 0
         let isOpen = false
         let passed = 0
-        /** Lines printed by the capture of each epoch. */
+        /** The number of lines printed when each checkpoint was captured. */
         const contents = [0]
         let captured: CapturedLines | undefined
         const see = (lines: readonly string[]): void => void seen.push(...lines)
@@ -66,7 +66,7 @@ describe('the output gate', () => {
           }
           expect(seen).toEqual(seen.map((_, index) => `${index + 1}`))
           if (isOpen) passed = printed
-          // Not before its epoch, unless it passed.
+          // No line appears before its checkpoint is released, unless the gate was open.
           if (isOpen) expect(seen.length).toBe(printed)
           else expect(seen.length).toBeLessThanOrEqual(Math.max(contents[released] ?? 0, passed))
         }
@@ -79,7 +79,7 @@ describe('the output gate', () => {
 
   test('drops what comes on top of its bound, and begins anew when something has left', () => {
     const gate = new OutputGate()
-    // Two bytes a character and the overhead of a line.
+    // A line costs two bytes per character plus a fixed overhead.
     const line = 'x'.repeat(1024 - 32)
     const linesMax = HELD_BYTES_MAX / 2048
     gate.print(Array.from({ length: linesMax }, () => line))

@@ -32,7 +32,7 @@ const GOLDEN = `
 -chardev socket,id=console,fd=4 -serial chardev:console
 -action shutdown=pause,panic=pause -S`
 
-/** The golden text is cut at blanks; the one blank inside an argument stands as a bar. */
+/** Splits the golden text at whitespace. A bar stands for a space inside an argument. */
 function words(text: string): string[] {
   return text
     .trim()

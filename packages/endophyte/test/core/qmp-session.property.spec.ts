@@ -33,7 +33,7 @@ test('where the bytes are cut does not matter', () => {
       for (const to of [...cuts.sort((left, right) => left - right), bytes.length]) {
         const piece = bytes.slice(from, Math.max(from, to))
         pieces.push(...cut.step({ type: 'bytes', bytes: piece }))
-        piece.fill(0) // the session keeps nothing of what it was given
+        piece.fill(0) // The session must not keep a reference to its input.
         from = Math.max(from, to)
       }
       expect(pieces).toEqual(whole)

@@ -129,6 +129,6 @@ test('a line at the bound, and one byte past it', () => {
   expect(atBound[0]?.type).toBe('event')
   const past = [{ type: 'broken', reason: `a line is longer than ${QMP_LINE_BYTES_MAX} bytes` }]
   expect(receive(greeted(), `${frame(QMP_LINE_BYTES_MAX + 1)}\n`)).toEqual(past)
-  // Without its end too: what never ends must not be collected.
+  // The limit also applies without a newline, so that an endless line is not buffered.
   expect(receive(greeted(), frame(QMP_LINE_BYTES_MAX + 1))).toEqual(past)
 })

@@ -9,10 +9,10 @@ import {
 } from '../../src/core/state-difference.ts'
 import { StateError } from '../../src/errors.ts'
 
-/** Lengths around the blocks of 64 bytes, and few values, so that many blocks are equal. */
+/** States span a few 64-byte blocks and use few values, so that many blocks are equal. */
 const state = fc.uint8Array({ maxLength: 300, max: 3 })
 
-/** A state and another that comes from it by a few changes, or is something else altogether. */
+/** Pairs of states that either differ by a few changes or are unrelated. */
 const pair = fc.oneof(
   fc.tuple(state, state),
   fc
@@ -28,7 +28,7 @@ function u32(value: number): number[] {
   return [...new Uint8Array(new Uint32Array([value]).buffer)]
 }
 
-/** What any input may do, and nothing else. */
+/** Asserts that `work` either succeeds or throws a StateError. */
 function throwsStateErrorAtMost(work: () => void): void {
   try {
     work()

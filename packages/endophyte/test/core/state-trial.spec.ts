@@ -1,10 +1,11 @@
+/** Tests when a standby tries loading a device state, and when a failure counts. */
 import { expect, test } from 'vitest'
 import { StateTrialCore, type StateTrialEffect } from '../../src/core/state-trial.ts'
 import type { DeviceState } from '../../src/core/state-difference.ts'
 
 const HEAD = Uint8Array.of(1)
 
-/** One subsection after the other, as QEMU writes them into the data of a device. */
+/** Builds a state with consecutive subsections, as QEMU writes them into a device's data. */
 function stateOf(names: readonly string[], head = HEAD): DeviceState {
   const parts = names.flatMap((name) => [5, name.length, ...Buffer.from(name), 0, 0, 0, 1])
   return { head, tail: Uint8Array.from([...new Uint8Array(8), ...parts]) }
@@ -13,7 +14,7 @@ function stateOf(names: readonly string[], head = HEAD): DeviceState {
 const FIRST = stateOf(['serial/poll'])
 const types = (effects: readonly StateTrialEffect[]): string[] => effects.map(({ type }) => type)
 
-/** At times from 0 on, a second apart. */
+/** Creates a core and a helper that applies states one second apart. */
 function make() {
   const core = new StateTrialCore()
   let at = 0
@@ -43,7 +44,7 @@ test('it is tried again when the state has a new part, or comes of another QEMU'
   load(trial, stateOf(['serial/poll', 'virtio/started']))
   expect(trial.apply()).toEqual([])
   load(trial, stateOf(['serial/poll'], Uint8Array.of(2)))
-  // Nothing is known of that one's other states.
+  // States that loaded with the old head prove nothing about the new one.
   load(trial, stateOf(['virtio/started'], Uint8Array.of(2)))
   expect(trial.core.isUsable).toBe(true)
 })

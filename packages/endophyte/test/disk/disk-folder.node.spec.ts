@@ -1,3 +1,4 @@
+/** Tests the crash recovery of a disk replica's volume and journal. */
 import { cp, mkdir, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -31,8 +32,10 @@ async function tags({ volume }: DiskFolder, ...offsets: readonly number[]): Prom
   return all
 }
 
-/** A replica that has followed for two epochs, and what a power failure left: the volume as it was
- * before them, and the journal but for its last bytes. */
+/**
+ * Simulates a power failure of a replica after two checkpoints. It leaves the volume as it was
+ * before them, and the journal without its last `lostBytes`.
+ */
 async function crash(lostBytes: number): Promise<DiskFolder> {
   const [folder, left] = [await makeFolder(), await makeFolder()]
   const disk = await openFolder(folder)

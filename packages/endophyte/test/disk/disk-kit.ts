@@ -25,7 +25,7 @@ export async function openDisk(folder: string, sizeBytes: number = DISK_BYTES): 
   return disk
 }
 
-/** As output commit is while a backup holds each epoch at once. */
+/** The state of output commit when a standby acknowledges every checkpoint at once. */
 export const COMMIT: DiskCommit = { isHeld: true, releasedEpoch: Infinity, waitForDisk: () => {} }
 
 export const block = (tag: number): Uint8Array => new Uint8Array(BLOCK).fill(tag)
@@ -36,11 +36,11 @@ export async function tagAt({ volume }: GuestDisk, offset: number): Promise<numb
   return found.every((byte) => byte === found[0]) ? found[0] : undefined
 }
 
-/** A replica and what it hears of memory: epochs that are whole, by their numbers. */
+/** Connects a disk replica to its source, and reports complete memory checkpoints by number. */
 export class Link {
   readonly channels: MemoryChannelPair
   readonly replica: DiskReplica
-  /** Resolves when the replica is filled but for the next epoch. */
+  /** Resolves when the replica is filled and lacks only the next checkpoint. */
   readonly joined: Promise<BulkChannel>
   #applied = Promise.withResolvers<void>()
 
@@ -62,7 +62,7 @@ export class Link {
     }
   }
 
-  /** The memory of an epoch arrives after its disk. */
+  /** Delivers a checkpoint's memory, which arrives after its disk writes. */
   async apply(epoch: number): Promise<void> {
     const memory = await this.joined
     await memory.send(Uint8Array.of(epoch))
@@ -72,7 +72,7 @@ export class Link {
   }
 }
 
-/** An epoch as the active takes it. */
+/** Takes a checkpoint as the active host does. */
 export async function takeEpoch(source: DiskSource, links: readonly Link[]): Promise<void> {
   const epoch = source.capture()
   await source.send(epoch)

@@ -1,3 +1,4 @@
+/** Tests the replication of a guest's disk from the active host to a standby. */
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createMemoryDisk } from '@mycelium/interface/testing'
@@ -20,14 +21,14 @@ const NEVER = (): boolean => false
 const whole = { isMemoryWhole: () => true }
 const MEBIBYTE = 2 ** 20
 
-/** Until what is written is kept for somebody. */
+/** Waits until the disk logs its writes for a replica. */
 async function untilFollowed(disk: ServedDisk): Promise<void> {
   while (!disk.isLogging) await new Promise((resolve) => setImmediate(resolve))
-  // Whoever does not wait for what is asked for, or sealed, is done by now.
+  // Let all work finish that waits neither for a request nor for a seal.
   for (let turn = 0; turn < 100; turn++) await new Promise((resolve) => setImmediate(resolve))
 }
 
-/** Sent from the active to the backup. */
+/** Returns the bytes sent from the active host to the standby. */
 const sentBytes = ({ channels }: Link): number => channels.opener.stats().acceptedBytes
 
 async function makeActive(fencing = 1n) {
@@ -58,7 +59,7 @@ describe('a disk that is filled', () => {
       }
     }
     await disk.volume.write(0, block(7))
-    expect(await tagAt(backup, 0)).toBe(100) // not before its epoch
+    expect(await tagAt(backup, 0)).toBe(100) // The write is not applied before its checkpoint.
   })
 
   test('follows a guest that writes more in an epoch than a message holds', async () => {
@@ -99,7 +100,7 @@ describe('a disk that is filled', () => {
     await next.joined
     await takeEpoch(source, [next])
     expect(sentBytes(next)).toBeLessThan(4 * 65_536)
-    // What is compared: one region of 64 chunks.
+    // Only one region of 64 chunks is compared.
     expect(next.channels.acceptor.stats().acceptedBytes).toBeLessThan(2_048)
     expect([await tagAt(again, 0), await tagAt(again, MEBIBYTE)]).toEqual([70, 71])
     expect([await tagAt(again, 2 * MEBIBYTE), await tagAt(again, 63 * MEBIBYTE)]).toEqual([72, 64])
@@ -113,7 +114,7 @@ describe('a disk that is filled', () => {
     await link.joined
     await first.disk.volume.write(0, block(1))
     await takeEpoch(first.source, [link])
-    await first.disk.volume.write(5 * MEBIBYTE, block(2)) // in no epoch
+    await first.disk.volume.write(5 * MEBIBYTE, block(2)) // This write is in no checkpoint.
     await first.disk.close()
     await link.replica.promote()
     const source = backup.use(2n, COMMIT, { failed: NEVER, broken: NEVER })

@@ -1,3 +1,4 @@
+/** Tests the wrapper through which a guest reads, writes and flushes its volume. */
 import { createMemoryDisk, blockVolumeCases, type MemoryDisk } from '@mycelium/interface/testing'
 import type { BlockVolume } from '@mycelium/interface'
 import { describe, expect, it, test } from 'vitest'
@@ -22,7 +23,7 @@ function serve(user: Partial<DiskUser> = {}): { readonly disk: MemoryDisk; serve
 
 const block = (tag: number, count = 1): Uint8Array => new Uint8Array(count * BLOCK).fill(tag)
 
-/** Whether it has settled after all that could happen by itself. */
+/** Returns whether `work` settles within one turn of the event loop. */
 async function isDone(work: Promise<unknown>): Promise<boolean> {
   const settled = work.then(
     () => true,
@@ -89,7 +90,7 @@ describe('the disk of a guest', () => {
     const flush = Promise.withResolvers<void>()
     disk.onOperation = ({ type }) => (type === 'flush' ? flush.promise : undefined)
     served.stopping()
-    expect(await isDone(served.flush())).toBe(false) // nobody else has it
+    expect(await isDone(served.flush())).toBe(false) // No standby has the data.
     isCovered = true
     served.stopped()
     const flushed = served.flush()
@@ -97,7 +98,7 @@ describe('the disk of a guest', () => {
     served.stopping()
     await flushed
     served.stopped()
-    // Else a power failure could leave this, and not what was flushed before.
+    // Later writes wait, or a power failure could keep them and lose earlier flushed ones.
     const later = served.write(0, block(1))
     expect(await isDone(later)).toBe(false)
     const found = block(7)
@@ -141,12 +142,12 @@ describe('the disk of a guest', () => {
 })
 
 const NOT_KEPT: readonly string[] = [
-  // These grow it, and the disk of a VM keeps its size.
+  // These cases grow the volume, but a VM's disk has a fixed size.
   'it grows, while open, by zeroes; it never shrinks',
   'what was flushed survives; the rest is old or new',
   'a newer epoch ends all writing for ever',
   'an operation that is aborted before it begins does nothing',
-  // Whoever opened the volume does that.
+  // Closing is the job of whoever opened the volume.
   'it closes when what is under way has ended, once and for all',
 ]
 

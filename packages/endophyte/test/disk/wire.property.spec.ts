@@ -48,7 +48,7 @@ const message: fc.Arbitrary<DiskMessage> = fc.oneof(
   fc.record({ type: fc.constant('writes' as const), epoch, writes: fc.array(write) }),
 )
 
-/** Maps by their parts. */
+/** Serializes a value for comparison, with maps as lists of their parts. */
 const plain = (value: unknown): string =>
   JSON.stringify(value, (_, one: unknown) => {
     if (one instanceof DiskMap) return [...one]
@@ -67,7 +67,7 @@ test('what is encoded is read', () => {
   )
 })
 
-/** With a length and a sum that fit, so that what is behind them is reached. */
+/** Repairs the header's length and checksum, so that the decoder reaches the body. */
 function mend(broken: Uint8Array): Uint8Array {
   const bytes = Buffer.from(broken)
   if (bytes.length < HEAD_BYTES) return bytes

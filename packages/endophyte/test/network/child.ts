@@ -1,11 +1,12 @@
+/** Starts child processes for tests and exchanges messages with them. */
 import { type ChildProcess, spawn } from 'node:child_process'
 
-/** Bound on one wait: a busy machine boots a guest in twenty seconds. */
+/** The time limit for one wait. A busy machine takes twenty seconds to boot a guest. */
 const PATIENCE_MS = 60_000
-/** For a child to end in order; then it is killed. */
+/** The time that a child has to exit cleanly before it is killed. */
 const END_MS_MAX = 5_000
 
-/** A child process, what it told, and who waits for that. */
+/** A child process, with the messages that it has sent and ways to wait for them. */
 export class Child<Told> implements AsyncDisposable {
   readonly process: ChildProcess
   readonly told: Told[] = []
@@ -14,7 +15,7 @@ export class Child<Told> implements AsyncDisposable {
   readonly #exited: Promise<void>
   #errors = ''
 
-  /** @param line - command and arguments; it ends when its channel to us closes */
+  /** @param line - the command and its arguments; the child exits when its IPC channel closes */
   constructor(name: string, line: readonly string[]) {
     const [command = '', ...args] = line
     this.#name = name
@@ -27,7 +28,7 @@ export class Child<Told> implements AsyncDisposable {
     })
   }
 
-  /** Waits until `find` finds something in what it told. */
+  /** Waits until `find` returns a value for the messages received so far. */
   async until<Found>(
     what: string,
     find: (told: readonly Told[]) => Found | undefined,
@@ -51,7 +52,7 @@ export class Child<Told> implements AsyncDisposable {
     }
   }
 
-  /** Sends it a command, and waits for what it tells next. */
+  /** Sends a command, and returns the child's next message. */
   async ask(command: object): Promise<Told> {
     const before = this.told.length
     this.process.send(command)

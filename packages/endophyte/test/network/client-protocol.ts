@@ -1,14 +1,14 @@
 export type ClientCommand =
-  /** Report when so many more keys, or transfers, were acknowledged. */
+  /** Reports after `count` more keys or transfers have been acknowledged. */
   | { readonly type: 'go on'; readonly count: number }
-  /** Ask for no more, compare all that was acknowledged with what is there, then report. */
+  /** Stops sending, verifies all acknowledged data against the server, and then reports. */
   | { readonly type: 'read all' }
 
 export interface ClientReport {
-  /** Keys that were set, or transfers that were made, and acknowledged. */
+  /** The number of acknowledged keys or transfers. */
   readonly answered: number
-  /** The longest time between two answers since the last report, in milliseconds. */
+  /** The longest time between two responses since the last report, in milliseconds. */
   readonly gapMs: number
-  /** What no guest does that never died. */
+  /** The anomalies that a guest without failures would never show. */
   readonly problems: readonly string[]
 }

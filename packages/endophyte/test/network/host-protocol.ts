@@ -12,16 +12,16 @@ export interface NetworkHostConfig {
   readonly leaseSocket: string
   readonly channelFolder: string
   readonly intervalMs?: number
-  /** Absent: as soon as it pays. */
+  /** If absent, waiting output triggers a checkpoint as soon as that is worthwhile. */
   readonly outputIntervalMs?: number
-  /** It is forced to this tier, and has every checkpoint compared page by page. */
+  /** Forces this tracking tier, and verifies every checkpoint page by page. */
   readonly verifiedTier?: TrackerTierName
   readonly machine: GuardedMachineInit
-  /** What the guest may have missed it does not get again. */
+  /** If true, inbound frames that the guest may have missed are not replayed. */
   readonly isForgetful: boolean
 }
 
-/** Its new peers, or the one that is to have the guest. */
+/** Either the host's new peers, or the host to migrate the guest to. */
 export type NetworkHostCommand = readonly string[] | string
 
 /** Times are CLOCK_BOOTTIME in milliseconds. */

@@ -17,7 +17,7 @@ import type { HostRole, NetworkHostConfig, NetworkHostEvent } from './host-proto
 const VM = 'tested'
 const GUEST_ADDRESS = '10.77.0.2'
 const GUEST_MAC = '52:54:00:77:00:02'
-/** What a guest runs: the line by which it is ready, and its client. */
+/** The services that a guest can run, each with its port, ready line and client program. */
 const SERVICES = {
   redis: { port: 6_379, ready: 'Ready to accept connections', client: 'network-client' },
   postgres: { port: 5_432, ready: 'ready to accept connections', client: 'database-client' },
@@ -33,7 +33,7 @@ const nodeAt = (program: URL): readonly string[] => [
 const node = (program: string): readonly string[] =>
   nodeAt(new URL(`../programs/${program}.ts`, import.meta.url))
 
-/** Why no TAP interface can be had in a network namespace; empty: it can. */
+/** Returns why no TAP interface can be opened in a network namespace, or '' if one can. */
 export function whyNoTap(): string {
   const program = `(await import('@mycelium/gateway')).openTap().close()`
   const [command = '', ...args] = UNSHARE
@@ -54,7 +54,7 @@ export function whyNoTap(): string {
   return said ?? error?.message ?? 'no TAP interface in a network namespace'
 }
 
-/** Why no guest with a PostgreSQL can be made, or reached, here; empty: it can. */
+/** Returns why a PostgreSQL guest cannot be built or reached here, or '' if it can. */
 export function whyNoDatabase(): string {
   const folders = [...(process.env['PATH'] ?? '').split(':'), '/usr/sbin', '/sbin']
   const hasTool = folders.some((folder) => existsSync(join(folder, 'mkfs.ext4')))
@@ -65,7 +65,7 @@ export class NetworkHost extends Child<NetworkHostEvent> {
   readonly id: string
   readonly #ready: string
 
-  /** @param ready - part of the line by which its guest says that it serves */
+  /** @param ready - part of the console line that shows that the guest's service is ready */
   constructor(config: NetworkHostConfig, ready: string) {
     super(config.self, [...node('network-host'), JSON.stringify(config)])
     this.id = config.self
@@ -78,7 +78,7 @@ export class NetworkHost extends Child<NetworkHostEvent> {
     )
   }
 
-  /** Its guest serves. */
+  /** Waits until the guest's service is ready. */
   async serves(): Promise<void> {
     const isReady = (line: string): boolean => line.includes(this.#ready)
     await this.until('service', (told) =>
@@ -86,7 +86,7 @@ export class NetworkHost extends Child<NetworkHostEvent> {
     )
   }
 
-  /** Waits until all of them hold its guest, and nobody else. */
+  /** Waits until exactly these hosts are in-sync standbys. */
   async protectedBy(...hosts: readonly NetworkHost[]): Promise<void> {
     const ids = hosts.map(({ id }) => id)
     this.process.send(ids)
@@ -97,13 +97,16 @@ export class NetworkHost extends Child<NetworkHostEvent> {
     })
   }
 
-  /** @returns how long the guest ran nowhere */
+  /**
+   * Migrates the guest.
+   * @returns its downtime in milliseconds
+   */
   async handOver(to: NetworkHost): Promise<number> {
     this.process.send(to.id)
     return (await to.first('moved')).stoodMs
   }
 
-  /** As a power failure: the process and its QEMU, at once. */
+  /** Kills the host process and its QEMU at once, like a power failure. */
   async kill(): Promise<void> {
     const { pid } = await this.first('machine')
     process.kill(pid, 'SIGKILL')
@@ -112,31 +115,31 @@ export class NetworkHost extends Child<NetworkHostEvent> {
 }
 
 export class NetworkClient extends Child<ClientReport> {
-  /** What it has seen since the last report, when `count` more keys are acknowledged. */
+  /** Waits for `count` more acknowledgements, and returns what happened since the last report. */
   async resume(count: number): Promise<ClientReport> {
     return await this.ask({ type: 'go on', count } satisfies ClientCommand)
   }
 
-  /** Compares all that was acknowledged with what is there; the last thing that it does. */
+  /** Verifies all acknowledged data against the server. This must be the last command. */
   async readAll(): Promise<ClientReport> {
     return await this.ask({ type: 'read all' } satisfies ClientCommand)
   }
 }
 
 export interface NetworkKit extends AsyncDisposable {
-  /** Address of the guest. */
+  /** The guest's address. */
   readonly host: string
-  /** Runs a command where the guest is reached. */
+  /** The command prefix that enters the namespace from which the guest is reachable. */
   readonly prefix: readonly string[]
-  /** @param isForgetful - for comparison: after a takeover clients have to send again */
+  /** @param isForgetful - disables input replay, as a baseline in which clients must retransmit */
   startHost(id: string, role: HostRole, isForgetful?: boolean): NetworkHost
-  /** @param argument - requests under way at a time; of PostgreSQL, transfers made before */
+  /** @param argument - the requests in flight, or for PostgreSQL the number of earlier transfers */
   startClient(argument: number): NetworkClient
-  /** A program where the guest is reached, with the guest's address and port. */
+  /** Starts a program that can reach the guest, and passes it the guest's address and port. */
   startProgram<Told>(program: URL): Child<Told>
 }
 
-/** Without intervals, epochs come as soon as it pays. */
+/** Creates the kit. Without intervals, checkpoints are taken as soon as they are worthwhile. */
 export async function makeNetworkKit(
   intervalMs: number | undefined,
   service: Service = 'redis',
@@ -195,7 +198,7 @@ const enterOf = ({ process: { pid } }: Child<unknown>): readonly string[] => {
   return ['nsenter', '-t', `${pid}`, '-U', '-n', '--preserve-credentials']
 }
 
-/** In the namespace of `beside`. */
+/** Starts the service's client in the namespace of `beside`. */
 export function startClient(
   beside: Child<unknown>,
   service: Service,
@@ -206,7 +209,7 @@ export function startClient(
   return new NetworkClient('client', [...enterOf(beside), ...node(client), ...address])
 }
 
-/** The same for another program, with the guest's address and port. */
+/** Starts a program in the namespace of `beside`, with the guest's address and port. */
 export function startProgram<Told>(
   beside: Child<unknown>,
   service: Service,
@@ -216,7 +219,7 @@ export function startProgram<Told>(
   return new Child<Told>('program', [...enterOf(beside), ...nodeAt(program), ...address])
 }
 
-/** A program that runs the guest with Redis by itself, in a namespace of its own. */
+/** Starts a program that runs the Redis guest unprotected, in its own namespace. */
 export function startBare<Told>(program: URL): Child<Told> {
   const guest = [GUEST_ADDRESS, GUEST_MAC, SERVICES.redis.ready]
   return new Child<Told>('bare', [...UNSHARE, ...nodeAt(program), ...guest])

@@ -5,7 +5,7 @@
  */
 import { connect } from 'node:net'
 
-/** By how many milliseconds it does not; below 0: the guest is behind. */
+/** How far the guest's clock is outside that range, in milliseconds. Negative means behind. */
 export type ClockReport = number
 
 const [host = '', port = ''] = process.argv.slice(2)

@@ -17,8 +17,10 @@ const TABLES = `
   create table transfers (number int primary key, source int, target int, amount int, note text);
   insert into accounts select id, ${MONEY} from generate_series(1, ${ACCOUNTS}) id`
 
-/** What pg_amcheck asks for with --heapallindexed, --parent-check and --rootdescend; each answer is
- * a complaint, or an error. */
+/**
+ * The queries that pg_amcheck runs with --heapallindexed, --parent-check and --rootdescend. They
+ * report a problem as a row or an error.
+ */
 const CHECKS = [
   `select relname || ': ' || found.msg from pg_class, verify_heapam(pg_class.oid) found
     where relkind in ('r', 't') and relpersistence = 'p'`,
@@ -39,11 +41,11 @@ let gapMs = 0
 let reportAt = Infinity
 let isEnding = false
 let received = Buffer.alloc(0)
-/** The query under way. */
+/** The rows of the query in progress. */
 let rows: string[] = []
 let done = Promise.withResolvers<readonly string[]>()
 
-/** A message of PostgreSQL's protocol 3.0; the first one has no type. */
+/** Sends a message of PostgreSQL's protocol 3.0. The startup message has no type. */
 function send(type: string, ...texts: readonly string[]): void {
   const content = Buffer.from(texts.map((text) => `${text}\0`).join(''))
   const length = Buffer.alloc(4)
@@ -51,7 +53,10 @@ function send(type: string, ...texts: readonly string[]): void {
   socket.write(Buffer.concat([Buffer.from(type), length, content]))
 }
 
-/** All statements of one text are one transaction. @returns the first column of all rows */
+/**
+ * Runs the statements in `text` as one transaction.
+ * @returns the first column of all rows
+ */
 async function query(text: string): Promise<readonly string[]> {
   send('Q', text)
   return await done.promise
@@ -59,7 +64,7 @@ async function query(text: string): Promise<readonly string[]> {
 
 function take(type: string, content: Buffer): void {
   if (type === 'E') fail(content.toString().replaceAll('\0', ' '))
-  // Columns, then the length of the first one; -1: null.
+  // A data row starts with the column count and the first column's length, which is -1 for null.
   const length = type === 'D' ? content.readInt32BE(2) : -1
   if (length >= 0) rows.push(content.toString('utf8', 6, 6 + length))
   if (type !== 'Z') return
@@ -102,7 +107,7 @@ async function run(): Promise<void> {
   await done.promise
   if (answered === 0) await query(TABLES)
   else {
-    // Nobody knows what became of the one that was under way.
+    // The transfer that was in flight may or may not have been committed.
     const [last] = await query('select max(number) from transfers')
     if (last === `${answered + 1}`) answered++
   }

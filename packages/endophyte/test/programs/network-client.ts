@@ -45,7 +45,7 @@ function readNext(): void {
 
 function take(line: string): void {
   if (answered === sent) {
-    if (line.startsWith('$')) return // the length of the value that follows
+    if (line.startsWith('$')) return // This line is the length of the next value.
     if (line !== value(++read)) fail(`key ${read} was ${line}`)
     readNext()
     return

@@ -12,10 +12,12 @@ import type {
   NetworkHostEvent,
 } from '../network/host-protocol.ts'
 
-/** What the gateway gives again comes right after the takeover, and clients send nothing new. */
+/** The time after a takeover in which replayed frames arrive. Clients send nothing new in it. */
 const REPETITION_MS = 30
 
-/** Of the lease. Guards give it back when QEMU dies, so that only a stall of the machine counts. */
+/**
+ * The lease duration. It matters only if the machine stalls, since guards release on QEMU's exit.
+ */
 const TTL_MS = 5_000
 
 const config = JSON.parse(process.argv[2] ?? '') as NetworkHostConfig

@@ -23,7 +23,7 @@ const init = { qemu, guest, accelerator: 'tcg', kernelArguments: '', memoryBytes
 using machines = new GuardedMachines({ ...init, accelerator: 'tcg' })
 await using active = machines.create('run')
 await active.start()
-// An update replaces them.
+// Hide the programs, as an update that replaces them would.
 const empty = join(tmpdir(), 'empty')
 mkdirSync(empty)
 for (const program of [findGuard(), shimPath()]) {

@@ -1,6 +1,6 @@
 /**
- * Starts a machine, as on a host whose pages have $PAGE_BYTES, and loads its state into one on a
- * host with other pages. To be run with `native/test/page_size.c` preloaded.
+ * Starts a machine as if the host's page size were $PAGE_BYTES, and loads its state into a machine
+ * with another page size. Run it with `native/test/page_size.c` preloaded.
  *
  * usage: paged-machines.ts OTHER_PAGE_BYTES
  */
@@ -13,7 +13,7 @@ const qemu = await probeQemu()
 const { hardware } = emulatedPlatform(qemu.architecture)
 const init = {
   qemu,
-  // Of all machines, as of those of arm64 always.
+  // Disable ACPI on every architecture, as it always is on arm64.
   hardware: { ...hardware, hasAcpi: false },
   accelerator: 'tcg',
   guest: await prepareGuestImage(),

@@ -1,4 +1,4 @@
-/** The connection between QEMU and the disk of its guest, and its end. */
+/** Tests the connection between QEMU and its guest's disk, and what happens when it ends. */
 import type { Duplex } from 'node:stream'
 import { createMemoryDisk } from '@mycelium/interface/testing'
 import { createNbdServer } from '@mycelium/nbd'

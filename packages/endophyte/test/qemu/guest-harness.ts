@@ -1,3 +1,4 @@
+/** Runs the test guest in a real QEMU, with access to its console, events and memory. */
 import { readFileSync, readSync, writeSync, type PathLike } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import type { Duplex } from 'node:stream'
@@ -17,15 +18,15 @@ import { createDirectSpawner, type QemuUser } from '../../src/qemu/spawner.ts'
 
 export const MEMORY_BYTES = 128 * 1_048_576
 
-/** Bound on one wait for a guest: a boot under emulation takes 2 s on an idle machine. */
+/** The time limit for one wait. An emulated boot takes 2 s on an idle machine. */
 const WAIT_LIMIT_MS = 60_000
 
 export interface TestGuest extends AsyncDisposable {
   readonly qemu: Qemu
   readonly memory: FileHandle
-  /** All lines so far. */
+  /** All console lines so far. */
   readonly lines: readonly string[]
-  /** The next line that fits, not one of those already there. */
+  /** Waits for the next matching line, ignoring lines that were already printed. */
   line(pattern: RegExp): Promise<string>
   event<Name extends keyof QemuEvents>(name: Name): Promise<QemuEvents[Name]>
 }
@@ -37,11 +38,11 @@ export interface TestGuestInit {
   readonly load?: GuestLoad
   readonly kernelPath?: string
   readonly user?: QemuUser
-  /** Of a machine with a disk. */
+  /** Serves the guest's disk. If absent, the machine has no disk. */
   readonly serveDisk?: (socket: Duplex) => void
 }
 
-/** What all guests of a test file share. */
+/** Prepares the QEMU and the guest image that all guests of a test file share. */
 export async function prepareHost(): Promise<{ probe: QemuProbe; image: GuestImage }> {
   return { probe: await probeQemu(), image: await prepareGuestImage() }
 }
@@ -62,7 +63,7 @@ function machineOf(
   }
 }
 
-/** A QEMU that was not started. */
+/** Creates a guest whose QEMU is not started yet. */
 export async function makeGuest(
   host: { readonly probe: QemuProbe; readonly image: GuestImage },
   init: TestGuestInit = {},
@@ -137,7 +138,7 @@ async function deadline<Value>(promise: Promise<Value>, what: () => string): Pro
   })
 }
 
-/** As a replication of the whole memory would. */
+/** Copies the whole memory, as a full sync would. */
 export function copyMemory(from: TestGuest, to: TestGuest): void {
   const chunk = Buffer.alloc(1_048_576)
   for (let offset = 0; offset < MEMORY_BYTES; offset += chunk.length) {
@@ -146,7 +147,7 @@ export function copyMemory(from: TestGuest, to: TestGuest): void {
   }
 }
 
-/** A field of a file in /proc, as a number. */
+/** Reads a numeric field from a file in /proc. */
 export function procNumber(path: PathLike, field: string): number {
   const match = new RegExp(`^${field}:\\s*(\\d+)`, 'm').exec(readFileSync(path, 'utf8'))
   return Number(match?.[1])

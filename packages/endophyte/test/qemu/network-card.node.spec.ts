@@ -7,7 +7,7 @@ import { CARD_BYTES_MAX, NetworkCard } from '../../src/qemu/network-card.ts'
 
 const FRAME_BYTES = 1_514
 
-/** Both ends of a connection as QEMU has it. */
+/** Returns both ends of a socket connection like the one to QEMU. */
 async function cable(): Promise<readonly [ours: Socket, guests: Socket]> {
   const folder = await mkdtemp(join(tmpdir(), 'mycelium-card-'))
   const server = createServer()
@@ -41,7 +41,7 @@ test('drained: all is told that was sent before', async () => {
   })
   let sent = 0
   for (const count of [1, 90, 0, 90]) {
-    guests.write(frames(count)) // at once: a socket has room for more
+    guests.write(frames(count)) // The write completes at once, because the socket buffer has room.
     sent += frames(count).length
     expect(guests.writableLength).toBe(0)
     await card.drained()
@@ -58,7 +58,7 @@ test('a guest that does not take its frames loses what is above the bound', asyn
   expect(ours.writableLength).toBeLessThanOrEqual(CARD_BYTES_MAX)
   expect(ours.writableLength).toBeGreaterThan(CARD_BYTES_MAX - batch.length)
   ours.destroy()
-  card.deliver(batch) // nobody hears it
+  card.deliver(batch) // Nothing receives this.
 })
 
 test('a stream that is none ends the card, and says so', async () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { probeQemu } from '../../src/qemu/probe.ts'
 
-/** A folder with a program called qemu-system-x86_64 that is a shell script. */
+/** Runs `use` with a directory in which qemu-system-x86_64 is a shell script. */
 async function withFakeQemu<Value>(
   script: string,
   use: (folder: string) => Promise<Value>,
@@ -73,7 +73,7 @@ test('a QEMU that does not run, or does not answer', async () => {
 })
 
 test('a QEMU without what is needed', async () => {
-  // Answers as QEMU does, with empty lists.
+  // This script responds like QEMU, but with empty lists.
   const answer = [
     "case $1 in --version) echo 'QEMU emulator version 9.0.0'; exit;; esac",
     'greeting=\'{"QMP": {"version": {"qemu": {"major": 9, "minor": 0, "micro": 0}}}}\'',

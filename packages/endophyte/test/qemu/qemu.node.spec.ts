@@ -59,8 +59,8 @@ test('stopped and continued 100 times without a leak; the guest sees nothing of 
   const before = { qemu: descriptors(), ours: ours() }
   const memory = (): number => procNumber(`/proc/${guest.qemu.pid}/status`, 'RssAnon')
   const lengths = new Set<number>()
-  // 100 leaked states would be 3 MB more each time. Once it grew by 2 MiB and 8 KB, perhaps because
-  // the kernel gave a huge page; so one such step is looked at again.
+  // Leaking 100 states would add 3 MB in every round. A single growth of about 2 MiB has been seen,
+  // perhaps from a huge page, so the measurement is repeated once.
   let grown = Infinity
   for (let round = 0; round < 2 && grown >= 2_048; round++) {
     const memoryBefore = memory()
@@ -73,7 +73,7 @@ test('stopped and continued 100 times without a leak; the guest sees nothing of 
   expect({ qemu: descriptors(), ours: ours() }).toEqual(before)
   expect(grown).toBeLessThan(2_048)
   expect(lengths.size).toBe(1)
-  // Stopped twice it is continued once.
+  // A guest that was stopped twice needs to be continued only once.
   await guest.qemu.stopAndSaveState().state
   await save()
   expect(guest.qemu.pausedByOther).toBe(false)
@@ -88,8 +88,8 @@ test('a second QEMU runs on from head, state and memory, and can reboot', async 
   await active.qemu.cont()
   await active.line(/^tick /)
   const head = await active.qemu.saveHead()
-  expect(await active.qemu.saveHead()).toEqual(head) // as often as needed, always the same
-  await active.line(/^tick \d*0 /) // runs on after the head was taken
+  expect(await active.qemu.saveHead()).toEqual(head) // Saving the head is repeatable.
+  await active.line(/^tick \d*0 /) // The guest keeps running after the head was saved.
   const state = await active.qemu.stopAndSaveState().state
   copyMemory(active, backup)
   await active.qemu.stop()
@@ -98,7 +98,7 @@ test('a second QEMU runs on from head, state and memory, and can reboot', async 
   await backup.qemu.loadAndContinue(joinStream(head, state))
   const resumed = parseGuestTick(await next)
   expect(resumed?.errors).toBe(0)
-  // A line that the stop cut in two is whole on neither console.
+  // A line that the pause cut in two is complete on neither console.
   expect((resumed?.tick ?? 0) - (last?.tick ?? 0)).toBeOneOf([1, 2])
   const later = parseGuestTick(await backup.line(/^tick \d*0 /))
   expect(later?.errors).toBe(0)
@@ -132,7 +132,7 @@ test.each([
     await guest.line(/^READY /)
     return
   }
-  // QEMU lives on, and nobody can make the guest go on.
+  // QEMU keeps running, but the guest cannot be resumed.
   expect((await guest.qemu.qmp.execute('query-status')).status).toBe('shutdown')
   await expect(guest.qemu.cont()).rejects.toMatchObject({ code: 'ERR_ENDOPHYTE_PAUSED' })
 })
@@ -210,7 +210,7 @@ test('QEMU killed while it is to pause: both promises reject, and nothing else d
   await guest.qemu.start()
   await guest.qemu.cont()
   await guest.line(/^tick /)
-  process.kill(guest.qemu.pid, 'SIGSTOP') // so that it answers neither command
+  process.kill(guest.qemu.pid, 'SIGSTOP') // This keeps it from answering either command.
   const { stopped, state } = guest.qemu.stopAndSaveState()
   process.kill(guest.qemu.pid, 'SIGKILL')
   const lost = { code: 'ERR_ENDOPHYTE_QMP_LOST' }
@@ -279,7 +279,7 @@ test('stopping before, during and after the start leaves nothing', async () => {
 
 test('an unprivileged QEMU can do it all', async ({ skip }) => {
   skip(process.getuid?.() !== 0, 'only root can give QEMU another user')
-  // `nobody` of Debian: may not enter the cache folder with kernel and initrd.
+  // This is Debian's `nobody`, who cannot enter the cache directory with the kernel and initrd.
   const user = { uid: 65_534, gid: 65_534 }
   await using guest = await makeGuest(host, { user })
   await guest.qemu.start()

@@ -1,3 +1,4 @@
+/** Tests replication between different versions of QEMU. */
 import { spawnSync } from 'node:child_process'
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -11,11 +12,11 @@ import { makeGuestHosts, tickOf } from '../guest-hosts.ts'
 import { until } from '../process-kit.ts'
 import { copyMemory, makeGuest, prepareHost } from './guest-harness.ts'
 
-/** Emulated, and on a busy machine. */
+/** This allows for emulation on a busy machine. */
 const BOOT_MS_MAX = 60_000
 const folder = mkdtempSync(join(tmpdir(), 'mycelium-versions-'))
 let host: Awaited<ReturnType<typeof prepareHost>>
-/** Of Debian 13, where that can be had. */
+/** The QEMU of Debian 13, if it can be downloaded. */
 let other: QemuProbe | undefined
 let why = ''
 
@@ -54,7 +55,7 @@ describe('a guest with two processors goes on', () => {
     await backup.qemu.loadAndContinue(joinStream(head, state))
     const resumed = parseGuestTick(await next)
     expect(resumed?.errors).toBe(0)
-    // A line that the stop cut in two is complete on neither console.
+    // A line that the pause cut in two is complete on neither console.
     expect((resumed?.tick ?? 0) - (last?.tick ?? 0)).toBeOneOf([1, 2])
   })
 })
@@ -67,7 +68,7 @@ test('a backup refuses the state of a guest on another machine, and can have tha
   const { machineType } = host.probe
   const [first, second, third] = await makeGuestHosts({
     ids: ['first', 'second', 'third'],
-    // As hosts of the first release: each gives what is the newest in its own QEMU.
+    // As in the first release, each host uses the newest machine type of its own QEMU.
     qemuOf: (id) => {
       if (id === 'first') return host.probe
       return id === 'second' ? newer : { ...newer, machineType }

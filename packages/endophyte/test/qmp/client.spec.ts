@@ -37,7 +37,7 @@ class FakeQemu {
     this.#socket.write(text)
   }
 
-  /** The commands of the next write. */
+  /** Returns the commands of the client's next write. */
   async next(): Promise<Command[]> {
     while (this.#writes.length === 0) {
       await new Promise<void>((resolve) => {

@@ -4,16 +4,16 @@ import { StreamMux } from '../../src/core/stream-mux.ts'
 export const DATA_BYTES = 5_000
 export const PRIORITIES = ['control', 'bulk'] as const
 
-/** Both ends of a channel, and what is under way between them. */
+/** Both ends of a multiplexed channel, and the frames in flight between them. */
 export class MuxPair {
   readonly ends: Readonly<Record<MuxRole, StreamMux>>
   readonly wires: Readonly<Record<MuxRole, Record<'control' | 'bulk', MuxFrame[]>>> = {
     opener: { control: [], bulk: [] },
     acceptor: { control: [], bulk: [] },
   }
-  /** Everything that an end told its users, with who. */
+  /** Called with each effect, and the end that produced it. */
   onEffect: (at: MuxRole, effect: MuxEffect) => void = () => {}
-  /** All that was written to a stream is on its way. */
+  /** Called when all data written to a stream has been sent. */
   onDrained: (at: MuxRole, id: number) => void = () => {}
 
   constructor(streamsMax = 4) {
@@ -26,7 +26,7 @@ export class MuxPair {
     for (const effect of this.ends[at].step(input)) this.onEffect(at, effect)
   }
 
-  /** One frame of an end goes onto the wire. */
+  /** Puts one frame from an end on the wire. */
   send(from: MuxRole, priority: 'control' | 'bulk'): boolean {
     const send = this.ends[from].next(priority)
     if (send === undefined) return false
@@ -35,7 +35,7 @@ export class MuxPair {
     return true
   }
 
-  /** The next frame from an end arrives. */
+  /** Delivers the next frame that an end has sent. */
   deliver(from: MuxRole, priority: 'control' | 'bulk'): boolean {
     const frame = this.wires[from][priority].shift()
     if (frame === undefined) return false
@@ -43,7 +43,7 @@ export class MuxPair {
     return true
   }
 
-  /** Until nothing is under way any more. */
+  /** Sends and delivers frames until none are left. */
   settle(): void {
     let isMoving = true
     while (isMoving) {

@@ -31,7 +31,7 @@ const newEnd = (): End => ({
   isReleased: false,
   isReset: false,
 })
-/** The byte at a place is known to both sides. */
+/** Returns the expected byte at an offset of a stream. */
 const byteAt = (id: number, at: number): number => (id * 31 + at * 7 + (at >> 8)) & 0xff
 
 class Judge {
@@ -100,7 +100,7 @@ class Judge {
     }
   }
 
-  /** The user's ends that may do something. */
+  /** Returns the stream ends that are accepted and not yet released. */
   usable(at: MuxRole): [number, End][] {
     return [...this.streams]
       .filter(([id, ends]) => this.accepted.has(id) && !ends[at].isReleased)
@@ -139,7 +139,7 @@ class Judge {
     this.pair.step(at, { type: 'release', id, code: 'aborted' })
   }
 
-  /** All goes on to its end, with readers that read. */
+  /** Delivers and reads all remaining data. */
   finish(): void {
     for (;;) {
       this.pair.settle()
@@ -178,7 +178,7 @@ class Judge {
 
 type Step = (judge: Judge) => void
 const role = fc.constantFrom(...ROLES)
-/** Of the streams that can be used, one. */
+/** Generates an action on one of the usable streams. */
 const onStream = (
   act: (judge: Judge, at: MuxRole, id: number, end: End, size: number) => void,
   sizeMax: number,
@@ -202,7 +202,7 @@ const steps = fc.array(
     { weight: 2, arbitrary: fc.constant<Step>((judge) => judge.open()) },
     { weight: 2, arbitrary: fc.constant<Step>((judge) => judge.accept()) },
     { weight: 4, arbitrary: onStream((judge, ...write) => judge.write(...write), 3_000) },
-    // More than a first window.
+    // These writes can exceed the initial window.
     { weight: 1, arbitrary: onStream((judge, ...write) => judge.write(...write), 200_000) },
     { weight: 1, arbitrary: onStream((judge, at, id, end) => judge.end(at, id, end), 0) },
     { weight: 3, arbitrary: onStream((judge, ...read) => judge.read(...read), 100_000) },

@@ -17,7 +17,7 @@ const data = (id: number, size: number, isStarved = false): MuxFrame => ({
 const take = (mux: StreamMux, ...frames: MuxFrame[]): MuxEffect[] =>
   frames.flatMap((frame) => [...mux.step({ type: 'frame', frame })])
 
-/** An acceptor with stream 1, accepted. */
+/** Returns an acceptor that has accepted stream 1. */
 const serving = (): StreamMux => {
   const mux = at('acceptor')
   take(mux, { type: 'open', id: 1 })
@@ -25,7 +25,7 @@ const serving = (): StreamMux => {
   mux.next('bulk')
   return mux
 }
-/** An opener with stream 1, not accepted yet. */
+/** Returns an opener whose stream 1 is not accepted yet. */
 const opening = (): StreamMux => {
   const mux = at('opener')
   mux.open()
@@ -119,7 +119,8 @@ describe('bounds', () => {
   it('an opener has no more streams than its bound, and room again after one', () => {
     const mux = at('opener', 2)
     expect([mux.open(), mux.open(), mux.open()]).toEqual([1, 2, undefined])
-    mux.step({ type: 'release', id: 1, code: 'aborted' }) // never went out: nothing to say
+    // It was never sent, so it needs no reset.
+    mux.step({ type: 'release', id: 1, code: 'aborted' })
     expect(mux.open()).toBe(3)
     const frames = [mux.next('bulk'), mux.next('bulk'), mux.next('bulk')]
     expect(frames.map((send) => send?.frame)).toEqual([
@@ -148,7 +149,7 @@ describe('bounds', () => {
   })
 })
 
-/** Both ends with stream 1 open, and what the acceptor has got. */
+/** Returns both ends with open streams, and the amount that the acceptor has received. */
 function connected(streams = 1): { pair: MuxPair; got: Map<number, number> } {
   const pair = new MuxPair(streams)
   const got = new Map<number, number>()
@@ -201,7 +202,7 @@ describe('flow', () => {
     pair.step('opener', write(1, 100 * WINDOW_BYTES_MAX))
     const portions: number[] = []
     for (let round = 0; round < 12; round++) {
-      // A window full comes before the reader's turn: it cannot keep up.
+      // A full window arrives before each read, so the reader cannot keep up.
       while (pair.send('opener', 'bulk'));
       while (pair.deliver('opener', 'bulk'));
       portions.push(readAll())
@@ -213,7 +214,7 @@ describe('flow', () => {
     for (let round = 0; round < 12; round++) {
       let portion = 0
       while (pair.send('opener', 'bulk'));
-      while (pair.deliver('opener', 'bulk')) portion += readAll() // at once
+      while (pair.deliver('opener', 'bulk')) portion += readAll() // The reader keeps up.
       largest = Math.max(largest, portion)
       while (pair.send('acceptor', 'control'));
       while (pair.deliver('acceptor', 'control'));

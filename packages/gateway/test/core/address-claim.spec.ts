@@ -10,7 +10,7 @@ const from = (address: string): Arp => ({
   address: self.address,
 })
 
-/** Under which addresses it speaks until it holds its own. */
+/** Returns the sender addresses of the claim's ARP frames until it holds its address. */
 function untilHeld(claim: AddressClaim): readonly unknown[] {
   const senders = []
   while (claim.state.is !== 'held')

@@ -4,7 +4,7 @@ import { type FrameBatch, readBatch } from '../../src/core/frame-batch.ts'
 import { GatewayPort, type HostMessage, ORIGINS_MAX } from '../../src/core/gateway-port.ts'
 import { batch, marksIn, packet } from '../frames.ts'
 
-/** A port, and what came out of it. */
+/** A gateway port with a record of its effects. */
 class Harness {
   readonly port = new GatewayPort(1)
   readonly seen: Uint8Array[] = []
@@ -23,7 +23,7 @@ class Harness {
     this.step({ type: 'told', host, message })
   }
 
-  /** A host with this lease runs on from the first checkpoint of the one before. */
+  /** Activates a host with this fencing epoch, from its predecessor's first checkpoint. */
   activate(fencing: bigint, host = 1): void {
     const from = { fencing: fencing - 1n, counter: 1 }
     this.tell({ type: 'activate', fencing, from, received: 0 }, host)
@@ -49,7 +49,7 @@ test('only the newest host counts, and over its last connection', () => {
   harness.activate(6n, 2)
   harness.send(5n, marked(1))
   harness.activate(5n, 3)
-  harness.activate(6n, 4) // the same host, over another connection
+  harness.activate(6n, 4) // This is the same host on another connection.
   harness.tell({ type: 'sent', fencing: 6n, checkpoint: 1, frames: marked(2) }, 2)
   harness.tell({ type: 'open', fencing: 6n }, 4)
   expect(harness.told).toEqual([
@@ -86,7 +86,7 @@ test.each([
   harness.release(2n)
   harness.send(2n, marked(2))
   harness.release(2n)
-  expect(harness.seen[0]).toBe(full.bytes) // never copied
+  expect(harness.seen[0]).toBe(full.bytes) // The bytes were not copied.
   expect(marksIn(harness.seen.slice(1))).toEqual([2])
 })
 

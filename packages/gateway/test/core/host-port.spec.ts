@@ -6,7 +6,7 @@ import { batch, packet } from '../frames.ts'
 
 const frames = readBatch(batch(packet()))
 
-/** What a host tells, by gateway. */
+/** A host port with a record of its messages to each gateway. */
 class Harness {
   readonly port = new HostPort<string>()
   readonly told: Record<string, HostMessage[]> = {}
@@ -48,7 +48,7 @@ test('it is agreed when all gateways agree that are connected', () => {
     port.step({ type: 'told', gateway, message: { type: 'activated', fencing } })
   }
   agree('a', 7n)
-  agree('b', 6n) // an answer to another question
+  agree('b', 6n) // This responds to an earlier activation.
   expect(port.isAgreed).toBe(false)
   port.step({ type: 'gone', gateway: 'b' })
   expect(port.isAgreed).toBe(true)

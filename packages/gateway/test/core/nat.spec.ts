@@ -11,7 +11,7 @@ const [client, guest] = [end('192.0.2.2', 5_000), end('10.77.0.2', 7)]
 const lan = (port: number): End => end('192.0.2.9', port)
 const RESET = { flags: 4 }
 
-/** Ports 80 and 81 both lead to the guest. */
+/** Returns a NAT in which ports 80 and 81 both lead to the guest. */
 function published(): Nat {
   const nat = new Nat()
   const to = { mac: '52:54:00:00:00:02', address: '10.77.0.2/24', port: 7 }
@@ -19,7 +19,7 @@ function published(): Nat {
   return nat
 }
 
-/** From which ports of the house the guest's answer leaves. */
+/** Returns the LAN ports from which the guest's response is sent. */
 function waysOf(nat: Nat, to = client, isHeld = true): number[] | undefined {
   return nat.fromGuest(packet(guest, to), () => isHeld)?.map(({ frame }) => read(frame).from.port)
 }

@@ -26,7 +26,7 @@ test('a datagram comes back from its frame, whatever follows it there', () => {
   expect([first, second, third, length]).toEqual([0, 0, 0, 45])
   expect(readDatagram(Uint8Array.from(frame))).toEqual(SENT)
   expect(readDatagram(Uint8Array.from([...frame, 0, 0, 0]))).toEqual(SENT)
-  // The sum of an IPv4 head with its checksum (RFC 1071).
+  // An IPv4 header with a correct checksum sums to 0xffff (RFC 1071).
   const words = Array.from({ length: 10 }, (_unused, at) => {
     return ((frame[14 + 2 * at] ?? 0) << 8) | (frame[15 + 2 * at] ?? 0)
   })

@@ -1,4 +1,4 @@
-/** Opens a TAP interface and talks with the kernel over it; to be run in a network namespace. */
+/** Opens a TAP interface and exchanges frames with the kernel. Run it in a network namespace. */
 import { createSocket } from 'node:dgram'
 import { networkInterfaces } from 'node:os'
 import { openTap } from '../../src/index.ts'
@@ -10,7 +10,7 @@ const tap = openTap({ name: 'test%d', address: '10.9.8.1/24', mtu: 1_280 })
 const { name } = tap
 const address = networkInterfaces()[name]?.find(({ family }) => family === 'IPv4')
 
-/** The first question who has an address. */
+/** Resolves with the first ARP frame. */
 const asked = new Promise<Uint8Array>((resolve) => {
   tap.receive((frames) => {
     const view = new DataView(frames.buffer, frames.byteOffset, frames.byteLength)
@@ -20,7 +20,7 @@ const asked = new Promise<Uint8Array>((resolve) => {
   }, console.error)
 })
 
-/** A datagram from 10.9.8.2 to our socket, in a frame to `mac`, behind its length. */
+/** Builds a length-prefixed frame to `mac`, with a datagram from 10.9.8.2 to our socket. */
 function datagram(mac: Uint8Array, text: string): Uint8Array {
   const frame = Buffer.alloc(46 + text.length)
   frame.writeUInt32BE(42 + text.length)

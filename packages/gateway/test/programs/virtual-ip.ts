@@ -68,7 +68,7 @@ ip(
   'route add default via 10.77.0.1',
 )
 
-/** What is thrown under a call of the addon would end nothing. */
+/** Count violations, because an exception in a callback of the addon would not end the process. */
 const wrong = { secondWay: 0, tooLong: 0 }
 const virtualIps = withDoors({
   send: (frames) => (wrong.secondWay += [...framesIn(frames)].filter(readPacket).length),

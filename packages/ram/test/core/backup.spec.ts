@@ -46,7 +46,7 @@ const codeOf = (effects: readonly BackupEffect[]): string | undefined => {
   expect(types(effects)).toEqual(['discard', 'refuse'])
   return effects[1]?.type === 'refuse' ? effects[1].code : undefined
 }
-/** Takes one epoch whole. */
+/** Receives and applies one complete checkpoint. */
 function take(core: BackupCore, to: Version, base?: Version): BackupEffect[] {
   expect(types(receive(core, footer(to, base)))).toEqual(['apply'])
   return core.step({ type: 'applied', root: to.root })

@@ -38,7 +38,7 @@ describe('the class of a peer', () => {
     latency.step(1, 0)
     expect(latency.step(200, 10)).toBe('low')
     expect(latency.step(200, 1_000)).toBe('low')
-    expect(latency.step(1, 2_000)).toBe('low') // one that does not
+    expect(latency.step(1, 2_000)).toBe('low') // One low sample restarts the wait.
     expect(latency.step(200, 2_100)).toBe('low')
     expect(latency.step(200, 4_099)).toBe('low')
     expect(latency.step(200, 4_100)).toBe('high')
@@ -70,7 +70,7 @@ describe('the class of a peer', () => {
           if (next !== current) changes++
           current = next
         }
-        // Up at most once: what is near the bound does not lead down again.
+        // The profile rises at most once, because values near the threshold do not lower it again.
         expect(changes).toBeLessThanOrEqual(1)
       }),
     )

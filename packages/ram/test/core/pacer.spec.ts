@@ -51,7 +51,7 @@ describe('a pacer', () => {
   })
 })
 
-/** A writer and its link, both in bytes per step; one checkpoint is on its way at a time. */
+/** Simulates a writer and a link, with speeds in bytes per step and one checkpoint in flight. */
 function run(pacer: Pacer, { writes, takes }: { writes: number; takes: number }, steps: number) {
   let [sent, waiting, written, most] = [0, 0, 0, 0]
   for (let now = 0; now < steps; now++) {
@@ -60,7 +60,7 @@ function run(pacer: Pacer, { writes, takes }: { writes: number; takes: number },
     written += writing
     waiting += writing
     sent = Math.max(0, sent - takes)
-    if (sent === 0) [sent, waiting] = [waiting, 0] // the next one is taken
+    if (sent === 0) [sent, waiting] = [waiting, 0] // The next checkpoint is taken.
     most = Math.max(most, sent + waiting)
     pacer.step({ type: 'backlog', bytes: sent + waiting }, now)
   }
@@ -80,7 +80,7 @@ it('a writer never gets further ahead than the buffer and a step, and is not sta
       const steps = 2_000
       const { most, written } = run(createPacer({ ...init, bufferBytes }), { writes, takes }, steps)
       expect(most).toBeLessThanOrEqual(bufferBytes + writes)
-      // A third of what writer and link could do at best.
+      // Expect at least a third of the best possible throughput.
       expect(written).toBeGreaterThan((steps * Math.min(writes, takes)) / 3)
     }),
   )
@@ -146,7 +146,7 @@ describe('the next checkpoint', () => {
           endedAt = startedAt + one.pauseMs
         }
         if (pauses.length === 0) return
-        // The measured pause lies between the least and the greatest; rounding aside.
+        // Apart from rounding, the measured pause lies between the shortest and the longest.
         const least = Math.min(...pauses) * (1 - 1e-9)
         expect(pacer.checkpointAt(false) - startedAt).toBeGreaterThanOrEqual(8 * least - 1e-6)
         expect(pacer.checkpointAt(true)).toBeLessThanOrEqual(pacer.checkpointAt(false))

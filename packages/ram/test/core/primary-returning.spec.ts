@@ -1,3 +1,4 @@
+/** Tests how the primary's core treats a backup that reconnects. */
 import type { NodeId } from '@mycelium/interface'
 import { describe, expect, it } from 'vitest'
 import { LOST_BACKUPS_MAX } from '../../src/constants.ts'
@@ -74,7 +75,7 @@ describe('a backup that returns', () => {
     for (let loss = 0; loss < 3; loss++) {
       core.step({ type: 'lost', backup: A })
       core.step({ type: 'attached', backup: A })
-      if (loss === 1) continue // lost before it said hello
+      if (loss === 1) continue // It is lost before its hello.
       expect(only(hello(core, A, version(1)), 'offer').mode).toBe('resume')
     }
   })
@@ -113,7 +114,7 @@ describe('a backup that returns', () => {
     const effects = core.step({ type: 'precopied', changed: MANY })
     expect(types(effects)).toEqual(['offer', 'fill'])
     expect(only(effects, 'offer').mode).toBe('fill')
-    // It holds no epoch any more: what it says next time is believed only by comparison.
+    // It no longer holds a checkpoint, so its next claim must be verified by comparison.
     core.step({ type: 'lost', backup: A })
     core.step({ type: 'attached', backup: A })
     expect(only(hello(core, A, version(1)), 'offer').mode).toBe('compare')

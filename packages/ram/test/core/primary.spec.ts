@@ -182,7 +182,7 @@ describe('an epoch', () => {
     const core = make()
     join(core, A, 1)
     join(core, B, 2)
-    // The second `join` sealed an epoch for A as well.
+    // The second `join` sealed a checkpoint for A as well.
     core.step({ type: 'ack', backup: A, version: version(2), mismatchPages: 1 })
     seal(core, 3)
     core.step({ type: 'ack', backup: A, version: version(3), mismatchPages: 2 })
@@ -274,7 +274,7 @@ describe('copying ahead', () => {
     hello(core, A)
     core.step({ type: 'missing', backup: A, pages: FEW })
     seal(core, 1)
-    expect(core.mayPrecopy).toBe(false) // joining
+    expect(core.mayPrecopy).toBe(false) // A backup is joining.
     ack(core, A, 1)
     expect(core.mayPrecopy).toBe(false)
     const copied = { type: 'precopied', changed: FEW } as const

@@ -78,7 +78,7 @@ describe('the intensity of a throttle', () => {
         const [atLow, atHigh] = [throttleIntensity(low, any), throttleIntensity(high, any)]
         expect(atLow).toBeGreaterThanOrEqual(0)
         expect(atHigh).toBeLessThanOrEqual(any.max)
-        // What a division leaves over.
+        // Allow for rounding errors.
         expect(atHigh).toBeGreaterThanOrEqual(atLow - 1e-12)
         if (low <= any.threshold) expect(atLow).toBe(0)
       }),

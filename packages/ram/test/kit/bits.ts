@@ -1,4 +1,4 @@
-/** Numbers of the pages in a bitmap of the addon, ascending. */
+/** Returns the page numbers in one of the addon's bitmaps, in ascending order. */
 export function pagesOf(bitmap: Uint8Array): number[] {
   const pages: number[] = []
   for (const [index, byte] of bitmap.entries()) {

@@ -1,3 +1,4 @@
+/** Creates primaries and backups in this process, and connects them by in-memory channels. */
 import { once } from 'node:events'
 import type { NodeId } from '@mycelium/interface'
 import { createMemoryChannelPair, type MemoryChannelPair } from '@mycelium/interface/testing'
@@ -25,7 +26,7 @@ export interface BackupSide extends AsyncDisposable {
   readonly backup: RamBackup
 }
 
-/** A primary with its region, started. */
+/** A started primary with its region. */
 export interface PrimarySide extends AsyncDisposable {
   readonly region: Region
   readonly primary: RamPrimary
@@ -71,7 +72,7 @@ export function channelPair(id: string, bufferBytesMax: number = 40 * MIB): Memo
   })
 }
 
-/** Connects both over a memory channel. */
+/** Connects a primary and a backup by an in-memory channel. */
 export async function connect(
   { primary }: Pick<PrimarySide, 'primary'>,
   { id, backup }: Pick<BackupSide, 'id' | 'backup'>,
@@ -95,7 +96,7 @@ export async function nextEvent<Detail>(
   }
 }
 
-/** Takes an epoch and waits until all in sync hold it. */
+/** Takes a checkpoint, and waits until all in-sync backups have acknowledged it. */
 export async function replicate(
   { primary }: Pick<PrimarySide, 'primary'>,
   init?: CheckpointInit,
@@ -104,19 +105,19 @@ export async function replicate(
   return await acknowledged
 }
 
-/** Takes epochs until every backup that is attached is in sync. */
+/** Takes checkpoints until every attached backup is in sync. */
 export async function bringInSync(side: Pick<PrimarySide, 'primary'>): Promise<void> {
   const isInSync = (): boolean => side.primary.backups().every(({ phase }) => phase === 'in-sync')
   while (!isInSync()) {
     await replicate(side)
-    // What the backups say in between comes over channels.
+    // Let the backups' messages arrive.
     await new Promise((resolve) => {
       setImmediate(resolve)
     })
   }
 }
 
-/** Where the memory differs, or undefined: quicker and shorter than a matcher on megabytes. */
+/** Returns the first offset that differs, if any. On megabytes it is faster than a matcher. */
 export function firstDifference(one: Uint8Array, other: Uint8Array): number | undefined {
   if (one.length === other.length && Buffer.compare(one, other) === 0) return undefined
   const at = one.findIndex((byte, index) => byte !== other[index])

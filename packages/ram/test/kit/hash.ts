@@ -1,6 +1,6 @@
 /**
- * A hash of 64 bits for tests that do without the addon. Any change of one byte changes it: the
- * first half is FNV-1a, whose every step can be undone.
+ * A 64-bit hash for tests that run without the addon. Changing any one byte changes it, because its
+ * high half is FNV-1a, whose steps are all invertible.
  */
 export function testHash(bytes: Uint8Array): bigint {
   let high = 0x811c9dc5

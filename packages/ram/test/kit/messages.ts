@@ -1,3 +1,4 @@
+/** Sample replication messages, and an encoder for them. */
 import { HEAD_BYTES } from '../../src/constants.ts'
 import type { Attachment, Version } from '../../src/core/epoch.ts'
 import {
@@ -16,7 +17,7 @@ export const ADDRESS: Address = { fencing: 7n, counter: 12, region: 0x1234_5678_
 export const VERSION: Version = { name: { fencing: 6n, counter: 11 }, root: 0xfeed_beefn }
 const FULL: Attachment = { kind: 'full', bytes: Uint8Array.of(1, 2, 3) }
 
-/** Encodes any message: `chunk` and `fill` as the shell does, around their payload. */
+/** Encodes any message. `chunk` and `fill` get a header before their payload, as in the shell. */
 export function encodeAny(message: RamMessage, hash: Hasher): Uint8Array {
   if (message.type !== 'chunk' && message.type !== 'fill') return encodeMessage(message, hash)
   const { type, index, payload, checksum, unpackedBytes } = message
@@ -35,7 +36,7 @@ export function pagesMessage(
   return { type, ...ADDRESS, index: 0, payload, checksum: hash(payload), ...fields }
 }
 
-/** One or more of each type, with every optional field present and absent. */
+/** Returns messages of every type, with each optional field both present and absent. */
 export function samples(hash: Hasher): readonly RamMessage[] {
   const payload = Uint8Array.from({ length: 40 }, (_, index) => index * 7)
   const base = { ...ADDRESS, root: 99n, chunkCount: 3 }

@@ -56,7 +56,7 @@ export const seal = (core: PrimaryCore, counter: number, changed = NONE) => {
 export const ack = (core: PrimaryCore, backup: NodeId, counter: number) =>
   core.step({ type: 'ack', backup, version: version(counter) })
 
-/** Attaches an empty backup and brings it in sync with epoch `counter`. */
+/** Attaches an empty backup and brings it in sync with checkpoint `counter`. */
 export function join(core: PrimaryCore, backup: NodeId, counter: number): void {
   core.step({ type: 'attached', backup })
   hello(core, backup)

@@ -1,8 +1,8 @@
 /**
  * usage: keeping-backup.ts FOLDER BYTES
  *
- * Keeps the replica of whoever opens a channel in FOLDER, in the memory file on descriptor 3. Says
- * `ready` when it listens. Lives until it is killed.
+ * Runs a backup in the memory file on descriptor 3, for any primary that opens a channel in FOLDER.
+ * It reports `ready` when it listens, and runs until it is killed.
  */
 import type { NodeId } from '@mycelium/interface'
 import { adoptRegion, createBackup, createBoottimeClock } from '../../src/index.ts'

@@ -1,15 +1,14 @@
 /**
  * usage: native-life.ts STAGE
  *
- * Ends the process at a stage of the addon's life, by process.exit() while native work is under
- * way. As a worker thread: does the whole of a replication, says `done`, and then works on until it
- * is terminated.
+ * Calls process.exit() at the given stage, while native work is in progress. As a worker thread, it
+ * runs a whole replication, reports `done`, and keeps working until it is terminated.
  */
 import { isMainThread, parentPort } from 'node:worker_threads'
 import { loadAddon } from '../../src/addon.ts'
 import { createReplica, fill, OPTIONS, runEpoch, stageChunk } from '../native-replica.ts'
 
-/** Enough that work is still under way when the process ends. */
+/** There are enough pages that work is still in progress when the process exits. */
 const PAGES_MANY = 16 * 1024
 
 async function runStage(stage: string): Promise<void> {

@@ -1,8 +1,8 @@
 /**
  * usage: tracked.ts BYTES
  *
- * Maps the memory file on descriptor 3, says `ready`, and then writes to each page whose number
- * comes in a message, and answers with it. Ends with its channel.
+ * Maps the memory file on descriptor 3 and reports `ready`. For each page number that it receives,
+ * it writes to that page and sends the number back. It exits when its channel closes.
  */
 import { loadAddon } from '../../src/addon.ts'
 

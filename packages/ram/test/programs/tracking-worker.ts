@@ -1,6 +1,6 @@
 /**
- * A worker thread that makes trackers of every tier and scans with them, until it is terminated
- * in the middle of it. Says `ready` when the first one works.
+ * A worker thread that creates trackers of every tier and scans with them until it is terminated.
+ * It reports `ready` once they work.
  */
 import { parentPort } from 'node:worker_threads'
 import { loadAddon, type NativeTracker } from '../../src/addon.ts'
@@ -12,7 +12,7 @@ for (;;) {
   const bytes = new Uint8Array(memory.arrayBuffer())
   for (const tier of ['async', 'sync', 'hash', 'shadow'] as const) {
     const tracker = await addon.openTracker(memory, { tier }).catch(() => undefined)
-    if (tracker === undefined) continue // not on this machine
+    if (tracker === undefined) continue // This tier is unavailable here.
     bytes.fill(trackers.length)
     void tracker.scan()
     trackers.push(tracker)

@@ -27,7 +27,7 @@ it('each of the 48 instructions that make a NaN makes the same one, and numbers 
     }
     if (rewritten.length === module.length) continue
     changed++
-    // A negative NaN with a payload, as 32 bits and as 64.
+    // The input is a negative NaN with a payload, both as f32 and as f64.
     const nans = /^(?:(?:0000c07f)+|(?:000000000000f87f)+)0*$/
     expect(resultOf(rewritten, '1234f5ff'), instruction.join()).toMatch(nans)
   }

@@ -46,7 +46,7 @@ const node = (name: string): NodeId => name as NodeId
 const withoutPings = (effects: readonly DispatchEffect[]): readonly DispatchEffect[] =>
   effects.filter(({ type }) => type !== 'ping')
 
-/** A core with its time; `workers` are connected and have said what they offer. */
+/** A dispatcher core with a manual clock, and one connected worker for each of `offers`. */
 class Bench {
   readonly core: DispatchCore
   now = 0
@@ -57,7 +57,7 @@ class Bench {
     for (const offer of offers) this.connect(offer)
   }
 
-  /** Named n1, n2, ... by the order. */
+  /** Connects a worker. Workers are named n1, n2, ... in order. */
   connect(offer: Partial<WorkerOffer> = {}, name = `n${this.#workersMade + 1}`): number {
     const worker = ++this.#workersMade
     this.step({ type: 'connected', worker, node: node(name) })
@@ -152,7 +152,8 @@ describe('a task', () => {
     const unknown = { ...demand, requires: [image(1)] }
     expect(bench.submit(2, unknown)).toEqual([settled(2, { type: 'unplaced' })])
     bench.submit(3, { ...demand, memoryPagesMax: 150 })
-    expect(bench.submit(4, { ...demand, memoryPagesMax: 150 })).toEqual([]) // it has its turn
+    // It waits for its turn.
+    expect(bench.submit(4, { ...demand, memoryPagesMax: 150 })).toEqual([])
     const attempts = [{ worker: 'n2', failure: 'lost' }]
     expect(bench.step({ type: 'lost', worker: 2 })).toContainEqual(
       settled(3, { type: 'failed', attempts }),
@@ -222,7 +223,7 @@ describe('a task is tried elsewhere', () => {
     }
     expect(told).toEqual([{ type: 'drop', worker: 1, why: 'it stopped responding' }, ...elsewhere])
     expect(Array.from(bench.core.workers, ({ id }) => id)).toEqual([2])
-    expect(bench.answer(1, 1)).toEqual([]) // too late
+    expect(bench.answer(1, 1)).toEqual([]) // This response is too late.
   })
 
   it('when no answer comes in time; its place stays taken until it answers', () => {
@@ -235,7 +236,7 @@ describe('a task is tried elsewhere', () => {
       assigned(2, 2, 1),
     ])
     expect(bench.answer(2, 2)).toEqual([answered(1, 'n2')])
-    expect(bench.answer(1, 1)).toEqual([assigned(1, 3, 2, false)]) // and nothing of task 1
+    expect(bench.answer(1, 1)).toEqual([assigned(1, 3, 2, false)]) // Task 1 produces no effect.
   })
 
   it('not again by who had it while others suit it, busy or not', () => {
@@ -244,7 +245,7 @@ describe('a task is tried elsewhere', () => {
     bench.submit(2)
     expect(bench.answer(1, 1, BUSY)).toHaveLength(1)
     expect(bench.answer(2, 2)).toEqual([answered(2, 'n2'), assigned(2, 3, 1, false)])
-    bench.step({ type: 'lost', worker: 2 }) // nobody else is left
+    bench.step({ type: 'lost', worker: 2 }) // No other worker is left.
     expect(Array.from(bench.core.workers, ({ assignments }) => assignments.size)).toEqual([1])
   })
 
@@ -253,7 +254,7 @@ describe('a task is tried elsewhere', () => {
     bench.submit(1)
     bench.step({ type: 'lost', worker: 1 })
     bench.submit(2)
-    const back = bench.connect({}, 'n1') // task 1 goes to it: there is nobody else
+    const back = bench.connect({}, 'n1') // Task 1 goes to it, as the only worker.
     expect(Array.from(bench.core.workers, ({ assignments }) => assignments.size)).toEqual([1])
     expect(bench.answer(back, 2, BUSY)).toEqual([
       { type: 'reissued', task: 1, attempt: { worker: 'n1', failure: 'ERR_TASKS_QUEUE_FULL' } },
@@ -265,7 +266,7 @@ describe('a task is tried elsewhere', () => {
     const bench = new Bench({ silenceMs: 600_000 }, [{}])
     bench.submit(1)
     bench.step({ type: 'load', worker: 1, othersCount: 1 })
-    expect(bench.elapse(ATTEMPT_MS)).toEqual([]) // it may not have begun there
+    expect(bench.elapse(ATTEMPT_MS)).toEqual([]) // It may not have started there yet.
     bench.connect()
     expect(bench.elapse(ATTEMPT_MS)).toEqual([
       { type: 'withdraw', worker: 1, assignment: 1 },
@@ -348,7 +349,7 @@ describe('the next deadline', () => {
 
   it('is a ping, then the silence, or what a task waits for', () => {
     const { core } = new Bench({ pingMs: 1_000 }, [{}])
-    expect(core.nextDeadline()).toBe(5_000) // the first ping is under way
+    expect(core.nextDeadline()).toBe(5_000) // The first ping is in flight.
     core.step({ type: 'pong', worker: 1, nonce: 1 }, 100)
     expect(core.nextDeadline()).toBe(1_100)
     core.step({ type: 'submit', task: 1, demand: { ...DEMAND, deadlineMs: 500 } }, 100)

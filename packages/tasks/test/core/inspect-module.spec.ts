@@ -12,14 +12,14 @@ import * as wasm from '../kit/wasm.ts'
 
 const { i32Const, i64Const, section, task, text, u32, vector } = wasm
 
-/** A task whose `run` begins with these instructions. */
+/** Builds a task whose `run` begins with these instructions. */
 const withCode = (...code: number[]): Uint8Array => task({ run: [...code, ...i64Const(0)] })
 const DROP = 0x1a
 const MEMORY_ARGUMENT = [0, 0]
 const VECTOR = Array.from({ length: 16 }, (_, lane) => lane)
 const V128 = [0xfd, 12, ...VECTOR]
 
-/** The engine's own opinion of a module. */
+/** The engine's own validator, for comparison. */
 const { WebAssembly: engine } = globalThis as unknown as {
   readonly WebAssembly: { validate(bytes: Uint8Array): boolean }
 }
@@ -113,7 +113,8 @@ describe('refuses', () => {
     const padded = (bytes: number): Uint8Array => {
       const whole = new Uint8Array(bytes)
       whole.set(wasm.ECHO)
-      const headBytes = 5 // of a custom section: its id, and four bytes for such a length
+      // A custom section's header has an id and, at this size, a four-byte length.
+      const headBytes = 5
       whole.set([0, ...u32(bytes - wasm.ECHO.length - headBytes)], wasm.ECHO.length)
       return whole
     }

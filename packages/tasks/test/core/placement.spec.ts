@@ -34,7 +34,7 @@ function workerOf(offer: Partial<WorkerOffer> = {}, rttMs = 10): WorkerState {
   return worker
 }
 
-/** Takes so many places of it. */
+/** Occupies `count` slots of a worker. */
 function occupied(worker: WorkerState, count: number): WorkerState {
   for (let id = 0; id < count; id++) {
     const rest = { assignedAt: 0, deadline: 0, isWithdrawn: false, isQueued: false }
@@ -109,7 +109,8 @@ describe('what is expected', () => {
     const times = new RunTimes()
     const task = taskOf({ moduleBytes: 1_000_000, inputBytes: 250_000 })
     expect(expectedMs(workerOf({}, 10), task, times)).toBe(10 + 100 + 100)
-    const busy = withOthers(occupied(workerOf({}, 10), 1), 2) // one round of two before it
+    // One round of two tasks runs before it.
+    const busy = withOthers(occupied(workerOf({}, 10), 1), 2)
     expect(expectedMs(busy, task, times)).toBe(10 + 100 + 200)
   })
 

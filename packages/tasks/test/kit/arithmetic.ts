@@ -30,7 +30,10 @@ const TYPES = [
   { load: [0xfd, 0], store: [0xfd, 11] },
 ]
 
-/** Stores what the instruction makes of the bytes at 0 and 32; the engine says which types fit. */
+/**
+ * Builds a module that applies the instruction to the bytes at 0 and 32 and stores the result. It
+ * tries operand types until the engine accepts one.
+ */
 export function moduleOf(instruction: readonly number[]): Uint8Array | undefined {
   const all = TYPES.flatMap(({ load }) => {
     const operand = [...i32Const(0), ...load, 0, 0]
@@ -42,7 +45,7 @@ export function moduleOf(instruction: readonly number[]): Uint8Array | undefined
   return modules.find((bytes) => engine.validate(bytes))
 }
 
-/** Operands are hexadecimal, and repeated to 16 bytes. */
+/** Runs a module on two hexadecimal operands, each repeated to fill 16 bytes. */
 function apply(exports: Exports, [one, other]: readonly [string, string]): string {
   const memory = Buffer.from(exports.memory.buffer)
     .fill(one, 0, 16, 'hex')
@@ -61,10 +64,12 @@ const OPERANDS = [
   ...['1234f5ff', '5678fa7f', '0100a07f'],
 ]
 
-/** Of {@link digestOfAll} for deterministic modules, by Node 24 on x64 and emulated arm64. */
+/**
+ * The result of {@link digestOfAll} for deterministic modules, on Node 24 (x64 and emulated arm64).
+ */
 export const DIGEST = '7d86227cf4d590ffabe6d203cf0346222eea03fc1ea740f057bdcb2179ec40aa'
 
-/** Of what each instruction makes of each two operands. */
+/** Hashes the results of every instruction on every pair of operands. */
 export function digestOfAll(rewrite: (module: Uint8Array) => Uint8Array): string {
   const hash = createHash('sha256')
   for (const module of INSTRUCTIONS.flatMap((instruction) => moduleOf(instruction) ?? [])) {

@@ -1,4 +1,4 @@
-/** A tiny assembler: modules for tests, byte by byte. */
+/** A tiny WebAssembly assembler that builds modules for tests. */
 
 /** Unsigned LEB128. */
 export function u32(value: number): number[] {
@@ -43,7 +43,7 @@ export function functionType(parameters: readonly number[], results: readonly nu
   return [0x60, ...u32(parameters.length), ...parameters, ...u32(results.length), ...results]
 }
 
-/** A function body: groups of locals, instructions without the last `end`. */
+/** Builds a function body from groups of locals and instructions without the final `end`. */
 export function body(locals: readonly (readonly number[])[], code: readonly number[]): number[] {
   const content = [...vector(locals), ...code, 0x0b]
   return [...u32(content.length), ...content]
@@ -60,7 +60,7 @@ const I64_SHL = 0x86
 const I64_EXTEND_U = 0xad
 export const MEMORY_GROW: readonly number[] = [0x40, 0]
 const UNREACHABLE = 0x00
-/** `loop` that begins again for ever. */
+/** An infinite loop. */
 export const FOREVER: readonly number[] = [0x03, 0x40, 0x0c, 0x00, 0x0b]
 
 /** Packs a pointer and a length, each given by the code that leaves it on the stack as i32. */
@@ -69,7 +69,7 @@ export function packed(pointer: readonly number[], length: readonly number[]): n
   return [...high, ...length, I64_EXTEND_U, I64_OR]
 }
 
-/** Where `alloc` of {@link task} puts the input. */
+/** The address at which the `alloc` of {@link task} puts the input. */
 const INPUT_AT = 1_024
 
 export interface TaskParts {
@@ -81,15 +81,15 @@ export interface TaskParts {
   readonly alloc?: readonly number[]
   /** Limits of the memory, with their flags. */
   readonly memory?: readonly number[]
-  /** Sections between those of the memory and the exports (globals). */
+  /** The sections between the memory and the exports, such as globals. */
   readonly globals?: readonly number[]
   readonly imports?: readonly number[]
   readonly tables?: readonly number[]
-  /** Sections at the end. */
+  /** The sections to append at the end. */
   readonly tail?: readonly number[]
 }
 
-/** A module with the exports of a task. */
+/** Builds a module with the exports of a task. */
 export function task(parts: TaskParts): Uint8Array<ArrayBuffer> {
   return Uint8Array.from([
     ...[0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00],
@@ -115,19 +115,16 @@ export function task(parts: TaskParts): Uint8Array<ArrayBuffer> {
   ])
 }
 
-/** Its output is its input. */
+/** A task that returns its input. */
 export const ECHO: Uint8Array<ArrayBuffer> = task({ run: packed(localGet(0), localGet(1)) })
 
-/** Runs for ever. */
+/** A task that runs forever. */
 export const ENDLESS: Uint8Array<ArrayBuffer> = task({ run: [...FOREVER, ...i64Const(0)] })
 
-/** Traps at once. */
+/** A task that traps at once. */
 export const TRAPPING: Uint8Array<ArrayBuffer> = task({ run: [UNREACHABLE] })
 
-/**
- * The sum of all bytes of the input, as one little-endian i32: work that takes as long as the input
- * is.
- */
+/** A task that sums its input bytes into a little-endian i32, in time linear in the input. */
 export const SUM: Uint8Array<ArrayBuffer> = task({
   locals: [[1, I32]],
   run: [

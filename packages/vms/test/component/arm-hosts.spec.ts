@@ -33,7 +33,7 @@ const BOTH_GICS = board({ gicVersions: [3, 2] })
 const MIXED_CORES = board({ coreKinds: ['a55', 'a76'] })
 const NEWER_KERNEL = board({ registers: { count: 260, digest: 'new' } })
 
-/** The node `a` runs the VM. */
+/** Returns a placement in which the node `a` runs the VM. */
 function placementOf(hosts: Record<string, HostAbilities>, gateways: object[] = []): Placement {
   const offers = Object.entries(hosts).map(([node, abilities]) => {
     return { node, details: { ...detailsOf(abilities), ...(abilities === RELEASED && READS_4) } }

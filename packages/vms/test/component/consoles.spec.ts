@@ -11,7 +11,7 @@ const NODES = ['a', 'b', 'c'] as [NodeId, NodeId, NodeId]
 const [a, b, c] = NODES
 const vm = 'db'
 
-/** The host of the VM on a node, as its daemon sees it. */
+/** A fake of the VM's host process on a node, as its daemon sees it. */
 class Guest {
   readonly host: LocalHost
   readonly #channel: BulkChannel
@@ -98,10 +98,10 @@ it('who reads on goes on with the node that has taken over', async () => {
   await guests.get(a)?.print('one')
   const { next } = await read(c)
   const silent = read(c, next)
-  // Its machine is dead, and does not say so.
+  // The VM's machine fails silently.
   await Promise.resolve()
   runOn(undefined)
-  // Given up, and not answered late.
+  // The pending read is abandoned instead of being answered late.
   expect(await silent).toEqual({ lines: [], next, missed: 0 })
   expect(await read(c, next)).toEqual({ lines: [], next, missed: 0 })
   runOn(b)

@@ -40,7 +40,8 @@ it('a VM whose guest has ended stays so, unless it always runs', () => {
 it('an address of hardware follows from the IPv4 address, and is locally administered', () => {
   const mac = macOf('10.77.0.255')
   expect(mac).toBe('52:54:0a:4d:00:ff')
-  expect(Number.parseInt(mac, 16) & 0b11).toBe(0b10) // and of one card, not of a group
+  // The address is locally administered and unicast.
+  expect(Number.parseInt(mac, 16) & 0b11).toBe(0b10)
 })
 
 it.each(['', '{', '{}', '\xff', 'null'])('%j is no definition', (text) => {

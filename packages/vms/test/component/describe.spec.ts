@@ -17,7 +17,7 @@ test.each([
   ['hold', false, [b], 'protected'],
   ['continue', false, [], 'unprotected: its standby is syncing'],
 ] as const)('with %s, waiting: %s', (unprotected, isWaiting, protectedBy, message) => {
-  // While it waits, the record names who may go on with it, but does not hold it.
+  // While output waits, the record names a standby that may take over but gives no protection.
   const inSync = isWaiting ? [b] : protectedBy
   const now = runs({ state: 'running', inSync, ...(isWaiting && { isWaiting }) })
   const shown = describeVm({ voterCount: 3, gateway: undefined }, { ...db, unprotected }, now, [])

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { takeDevGateway } from '../../src/component/dev-gateway.ts'
 
-/** So far behind the first that nobody else has it. */
+/** This subnet is far enough from the default that no other test uses it. */
 const ADDRESS = '10.120.0.1/24'
 
 it('a dev network gets the network that it had, unless another has it now', async () => {

@@ -24,7 +24,7 @@ const wishes = { architecture: 'x86_64', cpus: 1 } as const
 const request = { hosts: [], backups: 1, memoryMebibytes: 256, lost: new Set<NodeId>() }
 
 describe('a VM that boots anew', () => {
-  /** It was made on a machine `a`, which was the only one. */
+  /** Plans a new boot of a VM that was created when `a` was the only machine. */
   const plan = (first: HostAbilities, hosts: readonly KnownHost[]) => {
     const made = planPlatform([host('a', first)], wishes, request)
     if (made === undefined) throw new Error('there is a host')

@@ -11,7 +11,7 @@ import {
 } from '../../src/component/host-wire.ts'
 
 type Message = FromHost | ToHost
-/** What makes the rest of a message, for each type that there is: a new one does not compile. */
+/** A generator of the fields of each message type. A missing type is a compile error. */
 type Rests<Of extends Message> = {
   readonly [Type in Of['type']]: fc.Arbitrary<Omit<Extract<Of, { readonly type: Type }>, 'type'>>
 }
@@ -21,7 +21,7 @@ const text = fc.string({ unit: 'grapheme', maxLength: 20 })
 const node = text.map((name) => name as NodeId)
 const nodes = fc.array(node, { maxLength: 3 })
 const texts = fc.array(text, { maxLength: 3 })
-const id = fc.maxSafeInteger().map((value) => value + 0) // JSON knows no -0
+const id = fc.maxSafeInteger().map((value) => value + 0) // JSON has no -0.
 const figure = fc.double({ noNaN: true, noDefaultInfinity: true }).map((value) => value + 0)
 const bytes = fc.uint8Array({ maxLength: 40 }).map((array) => Uint8Array.from(array))
 const failure = fc.record({ code: text, message: text })
@@ -127,7 +127,7 @@ function messagesOf<Of extends Message>(rests: Rests<Of>): fc.Arbitrary<Of> {
   return fc.oneof(...entries.map(([type, rest]) => rest.map((one) => ({ type, ...one }) as Of)))
 }
 
-/** The same text with something else in one place, or with one more field there. */
+/** Encodes a message with one value replaced, or with one field added. */
 function altered(message: Message, { at, by }: { at: number; by: unknown }): Uint8Array {
   const value = JSON.parse(Buffer.from(encodeControl(message)).toString()) as object
   const places: [object, string][] = []
@@ -148,7 +148,7 @@ describe.each([
 ] as { what: string; messages: fc.Arbitrary<Message>; decode: (bytes: Uint8Array) => Message }[])(
   'a message $what',
   ({ messages, decode }) => {
-    /** It is one, or is refused in the way that is promised. */
+    /** Asserts that the input is either decoded or refused with a documented error. */
     const check = (input: Uint8Array): void => {
       let message: Message
       try {

@@ -1,3 +1,4 @@
+/** Tests that control messages of the first protocol version are still understood. */
 import { readFileSync } from 'node:fs'
 import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
@@ -36,15 +37,15 @@ const vectors = readFileSync(new URL('../vectors/host-control-1.jsonl', import.m
   .split('\n')
   .map((line) => JSON.parse(line) as Vector)
 
-// A host that fails here has to outlive the update of its daemon, or comes with an older one: then
-// the purpose of the channel needs another number, and the daemon has to speak both.
+// Host processes outlive updates of their daemon, so versions mix. If a change fails this test, the
+// channel's purpose needs a new version number, and the daemon must support both.
 it.each(vectors)('$message.type of a $by of the first version is understood', (vector) => {
   const { by, message } = vector
   const decode = by === 'host' ? decodeFromHost : decodeToHost
   const bytesOf = (value: object): Uint8Array => Buffer.from(JSON.stringify(value))
   const decoded = decode(bytesOf(message))
   expect(JSON.parse(Buffer.from(encodeControl(decoded)).toString())).toMatchObject(message)
-  // A newer one may say more.
+  // A newer peer may add fields.
   expect(decode(bytesOf({ ...message, more: [1] }))).toEqual(decoded)
 })
 

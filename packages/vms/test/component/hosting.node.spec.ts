@@ -10,7 +10,7 @@ import { Hosting } from '../../src/component/hosting.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 20 }
 
-/** A host with a device of its own, and a QEMU that refuses KVM and counts how often. */
+/** Starts a host with its own KVM device, and a QEMU that refuses KVM and counts the attempts. */
 async function startHost() {
   const folder = await mkdtemp(join(tmpdir(), 'mycelium-test-'))
   const { binary, architecture } = await probeQemu()

@@ -6,13 +6,13 @@ import { MemoryNetwork } from '../memory-network.ts'
 
 const PURPOSE = 'vm/db/leases/1'
 const [SELF, A, B] = ['self', 'a', 'b'] as NodeId[] as [NodeId, NodeId, NodeId]
-/** Longer than until the next try. */
+/** This exceeds the retry delay. */
 const LONG_MS = 1_000
 
 let clock: VirtualClock
 let network: MemoryNetwork
 let channels: PersistentChannels
-/** Those that are served now. */
+/** The channels that are being served. */
 let served: Set<BulkChannel>
 let serve: (channel: BulkChannel) => Promise<void>
 

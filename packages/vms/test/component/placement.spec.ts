@@ -14,7 +14,7 @@ import { vmMigrate } from '../../src/component/handlers/lifecycle.ts'
 import type { VmManager } from '../../src/component/vm-manager.ts'
 import { someVm } from '../some-vm.ts'
 
-/** A new VM is of the architecture of this machine. */
+/** A new VM has this machine's architecture. */
 const own = { architecture: hostArchitecture(), machineTypes: ['pc-q35-7.2', 'virt-7.2'] }
 
 function nodesOf(

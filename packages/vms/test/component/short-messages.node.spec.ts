@@ -11,7 +11,7 @@ it('one message comes with each connection, up to its bound', async () => {
   const { port } = server.address() as AddressInfo
   for (const length of [0, 8_193, 8_192, 1]) {
     const socket = connect({ port, host: '127.0.0.1' })
-    socket.on('error', () => {}) // it may be cut off while it speaks
+    socket.on('error', () => {}) // The server may close it during the write.
     socket.end(new Uint8Array(length))
     await once(socket.resume(), 'close')
   }

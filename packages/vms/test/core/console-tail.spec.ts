@@ -42,7 +42,7 @@ test('so many lines are kept, and who missed some learns how many', () => {
 
 test('so many bytes are kept, as they are in an answer', () => {
   const tail = new ConsoleTail('a')
-  // Six bytes each in JSON, and two quotes and a comma.
+  // In JSON each character takes six bytes, and each line adds two quotes and a comma.
   const line = '\x01'.repeat((CONSOLE_BYTES_MAX / 4 - 4) / 6)
   const most = Math.floor(CONSOLE_BYTES_MAX / (6 * Math.floor(line.length) + 3))
   tail.push(Array.from({ length: most }, () => line))

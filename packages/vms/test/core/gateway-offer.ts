@@ -1,3 +1,4 @@
+/** Builds gateway offers for tests. */
 import type { NodeId } from '@mycelium/interface'
 import { parseIpv4Interface } from '../../src/core/ipv4.ts'
 import type { GatewayOffer } from '../../src/core/plan-vm-network.ts'

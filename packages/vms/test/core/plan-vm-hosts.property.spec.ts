@@ -41,7 +41,7 @@ function check(holds: (plan: VmHostsPlan, hosts: readonly NodeId[]) => void): vo
   )
 }
 
-/** Who may have a part that somebody else had. */
+/** Returns the candidates that may replace a host. */
 function newcomers({ hosts, lost, active, candidates }: VmHostsPlan): VmHostsPlan['candidates'] {
   const others = candidates.filter(({ node }) => !hosts.includes(node) && !lost.has(node))
   const having = (needed: number): VmHostsPlan['candidates'] =>
@@ -81,7 +81,10 @@ it('no host that is there gives way to a new one', () => {
   })
 })
 
-/** Nobody who is `better` than one that was added is left, unless that one alone can run the VM. */
+/**
+ * Asserts that no candidate `better` than an added host was passed over, unless the added host is
+ * the only one that can run the VM.
+ */
 function checkAddedAfter(better: (one: HostCandidate, added: HostCandidate) => boolean): void {
   check((plan, hosts) => {
     const { active } = plan

@@ -19,12 +19,12 @@ interface Plan {
   readonly candidates?: readonly HostCandidate[]
 }
 
-/** Nodes have names of one letter. */
+/** Plans the hosts. Each letter of a string names one node. */
 function planned({ hosts = '', backups = 1, active, lost = '', candidates = [] }: Plan): string {
   const plan: VmHostsPlan = {
     hosts: [...hosts] as NodeId[],
     backups,
-    memoryMebibytes: 256, // 564 for who runs it, 512 for a backup
+    memoryMebibytes: 256, // The active host needs 564 MiB, and a standby 512.
     lost: new Set([...lost] as NodeId[]),
     candidates,
     ...(active !== undefined && { active: active as NodeId }),

@@ -11,7 +11,7 @@ export class Place extends NamespaceProcess<Verbs> {
     super({ program: PROGRAM, namespace: beside?.namespace, onEvent: (text) => heard.add(text) })
   }
 
-  /** Runs lines of shell in the namespace, and resolves to what they printed. */
+  /** Runs shell lines in the namespace, and resolves to their output. */
   async run(...lines: string[]): Promise<string> {
     return (await this.execute(['sh', '-ec', lines.join('\n')])).trim()
   }

@@ -19,7 +19,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import type { Probe } from './programs/place.ts'
 import { type Name, PUBLISHED_SOURCE_PORT, Site } from './site.ts'
 
-/** A way to a target, and a place that must get through by it: that proves the listener. */
+/** A path to a target. `control` is a source that must reach it, which proves that it listens. */
 type Uplink = Omit<Probe, 'token'> & { readonly control: Name }
 
 const tcp = (control: Name, port: number, ...hosts: string[]): Uplink[] =>
@@ -32,7 +32,7 @@ const onMachines = (port: number): Uplink[] => [
   ...tcp('bob', port, '192.168.1.3', 'fd00::3'),
 ]
 
-/** By the rows and columns of the page. */
+/** The sources and targets, named as in the rows and columns of the documented table. */
 const SOURCES = {
   'LAN device': 'lan',
   'client node': 'client',
@@ -67,12 +67,15 @@ const KUBERNETES_TARGETS = {
 /** A LAN may itself use the range of pods. */
 const LAN_IN_POD_RANGE = both('lan', 80, '10.42.200.1')
 
-/** The first finds the neighbours and opens the links. Each further one gives probes time. */
+/** The first round resolves neighbours and opens links. Later rounds give probes more time. */
 const ROUNDS = 4
 
 type Table = Record<string, Record<string, boolean>>
 
-/** @param isForwarding - the administrator has turned `ip_forward` on */
+/**
+ * Reads the documented table.
+ * @param isForwarding - the administrator has enabled `ip_forward`
+ */
 function readPage(isForwarding: boolean): Table {
   const page = readFileSync(
     new URL('../../../../docs/explanation/security.md', import.meta.url),
@@ -89,7 +92,7 @@ function readPage(isForwarding: boolean): Table {
   return Object.fromEntries(rows.map(([source, ...cells]) => [source, rowOf(cells)])) as Table
 }
 
-/** Probes that go from one place, and what is expected of them. */
+/** The probes from one source to one target, and their expected outcome. */
 interface Cell {
   readonly name: string
   readonly from: Name
@@ -109,7 +112,7 @@ function cellsOf(sources: Record<string, Name>, targets: Record<string, Uplink[]
       name: `${source} -> ${target}`,
       from,
       ways: [
-        // On the gateway, the link is the daemon's and not a program's.
+        // On the gateway, only the daemon can use the link, and other programs cannot.
         ...ways.filter(({ protocol }) => protocol !== 'link' || from === 'client'),
         // What a guest sends from a published port takes another path.
         ...(from === 'blog'
@@ -134,7 +137,7 @@ describe.skipIf(!mayRun)(
       `${at} ${cell.name} ${textOf(way)}`
     const arrivals = (cell: Cell, at: number) =>
       cell.ways.filter((way) => site.heard.has(tokenOf(cell, way, at)))
-    /** Each protocol has got through by some way. */
+    /** Returns true if each protocol has got through by at least one path. */
     const isReached = (cell: Cell): boolean => {
       const arrived = new Set(arrivals(cell, round).map(({ protocol }) => protocol))
       return cell.ways.every(({ protocol }) => arrived.has(protocol))
@@ -148,8 +151,8 @@ describe.skipIf(!mayRun)(
       )
 
     /**
-     * Each round probes all cells at once, and ends when all open ones are reached. So probes of
-     * a closed cell have had several times as long as the slowest of those needed.
+     * Probes all cells in rounds. A round ends when all open cells are reached, so the probes of a
+     * closed cell get several times as long as the slowest open cell needed.
      *
      * @returns the cells that are not as expected
      */
@@ -161,7 +164,7 @@ describe.skipIf(!mayRun)(
         const again = setInterval(() => void probe(missing()), 500) // datagrams may be lost
         await vi
           .waitUntil(() => missing().length === 0, { timeout: 60_000, interval: 20 })
-          .catch(() => {}) // the result names them
+          .catch(() => {}) // The result lists the missing cells.
         clearInterval(again)
         if (missing().length > 0) break
       }

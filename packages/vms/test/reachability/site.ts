@@ -1,6 +1,6 @@
 /**
  * A LAN with two machines, in network namespaces. `ann` is the gateway of four VMs. Both can be
- * machines of Kubernetes. No namespace has a way to the network of the test's own machine.
+ * Kubernetes nodes. No namespace has a route to the network of the machine that runs the test.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -17,13 +17,13 @@ import { Place } from './place.ts'
 
 const GUESTS = { shop: '10.77.0.2', blog: '10.77.0.3', db: '10.77.0.4', worker: '10.77.0.5' }
 const PROJECTS = ['shop', 'blog']
-/** With their machines, in the order in which they get addresses. */
+/** The pods and their machines, in the order in which they get addresses. */
 const PODS = { web: 'ann', vault: 'ann', job: 'ann', cache: 'bob' } as const
 const ON_LAN = { ann: 2, bob: 3, client: 4 }
 const NAMES = ['lan', ...keysOf(ON_LAN), ...keysOf(GUESTS), ...keysOf(PODS)] as const
 export type Name = (typeof NAMES)[number]
 
-/** The project `blog` has published it and does not listen there, so it can send from it. */
+/** A port that the project `blog` publishes but does not listen on, so it can send from it. */
 export const PUBLISHED_SOURCE_PORT = 8_000
 const CLOSED_PORTS = [6_443, 10_250]
 
@@ -64,7 +64,7 @@ const CLUSTER: Cluster = {
   namespaces: [],
 }
 
-/** As those of kube-proxy, these rules hold on every interface, and stay after `disable`. */
+/** Like kube-proxy's rules, these apply on every interface and remain after `disable`. */
 const SERVICES = `nft -f - <<END
 table ip services {
   chain resolve {
@@ -90,7 +90,9 @@ export class Site implements AsyncDisposable {
     Place
   >
   readonly #folder = mkdtempSync(join(tmpdir(), 'reach-'))
-  /** It runs the pod network of `ann`, and can be killed while the gateway goes on. */
+  /**
+   * The process that runs `ann`'s pod network. It can be killed while the gateway keeps running.
+   */
   #daemon: Place | undefined
 
   async start(): Promise<void> {
@@ -130,7 +132,9 @@ export class Site implements AsyncDisposable {
     await Promise.all(enabled)
   }
 
-  /** Kills the daemon that has enabled it on `ann`: its successor knows only what is on disk. */
+  /**
+   * Disables Kubernetes. It first restarts `ann`'s daemon, which then knows only what is on disk.
+   */
   async disableKubernetes(): Promise<void> {
     await Promise.all([
       (await this.#restartDaemon()).ask('removePods', this.#initOf('ann')),
@@ -143,7 +147,7 @@ export class Site implements AsyncDisposable {
     rmSync(this.#folder, { recursive: true })
   }
 
-  /** The devices of the LAN have every route that could help them. */
+  /** Builds the LAN, and gives its devices every route that could help them reach a target. */
   async #wire(): Promise<void> {
     const { lan, ann, client } = this.at
     await lan.run(
@@ -167,7 +171,7 @@ export class Site implements AsyncDisposable {
     await Promise.all([
       lan.run(...routes),
       client.run(...routes),
-      // It has no carrier, as Docker's bridge without containers, so Node does not list it.
+      // Like Docker's bridge without containers, this has no carrier, so Node does not list it.
       ann.run('ip link add idle up type veth', 'ip addr add 172.17.0.1/16 dev idle'),
       // The gateway looks for its link to the LAN among those that have a carrier.
       vi.waitUntil(async () => (await ann.run('ip link show eth0')).includes('state UP'), 60_000),

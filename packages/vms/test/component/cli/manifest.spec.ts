@@ -3,7 +3,7 @@ import { parseYaml } from '@mycelium/component/yaml'
 import { describe, expect, it } from 'vitest'
 import { type Deployment, planDeployment } from '../../../src/component/cli/manifest.ts'
 
-/** The examples of the design, as they stand there. */
+/** Reads one of the design's example manifests, which are kept verbatim. */
 function example(name: string): unknown {
   const file = new URL(`../../vectors/${name}.yaml`, import.meta.url)
   return parseYaml(name, readFileSync(file, 'utf8'))
@@ -13,7 +13,7 @@ function plan(text: string): Deployment {
   return planDeployment(parseYaml('vm.yaml', text))
 }
 
-/** Of what a warning is about: one line for each. */
+/** Returns the manifest path that each warning refers to. */
 function pathsIn({ warnings }: Deployment): string[] {
   return warnings.map((line) => line.replace(/: .*/, ''))
 }
@@ -82,7 +82,7 @@ describe('an example of the design', () => {
       name: 'windows-desktop',
       image: 'windows-11',
       memoryMebibytes: 256,
-      backups: 2, // and the one that runs it
+      backups: 2, // The active host is not counted.
     })
     expect(deployment.warnings[0]).toMatch(/^v1 Endophyte is an early form of .* EndophyteVM/)
     expect(pathsIn(deployment).slice(1)).toEqual([

@@ -1,3 +1,4 @@
+/** Tests the lookup of registry credentials that Docker or Podman has saved. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -17,7 +18,7 @@ case $server in
 esac
 `
 
-/** @returns the log-in, or else what was said */
+/** @returns the credentials that were found, or else the warning */
 async function found(
   name: string,
   content: string | Buffer,

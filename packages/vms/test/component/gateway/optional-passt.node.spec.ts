@@ -9,7 +9,7 @@ import { OptionalPasst } from '../../../src/component/gateway/optional-passt.ts'
 const PATIENCE = { timeout: 20_000 }
 const GATEWAY = { mac: '52:54:0a:4d:00:01', address: '10.77.0.1/24', isAnswer: () => false }
 const GUEST = { mac: '52:54:0a:4d:00:02', address: '10.77.0.2', reachedAt: '127.77.0.2', ports: [] }
-/** Sends back every frame that it gets, so also the one that introduces the guest. */
+/** A fake passt that echoes every frame, including the one that introduces the guest. */
 const ECHO = '#!/bin/sh\nexec /bin/cat <&3 >&3\n'
 
 it('delivers the frames of a passt that was installed after the gateway opened', async () => {

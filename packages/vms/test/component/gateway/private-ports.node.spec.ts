@@ -8,7 +8,7 @@ import { PrivatePorts } from '../../../src/component/gateway/private-ports.ts'
 import { MemoryNetwork } from '../../memory-network.ts'
 import { someVm } from '../../some-vm.ts'
 
-/** A node that is no gateway, one gateway that is gone, and one that leads to `guest`. */
+/** Sets up a node that is not a gateway, an unreachable gateway, and one that leads to `guest`. */
 async function nodeBefore(guest: (socket: Socket) => void, name = 'full') {
   const server = createServer({ allowHalfOpen: true }, guest).listen(0, '127.0.0.1')
   onTestFinished(() => void server.close())

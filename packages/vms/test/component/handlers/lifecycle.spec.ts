@@ -18,7 +18,7 @@ function viewOf(active: NodeId | undefined, epoch: bigint, ...inSync: NodeId[]):
 
 let vm: VmDefinition
 let now: VmView
-/** What the lease says later, in order. */
+/** The views that the lease will report next, in order. */
 let later: VmView[]
 let candidates: Partial<KnownHost>[]
 

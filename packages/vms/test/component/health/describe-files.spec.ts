@@ -15,7 +15,7 @@ const NO_DISK: FileReport = { disk: 'lacking', lacksImage: false }
 const NO_IMAGE: FileReport = { disk: 'good', lacksImage: true }
 const UNCHECKED: FileReport = { disk: 'unchecked', lacksImage: false }
 
-/** @param reports - of a, then of b; a node without one is not reached */
+/** @param reports - the reports of a and b; a node without one is unreachable */
 function describeWith(isStopped: boolean, ...reports: readonly (FileReport | 'older')[]) {
   const view = { name: 'db', version: 3n, epoch: 1n, record: new Uint8Array(1) }
   const candidates = reports.map((files, index) => ({

@@ -89,7 +89,7 @@ class Host {
   }
 }
 
-/** All hosts check again and again. The clock stands still, so that nothing shown runs out. */
+/** Repeats all hosts' checks until `isSo` holds. The clock is frozen, so no report expires. */
 async function until(isSo: () => boolean): Promise<void> {
   await vi.waitUntil(
     () => {
@@ -178,7 +178,7 @@ describe('the disk of a stopped VM', () => {
     const host = await new Host(B).put('replica', EPOCH + 2n)
     await until(() => host.report === 'lacking' && source.report === 'good')
     await clock.advance(OUTDATED_MS)
-    // A later check of the same host has ended when the image is reported.
+    // Once the missing image is reported, a later check of the same host has finished.
     host.hasImage = false
     await until(() => host.faults.includes('no reachable node'))
     expect(network.opened).toEqual([])

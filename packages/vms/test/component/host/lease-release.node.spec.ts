@@ -1,3 +1,4 @@
+/** Tests the message by which a failed host's guard releases its lease through other hosts. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Heirs, SocketPlace } from '@mycelium/endophyte'
@@ -24,9 +25,9 @@ afterEach(async () => {
 
 interface VmHost {
   readonly leaseRelease: LeaseRelease
-  /** Wills of others that it could read. */
+  /** The lease release messages from other hosts that it could decrypt. */
   readonly taken: string[]
-  /** Whom its guard would tell. */
+  /** The hosts that its guard would notify. */
   heirs: Heirs
 }
 
@@ -60,7 +61,7 @@ async function heirsOf(host: VmHost, count: number): Promise<readonly SocketPlac
   })
 }
 
-/** As a guard does it. Resolves when the other side has let go of it. */
+/** Sends a message as a guard does, and resolves when the other side has closed the socket. */
 async function send(place: SocketPlace, message: Uint8Array): Promise<void> {
   const socket = connect(place)
   socket.end(message)
@@ -89,7 +90,7 @@ describe('the will of a host', () => {
     await send(place, Buffer.from(RELEASE))
     await send(place, stranger.heirs.seal(Buffer.from(RELEASE)))
     await send(place, will.subarray(1))
-    await send(place, will.subarray(0, 27)) // shorter than nonce and tag
+    await send(place, will.subarray(0, 27)) // This is shorter than nonce and tag.
     for (const at of [0, 12, will.length - 1]) {
       await send(
         place,
@@ -137,7 +138,7 @@ describe('heirs', () => {
     const dying = await startHost(A)
     const channel = await network.provider(B).open(A, 'vm/db/wills/1')
     await channel.send(Buffer.from(offer))
-    for await (const _key of channel.receive()); // until the other side has had enough
+    for await (const _key of channel.receive()); // Read until the other side closes.
     expect(dying.heirs.places).toEqual([])
   })
 })

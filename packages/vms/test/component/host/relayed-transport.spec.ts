@@ -18,10 +18,10 @@ let transport: RelayedTransport
 let daemon: LocalHost
 let served: Promise<void>
 let isThereDaemon: boolean
-/** What other nodes answer the daemon. */
+/** Produces the responses of other nodes to the daemon. */
 let answer: (message: Extract<FromHost, { readonly type: 'ask' }>) => Promise<Uint8Array>
 
-/** The host process of a VM and its daemon, with the channel between them. */
+/** Connect a VM's host process to its daemon by a channel. */
 beforeEach(() => {
   const { opener, acceptor } = createMemoryChannelPair()
   let lastId = 0
@@ -39,7 +39,7 @@ beforeEach(() => {
     await Promise.resolve(Buffer.from(`${to} ${of} ${Buffer.from(question).toString()}`))
   daemon = new LocalHost(acceptor, { changed: () => {}, ask: async (message) => answer(message) })
   served = daemon.serve()
-  serveHost(opener).catch(() => {}) // the end of the channel
+  serveHost(opener).catch(() => {}) // It rejects when the channel closes.
 })
 
 async function serveHost(channel: BulkChannel): Promise<void> {

@@ -6,7 +6,7 @@ import { MemoryNetwork } from '../../memory-network.ts'
 
 const SELF = 'self/db' as NodeId
 const [A, B, C] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]
-/** Longer than a search takes, and than until a channel is opened again. */
+/** This exceeds both the time of a search and the delay before a channel is reopened. */
 const LONG_MS = 1_000
 
 let clock: VirtualClock

@@ -47,7 +47,7 @@ it('tells a new daemon all about a guest that was moved here', () => {
   host.tell('takeover', { epoch: '4.9', fencing: 5n, ...times })
   host.tell('moved', { from: 'a' as NodeId, blackoutMs: 20 })
   host.tell('in-sync', { members: ['a' as NodeId] })
-  reporter.has('backup') // it comes late
+  reporter.has('backup') // This event arrives late.
   reporter.notMoved('one', 'it writes too fast')
   told = []
   reporter.tellAll()

@@ -39,7 +39,7 @@ function startPart(node: NodeId): ImageManager {
   return part
 }
 
-/** Puts an image where the part of a node will find it. */
+/** Imports an image into the store that a node's image manager uses. */
 async function importAt(node: NodeId, disk?: Uint8Array): Promise<ImageRef> {
   const [kernelPath, initrdPath] = [join(home, 'kernel'), join(home, 'initrd')]
   await writeFile(kernelPath, KERNEL)
@@ -56,14 +56,14 @@ async function importAt(node: NodeId, disk?: Uint8Array): Promise<ImageRef> {
   return { name: 'mine', digest }
 }
 
-/** A node that gives what it is told to, whatever was asked for. */
+/** Runs a Byzantine node that sends `messages` in response to any request. */
 async function lie(messages: readonly string[]): Promise<void> {
   const tell = async (channel: BulkChannel): Promise<void> => {
     for (const message of messages) await channel.send(Buffer.from(message))
     await channel.close()
   }
   for await (const channel of network.provider(LIAR).accept('image/1/')) {
-    tell(channel).catch(() => {}) // the other side has had enough
+    tell(channel).catch(() => {}) // The other side may close early.
   }
 }
 
@@ -101,7 +101,8 @@ describe('an image', () => {
     await expect(part.findMade('constructor')).rejects.toMatchObject(refusal)
     expect(await part.findMade('mine')).toMatchObject({ memoryMebibytesMin: 0 })
     expect(await part.findMade('redis')).toBeUndefined()
-    expect((await part.list()).map(({ name }) => name)).toEqual(['mine']) // none was made
+    // No new image was created.
+    expect((await part.list()).map(({ name }) => name)).toEqual(['mine'])
   })
 
   it('comes from the first node that has it, once', async () => {

@@ -85,7 +85,7 @@ beforeEach(() => {
   )
 })
 
-/** The host process of a VM opens a channel. */
+/** Opens a channel as a VM's host process would. */
 function come(purpose: string, { opener = hostSocketName('db') } = {}): BulkChannel {
   const pair = createMemoryChannelPair({ opener, acceptor: DAEMON, purpose })
   void hosts.serve(pair.acceptor)
@@ -111,7 +111,7 @@ it('a host that comes is set up once, hears what is new, and is told to end', as
   expect(await next(messages)).toEqual({ type: 'surroundings', surroundings })
   const disk = { folder: '/disks/db-0123456789abcdef', sizeBytes: 8_192, imagePath: '/image' }
   const { hardware } = db
-  const ttlMs = db.ttlMs + 1 // as a slow place asks
+  const ttlMs = db.ttlMs + 1 // A slow witness requires a longer lease.
   const setup = { self: SELF, ttlMs, isFirst: true, disk, kernelPath: '/kernel', hardware }
   expect(await next(messages)).toMatchObject({ type: 'setup', setup })
   hosts.want(db, { ...surroundings, peers: [] })

@@ -1,3 +1,4 @@
+/** Tests how a host process requests its volume from the daemon, and when it gives up. */
 import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
 import { createMemoryChannelPair } from '@mycelium/interface/testing'
 import { createVirtualClock } from '@mycelium/simulator'
@@ -12,7 +13,10 @@ import {
 } from '../../../src/component/volume/ask-for-disk.ts'
 import { serveDisk } from '../../../src/component/volume/serve-disk.ts'
 
-/** A host asks a daemon whose volume is refused. @returns when it gives up, and what was asked */
+/**
+ * Requests a disk from a daemon whose volume is refused.
+ * @returns when the host gave up, and the daemon's requests
+ */
 async function ask(refusal: Error, request: object, hasStandby: boolean) {
   const clock = createVirtualClock()
   const began = clock.now()

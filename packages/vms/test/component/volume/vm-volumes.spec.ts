@@ -14,7 +14,7 @@ const planned = someVm({ version: 3, survive: 'disk', volume, isStopped: true })
 const used: VmDefinition = { ...planned, volume: { ...volume, stage: 'written' } }
 const namesake: VmDefinition = { ...used, id: 'f'.repeat(16) }
 
-/** While the image is fetched, `meanwhile` takes the VM's place; then writing it fails. */
+/** Replaces the VM by `meanwhile` while its image is fetched, and then fails the image's write. */
 async function leftByFailure(meanwhile: readonly VmDefinition[]) {
   const [clock, crypto] = [createVirtualClock(), createCrypto()]
   const group = createMemoryKeyValueStates({ clock })

@@ -14,7 +14,7 @@ import { parsePorts, type Ports } from '../../../src/core/lan/ports.ts'
 
 const EMPTY: LanPlan = { range: parseRange('10.0.0.1-3') as AddressRange, publications: [] }
 
-/** Of lines `VM PORTS...`; VMs whose names begin with s share. */
+/** Builds a plan from lines of `VM PORTS...`. VMs whose names begin with s share an address. */
 function planOf(lines: readonly string[], plan = EMPTY, taken = ''): LanPlan {
   return lines.reduce((before, line) => {
     const [vm = '', ...texts] = line.split(' ')

@@ -9,14 +9,14 @@ import { serveProcedures } from '@mycelium/test-support/namespace-process'
 import type { Publication } from '../../../src/core/lan/plan.ts'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 
-/** One way to a target. */
+/** One attempt to reach a target. */
 export interface Probe {
-  /** `link`: a private port of the VM `host`, through the links to its gateway. */
+  /** `link` reaches a private port of the VM `host` through the links to its gateway. */
   readonly protocol: 'tcp' | 'udp' | 'link'
   readonly host: string
   readonly port: number
   readonly fromPort?: number
-  /** The target reports it when it arrives. */
+  /** The payload, which the target reports when it arrives. */
   readonly token: string
 }
 
@@ -42,7 +42,7 @@ function send({ protocol, host, port, fromPort, token }: Probe): void {
   }
 }
 
-/** Its node claims to be a full node, so that the gateway alone decides. */
+/** Opens the private ports. The node claims to be a full node, so that only the gateway decides. */
 async function openPrivatePorts(vms: readonly VmDefinition[], gateway?: object): Promise<void> {
   const { PrivatePorts } = await import('../../../src/component/gateway/private-ports.ts')
   const ports = new PrivatePorts({
@@ -59,7 +59,7 @@ async function openPrivatePorts(vms: readonly VmDefinition[], gateway?: object):
 }
 
 const verbs = {
-  /** On TCP over IPv4 and IPv6, and on UDP. */
+  /** Listens on TCP over IPv4 and IPv6, and on UDP. */
   async listen(ports: readonly number[]) {
     const accept = (socket: Socket): void => void socket.on('error', ignore).on('data', hear)
     for (const port of ports) {
@@ -78,7 +78,7 @@ const verbs = {
   },
   usePrivatePorts: (vms: readonly VmDefinition[]) => openPrivatePorts(vms),
 
-  /** The interface `eth0` becomes the network card of a VM. */
+  /** Makes the interface `eth0` the network card of a VM. */
   async plugIn(vm: string) {
     const { createVmPort, openTap } = await import('@mycelium/gateway')
     const card = openTap({ name: 'eth0' })
@@ -89,7 +89,7 @@ const verbs = {
     card.receive((frames) => port.send(frames), ignore)
   },
 
-  /** As a daemon does, except that it holds the published addresses without a lease. */
+  /** Runs the gateway as a daemon does, but holds the published addresses without a lease. */
   async serveVms(vms: readonly VmDefinition[], publications: readonly Publication[]) {
     const { withClock } = await import('@mycelium/interface/system')
     const { ServiceGateway } = await import('../../../src/component/gateway/service-gateway.ts')
@@ -123,7 +123,7 @@ const verbs = {
     await network?.update(cluster)
     return network?.status().trouble
   },
-  /** Also what another process has left. */
+  /** Removes the pod network, even if another process set it up. */
   async removePods(init: Omit<PodNetworkInit, 'self'>) {
     const { createPodNetwork } = await import('@mycelium/cni')
     await (network ?? createPodNetwork({ channels }, { ...init, self })).remove()
