@@ -24,8 +24,8 @@ const UNIT_TEST_TIMEOUT_MS = 60_000
 /** The time limit of a search: a minute of CPU time, at a low priority on a busy machine. */
 const SEARCH_TIMEOUT_MS = 600_000
 
-/** These files take minutes, so they start before all others of their project. */
-const FIRST = /\/(?:compose|kubernetes|lan)[.]e2e/
+/** This file takes as long as all others of its project together. */
+const FIRST = /compose[.]e2e/
 /** These files start early, so that a project does not end with one of them running alone. */
 const LONG = /(?:[.]sim|[.]e2e|\/(?:faults|processes|disk|network|commands-\w+)[.]node)[.]spec/
 /** These files have short leases, and must not run beside the demo among CI's first checks. */

@@ -88,7 +88,10 @@ export const BUSY_SYSTEM: readonly string[] = listed(
 /** The e2e tests that keep two cores busy, have leases of a second, or measure memory. */
 export const EXCLUSIVE_COMMANDS: readonly string[] = listed(
   'node/test/demo.e2e',
+  'node/test/demo-end.e2e',
   'node/test/faults.e2e',
+  'node/test/kubernetes.e2e',
+  'node/test/lan.e2e',
   'node/test/loaded.e2e',
   'node/test/memory-drill.e2e',
   'node/test/pair.e2e',
