@@ -438,9 +438,14 @@ describe('check:prebuilds', () => {
       cpSync(join(root, 'packages', name, host), join(folder, host), { recursive: true })
       const notices = 'THIRD-PARTY-NOTICES.txt'
       cpSync(join(root, 'packages', name, notices), join(folder, notices))
-      const manifest = { name, version: '0.0.0', files: ['prebuilds', notices] }
+      const manifest = {
+        name: `@mycelium/${name}`,
+        version: '0.0.0',
+        files: ['prebuilds', notices],
+      }
       writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest))
     }
+    writeFileSync(join(checkout, 'pnpm-workspace.yaml'), "packages: ['packages/*']\n")
     const program = join(checkout, 'scripts/checks/prebuilds-test.ts')
     const { status: code, stdout } = spawnSync(process.execPath, [program], { encoding: 'utf8' })
     const other = process.arch === 'x64' ? 'arm64' : 'x64'

@@ -58,7 +58,7 @@ export const FIRST: readonly string[] = [
 ]
 
 /** These checks run at normal priority, because their processes hold short leases. */
-export const NORMAL_PRIORITY: readonly string[] = ['check:first-command']
+export const NORMAL_PRIORITY: readonly string[] = ['check:first-command', 'check:data']
 
 /** These checks read what another step produces. They start last, in order, and wait for it. */
 export const AFTER: Readonly<Record<string, string>> = {
