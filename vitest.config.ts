@@ -94,8 +94,7 @@ export default defineConfig({
       project('long-searches', search, LONG_SEARCHES),
       project('smoke', system({ maxWorkers: 2, groupOrder: 1 }), SMOKE),
       project('busy-system', system({ maxWorkers: 2, groupOrder: 2 }), BUSY_SYSTEM, [SMOKE]),
-      // These files mostly wait, so there are more workers than cores.
-      project('system', system({ maxWorkers: 3, groupOrder: 3 }), [SYSTEM], [SMOKE, BUSY_SYSTEM]),
+      project('system', system({ maxWorkers: 2, groupOrder: 3 }), [SYSTEM], [SMOKE, BUSY_SYSTEM]),
       project('commands', system({ maxWorkers: 1, groupOrder: 4 }), EXCLUSIVE_COMMANDS),
       project(
         'light-commands',

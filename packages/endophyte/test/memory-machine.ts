@@ -45,6 +45,8 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   onSave: () => Promise<void> | undefined = () => undefined
   /** Awaited before each flush of the disk's files. */
   onFlush: () => Promise<void> | undefined = () => undefined
+  /** The ticks that run at once on each resume, so that writes do not depend on timers. */
+  ticksOnResume = 0
   /** If true, the guest prints no ticks. */
   isSilent = false
   /** If true, the guest appears idle to its host. */
@@ -149,6 +151,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
     if (this.#phase === 'paused by other') throw new QemuPausedError()
     this.#phase = 'running'
     this.#timer ??= setInterval(() => this.#tick(), TICK_MS)
+    for (let tick = 0; tick < this.ticksOnResume; tick++) this.#tick()
   }
 
   whenIdle(callback: () => void): () => void {

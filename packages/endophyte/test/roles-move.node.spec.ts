@@ -48,10 +48,11 @@ describe('a guest that cannot be moved runs on', () => {
 
   it('where it writes too much, at full speed again, and when its target dies', async () => {
     const world = await makeRoleWorld()
-    // Even on a slow machine, each checkpoint has several pages, over a twentieth of the buffer.
     world.config = { intervalMs: 200, bufferBytes: PAGES * PAGE_BYTES, emergencyPause: false }
     const { active, backup } = await world.pair()
     active.machine.isSilent = true
+    // Even at full throttling, each checkpoint then fills more than a twentieth of the buffer.
+    active.machine.ticksOnResume = 2 * PAGES
     await active.until('a near backup', () => active.host.stats()?.pacing.profile === 'low')
     await expect(active.host.handOver(b)).rejects.toMatchObject({
       ...NOT_MOVED,
@@ -61,6 +62,7 @@ describe('a guest that cannot be moved runs on', () => {
     const moving = active.host.handOver(b)
     await active.until('less speed', () => active.machine.intensity > 0)
     await Promise.all([expect(moving).rejects.toMatchObject(NOT_IN_SYNC), backup.crash()])
+    active.machine.ticksOnResume = 0
     active.machine.isSilent = false
     await active.shows(5)
     expect(backup.told('takeover')).toEqual([])

@@ -21,7 +21,7 @@ afterAll(() => place[Symbol.asyncDispose]())
 it('makes a volume on one machine', async () => {
   expect((await ann.type('list')).stdout).toContain('There are no volumes')
   expect((await ann.type('create secret --size 8M --encrypt')).stdout).toContain(
-    '8 MiB, encrypted: only 1 replica',
+    '(8 MiB, encrypted): only 1 replica',
   )
   await ann.use('secret', 'write -P 65 0 1M')
 })
