@@ -67,7 +67,8 @@ it(
       const isLearner = all.some(({ node, role }) => node === founder && role === 'learner')
       return isDone && isLearner ? all.find(({ role }) => role === 'leader')?.node : undefined
     }, PATIENCE)
-    await vi.waitUntil(async () => (await known()).includes(leader), PATIENCE)
+    // The two remaining voters can only elect a new leader if they are connected to each other.
+    for (const name of NAMES) await vi.waitUntil(() => isConnectedToAll(name), PATIENCE)
 
     await must('revoke', leader, '--data-dir', place.path(FOUNDER))
     await vi.waitUntil(async () => (await roleOf(leader)) === undefined, PATIENCE)
@@ -76,6 +77,12 @@ it(
   },
   TEST_MS_MAX,
 )
+
+async function isConnectedToAll(name: string): Promise<boolean> {
+  const output = await must('nodes', '--data-dir', place.path(name), '-o', 'json')
+  const { members: all } = JSON.parse(output) as CommandResult<'nodes'>
+  return all.length === NAMES.length && all.every(({ state }) => state !== 'away')
+}
 
 async function known(): Promise<readonly string[]> {
   const { members: all } = await ask<CommandResult<'nodes'>>('nodes')
