@@ -229,13 +229,15 @@ const until = async (file, looks = 500) => {
 }
 `
 
+function copyFromRoot(paths: readonly string[], checkout: string): void {
+  for (const path of paths) cpSync(join(root, path), join(checkout, path), { recursive: true })
+}
+
 let checkouts = 0
 /** Creates a checkout in which the program `test` is `npm test` and each other is `check:NAME`. */
 function createCheckout(programs: Readonly<Record<string, string>>, tool = 'true'): string {
   const checkout = join(scratch, String(++checkouts))
-  for (const directory of ['scripts/ci', 'test-support']) {
-    cpSync(join(root, directory), join(checkout, directory), { recursive: true })
-  }
+  copyFromRoot(['scripts/ci', 'test-support'], checkout)
   // `check:tool` is a check that prints no report.
   const scripts: Record<string, string> = {
     test: 'node test.js',
@@ -429,21 +431,17 @@ describe('check:prebuilds', () => {
   test('says for each package that there is nothing for an architecture', () => {
     const names = ['ram', 'rhizomorph', 'endophyte', 'images', 'gateway', 'storage', 'cni', 'node']
     const checkout = join(scratch, 'prebuilds')
-    for (const directory of ['scripts', 'test-support']) {
-      cpSync(join(root, directory), join(checkout, directory), { recursive: true })
-    }
+    copyFromRoot(['scripts', 'test-support'], checkout)
     for (const name of names) {
-      const folder = join(checkout, 'packages', name)
-      const host = `prebuilds/linux-${process.arch}`
-      cpSync(join(root, 'packages', name, host), join(folder, host), { recursive: true })
+      const folder = `packages/${name}`
       const notices = 'THIRD-PARTY-NOTICES.txt'
-      cpSync(join(root, 'packages', name, notices), join(folder, notices))
+      copyFromRoot([`${folder}/prebuilds/linux-${process.arch}`, `${folder}/${notices}`], checkout)
       const manifest = {
         name: `@mycelium/${name}`,
         version: '0.0.0',
         files: ['prebuilds', notices],
       }
-      writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest))
+      writeFileSync(join(checkout, folder, 'package.json'), JSON.stringify(manifest))
     }
     writeFileSync(join(checkout, 'pnpm-workspace.yaml'), "packages: ['packages/*']\n")
     const program = join(checkout, 'scripts/checks/prebuilds-test.ts')
