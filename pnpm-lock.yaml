@@ -406,6 +406,9 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       fast-check:
         specifier: 4.10.2
         version: 4.10.2

@@ -84,7 +84,7 @@ function readChildReport(file: string): readonly Profiler.ScriptCoverage[] | und
  */
 async function addChildren(): Promise<{ readonly whole: number; readonly torn: number }> {
   const merged = new Map<string, Profiler.ScriptCoverage>()
-  const files = globSync(join(root, 'coverage/children/*.json'))
+  const files = globSync(join(root, 'coverage/children/**/*.json'))
   let torn = 0
   for (const report of files) {
     const result = readChildReport(report)

@@ -2,14 +2,14 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { runSeeds } from '@mycelium/simulator'
-import { searchSize } from '@mycelium/test-support/search-size'
+import { assertReached, shortOrLong } from '@mycelium/test-support/long-form'
 import { expect, test } from 'vitest'
 import * as decisions from '../sim/decisions.sim.ts'
 import { MISTAKES } from '../sim/decisions/mistakes.ts'
 import { VOTING_TRICKS } from '../sim/decisions/byzantine-voters.ts'
 import { WORKING_TRICKS } from '../sim/decisions/byzantine-workers.ts'
 
-const SEEDS = searchSize(100, 200)
+const SEEDS = shortOrLong(25, 200)
 const timeout = 300_000
 
 test(`${SEEDS} seeds: one decision a height, nobody honest convicted`, { timeout }, async () => {
@@ -24,7 +24,7 @@ test(`${SEEDS} seeds: one decision a height, nobody honest convicted`, { timeout
     ),
     ...['all crashed', 'folder lost', 'want', 'ask', 'height of several views', 'a fork convicts'],
   ]
-  expect(rare.filter((event) => !(event in coverage))).toEqual([])
+  assertReached(coverage, rare)
 })
 
 test('each mistake that is put back is found', { timeout }, async ({ signal }) => {

@@ -1,4 +1,5 @@
 /** A guest's acknowledged disk writes survive the failure of its hosts. */
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, expect, test } from 'vitest'
 import { makeNetworkKit, type NetworkHost, whyNoDatabase } from './network/network-kit.ts'
 
@@ -22,8 +23,8 @@ describe.skipIf(why !== '')(`the database of a guest${why && ` (not tried: ${why
         expect(await client.resume(10)).toMatchObject({ problems: [] })
         return backup
       }
-      // From the third round on, hosts return with a nearly current disk.
-      for (const id of ['second', 'first', 'second']) {
+      // A host that was killed returns with a nearly current disk.
+      for (const id of shortOrLong(['second'], ['second', 'first', 'second'])) {
         const backup = await protect(id)
         await active.kill()
         expect(await client.resume(10)).toMatchObject({ problems: [] })

@@ -1,4 +1,5 @@
 /** A client's connection to a guest survives the failure of the guest's hosts. */
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, expect, test } from 'vitest'
 import type { ClockReport } from './programs/clock-client.ts'
 import { makeNetworkKit, whyNoTap } from './network/network-kit.ts'
@@ -25,7 +26,8 @@ describe.skipIf(why !== '')(`a client of a guest${why && ` (not tried: ${why})`}
         return last.length === READINGS && isRight ? true : undefined
       })
     }
-    for (const id of ['second', 'third']) {
+    const standbys = shortOrLong(['second'], ['second', 'third'])
+    for (const id of standbys) {
       const backup = kit.startHost(id, 'backup')
       await backup.first('ready')
       await active.protectedBy(backup)
@@ -40,7 +42,7 @@ describe.skipIf(why !== '')(`a client of a guest${why && ` (not tried: ${why})`}
     await clock[Symbol.asyncDispose]() // Stop the clock client to reduce the guest's load.
     const { answered, problems } = await client.readAll()
     expect(problems).toEqual([])
-    expect(answered).toBeGreaterThanOrEqual(160)
+    expect(answered).toBeGreaterThanOrEqual(80 * standbys.length)
   })
 
   test("loses no write of QEMU's network card with the tier log", async () => {

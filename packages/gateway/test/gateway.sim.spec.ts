@@ -3,12 +3,13 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
 import { runSeeds } from '@mycelium/simulator'
+import { assertReached, shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, expect, test } from 'vitest'
 import * as gateway from '../sim/gateway.sim.ts'
 import { GatewayPort } from '../src/core/gateway-port.ts'
 import { HostPort } from '../src/core/host-port.ts'
 
-const SEEDS = 100
+const SEEDS = shortOrLong(30, 100)
 /** A rare bug may need more seeds than the correct cores get. The search stops at the first hit. */
 const SEEDS_TO_FIND = 500
 
@@ -24,7 +25,7 @@ const RARE = [
 
 test(`nothing seen is undone and nothing kept is lost, over ${SEEDS} seeds of faults`, async () => {
   const { coverage } = await runSeeds(gateway, { packageName: 'gateway', seeds: SEEDS })
-  for (const event of RARE) expect(coverage[event] ?? 0, event).toBeGreaterThan(0)
+  assertReached(coverage, RARE)
 })
 
 type Changes = readonly (readonly [from: string, to: string])[]

@@ -1,6 +1,6 @@
 /** Every document decoder round-trips valid input and rejects everything else. */
 import { createSeededRandom } from '@mycelium/simulator'
-import { searchSize } from '@mycelium/test-support/search-size'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { GENESIS_BYTES_MAX } from '../src/constants.ts'
@@ -26,7 +26,7 @@ import { decodeCanonical, encodeCanonical, type CborValue } from '../src/wire.ts
 import { crypto } from './kit/documents.ts'
 
 /** The total number of fuzz inputs to the decoders. */
-const FUZZ_INPUTS = searchSize(32_000, 160_000)
+const FUZZ_INPUTS = shortOrLong(32_000, 160_000)
 const FUZZ_SEED = 20_260
 
 const bytes = (length: number): fc.Arbitrary<Uint8Array> =>

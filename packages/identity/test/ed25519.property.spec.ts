@@ -3,7 +3,7 @@
  * mutated signatures, small-order components in the key and R, and special encodings.
  */
 import { createHash } from 'node:crypto'
-import { searchSize } from '@mycelium/test-support/search-size'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { ed25519 } from '@noble/curves/ed25519.js'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -146,7 +146,7 @@ describe('verify', () => {
         if (ours || isPlain) expect(noble).toBe(ours)
         else if (noble) differences++
       }),
-      { numRuns: searchSize(300, RUNS) },
+      { numRuns: shortOrLong(300, RUNS) },
     )
     // Noble uses the cofactored equation in both of its modes.
     expect(differences).toBeGreaterThan(0)

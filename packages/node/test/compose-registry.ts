@@ -16,13 +16,17 @@ const CLIENT = `const answer = await fetch(process.argv[1])
 /**
  * Replaces the services of the running project `shop` with the container, so that no second guest
  * has to boot. The caller must have a network namespace of its own.
+ * @param address - the project's virtual IP
  */
-export async function runFirstContainer(house: House, directory: string): Promise<void> {
+export async function runFirstContainer(
+  house: House,
+  address: string,
+  directory: string,
+): Promise<void> {
   const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8')
   const [, port] = /-- run -p (\d+):80 nginx /.exec(readme) ?? assert.fail('no line in README')
   const { prefix, address: laptop } = house.laptop
   const [one, other] = house.nodes
-  const { address } = await house.waitProtected(SHOP)
   const [program = '', ...args] = [...prefix, process.execPath, '-e', CLIENT]
   // A container that has started may not listen yet.
   const waitForPage = () =>

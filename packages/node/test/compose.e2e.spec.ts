@@ -5,9 +5,6 @@ import { prepareContainerArchive } from '@mycelium/images'
 import { it } from 'vitest'
 import { NO_PASST, NOT_CONTAINED, runContained } from './contained-kit.ts'
 
-/** `COMPOSE_TEST=long` selects the long form, which programs/compose.ts describes. */
-const { COMPOSE_TEST: FORM = 'short' } = process.env
-
 const NOT_TRIED = NOT_CONTAINED || localRegistryLack() || NO_PASST
 
 it.skipIf(NOT_TRIED)(
@@ -16,6 +13,6 @@ it.skipIf(NOT_TRIED)(
   async ({ signal }) => {
     await prepareShop({ signal, onProgress: () => {} })
     await prepareContainerArchive('nginx', { signal })
-    console.log(await runContained('compose', signal, FORM))
+    console.log(await runContained('compose', signal))
   },
 )

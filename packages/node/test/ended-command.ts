@@ -8,6 +8,7 @@ import { chmodSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import {
   familyOf,
   foreignNamespaces,
@@ -61,7 +62,7 @@ export const ways: Readonly<Record<string, Way>> = {
 }
 
 /** The ways that are tested on the demo, which has its own containers and is slower to start. */
-const WAYS_OF_DEMO = ['Ctrl-C', 'SIGKILL to npm']
+const WAYS_OF_DEMO = shortOrLong(['Ctrl-C'], ['Ctrl-C', 'SIGKILL to npm'])
 
 /**
  * Returns the ways to test on a command. The two commands share their shutdown code, so each way is

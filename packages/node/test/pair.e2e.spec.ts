@@ -1,5 +1,6 @@
 /** Runs the shared state drill on two nodes and a witness, with and without known bugs. */
 import { type PairReport, whyNotContained } from '@mycelium/drills/testing'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, it, vi } from 'vitest'
 import { DRILL_MS_MAX, runDrill } from './drill-kit.ts'
 
@@ -23,13 +24,17 @@ describe.skipIf(why !== '')(name, { timeout: DRILL_MS_MAX, concurrent: true }, (
     })
   })
 
-  it.for([
-    ['a vote that another holds is taken after a time', 'well'],
+  const bugs = [
     ['the vote is taken in the folder on which the NAS is not mounted', 'empty'],
+    ['a vote that another holds is taken after a time', 'well'],
     ['the bucket replaces records', 'well'],
-  ] as const)('fail the drill if %s', async ([bug, place], { expect, signal }) => {
-    const report = await drill(['--faults', '4', '--kinds', 'cut', '--place', place], signal, bug)
-    expect(report.problem).toMatch(/acknowledges writes, and must not/)
-    expect(report.exitCode).toBe(1)
-  })
+  ] as const
+  it.for(shortOrLong(bugs.slice(0, 1), [...bugs]))(
+    'fail the drill if %s',
+    async ([bug, place], { expect, signal }) => {
+      const report = await drill(['--faults', '4', '--kinds', 'cut', '--place', place], signal, bug)
+      expect(report.problem).toMatch(/acknowledges writes, and must not/)
+      expect(report.exitCode).toBe(1)
+    },
+  )
 })

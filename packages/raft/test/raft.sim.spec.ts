@@ -1,11 +1,10 @@
-import { once } from 'node:events'
-import { availableParallelism } from 'node:os'
-import { Worker } from 'node:worker_threads'
+import { runSeeds } from '@mycelium/simulator'
+import { assertReached, shortOrLong } from '@mycelium/test-support/long-form'
 import { expect, it } from 'vitest'
+import * as raft from '../sim/raft.sim.ts'
 
-const PROGRAM = new URL('programs/run-seeds.ts', import.meta.url)
-/** These seeds cover all rare events. `npm run sim -- raft` runs more. */
-const SEEDS = 62
+/** The long form's seeds cover all rare events. `npm run sim -- raft` runs more. */
+const SEEDS = shortOrLong(12, 62)
 const FIRST_SEED = 18
 
 /** The rare events that the seeds must cover between them. */
@@ -62,30 +61,9 @@ const RARE = [
 ]
 
 it(`the invariants hold and clients see one copy, over ${SEEDS} seeds of faults`, async () => {
-  const coverage = await runApart()
-  const times = (event: string): number => coverage.get(event) ?? 0
-  for (const event of RARE) expect(times(event), event).toBeGreaterThan(0)
-  expect(times('operations answered')).toBeGreaterThan(SEEDS * 200)
-  expect(times('leader terms')).toBeGreaterThan(SEEDS * 3)
+  const init = { packageName: 'raft', firstSeed: FIRST_SEED, seeds: SEEDS }
+  const { coverage } = await runSeeds(raft, init)
+  assertReached(coverage, RARE)
+  expect(coverage['operations answered']).toBeGreaterThan(SEEDS * 200)
+  expect(coverage['leader terms']).toBeGreaterThan(SEEDS * 3)
 })
-
-/** Runs all seeds in one thread per CPU, and returns how often each event occurred. */
-async function runApart(): Promise<ReadonlyMap<string, number>> {
-  const threads = availableParallelism()
-  const sum = new Map<string, number>()
-  const ends = Array.from({ length: threads + 1 }, (_, at) => Math.floor((SEEDS * at) / threads))
-  await Promise.all(
-    ends.slice(1).map(async (end, at) => {
-      const before = ends[at] ?? 0
-      const workerData = { firstSeed: before + FIRST_SEED, seeds: end - before }
-      const execArgv = ['--conditions=@mycelium/source']
-      const [coverage] = (await once(new Worker(PROGRAM, { workerData, execArgv }), 'message')) as [
-        Readonly<Record<string, number>>,
-      ]
-      for (const [event, times] of Object.entries(coverage)) {
-        sum.set(event, (sum.get(event) ?? 0) + times)
-      }
-    }),
-  )
-  return sum
-}

@@ -1,5 +1,6 @@
 /** Tests replication under random writes, checkpoints, channel losses and stops. */
 import type { Clock } from '@mycelium/interface'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
@@ -199,9 +200,9 @@ describe('random writes, epochs and losses', () => {
           await scene.finish()
           applied += scene.applied
         }),
-        { numRuns: 40 },
+        { numRuns: shortOrLong(12, 40) },
       )
-      expect(applied).toBeGreaterThan(300)
+      expect(applied).toBeGreaterThan(shortOrLong(30, 300))
     })
   }
 })

@@ -1,5 +1,5 @@
 import { createSeededRandom } from '@mycelium/simulator'
-import { searchSize } from '@mycelium/test-support/search-size'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { HEAD_BYTES, REFUSAL_CHARS_MAX } from '../src/constants.ts'
@@ -9,7 +9,7 @@ import { testHash } from './kit/hash.ts'
 import { encodeAny, PAGE, REGION_BYTES, samples } from './kit/messages.ts'
 
 /** The total number of inputs to the decoder. One in ten thousand is checked to stay unmodified. */
-const FUZZ_INPUTS = searchSize(120_000, 1_200_000)
+const FUZZ_INPUTS = shortOrLong(120_000, 1_200_000)
 const FUZZ_SEED = 20_260
 
 const u64 = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n })

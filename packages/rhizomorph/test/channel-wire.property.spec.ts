@@ -1,4 +1,4 @@
-import { searchSize } from '@mycelium/test-support/search-size'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, expect, it } from 'vitest'
 import { createSeededRandom } from '@mycelium/simulator'
 import {
@@ -151,7 +151,7 @@ describe('channel wire', () => {
   })
 
   it('damaged and random inputs: frames in bounds or ERR_RHIZOMORPH_FRAME', () => {
-    const inputs = searchSize(100_000, 1_000_000)
+    const inputs = shortOrLong(100_000, 1_000_000)
     const random = createSeededRandom(20_240_601)
     const tally = { frames: 0, refused: 0 }
     for (let input = 0; input < inputs; input++) fuzz(random, tally)

@@ -1,11 +1,14 @@
 import { runSeeds } from '@mycelium/simulator'
+import { assertReached, IS_LONG_FORM, shortOrLong } from '@mycelium/test-support/long-form'
 import { expect, it } from 'vitest'
 import * as session from '../sim/session.sim.ts'
 
-it('200 seeds: no message lost, doubled, reordered or damaged, no window exceeded', async () => {
-  const { coverage } = await runSeeds(session, { packageName: 'rhizomorph', seeds: 200 })
-  // The seeds must cover each of these events often enough.
-  for (const [event, atLeast] of [
+const SEEDS = shortOrLong(50, 200)
+
+it(`${SEEDS} seeds: no message lost, doubled, reordered or damaged, no window exceeded`, async () => {
+  const { coverage } = await runSeeds(session, { packageName: 'rhizomorph', seeds: SEEDS })
+  // The long form's seeds must cover each of these events often enough.
+  const counts = [
     ['suspended', 280],
     ['resumed', 250],
     ['several links at once', 1_300],
@@ -34,7 +37,13 @@ it('200 seeds: no message lost, doubled, reordered or damaged, no window exceede
     ['everything delivered', 53],
     ['lost session', 13],
     ['crash', 7],
-  ] as const) {
-    expect(coverage[event] ?? 0, event).toBeGreaterThanOrEqual(atLeast)
+  ] as const
+  assertReached(
+    coverage,
+    counts.map(([event]) => event),
+  )
+  if (!IS_LONG_FORM) return
+  for (const [event, atLeast] of counts) {
+    expect(coverage[event], event).toBeGreaterThanOrEqual(atLeast)
   }
 })

@@ -1,9 +1,9 @@
 import { runSeeds } from '@mycelium/simulator'
-import { searchSize } from '@mycelium/test-support/search-size'
-import { expect, it } from 'vitest'
+import { assertReached, shortOrLong } from '@mycelium/test-support/long-form'
+import { it } from 'vitest'
 import * as pair from '../sim/pair.sim.ts'
 
-const SEEDS = searchSize(10, 16)
+const SEEDS = shortOrLong(4, 16)
 
 /** The rare events that the seeds must cover. */
 const RARE = [
@@ -21,5 +21,5 @@ const RARE = [
 
 it(`one at most speaks for a third voter, and either may die, over ${SEEDS} seeds`, async () => {
   const { coverage } = await runSeeds(pair, { packageName: 'spores', seeds: SEEDS })
-  for (const event of RARE) expect(coverage[event] ?? 0, event).toBeGreaterThan(0)
+  assertReached(coverage, RARE)
 })

@@ -1,9 +1,9 @@
 import { runSeeds } from '@mycelium/simulator'
-import { searchSize } from '@mycelium/test-support/search-size'
-import { expect, it } from 'vitest'
+import { assertReached, shortOrLong } from '@mycelium/test-support/long-form'
+import { it } from 'vitest'
 import * as primary from '../sim/primary.sim.ts'
 
-const SEEDS = searchSize(24, 60)
+const SEEDS = shortOrLong(8, 60)
 
 /** The rare events that the seeds must cover. */
 const RARE = [
@@ -33,5 +33,5 @@ const RARE = [
 
 it(`at most one acts and clients see one copy, over ${SEEDS} seeds of faults`, async () => {
   const { coverage } = await runSeeds(primary, { packageName: 'spores', seeds: SEEDS })
-  for (const event of RARE) expect(coverage[event] ?? 0, event).toBeGreaterThan(0)
+  assertReached(coverage, RARE)
 })

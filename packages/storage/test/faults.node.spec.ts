@@ -1,5 +1,6 @@
 /** The short form of `npm run storage-faults`. */
 import { text } from 'node:stream/consumers'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { type RigInit, startRig, whyNoRig, WORKLOADS } from './faults/container.ts'
 import { kill } from './faults/tools.ts'
@@ -17,8 +18,9 @@ describe.skipIf(why !== undefined)(
   { timeout: 400_000 },
   () => {
     test('fio, ext4 and SQLite lose nothing', async () => {
-      const faults = ['owner-flipped', 'copies-rebooted-unflushed', 'resync-all-rebooted']
-      const lines = await tried({ faults, cutsMax: 2 })
+      const more = shortOrLong([], ['owner-flipped', 'resync-all-rebooted'])
+      const faults = ['copies-rebooted-unflushed', ...more]
+      const lines = await tried({ faults, cutsMax: shortOrLong(1, 2) })
       expect(lines.match(/^ok /gm), lines).toHaveLength(faults.length + WORKLOADS.length)
     })
 

@@ -2,12 +2,15 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { runSeeds } from '@mycelium/simulator'
+import { assertReached, shortOrLong } from '@mycelium/test-support/long-form'
 import { expect, test } from 'vitest'
 import { MISTAKES } from '../sim/mistakes.ts'
 import * as simulation from '../sim/storage.sim.ts'
 
-test('200 seeds keep the invariants, and see what is rare', async () => {
-  const { coverage } = await runSeeds(simulation, { packageName: 'storage', seeds: 200 })
+const SEEDS = shortOrLong(50, 200)
+
+test(`${SEEDS} seeds keep the invariants, and see what is rare`, async () => {
+  const { coverage } = await runSeeds(simulation, { packageName: 'storage', seeds: SEEDS })
   const rare = [
     'ended: fenced',
     'ended: failed',
@@ -23,8 +26,8 @@ test('200 seeds keep the invariants, and see what is rare', async () => {
     'a flush of a deputy failed',
     'handed back unanswered',
   ]
-  expect(Object.keys(coverage)).toEqual(expect.arrayContaining(rare))
-  expect(coverage['whole again']).toBeGreaterThan(180)
+  assertReached(coverage, rare)
+  expect(coverage['whole again']).toBeGreaterThan(SEEDS * 0.9)
 })
 
 test('a failover whose source dies goes on with a copy that came late', () => {

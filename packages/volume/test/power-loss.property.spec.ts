@@ -1,6 +1,6 @@
 /** Checks random I/O with random power failures against a model of each block. */
 import assert from 'node:assert/strict'
-import { searchSize } from '@mycelium/test-support/search-size'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import fc from 'fast-check'
 import { afterEach, beforeEach, test, vi } from 'vitest'
 import { BLOCK_BYTES, QUIET_MS, REGION_BLOCKS } from '../src/constants.ts'
@@ -127,6 +127,6 @@ test('no power loss loses what is durable, nor makes a block look damaged', asyn
       }
       await opened.volume[Symbol.asyncDispose]()
     }),
-    { numRuns: searchSize(20, 60) },
+    { numRuns: shortOrLong(20, 60) },
   )
 })

@@ -1,4 +1,4 @@
-import { searchSize } from '@mycelium/test-support/search-size'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { QmpSession, type QmpEffect } from '../../src/core/qmp-session.ts'
@@ -38,7 +38,7 @@ test('where the bytes are cut does not matter', () => {
       }
       expect(pieces).toEqual(whole)
     }),
-    { numRuns: searchSize(1_000, 5_000) },
+    { numRuns: shortOrLong(1_000, 5_000) },
   )
 })
 
@@ -60,6 +60,6 @@ test('any bytes: never throws, breaks once and last, answers each command once a
       expect(new Set(ids).size).toBe(ids.length)
       for (const id of ids) expect([1, 2, 3]).toContain(id)
     }),
-    { numRuns: searchSize(4_000, 20_000) },
+    { numRuns: shortOrLong(4_000, 20_000) },
   )
 })

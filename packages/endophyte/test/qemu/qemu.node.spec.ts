@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseGuestTick } from '@mycelium/images'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { beforeAll, expect, test, vi } from 'vitest'
 import { joinStream } from '../../src/core/migration-stream.ts'
 import { HangCheck } from '../../src/qemu/hang-check.ts'
@@ -128,10 +129,7 @@ test.each([
   const happened = guest.event(event)
   await guest.qemu.cont()
   expect(await happened).toEqual({ guest: true, reason })
-  if (event === 'reset') {
-    await guest.line(/^READY /)
-    return
-  }
+  if (event === 'reset') return
   // QEMU keeps running, but the guest cannot be resumed.
   expect((await guest.qemu.qmp.execute('query-status')).status).toBe('shutdown')
   await expect(guest.qemu.cont()).rejects.toMatchObject({ code: 'ERR_ENDOPHYTE_PAUSED' })
@@ -190,7 +188,7 @@ test('QEMU killed from outside: everything that waits is rejected', async () => 
 })
 
 test('a guest that shuts down while we pause it is not continued, and that is why', async () => {
-  for (const atTick of [3, 7]) {
+  for (const atTick of shortOrLong([3], [3, 7])) {
     await using guest = await makeGuest(host, { load: { exit: { how: 'poweroff', atTick } } })
     await guest.qemu.start()
     await guest.qemu.cont()

@@ -1,5 +1,6 @@
 /** Tampers with an audit log without its key, and checks what is detected. */
 import assert from 'node:assert/strict'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import fc from 'fast-check'
 import { describe, test } from 'vitest'
 import { AUDIT_UNSIGNED_MAX } from '../../src/core/audit.ts'
@@ -27,7 +28,8 @@ function logOf(entries: number, { isClosed = true, bytesMax = 2 ** 18, id = 0 } 
   return log.image
 }
 
-const small = logOf(20)
+const SMALL_ENTRIES = shortOrLong(10, 20)
+const small = logOf(SMALL_ENTRIES)
 /** A log of several segments, whose oldest ones were dropped. */
 const large = logOf(2500)
 const firsts = [...large.segments.keys()].toSorted((one, other) => one - other)
@@ -87,7 +89,7 @@ describe('bytes', () => {
         assert.ok('problem' in result)
         assert.equal(result.problem.at?.segment, first)
       }),
-      { numRuns: 60 },
+      { numRuns: shortOrLong(15, 60) },
     )
   })
 
@@ -102,7 +104,7 @@ describe('bytes', () => {
     }
     assert.equal(verdictOf(files, undefined), 'head')
     assert.equal(verdictOf(files, new Uint8Array(0)), 'head')
-    assert.equal(verdictOf(files, logOf(20, { id: 1 }).head), 'changed')
+    assert.equal(verdictOf(files, logOf(SMALL_ENTRIES, { id: 1 }).head), 'changed')
     assert.equal(verdictOf(files, logOf(30).head), 'truncated')
   })
 
@@ -129,7 +131,7 @@ describe('entries', () => {
         const files = withSegment(first, isChained ? rechain(payloads) : payloads)
         assert.notEqual(verdictOf(files, large.head), 'ok')
       }),
-      { numRuns: 40 },
+      { numRuns: shortOrLong(10, 40) },
     )
   })
 
@@ -153,7 +155,7 @@ describe('entries', () => {
         segments.get(other)?.splice(j, 1, a)
         assert.notEqual(verdictOf(filesOf({ ...large, segments }), large.head), 'ok')
       }),
-      { numRuns: 40 },
+      { numRuns: shortOrLong(10, 40) },
     )
   })
 

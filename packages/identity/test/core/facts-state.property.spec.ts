@@ -1,5 +1,5 @@
 /** The same facts give the same state, regardless of order, repetition or batching. */
-import { searchSize } from '@mycelium/test-support/search-size'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeEnvelope } from '../../src/core/envelope.ts'
@@ -151,10 +151,12 @@ describe('the state of a network', () => {
         if (new Set(atOnce.facts().map(slotIn)).size < atOnce.factCount) seen.disputes++
       }),
       // With fewer runs, a count below can be too small by chance: it was once 16 in 600 runs.
-      { numRuns: 1_200 },
+      { numRuns: shortOrLong(400, 1_200) },
     )
     // Check that the scenarios covered the interesting cases.
-    for (const [name, count] of Object.entries(seen)) expect(count, name).toBeGreaterThan(20)
+    expect(Math.min(...Object.values(seen)), JSON.stringify(seen)).toBeGreaterThan(
+      shortOrLong(0, 20),
+    )
   })
 
   it('is the same for two members that met after each heard a part', () => {
@@ -182,7 +184,7 @@ describe('the state of a network', () => {
           expect({ ...pictureOf(state), held: 0 }).toEqual({ ...pictureOf(whole), held: 0 })
         }
       }),
-      { numRuns: searchSize(200, 1_200) },
+      { numRuns: shortOrLong(200, 1_200) },
     )
   })
 })

@@ -1,4 +1,4 @@
-import { searchSize } from '@mycelium/test-support/search-size'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import fc from 'fast-check'
 import { createSeededRandom } from '@mycelium/simulator'
 import { describe, expect, test } from 'vitest'
@@ -42,7 +42,7 @@ describe('whatever is done to a frame on its way', () => {
         const isHello = target < 2
         if (!isHello) expect(result[victim]).not.toHaveProperty('proven')
       }),
-      { numRuns: searchSize(400, 1_500) },
+      { numRuns: shortOrLong(400, 1_500) },
     )
   })
 

@@ -1,22 +1,25 @@
 /**
- * usage: compose.ts BUNDLE FOLDER short|long, as the first process of a PID and a network namespace
+ * usage: compose.ts BUNDLE FOLDER, as the first process of a PID and a network namespace
  *
  * Tests the whole lifecycle of one project on two machines, since each guest takes a minute to
- * boot. It prints its steps, and fails if a guarantee is violated. The long form also cuts the
- * standby off, and runs the test cases for Compose's keys in the guest.
+ * boot. It prints its steps, and fails if a guarantee is violated.
+ *
+ * The short form saves emulated work: its guest has one CPU and few health checks, and the steps
+ * after the failovers run without a standby. The long form also cuts the standby off, and runs the
+ * test cases for Compose's keys in the guest.
  */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { globSync, readFileSync, statSync } from 'node:fs'
+import { globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ProjectView } from '@mycelium/compose/component'
 import { KEY_OBSERVATIONS, observeKeyCases, writeKeyCases } from '@mycelium/compose/testing'
 import { type Deployed, House, ProjectDrill, SHOP } from '@mycelium/drills/testing'
 import { ENGINE_PORT, prepareContainerArchive } from '@mycelium/images'
+import { IS_LONG_FORM, shortOrLong } from '@mycelium/test-support/long-form'
 import { runFirstContainer } from '../compose-registry.ts'
 
-const [bundle = '', folder = '', form] = process.argv.slice(2)
-const isLong = form === 'long'
+const [bundle = '', folder = ''] = process.argv.slice(2)
 process.argv[1] = bundle
 const SLACK = 3
 const note = (line: string): void => console.log(`${Math.round(process.uptime())} s: ${line}`)
@@ -47,13 +50,19 @@ function knock(prefix: readonly string[], host: string, port: number): string {
   return spawnSync(program, args, { encoding: 'utf8' }).stdout
 }
 
+if (!IS_LONG_FORM) {
+  mkdirSync(join(folder, SHOP))
+  const fewChecks = 'services: { db: { healthcheck: { interval: 1h, start_interval: 2s } } }'
+  writeFileSync(join(folder, SHOP, 'compose.override.yaml'), fewChecks)
+}
 // Skip the power cut, which takes two minutes. `mycelium drill project` covers it.
 const init = {
-  kills: isLong ? 2 : 1,
+  kills: shortOrLong(1, 2),
   deaths: ['plug', 'cut'],
   seconds: 1,
   powerCut: false,
   slack: SLACK,
+  deployOptions: shortOrLong(['--cpus', '1'], []),
 } as const
 const report = await new ProjectDrill(house, init, deps).run()
 assert.deepEqual(report.failures, [])
@@ -95,12 +104,13 @@ assert.match(
   await mycelium(other, 'drill', 'failover', SHOP),
   /ok: a client waited .*, its connection survived.*\nResponding as before: http:.*redis:/,
 )
+if (!IS_LONG_FORM) await house.deployShop(one, 2, ['--standbys', '0'])
 await mycelium(one, 'stop', SHOP, 'web')
 assert.deepEqual(await conditions(), { db: 'healthy', web: 'stopped' })
 
-if (isLong) await runKeyCases()
+if (IS_LONG_FORM) await runKeyCases()
 note("the README's first container replaces the services")
-await runFirstContainer(house, folder)
+await runFirstContainer(house, address, folder)
 assert.equal(knock(house.laptop.prefix, address, 80), 'ECONNREFUSED')
 
 await assert.rejects(mycelium(one, 'rm', SHOP), /with 4: .*--volumes/)

@@ -102,7 +102,7 @@ export class ProjectDrill {
     const house = this.#house
     this.#deps.note(`deploying ${SHOP}: Redis with a volume, and a web server with a directory`)
     const startedAt = performance.now()
-    await house.deployShop(house.nodes[0], 1)
+    await house.deployShop(house.nodes[0], 1, this.#init.deployOptions)
     const { runner, address } = await house.waitProtected(SHOP)
     const deployMs = Math.round(performance.now() - startedAt)
     this.#note(`${runner.name} runs it, protected after ${inSeconds(deployMs)}`, { deployMs })

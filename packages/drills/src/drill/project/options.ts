@@ -29,4 +29,6 @@ export interface ProjectDrillInit {
   readonly powerCut: boolean
   /** The factor by which time limits are multiplied. */
   readonly slack: number
+  /** Further options for the first `mycelium deploy`. */
+  readonly deployOptions?: readonly string[]
 }

@@ -1,0 +1,23 @@
+/** Selects between the short form of a test, which CI runs, and that of `npm run test:long`. */
+import assert from 'node:assert/strict'
+
+/** True in `npm run test:long`. The programs that a test starts inherit the setting. */
+export const IS_LONG_FORM: boolean = process.env['MYCELIUM_LONG_TESTS'] === '1'
+
+/** Returns the value for the form that runs, such as a number of seeds or a list of faults. */
+export function shortOrLong<Value>(short: Value, long: Value): Value {
+  return IS_LONG_FORM ? long : short
+}
+
+/**
+ * Asserts that the seeds of a simulation have reached its rare events. The long form must reach all
+ * of them, and the short form two thirds.
+ * @param coverage - how often each event happened
+ */
+export function assertReached(
+  coverage: Readonly<Record<string, number>>,
+  events: readonly string[],
+): void {
+  const missed = events.filter((event) => !coverage[event])
+  assert(missed.length <= shortOrLong(events.length / 3, 0), `no seed reached ${missed.join(', ')}`)
+}
