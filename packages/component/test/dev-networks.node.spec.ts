@@ -44,7 +44,7 @@ describe('dev networks are found', () => {
     expect(await hasForeignNetwork()).toBe(false)
   })
 
-  it.runIf(process.getuid?.() === 0)('by their own user alone (needs root)', async () => {
+  it.runIf(process.getuid?.() === 0)('only by the user who owns them (needs root)', async () => {
     await using one = await createDevFolder()
     await answer(one.dataFolder)
     chownSync(one.dataFolder, 65_534, 65_534)

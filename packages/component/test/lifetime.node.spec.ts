@@ -27,7 +27,7 @@ async function start(command: string, args: readonly string[]): Promise<Run> {
 
 describe('untilEnd', () => {
   it.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)(
-    '%s ends gracefully, though it comes twice',
+    'exits gracefully on %s, even if it is sent twice',
     async (signal) => {
       const { child, stderr } = await start(node[0], node.slice(1))
       child.kill(signal)
@@ -38,21 +38,21 @@ describe('untilEnd', () => {
     },
   )
 
-  it('ends when nobody reads its output any more, without a word about EPIPE', async () => {
+  it('exits when its output is closed, without an EPIPE error', async () => {
     const { child, stderr } = await start(node[0], node.slice(1))
     child.stdout?.destroy()
     expect(await once(child, 'exit')).toEqual([0, null])
     expect(await stderr).toBe('output closed\n')
   })
 
-  it('ends when its parent is killed', async () => {
+  it('exits when its parent is killed', async () => {
     // The shell stays alive as the parent, as npm does, and forwards no signals.
     const { child, stderr } = await start('sh', ['-c', '"$@" & wait', 'sh', ...node])
     child.kill('SIGKILL')
     expect(await stderr).toBe('parent gone\n')
   })
 
-  it('gives everybody the same signal', () => {
+  it('returns the same signal to every caller', () => {
     const listeners = process.listenerCount('SIGTERM')
     const signal = untilEnd()
     expect(untilEnd()).toBe(signal)

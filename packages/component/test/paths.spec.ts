@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { resolvePaths, SOCKET_BYTES_MAX } from '../src/paths.ts'
 
 describe('paths', () => {
-  it('are those of a system service for root', () => {
+  it('are the system service directories for root', () => {
     expect(resolvePaths({ isRoot: true, environment: {} })).toEqual({
       configFolder: '/etc/mycelium',
       dataFolder: '/var/lib/mycelium',
@@ -10,7 +10,7 @@ describe('paths', () => {
     })
   })
 
-  it('are those of XDG for others', () => {
+  it('are the XDG directories for other users', () => {
     const environment = { HOME: '/home/u', XDG_CONFIG_HOME: '/c', XDG_RUNTIME_DIR: '/run/user/7' }
     expect(resolvePaths({ isRoot: false, environment })).toEqual({
       configFolder: '/c/mycelium',
@@ -22,7 +22,7 @@ describe('paths', () => {
     )
   })
 
-  it('lie side by side in a data folder of their own', () => {
+  it('put the socket in the data directory if one is given', () => {
     for (const given of [
       { dataDir: '/d' },
       { environment: { MYCELIUM_DATA_DIR: '/d' } },
@@ -35,7 +35,7 @@ describe('paths', () => {
     }
   })
 
-  it('have a socket whose path the system takes', () => {
+  it('refuse a socket path that exceeds the system limit', () => {
     const init = { isRoot: true, environment: {} }
     const folderOf = (bytes: number): string => `/${'d'.repeat(bytes - '//mycelium.sock'.length)}`
     const dataDir = folderOf(SOCKET_BYTES_MAX)
@@ -46,13 +46,13 @@ describe('paths', () => {
   })
 })
 
-it.each(['/proc', '/proc/x', '/proc/self/x'])('the data folder is not %s', (dataDir) => {
+it.each(['/proc', '/proc/x', '/proc/self/x'])('the data directory cannot be %s', (dataDir) => {
   expect(() => resolvePaths({ isRoot: true, environment: {}, dataDir })).toThrow(
     `the data directory ${dataDir} is in /proc: choose another`,
   )
 })
 
-it('variables that are empty name no place', () => {
+it('empty environment variables are treated as unset', () => {
   const environment = { HOME: '/home/pi', XDG_STATE_HOME: '', XDG_RUNTIME_DIR: '' }
   const { socket } = resolvePaths({ isRoot: false, environment })
   expect(socket).toBe('/home/pi/.local/state/mycelium/mycelium.sock')

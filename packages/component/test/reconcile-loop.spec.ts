@@ -49,7 +49,7 @@ it('runs one more pass for all wake-ups during a pass, and never two at a time',
   expect(starts).toEqual([0, 500, 600])
 })
 
-it('logs a failed pass, and goes on after retryMs', async () => {
+it('logs a failed pass, and retries after retryMs', async () => {
   const { clock, starts, levels } = startLoop({ retryMs: 700 }, (index) => {
     if (index === 0) throw new Error('no leader')
   })

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { renderDuration, renderTable } from '../src/cli/table.ts'
 
-it('aligns columns, and leaves the last one as long as it is', () => {
+it('aligns columns, and does not pad the last one', () => {
   const rows = [
     ['a', '1', 'well'],
     ['länger 🍄', '', ''],
@@ -19,6 +19,6 @@ it.each([
   [120_000, '2 min'],
   [7_200_000, '2 h'],
   [604_800_000, '7 d'],
-])('says %d ms as %s', (ms, text) => {
+])('renders %d ms as %s', (ms, text) => {
   expect(renderDuration(ms)).toBe(text)
 })

@@ -35,7 +35,7 @@ const page =
     response.end(JSON.stringify({ metadata, items }))
 const event = (type: string, object: object): string => `${JSON.stringify({ type, object })}\n`
 
-it('follows over pages, a broken watch and lost history, and tells each change once', async () => {
+it('handles pagination, a broken watch and expired history, reporting changes once', async () => {
   const done = Promise.withResolvers<void>()
   const cut = event('ADDED', item('ä', '3')) + event('BOOKMARK', item('', '4')) + '{"type":"ADD'
   const { client } = await serve([
@@ -61,7 +61,7 @@ it('follows over pages, a broken watch and lost history, and tells each change o
   expect([...items.values()]).toEqual([item('ä', '8')])
 })
 
-it('says what a server refuses, believes no other, and ends by its signal', async () => {
+it('reports server errors, rejects an untrusted server, and aborts on its signal', async () => {
   const end = new AbortController()
   const { client, url } = await serve([
     ['/a', (response) => response.writeHead(503).end('starting\n')],

@@ -71,7 +71,7 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
     await ends.disposeAsync()
   })
 
-  it('kubectl applies the examples of the founding documents as they stand, twice', async () => {
+  it('kubectl applies the examples from the design documents unchanged, twice', async () => {
     const vms = ['game-server-vm', 'legacy-app-vm'].map((vm) => `../../vms/test/vectors/${vm}.yaml`)
     const files = ['vectors', ...vms].map((path) => `--filename=${at(path)}`)
     expect((await api.kubectl('apply', ...files)).match(/ created\n/g)).toHaveLength(5)
@@ -97,7 +97,7 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
     ).rejects.toMatchObject({ code: 'ERR_KUBERNETES_REFUSED', status: 422 })
   })
 
-  it('an endomycete becomes workloads, is ready with them, and follows its changes', async () => {
+  it('an EndomyceteService creates workloads, tracks readiness, and applies changes', async () => {
     const { client } = api
     const serviceSpore = { enabled: true, discoveryPorts: [70], healthEndpoint: '/health' }
     const deployments = [
@@ -135,7 +135,7 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
     })
   })
 
-  it("it takes no object that is another's, and says what the server refuses", async () => {
+  it("does not take over another owner's object, and reports API server refusals", async () => {
     const theirs = objectOf('v1', 'Service', 'taken-a', { ports: [{ port: 1 }] })
     const before = await api.client.apply(theirs)
     const taken = endomycete('taken', { image: 'app', deployments: [{ name: 'a' }] })
@@ -147,7 +147,7 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
     expect(await api.client.find(pathOf(theirs))).toEqual(before)
   })
 
-  it('an agent reads pods and no secrets, which the datastore has encrypted', async () => {
+  it('an agent can read pods but not secrets, which are encrypted in the datastore', async () => {
     const { client, server, secrets, folder } = api
     const secret = { ...objectOf('v1', 'Secret', 'hidden'), stringData: { word: 'unheard-of' } }
     const shown = { ...objectOf('v1', 'ConfigMap', 'shown'), data: { word: 'common-talk' } }
@@ -166,7 +166,7 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
     await expect(reader.find('/api/v1/secrets')).rejects.toMatchObject({ status: 403 })
   })
 
-  it('pods of a machine are moved when it holds neither lease, and not before', async () => {
+  it("a machine's pods are moved only once it holds neither lease", async () => {
     const { client } = api
     const server = ends.use(createLeaseServer({}, { folder: join(api.folder, 'leases') }))
     await server.start()
@@ -224,7 +224,7 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
     })
   }
 
-  it("each machine gets a pod of K3s' DNS server, and its pods ask that one", async () => {
+  it('each machine gets a K3s DNS pod, which its own pods prefer', async () => {
     const { client } = api
     const labels = { 'k8s-app': 'kube-dns' }
     const ofK3s = { 'objectset.rio.cattle.io/owner-name': 'coredns' }
@@ -253,7 +253,7 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
     await has(another, { replicas: 1 })
   })
 
-  it('an EndophyteVM becomes a VM, which goes with it, and takes no other VM', async () => {
+  it('an EndophyteVM creates and deletes its VM, and never takes over another VM', async () => {
     const { client } = api
     const vms = new VmTable()
     const vmOf = (name: string, memorySize = '512Mi') =>
@@ -281,7 +281,7 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
     expect(['cache', 'taken', 'large'].filter((name) => vms.rows.has(name))).toEqual(['taken'])
   })
 
-  it('an API server counts as down only when it does not answer', async () => {
+  it('an API server counts as down only when it does not respond', async () => {
     const end = new AbortController()
     ends.defer(() => end.abort())
     let isDown = false

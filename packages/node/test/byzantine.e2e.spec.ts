@@ -40,7 +40,7 @@ function up(garden: Garden, name: string): AsyncDisposable {
   }
 }
 
-it('seven daemons decide while two lie, and a stranger checks the evidence', async () => {
+it('seven daemons decide despite two Byzantine ones; an outsider checks the evidence', async () => {
   const ends = new AsyncDisposableStack()
   onTestFinished(() => ends.disposeAsync())
   const garden = ends.use(new Garden())

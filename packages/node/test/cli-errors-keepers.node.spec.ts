@@ -75,13 +75,13 @@ describe('kv backup', () => {
     ]),
   ])
 
-  it('where nobody may write: exit code 3, and why', async () => {
+  it('to an unwritable path: exit code 3 and the reason', async () => {
     const { exitCode, stderr } = await mycelium(...kv('backup', '/sys/backup'))
     expect(stderr).toMatch(/^mycelium: \/sys\/backup cannot be written: E(ACCES|PERM|ROFS): .*\n$/)
     expect(exitCode).toBe(EXIT_NOT_READY)
   })
 
-  it('leaves nothing where it fails', () => {
+  it('leaves no files behind when it fails', () => {
     const left = readdirSync(nodes.folder)
     expect(left).not.toContain('none')
     expect(left).not.toContain('nowhere')
@@ -89,7 +89,7 @@ describe('kv backup', () => {
 
   const mounting = spawnSync('unshare', ['--mount', 'mount', '-t', 'tmpfs', 'none', '/mnt'])
   const reason = mounting.status === 0 ? '' : ' (not tried: needs the right to mount)'
-  it.skipIf(mounting.status !== 0)(`on a full disk: says so, leaves nothing${reason}`, async () => {
+  it.skipIf(mounting.status !== 0)(`reports a full disk and leaves no file${reason}`, async () => {
     const disk = nodes.path('disk')
     mkdirSync(disk)
     await must(...kv('put', 'big', '--file', file(Buffer.alloc(100_000, 'v'))))
@@ -251,7 +251,7 @@ describe('kv restore', () => {
     ]),
   ])
 
-  it('brings the keys of a backup into a new network, and says what it leaves out', async () => {
+  it('restores the keys of a backup into a new network, and lists what it omits', async () => {
     await must('etcd', 'admit', 'app', nodes.path('app'), ...nodes.at('up'))
     expect(await must(...kv('backup', nodes.path('later')))).toContain('identity backup')
     await must('init', '--name', 'anew', ...nodes.at('anew'))
@@ -262,7 +262,7 @@ describe('kv restore', () => {
     expect(await must('nodes', ...nodes.at('anew'))).not.toContain(await nodes.idOf('up'))
   })
 
-  it('changes nothing where it fails, and takes what is whole', async () => {
+  it('changes nothing when it fails, and accepts an intact backup', async () => {
     expect(groups('own')).toEqual([expect.stringMatching(/^0\./)])
     expect(groups('up')).toEqual([expect.stringMatching(/^0\./)])
     expect(readdirSync(nodes.path('hypha-down'))).not.toContain('raft')
@@ -352,7 +352,7 @@ describe('members and leases', () => {
     ]),
   ])
 
-  it('add of a stranger, and promote of the last voter, are noted', async () => {
+  it('adding an unknown node and promoting the last voter are both recorded', async () => {
     expect(await must(...members('add', STRANGER))).toBe(
       `recorded, but no member ${STRANGER} is known here: check the id\n`,
     )
@@ -361,7 +361,7 @@ describe('members and leases', () => {
     )
   })
 
-  it('a node that keeps no state reads and writes what others keep', async () => {
+  it('a client node reads and writes the state that the voters store', async () => {
     const hypha = nodes.at('hypha')
     await must('kv', 'put', 'from-hypha', 'x', ...hypha)
     expect(await must(...kv('get', 'from-hypha'))).toBe('x\n')

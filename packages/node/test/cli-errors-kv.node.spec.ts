@@ -129,7 +129,7 @@ describe('kv get, put, del and watch', () => {
     ]),
   ])
 
-  it('lists all of a prefix, also more than fits into a page, or goes on after a key', async () => {
+  it('lists a whole prefix across pages, or continues after a given key', async () => {
     const value = 'v'.repeat(600_000)
     for (const key of ['p/1', 'p/2', 'p/3']) await must(...kv('put', key, '--file', file(value)))
     const list = kv('get', 'p/', '--prefix')
@@ -141,7 +141,7 @@ describe('kv get, put, del and watch', () => {
     await must(...kv('del', 'p/', '--prefix'))
   })
 
-  it('takes keys and values at their bounds', async () => {
+  it('accepts keys and values at their size limits', async () => {
     const [longest, value] = ['x'.repeat(1_000), Buffer.alloc(700_000, 'v')]
     await must(...kv('put', longest, '--file', file(value)))
     expect(await must(...kv('get', longest))).toBe(`${value.toString()}\n`)
@@ -150,7 +150,7 @@ describe('kv get, put, del and watch', () => {
     await must(...kv('del', longest, '--prefix'))
   })
 
-  it('a list has a line for each key, whatever is in it', async () => {
+  it('a list prints one line per key, with control characters escaped', async () => {
     await must(...kv('put', CONTROLS, CONTROLS))
     expect(await must(...kv('get', 'a', '--prefix'))).toBe(
       `${SHOWN_CONTROLS} = ${SHOWN_CONTROLS}\n`,
@@ -252,7 +252,7 @@ describe('kv txn', () => {
     ),
   )
 
-  it('no JSON on standard input is called so', () => {
+  it('reports invalid JSON on standard input', () => {
     const program = fileURLToPath(new URL('../src/bin.ts', import.meta.url))
     const line = ['--conditions=@mycelium/source', program, ...kv('txn', '--file', '-')]
     const { status, stderr } = spawnSync(process.execPath, line, { input: 'frog' })
@@ -260,7 +260,7 @@ describe('kv txn', () => {
     expect(status).toBe(EXIT_USAGE)
   })
 
-  it('a comparison that fails: exit code 1, and the result', async () => {
+  it('a failed comparison exits with code 1 and prints the result', async () => {
     const compare = [{ key: 'kept', value: 'other' }]
     const outcome = await mycelium(...txn({ compare, success: [{ delete: 'kept' }] }), '-o', 'json')
     expect(outcome).toMatchObject({ exitCode: EXIT_FAILED, stderr: '' })
@@ -268,7 +268,7 @@ describe('kv txn', () => {
   })
 })
 
-describe('a past that is forgotten', () => {
+describe('a compacted revision', () => {
   beforeAll(async () => {
     // Write more than the 16 MiB of history that are kept.
     const value = file(Buffer.alloc(700_000, 'v'))

@@ -22,7 +22,7 @@ afterAll(async () => {
   await nodes[Symbol.asyncDispose]()
 })
 
-describe('a node that does not run, or may not', () => {
+describe('a node that is not running, or lacks permission', () => {
   const noDaemon = /^no node runs here: nothing answers on .*mycelium\.sock\. To do: mycelium up$/
   const noMember = 'this node is a member of no network: create one, or join one with a token'
   nodes.run([
@@ -69,13 +69,13 @@ describe('a node that does not run, or may not', () => {
     ]),
   ])
 
-  it('revoke of a node that is not known says so', async () => {
+  it('revoke of an unknown node prints a hint', async () => {
     const { exitCode, stdout } = await mycelium('revoke', STRANGER, ...at('up'))
     expect(stdout).toMatch(/did not know that member: check the id$/m)
     expect(exitCode).toBe(EXIT_OK)
   })
 
-  it('revoke of a member', async () => {
+  it('revoke of a member confirms the removal', async () => {
     const node = await nodes.idOf('hypha')
     // A node knows only the members that it has met, and this one has just started.
     const hasMet = async (): Promise<boolean> => (await must('nodes', ...at('up'))).includes(node)
@@ -169,7 +169,7 @@ describe('backup and restore', () => {
   ])
 })
 
-describe('the data folder', () => {
+describe('the data directory', () => {
   const show = (name = 'damaged'): string[] => ['identity', 'show', ...at(name)]
   nodes.run([
     ...table(EXIT_NOT_READY, 'ERR_IDENTITY_UNSAFE_PATH', [
@@ -198,7 +198,7 @@ describe('the data folder', () => {
     expect(exitCode).toBe(EXIT_NOT_READY)
   })
 
-  it('lets others in: each file of the identity', async () => {
+  it('is refused if other users can read any identity file', async () => {
     const folder = nodes.path('damaged/identity')
     for (const name of ['node-key', 'certificate', 'genesis', 'isolation-keys', 'facts.log']) {
       chmodSync(`${folder}/${name}`, 0o640)
@@ -228,7 +228,7 @@ describe('the data folder', () => {
     await must(...show())
   })
 
-  it('has an audit log that somebody changed', async () => {
+  it('has a modified audit log, which audit verify detects', async () => {
     const verify = ['audit', 'verify', ...at('damaged')]
     expect(await must(...verify)).toMatch(/^the audit log is intact/)
     const folder = nodes.path('damaged/audit')
@@ -324,7 +324,7 @@ describe('the configuration', () => {
     }
   })
 
-  it('a variable', async () => {
+  it('an invalid environment variable is named in the error', async () => {
     process.env['MYCELIUM_LOG_LEVEL'] = 'loud'
     try {
       await nodes.check({

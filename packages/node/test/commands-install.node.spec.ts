@@ -4,7 +4,7 @@ import { must, mycelium, Place } from './commands-kit.ts'
 
 const PRINT = ['install', '--systemd', '--print']
 
-it('a unit names the folders that the environment gave, which it will not have', async () => {
+it('a unit gets the directories from environment variables as explicit options', async () => {
   await using place = new Place()
   vi.stubEnv('MYCELIUM_DATA_DIR', place.path('one'))
   onTestFinished(() => void vi.unstubAllEnvs())
@@ -16,7 +16,7 @@ it('a unit names the folders that the environment gave, which it will not have',
 })
 
 it.each(['keyPassphraseFile: /home/pi/secret', 'services: ["web=unix:/run/user/1000/web"]'])(
-  'a unit may read what the configuration names: %s',
+  'a unit can read the paths that the configuration names: %s',
   async (line) => {
     await using place = new Place()
     place.put('etc/config.yaml', line)
@@ -24,7 +24,7 @@ it.each(['keyPassphraseFile: /home/pi/secret', 'services: ["web=unix:/run/user/1
   },
 )
 
-it('a unit runs as the user whose node it is', async () => {
+it('a unit runs as the owner of the data directory', async () => {
   await using place = new Place()
   const at = ['--data-dir', place.path('one')]
   await must('init', '--name', 'garden', ...at)

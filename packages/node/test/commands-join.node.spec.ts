@@ -34,14 +34,14 @@ async function feed(command: readonly string[], input: string) {
   return { exitCode, stdout, stderr }
 }
 
-it('takes a token from standard input', async () => {
+it('reads a token from standard input', async () => {
   const join = [...program, 'join', ...at('piped'), '--token-file', '-']
   const { exitCode, stdout } = await feed(join, await token())
   expect(stdout).toMatch(/^network {2}garden/m)
   expect(exitCode).toBe(0)
 })
 
-it('takes a token from the file that a variable names', async () => {
+it('reads a token from the file named by MYCELIUM_TOKEN_FILE', async () => {
   process.env['MYCELIUM_TOKEN_FILE'] = place.put('token', await token())
   try {
     expect(await must('join', ...at('named'))).toMatch(/^network {2}garden/m)
@@ -50,7 +50,7 @@ it('takes a token from the file that a variable names', async () => {
   }
 })
 
-it('asks for a token at a terminal, and shows nothing of it', async () => {
+it('prompts for a token at a terminal without echoing it', async () => {
   const secret = (await token()).trim()
   const command = [...program, 'join', ...at('typed')].join(' ')
   // script(1) of util-linux provides a pseudo-terminal, which would echo input typed too early.
@@ -66,7 +66,7 @@ it('asks for a token at a terminal, and shows nothing of it', async () => {
   expect(exitCode).toBe(0)
 })
 
-it('says the same as a table, as JSON and as YAML', async () => {
+it('identity show prints the same data as a table, as JSON and as YAML', async () => {
   const show = ['identity', 'show', ...at('first')]
   const asJson = JSON.parse(await must(...show, '-o', 'json')) as Readonly<Record<string, unknown>>
   expect(asJson).toMatchObject({ schema: 'mycelium.identity/1', networkName: 'garden' })

@@ -92,7 +92,7 @@ async function keysOf(name: string): Promise<Uint8Array[]> {
   return [...keys, ...keysIn(decodeCanonical(isolation, { bytesMax: 65_536 }))]
 }
 
-it('no secret of a run stands in bundles, logs, the audit log, or lists of processes', async () => {
+it('no secret appears in support bundles, logs, the audit log or process lists', async () => {
   const passphrase = place.put('secret/passphrase', PASSPHRASE)
   await command('init', '--name', 'garden', ...at('first'))
   daemon = start('up', ...at('first'), '--listen', '/ip4/127.0.0.1/tcp/0')

@@ -39,11 +39,11 @@ async function daemon(listener: RequestListener): Promise<void> {
   })
 }
 
-describe('a daemon that says nothing', () => {
+describe('an unresponsive daemon', () => {
   const silent =
     /^(mycelium: )?the daemon does not answer on .*mycelium\.sock: no response in 1 s, /
 
-  it('is called so', async () => {
+  it('is reported with ERR_NODE_SILENT', async () => {
     await daemon(() => {})
     await expect(askCommand(socket, 'log.level', {}, { silenceMs: 20 })).rejects.toMatchObject({
       code: 'ERR_NODE_SILENT',
@@ -51,7 +51,7 @@ describe('a daemon that says nothing', () => {
     })
   })
 
-  it('is called so also when it falls silent in the middle of its answer', async () => {
+  it('is also reported when it stalls in the middle of a response', async () => {
     await daemon((_, response) => {
       response.write('{')
     })
@@ -60,7 +60,7 @@ describe('a daemon that says nothing', () => {
     })
   })
 
-  it('lets status --wait end when its time is over', async () => {
+  it('does not keep status --wait from timing out', async () => {
     await daemon(() => {})
     const { exitCode, stderr } = await mycelium('status', '--wait', '--timeout', '1', ...at)
     expect(stderr).toMatch(silent)
@@ -68,7 +68,7 @@ describe('a daemon that says nothing', () => {
   })
 })
 
-it('status --wait says once what it waits for, where no daemon is', async () => {
+it('status --wait prints one waiting message when no daemon is running', async () => {
   const outcome = await mycelium('status', '--wait', '--timeout', '1', '-o', 'json', ...at)
   expect(outcome.exitCode).toBe(EXIT_NOT_READY)
   expect(outcome.stderr.split('\n')).toEqual([
@@ -80,7 +80,7 @@ it('status --wait says once what it waits for, where no daemon is', async () => 
 })
 
 describe('a daemon that fails', () => {
-  it('is told of with what led to it', async () => {
+  it('has its chain of causes shown with --verbose', async () => {
     const cause = new Error('the disk is full', { cause: new Error('ENOSPC') })
     const execute = () => Promise.reject(new Error('nothing was kept', { cause }))
     const deps = { composition: BUILT_IN, execute, checks: () => [], metrics: () => [] }
@@ -102,7 +102,7 @@ describe('a daemon that fails', () => {
     await expect(askCommand(socket, 'log.level', {})).rejects.toMatchObject({ message })
   })
 
-  it('by going in the middle of it: what it did is unknown', async () => {
+  it('by disconnecting during a request: the outcome is reported as unknown', async () => {
     await daemon((request) => request.socket.destroy())
     await expect(askCommand(socket, 'log.level', {})).rejects.toMatchObject({
       code: 'ERR_NODE_NO_ANSWER',
@@ -113,7 +113,7 @@ describe('a daemon that fails', () => {
   })
 })
 
-it('status --wait that SIGTERM ends says nothing', async () => {
+it('status --wait prints nothing when SIGTERM ends it', async () => {
   const program = fileURLToPath(new URL('../src/bin.ts', import.meta.url))
   const line = ['--conditions=@mycelium/source', program, 'status', '--wait', ...at]
   const child = spawn(process.execPath, line, { stdio: ['ignore', 'pipe', 'pipe'] })
@@ -131,7 +131,7 @@ it('status --wait that SIGTERM ends says nothing', async () => {
   expect(await output).toEqual(['', ''])
 })
 
-it('kv get reads all pages of a prefix, as of one revision', async () => {
+it('kv get reads all pages of a prefix at one revision', async () => {
   const asked: CommandOptions<'kv.get'>[] = []
   const keys = ['k1', "k'2", 'k3', 'k4']
   const execute = (one: { readonly input: unknown }): Promise<CommandResult<'kv.get'>> => {

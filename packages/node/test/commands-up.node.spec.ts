@@ -70,7 +70,7 @@ describe('up --dev', () => {
     return { child, folder }
   }
 
-  it('is a complete network of one node, in one command, and gone at the end', async () => {
+  it('starts a complete single-node network, and removes it on exit', async () => {
     const { child, folder } = await startDev()
     const where = ['--data-dir', folder]
     const status = await statusOf(...where)
@@ -105,7 +105,7 @@ describe('up --dev', () => {
     expect(existsSync(folder)).toBe(false)
   })
 
-  it('ends with who started it', async () => {
+  it('exits when its parent process dies', async () => {
     const shell = ['-c', '"$@" & wait', 'sh', ...program, 'up', '--dev']
     const child = spawn('sh', shell, { stdio: ['ignore', 'pipe', 'pipe'] })
     child.stderr.resume()
@@ -122,7 +122,7 @@ describe('up', () => {
     await must('init', '--name', 'garden', ...at())
   })
 
-  it.each(['SIGTERM', 'SIGINT'] as const)('%s is how it ends well', async (signal) => {
+  it.each(['SIGTERM', 'SIGINT'] as const)('shuts down cleanly on %s', async (signal) => {
     const child = up()
     const stderr = text(child.stderr!)
     await statusOf(...at())
@@ -136,7 +136,7 @@ describe('up', () => {
     expect(events).toContain('node stops')
   })
 
-  it('is the same node after SIGKILL', async () => {
+  it('restarts with the same identity after SIGKILL', async () => {
     const first = up()
     const before = await statusOf(...at())
     expect(await ended(first, 'SIGKILL')).toEqual([null, 'SIGKILL'])
@@ -148,7 +148,7 @@ describe('up', () => {
     expect(await ended(second, 'SIGTERM')).toEqual([0, null])
   })
 
-  it('outlives its parent, and a terminal that is closed', async () => {
+  it('survives the exit of its parent and a closed terminal', async () => {
     const shell = ['-c', '"$@" >/dev/null 2>"$0" & echo $!', place.path('log'), ...program]
     const args = [...shell, 'up', ...at(), '--listen', '/ip4/127.0.0.1/tcp/0']
     const child = spawn('sh', args, { stdio: ['ignore', 'pipe', 'ignore'] })
@@ -162,7 +162,7 @@ describe('up', () => {
     expect(readFileSync(place.path('log'), 'utf8')).toMatch(/"event":"node stops"/)
   })
 
-  it('goes on when nobody reads its log', async () => {
+  it('keeps running when its log output is closed', async () => {
     const child = up()
     await statusOf(...at())
     child.stderr?.destroy()

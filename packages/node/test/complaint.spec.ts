@@ -39,8 +39,8 @@ const WRONG: readonly unknown[] = [
   Array.from({ length: 2_000 }, () => 'x'),
 ]
 
-describe('what is wrong with a value', () => {
-  it.each(SCHEMAS)('%s: is said in one line of ours', (_, schema) => {
+describe('a validation error', () => {
+  it.each(SCHEMAS)("%s: is one line, without the library's wording", (_, schema) => {
     const complaints = WRONG.flatMap((value) => examine(schema, value).complaint ?? [])
     expect(complaints.length).toBeGreaterThan(0)
     for (const complaint of complaints) {

@@ -74,7 +74,7 @@ const fail = (): never => {
   throw new Error('broken')
 }
 
-it('loads what starts with the node, and nothing else', async () => {
+it('loads only the components that start with the node', async () => {
   const host = await hostOf(
     part('a'),
     part('b', { starts: 'always', needs: ['a'] }),
@@ -88,7 +88,7 @@ it('loads what starts with the node, and nothing else', async () => {
   expect(taken()).toBe('-b,-a')
 })
 
-it('starts once for commands that come together, with what its needs provide', async () => {
+it('starts a component once for concurrent commands, with its dependencies', async () => {
   const b = part('b', { needs: ['a'] })
   const host = await hostOf(part('a', {}, { provides: { gift: 1 } }), b)
   expect(await Promise.all([call(host, b), call(host, b)])).toEqual([{ gift: 1 }, { gift: 1 }])
@@ -99,7 +99,7 @@ it('starts once for commands that come together, with what its needs provide', a
   expect(taken()).toBe('-b,-a,+a,+b')
 })
 
-it('ends nothing under a command, nor while it is busy; its offers go with it', async () => {
+it('does not stop a component that is in use or busy; withdraws its offers on stop', async () => {
   const answer = Promise.withResolvers<object>()
   let isBusy = false
   const a = part(
@@ -123,7 +123,7 @@ it('ends nothing under a command, nor while it is busy; its offers go with it', 
   expect([taken(), offered]).toEqual(['-a', []])
 })
 
-it('begins a run only when the one before has ended', async () => {
+it('restarts a component only after its previous run has ended', async () => {
   const end = Promise.withResolvers<void>()
   const a = part('a', {}, { [Symbol.asyncDispose]: () => end.promise })
   const host = await hostOf(a)
@@ -136,7 +136,7 @@ it('begins a run only when the one before has ended', async () => {
   expect(taken()).toBe('load a,+a,-a,+a')
 })
 
-it('tries again what records want, and is not ready meanwhile', async () => {
+it('retries a component that records require, and is not ready meanwhile', async () => {
   let isBroken = true
   const host = await hostOf(
     part('a', { records: 'a/' }, { start: () => (isBroken ? fail() : undefined) }),
@@ -155,7 +155,7 @@ it('tries again what records want, and is not ready meanwhile', async () => {
   expect(taken()).toBe('-a')
 })
 
-it('ends what is starting when the node stops, and starts nothing then', async () => {
+it('on shutdown, stops components that are starting and starts no new ones', async () => {
   const start = Promise.withResolvers<void>()
   const a = part('a', { records: 'a/' }, { start: () => start.promise })
   const host = await hostOf(a)
@@ -169,7 +169,7 @@ it('ends what is starting when the node stops, and starts nothing then', async (
   expect(taken()).toBe('load a,+a,-a')
 })
 
-it('names a component that throws, and goes on with the others', async () => {
+it('reports a component that throws, and keeps the others running', async () => {
   const always = { starts: 'always' } as const
   const host = await hostOf(
     part('a', always, { offers: () => [{ service: 'a' }] }),
@@ -190,7 +190,7 @@ it('names a component that throws, and goes on with the others', async () => {
   expect(events.at(-1)).toBe('-a')
 })
 
-it('follows records while a later component takes long to start', async () => {
+it('reacts to records while a later component is slow to start', async () => {
   const start = Promise.withResolvers<void>()
   const host = hostOf(
     part('a', { records: 'a/' }),
@@ -204,7 +204,7 @@ it('follows records while a later component takes long to start', async () => {
   await host
 })
 
-it('stops although a start never ends', async () => {
+it('shuts down even if a component never finishes starting', async () => {
   const start: RunningComponent['start'] = ({ signal }) =>
     new Promise(() => signal.addEventListener('abort', () => events.push('told')))
   const host = await hostOf(part('a', { records: 'a/' }, { start }))

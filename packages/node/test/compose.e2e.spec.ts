@@ -8,7 +8,7 @@ import { NO_PASST, NOT_CONTAINED, runContained } from './contained-kit.ts'
 const NOT_TRIED = NOT_CONTAINED || localRegistryLack() || NO_PASST
 
 it.skipIf(NOT_TRIED)(
-  `a project outlives a power failure and updates, and pulls the README's container${NOT_TRIED}`,
+  `a project survives a power failure and updates, and pulls the README's container${NOT_TRIED}`,
   { timeout: 1_200_000 },
   async ({ signal }) => {
     await prepareShop({ signal, onProgress: () => {} })

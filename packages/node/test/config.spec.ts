@@ -2,13 +2,13 @@ import { describe, expect, it } from 'vitest'
 import { environmentSources, resolveConfig } from '../src/config.ts'
 
 describe('configuration', () => {
-  it('is complete without any source', () => {
+  it('uses the defaults when there is no source', () => {
     const { config, sources } = resolveConfig([])
     expect(config).toMatchObject({ logLevel: 'info', mdns: false, peers: [] })
     expect(new Set(Object.values(sources))).toEqual(new Set(['default']))
   })
 
-  it('takes the last source of each key, and tells which', () => {
+  it('takes each key from the last source that sets it, and reports that source', () => {
     const { config, sources } = resolveConfig([
       { name: '/etc/mycelium/config.yaml', values: { logLevel: 'warn', mdns: true } },
       { name: '/etc/mycelium/config.d/1.yaml', values: null },
@@ -30,7 +30,7 @@ describe('configuration', () => {
     })
   })
 
-  it('reads lists, switches and numbers of the environment', () => {
+  it('parses lists, booleans and numbers from the environment', () => {
     const sources = environmentSources({
       MYCELIUM_LISTEN: '/ip4/0.0.0.0/tcp/1, /ip6/::/tcp/1',
       MYCELIUM_PEERS: '',
@@ -55,7 +55,7 @@ describe('configuration', () => {
     ['MYCELIUM_PEERS', '"/a","/b"', { peers: ['/a', '/b'] }],
     ['MYCELIUM_PEERS', `'["/a", "/b"]'`, { peers: ['/a', '/b'] }],
     ['MYCELIUM_SERVICES', 'a=unix:/my web; b=h:1', { services: ['a=unix:/my web', 'b=h:1'] }],
-  ])('takes %s=%j', (name, text, values) => {
+  ])('accepts %s=%j', (name, text, values) => {
     expect(resolveConfig(environmentSources({ [name]: text })).config).toMatchObject(values)
   })
 

@@ -23,7 +23,7 @@ const UPTIME_STEP_MS = 10
 const uptimeMs = (): number => Number(readFileSync('/proc/uptime', 'utf8').split(' ', 1)[0]) * 1_000
 
 describe('the clock of a daemon', () => {
-  it('is CLOCK_BOOTTIME, and no word is lost about it', () => {
+  it('is CLOCK_BOOTTIME, and logs no warning', () => {
     const logged: string[] = []
     const clock = createDaemonClock({ logger: { log: (_, event) => logged.push(event) } })
     const before = uptimeMs()
@@ -34,7 +34,7 @@ describe('the clock of a daemon', () => {
     expect(logged).toEqual([])
   })
 
-  it('fires a timer soon after a sleep in which its time has come', async () => {
+  it('fires a timer soon after a suspend during which it became due', async () => {
     const { clock, awake, sleep } = sleepyClock()
     const fired: number[] = []
     rechecking(clock).schedule(60_000, () => fired.push(clock.now()))
@@ -44,7 +44,7 @@ describe('the clock of a daemon', () => {
     expect(awake.pendingCount).toBe(0)
   })
 
-  it('fires at its time without a sleep, once, and not when it was cancelled', async () => {
+  it('without a suspend, fires a timer once and on time, unless it was cancelled', async () => {
     const { clock, awake } = sleepyClock()
     const fired: number[] = []
     rechecking(clock).schedule(2.5 * RECHECK_MS, () => fired.push(clock.now()))
@@ -95,11 +95,11 @@ async function warningsOf(options: readonly string[]): Promise<readonly string[]
 }
 
 describe('a daemon', () => {
-  it('runs on that clock', async () => {
+  it('starts without a clock warning', async () => {
     expect(await warningsOf([])).toEqual([])
   })
 
-  it('runs without the addon too, and says once what that means', async () => {
+  it('also runs without the addon, and warns once that the clock pauses in suspend', async () => {
     expect(await warningsOf(NO_ADDON)).toEqual(['the clock pauses during suspend'])
   })
 })

@@ -46,7 +46,7 @@ beforeEach(() => {
 })
 afterAll(() => place[Symbol.asyncDispose]())
 
-it('a node starts without what it can do without, and its audit log names that', async () => {
+it('a node starts despite damaged optional files, and its audit log names them', async () => {
   const named = ['identity/peers', 'identity/tokens', 'former-node.key'].map(empty)
   for (const name of ['peers.cbor', 'bootstrap.json', 'identity/lock', 'audit/lock']) empty(name)
   await expectState()
@@ -54,7 +54,7 @@ it('a node starts without what it can do without, and its audit log names that',
   for (const path of named) expect(audit.split(`${path} is damaged`)).toHaveLength(2)
 })
 
-it.each(['audit/head', 'audit/*.log'])('%s: a new log begins, and verify tells', async (name) => {
+it.each(['audit/head', 'audit/*.log'])('%s: starts a new log, and verify fails', async (name) => {
   const verdict = (text: string): object => ({
     exitCode: 1,
     stdout: expect.stringContaining(text) as string,
@@ -70,7 +70,7 @@ it.each(['audit/head', 'audit/*.log'])('%s: a new log begins, and verify tells',
 })
 
 it.each(['node-key', 'certificate', 'genesis', 'isolation-keys', 'facts.log'])(
-  'identity/%s is named, with what to do',
+  'a damaged identity/%s is reported with a remedy',
   async (name) => {
     const path = empty(`identity/${name}`)
     expect((await mycelium('up', ...at())).stderr).toMatch(
@@ -79,7 +79,7 @@ it.each(['node-key', 'certificate', 'genesis', 'isolation-keys', 'facts.log'])(
   },
 )
 
-it('a key that is gone is not replaced by another, and comes back from a backup', async () => {
+it('a missing node key is not regenerated, and can be restored from a backup', async () => {
   remove('identity/node-key')
   expect((await mycelium('identity', 'show', ...at())).stderr).toMatch(/node-key .* not there/)
   remove('identity', 'audit')
@@ -87,7 +87,7 @@ it('a key that is gone is not replaced by another, and comes back from a backup'
   await expectState()
 })
 
-it('identity/network-key is named by what needs it, and can be done without', async () => {
+it('a damaged identity/network-key is reported on use, and can be removed', async () => {
   const path = empty('identity/network-key')
   const { stderr } = await mycelium('identity', 'rotate', '--what', 'network-key', ...at())
   expect(stderr).toMatch(new RegExp(`${path} is damaged .* remove this file`))
@@ -95,7 +95,7 @@ it('identity/network-key is named by what needs it, and can be done without', as
   await expectState()
 })
 
-it.each(['disk', 'log-*1', 'snapshot-*'])('raft/*/%s of the only keeper', async (name) => {
+it.each(['disk', 'log-*1', 'snapshot-*'])("reports the only voter's raft/*/%s", async (name) => {
   const path = empty(`raft/*/${name}`)
   {
     await using daemon = await start()
@@ -105,7 +105,7 @@ it.each(['disk', 'log-*1', 'snapshot-*'])('raft/*/%s of the only keeper', async 
   await expectState()
 })
 
-it('images/manifest.json', async () => {
+it('a damaged images/manifest.json is reported, and can be removed', async () => {
   const path = empty('images/manifest.json')
   await using _ = await start()
   const { stderr } = await mycelium('image', 'list', ...at())

@@ -42,7 +42,7 @@ beforeAll(async () => {
 
 afterAll(() => garden[Symbol.asyncDispose]())
 
-it('founds nothing for questions and mistakes', async () => {
+it('creates no consensus log for queries or invalid proposals', async () => {
   expect(await garden.do('a', 'decisions')).toContain('tolerates crashes only')
   expect(await garden.do('a', 'evidence')).toContain('no evidence')
   expect(await garden.do('a', `trust ${garden.ids['b']}`)).toContain('trusted like every node')
@@ -55,7 +55,7 @@ it('founds nothing for questions and mistakes', async () => {
   expect(existsSync(garden.path('a/components/consensus'))).toBe(false)
 })
 
-it('founds one log for two proposals at once, which outlive a restart of all', async () => {
+it('creates one log for two concurrent proposals, which survive a full restart', async () => {
   const [first, second] = await Promise.all([
     garden.propose('a', 'policy volumes.copies 2'),
     garden.propose('b', 'policy tasks.liars 1'),
@@ -72,7 +72,7 @@ it('founds one log for two proposals at once, which outlive a restart of all', a
   expect(await garden.do('b', 'audit show')).toContain('proposal:decided')
 })
 
-it('admits with one of two dead, and seats the new full nodes', async () => {
+it('admits nodes while one of two is down, and gives the new full nodes a vote', async () => {
   await stop('b')
   for (const name of 'cd') await garden.enter(name, 'a')
   for (const name of 'bcd') await start(name)
@@ -88,7 +88,7 @@ it('admits with one of two dead, and seats the new full nodes', async () => {
   await garden.do('a', 'volume delete vault')
 })
 
-it('gives a new vote key for a folder that is restored, and for one that is damaged', async () => {
+it('issues a new vote key if the vote directory is restored or damaged', async () => {
   const [restored = '', damaged = ''] = ['c', 'd'].flatMap((name) =>
     globSync(garden.path(`${name}/components/consensus/*/votes-1`)),
   )
@@ -105,7 +105,7 @@ it('gives a new vote key for a folder that is restored, and for one that is dama
   await voters('d', 4)
 })
 
-it('takes no single signature once membership is by quorum', async () => {
+it('refuses changes by a single authority once membership is by quorum', async () => {
   await garden.meet(['a', 'b', 'c', 'd'])
   await garden.propose('abc', 'policy membership quorum')
   await garden.shows('abcd', 'decisions', 'policy   membership quorum')
@@ -134,7 +134,7 @@ it('admits, rotates and excludes by decisions, which a light node follows', asyn
   await stop('e')
 })
 
-it('goes on in a new log when the quorum is lost and those who are left agree', async () => {
+it('continues in a new log when the quorum is lost and the remaining nodes agree', async () => {
   await refuses('a', 'decisions refound --yes', 'has its quorum')
   const before = await garden.decisions('a')
   for (const name of 'cd') await stop(name)

@@ -10,7 +10,7 @@ it.each([
   ['identity', 'the data directory has lost its files', 'revoke that node'],
   ['raft', 'the log of the shared state was deleted', 'kv backup'],
 ])(
-  'a node whose folder %s is deleted is not ready, and its peer names it',
+  'a node whose directory %s is deleted is not ready, and its peer reports it',
   async (name, cause, fix) => {
     await using place = new Place()
     const at = (node: string): string[] => ['--data-dir', place.path(node)]

@@ -59,7 +59,7 @@ const TIMEOUT_MS = 600_000
 const why = whyNotContained()
 const name = `a VM on a network${why && ` (not tried: ${why})`}`
 
-it('the demo without unshare(1) shows a guest alone, and says that it is not all', async () => {
+it('without unshare(1) the demo runs only a guest, and reports what it cannot show', async () => {
   const programs = mkdtempSync(join(tmpdir(), 'demo-path-'))
   chmodSync(programs, 0o711) // for QEMU, as above
   onTestFinished(() => {
@@ -78,7 +78,7 @@ it('the demo without unshare(1) shows a guest alone, and says that it is not all
 
 describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
   // check:first-command covers the failures `node` and `plug`. `loss` waits 30 s for a replacement.
-  it('with a Redis loses neither keys nor its client in a restart, a move and a cut', async () => {
+  it('with Redis loses no key or connection in a restart, a move and a partition', async () => {
     const deaths = ['daemon', 'move', 'cut']
     const kills = ['--kills', `${deaths.length}`, '--deaths', deaths.join()]
     const args = ['drill', 'failover', '--seconds', '1', ...kills]
@@ -115,7 +115,7 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
     expect({ code, files }).toEqual({ code: 0, files: [] })
   })
 
-  it('--two: outlives the leader of two machines, be that its host or its backup', async () => {
+  it('--two: survives losing the leader of two machines, whether active or standby', async () => {
     const args = ['drill', 'failover', '--two', '--seconds', '1', '--kills', '2']
     const { code, report, progress, files } = await mycelium<FailoverReport>(args)
     expect(report, progress).toMatchObject({
@@ -127,7 +127,7 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
     expect({ code, files }).toEqual({ code: 0, files: [] })
   })
 
-  it('--running: in a network that is there, also without root, and deletes its VMs', async () => {
+  it('--running: uses an existing network, also without root, and deletes its VMs', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'running-e2e-'))
     chmodSync(folder, 0o711)
     onTestFinished(() => {
@@ -155,7 +155,7 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
     expect(vms).toEqual([])
   })
 
-  it('a service loses no stream with links or a relay, no request with a machine', async () => {
+  it('a service loses no stream if links or a relay fail, no request if a node does', async () => {
     const { code, report, progress, files } = await mycelium<ServiceReport>(
       ['drill', 'service'],
       NO_CACHE,
@@ -172,7 +172,7 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
     expect({ code, files }).toEqual({ code: 0, files: [] })
   })
 
-  it('on a volume boots elsewhere with every committed row, and outlives its daemon', async () => {
+  it('on a volume boots elsewhere with every committed row, and survives its daemon', async () => {
     const deaths = ['cut', 'daemon']
     const drill = 'drill failover --survive disk --kills 2 --seconds 1 --deaths'.split(' ')
     const { code, report, progress, files } = await mycelium<RebootReport>([
@@ -189,7 +189,7 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
     expect({ code, files }).toEqual({ code: 0, files: [] })
   })
 
-  it('stops when most nodes have died, and boots again with all that it flushed', async () => {
+  it('stops when a majority of nodes fails, and reboots with all flushed data', async () => {
     const { code, report, progress, files } = await mycelium<MajorityReport>(['drill', 'majority'])
     expect(report, progress).toEqual({
       schema: 'mycelium.drill.majority/1',

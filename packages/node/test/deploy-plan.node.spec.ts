@@ -61,7 +61,7 @@ afterAll(async () => {
 })
 
 describe('deploy --plan', () => {
-  it('tells of a pasted project, saved by PowerShell, all but its secrets', async () => {
+  it('describes a project saved by PowerShell, without showing its secrets', async () => {
     const { stdout } = await call('deploy', shop, '--plan')
     for (const line of [
       'db: example.invalid/postgres:17, on 5433/tcp',
@@ -78,7 +78,7 @@ describe('deploy --plan', () => {
     expect(stdout).not.toContain('hunter2')
   })
 
-  it('takes files and settings as they are given', async () => {
+  it('applies the files and options from the command line', async () => {
     const more = place.put('more.json', '{"services":{"web":{"image":"web","profiles":["all"]}}}')
     const files = ['-f', `${shop}/compose.yaml`, '-f', more, '--env-file', place.put('e', 'PORT=1')]
     const login = ['--login', 'a@b.c@docker.io', '--password-file', place.put('word', 'hunter2')]
@@ -100,7 +100,7 @@ describe('deploy --plan', () => {
     ['redis', 'memory'],
     ['ann/unknown', 'memory'],
     ['gitlab/gitlab-ce', 'disk'],
-  ])('finds for the image %s: %s', async (image, survive) => {
+  ])('for the image %s, selects --survive %s', async (image, survive) => {
     expect(await planOf('deploy', image)).toMatchObject({ kind: 'image', survive })
   })
 
@@ -110,7 +110,7 @@ describe('deploy --plan', () => {
     expect(stdout).toMatch(/^plain HTTP +a.invalid:5000: anyone on the network/m)
   })
 
-  it('judges a Kubernetes manifest', async () => {
+  it('plans a Kubernetes manifest, with warnings', async () => {
     expect(await planOf('deploy', place.put('k.yaml', KUBERNETES))).toMatchObject({
       survive: 'restart',
       memoryMebibytes: 4480,
@@ -124,7 +124,7 @@ describe('deploy --plan', () => {
 })
 
 describe('run --plan', () => {
-  it('leaves what follows the image alone, and never loses volumes unasked', async () => {
+  it('does not parse arguments after the image, and preserves volumes by default', async () => {
     const words = '-dp 8080:80 -e A=hunter2 -m 128m nginx:1 nginx -o x -p 1 --version'.split(' ')
     expect(await planOf('run', ...words)).toMatchObject({
       name: 'nginx',
@@ -135,7 +135,7 @@ describe('run --plan', () => {
     })
   })
 
-  it('takes an archive, also of an image without a name', async () => {
+  it('accepts an image archive, even if the image has no name', async () => {
     place.put('manifest.json', JSON.stringify([{ Config: `blobs/sha256/${'a'.repeat(64)}` }]))
     execFileSync('tar', ['-cf', 'My_App.tar', 'manifest.json'], { cwd: place.folder })
     expect(await planOf('run', place.path('My_App.tar'))).toMatchObject({
@@ -172,7 +172,7 @@ it.each<[string, string, RegExp]>([
     /a.invalid and b.invalid.*--insecure-registry HOST/,
   ],
   ['run -m much nginx', '', /as 512, 512m or 2g/],
-])('%s with %j is refused before a node is asked', async (line, text, message) => {
+])('%s with %j is refused before any request to a node', async (line, text, message) => {
   const file = place.put('wrong/file', text)
   const { exitCode, stderr } = await call(
     ...line.split(' ').map((word) => word.replace('FILE', file)),

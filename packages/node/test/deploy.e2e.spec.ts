@@ -19,7 +19,7 @@ interface Deployed {
 }
 
 it(
-  'a manifest of the design is planned without a node, refused, made once, and not made anew',
+  'an example manifest is planned without a node, refused, created once, and not recreated',
   async () => {
     const place = new Place()
     onTestFinished(() => place[Symbol.asyncDispose]())

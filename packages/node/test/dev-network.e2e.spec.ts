@@ -56,7 +56,7 @@ async function ping(endpoint: string): Promise<string> {
 }
 
 it.skipIf(lack !== '')(
-  `up --dev, and what it says to type next, works as it stands there${why}`,
+  `up --dev and the commands that it suggests work exactly as printed${why}`,
   { timeout: TEST_MS_MAX },
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'mycelium-test-'))

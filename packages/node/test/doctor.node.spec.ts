@@ -26,7 +26,7 @@ test('examines this machine', async () => {
   expect(renderReport(report)).toHaveLength(report.checks.length + 1)
 })
 
-test('without any program: says what is missing and what to do', async () => {
+test('with no programs on PATH, says what is missing and what to do', async () => {
   const path = process.env['PATH']
   process.env['PATH'] = '/nowhere'
   try {
@@ -44,7 +44,7 @@ test('without any program: says what is missing and what to do', async () => {
   }
 })
 
-test('a temporary folder that serves no demo: doctor and demo say the same', async () => {
+test('doctor and demo report an unusable temporary directory in the same words', async () => {
   const before = process.env['TMPDIR']
   process.env['TMPDIR'] = '/nowhere/at-all'
   try {
@@ -68,7 +68,7 @@ test('a temporary folder that serves no demo: doctor and demo say the same', asy
   }
 })
 
-test('an abort gives its reason', async () => {
+test('rejects with the abort reason', async () => {
   const reason = new Error('enough')
   await expect(doctor({ signal: AbortSignal.abort(reason) })).rejects.toBe(reason)
 })

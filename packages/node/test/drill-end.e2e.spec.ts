@@ -16,7 +16,7 @@ describe('npm run mycelium -- drill network leaves nothing behind after', () => 
     expect(await endCommand(way, ARGS, hasFormed)).toEqual(NOTHING_LEFT)
   })
 
-  it('SIGKILL to the drill itself, but for its folder, which the next one removes', async () => {
+  it('SIGKILL to the drill, except its directory, which the next drill removes', async () => {
     let drill: number | undefined
     const isUnderWay = (seen: Seen): boolean => {
       drill = seen.family.find((member) => {

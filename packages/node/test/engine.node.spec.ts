@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 
 const PROGRAM = fileURLToPath(new URL('programs/hot-function.ts', import.meta.url))
 
-it('V8 optimises nothing at first, and what was hot before when the process is busy', () => {
+it('V8 optimises nothing at first, then optimises hot code once the process is busy', () => {
   const args = ['--allow-natives-syntax', '--no-concurrent-recompilation', PROGRAM]
   // Coverage changes what is optimised.
   const options = { encoding: 'utf8', env: { NODE_V8_COVERAGE: '' }, timeout: 60_000 } as const

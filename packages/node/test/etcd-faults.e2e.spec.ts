@@ -7,7 +7,7 @@ import { expect, it } from 'vitest'
 const isRoot = process.geteuid?.() === 0
 
 it.skipIf(!isRoot)(
-  `the etcd API is linearizable while leaders are cut off and die${isRoot ? '' : ' (needs root)'}`,
+  `the etcd API is linearizable under leader partitions and kills${isRoot ? '' : ' (needs root)'}`,
   { timeout: 300_000 },
   async () => {
     const program = join(import.meta.dirname, 'programs/etcd-faults.ts')

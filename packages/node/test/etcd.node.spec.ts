@@ -58,7 +58,7 @@ function connect(url: string, credentials: Credentials): EtcdConnection {
   return connection
 }
 
-it('a client is admitted once for all nodes, and shut out of all', async () => {
+it('admitting or revoking a client takes effect on all nodes', async () => {
   await using garden = new Garden()
   await must('init', '--name', 'garden', ...garden.at('one'))
   await garden.up('one', '127.0.0.1:0')
@@ -94,7 +94,7 @@ it('a client is admitted once for all nodes, and shut out of all', async () => {
   expect(existsSync(fresh)).toBe(false)
 })
 
-it('Kubernetes has keys and secrets of its own, at an address that stays', async () => {
+it('Kubernetes has its own key space and secrets, at a stable address', async () => {
   await using garden = new Garden()
   garden.put('etc/config.yaml', `components: [${STORE}]`)
   await must('init', '--name', 'garden', ...garden.at('one'))
@@ -130,7 +130,7 @@ it('Kubernetes has keys and secrets of its own, at an address that stays', async
   await expect(connect(url, own).get('/registry/a')).rejects.toThrow()
 })
 
-it('says why it does not serve: a wrong address, a port in use, a light node', async () => {
+it('reports why it cannot serve: an invalid address, a port in use, a client node', async () => {
   await using garden = new Garden()
   await must('init', '--name', 'garden', ...garden.at('one'))
   const { stderr } = await mycelium('up', '--etcd-listen', '2379', ...garden.at('one'))

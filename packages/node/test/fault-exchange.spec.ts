@@ -28,7 +28,7 @@ function pair() {
   return { clock, network, faults, logged, a, b, ofA: ofA!, ofB: ofB! }
 }
 
-it('a fault is shown by both members, logged once, and gone when it is repaired', async () => {
+it('a fault is shown by both members, logged once, and cleared when it is repaired', async () => {
   const { clock, faults, logged, a, b } = pair()
   faults.push(HUNG)
   await clock.advance(10 * REPORT_LIFE_MS)
@@ -50,7 +50,7 @@ it('members without faults send nothing', async () => {
   expect(messages).toEqual([])
 })
 
-it('a report ends with the connection, comes again with it, and expires', async () => {
+it('a report is dropped on disconnect, resent on reconnect, and expires', async () => {
   const { clock, network, faults, a, b } = pair()
   faults.push(HUNG)
   await clock.advance(1_100)
@@ -68,7 +68,7 @@ it('a report ends with the connection, comes again with it, and expires', async 
 it.each([
   [FAULTS_MAX, 'x'.repeat(500)],
   [FAULTS_MAX + 1, '2 more faults'],
-])('of %i faults the others see a bounded list', async (count, message) => {
+])('with %i faults, peers see a bounded list', async (count, message) => {
   const { clock, faults, b } = pair()
   faults.push(...Array.from({ length: count }, () => ({ ...HUNG, message: 'x'.repeat(501) })))
   await clock.advance(1_100)

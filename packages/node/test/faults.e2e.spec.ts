@@ -8,8 +8,8 @@ import { createBoottimeClock } from '@mycelium/ram'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { damageMemory, killHost, makeFaultKit, signalIfAlive, ticks } from './fault-kit.ts'
 
-describe('the guest ends by itself', () => {
-  it('shuts down during replication: nobody restarts it from a checkpoint', async () => {
+describe('the guest, on its own,', () => {
+  it('shuts down during replication: it is not resumed from a checkpoint', async () => {
     const kit = await makeFaultKit({ load: { exit: { how: 'poweroff', atTick: 200 } } })
     const { active, backup } = await kit.protectedPair()
     await active.exited
@@ -19,7 +19,7 @@ describe('the guest ends by itself', () => {
     expect(backup.takeover).toBeUndefined()
   })
 
-  it('restarts during replication: it goes on being protected, and survives a kill', async () => {
+  it('restarts during replication: it stays protected, and survives a kill', async () => {
     const kit = await makeFaultKit({ load: { exit: { how: 'reboot', atTick: 200 } } })
     const { active, backup } = await kit.protectedPair()
     await active.until(() => active.status.includes('the guest restarted'), kit.signal)
@@ -33,8 +33,8 @@ describe('the guest ends by itself', () => {
   })
 })
 
-describe('a backup dies', () => {
-  it('returns, and the active dies before it is filled: one clear line and no guest', async () => {
+describe('a standby fails', () => {
+  it('and rejoins, but the active host fails before it syncs: it refuses takeover', async () => {
     const kit = await makeFaultKit()
     const { active, backup } = await kit.protectedPair()
     killHost(backup)
@@ -47,7 +47,7 @@ describe('a backup dies', () => {
     expect(again.takeover).toBeUndefined()
   })
 
-  it('again and again, in its work: the active runs on, and fills its successor', async () => {
+  it('repeatedly during replication: the active host keeps running and resyncs', async () => {
     const kit = await makeFaultKit({ load: { memoryMebibytes: 16, pagesPerTick: 400 } })
     const { active, backup } = await kit.protectedPair()
     let current = backup
@@ -68,8 +68,8 @@ describe('a backup dies', () => {
   })
 })
 
-describe('one byte of the memory of a backup changes by itself', () => {
-  it('and an epoch that is compared tells of one page, as does the takeover', async () => {
+describe("one byte of a standby's memory is corrupted", () => {
+  it('and both a compared checkpoint and the takeover report one differing page', async () => {
     const kit = await makeFaultKit()
     const { active, backup } = await kit.protectedPair()
     active.tell({ type: 'hashing', isOn: true })
@@ -91,7 +91,7 @@ describe('one byte of the memory of a backup changes by itself', () => {
 })
 
 describe('the active host is stopped for longer than its lease', () => {
-  it('alone: the guest runs on elsewhere, and not here any more', async () => {
+  it('without its QEMU: the guest continues on the standby only', async () => {
     const kit = await makeFaultKit()
     const { active, backup } = await kit.protectedPair()
     await expectLife(active, kit.signal)
@@ -108,7 +108,7 @@ describe('the active host is stopped for longer than its lease', () => {
     expect(backup.guestErrors).toBe(0)
   })
 
-  it('with its QEMU and its guard: the kernel ends them at the deadline', async () => {
+  it('with its QEMU and its guard: the kernel kills them at the deadline', async () => {
     const kit = await makeFaultKit()
     const { active, backup } = await kit.protectedPair()
     const guardPid = parentOf(active.qemuPid)
@@ -127,7 +127,7 @@ describe('the active host is stopped for longer than its lease', () => {
 })
 
 describe('the lease server', () => {
-  it('is killed and restarted: the guest runs on, and epochs do not repeat', async () => {
+  it('is killed and restarted: the guest keeps running, and no fencing epoch repeats', async () => {
     const kit = await makeFaultKit({ changes: { ttlMs: 5_000 } })
     const { active, backup } = await kit.protectedPair()
     const { leaseServer } = kit.cluster
@@ -141,7 +141,7 @@ describe('the lease server', () => {
     expect(backup.guestErrors).toBe(0)
   })
 
-  it('is lost for good: the guest stops at the deadline, with one clear line', async () => {
+  it('is lost permanently: the guest stops at the deadline, with one clear message', async () => {
     const ttlMs = 2_000
     const kit = await makeFaultKit({ changes: { ttlMs } })
     const { active, backup } = await kit.protectedPair()
@@ -195,8 +195,8 @@ function isRunning(pid: number): boolean {
   return state !== undefined && state !== 'Z'
 }
 
-describe('somebody else', () => {
-  it('pauses the guest through QMP: it stays paused until they continue it', async () => {
+describe('an external client', () => {
+  it('pauses the guest through QMP: it stays paused until that client resumes it', async () => {
     const kit = await makeFaultKit()
     const monitor = `mycelium-test-${randomUUID()}`
     const active = kit.cluster.startHost('active', {

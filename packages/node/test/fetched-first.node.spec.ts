@@ -41,7 +41,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true })
 })
 
-it('every drill says what it needs', async () => {
+it("every drill is listed in this file's table of required downloads", async () => {
   const [, words = ''] =
     /^ *'drill'\) words='([^']*)'/m.exec(await must('completion', 'bash')) ?? []
   const drills = words.split(' ').filter((word) => !word.startsWith('-'))
@@ -51,7 +51,7 @@ it('every drill says what it needs', async () => {
 const why = whyNotContained()
 
 it.skipIf(why !== '').each(Object.keys(COMMANDS).filter((command) => COMMANDS[command]))(
-  `%s without a cache or a server says so before it makes a network${why && ` (skipped: ${why})`}`,
+  `%s without a cache or a server fails before it creates a network${why && ` (skipped: ${why})`}`,
   async (command) => {
     const child = spawn(process.execPath, [BUNDLE, ...command.split(' ')], {
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -10,7 +10,7 @@ import { must, mycelium, type Outcome, Place } from './commands-kit.ts'
 const TOY = join(import.meta.dirname, 'programs/toy-component.ts')
 const PROGRAM = ['--conditions=@mycelium/source', BUNDLE]
 
-it('brings its command, route, setting, check and metric', async () => {
+it('a third-party component adds its command, route, setting, check and metric', async () => {
   const place = new Place()
   onTestFinished(() => place[Symbol.asyncDispose]())
   place.put('toy/config.yaml', `components: ['${TOY}']\ntoy_greeting: ahoy\nvms: no\n`)
@@ -92,7 +92,7 @@ it.each([
   [toy("name: '../x', commands: {}"), /must be named by/],
   [toy("needs: ['storage']"), /toy needs storage, which does not come before it/],
   [toy('settings: { shape: { voters: toy.settings.shape.toyMark } }'), /voters, as state does/],
-])('says what is wrong with one, and goes on helping: %#', async (code, message) => {
+])('reports an invalid component, and --help still works: %#', async (code, message) => {
   await using place = new Place()
   place.put('etc/config.yaml', 'components: [./own.mjs]')
   if (code !== undefined) place.put('etc/own.mjs', code)

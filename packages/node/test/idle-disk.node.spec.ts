@@ -57,7 +57,7 @@ function marksOf(folder: string): readonly string[] {
   })
 }
 
-it('idle members write no byte in a minute, nor a line of their log', async () => {
+it('idle members write nothing to disk or to their log for a minute', async () => {
   using clock = new SteppedClock()
   await using place = new Place()
   const at = (name: string): string[] => ['--data-dir', place.path(name)]

@@ -57,7 +57,7 @@ const failure = (exitCode: number, text: string): object => {
   return { exitCode, stderr: expect.stringContaining(text) as string }
 }
 
-it('a refusal names the file that was given, and the option to try', async () => {
+it('an import error names the given file and the option to try', async () => {
   const disk = Buffer.alloc(8_192)
   disk.write('0000000083000000080000000800', 462, 'hex') // partition 2, in the second half
   disk.write('55aa', 510, 'hex')
@@ -74,7 +74,7 @@ it('a refusal names the file that was given, and the option to try', async () =>
   expect(await image('import', 'a', `${file}x`)).toMatchObject(failure(2, 'gzx cannot be read'))
 })
 
-it('a container comes as a folder, or through a pipe', async () => {
+it('imports a container from a directory or a pipe', async () => {
   for (const { name, bytes } of FILES) place.put(`folder/${name}`, bytes)
   expect(await image('import', 'one', place.path('folder'))).toMatchObject({ exitCode: 0 })
   const pipe = place.path('pipe')
@@ -83,7 +83,7 @@ it('a container comes as a folder, or through a pipe', async () => {
   expect(await image('import', 'two', pipe)).toMatchObject({ exitCode: 0 })
 })
 
-it('a container is pulled with a log-in, of which the node learns nothing', async () => {
+it('pulls a container with credentials, which the node does not store', async () => {
   const host = `127.0.0.1:${(registry.address() as AddressInfo).port}`
   const name = `${host}/team/my_shop`
   expect(await image('pull', name)).toMatchObject(failure(3, 'log in with --user USER'))

@@ -16,7 +16,7 @@ afterAll(async () => {
   await place[Symbol.asyncDispose]()
 })
 
-it('says that it is not enabled, and disabling it then does nothing', async () => {
+it('reports that Kubernetes is not enabled, and disable is then a no-op', async () => {
   expect(await must(...at, 'kubernetes')).toMatch(
     /^Kubernetes is not enabled .* kubernetes enable\n$/,
   )

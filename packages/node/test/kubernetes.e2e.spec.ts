@@ -15,7 +15,7 @@ const missing = missingTools(
 const NOT_TRIED = NOT_CONTAINED || NO_STOCK_PROGRAMS || (missing ? ` (not tried: ${missing})` : '')
 
 it.skipIf(NOT_TRIED)(
-  `Kubernetes outlives a machine that loses its power, and one that is cut off${NOT_TRIED}`,
+  `Kubernetes survives the power loss of one machine and the partition of one${NOT_TRIED}`,
   { timeout: 900_000 },
   async ({ signal }) => {
     await makeImage('redis', { signal })

@@ -4,7 +4,7 @@ import { it } from 'vitest'
 import { NOT_CONTAINED, runContained } from './contained-kit.ts'
 
 it.skipIf(NOT_CONTAINED)(
-  `the house reaches a VM while its gateways fail${NOT_CONTAINED}`,
+  `a VM is reachable from the LAN while its gateways fail${NOT_CONTAINED}`,
   { timeout: 600_000 },
   async ({ signal }) => {
     await makeImage('redis', { signal })

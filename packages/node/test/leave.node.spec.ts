@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import { must, Place } from './commands-kit.ts'
 import { Machine, PATIENCE } from './volumes-kit.ts'
 
-it('a node that leaves hears that it was let go and what is lost, and disconnects', async () => {
+it('leave confirms the removal, lists the data that is lost, and disconnects', async () => {
   await using place = new Place()
   const [ann, bob] = [new Machine(place, 'ann'), new Machine(place, 'bob')]
   await ann.found()

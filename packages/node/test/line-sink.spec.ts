@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { createLineSink, WAITING_LOG_BYTES_MAX } from '../src/line-sink.ts'
 
-it('drops what a slow reader does not take, and says how much', () => {
+it('drops lines when the reader is too slow, and reports how many', () => {
   const written: string[] = []
   const stream = { writableLength: 0, write: (text: string) => written.push(text) }
   const sink = createLineSink(stream, (count) => {

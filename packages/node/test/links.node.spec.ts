@@ -111,7 +111,7 @@ afterAll(async () => {
 })
 
 describe('links between nodes', { timeout: MS_MAX }, () => {
-  it('bench net measures each of them, and all, beside a plain connection', async () => {
+  it('bench net measures each link, all links together, and plain TCP', async () => {
     const peer = await idOf('third')
     const output = await must('bench', 'net', peer, '--seconds', '1', ...at('first'), '-o', 'json')
     const { rows } = JSON.parse(output) as CommandResult<'bench.net'>
@@ -124,7 +124,7 @@ describe('links between nodes', { timeout: MS_MAX }, () => {
     )
   })
 
-  it('says in one line what cannot be measured', async () => {
+  it('invalid arguments of bench net and links are reported in one line', async () => {
     const self = await idOf('first')
     const stranger = `${self.slice(0, -1)}${self.endsWith('1') ? '2' : '1'}`
     const unknown = /12D3\w+ is not a known member: see mycelium --data-dir \S+ nodes$/
@@ -158,7 +158,7 @@ describe('tasks', { timeout: MS_MAX }, () => {
   const input = place.put('input', Uint8Array.of(1, 2, 255))
   const run = ['task', 'run', sum, '--input', input, ...at('third')]
 
-  it('are computed by a node that lends its processors', async () => {
+  it('run on a node that offers CPU time', async () => {
     await vi.waitUntil(async () => (await mycelium(...run)).exitCode === 0, PATIENCE)
     const printed = JSON.parse(await must(...run, '-o', 'json')) as {
       output: string
@@ -177,7 +177,7 @@ describe('tasks', { timeout: MS_MAX }, () => {
     expect(readFileSync(result).readInt32LE()).toBe(258)
   })
 
-  it('are given up when whoever asked has gone: the next one has its place', async () => {
+  it('are cancelled when the caller exits, which frees the worker', async () => {
     const endless = place.put('endless.wasm', Buffer.from(ENDLESS, 'base64'))
     const line = [bin, 'task', 'run', endless, '--timeout', '600', ...at('third')]
     const child = spawn(process.execPath, ['--conditions=@mycelium/source', ...line])
@@ -191,7 +191,7 @@ describe('tasks', { timeout: MS_MAX }, () => {
     expect(await mycelium(...run)).toMatchObject({ exitCode: 0 })
   })
 
-  it('are refused in one line where they make no sense', async () => {
+  it('are refused in one line if they are invalid', async () => {
     const noise = place.put('noise.wasm', 'noise')
     const hex = Buffer.from(SUM, 'base64').toString('hex')
     // Raise the module's memory limit from 16 to 2,000 pages.
@@ -216,7 +216,7 @@ describe('tasks', { timeout: MS_MAX }, () => {
 })
 
 describe('endpoints', { timeout: MS_MAX }, () => {
-  it('one address for all instances, whose links are shown, while one of them goes', async () => {
+  it('one address serves all instances, shows their links, and survives losing one', async () => {
     const opened = await must(
       'endpoint',
       'open',
@@ -251,7 +251,7 @@ describe('endpoints', { timeout: MS_MAX }, () => {
     await expect(get(address)).rejects.toThrow(/ECONNREFUSED/)
   })
 
-  it('one whose address nobody has read is closed again', async () => {
+  it('an endpoint is closed again if its address cannot be printed', async () => {
     const open = ['endpoint', 'open', 'web', '--listen', '127.0.0.1:0', '-o', 'json']
     const before = await endpointsOf('first')
     const line = ['--conditions=@mycelium/source', bin, ...open, ...at('first')]
@@ -261,7 +261,7 @@ describe('endpoints', { timeout: MS_MAX }, () => {
     expect(await endpointsOf('first')).toEqual(before)
   })
 
-  it('two for one service have links of their own, each shown once', async () => {
+  it('two endpoints for one service have separate links, each shown once', async () => {
     const open = ['endpoint', 'open', 'web', '--http', '--strategy', 'latency', '--listen']
     const ids: string[] = []
     for (const _ of [1, 2]) {
@@ -280,7 +280,7 @@ describe('endpoints', { timeout: MS_MAX }, () => {
     for (const id of ids) await must('endpoint', 'close', id, ...at('first'))
   })
 
-  it('a service of this node itself, at a unix socket', async () => {
+  it('a local service is reachable through a Unix socket', async () => {
     const listen = `unix:${place.path('web.sock')}`
     await must('endpoint', 'open', 'web', '--listen', listen, ...at('first'))
     const asked = request({ socketPath: place.path('web.sock'), path: '/', agent: false })
@@ -289,7 +289,7 @@ describe('endpoints', { timeout: MS_MAX }, () => {
     expect(await text(response)).toBe('first')
   })
 
-  it('an instance whose service takes no connections is not healthy, and says so', async () => {
+  it('an instance that refuses connections is reported as unhealthy', async () => {
     const immediate = ['--http', '--policy', 'immediate', '--listen', '127.0.0.1:0']
     await must('endpoint', 'open', 'dead', ...immediate, ...at('first'))
     const find = async () =>
@@ -302,7 +302,7 @@ describe('endpoints', { timeout: MS_MAX }, () => {
     )
   })
 
-  it('says in one line what cannot be opened, and what is not there', async () => {
+  it('errors of open and close are reported in one line', async () => {
     const open = ['endpoint', 'open', 'web', '--listen']
     const taken = (servers[0]?.address() as AddressInfo).port
     const cases = [
@@ -326,7 +326,7 @@ describe('endpoints', { timeout: MS_MAX }, () => {
 })
 
 // This test comes last, because the node is no longer a member afterwards.
-it('links to a node that is revoked end', { timeout: MS_MAX }, async () => {
+it('links to a revoked node are closed', { timeout: MS_MAX }, async () => {
   const peer = await idOf('third')
   const listen = ['--http', '--listen', '127.0.0.1:0']
   await must('endpoint', 'open', 'web', ...listen, ...at('third'))

@@ -82,7 +82,7 @@ it('a command and an idle daemon load only what they use', async () => {
   expect(names).not.toContainEqual(expect.stringMatching(/embedded-engine|\/core\/owner/))
 })
 
-it('the pack names no folder of the machine that built it', () => {
+it('the bundle contains no path from the build machine', () => {
   const pack = readFileSync(join(BUNDLE, '../cli.js'))
   const bytecode = (pack.toString().match(/(?<=^\/\/).+/gm) ?? []).map((text) =>
     Buffer.from(text, 'base64'),

@@ -14,7 +14,7 @@ function loggerOf(form: 'json' | 'text') {
 const time = '1970-01-01T00:00:00.000Z'
 
 describe('logger', () => {
-  it('writes objects for programs and lines for people', () => {
+  it('writes JSON or human-readable text', () => {
     const json = loggerOf('json')
     const fields = { peer: 'a', epoch: 7n, error: new Error('it broke'), list: [1, 2] }
     json.logger.log('info', 'peer up', fields)
@@ -34,14 +34,14 @@ describe('logger', () => {
     expect(text.lines).toEqual([`${time} warn  peer up peer=a why="two words"`])
   })
 
-  it('keeps one event on one line, and cuts long text', () => {
+  it('keeps each event on one line, and truncates long text', () => {
     const { lines, logger } = loggerOf('text')
     logger.log('info', 'e', { text: `a\nb${'x'.repeat(5_000)}` })
     expect(lines[0]).not.toContain('\n')
     expect(lines[0]?.length).toBeLessThan(2_200)
   })
 
-  it('changes its level while it runs', () => {
+  it('changes its level at run time', () => {
     const { lines, logger } = loggerOf('text')
     logger.log('debug', 'unseen')
     logger.level = 'debug'

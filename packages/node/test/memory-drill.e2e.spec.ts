@@ -198,7 +198,7 @@ describe('mycelium drill memory -o json', () => {
     expect(readdirSync(run.folder)).toEqual([])
   })
 
-  it('survives a kill with four processors, which all write', async () => {
+  it('survives a kill with four CPUs that all write', async () => {
     const log = temporaryFile('log')
     const run = demo(...SMALL, '--memory', '128', '--cpus', '4', '--kills', '1', '--log', log)
     expect(await run.end(), run.progress.join('\n')).toBe(0)
@@ -210,7 +210,7 @@ describe('mycelium drill memory -o json', () => {
     expect(readFileSync(log, 'utf8')).toContain('load: on 4 processors')
   })
 
-  it('fails when the guest finds a page that is not what it wrote', async () => {
+  it('fails when the guest finds a corrupted page', async () => {
     const run = demo(...SMALL, '--kills', '1', '--corrupt', '20')
     expect(await run.end()).toBe(1)
     const report = JSON.parse(await run.stdout) as { guestErrors: number; failures: string[] }
@@ -220,14 +220,14 @@ describe('mycelium drill memory -o json', () => {
     expect(run.progress.at(-1)).toBe(`FAILED: ${report.failures[0]}`)
   })
 
-  it('fails when the guest hangs at the end, though its checkpoints go on', async () => {
+  it('fails when the guest hangs at the end, although checkpoints continue', async () => {
     const run = demo(...SMALL, '--kills', '0', '--hang', '5')
     expect(await run.end()).toBe(1)
     const failures = ['the guest hangs: its counter is stuck at 5']
     expect(JSON.parse(await run.stdout)).toMatchObject({ ok: false, failures })
   })
 
-  it('takes the tier that it is given, and goes on if its log cannot be written', async () => {
+  it('uses the given tier, and continues if its log cannot be written', async () => {
     const run = demo(...SMALL, '--kills', '0', '--tier', 'shadow', '--log', '/dev/full')
     expect(await run.end(), run.progress.join('\n')).toBe(0)
     expect(JSON.parse(await run.stdout)).toMatchObject({ tracker: 'shadow' })
@@ -238,7 +238,7 @@ describe('mycelium drill memory -o json', () => {
   })
 })
 
-it('--log: a pipe that nobody reads is refused, and not waited for', () => {
+it('--log refuses a pipe without a reader instead of blocking', () => {
   const folder = mkdtempSync(join(tmpdir(), 'demo-e2e-'))
   onTestFinished(() => {
     rmSync(folder, { recursive: true })
@@ -258,7 +258,7 @@ it('--log: a pipe that nobody reads is refused, and not waited for', () => {
   })
 })
 
-describe('options that make no sense', () => {
+describe('invalid options', () => {
   it.each([
     [['--memory', '63'], '--memory'],
     [['--memory', '96', '--working-set', '64'], '--working-set'],
@@ -281,7 +281,7 @@ describe('options that make no sense', () => {
   })
 })
 
-it('--tier: one that does not work is refused before anything starts', async () => {
+it('an unsupported --tier is refused before anything starts', async () => {
   const { works, rejected } = await probeTiers({
     guests: { qemu: await probeQemu(), guest: await prepareGuestImage() },
   })
@@ -307,7 +307,7 @@ describe.skipIf(process.getuid?.() !== 0)('without permission to trace QEMU [nee
   const told = ({ progress }: Run): readonly string[] =>
     progress.filter((line) => line.includes('dirty pages are found'))
 
-  it('a preloaded library helps, and the guest outlives its host unharmed', async ({ skip }) => {
+  it('a preloaded library is used, and the guest survives failover intact', async ({ skip }) => {
     const run = demoUnder(without('sys_ptrace'), [...SMALL, '--kills', '1'])
     expect(await run.end(), run.progress.join('\n')).toBe(0)
     const { tracker, ramMismatchPages } = JSON.parse(await run.stdout) as DemoReport
@@ -316,7 +316,7 @@ describe.skipIf(process.getuid?.() !== 0)('without permission to trace QEMU [nee
     expect(told(run)).toEqual([])
   })
 
-  it('and without a look at its page map: one line says which tier is left, and why', async () => {
+  it('or to read its page map: one line names the fallback tier and the reason', async () => {
     const lacking = ['sys_ptrace', 'perfmon', 'sys_admin']
     const run = demoUnder(without(...lacking), [...SMALL, '--kills', '0'])
     expect(await run.end(), run.progress.join('\n')).toBe(0)

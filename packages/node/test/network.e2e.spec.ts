@@ -60,14 +60,14 @@ function expectKept({ code, report, lines, progress, files }: Ran, nodes: number
 }
 
 describe('mycelium drill network', { timeout: DRILL_MS_MAX }, () => {
-  it('5 nodes, where the machine allows it each in a namespace of its own', async () => {
+  it('passes with 5 nodes, each in its own namespace if the machine allows it', async () => {
     const ran = await drill(['--slack', `${SLACK}`])
     expectKept(ran, 5)
     const hasNamespaces = ran.progress.includes('a network namespace of its own')
     expect(hasNamespaces || /on loopback addresses \(.+\)/.test(ran.progress)).toBe(true)
   })
 
-  it('3 nodes on loopback addresses, where there is no unshare(1)', async () => {
+  it('passes with 3 nodes on loopback addresses if unshare(1) is missing', async () => {
     const programs = mkdtempSync(join(tmpdir(), 'drill-path-'))
     onTestFinished(() => {
       rmSync(programs, { recursive: true })
@@ -79,7 +79,7 @@ describe('mycelium drill network', { timeout: DRILL_MS_MAX }, () => {
     expect(ran.progress).toMatch(/^3 nodes, on loopback addresses \(.+\)$/m)
   })
 
-  it('a promise that is not kept: exit code 1, and what it was', async () => {
+  it('a missed deadline gives exit code 1 and is named in the report', async () => {
     const { code, report, files } = await drill(['--slack', '0.001', '--nodes', '3'])
     expect(report).toMatchObject({ ok: false, nodes: 3, formationMs: null, refused: [] })
     expect(report.problem).toMatch(/^the start of node-1 took more than \d+ s: /)

@@ -8,7 +8,7 @@ interface Operation {
   readonly responses: Readonly<Record<string, object>>
 }
 
-it('has one operation for each command, with the shapes of what goes in and comes out', () => {
+it('has one operation per command, with request and response schemas', () => {
   const document = openApiDocument('1.2.3', BUILT_IN) as {
     readonly openapi: string
     readonly paths: Readonly<Record<string, Partial<Record<'post' | 'x-connect', Operation>>>>

@@ -8,13 +8,13 @@ const drill = (args: readonly string[], signal: AbortSignal, bug?: string) =>
   runDrill<PairReport>(['state', '--two', ...args], signal, bug)
 
 const why = whyNotContained()
-const name = `two daemons and a place${why && ` (not tried: ${why})`}`
+const name = `two daemons and a witness${why && ` (not tried: ${why})`}`
 
 // Drills mostly wait, but more than two at once would starve each other during startup.
 vi.setConfig({ maxConcurrency: 2 })
 
 describe.skipIf(why !== '')(name, { timeout: DRILL_MS_MAX, concurrent: true }, () => {
-  it('go on where status says so, and lose nothing', async ({ expect, signal }) => {
+  it('stay available when status says so, and lose no data', async ({ expect, signal }) => {
     const report = await drill(['--faults', '6'], signal)
     expect(report, report.problem).toMatchObject({ ok: true, lost: 0, exitCode: 0 })
     expect(report.faults).toHaveLength(6)

@@ -11,7 +11,7 @@ const isAble =
 const why = NOT_CONTAINED || (isAble ? '' : ' (not tried: needs nft, nbdfuse and loop devices)')
 
 it.skipIf(why)(
-  `pods keep their network and their volume while daemons end and die${why}`,
+  `pods keep their network and their volume while daemons stop or crash${why}`,
   { timeout: 240_000 },
   async ({ signal }) => void (await runContained('pods', signal)),
 )

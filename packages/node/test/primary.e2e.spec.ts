@@ -14,7 +14,7 @@ const SLACK = 3
 const DRILL_MS_MAX = 400_000
 
 it(
-  'loses nothing, and is linearizable, when keepers are killed, frozen, cut off and replaced',
+  'loses nothing and is linearizable when voters are killed, frozen, partitioned and replaced',
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'drill-state-'))
     const history = join(folder, 'history.jsonl')

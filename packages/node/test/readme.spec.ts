@@ -39,7 +39,7 @@ function blocksOf(language: string): string[] {
   return blocks.filter(([, name]) => name === language).map(([, , code = '']) => code)
 }
 
-it('classes and the table of errors agree', () => {
+it('the error classes match the documented error table', () => {
   const rows = [
     ...page('reference/errors-and-limits').matchAll(/^\| `(ERR_\w+)` +\| `(\w+)` +\|/gm),
   ].map(([, code, name]) => ({
@@ -69,7 +69,7 @@ it('every code that has an exit code is in the table of some package', () => {
   }
 })
 
-it('the pages have the exit codes of errors of the shared state', () => {
+it('the docs give the correct exit codes for shared state errors', () => {
   const rows = [
     ...page('reference/errors-and-limits').matchAll(/^\| `(ERR_KV_\w+)` \| (\d) \|/gm),
   ].map(([, ...row]) => row)
@@ -80,7 +80,7 @@ it('the pages have the exit codes of errors of the shared state', () => {
   }
 })
 
-it('tables of options have all of their command, with the defaults', async () => {
+it('option tables list every option of their command, with its default', async () => {
   const tables = [...pages.matchAll(/^#+ Options of `(.*)`\n\n((?:\|.*\n)+)/gm)]
   expect(tables.map(([, command]) => command)).toContain('drill memory')
   for (const [, command = '', table = ''] of tables) {
@@ -101,7 +101,7 @@ it('tables of options have all of their command, with the defaults', async () =>
   }
 })
 
-it('the parser accepts every command line that the pages show', async () => {
+it('the parser accepts every command line in the docs', async () => {
   const inBlocks = blocksOf('sh')
     .join('')
     .replaceAll(/#.*/g, '')
@@ -116,7 +116,7 @@ it('the parser accepts every command line that the pages show', async () => {
   }
 })
 
-it('every configuration that the pages show is valid', () => {
+it('every configuration in the docs is valid', () => {
   const shown = blocksOf('yaml').filter((code) => !code.startsWith('apiVersion:'))
   expect(shown).not.toEqual([])
   for (const code of shown) {
@@ -124,7 +124,7 @@ it('every configuration that the pages show is valid', () => {
   }
 })
 
-it('the limits on their page are the constants', () => {
+it('the documented limits match the constants', () => {
   const [, chapter = ''] = page('reference/errors-and-limits').split('\n## Limits\n')
   const [table = ''] = chapter.split('\n## ')
   const rows = [...table.matchAll(/^\| (.+) \| (.+) \|$/gm)].slice(2).map(([, ...row]) => row)
@@ -164,7 +164,7 @@ it('the limits on their page are the constants', () => {
   ])
 })
 
-it('the pages say how much memory a guest needs', async () => {
+it('the docs say how much memory a guest needs', async () => {
   const help = await helpOf('drill', 'memory')
   const least = /--memory <MiB> +guest memory, at least (\d+)/.exec(help)?.[1]
   expect(page('how-to/drills')).toContain(
@@ -172,7 +172,7 @@ it('the pages say how much memory a guest needs', async () => {
   )
 })
 
-it('the pages have what a dev network proposes, in words that work there', () => {
+it('the tutorial and the README show the command that a dev network suggests', () => {
   const [, block = ''] =
     /```sh\n(mycelium up --dev\n.*?)```/s.exec(page('tutorials/first-network')) ?? []
   const [proposed] = FIRST_VM
@@ -197,7 +197,7 @@ const commandsIn = (help: string): string[] =>
     .map(([, name = '']) => name)
     .filter((name) => name !== 'help')
 
-it('the pages have every command, in the words of its help', async () => {
+it('the docs list every command with its help text', async () => {
   const told: string[] = []
   for (const name of commandsIn(await helpOf())) {
     const parts = commandsIn(await helpOf(name))
@@ -213,7 +213,7 @@ it('the pages have every command, in the words of its help', async () => {
   expect(rest.split('\n\n')[0]?.split('\n')).toEqual(told)
 })
 
-it('the pages have every key of the configuration, with its default', () => {
+it('the docs list every configuration key with its default', () => {
   const [, rest = ''] = page('reference/configuration').split(
     '\n| key | default | what it is |\n| --- | --- | --- |\n',
   )
@@ -239,7 +239,7 @@ const TYPED: Readonly<Record<string, string>> = {
   'project.remove': 'rm',
 }
 
-it('the pages say which commands need a daemon, and which need that none runs', () => {
+it('the docs say which commands need the daemon running, and which need it stopped', () => {
   const wanting = (where: 'daemon' | 'offline'): string[] => {
     const names = [...BUILT_IN.commands].filter(([, { spec }]) => spec.where === where)
     return [

@@ -23,7 +23,7 @@ const withoutDaemon = (when: string, refusal: unknown): object => ({
 })
 
 it.runIf(mayMount)(
-  `a full or read-only disk is named, and can be read${why}`,
+  `a full or read-only disk is reported, and can still be read${why}`,
   async ({ signal }) => {
     const args = ['--mount', process.execPath, '--conditions=@mycelium/source', PROGRAM]
     const { stdout } = await promisify(execFile)('unshare', args, { signal, killSignal: 'SIGKILL' })

@@ -10,19 +10,19 @@ const cause = Object.assign(new Error('unknown error'), { errno: -constants.errn
 const error = new Error('it is not kept', { cause })
 const WORDS = 'it is not kept: disk quota exceeded. To do: make room on the disk'
 
-it('what a disk said is told, however it was wrapped, and once', () => {
+it('a disk error is reported exactly once, however it is wrapped', () => {
   expect(withRemedy(error)).toBe(WORDS)
   expect(withRemedy(new Error(WORDS, { cause }))).toBe(WORDS)
 })
 
-it('a failure is told, and not that clearing up has failed too', async () => {
+it('the original failure is reported, not a later cleanup failure', async () => {
   const stack = new AsyncDisposableStack()
   stack.defer(() => Promise.reject(new Error('later')))
   stack.defer(() => Promise.reject(error))
   expect(await stack.disposeAsync().catch(withRemedy)).toBe(WORDS)
 })
 
-it('a state that does not answer names the disk of its keeper', () => {
+it('an error for unavailable shared state includes the local disk failure', () => {
   const standing = { phase: 'failed', message: error.message, error } as const
   const told = explained(new KeyValueUnavailableError('no answer'), standing)
   expect(withRemedy(told)).toContain(`${WORDS}, and start the node again`)

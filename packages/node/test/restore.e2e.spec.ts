@@ -100,7 +100,7 @@ type Three = [Machine, Machine, Machine]
 const generationOf = (group: string): number => Number(group.split('.', 1)[0])
 
 it(
-  'restore begins the state anew on the last keeper, and the others join it',
+  'restore recreates the shared state on the last voter, and the others rejoin it',
   async () => {
     const place = new Place()
     onTestFinished(() => place[Symbol.asyncDispose]())

@@ -55,7 +55,7 @@ afterAll(async () => {
 })
 
 it(
-  'forgets a revoked leader, though the only authority leads neither before nor after',
+  'removes a revoked leader, although the only authority is not leader before or after',
   async () => {
     const founder = nodes.get(FOUNDER)
     await vi.waitUntil(async () => (await members()).length === NAMES.length, PATIENCE)

@@ -18,7 +18,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true })
 })
 
-it('a node with a new key keeps its place, and its audit log is handed on', async () => {
+it('after key rotation a node keeps its membership and a valid audit log', async () => {
   const { node } = await runCommand('init', { name: 'garden' }, { paths })
   const ids = [node]
   for (let turn = 0; turn < 2; turn++) {

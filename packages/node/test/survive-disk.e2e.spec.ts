@@ -91,7 +91,7 @@ describe.skipIf(why !== '')(`a VM whose disk survives${why}`, { timeout: TEST_MS
     expect(exitCode).toBe(EXIT_USAGE)
   })
 
-  it('is whole after a kill in the middle of its making, reboots, and powers off', async () => {
+  it('recovers from a kill during its creation, reboots, and powers off', async () => {
     const creating = type(`${create} --survive disk --disk 256 --encrypt -o json`)
     const hasVolume = async () => (await run('volume list')).includes('vm-box')
     await vi.waitUntil(hasVolume, { ...PATIENCE, interval: 5 })
@@ -102,7 +102,7 @@ describe.skipIf(why !== '')(`a VM whose disk survives${why}`, { timeout: TEST_MS
     await vi.waitFor(async () => expect(await run('vm list')).toMatch('ended by itself'), PATIENCE)
   })
 
-  it('keeps its volume from others, and its data from whoever reads a copy', async () => {
+  it('protects its volume from deletion, and stores no plaintext in a replica', async () => {
     const { exitCode, stderr } = await type(`volume delete ${(await show()).vm.volume?.name}`)
     expect(stderr).toContain('VM box')
     expect(exitCode).toBe(EXIT_CONFLICT)
@@ -111,13 +111,13 @@ describe.skipIf(why !== '')(`a VM whose disk survives${why}`, { timeout: TEST_MS
     expect(parseInt(execFileSync('du', ['-sm', copies], { encoding: 'utf8' }))).toBeLessThan(64)
   })
 
-  it('starts from what it wrote, with a file system as large as its disk', async () => {
+  it('boots with its earlier writes, and a file system that fills its disk', async () => {
     await run('vm start box')
     await prints(/boot 3 room 2\d\d /)
     expect((await type('vm delete box')).exitCode).toBe(EXIT_CONFLICT)
   })
 
-  it('comes back by itself when its whole network has died, on a disk that has grown', async () => {
+  it('restarts by itself after the whole network has failed, on a resized disk', async () => {
     const { vm, here } = await show()
     await run(`volume resize ${vm.volume?.name} --size 512M`)
     await down('SIGKILL')
@@ -126,7 +126,7 @@ describe.skipIf(why !== '')(`a VM whose disk survives${why}`, { timeout: TEST_MS
     await prints(/boot 4 room [45]\d\d /)
   })
 
-  it('without backups is not moved, and says what would help', async () => {
+  it('cannot migrate without standbys, and the error suggests adding one', async () => {
     await run('vm protect box --standbys 0')
     const other = await must('init', '--name', 'other', '--data-dir', place.path('b'), '-o', 'json')
     const { node } = JSON.parse(other) as { readonly node: string }

@@ -6,11 +6,11 @@ import { scoresBy } from '../src/trust.ts'
 
 const node = 'node' as NodeId
 
-it.each([0, 1, 101, 1_000])('a handshake counts %i points as the log does', (points) => {
+it.each([0, 1, 101, 1_000])('a handshake scores %i trust points as the log does', (points) => {
   const judge = { standingOf: () => ({ points }) } as unknown as Judge
   expect(scoresBy(() => judge).consensusOf(node)).toBe(identityScoreOf(points))
 })
 
-it('and none while no judge runs', () => {
+it('there is no consensus score while no judge is running', () => {
   expect(scoresBy(() => undefined).consensusOf(node)).toBeUndefined()
 })

@@ -7,7 +7,7 @@ const PATIENCE = { timeout: 60_000, interval: 100 }
 const TEST_MS_MAX = 180_000
 
 it(
-  'two nodes have one voter, and the status of both says so',
+  'two nodes have one voter, and both report that in their status',
   async () => {
     const place = new Place()
     onTestFinished(() => place[Symbol.asyncDispose]())

@@ -47,8 +47,8 @@ const UNDERSTOOD = /the token is for Qm/
 const join = async (content: string | Buffer): Promise<string> =>
   (await mycelium('join', '--token-file', place.put('token', content), ...at('other'))).stderr
 
-describe.each(Object.entries(SAVED))('saved %s', (name, save) => {
-  it('a configuration', async () => {
+describe.each(Object.entries(SAVED))('a file saved %s', (name, save) => {
+  it('is read as a configuration', async () => {
     place.put('saved/config.yaml', save(CONFIG))
     const { config } = await configOf(pathsOf({ configDir: place.path('saved') }))
     expect(config).toMatchObject({
@@ -59,7 +59,7 @@ describe.each(Object.entries(SAVED))('saved %s', (name, save) => {
     })
   })
 
-  it('a manifest', async () => {
+  it('is read as a manifest', async () => {
     const file = place.put('vm.yml', save(MANIFEST))
     const said = await must('deploy', '--plan', '-f', file, '-o', 'json', ...at('other'))
     expect(JSON.parse(said)).toMatchObject({
@@ -67,17 +67,17 @@ describe.each(Object.entries(SAVED))('saved %s', (name, save) => {
     })
   })
 
-  it('a transaction', async () => {
+  it('is read as a transaction', async () => {
     const text = JSON.stringify({ success: [{ put: name, value: 'grün' }] }, undefined, 2)
     await must('kv', 'txn', '--file', place.put('txn', save(text)), ...at('up'))
     expect(await must('kv', 'get', name, ...at('up'))).toContain('grün')
   })
 
-  it('a token', async () => {
+  it('is read as a token', async () => {
     expect(await join(save(`${token}\n`))).toMatch(UNDERSTOOD)
   })
 
-  it('a passphrase', async () => {
+  it('is read as a passphrase', async () => {
     const file = place.put('passphrase', save('grüner Garten\n'))
     const init = { what: 'passphrase', flag: '', variable: '', file }
     expect(await withPassphrase(init, (text) => Promise.resolve(text))).toBe('grüner Garten')
@@ -91,23 +91,23 @@ it.each([
   '# as myc1_...\n@\n# for the Pi',
   '> node cli\n\n@',
   '@\n\nSee you, bye',
-])('a token is found in %j, also in lines as a mail breaks them', async (form) => {
+])('a token is found in %j, even if wrapped as in an email', async (form) => {
   expect(await join(form.replace('@', token))).toMatch(UNDERSTOOD)
   expect(await join(form.replace('@', token.replaceAll(/.{60}/g, '$&\n ')))).toMatch(UNDERSTOOD)
 })
 
-it.each(['json', 'yaml'])('a token is found in what -o %s prints', async (form) => {
+it.each(['json', 'yaml'])('a token is found in the output of -o %s', async (form) => {
   expect(await join(await must('token', 'create', '-o', form, ...at('up')))).toMatch(UNDERSTOOD)
 })
 
-it('of two tokens none is guessed', async () => {
+it('input with two tokens is refused', async () => {
   expect(await join(`${token}\n${token}\n`)).toContain('there are 2 tokens')
 })
 
 it.each([
   ['quoted', 'long enough', '"long enough" \r\n'],
   ['misread', powerShell('long enough').toString(), powerShell('long enough')],
-])('a passphrase that was %s opens its keys', async (name, passphrase, content) => {
+])('a passphrase that was %s unlocks its keys', async (name, passphrase, content) => {
   const store = await createFileStore({ folder: place.path(`${name}/identity`) })
   const membership = await createMembership({ store }, { passphrase })
   await membership[Symbol.asyncDispose]()
@@ -115,7 +115,7 @@ it.each([
   expect(await must('identity', 'show', ...at(name))).toContain(membership.node)
 })
 
-it('configuration under other names is named as ignored', async () => {
+it('misnamed configuration files and variables are reported as ignored', async () => {
   const names = ['Config.YAML', 'config.json', 'config.yaml.txt', 'config.yml', 'mycelium.conf']
   const ignored = [...names, 'config.d/web.yml', 'data/config.yaml'].map((name) =>
     place.put(`named/${name}`, ''),

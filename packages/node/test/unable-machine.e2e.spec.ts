@@ -25,7 +25,7 @@ function damageMemory(qemuPid: number | undefined): void {
 }
 
 it(
-  'a machine that cannot load a guest is named, and holds no copy until its QEMU is updated',
+  'a machine that cannot load a guest is reported, and is no standby until its QEMU is updated',
   { timeout: TEST_MS_MAX },
   async () => {
     const place = new Place()

@@ -25,12 +25,12 @@ function doctor(update: 'removes' | 'overwrites'): SpawnSyncReturns<string> {
 }
 
 describe('a program that runs during an update', () => {
-  it('loads its own parts and addons when their files are gone', () => {
+  it('still loads its modules and addons after their files are removed', () => {
     expect(doctor('removes').stdout).toMatch(/dirty pages .*found by/)
     expect(existsSync(join(folder, 'prebuilds'))).toBe(false)
   })
 
-  it('runs nothing of a file that was written over', () => {
+  it('refuses to run code from a file that was overwritten', () => {
     const { status, stderr } = doctor('overwrites')
     expect(stderr).toContain('cli.js was written over while this program ran')
     expect(status).toBe(1)

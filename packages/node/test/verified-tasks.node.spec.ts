@@ -35,7 +35,7 @@ async function untilWorkers(name: string, words: string): Promise<void> {
   })
 }
 
-it('a liar is named and no longer asked; four full nodes take its trust', { timeout }, async () => {
+it('a Byzantine worker is excluded; four full nodes revoke its trust', { timeout }, async () => {
   await garden.enter('ann')
   const ann = await garden.start('ann')
   await garden.do('ann', 'status --wait')

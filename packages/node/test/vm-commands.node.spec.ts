@@ -72,7 +72,7 @@ afterAll(async () => {
   process.argv[1] = program
 }, TEST_MS_MAX)
 
-it('a VM is made, shown, verified and moved', { timeout: TEST_MS_MAX }, async () => {
+it('a VM is created, shown, verified and migrated', { timeout: TEST_MS_MAX }, async () => {
   expect(await run('vm list')).toContain('there is no VM')
   expect(await run(`vm create box ${OPTIONS}`)).toContain('box')
   await until('vm list', /^box +running .* 1 of 1 /m)
@@ -91,7 +91,7 @@ it('a VM is made, shown, verified and moved', { timeout: TEST_MS_MAX }, async ()
   await until('vm list', /^box +running .* 1 of 1 /m)
 })
 
-it('its disk outlives the removal of each copy in turn', { timeout: TEST_MS_MAX }, async () => {
+it('its disk survives the removal of each replica in turn', { timeout: TEST_MS_MAX }, async () => {
   const active = await nameOfActive()
   await run('vm stop box')
   for (const line of ['vm failover box', 'vm migrate box', 'vm verify box']) {
@@ -107,7 +107,7 @@ it('its disk outlives the removal of each copy in turn', { timeout: TEST_MS_MAX 
 })
 
 it(
-  'it is not started without any copy, and says what to do',
+  'it does not start without a disk replica, and the error says what to do',
   { timeout: TEST_MS_MAX },
   async () => {
     expect(await run('vm protect box --backups 0')).toMatch(/ 0 of 0 /)

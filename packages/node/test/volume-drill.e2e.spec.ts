@@ -14,7 +14,7 @@ vi.setConfig({ maxConcurrency: 2 })
 describe.skipIf(why !== '')(name, { timeout: DRILL_MS_MAX, concurrent: true }, () => {
   it.for([
     ['three nodes', ['owner-freeze', 'copy-wipe'], []],
-    ['two nodes and a place', ['turns'], ['--two']],
+    ['two nodes and a witness', ['turns'], ['--two']],
   ] as const)('loses nothing on %s', async ([, deaths, more], { expect, signal }) => {
     const report = await drill(
       ['--kills', `${deaths.length}`, '--deaths', deaths.join(), ...more],
@@ -25,7 +25,7 @@ describe.skipIf(why !== '')(name, { timeout: DRILL_MS_MAX, concurrent: true }, (
     expect(report.flushes).toBeGreaterThan(0)
   })
 
-  it('fails if a copy joins without what it has missed', async ({ expect, signal }) => {
+  it('fails if a replica joins without the writes it missed', async ({ expect, signal }) => {
     const report = await drill(
       ['--kills', '1', '--deaths', 'copy-cut'],
       signal,

@@ -35,7 +35,7 @@ async function mount(name: string, as: string): Promise<{ at: string; fileSystem
   return JSON.parse(stdout) as { at: string }
 }
 
-it('a mount outlives its daemon: writes wait for the next one', async () => {
+it('a mount survives a daemon restart: writes wait for the new daemon', async () => {
   await ann.type('create raw --size 16M')
   const { at } = await mount('raw', '--socket')
   await expect(mount('raw', '--socket')).rejects.toThrow('is mounted here')
@@ -47,7 +47,7 @@ it('a mount outlives its daemon: writes wait for the next one', async () => {
   await ann.use('raw', 'read -P 7 15M 512')
 })
 
-it('what root has mounted is not said to be unmounted by another user', async ({ skip }) => {
+it("another user's unmount of root's mount fails, and suggests sudo", async ({ skip }) => {
   skip(process.geteuid?.() !== 0, 'needs root')
   await mount('raw', '--socket')
   const asUser = ['--map-user=1000', process.execPath, BUNDLE]
@@ -56,12 +56,12 @@ it('what root has mounted is not said to be unmounted by another user', async ({
   await expect(unmounting).rejects.toThrow('unmount it with sudo')
 })
 
-it.skipIf(!mayMount)(`no file system is made over data, wherever it lies${why}`, async () => {
+it.skipIf(!mayMount)(`a volume with data at any offset is not formatted${why}`, async () => {
   await expect(mount('raw', folder)).rejects.toThrow('has data, but no file system')
   await qemuIo((await mount('raw', '--device')).at, 'read -P 0 0 15M', 'read -P 7 15M 512')
 })
 
-it.skipIf(!mayMount)(`a folder that cannot be made is refused${why}`, async () => {
+it.skipIf(!mayMount)(`refuses a mount point that cannot be created${why}`, async () => {
   await ann.type('create spare --size 8M')
   // In /proc, creating a directory fails with "does not exist" even though its parent exists.
   for (const path of [`${place.put('file', '')}/below`, '/proc/not/here'])
@@ -69,7 +69,7 @@ it.skipIf(!mayMount)(`a folder that cannot be made is refused${why}`, async () =
   expect((await ann.type('show spare')).stdout).toMatch(/used on +no node/)
 })
 
-it.skipIf(!mayMount)(`a folder keeps its files, and grows with its volume${why}`, async () => {
+it.skipIf(!mayMount)(`a file system keeps its files and grows with its volume${why}`, async () => {
   await ann.type('create web --size 16M --encrypt')
   expect(await mount('web', folder)).toMatchObject({ fileSystem: 'made' })
   await writeFile(`${folder}/note`, 'what matters')
@@ -80,7 +80,7 @@ it.skipIf(!mayMount)(`a folder keeps its files, and grows with its volume${why}`
   expect((await statfs(folder)).blocks * 4096).toBeGreaterThan(48 * 2 ** 20)
 })
 
-it.skipIf(!mayMount)(`writes wait for room, and the node says so${why}`, async () => {
+it.skipIf(!mayMount)(`writes wait on a full disk, and status reports it${why}`, async () => {
   await mkdir(ann.copiesFolder, { recursive: true })
   await run('mount', ['-t', 'tmpfs', '-o', 'size=9M,mode=700', 'none', ann.copiesFolder])
   onTestFinished(async () => void (await run('umount', ['--lazy', ann.copiesFolder])))

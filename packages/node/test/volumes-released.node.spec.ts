@@ -8,7 +8,7 @@ import { Machine, TEST_MS_MAX } from './volumes-kit.ts'
 const ARCHIVE = join(import.meta.dirname, '../../../released/volumes-1/data.tar.gz')
 
 it(
-  'opens the volumes that the first version of their format left',
+  'opens volumes written in the first version of the format',
   { timeout: TEST_MS_MAX },
   async () => {
     await using place = new Place()

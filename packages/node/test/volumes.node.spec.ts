@@ -18,7 +18,7 @@ rae.settings = { zone: 'south' }
 beforeAll(() => ann.found())
 afterAll(() => place[Symbol.asyncDispose]())
 
-it('makes a volume on one machine', async () => {
+it('creates a volume on one machine', async () => {
   expect((await ann.type('list')).stdout).toContain('There are no volumes')
   expect((await ann.type('create secret --size 8M --encrypt')).stdout).toContain(
     '(8 MiB, encrypted): only 1 replica',
@@ -41,7 +41,7 @@ it.each([
   expect(exitCode).toBeGreaterThan(1)
 })
 
-it('has metrics of it', async () => {
+it('exports metrics for the volume', async () => {
   await vi.waitFor(async () => {
     const { text } = await ask(socketIn(place.path('ann')), { method: 'GET', path: '/metrics' })
     expect(text.match(/(?<=^mycelium_volume_).*"secret".*/gm)).toEqual([
@@ -54,7 +54,7 @@ it('has metrics of it', async () => {
   }, PATIENCE)
 })
 
-it('is damaged while a block is whole on no copy, and healthy once that is written', async () => {
+it('a volume is damaged while a block is bad on all replicas, until it is rewritten', async () => {
   await ann.type('create rotten --size 1M')
   await ann.use('rotten', 'write -P 1 0 8k')
   writeFileSync(`${ann.copiesOf('rotten')[0]}/image`, 'rot', { flag: 'r+' })
@@ -69,11 +69,11 @@ it('is damaged while a block is whole on no copy, and healthy once that is writt
 
 const ROTATE = ['identity', 'rotate', '--what', 'node-key']
 
-it.for([['leave'], ROTATE])('refuses %s on the node with its only copy and key', async (words) => {
+it.for([['leave'], ROTATE])('refuses %s on the node with the only replica', async (words) => {
   expect((await mycelium(...words, ...ann.at)).stderr).toContain('data of volume secret and 1 more')
 })
 
-it('gives copies to machines that join, and the key only to those that may use it', async () => {
+it('places replicas on joining machines, and gives the key only to allowed nodes', async () => {
   await bob.join(ann)
   await rae.join(ann, '--type', 'rhizomorph')
   await ann.untilHealthyOn('secret', [ann, bob, rae])
@@ -92,7 +92,7 @@ it('gives copies to machines that join, and the key only to those that may use i
   await rae.use('secret', 'read -P 65 0 1M')
 })
 
-it('spreads copies over the zones that the settings of nodes name', async () => {
+it('spreads replicas across the zones configured on the nodes', async () => {
   for (const first of [ann, bob]) {
     const wish = { name: 'spread', sizeBytes: 2 ** 20, copies: 2, on: [first.node] }
     const { copies } = await ann.ask('volume.create', wish)
@@ -101,7 +101,7 @@ it('spreads copies over the zones that the settings of nodes name', async () => 
   }
 })
 
-it('takes the native data path between daemons', async ({ skip }) => {
+it('uses the native data path between daemons', async ({ skip }) => {
   const name = 'secret'
   const { uri } = await bob.ask('volume.attach', { name, ttlMs: 60_000 })
   onTestFinished(async () => void (await bob.ask('volume.detach', { name })))
@@ -114,14 +114,14 @@ it('takes the native data path between daemons', async ({ skip }) => {
   }, PATIENCE)
 })
 
-it('does not lock out the node that uses it', async () => {
+it('refuses to revoke access from the node that is using the volume', async () => {
   const name = 'secret'
   await rae.ask('volume.attach', { name, ttlMs: 60_000 })
   await expect(ann.ask('volume.change', { name, allow: [] })).rejects.toThrow(`use on ${rae.node}`)
   await rae.ask('volume.detach', { name })
 })
 
-it('is resized and scrubbed from one node while another uses it, and not taken', async () => {
+it('while one node uses a volume, another can resize and scrub it, but not take it', async () => {
   const name = 'secret'
   const { uri } = await bob.ask('volume.attach', { name })
   expect((await ann.type('resize secret --size 16M')).stdout).toContain('has 16 MiB')
@@ -134,7 +134,7 @@ it('is resized and scrubbed from one node while another uses it, and not taken',
   await bob.ask('volume.detach', { name })
 })
 
-it('goes to a node that waits for it when its user is done, with what that wrote', async () => {
+it("hands a detached volume to a waiting node, with the previous user's writes", async () => {
   const name = 'secret'
   const { uri } = await bob.ask('volume.attach', { name, ttlMs: 60_000 })
   const waiting = ann.ask('volume.attach', { name, wait: true })
@@ -144,7 +144,7 @@ it('goes to a node that waits for it when its user is done, with what that wrote
   await ann.ask('volume.detach', { name })
 })
 
-it('replaces a node that stays away; back, it catches up and erases what is over', async () => {
+it('replaces an unreachable node, which later catches up and erases surplus replicas', async () => {
   await ann.ask('volume.create', {
     name: 'moved',
     sizeBytes: 2 ** 20,
@@ -181,7 +181,7 @@ it('replaces a node that stays away; back, it catches up and erases what is over
   )
 })
 
-it('gives up the copy of a node that was removed, and names what only that had', async () => {
+it("drops a revoked node's replicas, and names the volumes that only it had", async () => {
   await ann.untilHealthyOn('secret', [ann, bob, rae])
   await ann.type(`create alone --size 1M --copies 1 --on ${rae.node}`)
   const said = await must('revoke', rae.node, ...ann.at)
@@ -191,7 +191,7 @@ it('gives up the copy of a node that was removed, and names what only that had',
   await ann.untilHealthyOn('secret', [ann, bob])
 })
 
-it('goes on with a stale replica when the one in sync is lost', async () => {
+it('accept-loss continues with a stale replica when the in-sync one is lost', async () => {
   await ann.untilHealthyOn('moved', [ann, bob])
   await bob.stop()
   await ann.use('moved', 'write -P 70 0 4k')
@@ -210,7 +210,7 @@ it('goes on with a stale replica when the one in sync is lost', async () => {
   await ann.untilHealthyOn('secret', [ann, bob])
 })
 
-it('gives a new key to a node whose volumes others have, and to the last by force', async () => {
+it("rotates a node's key if others have its volumes, or with --force if none do", async () => {
   await ann.untilHealthyOn('moved', [ann, bob])
   await must(...ROTATE, ...bob.at)
   await must(...ROTATE, '--force', ...ann.at)

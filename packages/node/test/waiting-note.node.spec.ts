@@ -34,7 +34,7 @@ async function firstNote(args: readonly string[], checks?: string): Promise<stri
   return (await note.promise).replace(place.folder, '')
 }
 
-describe.concurrent('a command that has said nothing for two seconds', () => {
+describe.concurrent('a command that has printed nothing for two seconds', () => {
   it.for([
     [
       'names what it waits for, and why the node is not ready',

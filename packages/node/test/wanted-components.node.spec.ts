@@ -6,7 +6,7 @@ import { expect, it, vi } from 'vitest'
 import { LINGER_MS } from '../src/component-host.ts'
 import { must, Place } from './commands-kit.ts'
 
-it('start by a command, end when nobody wants them, and start again', async () => {
+it('components start on a command, stop when unused, and start again', async () => {
   await using place = new Place()
   const at = ['--data-dir', place.path('n')]
   const real = createSystemClock()

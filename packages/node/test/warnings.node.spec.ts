@@ -57,7 +57,7 @@ it.each([
   [-10, EXIT_NOT_READY, 'could not join: the clock of this machine is 10 minutes behind'],
   [-120, EXIT_NOT_READY, 'could not join: the clock of this machine is 2 hours behind'],
   [120, EXIT_FAILED, 'only seems to have expired; the clock of this machine is 2 hours ahead of'],
-])('join names a clock that is off by %d minutes', async (minutes, code, words) => {
+])('join reports a clock that is off by %d minutes', async (minutes, code, words) => {
   const join = await joining('second')
   await using command = runAhead(minutes, join)
   const [said, [exitCode]] = await command.ended
@@ -66,7 +66,7 @@ it.each([
   await must(...join) // the same token works with a correct clock
 })
 
-it('status names clocks that keep two members apart, at both ends', async () => {
+it('status on both members reports a clock skew that keeps them from connecting', async () => {
   await must(...(await joining('second')))
   const up = ['up', '--listen', '/ip4/127.0.0.1/tcp/0', ...at('second')]
   await using _second = runAhead(-120, up)
@@ -80,7 +80,7 @@ it('status names clocks that keep two members apart, at both ends', async () => 
   await untilStatus('first', /not connected, its clock is 2 hours behind this one$/m)
 })
 
-it('all three say that a member was copied, and the original goes on', async () => {
+it('all three nodes report a cloned identity, and the original keeps working', async () => {
   await must(...(await joining('original')))
   execFileSync('cp', ['-a', place.path('original'), place.path('copy')])
   await place.start('original')
@@ -93,7 +93,7 @@ it('all three say that a member was copied, and the original goes on', async () 
   await must('kv', 'put', 'goes', 'on', ...at('original'))
 })
 
-it('a node that reaches nobody names --mdns and --peer', async () => {
+it('a node that reaches no peer suggests --mdns and --peer', async () => {
   const deps = { clock: createSystemClock(), random: createSystemRandom() }
   const peers = [{ peer: first.status.node as NodeId, addresses: [] }]
   const privateKey = await generateKeyPair('Ed25519')

@@ -77,7 +77,7 @@ afterAll(async () => {
   store[Symbol.dispose]()
 })
 
-it('names the machine that serves a place itself', async () => {
+it('reports when a member machine serves the witness itself', async () => {
   const added = await must('a', 'place', 'add', store.urlOf('garden'), ...login())
   expect(added).toContain('one machine raced against itself to create 50 files')
   expect(added).toContain(`served by ${daemons.get('a')?.status.node} itself`)
@@ -85,14 +85,14 @@ it('names the machine that serves a place itself', async () => {
   await untilStatus('a', /^witness +s3:.*so only the other may fail$/m)
 })
 
-it('a keeper that comes later gets the log-in, and the place its vote', async () => {
+it('a node that joins later gets the credentials, and the witness gets its vote', async () => {
   await admit('b')
   for (const name of ['a', 'b']) await untilStatus(name, WELL)
   await untilStatus('b', 'has the vote, served by the computer that both nodes run on')
   expect(await must('b', 'place')).toMatch(/^\w{16} +s3:\S+ +yes +sealed +12D3\w+ 12D3/m)
 })
 
-it('refuses what cannot have a vote, in one line', async () => {
+it('refuses an unsuitable witness with a one-line error', async () => {
   const refuses = async (exitCode: number, words: string, ...args: string[]): Promise<void> => {
     const outcome = await at('b', 'place', ...args)
     expect(outcome.stderr.trim().split('\n')).toEqual([expect.stringContaining(words)])
@@ -120,7 +120,7 @@ it('refuses what cannot have a vote, in one line', async () => {
   expect(await placesAt('b')).toHaveLength(1)
 })
 
-it('a member that keeps no state sees the places, and changes none', async () => {
+it('a light node can list the witnesses, but cannot change them', async () => {
   await admit('c', '--type', 'rhizomorph')
   await vi.waitFor(async () => expect(await placesAt('c')).toHaveLength(1), PATIENCE)
   expect((await at('c', 'place', 'add', home.folder)).stderr).toContain('only authorities')
@@ -128,7 +128,7 @@ it('a member that keeps no state sees the places, and changes none', async () =>
   await stop('c')
 })
 
-it('says that a log-in is refused, and takes a new one', async () => {
+it('reports rejected credentials, and accepts new ones', async () => {
   store.key = `second-${SECRET}`
   await untilStatus('a', /cannot use the witness.*403/)
   const twoLines = login(`${store.key}\r\n${SECRET}\r\n`)
@@ -137,7 +137,7 @@ it('says that a log-in is refused, and takes a new one', async () => {
   for (const name of ['a', 'b']) await untilStatus(name, WELL)
 })
 
-it('a machine goes on alone, also after its own restart', async () => {
+it('one machine keeps working alone, even after its own restart', async () => {
   await stop('a')
   await untilStatus('b', 'is running alone')
   await stop('b')
@@ -149,21 +149,21 @@ it('a machine goes on alone, also after its own restart', async () => {
   )
 })
 
-it('alone, it takes a new log-in', async () => {
+it('a machine running alone accepts new credentials', async () => {
   const [before] = await placesAt('b')
   const added = await must('b', 'place', 'add', store.urlOf('garden'), ...login())
   expect(added).toContain('one machine raced')
   expect(await placesAt('b')).toEqual([before])
 })
 
-it('alone, it finds a lost list of places in its own state', async () => {
+it('a machine running alone recovers a lost witness list from its own state', async () => {
   await stop('b')
   rmSync(home.path('b/places.json'))
   await start('b')
   await untilStatus('b', /is running alone.*is the leader/)
 })
 
-it('a damaged list of places comes from the state again', async () => {
+it('a damaged witness list is restored from the shared state', async () => {
   home.put('a/places.json', '[{"id":')
   await start('a')
   await untilStatus('a', WELL)
@@ -171,7 +171,7 @@ it('a damaged list of places comes from the state again', async () => {
   expect(statSync(home.path('a/places.json')).mode & 0o777).toBe(0o600)
 })
 
-it('no output, log, audit, support bundle or file of a node shows a log-in', async () => {
+it('no output, log, audit log, support bundle or node file contains the credentials', async () => {
   expect(await must('b', 'audit', 'show')).toContain('command:place-add')
   await must('b', 'support-bundle', home.path('bundle'))
   const bundle = gunzipSync(readFileSync(home.path('bundle'))).toString()
@@ -184,7 +184,7 @@ it('no output, log, audit, support bundle or file of a node shows a log-in', asy
   expect(files.filter((file) => readFileSync(file).includes(SECRET))).toEqual([])
 })
 
-it('the next place gets the vote of one that is removed', async () => {
+it('the vote of a removed witness passes to the next one', async () => {
   mkdirSync(home.path('nas'))
   await must('a', 'place', 'add', home.path('nas'))
   const [first] = await placesAt('a')
@@ -193,7 +193,7 @@ it('the next place gets the vote of one that is removed', async () => {
   await untilStatus('b', new RegExp(`${WELL}.*\nwitness +file:.*has the vote`))
 })
 
-it('says that the folder is not mounted, and without a place one machine decides', async () => {
+it('reports an unmounted witness directory; with no witness there is one voter', async () => {
   renameSync(home.path('nas'), home.path('unmounted'))
   mkdirSync(home.path('nas'))
   await untilStatus('a', 'may not be mounted')
@@ -202,7 +202,7 @@ it('says that the folder is not mounted, and without a place one machine decides
   await must('b', 'kv', 'put', 'written', 'without')
 })
 
-it('a machine that is alone keeps a removed place until that has lost its vote', async () => {
+it('a machine running alone keeps a removed witness until that has lost its vote', async () => {
   await must('a', 'place', 'add', store.urlOf('garden'), ...login())
   await untilStatus('a', WELL)
   await stop('b')

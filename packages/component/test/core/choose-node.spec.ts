@@ -3,11 +3,11 @@ import { chooseNode, type NodesHere } from '../../src/core/choose-node.ts'
 
 const choice = (own: NodesHere['own'], ...devNetworks: string[]) => chooseNode({ own, devNetworks })
 
-it('is the node of this machine where there is no dev network', () => {
+it("chooses this machine's node if there is no dev network", () => {
   expect([choice('none'), choice('configured'), choice('running')]).toEqual([{}, {}, {}])
 })
 
-it('is the one dev network where this machine has no node of its own', () => {
+it('chooses the only dev network if this machine has no node of its own', () => {
   expect(choice('none', '/tmp/a')).toEqual({
     dataDir: '/tmp/a',
     hint: 'in the dev network /tmp/a',
@@ -15,7 +15,7 @@ it('is the one dev network where this machine has no node of its own', () => {
 })
 
 it.each(['configured', 'running'] as const)(
-  'is never a dev network beside one that is %s',
+  "never chooses a dev network if this machine's node is %s",
   (own) => {
     expect(choice(own, '/tmp/a')).toEqual({
       hint: "using this machine's node; for the dev network, add --data-dir /tmp/a",
@@ -23,7 +23,7 @@ it.each(['configured', 'running'] as const)(
   },
 )
 
-it('must be said where there are several dev networks', () => {
+it('requires --data-dir if there are several dev networks', () => {
   expect(() => choice('none', '/tmp/a', '/tmp/b')).toThrow(
     '2 dev networks run here: add --data-dir /tmp/a or --data-dir /tmp/b',
   )

@@ -16,25 +16,25 @@ test('a new disk holds zeroes', () => {
   expect(ledger.read(3, new Uint8Array(BLOCK_BYTES))).toBeUndefined()
 })
 
-test('older than a flush is missing, older than an answer is stale', () => {
+test('data older than a flush is missing, and older than an acknowledged write is stale', () => {
   const early = [0, write(), write()]
   ledger.flushed()
   expect([...early, write(), write()].map(judge).join()).toBe('missing,missing,stale,stale,ok')
 })
 
-test.for([0, 1, 2])('of writes without an answer any may be done, for good: %i', (done) => {
+test.for([0, 1, 2])('any unacknowledged write may win, but then must persist: %i', (done) => {
   const versions = [write(), ledger.begin(1), ledger.begin(1)]
   expect(judge(versions[done]!)).toBe('ok')
   expect(versions.map(judge)).toEqual(['stale', 'stale', 'stale'].with(done, 'ok'))
 })
 
-test('a flush does not cover a write without an answer', () => {
+test('a flush does not cover an unacknowledged write', () => {
   ledger.begin(1)
   ledger.flushed()
   expect(judge(0)).toBe('ok')
 })
 
-test('a write without an answer must not be done after a later one', () => {
+test('an unacknowledged write must not take effect after a later one', () => {
   const late = ledger.begin(1)
   write()
   expect(judge(late)).toBe('stale')
@@ -49,7 +49,7 @@ test.for<[string, Uint8Array]>([
     Uint8Array.of(...contentOf(1, 2).slice(0, 512), ...contentOf(1, 1).slice(512)),
   ],
   ['too few bytes', contentOf(1, 2).slice(0, 512)],
-])('damage: %s', ([, bytes]) => {
+])('detects damage: %s', ([, bytes]) => {
   write()
   write()
   expect(ledger.read(1, bytes)?.kind).toBe('damaged')

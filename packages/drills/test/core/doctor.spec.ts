@@ -34,7 +34,7 @@ function check(name: string, facts: Partial<DoctorFacts>): DoctorCheck {
   return found
 }
 
-test('a good machine: all ok, nothing to do', () => {
+test('a suitable machine passes every check, with no suggested fixes', () => {
   const report = examine(good)
   expect(report.ok).toBe(true)
   expect(report.checks.filter(({ status, fix }) => status !== 'ok' || fix !== undefined)).toEqual(
@@ -126,7 +126,7 @@ test('says which tiers work, and why the others do not', () => {
   })
 })
 
-test('about KVM there is one hint: what lets this user in, or another machine', () => {
+test('the KVM check has one hint: how to get access, or to use another machine', () => {
   const accelerator = { name: 'tcg', reason: '/dev/kvm may not be opened by this user' } as const
   const fix = 'sudo usermod -aG kvm $USER, then log in again'
   expect(check('KVM', { accelerator: { ...accelerator, fix } })).toMatchObject({
@@ -147,7 +147,7 @@ test('a failure is rendered with what to do, and the verdict', () => {
   expect(renderReport(report).at(-1)).toBe('the demo cannot run here')
 })
 
-test('the clock is ok only if the node that runs has nothing against it', () => {
+test('the clock check is ok only if the running node has no clock warning', () => {
   const members = [{ clockAheadMs: 3 }]
   expect(check('clock', { node: { members } }).detail).toMatch(/agrees with that of other members$/)
   const warnings = [{ name: 'clock', message: 'behind', fix: 'set it' }]
@@ -158,7 +158,7 @@ test('the clock is ok only if the node that runs has nothing against it', () => 
   expect(ok).toBe(true)
 })
 
-test("the node's warning of KVM is shown only if it has another reason than the check", () => {
+test("the node's KVM warning is shown only if its reason differs from the check's", () => {
   const node = {
     members: [],
     warnings: [{ name: 'KVM', message: 'emulated: closed', fix: 'open' }],
@@ -175,6 +175,6 @@ test.each([
   ['x86_64', '6.7.0', /built with userfaultfd/],
   ['aarch64', '6.9.0', /^use Linux 6.10 or newer/],
   ['aarch64', '6.12.25+rpt-rpi-2712', /built with userfaultfd/],
-])('where only hashing works, %s with Linux %s is told: %s', (architecture, kernelRelease, fix) => {
+])('if only hashing works, %s with Linux %s suggests %s', (architecture, kernelRelease, fix) => {
   expect(check('kernel', { architecture, kernelRelease, ...bestTier('hash') }).fix).toMatch(fix)
 })

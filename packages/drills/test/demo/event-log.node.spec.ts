@@ -21,7 +21,7 @@ async function folder(): Promise<string> {
   return path
 }
 
-it('has a line of JSON for each event, also with bigints', async () => {
+it('writes one JSON line per event, including bigints', async () => {
   const path = join(await folder(), 'log')
   const log = new EventLog(path, () => expect.unreachable())
   log.write('node-1', status('hello'))
@@ -34,7 +34,7 @@ it('has a line of JSON for each event, also with bigints', async () => {
   ])
 })
 
-it.each(['/dev/full', '/nowhere/log'])('on %s: one line, and it goes on', async (path) => {
+it.each(['/dev/full', '/nowhere/log'])('on %s: warns once and continues', async (path) => {
   const complaints: string[] = []
   const complained = Promise.withResolvers<void>()
   const log = new EventLog(path, (line) => {
@@ -50,7 +50,7 @@ it.each(['/dev/full', '/nowhere/log'])('on %s: one line, and it goes on', async 
   ])
 })
 
-it('drops what a slow disk cannot take, and says how much', async () => {
+it('drops events when the disk is too slow, and reports how many', async () => {
   const path = join(await folder(), 'pipe')
   execFileSync('mkfifo', [path])
   // Writes to the pipe block until there is a reader, so all lines are queued.

@@ -63,8 +63,8 @@ function abandoned(name: string, mark: string | undefined): void {
   if (mark !== undefined) writeFileSync(join(parent, name, 'owner'), mark)
 }
 
-describe('the folder of a demo', () => {
-  it('is private, and goes with its demo', async () => {
+describe('the directory of a demo', () => {
+  it('is private, and is removed when the demo ends', async () => {
     {
       await using folder = await createDemoFolder(parent)
       expect(statSync(folder.path).mode & 0o777).toBe(0o700)
@@ -94,7 +94,7 @@ describe('the folder of a demo', () => {
 
   const mounting = spawnSync('unshare', ['--mount', 'mount', '-t', 'tmpfs', 'none', '/mnt'])
   const reason = mounting.status === 0 ? '' : ' (not tried: needs the right to mount)'
-  it.skipIf(mounting.status !== 0)(`on a full disk: says so, and leaves nothing${reason}`, () => {
+  it.skipIf(mounting.status !== 0)(`reports a full disk, and leaves no files${reason}`, () => {
     const program = `import('${new URL('../../src/demo/folder.ts', import.meta.url).href}').then(
       ({ createDemoFolder }) => createDemoFolder('${parent}')).catch((error) => {
       console.log(error.message, require('node:fs').readdirSync('${parent}').length) })`
@@ -110,8 +110,8 @@ describe('the folder of a demo', () => {
   })
 })
 
-describe('folders that killed demos left', () => {
-  it('go with the next demo, and never while their owner lives', async () => {
+describe('directories left by killed demos', () => {
+  it('are removed by the next demo, but never while their owner is running', async () => {
     const { name, kill } = await demoElsewhere()
     await using own = await createDemoFolder(parent)
     await sweepDemoFolders(parent)
@@ -121,7 +121,7 @@ describe('folders that killed demos left', () => {
     expect(readdirSync(parent)).toEqual([basename(own.path)])
   })
 
-  it('go also when nobody has noticed yet that their owner is dead', async () => {
+  it('are also removed if their owner is a zombie process', async () => {
     // The program that the shell becomes does not wait for children that it did not start.
     const script = '"$@" & exec sleep 600'
     const command = [process.execPath, '--conditions=@mycelium/source', PROGRAM, parent]
@@ -137,7 +137,7 @@ describe('folders that killed demos left', () => {
     expect(readdirSync(parent)).toEqual([])
   })
 
-  it('stay where it is not certain that nobody uses them', async () => {
+  it('are kept unless they are certain to be unused', async () => {
     const mark = await deadOwner()
     const [pid, start, boot, space] = mark.split(' ')
     abandoned('mycelium-demo-unmarked', undefined)
@@ -164,7 +164,7 @@ describe('folders that killed demos left', () => {
     expect(readdirSync(parent).toSorted()).toEqual(before)
   })
 
-  it('stay where others may move them', async () => {
+  it('are kept if other users could rename them', async () => {
     abandoned('mycelium-demo-dead', await deadOwner())
     chmodSync(parent, 0o777)
     await sweepDemoFolders(parent)
@@ -174,7 +174,7 @@ describe('folders that killed demos left', () => {
     expect(readdirSync(parent)).toEqual([])
   })
 
-  it('are removed with what is in them, no link followed, a bounded number at a time', async () => {
+  it('are removed recursively, without following links, a limited number at a time', async () => {
     const mark = await deadOwner()
     const kept = mkdtempSync(join(tmpdir(), 'mycelium-test-'))
     onTestFinished(() => {
@@ -193,7 +193,7 @@ describe('folders that killed demos left', () => {
     expect(readdirSync(parent)).toEqual([])
   })
 
-  it('in no folder at all: nothing', async () => {
+  it('are skipped without an error if the parent directory does not exist', async () => {
     await sweepDemoFolders('/nowhere')
   })
 })

@@ -27,13 +27,13 @@ async function until(find: () => boolean): Promise<void> {
   }
 }
 
-it('sees a process that runs on', async () => {
+it('detects a process that keeps running', async () => {
   const { pid } = await busy()
   const life = new GuestLife(pid, [pid])
   await until(() => life.hasRun)
 })
 
-it('sees nothing of a process that was killed, whether it had run or not', async () => {
+it('reports no activity for a killed process, whether or not it had run', async () => {
   const child = await busy()
   const { pid } = child
   const life = new GuestLife(pid, [pid])
@@ -44,7 +44,7 @@ it('sees nothing of a process that was killed, whether it had run or not', async
   expect(new GuestLife(pid, [pid]).hasRun).toBe(false)
 })
 
-it('sees nothing of one that is killed and that nobody has waited for', async () => {
+it('reports no activity for a zombie process', async () => {
   // The shell is replaced by `sleep`, which never reaps the child.
   const script = '"$0" -e "for (;;);" & echo $!; exec sleep 60'
   const parent = spawn('sh', ['-c', script, process.execPath], {

@@ -78,7 +78,7 @@ describe('the report of the demo', () => {
     expect(describeReport(report).at(-1)).toBe(`FAILED: ${failure}`)
   })
 
-  it('fits a person', () => {
+  it('is rendered as readable text', () => {
     expect(describeReport(makeReport(FINDINGS))).toEqual([
       '4 checkpoints acknowledged, 8 per second; pause median 2 ms, 99 % below 3 ms; ' +
         'replication lag 4 ms; 2 KiB each',
@@ -88,7 +88,7 @@ describe('the report of the demo', () => {
     ])
   })
 
-  it('of a run without kills or epochs is made all the same', () => {
+  it('is also produced for a run without kills or checkpoints', () => {
     const report = makeReport({
       ...FINDINGS,
       epochs: [],

@@ -30,7 +30,7 @@ function view(isLive: boolean) {
 }
 
 describe('without a terminal', () => {
-  it('a line of figures comes every two seconds, with what happened since', () => {
+  it('prints statistics every two seconds, covering the time since the last line', () => {
     const { made, lines, written } = view(false)
     for (let at = 0; at <= 2000; at += 100) made.epoch(HOST, epoch(at))
     made.note('something happened')
@@ -46,7 +46,7 @@ describe('without a terminal', () => {
 })
 
 describe('on a terminal', () => {
-  it('one line is redrawn, and gives way to lines that stay', () => {
+  it('redraws one status line, and clears it before printing a permanent line', () => {
     const { made, lines, written } = view(true)
     for (const at of [0, 50, 100]) made.epoch({ id: HOST.id, lastTick: undefined }, epoch(at))
     expect(written).toHaveLength(2)
@@ -71,7 +71,7 @@ it('a line is never wider than the terminal', () => {
   expect(written).toEqual([`${CLEAR}node-1  checkpoint 1.5  0.0/s  pause 1.`])
 })
 
-it('a kill is a timeline', () => {
+it('a kill is rendered as a timeline', () => {
   const kill = {
     detectMs: 1,
     leaseMs: 20,

@@ -8,7 +8,7 @@ import { whyNotContained } from '../../src/drill/contained.ts'
 const why = whyNotContained()
 
 it.skipIf(why !== '')(
-  `a machine as Debian installs it lacks a program, which is named${why && ` (skipped: ${why})`}`,
+  `names a program that a default Debian installation lacks${why && ` (skipped: ${why})`}`,
   () => {
     const folder = mkdtempSync(join(tmpdir(), 'contained-'))
     onTestFinished(() => {

@@ -51,7 +51,7 @@ beforeEach(() => {
 
 const heard = () => machines.map((machine) => machine.heard.splice(0))
 
-it('brings frames after the delay, to those for whom they are', async () => {
+it('delivers frames to their destinations after the delay', async () => {
   const [one, two] = machines
   one.say(EVERYBODY, 7)
   await clock.advance(60)
@@ -63,7 +63,7 @@ it('brings frames after the delay, to those for whom they are', async () => {
   expect(heard()).toEqual([[[1, 8]], [], []])
 })
 
-it('sends one frame after the other, and loses what there is no room for', async () => {
+it('sends frames one at a time, and drops those that overflow the queue', async () => {
   const [one] = machines
   one.say(EVERYBODY, 1, 500)
   await clock.advance(71)
@@ -72,7 +72,7 @@ it('sends one frame after the other, and loses what there is no room for', async
   expect(heard()[1]?.length).toBe(90)
 })
 
-it('cuts a machine off, and what is on its way', async () => {
+it('disconnects a machine, and drops the frames in transit to it', async () => {
   const [one, two] = machines
   one.say(EVERYBODY, 1)
   made.setConnected(1, false)

@@ -56,7 +56,7 @@ describe.skipIf(why)(`the failure of a machine${why && ` (not tried: ${why})`}`,
     expect(isOpen()).toBe(true)
   })
 
-  it('lets no process react to the cut links, as by writing to a witness', async ({ signal }) => {
+  it('pauses processes before cutting links, so that none can react', async ({ signal }) => {
     const { init, client } = await connectMachines(signal)
     const stat = (): string => readFileSync(`/proc/${client.pid}/stat`, 'utf8')
     const setConnected = (): Promise<void> =>

@@ -13,7 +13,7 @@ function death(how: Death, clientGapMs: number, ledPrimary = false): DeathReport
 
 const found = { accel: 'tcg', backups: 1, acknowledged: 9, missing: 0, duplicated: 0, failures: [] }
 
-it('tells the waits of each kind of death, and of leaders apart', () => {
+it('reports wait times per kind of failure, with leader failures listed separately', () => {
   const kills = [death('host', 10), death('host', 30), death('host', 90, true), death('cut', 50)]
   expect(describeFailovers(reportOf({ ...found, kills }))).toEqual([
     '9 keys acknowledged, 0 missing, 0 written twice',
@@ -25,7 +25,7 @@ it('tells the waits of each kind of death, and of leaders apart', () => {
   ])
 })
 
-it('says what it did not come to, and why', () => {
+it('a failed drill has null for unmeasured values, and prints the reason', () => {
   const report = reportOf({ accel: 'tcg', backups: 1, kills: [], failures: ['it ended'] })
   expect(report).toMatchObject({ ok: false, acknowledged: null, connectionSurvived: null })
   expect(describeFailovers(report)).toEqual(['FAILED: it ended'])

@@ -83,7 +83,7 @@ async function write(count: number): Promise<void> {
   await promise
 }
 
-it('finds each key once where the server has lost nothing', async () => {
+it('finds each key exactly once if the server has lost nothing', async () => {
   await write(3)
   writer.report()
   const report = await next()
@@ -100,7 +100,7 @@ it('finds each key once where the server has lost nothing', async () => {
   expect(store.sockets).toHaveLength(2)
 })
 
-it('finds keys that are missing, and those that were written twice, on all pages', async () => {
+it('finds missing and duplicated keys on all pages', async () => {
   const missing = ['key:1', 'key:500']
   const duplicated = ['key:2', 'key:501', 'key:1001']
   store.onCount = (key, counts) => {
@@ -119,7 +119,7 @@ it('finds keys that are missing, and those that were written twice, on all pages
   })
 })
 
-it('tells that its connection is lost, and opens no other to go on', async () => {
+it('reports a lost connection, and does not reconnect to keep writing', async () => {
   await write(3)
   const [socket] = store.sockets
   socket?.destroy()

@@ -7,13 +7,13 @@ import {
 } from '../../src/drill/pair-options.ts'
 import { describePair, describeTrial, figuresOf } from '../../src/drill/pair-report.ts'
 
-it('brings each fault of each role together with each weather within 84 faults', () => {
+it('covers every combination of fault, role and witness condition within 84 trials', () => {
   const init = { kinds: Object.keys(PAIR_FAULTS) as PairFault[], place: WEATHERS_IN_TURN }
   const all = Array.from({ length: 84 }, (_, index) => describeTrial(trialOf(init, index)))
   expect(new Set(all).size).toBe(6 * 2 * 6)
 })
 
-it('gives figures of deaths alone, leader and follower apart', () => {
+it('computes statistics for node failures only, separately for leader and follower', () => {
   const of = (kind: PairFault, writeAgainMs: number | null) =>
     ({ kind, role: 'leader', place: 'well', writeAgainMs, status: '' }) as const
   const faults = [

@@ -11,8 +11,8 @@ const KEPT = {
   rssBytesMedian: 90 * 2 ** 20,
 }
 
-describe('the report of a drill of a network', () => {
-  it('for people', () => {
+describe('the report of a network drill', () => {
+  it('is rendered as readable text', () => {
     expect(renderNetworkReport(KEPT)).toEqual([
       'nodes      5',
       'formed     2000 ms after the last start',
@@ -24,7 +24,7 @@ describe('the report of a drill of a network', () => {
     ])
   })
 
-  it('with what it did not come to, and why', () => {
+  it('shows a dash for unmeasured values, and the reason for the failure', () => {
     const nothing = { formationMs: null, refused: [], revokedDroppedMs: null, healedMs: null }
     const report = { ok: false, nodes: 5, ...nothing, rssBytesMedian: null, problem: 'too slow' }
     expect(renderNetworkReport(report)).toEqual([

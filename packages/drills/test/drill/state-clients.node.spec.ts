@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { type ClientCall, StateClients } from '../../src/drill/state-clients.ts'
 
-it('a write whose daemon goes before it answers may have happened', async () => {
+it('a write has an unknown outcome if the daemon disconnects before responding', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'clients-'))
   const socket = join(folder, 'socket')
   const server = createServer((client) => client.once('data', () => client.destroy()))

@@ -4,7 +4,7 @@ import { DrillFailedError, eachOf, until } from '../../src/drill/until.ts'
 const never = new AbortController().signal
 
 describe('until', () => {
-  it('looks until nothing is missing, and tells how long that took', async () => {
+  it('polls until nothing is missing, and returns the elapsed time', async () => {
     const missing = ['two', 'one']
     const look = () => Promise.resolve(missing.pop())
     const init = { signal: never, timeoutMs: 60_000, what: 'counting' }
@@ -15,7 +15,7 @@ describe('until', () => {
     expect(missing).toEqual([])
   })
 
-  it('rejects when the time is over, with what was missing last', async () => {
+  it('rejects on timeout, naming what was last missing', async () => {
     const waiting = until(() => Promise.resolve('a node'), {
       signal: never,
       timeoutMs: 0,
@@ -33,7 +33,7 @@ describe('until', () => {
 })
 
 describe('eachOf', () => {
-  it('does all, never more at once than allowed', async () => {
+  it('processes all items within the concurrency limit', async () => {
     let atWork = 0
     let most = 0
     const done: number[] = []
@@ -47,11 +47,11 @@ describe('eachOf', () => {
     expect(most).toBe(2)
   })
 
-  it('of nothing', async () => {
+  it('does nothing for an empty list', async () => {
     await eachOf([], 2, () => Promise.reject(new Error('what?')))
   })
 
-  it('rejects as the first that does', async () => {
+  it('rejects with the error of a failed item', async () => {
     const failure = new Error('no')
     await expect(eachOf([1], 2, () => Promise.reject(failure))).rejects.toBe(failure)
   })

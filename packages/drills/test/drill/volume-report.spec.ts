@@ -11,7 +11,7 @@ const REPORT: VolumeReport = {
   })),
 }
 
-test('each kind has a line with its longest wait', () => {
+test('each kind of failure has a line with its longest wait', () => {
   const lines = describeVolume(REPORT).map((line) => line.replaceAll(/ +/g, ' '))
   expect(lines.slice(1, 3)).toEqual(['copy-cut 3 100 ms 900 ms', 'all 1 5000 ms 5000 ms'])
   expect(lines.at(-1)).toMatch(/^ok/)

@@ -24,7 +24,7 @@ function machineWith(...paths: string[]): string {
   return root
 }
 
-it("takes over a server's keys only from the same network", () => {
+it("reuses a server's keys only if they belong to the same network", () => {
   const root = machineWith(AUTHORITY, k3s.K3S_CONFIG, k3s.K3S_NETWORK_NOTE)
   checkK3sFiles('garden', root)
   expect(() => checkK3sFiles('office', root)).toThrow('belongs to another cluster')
@@ -32,7 +32,7 @@ it("takes over a server's keys only from the same network", () => {
   expect(() => checkK3sFiles('garden', unnoted)).toThrow('belongs to another cluster')
 })
 
-it("removes the cluster's keys and containers, and leaves what an administrator has put", () => {
+it("removes the cluster's keys and containers, and keeps the administrator's files", () => {
   const root = machineWith(
     ...[AUTHORITY, k3s.K3S_CONFIG, k3s.K3S_NETWORK_NOTE, k3s.K3S_KUBECONFIG, ...OF_ADMINISTRATOR],
     ...['client-kubelet.key', 'containerd/meta.db'].map((one) => `${k3s.K3S_AGENT_FOLDER}/${one}`),

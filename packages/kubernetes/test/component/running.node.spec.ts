@@ -63,7 +63,7 @@ async function fullNode(enabled?: Partial<Enabled>) {
   }
 }
 
-it('goes on after a restart, and tells what keeps it from starting', async () => {
+it('resumes after a restart, and reports what prevents it from starting', async () => {
   const { part, status } = await fullNode({})
   expect(await part.irreplaceable?.()).toEqual(['the machine ann of Kubernetes'])
   await vi.waitFor(async () => {
@@ -75,13 +75,13 @@ it('goes on after a restart, and tells what keeps it from starting', async () =>
   }, 60_000)
 })
 
-it('does not take the place of the node that it was under another key', async () => {
+it("stays disabled if it was enabled under the node's previous key", async () => {
   const { part, status } = await fullNode({ node: 'former' })
   expect([part.isBusy?.(), (await status()).state]).toEqual([false, 'disabled'])
 })
 
 it.for([{ name: 'bob', binaries: '/stock' }, { isAgent: true, binaries: '/stock' }, {}])(
-  'changes neither name, role nor programs while it is enabled: %j',
+  'refuses to change name, role or binaries while it is enabled: %j',
   async (input) => {
     const { enable } = await fullNode({})
     await expect(enable(input)).rejects.toThrow('it is enabled as the server ann, on /stock')
@@ -99,7 +99,7 @@ it('gives a kubeconfig for other computers only while it is exposed', async () =
   await expect(kubeconfig(server)).rejects.toThrow('other computers cannot reach')
 })
 
-it.for([false, true])('finishes a disable that was cut short; erasing: %s', async (isErasing) => {
+it.for([false, true])('completes an interrupted disable; erasing: %s', async (isErasing) => {
   const { disable, secrets } = await fullNode()
   secrets.set('cluster', Uint8Array.of(1))
   expect(await disable(isErasing)).toMatchObject({

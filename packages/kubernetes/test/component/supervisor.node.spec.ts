@@ -47,7 +47,7 @@ async function startSupervisor(leaseMs = 100_000) {
 }
 
 describe.skipIf(NOT_TRIED)(`the supervisor${NOT_TRIED}`, () => {
-  it('starts programs in their turn and again, with all their rights, until told', async () => {
+  it('starts and restarts programs in order, with full privileges, until stopped', async () => {
     const { link, exited, isPodAlive } = await startSupervisor()
     const hears = (isApiReady: boolean, ...states: object[]) =>
       eventually(() => {

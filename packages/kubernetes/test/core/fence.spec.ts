@@ -4,7 +4,7 @@ import { isToMove, taintsAfter } from '../../src/core/fence.ts'
 const metadata = { name: 'a' }
 const key = 'node.kubernetes.io/out-of-service'
 
-it("the taint comes and goes beside others, and an administrator's stays", () => {
+it("adds and removes its taint without touching others, including an administrator's", () => {
   const own = [{ key: 'disk', effect: 'NoSchedule' }]
   const taints = taintsAfter({ metadata, spec: { taints: own } }, true) ?? []
   expect(taints).toEqual([...own, { key, value: 'fenced', effect: 'NoExecute' }])
@@ -21,7 +21,7 @@ it.for([
   [{ key, value: 'other' }, true],
   [{ operator: 'Exists', effect: 'NoSchedule' }, true],
   [{ key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute' }, true],
-] as const)('a pod that tolerates %j moves: %s', ([toleration, moves]) => {
+] as const)('a pod that tolerates %j is moved: %s', ([toleration, moves]) => {
   const spec = { tolerations: [toleration] }
   expect(isToMove({ metadata, spec })).toBe(moves)
   expect(isToMove({ metadata, spec, status: { phase: 'Succeeded' } })).toBe(false)

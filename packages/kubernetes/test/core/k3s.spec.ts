@@ -18,7 +18,7 @@ function plan(server?: K3sInit['server']) {
   return { files, programs, config, flags }
 }
 
-it('an agent goes to the port that leads to any server, with the token of agents', () => {
+it('an agent connects to the local port that forwards to any server, with the agent token', () => {
   const { files, programs, config, flags } = plan()
   expect(flags.sort()).toEqual([...FLAGS, ...AGENT_FLAGS].sort())
   expect(config['disable-apiserver-lb']).toBe(true)
@@ -27,7 +27,7 @@ it('an agent goes to the port that leads to any server, with the token of agents
   expect(programs).toEqual([{ name: 'k3s', command: '/k3s', args: ['agent'] }])
 })
 
-it('a server joins no other: it has the datastore, encrypts secrets, and brings no network', () => {
+it('a server uses the datastore instead of joining, encrypts secrets, and disables flannel', () => {
   const datastore = { url: 'https://127.0.0.1:1', caFile: 'ca', certFile: 'cert', keyFile: 'key' }
   const { files, programs, config, flags } = plan({ token: 'for-servers', datastore, hosts: [] })
   const known = [...FLAGS, ...SERVER_FLAGS]
@@ -43,7 +43,7 @@ it('a server joins no other: it has the datastore, encrypts secrets, and brings 
   expect(programs[0]?.args).toEqual(['server'])
 })
 
-it('kube-proxy runs as among the stock programs, and the network is noted', () => {
+it('kube-proxy is configured as with stock binaries, and the network is recorded', () => {
   const { config, files } = plan()
   expect(config['kube-proxy-arg+']).toEqual(['proxy-mode=nftables', 'nodeport-addresses=0.0.0.0/0'])
   expect(files[K3S_NETWORK_NOTE]).toBe('garden')

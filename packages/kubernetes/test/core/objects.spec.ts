@@ -8,11 +8,11 @@ it.for([
   ['a/v1', 'Ingress', '/apis/a/v1/ingresses'],
   ['a/v1', 'NetworkPolicy', '/apis/a/v1/networkpolicies'],
   ['a/v1', 'Gateway', '/apis/a/v1/gateways'],
-] as const)('%s %s lies in %s', ([apiVersion, kind, path]) => {
+] as const)('%s %s has its API path under %s', ([apiVersion, kind, path]) => {
   expect(pathOf({ apiVersion, kind, metadata: { name: '../a?' } })).toBe(`${path}/..%2Fa%3F`)
 })
 
-it('an endomycete says why its pods could not be made', () => {
+it('an EndomyceteService is faulted with the reason why its pods cannot be created', () => {
   const fault = (name: string, more: object, type = 'peer-to-peer') => {
     const spec = { image: 'a', distributionStrategy: { type } }
     const deployments = [{ name, replicas: 1, ...more }]
@@ -28,7 +28,7 @@ it('an endomycete says why its pods could not be made', () => {
   expect(fault('b', { volumeClaimTemplates: [] }, 'standard-kubernetes')?.reason).toBe('Invalid')
 })
 
-it('a path lies in the deepest mount above it, and of two the later', () => {
+it('a path belongs to its deepest enclosing mount, and to the later of two stacked ones', () => {
   const mounts = readMounts(
     [
       '1 0 8:1 / / rw shared:1 - ext4 /dev/a rw',

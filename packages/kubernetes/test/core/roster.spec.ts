@@ -37,7 +37,7 @@ it('refuses a name that is taken, another distribution, and one machine too many
   expect(withMachine(roster, applicant('more'))).toMatch(/has 254 machines/)
 })
 
-it('the last server leaves last, and only the last machine erases', () => {
+it('the last server must leave last, and only the last machine may erase the cluster', () => {
   const roster = rosterOf(applicant('s'), applicant('a', { role: 'agent' }))
   expect(refusalToLeave(roster, 'id-s', false)).toMatch(/last server: disable a first/)
   expect(refusalToLeave(roster, 'id-a', false)).toBeUndefined()
@@ -50,7 +50,7 @@ it('an agent needs a server', () => {
   expect(withAdmission(rosterOf(), 'id-a', 0)).toMatch(/has no server/)
 })
 
-it('an admission is for one member, for a day, and for once', () => {
+it('an admission is valid for one member, one day and one use', () => {
   const admitted = withAdmission(rosterOf(applicant('s')), 'id-a', 5) as Roster
   expect(withAdmitted(admitted, applicant('b'), 5)).toMatch(/kubernetes admit id-b$/)
   expect(withAdmitted(admitted, applicant('a'), 5 + ADMISSION_MS)).toMatch(/must admit/)
@@ -62,7 +62,7 @@ it('an admission is for one member, for a day, and for once', () => {
   expect(withAdmitted(left, applicant('a'), 5)).toMatch(/must admit/)
 })
 
-it('admissions are bounded, and old ones make room', () => {
+it('the number of admissions is limited, and expired ones are dropped', () => {
   let roster = rosterOf(applicant('s'))
   for (let n = 0; n < MACHINES_MAX; n++) roster = withAdmission(roster, `id-${n}`, 0) as Roster
   expect(withAdmission(roster, 'more', 0)).toMatch(/254 members are admitted/)

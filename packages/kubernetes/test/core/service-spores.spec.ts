@@ -10,7 +10,7 @@ const slice = (service: string, more: Partial<EndpointSlice>): EndpointSlice => 
   return { metadata: { name: 'x', namespace: 'shop', labels }, addressType: 'IPv4', ...more }
 }
 
-it('publishes the pods of this machine that serve, from all slices of a service', () => {
+it("publishes this machine's serving pods from all EndpointSlices of a service", () => {
   const ports = [{ port: 53, protocol: 'UDP' }, { port: 80 }]
   const others = [
     pod('10.42.1.3', { conditions: { ready: true, serving: false } }),
@@ -30,7 +30,7 @@ it('publishes the pods of this machine that serve, from all slices of a service'
   })
 })
 
-it('leads to no address but those of its pods, and keeps to the bounds of the registry', () => {
+it("publishes only its own pods' addresses, within the registry's limits", () => {
   const names = (...slices: EndpointSlice[]) => [...sporesOf(slices, machine).keys()]
   const foreign = ['10.42.1.1', '10.42.10.2', '192.0.2.1'].map((address) => pod(address))
   expect(names(slice('a', { endpoints: foreign }))).toEqual([])

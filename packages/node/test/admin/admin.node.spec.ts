@@ -50,14 +50,14 @@ async function start(deps: Partial<AdminDeps> = {}, metricsPort?: number) {
 }
 
 describe('admin interface', () => {
-  it('gives a backup of a large state', async () => {
+  it('returns the backup of a large state', async () => {
     const backup = 'x'.repeat(90 * 2 ** 20)
     await start({ execute: () => Promise.resolve({ backup, revision: '1' }) })
     const answer = (await askCommand(socket, 'kv.backup', {})) as { backup: string }
     expect(answer.backup.length).toBe(backup.length)
   })
 
-  it('carries out commands, with defaults filled in', async () => {
+  it('executes commands with defaults filled in', async () => {
     await start()
     expect(await askCommand(socket, 'log.level', {})).toEqual({ level: 'info' })
     await askCommand(socket, 'token.create', { ttlSeconds: 60 })
@@ -75,7 +75,7 @@ describe('admin interface', () => {
     ['nodes', {}, 'ERR_NODE_FAILED', 'it broke'],
     ['log.level', { level: 'loud' }, 'ERR_NODE_USAGE', /^log\.level: level: /],
     ['audit.show', { last: 0 }, 'ERR_NODE_USAGE', /^audit\.show: last: /],
-  ] as const)('tells why %s failed', async (name, input, code, message) => {
+  ] as const)('reports why %s failed', async (name, input, code, message) => {
     await start()
     await expect(askCommand(socket, name, input as never)).rejects.toMatchObject({
       code,
@@ -83,7 +83,7 @@ describe('admin interface', () => {
     })
   })
 
-  it('has a status of HTTP for each kind of failure', async () => {
+  it('maps each kind of failure to an HTTP status', async () => {
     await start()
     const statusOf = async (path: string, body: string): Promise<number> => {
       const what = { method: 'POST', path: `/v1/commands/${path}`, body } as const
@@ -102,7 +102,7 @@ describe('admin interface', () => {
     expect((await ask(socket, { method: 'GET', path: '/v1/commands/status' })).status).toBe(405)
   })
 
-  it('bounds what a request may bring', async () => {
+  it('limits the size of a request body', async () => {
     await start()
     const body = JSON.stringify({ level: 'x'.repeat(BODY_BYTES_MAX) })
     const what = { method: 'POST', path: '/v1/commands/log.level', body } as const
@@ -114,7 +114,7 @@ describe('admin interface', () => {
     expect(given).toEqual([])
   })
 
-  it('says whether it lives and serves', async () => {
+  it('serves /livez, /readyz and the OpenAPI document', async () => {
     await start()
     const get = (path: string) => ask(socket, { method: 'GET', path })
     expect(await get('/livez')).toEqual({ status: 200, text: 'ok\n' })
@@ -129,7 +129,7 @@ describe('admin interface', () => {
     expect((await get('/nothing')).status).toBe(404)
   })
 
-  it('serves metrics on the loopback, and nothing else there', async () => {
+  it('serves metrics on loopback, but no commands there', async () => {
     const { metricsPort } = await start({}, 0)
     const get = async (path: string, method = 'GET') =>
       await new Promise<{ status: number | undefined; type: string | undefined }>((resolve) => {
@@ -151,12 +151,12 @@ describe('admin interface', () => {
     expect(given).toEqual([])
   })
 
-  it('lets owner and group in, and nobody else', async () => {
+  it('restricts its socket to owner and group', async () => {
     await start()
     expect(statSync(socket).mode & 0o777).toBe(0o660)
   })
 
-  it('takes the place of a dead one, and leaves a living one alone', async () => {
+  it('replaces a stale socket, but not that of a running daemon', async () => {
     await start()
     await expect(start()).rejects.toMatchObject({ code: 'ERR_NODE_ALREADY_RUNNING' })
     expect((await ask(socket, { method: 'GET', path: '/livez' })).status).toBe(200)
@@ -167,7 +167,7 @@ describe('admin interface', () => {
     expect((await ask(socket, { method: 'GET', path: '/livez' })).status).toBe(200)
   })
 
-  it('says that nobody answers', async () => {
+  it('reports that no daemon is listening', async () => {
     await expect(askCommand(socket, 'status', {})).rejects.toMatchObject({
       code: 'ERR_NODE_NOT_RUNNING',
       message: `no node runs here: nothing answers on ${socket}. To do: mycelium up`,

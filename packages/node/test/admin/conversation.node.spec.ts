@@ -40,7 +40,7 @@ it('carries messages and bytes both ways, then the result', async () => {
   })
 })
 
-it('tells a failure to a caller who is still sending, and checks the input', async () => {
+it('reports a failure to a caller that is still sending, and validates the input', async () => {
   const { talk } = await serve(async ({ conversation }) => {
     await conversation.send({})
     throw new ConflictError('taken')
@@ -57,7 +57,7 @@ it('aborts the command when the caller gives up on a silent daemon', async () =>
   await aborted.promise
 })
 
-it('keeps room for other commands, and ends all streams with the daemon', async () => {
+it('limits streams without blocking other commands, and ends them on shutdown', async () => {
   let open = 0
   const { talk, socket, server } = await serve(({ conversation }) => {
     open++

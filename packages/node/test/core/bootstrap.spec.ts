@@ -29,7 +29,7 @@ function upTo(step: BootstrapStep): Bootstrap {
 }
 
 describe('bootstrap', () => {
-  it('goes through all phases, one after the other', () => {
+  it('goes through all phases in order', () => {
     const core = new Bootstrap()
     const seen: string[] = []
     let [running] = runs(core.step({ type: 'start' }, 0))
@@ -41,14 +41,14 @@ describe('bootstrap', () => {
     expect(core.state).toMatchObject({ phase: 'monitoring', management: 'network' })
   })
 
-  it('does not wait for its next search when a member is connected', () => {
+  it('retries discovery at once when a member connects', () => {
     const core = upTo('discovery')
     expect(core.step({ type: 'met' }, 0)).toEqual([])
     core.step(failed('discovery'), 0)
     expect(runs(core.step({ type: 'met' }, 1))).toEqual(['discovery'])
   })
 
-  it('tries again after 1, 2, 4 ... seconds, and falls back meanwhile', () => {
+  it('retries with exponential backoff, and enters fallback after repeated failures', () => {
     const core = upTo('discovery')
     let now = 0
     const waits: number[] = []
@@ -67,7 +67,7 @@ describe('bootstrap', () => {
     expect(core.state.failures).toBe(0)
   })
 
-  it('writes nothing more while it fails as before, once it has fallen back', () => {
+  it('in fallback, persists nothing while the same failure repeats', () => {
     const core = upTo('discovery')
     const fail = (message: string): number => {
       core.step({ type: 'tick' }, Infinity)
@@ -77,7 +77,7 @@ describe('bootstrap', () => {
     expect([fail('alone'), fail('otherwise')]).toEqual([0, 2])
   })
 
-  it('takes control back when the services go, and hands it over anew', () => {
+  it('returns to local management when the services are lost, and retries discovery', () => {
     const core = upTo('handoff')
     core.step(done('handoff'), 0)
     core.step({ type: 'lost', message: 'services are away' }, 100)
@@ -86,12 +86,12 @@ describe('bootstrap', () => {
     expect(runs(core.step({ type: 'tick' }, 100 + RETRY_MS_MIN))).toEqual(['discovery'])
   })
 
-  it('checks who it is first, whatever was persisted', () => {
+  it('always starts in the bootstrap phase, whatever was persisted', () => {
     const core = new Bootstrap({ ...FIRST_STATE, phase: 'monitoring', management: 'network' })
     expect(core.state).toMatchObject({ phase: 'bootstrap', management: 'local' })
   })
 
-  it('runs at most one step at a time, persists before it tells, and bounds its waits', () => {
+  it('runs at most one step at a time, persists before it reports, and bounds its waits', () => {
     const input = fc.oneof(
       fc.constantFrom<BootstrapInput>({ type: 'start' }, { type: 'tick' }),
       fc

@@ -44,7 +44,7 @@ describe('completion in bash', () => {
   })
 })
 
-it('has a line for each word in fish', () => {
+it('fish completion has a line for each command and option', () => {
   const lines = renderCompletion('fish', tree, ['mycelium']).trimEnd().split('\n')
   expect(lines).toContain(
     "complete -c mycelium -n __mycelium_no_command -f -a status -d 'It\\'s status'",

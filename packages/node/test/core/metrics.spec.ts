@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { renderMetrics } from '../../src/core/metrics.ts'
 
 describe('metrics', () => {
-  it('are text of OpenMetrics', () => {
+  it('are rendered in the OpenMetrics text format', () => {
     const text = renderMetrics([
       { name: 'mycelium_members', type: 'gauge', help: 'Members seen', values: [{ value: 5 }] },
       {
@@ -31,7 +31,7 @@ describe('metrics', () => {
     )
   })
 
-  it('keep one sample on one line, whatever a label holds', () => {
+  it('keep each sample on one line, whatever a label contains', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), fc.double(), (label, value) => {
         const values = [{ value, labels: { label } }]

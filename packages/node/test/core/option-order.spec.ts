@@ -24,7 +24,7 @@ it.each([
   ['- status', '- status', ''],
   ['--data-dir', '--data-dir', ''],
   ['', '', ''],
-])('%j is %j', (given, ordered, name) => {
+])('reorders %j to %j', (given, ordered, name) => {
   const args = given.split(' ').filter((word) => word !== '')
   const words = ordered.split(' ').filter((word) => word !== '')
   expect(optionsLast(args, program, valued)).toEqual({ command: name, words })
@@ -37,6 +37,6 @@ it.each([
   ['run image -- ls', 'run image -- ls'],
   ['run -- image ls', 'run -- image ls'],
   ['run --data-dir', 'run --data-dir'],
-])('ends the options of %j as in %j', (given, ended) => {
+])('marks the end of options in %j, giving %j', (given, ended) => {
   expect(withOptionsEnded(given.split(' '), 2, valued).join(' ')).toBe(ended)
 })

@@ -28,14 +28,14 @@ const tells = (effects: readonly PeerBookEffect[]) =>
   effects.flatMap((effect) => (effect.type === 'tell' ? [effect] : []))
 
 describe('peer book', () => {
-  it('announces anew when a clock that was far ahead is right', () => {
+  it('announces again after a clock that was far ahead is corrected', () => {
     const book = new PeerBook(id('a'))
     book.step({ type: 'self', addresses }, { now: 0, unixMs: 8 * AHEAD_MS_MAX })
     book.step({ type: 'self', addresses }, time)
     expect(book.announcements).toMatchObject([{ version: time.unixMs }])
   })
 
-  it('announces its addresses when they change, and all it knows to who comes', () => {
+  it('announces its address changes, and sends all entries to a new peer', () => {
     const book = new PeerBook(id('a'))
     expect(book.step({ type: 'self', addresses }, time)).toEqual([{ type: 'changed' }])
     expect(book.step({ type: 'self', addresses }, time)).toEqual([])
@@ -47,7 +47,7 @@ describe('peer book', () => {
     expect(tells(effects)).toMatchObject([{ to: 'b', announcements: [{ version: 1_001 }] }])
   })
 
-  it('passes on what is newer, to everybody but who told it', () => {
+  it('forwards newer announcements to every peer except the sender', () => {
     const book = new PeerBook(id('a'))
     for (const peer of ['b', 'c']) book.step({ type: 'up', peer: id(peer) }, time)
     expect(book.step(told('b', of('d', 7)), time)).toEqual([
@@ -60,7 +60,7 @@ describe('peer book', () => {
     expect(book.addressesOf(id('d'))).toEqual(['/ip4/10.0.0.1/tcp/7'])
   })
 
-  it('outdoes what others remember of an earlier life', () => {
+  it('supersedes its own announcement from before a restart with a higher version', () => {
     const book = new PeerBook(id('a'))
     book.step({ type: 'self', addresses }, time)
     book.step({ type: 'up', peer: id('b') }, time)
@@ -71,7 +71,7 @@ describe('peer book', () => {
     expect(book.step(told('b', of('a', 5_001)), time)).toEqual([])
   })
 
-  it('bounds what it is told', () => {
+  it('limits the peers, addresses and versions that it accepts', () => {
     const book = new PeerBook(id('a'))
     expect(book.step(told('b', of('c', time.unixMs + AHEAD_MS_MAX + 1)), time)).toEqual([])
     const many = Array.from({ length: PEERS_MAX + 1 }, (_, at) => of(`n${at}`, 1))
@@ -87,7 +87,7 @@ describe('peer book', () => {
     expect(calls.every(({ announcements }) => announcements.length <= ANNOUNCEMENTS_MAX)).toBe(true)
   })
 
-  it('tells everything again, to one peer after the other', () => {
+  it('periodically resends everything, to one peer at a time', () => {
     const book = new PeerBook(id('a'))
     book.step({ type: 'self', addresses }, time)
     for (const peer of ['b', 'c']) book.step({ type: 'up', peer: id(peer) }, time)
@@ -102,7 +102,7 @@ describe('peer book', () => {
     expect(book.nextDeadline()).toBeUndefined()
   })
 
-  it('starts from what was kept', () => {
+  it('starts from the persisted entries', () => {
     const book = new PeerBook(id('a'), [of('a', 9_000), of('b', 1)])
     expect(book.addressesOf(id('b'))).toEqual(of('b', 1).addresses)
     book.step({ type: 'self', addresses }, time)
@@ -111,7 +111,7 @@ describe('peer book', () => {
   })
 })
 
-it('all know all in the end, over any connected graph, though messages are lost', () => {
+it('all nodes converge on any connected graph, despite message loss', () => {
   const graph = fc
     .integer({ min: 2, max: 12 })
     .chain((size) =>

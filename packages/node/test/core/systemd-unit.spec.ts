@@ -10,14 +10,14 @@ const init = {
 }
 const unit = renderUnit(init)
 
-describe('unit of systemd', () => {
-  it('ends the daemon alone, and keeps what hosts of VMs need', () => {
+describe('the systemd unit', () => {
+  it('kills only the daemon, and preserves the runtime directory for VM hosts', () => {
     expect(unit).toMatch(/^KillMode=process$/m)
     expect(unit).toMatch(/^RuntimeDirectoryPreserve=yes$/m)
     expect(unit).toMatch(/^NoNewPrivileges=yes$/m)
   })
 
-  it('lets guests have their images, devices and processor time', () => {
+  it('gives guests access to their images, devices and CPU time', () => {
     // Images are built in the cache directory, because homes are hidden and the rest is read-only.
     expect(unit).toMatch(/^CacheDirectory=mycelium$/m)
     expect(unit).toMatch(/^Environment=XDG_CACHE_HOME=\/var\/cache$/m)
@@ -38,7 +38,7 @@ describe('unit of systemd', () => {
     expect(dropIn).toEqual(expect.arrayContaining([...lifted!, 'TasksMax=infinity']))
   })
 
-  it('hides homes and temporary folders of which the daemon needs nothing', () => {
+  it('hides home and temporary directories that the daemon does not need', () => {
     expect(unit).toMatch(/^ProtectHome=yes$/m)
     expect(unit).toMatch(/^PrivateTmp=yes$/m)
   })
@@ -57,21 +57,21 @@ describe('unit of systemd', () => {
     }
   })
 
-  it("runs as whose the node is, who does not get the folders of root's node", () => {
+  it("runs as the node's owner, without the directories of root's node", () => {
     const own = renderUnit({ ...init, uid: 1_000 })
     expect(own).toMatch(/^User=1000$/m)
     expect(own).not.toMatch(/^(State|Runtime)Directory=/m)
   })
 
-  it('leaves the packet sockets that addresses of the house need', () => {
+  it('allows the packet sockets that LAN addresses need', () => {
     expect(unit).not.toMatch(/RestrictAddressFamilies|CAP_NET_|CapabilityBoundingSet=[^~]/)
   })
 
-  it('leaves a dollar alone where systemd knows no variables', () => {
+  it('does not escape a dollar sign where systemd expands no variables', () => {
     expect(renderUnit({ ...init, dataFolder: '/srv/$1' })).toContain('ReadWritePaths="/srv/$1"\n')
   })
 
-  it('passes each word of the command as it is', () => {
+  it('quotes each word of the command so that it is passed unchanged', () => {
     expect(unit).toContain('ExecStart=/usr/bin/node "/opt/my \\"apps\\"/100%% $$HOME/bin.js" up\n')
   })
 })

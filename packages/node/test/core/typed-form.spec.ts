@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { calledAs, typedForm } from '../../src/core/typed-form.ts'
 import { createProgram } from '../../src/program.ts'
 
-describe('what calls the program', () => {
+describe('the invocation shown to the user', () => {
   const checkout = { npm_package_name: 'mycelium-workspace' }
   it.each([
     ['its name', {}, 'mycelium'],
@@ -19,7 +19,7 @@ describe('what calls the program', () => {
       { npm_command: 'exec', npm_lifecycle_event: 'npx', npm_config_package: 'file:/a b' },
       "npx --package 'file:/a b' mycelium",
     ],
-  ])('is %s', (_, environment, called) => {
+  ])('is detected for %s', (_, environment, called) => {
     expect(calledAs(environment)).toBe(called)
   })
 })
@@ -41,7 +41,7 @@ describe('commands in a text', () => {
     expect(typed(text)).toMatch(form)
   })
 
-  it('name the node where they must, and can', () => {
+  it('get --data-dir where it is needed and supported', () => {
     expect(typed('mycelium up, or mycelium demo', 'my node')).toBe(
       "npm run mycelium -- --data-dir 'my node' up, or npm run mycelium -- demo",
     )

@@ -4,12 +4,12 @@ import { devLines, upLines, type UpView } from '../../src/core/up-lines.ts'
 const typed = (text: string): string => text.replace('mycelium', 'myc')
 const member = (state: string, isSelf = false) => ({ isSelf, isAuthority: true, state })
 
-describe('a node that is up', () => {
+describe('the startup message of a node', () => {
   const linesOf = (...members: UpView['members']): readonly string[] => {
     return upLines({ networkName: 'garden', isReady: true, message: '', members }, typed)
   }
 
-  it('alone says so, and how another joins', () => {
+  it('says that the node is alone, and how to add another', () => {
     expect(linesOf(member('connected', true))).toEqual([
       'garden is up, on this machine only: it cannot tolerate a failure yet.',
       'in another terminal:',
@@ -19,7 +19,7 @@ describe('a node that is up', () => {
     ])
   })
 
-  it('among others says who is there', () => {
+  it('counts the connected nodes', () => {
     const others = [member('connected'), member('away'), member('degraded')]
     expect(linesOf(member('connected', true), ...others)[0]).toBe(
       'garden is up: 2 of 3 other nodes connected.',
@@ -29,19 +29,19 @@ describe('a node that is up', () => {
     )
   })
 
-  it('and does not serve yet says why', () => {
+  it('says why the node is not ready yet', () => {
     const view = { networkName: 'garden', isReady: false, message: 'no leader', members: [] }
     expect(upLines(view, typed)[0]).toBe('garden is not ready yet: no leader')
   })
 })
 
-describe('a dev network', () => {
+describe('the startup message of a dev network', () => {
   const parts = [
     { steps: [['mycelium vm create cache --image redis', 'a Redis server in a VM']] },
     { steps: [['mycelium kv put greeting hello', 'a key of the shared state']] },
   ] as const
 
-  it('says how it ends, and what can be done in it', () => {
+  it('says how to stop it, and suggests commands', () => {
     expect(devLines({ parts }, typed)).toEqual([
       'a dev network is up, on this machine only. Ctrl-C stops it and deletes its data.',
       'in another terminal:',
@@ -59,7 +59,7 @@ describe('a dev network', () => {
     ])
   })
 
-  it('has long commands without comments', () => {
+  it('omits the comments when the commands are long', () => {
     const named = (text: string): string => text.replace('mycelium', `mycelium ${'x'.repeat(60)}`)
     expect(devLines({ parts }, named).join()).not.toContain('#')
   })

@@ -16,11 +16,11 @@ it.each([
   [-599_100, '10 minutes behind'],
   [7_199_000, '2 hours ahead of'],
   [-20_000 * 86_400_000, '55 years behind'],
-])('%d ms are %s', (ms, words) => {
+])('formats %d ms as %s', (ms, words) => {
   expect(differenceOf(ms)).toBe(words)
 })
 
-it('speaks of the clock that differs from most', () => {
+it('names the clock that differs from the majority', () => {
   expect(said()).toBeUndefined()
   expect(said(CLOCK_OFF_MS_MIN - 1)).toBeUndefined()
   expect(said(0, CLOCK_OFF_MS_MIN)).toBe(
@@ -31,7 +31,7 @@ it('speaks of the clock that differs from most', () => {
   )
 })
 
-it('names a certificate that peers refuse as early', () => {
+it('warns of a certificate that peers refuse as not yet valid', () => {
   expect(certificateWarning({ notBefore: 120 }, 0)).toBeUndefined()
   expect(certificateWarning({ notBefore: 121 }, 0)?.message).toMatch(/valid in 2 minutes$/)
 })

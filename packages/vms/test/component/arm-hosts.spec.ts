@@ -68,7 +68,7 @@ async function whyUnfit(vm: VmDefinition, a: HostAbilities, b: HostAbilities) {
   return (await placementOf({ a, b }).candidates(vm)).map(({ unfit }) => unfit)
 }
 
-it('what an arm64 host tells arrives as it was', () => {
+it('the capabilities of an arm64 host survive encoding and decoding', () => {
   expect(abilitiesIn(detailsOf(BOTH_GICS))).toEqual(BOTH_GICS)
 })
 
@@ -84,7 +84,7 @@ describe('a new VM', () => {
     expect(decodeDefinition(encodeDefinition({ ...vm, version: 4 }))).toBeUndefined()
   })
 
-  it('names no GIC while a host or a gateway could not read that', async () => {
+  it('has no GIC version while a host or gateway is too old to read it', async () => {
     const withOldHost = placementOf({ a: GIC_3, b: RELEASED })
     const withOldGateway = placementOf({ a: GIC_3, b: GIC_3 }, [{ details: READS_4 }])
     for (const placement of [withOldHost, withOldGateway]) {
@@ -97,14 +97,14 @@ describe('a new VM', () => {
     [/has no GICv3/, GIC_2],
     [/its cores are of the kinds a55 and a76, and the VM runs on a76/, MIXED_CORES],
     [/other CPU registers \(260\) than the VM has \(250\)/, NEWER_KERNEL],
-  ])('avoids a host that differs, or is emulated and says: %s', async (why, b) => {
+  ])('avoids an incompatible host, or is emulated with the warning %s', async (why, b) => {
     const amongThree = await planNew(placementOf({ a: GIC_3, b, c: GIC_3 }))
     expect(amongThree).toMatchObject({ accelerator: 'kvm', hosts: ['a', 'c'] })
     const { version, accelerator, warnings } = await planNew(placementOf({ a: GIC_3, b }))
     expect([version, accelerator, warnings]).toEqual([2, 'tcg', [expect.stringMatching(why)]])
   })
 
-  it('that boots anew after a failure needs no equal kernels', async () => {
+  it('that reboots after a failure does not need matching host kernels', async () => {
     const vm = await planNew(placementOf({ a: GIC_3, b: NEWER_KERNEL }), { survive: 'disk' })
     expect(vm).toMatchObject({ accelerator: 'kvm', hosts: ['a', 'b'] })
   })
@@ -118,7 +118,7 @@ describe('a new VM', () => {
   })
 })
 
-describe('a VM that exists', () => {
+describe('an existing VM', () => {
   const boot = async (vm: VmDefinition, hosts: Record<string, HostAbilities>) => {
     const vms = { placement: placementOf(hosts) } as VmManager
     return { ...vm, ...(await planBoot(vms, vm)) }
@@ -131,18 +131,18 @@ describe('a VM that exists', () => {
     expect(await boot(vm, { a: GIC_3, b: NEWER_KERNEL })).toEqual(vm)
   })
 
-  it('of version 5 is not given to a released host', async () => {
+  it('of version 5 is not placed on a host that runs an older release', async () => {
     const vm = await planNew(placementOf({ a: GIC_3 }))
     expect((await whyUnfit(vm, GIC_3, RELEASED))[1]).toMatch(/update its mycelium/)
   })
 
-  it('without a GIC version stays so, and needs hosts whose QEMU chooses alike', async () => {
+  it('without a GIC version gets none, and needs hosts with the same QEMU default', async () => {
     const vm = await planNew(placementOf({ a: RELEASED, b: RELEASED }))
     expect(await boot(vm, { a: GIC_3, b: GIC_3 })).toEqual(vm)
     expect((await whyUnfit(vm, GIC_3, BOTH_GICS))[1]).toMatch(/GICv2, and the VM has a GICv3/)
   })
 
-  it('leaves version 5 when it boots emulated', async () => {
+  it('drops to version 4 when it boots emulated', async () => {
     const vm = await planNew(placementOf({ a: GIC_3, b: GIC_3 }), { belongsTo: 'someone' })
     const booted = await boot(vm, { a: GIC_3, b: EMULATING })
     expect(decodeDefinition(encodeDefinition(booted))).toMatchObject({

@@ -85,7 +85,7 @@ const read = async (
   return await console.read({ vm, after, waitMs: after === undefined ? 0 : 5_000 })
 }
 
-it('every node tells what the guest prints, at once, and nothing twice', async () => {
+it('every node returns guest output promptly and without duplicates', async () => {
   await guests.get(a)?.print('one')
   for (const node of NODES) expect(await read(node)).toMatchObject({ lines: ['one'], node: a })
   const { next } = await read(c)
@@ -94,7 +94,7 @@ it('every node tells what the guest prints, at once, and nothing twice', async (
   for (const part of await Promise.all(following)) expect(part.lines).toEqual(['two'])
 })
 
-it('who reads on goes on with the node that has taken over', async () => {
+it('a reader continues on the node that has taken over', async () => {
   await guests.get(a)?.print('one')
   const { next } = await read(c)
   const silent = read(c, next)
@@ -109,14 +109,14 @@ it('who reads on goes on with the node that has taken over', async () => {
   expect(await read(c, next)).toMatchObject({ lines: ['two'], node: b })
 })
 
-it('a host that ends lets go who waits', async () => {
+it('a pending read returns when the host exits', async () => {
   const { next } = await read(a)
   const waiting = read(a, next)
   await guests.get(a)?.end()
   expect(await waiting).toMatchObject({ lines: [], next })
 })
 
-it('a guest that has ended left its last lines, for who has not read on until then', async () => {
+it('a new reader gets the last lines of a guest that has exited', async () => {
   const { next } = await read(c)
   runOn(undefined)
   record = { state: 'stopped', inSync: [], lastLines: ['bye'] }
@@ -125,7 +125,7 @@ it('a guest that has ended left its last lines, for who has not read on until th
   for (const after of [next, end]) expect(await read(c, after)).toMatchObject({ lines: [] })
 })
 
-it('who wants an answer now hears that nobody can give it', async () => {
+it('a read without a cursor fails if no node can serve it', async () => {
   runOn(undefined)
   await expect(read(c)).rejects.toMatchObject({ message: 'no node runs db' })
   runOn(c)

@@ -8,7 +8,7 @@ import {
 import { planSurvival } from '../../src/component/volume/plan-survival.ts'
 import { someVm } from '../some-vm.ts'
 
-it('a VM of the first version has what its host has, and stays down', () => {
+it('a version 1 VM has no hardware description, and defaults to no restart', () => {
   const old = {
     ...{ version: 1, name: 'db', id: '0123456789abcdef', memoryMebibytes: 256 },
     ...{ image: { name: 'redis', digest: 'd'.repeat(64) }, accelerator: 'tcg', backups: 1 },
@@ -20,7 +20,7 @@ it('a VM of the first version has what its host has, and stays down', () => {
   expect(read?.hardware).toBeUndefined()
 })
 
-it('a VM of the second version says what its guest finds; of the first one it cannot', () => {
+it('a version 2 VM must describe its hardware, and a version 1 VM must not', () => {
   const read = (changes: object) => decodeDefinition(encodeDefinition({ ...someVm(), ...changes }))
   expect(read({ cpus: 4, restart: 'always' })).toEqual(someVm({ cpus: 4, restart: 'always' }))
   expect(read({ version: 1 })).toBeUndefined()
@@ -29,7 +29,7 @@ it('a VM of the second version says what its guest finds; of the first one it ca
   expect(read({ hardware: option })).toBeUndefined()
 })
 
-it('a VM whose guest has ended stays so, unless it always runs', () => {
+it('a VM whose guest has exited stays stopped, unless restart is always', () => {
   for (const restart of ['no', 'on-failure'] as const) {
     expect(afterEnd(someVm({ restart }), 7n)).toEqual(someVm({ restart, isStopped: true }))
   }
@@ -37,18 +37,18 @@ it('a VM whose guest has ended stays so, unless it always runs', () => {
   expect(afterEnd(someVm({ restart: 'always' }), 7n)).toEqual(someVm(again))
 })
 
-it('an address of hardware follows from the IPv4 address, and is locally administered', () => {
+it('the MAC address is derived from the IPv4 address, and is locally administered', () => {
   const mac = macOf('10.77.0.255')
   expect(mac).toBe('52:54:0a:4d:00:ff')
   // The address is locally administered and unicast.
   expect(Number.parseInt(mac, 16) & 0b11).toBe(0b10)
 })
 
-it.each(['', '{', '{}', '\xff', 'null'])('%j is no definition', (text) => {
+it.each(['', '{', '{}', '\xff', 'null'])('%j is not a valid definition', (text) => {
   expect(decodeDefinition(Buffer.from(text, 'latin1'))).toBeUndefined()
 })
 
-it('a VM on a volume has a version that earlier daemons leave alone', () => {
+it('a VM on a volume has version 3, so that older daemons ignore it', () => {
   const planned = planSurvival({ image: 'db', survive: 'disk', unprotected: 'continue' }, 4_097)
   expect(planned).toMatchObject({ version: 3, isStopped: true, volume: { stage: 'planned' } })
   expect(decodeDefinition(encodeDefinition(someVm(planned)))).toEqual(someVm(planned))

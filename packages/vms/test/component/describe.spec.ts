@@ -24,7 +24,7 @@ test.each([
   expect(shown).toMatchObject({ state: 'running', unprotected, protectedBy, message })
 })
 
-test('a backup whose machine is off is not said to be filled', () => {
+test('a standby on an unreachable machine is not reported as syncing', () => {
   const messageWith = (...reached: NodeId[]): string => {
     const hosts = reached.map((node) => ({ node, vms: 0, rivals: 0, isGateway: false, cores: 2 }))
     const vm = { ...db, unprotected: 'continue' as const, hosts: [a, b] }
@@ -35,7 +35,7 @@ test('a backup whose machine is off is not said to be filled', () => {
   expect(messageWith(a, b)).toBe('unprotected: its standby is syncing')
 })
 
-test('a host that does not start is named with why, for as long as it is missed', () => {
+test("a host's start failure is reported for as long as that host is not in sync", () => {
   const candidates = [b, c].map((node) => {
     return { node, vms: 0, rivals: 0, isGateway: false, cores: 2, failure: 'no room' }
   })
@@ -50,7 +50,7 @@ test('a host that does not start is named with why, for as long as it is missed'
   expect(messageWith([b])).toBe('protected')
 })
 
-test('what node would help is told, whatever waits for it, and why others cannot', () => {
+test('describes the node that is needed, and why the existing nodes are unsuitable', () => {
   const now = runs({ state: 'running', inSync: [], isWaiting: true })
   const candidate = { vms: 0, rivals: 0, isGateway: false, cores: 2 }
   const candidates = [
@@ -80,7 +80,7 @@ test('what node would help is told, whatever waits for it, and why others cannot
 test.each([
   [2, 'replicated, but lost if the only voter fails: add a witness or a third node'],
   [3, 'protected'],
-])('of %i nodes that keep the state one may go', (voterCount, message) => {
+])('with %i voters, reports whether a failure is tolerated', (voterCount, message) => {
   const now = runs({ state: 'running', inSync: [b] })
   expect(describeVm({ voterCount, gateway: undefined }, db, now, [])).toMatchObject({
     state: 'running',
@@ -91,7 +91,7 @@ test.each([
 test.each([
   [[a, b], 'protected'],
   [[b], 'replicated, but not every failure is tolerated now: status says why'],
-])('of two with a place %j may go', (mayDie, message) => {
+])('with two nodes and a witness, reports protection if %j may fail', (mayDie, message) => {
   const now = runs({ state: 'running', inSync: [b] })
   const voters = { voterCount: 2, gateway: undefined, pair: { mayDie } }
   expect(describeVm(voters, db, now, []).message).toBe(message)
@@ -104,7 +104,7 @@ test.each([
     ': /x ended badly; the first line of /x ends with ...',
   ],
   [['login:'], ''],
-])('why a guest has ended by itself: %j', (lastLines, why) => {
+])('reports why a guest exited, from its last lines %j', (lastLines, why) => {
   const record = { state: 'stopped', inSync: [], lastLines } as const
   const now = { view: { name: 'db', version: 3n, epoch: 1n, record: new Uint8Array(1) }, record }
   const vm = { ...db, isStopped: true }
@@ -112,7 +112,7 @@ test.each([
   expect(message).toBe(`ended by itself${why}`)
 })
 
-test('one that is stopped is on no node, though its lease may not be free yet', () => {
+test('a stopped VM shows no node, even if its lease is still held', () => {
   const shown = describeVm(
     { voterCount: 3, gateway: undefined },
     { ...db, isStopped: true },
@@ -127,7 +127,7 @@ test.each([
   [[b], 'in-sync', 'its disk is protected'],
   [[b], 'joining', 'unprotected: its standby is syncing'],
   [[], 'in-sync', 'unprotected: its standby is syncing'],
-] as const)('on a volume, with standbys %j and another copy %s', (inSync, state, message) => {
+] as const)('on a volume, with standbys %j and another replica %s', (inSync, state, message) => {
   const volume = { bytes: 2 ** 20, isEncrypted: false, stage: 'written' } as const
   const vm = someVm({ version: 3, survive: 'disk', volume })
   const own = { node: a, state: 'in-sync', isReached: true, isLeaving: false } as const
@@ -143,7 +143,7 @@ test.each([
 test.each([
   [[b], []],
   [[b, c], [b]],
-])('on a volume with copies only on %j, the last copy is no backup', (nodes, protectedBy) => {
+])('with replicas only on %j, protection needs a second replica', (nodes, protectedBy) => {
   const volume = { bytes: 2 ** 20, isEncrypted: false, stage: 'written' } as const
   const vm = someVm({ version: 3, survive: 'disk', volume })
   const well = { state: 'in-sync', isReached: true, isLeaving: false } as const

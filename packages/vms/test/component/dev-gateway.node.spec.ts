@@ -4,7 +4,7 @@ import { takeDevGateway } from '../../src/component/dev-gateway.ts'
 /** This subnet is far enough from the default that no other test uses it. */
 const ADDRESS = '10.120.0.1/24'
 
-it('a dev network gets the network that it had, unless another has it now', async () => {
+it('a dev network gets its previous subnet, unless another one is using it', async () => {
   await using first = await takeDevGateway(ADDRESS)
   expect(first.address).toBe(ADDRESS)
   await using second = await takeDevGateway(ADDRESS)

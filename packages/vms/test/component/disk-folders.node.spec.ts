@@ -25,13 +25,13 @@ async function sweep(hours: number, ...wanted: readonly string[]): Promise<reado
   return (await readdir(home)).toSorted()
 }
 
-it('the disk of a VM that is defined no more is removed a day later', async () => {
+it('the disk of a deleted VM is removed a day later', async () => {
   expect(await sweep(0, DB)).toEqual([DB, OLD])
   expect(await sweep(23, DB)).toEqual([DB, OLD])
   expect(await sweep(24, DB)).toEqual([DB])
 })
 
-it('a disk that is wanted again within the day has another day from then on', async () => {
+it('the one-day grace period restarts if the disk is needed again', async () => {
   await sweep(0, DB)
   await sweep(23, DB, OLD)
   expect(await sweep(25, DB)).toEqual([DB, OLD])
@@ -39,7 +39,7 @@ it('a disk that is wanted again within the day has another day from then on', as
   expect(await sweep(49, DB)).toEqual([DB])
 })
 
-it('a folder that is not there yet is made', async () => {
+it('a missing directory is created', async () => {
   const folder = join(home, 'disks')
   await sweepDisks(folder, new Set(), 0)
   expect(await readdir(folder)).toEqual([])

@@ -16,7 +16,7 @@ function make() {
   return { clock, refusals, told }
 }
 
-it('others hear why a guest was refused, and of no other', () => {
+it('other nodes learn why a guest was refused, for that guest only', () => {
   const { refusals, told } = make()
   expect(refusalIn(told(), vm)).toBeUndefined()
   refusals.add(vm, WHY)
@@ -26,7 +26,7 @@ it('others hear why a guest was refused, and of no other', () => {
   expect(refusalIn(undefined, vm)).toBeUndefined()
 })
 
-it('it is tried again after an hour, or with another QEMU', async () => {
+it('a refused guest is retried after an hour, or when the list is cleared', async () => {
   const { clock, refusals, told } = make()
   refusals.add(vm, WHY)
   refusals.clear()
@@ -36,7 +36,7 @@ it('it is tried again after an hour, or with another QEMU', async () => {
   expect([refusals.has(vm), refusalIn(told(), vm)]).toEqual([false, undefined])
 })
 
-it('long reasons and many guests take little room', () => {
+it('the length of reasons and the number of guests are bounded', () => {
   const { refusals, told } = make()
   for (let at = 0; at < 100; at++) refusals.add({ ...vm, id: `${at}` }, 'x'.repeat(10_000))
   expect(

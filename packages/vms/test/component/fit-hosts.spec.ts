@@ -23,7 +23,7 @@ function host(node: string, abilities?: HostAbilities, rest: Partial<KnownHost> 
 const wishes = { architecture: 'x86_64', cpus: 1 } as const
 const request = { hosts: [], backups: 1, memoryMebibytes: 256, lost: new Set<NodeId>() }
 
-describe('a VM that boots anew', () => {
+describe('a VM that reboots', () => {
   /** Plans a new boot of a VM that was created when `a` was the only machine. */
   const plan = (first: HostAbilities, hosts: readonly KnownHost[]) => {
     const made = planPlatform([host('a', first)], wishes, request)
@@ -33,11 +33,11 @@ describe('a VM that boots anew', () => {
     return [found?.platform.accelerator, found?.hosts.join('')]
   }
 
-  it('finds what it had, where nothing else protects it better', () => {
+  it('keeps its platform, unless another one protects it better', () => {
     expect(plan(X86, [host('a', INTEL), host('b', INTEL)])).toEqual(['tcg', 'ab'])
   })
 
-  it('keeps its CPU when its hosts offer more features by now', () => {
+  it('keeps its CPU features when its hosts have gained more', () => {
     const before = planPlatform([host('a', INTEL)], wishes, request)?.platform
     const updated = { ...X86, kvm: { maker: 'GenuineIntel', features: ['avx', 'pcid'] } }
     const again = planPlatform(
@@ -48,20 +48,20 @@ describe('a VM that boots anew', () => {
     expect(again?.platform.hardware.cpuFeatures).toEqual(['avx'])
   })
 
-  it('finds what a machine that came later can give it too', () => {
+  it('switches to a platform that a newly added machine also supports', () => {
     const older = { ...X86, kvm: { maker: 'GenuineIntel', features: [] } }
     expect(plan(INTEL, [host('a', INTEL), host('b', older)])).toEqual(['kvm', 'ab'])
     expect(plan(INTEL, [host('a', INTEL), host('b', AMD)])).toEqual(['tcg', 'ab'])
   })
 
-  it('stays with its disk when that is in another machine', () => {
+  it("stays with its disk when the host's hardware has changed", () => {
     expect(plan(INTEL, [host('a', AMD)])).toEqual(['kvm', 'a'])
     expect(plan(INTEL, [host('a', X86), host('b', INTEL), host('c', INTEL)])).toEqual(['tcg', 'ab'])
   })
 })
 
 describe('a new VM', () => {
-  it('runs by KVM where as many share it as are wanted, else it is emulated', () => {
+  it('uses KVM if enough hosts are compatible, and emulation otherwise', () => {
     const plan = (hosts: readonly KnownHost[], backups = 1) => {
       const found = planPlatform(hosts, wishes, { ...request, backups })
       return [found?.platform.accelerator, found?.hosts.join('')]
@@ -73,7 +73,7 @@ describe('a new VM', () => {
     expect(plan([host('b', INTEL)])).toEqual(['kvm', 'b'])
   })
 
-  it('runs by what is asked for, whoever can hold it then', () => {
+  it('uses the requested accelerator, even if fewer hosts support it', () => {
     const hosts = [host('a', AMD), host('b', X86)]
     const plan = (accelerator: 'kvm' | 'tcg') =>
       planPlatform(hosts, { ...wishes, accelerator }, request)
@@ -84,7 +84,7 @@ describe('a new VM', () => {
     )
   })
 
-  it('is on no machine that cannot go on with it, and each says why', () => {
+  it('is not placed on incompatible machines, and each has a reason', () => {
     const hosts = [host('a', X86), host('b', ARM), host('c'), host('d', X86, { cores: 1 })]
     const plan = planPlatform(hosts, { ...wishes, cpus: 2 }, request)
     expect(plan?.hosts).toEqual(['a'])
@@ -98,16 +98,16 @@ describe('a new VM', () => {
   })
 })
 
-describe('a VM of the first version', () => {
+describe('a version 1 VM', () => {
   const old = { version: 1, accelerator: 'kvm', cpus: 1 } as const
 
-  it('goes on where its active could, and where nobody tells', () => {
+  it('fits hosts that match its active host, and hosts of unknown capabilities', () => {
     const hosts = [host('a', INTEL), host('b', AMD), host('c', ARM), host('d'), host('e', INTEL)]
     const fit = judgeHosts(hosts, old, 'a' as NodeId).filter(({ unfit }) => unfit === undefined)
     expect(fit.map(({ node }) => node)).toEqual(['a', 'd', 'e'])
   })
 
-  it('may be told what it finds when all its hosts can give that', () => {
+  it('can get a hardware description if all its hosts support it', () => {
     const vm = someVm({ accelerator: 'tcg' })
     const platform = sharedPlatform([host('a', X86), host('b', INTEL)], vm)
     expect(platform).toMatchObject({ accelerator: 'tcg', hardware: { architecture: 'x86_64' } })
@@ -119,7 +119,7 @@ describe('a VM of the first version', () => {
   })
 })
 
-it('what a machine can give guests is told to others as text; others tell nothing', () => {
+it('host capabilities round-trip as text, and incomplete details yield none', () => {
   for (const abilities of [X86, ARM, INTEL])
     expect(abilitiesIn(detailsOf(abilities))).toEqual(abilities)
   const { definitions: _, ...unread } = detailsOf(X86)

@@ -2,7 +2,7 @@ import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
 import { hostCandidates } from '../../src/component/host-candidates.ts'
 
-it('candidates have the memory that the VMs of others leave, if they tell how much', () => {
+it("a candidate's free memory is its reported memory less what other VMs use", () => {
   const [here, near, silent] = ['here', 'near', 'silent'] as NodeId[] as [NodeId, NodeId, NodeId]
   const memory = new Map([
     [here, 4_096.5 * 2 ** 20],

@@ -4,7 +4,7 @@ import { createHostLeases } from '../../src/component/host-channels.ts'
 import { controlPurpose, leasesPurpose } from '../../src/component/purposes.ts'
 import { MemoryNetwork } from '../memory-network.ts'
 
-it('a remote host gets leases under the name of its node, and nothing else', async () => {
+it("a remote host gets leases under its node's name, and no control channel", async () => {
   const [self, other] = ['a', 'b'] as [NodeId, NodeId]
   const network = new MemoryNetwork()
   const served: NodeId[] = []

@@ -13,7 +13,7 @@ it.each([
   ['memory', { disk: blank }],
   ['disk', { survive: 'disk' }],
   ['restart', { survive: 'disk', scratch: blank }],
-] as const)('with %s a system disk is copied to no other disk', (kind, wanted) => {
+] as const)('with %s, a system disk is not copied to another disk', (kind, wanted) => {
   const wishes = { image: 'x', survive: kind, systemDisk: true, unprotected: 'continue' } as const
   const vm = someVm({ ...planSurvival(wishes, 4_096), version: 4, hasSystemDisk: true })
   expect(decodeDefinition(encodeDefinition(vm))).toEqual(vm)
@@ -25,7 +25,7 @@ it.each([
 })
 
 it.each<Record<string, string>>([{ a: 'x'.repeat(2_048) }, { 'a b': '' }])(
-  'boot files must fit (%#)',
+  'oversized or invalid boot files are refused (%#)',
   (bootFiles) => {
     expect(() => checkKernelArguments(someVm({ bootFiles }), image)).toThrow('its boot files')
   },

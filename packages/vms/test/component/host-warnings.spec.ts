@@ -34,18 +34,18 @@ it('a fallback to emulation names the hosts without KVM, with reason and remedy'
   ])
 })
 
-it('hosts that all have KVM and cannot share a guest are named too', () => {
+it('hosts that all have KVM but are incompatible are named too', () => {
   expect(warningsOn({ a: INTEL, b: AMD })).toEqual([
     expect.stringMatching(/With KVM b could not take it over: its CPU is from AMD.* To do: /),
   ])
 })
 
-it('neither KVM nor emulation that was asked for is a warning', () => {
+it('there is no warning for KVM, or for emulation that was requested', () => {
   expect(warningsOn({ a: INTEL }, { accelerator: 'kvm' })).toBeUndefined()
   expect(warningsOn({ a: CLOSED }, { keepsAccelerator: true })).toBeUndefined()
 })
 
-it('a long reason is cut to what the registry carries', () => {
+it("a long reason is truncated to the registry's limit", () => {
   const details = detailsOf({ ...X86, emulation: { reason: 'x'.repeat(513), fix: 'open it' } })
   expect(abilitiesIn(details)?.emulation?.reason).toHaveLength(512)
 })
@@ -55,7 +55,7 @@ const hashing = (hashMsPerGibibyte: number): HostAbilities => ({
   tracking: { tier: 'hash', hashMsPerGibibyte },
 })
 
-it("hosts that hash are named with the pause for this guest's memory on the slowest", () => {
+it("hosts that use hashing are named, with this guest's pause on the slowest one", () => {
   const hosts = { a: { ...INTEL, tracking: { tier: 'log' } }, b: hashing(80), c: hashing(200) }
   const vm = { accelerator: 'kvm', memoryMebibytes: 2_048 } as const
   expect(warningsOn(hosts, vm)).toEqual([

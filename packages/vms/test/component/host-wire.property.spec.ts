@@ -160,7 +160,7 @@ describe.each([
       expect(decode(encodeControl(message))).toEqual(message)
     }
 
-    it('arrives as it was', () => {
+    it('survives encoding and decoding', () => {
       fc.assert(
         fc.property(messages, (message) => {
           expect(decode(encodeControl(message))).toEqual(message)
@@ -168,7 +168,7 @@ describe.each([
       )
     })
 
-    it('may have fields that are not known here', () => {
+    it('may have unknown fields, which are dropped', () => {
       fc.assert(
         fc.property(messages, fc.jsonValue(), (message, more) => {
           const inner = Object.entries(message).map(([key, value]: [string, unknown]) => {
@@ -181,7 +181,7 @@ describe.each([
       )
     })
 
-    it('that is damaged is another one, or none', () => {
+    it('that is damaged decodes to a valid message or is rejected', () => {
       fc.assert(
         fc.property(messages, fc.nat(), fc.jsonValue(), (message, at, by) => {
           check(altered(message, { at, by }))

@@ -12,7 +12,7 @@ import {
 
 const QUESTION = [0, 1, 254, 255]
 
-it('bytes arrive as they were, whatever kind of array holds them', () => {
+it('bytes round-trip from both a Uint8Array and a Buffer', () => {
   for (const question of [Uint8Array.from(QUESTION), Buffer.from(QUESTION)]) {
     const ask = { type: 'ask', id: 1, of: 'vm', to: 'a' as NodeId, question } as const
     expect(decodeFromHost(encodeControl(ask))).toEqual({
@@ -39,7 +39,7 @@ const vectors = readFileSync(new URL('../vectors/host-control-1.jsonl', import.m
 
 // Host processes outlive updates of their daemon, so versions mix. If a change fails this test, the
 // channel's purpose needs a new version number, and the daemon must support both.
-it.each(vectors)('$message.type of a $by of the first version is understood', (vector) => {
+it.each(vectors)('$message.type from a version 1 $by is decoded', (vector) => {
   const { by, message } = vector
   const decode = by === 'host' ? decodeFromHost : decodeToHost
   const bytesOf = (value: object): Uint8Array => Buffer.from(JSON.stringify(value))
@@ -49,7 +49,7 @@ it.each(vectors)('$message.type of a $by of the first version is understood', (v
   expect(decode(bytesOf({ ...message, more: [1] }))).toEqual(decoded)
 })
 
-it('a purpose tells the VM and what the channel is for', () => {
+it("a channel's purpose encodes the VM name and the kind of channel", () => {
   expect(
     [controlPurpose, leasesPurpose, leaseReleasePurpose].map((of) => partsOf(of('db-1'))),
   ).toEqual([

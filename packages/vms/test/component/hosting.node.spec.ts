@@ -45,7 +45,7 @@ exec ${binary} "$@"
   return { hosting, device, logged, triesAfter }
 }
 
-it('a host without KVM says why and what to do, in its status and to other nodes', async () => {
+it('a host without KVM reports reason and remedy, in its status and to other nodes', async () => {
   const { hosting, device } = await startHost()
   const reason = `${device} does not exist: no hardware virtualisation here`
   const fix = expect.stringMatching(/^enable virtualisation/) as string
@@ -70,7 +70,7 @@ it('KVM is probed when its device appears or changes, and again after a failure'
   expect(logged.filter((line) => line === 'VMs are hosted here')).toHaveLength(2)
 })
 
-it('a host tells its best tier', async () => {
+it('a host advertises its best tier', async () => {
   const { hosting } = await startHost()
   const guests = { qemu: await probeQemu(), guest: await prepareGuestImage() }
   const { works } = await probeTiers({ guests })

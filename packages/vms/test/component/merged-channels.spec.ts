@@ -5,7 +5,7 @@ import { MemoryNetwork } from '../memory-network.ts'
 
 const [SELF, A, B] = ['self', 'a', 'b'] as NodeId[] as [NodeId, NodeId, NodeId]
 
-it('channels come from all providers, until the signal', async () => {
+it('accepts channels from all providers until the signal aborts', async () => {
   const [near, far] = [new MemoryNetwork(), new MemoryNetwork()]
   const merged = new MergedChannels([near.provider(SELF), far.provider(SELF)])
   const end = new AbortController()

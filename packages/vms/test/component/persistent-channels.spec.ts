@@ -52,8 +52,8 @@ async function setNodes(...nodes: NodeId[]): Promise<void> {
   await clock.advance(0)
 }
 
-describe('standing channels', () => {
-  it('are one to each node, as long as it is wanted', async () => {
+describe('persistent channels', () => {
+  it('are kept open, one per node, while that node is listed', async () => {
     await setNodes(A, B)
     await setNodes(B, A)
     expect([servedNodes(), network.opened.length]).toEqual(['a,b', 2])
@@ -68,7 +68,7 @@ describe('standing channels', () => {
     ['lost', () => network.lastTo(A).lose()],
     ['closed by the peer', async () => await network.lastTo(A).acceptor.close()],
     ['aborted by the peer', () => network.lastTo(A).acceptor.abort(new Error('enough'))],
-  ])('are opened again when they were %s', async (_, end) => {
+  ])('are reopened after they were %s', async (_, end) => {
     await setNodes(A)
     await end()
     await clock.advance(0)
@@ -77,7 +77,7 @@ describe('standing channels', () => {
     expect([servedNodes(), network.opened.length]).toEqual(['a', 2])
   })
 
-  it('end with what uses them, and are opened again', async () => {
+  it('are closed when their handler fails, and reopened', async () => {
     const usual = serve
     serve = async () => await Promise.reject(new Error('what a message'))
     await setNodes(A)
@@ -87,7 +87,7 @@ describe('standing channels', () => {
     expect(servedNodes()).toBe('a')
   })
 
-  it('are tried until the node is reached', async () => {
+  it('are retried until the node is reachable', async () => {
     network.away.add(A)
     await setNodes(A)
     await clock.advance(10 * LONG_MS)
@@ -97,7 +97,7 @@ describe('standing channels', () => {
     expect(servedNodes()).toBe('a')
   })
 
-  it('leave nothing behind', async () => {
+  it('leave no channel or timer behind when disposed', async () => {
     network.away.add(B)
     await setNodes(A, B)
     await channels[Symbol.asyncDispose]()

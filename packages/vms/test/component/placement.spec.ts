@@ -51,7 +51,7 @@ async function planNew(ranks: Record<string, Standing['rank']>, backups: number)
   return await vmPlan(nodesOf(ranks), input, {})
 }
 
-it('a new VM goes to the trusted, then the unproven, and says why not to the barred', async () => {
+it('a new VM prefers trusted to unproven nodes, and reports barred ones as unusable', async () => {
   const unable = [{ node: 'a', why: 'it is barred: see mycelium trust a' }]
   const rest = { lacks: [], unable, warnings: [expect.stringMatching(/^the guest is emulated/)] }
   expect(await planNew(RANKS, 0)).toEqual({ hosts: ['c'], ...rest })
@@ -61,13 +61,13 @@ it('a new VM goes to the trusted, then the unproven, and says why not to the bar
   ])
 })
 
-it('so does one that boots anew, or has lost its hosts', async () => {
+it('the same order applies to a VM that reboots or has lost its hosts', async () => {
   const [vms, vm] = [nodesOf(RANKS, x86), someVm({ hosts: ['x', 'y'] as NodeId[] })]
   expect(await planBoot(vms, vm)).toMatchObject({ hosts: ['c', 'b'] })
   expect(await vms.placement.plan(vm, new Set(vm.hosts))).toEqual(['c', 'b'])
 })
 
-it('a barred node keeps what it has, and no VM is moved to it', async () => {
+it('a barred node keeps its VMs, but no VM can migrate to it', async () => {
   const vms = nodesOf(RANKS, x86)
   expect(await vms.placement.plan(someVm())).toEqual(['a', 'b'])
   await expect(vmMigrate(vms, { name: 'db', to: 'a' }, {})).rejects.toThrow(
@@ -75,7 +75,7 @@ it('a barred node keeps what it has, and no VM is moved to it', async () => {
   )
 })
 
-it('a plan tells what hashing would cost the guest, whatever it is to survive', async () => {
+it('a plan reports the pause that hashing would cause, in either survive mode', async () => {
   const vms = nodesOf(RANKS, { ...own, tracking: { tier: 'hash', hashMsPerGibibyte: 100 } })
   const wish = {
     name: 'db',

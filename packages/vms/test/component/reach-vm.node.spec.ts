@@ -10,20 +10,20 @@ async function endpointOf(serve: (socket: Socket) => void): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-it('a server answers, with passt before it and without', async () => {
+it('a listening server is reachable, with or without passt in front', async () => {
   const endpoint = await endpointOf((socket) => socket.on('end', () => socket.end()).resume())
   expect([await takesConnections(endpoint, false), await takesConnections(endpoint, true)]).toEqual(
     [true, true],
   )
 })
 
-it('passt alone is no answer', async () => {
+it('passt without a server behind it counts as unreachable', async () => {
   const refused = await endpointOf((socket) => socket.resetAndDestroy())
   const unanswered = await endpointOf((socket) => onTestFinished(() => void socket.destroy()))
   const tries = [refused, unanswered].map((endpoint) => takesConnections(endpoint, true))
   expect(await Promise.all(tries)).toEqual([false, false])
 })
 
-it('nobody there is no answer', async () => {
+it('a closed port counts as unreachable', async () => {
   expect(await takesConnections('127.0.0.1:1', false)).toBe(false)
 })

@@ -3,7 +3,7 @@ import { type AddressInfo, connect, createServer } from 'node:net'
 import { expect, it, vi } from 'vitest'
 import { takeMessages } from '../../src/component/short-messages.ts'
 
-it('one message comes with each connection, up to its bound', async () => {
+it('each connection delivers one message, up to the size limit', async () => {
   const server = createServer()
   const taken: number[] = []
   const sockets = takeMessages(server, ({ length }) => taken.push(length))

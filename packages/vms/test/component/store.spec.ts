@@ -57,8 +57,8 @@ async function put(name: string, value: Uint8Array): Promise<void> {
   await clock.advance(0)
 }
 
-describe('definitions of VMs', () => {
-  it('are known everywhere, in the order of their names', async () => {
+describe('VM definitions', () => {
+  it('are visible on every node, sorted by name', async () => {
     expect([here.isWhole, here.all]).toEqual([true, []])
     await here.create(db)
     await there.create({ ...db, name: 'cache' })
@@ -72,7 +72,7 @@ describe('definitions of VMs', () => {
     expect([here.get('db'), here.all.length]).toEqual([undefined, 1])
   })
 
-  it('tell whoever waits for a move why it does not happen', async () => {
+  it('report to a waiting caller why a migration was refused', async () => {
     const ended = new AbortController()
     await here.create({ ...db, move: { to: 'b' as NodeId, epoch: '1', attempt: 'two' } })
     await clock.advance(0)
@@ -87,7 +87,7 @@ describe('definitions of VMs', () => {
     await expect(never).rejects.toThrow('nobody waits')
   })
 
-  it('are created once, and changed only where they are', async () => {
+  it('are created only once, and can be changed only if they exist', async () => {
     const created = await Promise.allSettled([here.create(db), there.create(db)])
     expect(created.map(({ status }) => status).toSorted()).toEqual(['fulfilled', 'rejected'])
     await expect(there.create(db)).rejects.toMatchObject({ code: 'ERR_NODE_CONFLICT' })
@@ -95,7 +95,7 @@ describe('definitions of VMs', () => {
     await expect(here.change('cache', (before) => before)).rejects.toMatchObject(usage)
   })
 
-  it('have an address that no other has, until they are deleted', async () => {
+  it('reserve their address until they are deleted', async () => {
     const network = { mac: '52:54:0a:4d:00:02', address: '10.77.0.2/24' }
     const cache = { ...db, name: 'cache', network }
     const created = [here.create({ ...db, network }), there.create(cache)]
@@ -108,7 +108,7 @@ describe('definitions of VMs', () => {
     expect(await here.find('cache')).toEqual(cache)
   })
 
-  it('stay where they must not be deleted as they are', async () => {
+  it('are kept if the check before deletion throws', async () => {
     await here.create(db)
     const refuse = ({ isStopped }: VmDefinition): void => {
       if (!isStopped) throw new Error('it runs')
@@ -117,7 +117,7 @@ describe('definitions of VMs', () => {
     expect(await here.find('db')).toEqual(db)
   })
 
-  it('are changed by two at once, and neither undoes what the other did', async () => {
+  it('keep both of two concurrent changes', async () => {
     await here.create(db)
     await Promise.all([
       here.change('db', (before) => ({ ...before, backups: 3 })),
@@ -128,7 +128,7 @@ describe('definitions of VMs', () => {
     expect(await there.change('db', () => undefined)).toEqual(both)
   })
 
-  it('have times that never go back, whatever clock their writer has', async () => {
+  it("have monotonic timestamps, even if a writer's clock is behind", async () => {
     await here.create(db)
     const slow = definitionsOf(1, other, createVirtualClock({ startUnixMs: 1 }))
     await slow.change('db', (before) => ({ ...before, backups: 2 }))
@@ -138,7 +138,7 @@ describe('definitions of VMs', () => {
   })
 })
 
-describe('what is no definition', () => {
+describe('an invalid definition record', () => {
   const record = (content: Uint8Array, place = { network, key: `${VMS_PREFIX}db` }): Uint8Array =>
     signRecord(other, place, { at: 1, content })
   const content = encodeDefinition(db)
@@ -152,7 +152,7 @@ describe('what is no definition', () => {
     ['has the name of another VM', record(encodeDefinition({ ...db, name: 'cache' }))],
     ['is of another network', record(content, { network: elsewhere, key: `${VMS_PREFIX}db` })],
     ['is of a later version', record(newer)],
-  ])('because it %s is ignored, with a warning', async (_, value) => {
+  ])('that %s is ignored, with a warning', async (_, value) => {
     await here.create(db)
     await put('db', value)
     expect([here.all, await there.find('db')]).toEqual([[], undefined])

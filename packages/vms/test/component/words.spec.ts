@@ -7,11 +7,11 @@ test.each([
   [errorOf('ERR_IMAGES_DAMAGED', '/images/manifest.json'), 'remove this file'],
   [errorOf('ERR_IMAGES_DAMAGED', '/images/files/0f'), 'import it again'],
   [errorOf('ERR_ENDOPHYTE_DISK'), 'move /disks/db away'],
-])('the remedy of %s is to %s', (error, words) => {
+])('the remedy for %s is to %s', (error, words) => {
   expect(remedyOfVms(error as Parameters<typeof remedyOfVms>[0], '/disks/db')).toContain(words)
 })
 
-test('each event is told as a sentence with its fields', () => {
+test('each event is rendered as a sentence with its fields', () => {
   const fields = { vm: 'db', image: 'db', address: 'db', why: 'Error: db', step: 'packs' }
   const sentences = Object.values(VMS_WORDS.sentences ?? {}).map((tell) =>
     tell({ ...fields, isEmulated: 'true', reason: 'no KVM' }),

@@ -4,7 +4,7 @@ import { CONSOLE_BYTES_MAX, CONSOLE_LINES_MAX, ConsoleTail } from '../../src/cor
 const numbered = (from: number, count: number): string[] =>
   Array.from({ length: count }, (_, index) => `line ${from + index}`)
 
-test('whoever reads on gets each line once', () => {
+test('a reader that follows the cursor gets each line once', () => {
   const tail = new ConsoleTail('a')
   expect(tail.read()).toEqual({ lines: [], next: 'a.0', missed: 0 })
   tail.push(['1', '2'])
@@ -15,13 +15,13 @@ test('whoever reads on gets each line once', () => {
   expect(tail.read(first.next)).toEqual({ lines: ['3'], next: 'a.3', missed: 0 })
 })
 
-test('who comes from another console gets all of this one', () => {
+test('a cursor from another console returns all lines of this one', () => {
   const tail = new ConsoleTail('b')
   tail.push(['1', '2'])
   expect(tail.read('a.1')).toEqual({ lines: ['1', '2'], next: 'b.2', missed: 0 })
 })
 
-test.each(['', 'b', 'b.', 'b.x', 'b.-1', 'b.99', 'b.1e999', '.'])('%j is borne', (after) => {
+test.each(['', 'b', 'b.', 'b.x', 'b.-1', 'b.99', 'b.1e999', '.'])('tolerates %j', (after) => {
   const tail = new ConsoleTail('b')
   tail.push(['1'])
   const { lines, missed } = tail.read(after)
@@ -29,7 +29,7 @@ test.each(['', 'b', 'b.', 'b.x', 'b.-1', 'b.99', 'b.1e999', '.'])('%j is borne',
   expect(missed).toBe(0)
 })
 
-test('so many lines are kept, and who missed some learns how many', () => {
+test('the line count is limited, and a reader learns how many lines it missed', () => {
   const tail = new ConsoleTail('a')
   tail.push(numbered(0, CONSOLE_LINES_MAX))
   expect(tail.read()).toMatchObject({ lines: numbered(0, CONSOLE_LINES_MAX), missed: 0 })
@@ -40,7 +40,7 @@ test('so many lines are kept, and who missed some learns how many', () => {
   ])
 })
 
-test('so many bytes are kept, as they are in an answer', () => {
+test('the byte limit applies to the JSON-encoded size of the lines', () => {
   const tail = new ConsoleTail('a')
   // In JSON each character takes six bytes, and each line adds two quotes and a comma.
   const line = '\x01'.repeat((CONSOLE_BYTES_MAX / 4 - 4) / 6)

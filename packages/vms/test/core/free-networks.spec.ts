@@ -8,27 +8,27 @@ const firstBeside = (...taken: Parameters<typeof freeNetworks>[0]): string => {
 }
 
 describe('the network of a new gateway', () => {
-  it('is another one than the machine is in', () => {
+  it("does not overlap the machine's own networks", () => {
     expect(firstBeside()).toBe('10.78.0.1/24')
     expect(firstBeside(...networks('10.78.0.9/24', '10.79.5.1/16'))).toBe('10.80.0.1/24')
   })
 
-  it('is not behind a VPN', () => {
+  it('avoids a range that is routed to a VPN', () => {
     expect(firstBeside(...networks('10.1.2.3/8'))).toBe('198.18.0.1/24')
   })
 
-  it('may be where only the way to the rest of the world leads', () => {
+  it('may overlap a default route', () => {
     expect(firstBeside({ host: 0, prefixLength: 0 }, { host: 0, prefixLength: 1 })).toBe(
       '10.78.0.1/24',
     )
   })
 
-  it('is none where all are taken', () => {
+  it('does not exist if all ranges are taken', () => {
     expect(freeNetworks(networks('10.0.0.1/8', '198.18.0.1/15'))).toEqual([])
   })
 })
 
-it('routes are read as the kernel prints them', () => {
+it("parses the kernel's routing table", () => {
   const table = `Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT
 eth0\t00000000\t010200C0\t0003\t0\t0\t0\t00000000\t0\t0\t0
 eth0\t000200C0\t00000000\t0001\t0\t0\t0\t00FFFFFF\t0\t0\t0

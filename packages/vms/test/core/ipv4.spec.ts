@@ -14,7 +14,7 @@ function interfaceOf(text: string) {
   return parsed
 }
 
-describe('an address in a network', () => {
+describe('an IPv4 interface address', () => {
   it.each(['10.77.0.1/24', '192.168.1.254/24', '10.0.0.1/8', '100.64.0.2/30'])('is %s', (text) => {
     expect(formatIpv4Interface(interfaceOf(text))).toBe(text)
   })
@@ -34,11 +34,11 @@ describe('an address in a network', () => {
     ['10.77.0.1', 'without prefix'],
     ['10.77.0.1/24/8', 'twice'],
     ['', 'nothing'],
-  ])('is not %s: %s', (text) => {
+  ])('cannot be %s: %s', (text) => {
     expect(parseIpv4Interface(text)).toBeUndefined()
   })
 
-  it('tells networks apart', () => {
+  it('is compared by network, for equality and overlap', () => {
     const one = interfaceOf('10.77.0.1/24')
     expect(isSameNetwork(one, interfaceOf('10.77.0.9/24'))).toBe(true)
     expect(isSameNetwork(one, interfaceOf('10.77.0.9/25'))).toBe(false)
@@ -48,7 +48,7 @@ describe('an address in a network', () => {
     expect(isOverlapping(interfaceOf('192.168.0.1/24'), interfaceOf('200.0.0.1/24'))).toBe(false)
   })
 
-  it('has the lowest free one', () => {
+  it('yields the lowest free host address in its network', () => {
     const small = interfaceOf('10.77.0.1/30')
     const taken = (...all: readonly string[]) => new Set(all.map(parseIpv4))
     expect(firstFreeHost(small, taken('10.77.0.1'))).toBe(parseIpv4('10.77.0.2'))

@@ -50,7 +50,7 @@ function newcomers({ hosts, lost, active, candidates }: VmHostsPlan): VmHostsPla
   return isHeld || having(ACTIVE).length > 0 ? having(BACKUP) : []
 }
 
-it('as many as are wanted, where there are so many, and each once', () => {
+it('picks the requested number of distinct hosts, if there are enough', () => {
   check((plan, hosts) => {
     const count = Math.min(plan.backups + 1, plan.hosts.length + newcomers(plan).length)
     expect(hosts).toHaveLength(count)
@@ -58,14 +58,14 @@ it('as many as are wanted, where there are so many, and each once', () => {
   })
 })
 
-it('the one that runs it stays', () => {
+it('the active host is kept', () => {
   check((plan, hosts) => {
     const { active } = plan
     if (active !== undefined && plan.hosts.includes(active)) expect(hosts).toContain(active)
   })
 })
 
-it('a lost one stays only if nobody can take its part', () => {
+it('a lost host is kept only if there is no replacement', () => {
   check((plan, hosts) => {
     const isLostKept = hosts.some((node) => plan.lost.has(node) && node !== plan.active)
     const left = newcomers(plan).filter(({ node }) => !hosts.includes(node))
@@ -73,7 +73,7 @@ it('a lost one stays only if nobody can take its part', () => {
   })
 })
 
-it('no host that is there gives way to a new one', () => {
+it('a reachable host is never replaced by a new one', () => {
   check((plan, hosts) => {
     const isAnyNew = hosts.some((node) => !plan.hosts.includes(node) && node !== plan.active)
     const gone = plan.hosts.filter((node) => !plan.lost.has(node) && !hosts.includes(node))
@@ -100,17 +100,17 @@ function checkAddedAfter(better: (one: HostCandidate, added: HostCandidate) => b
   })
 }
 
-it('one with VMs that should be apart is added only after those with fewer', () => {
+it('hosts with fewer anti-affinity conflicts are added first', () => {
   checkAddedAfter((one, added) => one.rivals < added.rivals)
 })
 
-it('a gateway is added only after all others that are as far apart', () => {
+it('a gateway is added only after other hosts with no more anti-affinity conflicts', () => {
   checkAddedAfter((one, added) => {
     return added.isGateway && !one.isGateway && one.rivals <= added.rivals
   })
 })
 
-it('the same for every node that plans, however it got to know the others', () => {
+it('the plan does not depend on the order of the candidates', () => {
   const both = plans.chain((plan) => {
     const { length } = plan.candidates
     const shuffled = fc.shuffledSubarray([...plan.candidates], { minLength: length })
@@ -123,13 +123,13 @@ it('the same for every node that plans, however it got to know the others', () =
   )
 })
 
-it('a plan that is carried out changes no more', () => {
+it('planning again after a plan is applied changes nothing', () => {
   check((plan, hosts) => {
     expect(planVmHosts({ ...plan, hosts })).toEqual(hosts)
   })
 })
 
-it('the first host of a VM that nobody has yet can run it', () => {
+it('the first host of a new VM has enough memory to run it', () => {
   check((plan) => {
     const { active: _, ...anew } = plan
     const [first] = planVmHosts({ ...anew, hosts: [] })

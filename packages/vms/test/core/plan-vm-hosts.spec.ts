@@ -43,7 +43,7 @@ describe('hosts of a new VM', () => {
     expect(planned({ hosts: 'c', active: 'c', candidates })).toBe('cb')
   })
 
-  it('are nodes with few VMs, then near ones, then in the order of their names', () => {
+  it('are ranked by fewest VMs, then by latency, then by name', () => {
     const candidates = [
       candidate('a', { vms: 1 }),
       candidate('b'),
@@ -54,7 +54,7 @@ describe('hosts of a new VM', () => {
     expect(planned({ backups: 4, candidates })).toBe('decba')
   })
 
-  it('are those without VMs that should be apart from it, before all else', () => {
+  it('are ranked by anti-affinity before VM count and gateway role', () => {
     const candidates = [
       candidate('a', { vms: 1, rivals: 1 }),
       candidate('b', { vms: 9, isGateway: true }),
@@ -63,17 +63,17 @@ describe('hosts of a new VM', () => {
     expect(planned({ backups: 2, candidates })).toBe('bac')
   })
 
-  it('are gateways only where nobody else is left', () => {
+  it('are gateways only if no other node is left', () => {
     const candidates = [candidate('a', { isGateway: true }), candidate('b', { vms: 9 })]
     expect(planned({ backups: 0, candidates })).toBe('b')
     expect(planned({ backups: 1, candidates })).toBe('ba')
   })
 })
 
-describe('hosts that cannot go on with a VM', () => {
+describe('hosts that cannot run a VM', () => {
   const unfit = 'it is an ARM machine'
 
-  it('are never chosen, and give their part to others', () => {
+  it('are never chosen, and are replaced by others', () => {
     const candidates = [candidate('a'), candidate('b', { unfit }), candidate('c', { vms: 9 })]
     expect(planned({ backups: 2, candidates })).toBe('ac')
     expect(planned({ hosts: 'ab', active: 'a', candidates })).toBe('ac')
@@ -82,7 +82,7 @@ describe('hosts that cannot go on with a VM', () => {
     expect(planned({ hosts: 'ab', lost: 'b', active: 'a', candidates })).toBe('ac')
   })
 
-  it('stay where one runs it, or nobody else could', () => {
+  it('are kept if they are active, or if there is no alternative', () => {
     expect(planned({ hosts: 'ab', active: 'b', candidates: [candidate('b', { unfit })] })).toBe(
       'ab',
     )
@@ -90,8 +90,8 @@ describe('hosts that cannot go on with a VM', () => {
   })
 })
 
-describe('hosts of a new VM have the memory', () => {
-  it('to run it, the first, and to hold a copy, the others', () => {
+describe('memory on the hosts of a new VM', () => {
+  it('must suffice to run it on the first host, and for a standby on the others', () => {
     const candidates = [
       candidate('a', { freeMebibytes: 511 }),
       candidate('b', { freeMebibytes: 512 }),
@@ -101,7 +101,7 @@ describe('hosts of a new VM have the memory', () => {
     expect(planned({ backups: 3, candidates })).toBe('dbc')
   })
 
-  it('or there are none, where nobody could run it', () => {
+  it('yields no hosts if no node has enough to run it', () => {
     expect(planned({ candidates: [candidate('a', { freeMebibytes: 563 }), candidate('b')] })).toBe(
       'ba',
     )
@@ -110,7 +110,7 @@ describe('hosts of a new VM have the memory', () => {
     expect(planned({ hosts: 'a', candidates })).toBe('ab')
   })
 
-  it('and whoever asks for too much is told what there is', () => {
+  it('is listed per node in the error if it does not suffice', () => {
     const free = [-5, 700, 100, 300, 200, 400]
     const candidates = free.map((freeMebibytes, at) => candidate(`n${at}`, { freeMebibytes }))
     expect(describeLack({ backups: 1, memoryMebibytes: 256, candidates })).toBe(
@@ -124,29 +124,29 @@ describe('hosts of a new VM have the memory', () => {
 })
 
 describe('hosts of a VM', () => {
-  it('stay, whoever else comes', () => {
+  it('are kept when other candidates appear', () => {
     expect(planned({ hosts: 'zy', candidates: [candidate('a')] })).toBe('zy')
   })
 
-  it('that are lost are replaced, and stay where nobody can take their part', () => {
+  it('that are lost are replaced, or kept if there is no replacement', () => {
     const lost = { hosts: 'abc', backups: 2, lost: 'ab' }
     expect(planned({ ...lost, candidates: [candidate('d')] })).toBe('cda')
     expect(planned(lost)).toBe('cab')
   })
 
-  it('go from the end when fewer are wanted, but never the one that runs it', () => {
+  it('are dropped from the end when fewer are needed, except the active one', () => {
     expect(planned({ hosts: 'abc', active: 'a' })).toBe('ab')
     expect(planned({ hosts: 'abc', active: 'c' })).toBe('ac')
     expect(planned({ hosts: 'abc', active: 'c', backups: 0 })).toBe('c')
   })
 
-  it('keep the one that runs it, also where it seems lost', () => {
+  it('include the active one, even if it seems lost', () => {
     expect(planned({ hosts: 'ab', active: 'a', lost: 'a', candidates: [candidate('c')] })).toBe(
       'ab',
     )
   })
 
-  it('need not hold the one that ran it, if that may not host it any more', () => {
+  it('do not include a previously active node that is no longer listed', () => {
     expect(planned({ hosts: 'ab', active: 'x' })).toBe('ab')
   })
 })

@@ -13,7 +13,7 @@ it('a probe that did not fail is repeated only after a change or a reset', () =>
   expect(schedule.isDue('absent', 1)).toBe(true)
 })
 
-it('failures are repeated after a minute, then ever more rarely, and anew after a change', () => {
+it('a failed probe is retried after a minute, with a backoff that a change resets', () => {
   const schedule = new ProbeSchedule()
   let now = 0
   const failAndWait = (identity: string): number => {

@@ -3,14 +3,14 @@ import { alertOf, vmMetrics } from '../../src/core/vm-figures.ts'
 
 const well = { role: 'active', backupCount: 1, pace: { state: 'normal', intensity: 0 } } as const
 
-describe('a VM gives an alert', () => {
-  it('when no other node holds it any more, and one should', () => {
+describe('a VM raises an alert', () => {
+  it('when it should have a standby, but none is in sync', () => {
     expect(alertOf({ ...well, backupCount: 0 }, 1)).toBe('it has no standby in sync')
     expect(alertOf({ ...well, backupCount: 0 }, 0)).toBeUndefined()
     expect(alertOf({ role: 'active' }, 1)).toBeUndefined()
   })
 
-  it('when its backups do not keep up', () => {
+  it('when its standbys do not keep up', () => {
     const pace = { state: 'degraded', intensity: 0.9 }
     expect(alertOf({ ...well, pace }, 1)).toBe('its standbys do not keep up: degraded')
     expect(alertOf({ ...well, pace, role: 'backup' }, 1)).toBeUndefined()
@@ -18,7 +18,7 @@ describe('a VM gives an alert', () => {
   })
 })
 
-it('metrics are those of VMs that run here, as far as they are known', () => {
+it('metrics cover only VMs that are active here, and omit unknown values', () => {
   const backup = { role: 'backup', pauseMs: 7 } as const
   const metrics = vmMetrics([
     ['db', { ...well, pauseMs: 2 }],

@@ -20,17 +20,17 @@ it.each([
   [{ backups: 0 }, /^cache runs without a standby: no node takes over/],
   [{ hosts: ['a', 'b'] }, 'cache runs, and its standby is syncing'],
   [{ protectedBy: ['b'] }, 'cache runs, and 1 other node can take over'],
-])('what a new VM survives: %j', (changes, line) => {
+])('describes the failures that a new VM survives: %j', (changes, line) => {
   expect(linesOf(changes)).toEqual([expect.stringMatching(line), 'it answers at 10.78.0.2:6379'])
 })
 
-it('why a new VM has no more backups is told as long as some are missing', () => {
+it('explains why nodes cannot be standbys, but only while standbys are missing', () => {
   const unable = [{ node: 'b', why: 'it is an ARM machine' }]
   expect(linesOf({ unable })[1]).toBe('b cannot take it over: it is an ARM machine')
   expect(linesOf({ unable, hosts: ['a', 'c'] })).toHaveLength(2)
 })
 
-it('where a new VM is reached, as far as it is known', () => {
+it('says where a new VM can be reached, as far as that is known', () => {
   const hint = 'its console: mycelium vm console cache'
   expect(linesOf({}, { answers: false })[1]).toBe(
     `it does not answer at 10.78.0.2:6379 yet; ${hint}`,

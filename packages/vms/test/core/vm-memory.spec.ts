@@ -3,21 +3,21 @@ import { createPacer } from '@mycelium/ram'
 import { expect, it } from 'vitest'
 import { memoryNeeded, memoryTaken, STAGING_MEBIBYTES_MAX } from '../../src/core/vm-memory.ts'
 
-it('a guest needs its memory once or twice, and what is on its way', () => {
+it('the memory needed is guest memory plus overhead and checkpoints in transit', () => {
   expect(memoryNeeded(256, 'active')).toBe(256 + 52 + 256)
   expect(memoryNeeded(256, 'backup')).toBe(2 * 256)
   expect(memoryNeeded(8_192, 'active')).toBe(8_192 + 1_639 + 1_024)
   expect(memoryNeeded(8_192, 'backup')).toBe(8_192 + 1_024)
 })
 
-it('with more on its way a guest stands still', () => {
+it('a guest is paused when its backlog reaches the staging limit', () => {
   const pacer = createPacer()
   const stateAt = (bytes: number): string => pacer.step({ type: 'backlog', bytes }, 0).state
   const full = STAGING_MEBIBYTES_MAX * 2 ** 20
   expect([stateAt(full - 1), stateAt(full)]).toEqual(['normal', 'paused'])
 })
 
-it('a node keeps memory for the VMs that it hosts, most for those that it runs', () => {
+it('a node reserves memory for the VMs that it hosts, and more for active ones', () => {
   const [a, b, c] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]
   const vms = [
     { memoryMebibytes: 100, hosts: [a, b] },

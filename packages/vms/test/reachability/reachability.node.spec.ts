@@ -128,7 +128,7 @@ const mayRun = spawnSync('unshare', ['--net', 'nft', 'list', 'ruleset']).status 
 const NOT_TRIED = mayRun ? '' : ' (not tried: needs root, nftables and passt)'
 
 describe.skipIf(!mayRun)(
-  `who reaches what is as docs/explanation/security.md says${NOT_TRIED}`,
+  `network reachability matches docs/explanation/security.md${NOT_TRIED}`,
   () => {
     let site: Site
     let round = 0
@@ -210,7 +210,7 @@ describe.skipIf(!mayRun)(
       expect(await measureWith(readPage(false))).toEqual([])
     })
 
-    it('after a daemon that was killed and restarted has disabled it', async () => {
+    it('after a killed and restarted daemon has disabled Kubernetes', async () => {
       await site.disableKubernetes()
       expect(await forwarding()).toBe('0')
       expect(await measureWithout()).toEqual([])

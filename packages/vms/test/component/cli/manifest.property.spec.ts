@@ -39,7 +39,7 @@ const manifest = fc.record(
   { requiredKeys: ['apiVersion', 'kind'] },
 )
 
-it('whatever a manifest says: a VM that can be asked for, or what is wrong, in one line', () => {
+it('any manifest yields either a valid VM request or a one-line error', () => {
   fc.assert(
     fc.property(manifest, (given) => {
       let lines: readonly string[]
@@ -56,7 +56,7 @@ it('whatever a manifest says: a VM that can be asked for, or what is wrong, in o
   )
 })
 
-it('whatever a file has in it: what it says, or one line', () => {
+it('any file content either parses or yields a one-line error', () => {
   const text = fc.oneof(
     fc.string(),
     fc.json().map((json) => renderYaml(JSON.parse(json))),

@@ -26,8 +26,8 @@ spec:
   vmSpec: {osConfig: {type: redis}}
 `
 
-describe('an example of the design', () => {
-  it('legacy application: what it says of the VM, and what cannot be met', () => {
+describe('an example manifest from the design', () => {
+  it('legacy application: yields the VM settings, and warns of unsupported fields', () => {
     const deployment = planDeployment(example('legacy-app-vm'))
     expect(deployment.vm).toMatchObject({
       name: 'legacy-app-vm',
@@ -52,7 +52,7 @@ describe('an example of the design', () => {
     )
   })
 
-  it('game server: each option of the hardware is a warning', () => {
+  it('game server: each hardware option yields a warning', () => {
     const deployment = planDeployment(example('game-server-vm'))
     expect(deployment.vm).toMatchObject({
       name: 'game-server-vm',
@@ -76,7 +76,7 @@ describe('an example of the design', () => {
     ])
   })
 
-  it('v1 Endophyte: a note says how it is read', () => {
+  it('v1 Endophyte: a warning explains how it is interpreted', () => {
     const deployment = planDeployment(example('windows-desktop'))
     expect(deployment.vm).toMatchObject({
       name: 'windows-desktop',
@@ -90,7 +90,7 @@ describe('an example of the design', () => {
     ])
   })
 
-  it('runs with another image and less memory, whatever it says', () => {
+  it('accepts overrides of its image and memory', () => {
     const overrides = { image: 'redis', memoryMebibytes: 256 }
     for (const name of ['legacy-app-vm', 'game-server-vm', 'windows-desktop']) {
       expect(planDeployment(example(name), overrides).vm).toMatchObject(overrides)
@@ -99,12 +99,12 @@ describe('an example of the design', () => {
 })
 
 describe('a manifest', () => {
-  it('may say no more than what the VM is called and boots from', () => {
+  it('needs only a VM name and an image', () => {
     const vm = { name: 'db', image: 'redis', memoryMebibytes: 256, backups: 1 }
     expect(plan(LEAST)).toMatchObject({ vm, warnings: [] })
   })
 
-  it('may say what nobody knows: one warning for each, that names its place', () => {
+  it('may have unknown fields: each yields a warning with its path', () => {
     const more = ['  frog: {a: 1, b: [2]}', '  distributedRAM: {"line\\nbreak": 1}', 'status: {}']
     expect(plan(LEAST + more.join('\n')).warnings).toEqual([
       'spec.frog: is not known, and ignored',
@@ -113,7 +113,7 @@ describe('a manifest', () => {
     ])
   })
 
-  it('may want more than there is of what waits for backups, and another curve', () => {
+  it('gets warnings for an oversized replication buffer and an unsupported curve', () => {
     const text = `${LEAST}  distributedRAM: {bufferSize: 2Gi, throttlingCurve: custom}`
     expect(plan(text)).toMatchObject({
       vm: { pacing: { bufferBytes: 2 ** 30 } },
@@ -150,7 +150,7 @@ describe('a manifest', () => {
     ['no memory', 'vmSpec: {', 'vmSpec: {memorySize: 8GB, ', /: must be 64Mi to 1Ti, as 8Gi, got/],
     ['a list for memory', 'vmSpec: {', 'vmSpec: {memorySize: [8Gi], ', /as 8Gi, got \["8Gi"\]$/],
     ['an alias', 'redis', '&a redis}, diskSize: *a, x: {', 'vm.yaml: Alias resolution is disabled'],
-  ])('with %s is refused, with its place', (_, from, to, message) => {
+  ])('with %s is refused, and the error says where', (_, from, to, message) => {
     const refusal = expect.objectContaining({
       code: 'ERR_NODE_USAGE',
       message: expect.stringMatching(
@@ -161,7 +161,7 @@ describe('a manifest', () => {
   })
 })
 
-it('size and encryption of a disk are met where that is what survives', () => {
+it('disk size and encryption are applied with survive: disk', () => {
   const disk = LEAST.replace('vmSpec: {', 'vmSpec: {diskSize: 2Gi, diskEncryption: yes, ')
   expect(plan(`${disk}  survive: disk`)).toMatchObject({
     vm: { survive: 'disk', diskMebibytes: 2_048, encrypt: true },

@@ -57,11 +57,11 @@ it.each([
   ['b.example/x', { credsStore: 'test' }, undefined],
   ['c.example/x', { credsStore: 'test' }, 'docker-credential-test get ended with 2'],
   ['a.example/x', { credsStore: 'none' }, 'docker-credential-none is not installed'],
-])('the log-in for %s in %j', async (name, config, expected) => {
+])('looks up the credentials for %s in %j', async (name, config, expected) => {
   expect(await found(name, JSON.stringify(config))).toEqual(expected)
 })
 
-it("podman's file, as an editor saves it; nothing of a broken one is shown", async () => {
+it("reads podman's file with a BOM and CRLF, and never echoes a malformed file", async () => {
   const saved = `\ufeff${JSON.stringify({ auths: { 'docker.io': entry } })}\r\n`
   expect(await found('nginx', saved, 'run/containers/auth.json')).toEqual(ADA)
   expect(await found('nginx', '{"auths": secret')).toBe('it is not JSON as Docker writes it')

@@ -34,7 +34,7 @@ async function nodeBefore(guest: (socket: Socket) => void, name = 'full') {
   return { server, gateway: start('gateway' as NodeId), node: start(name as NodeId) }
 }
 
-it.each(['node', 'gateway'] as const)('a %s is answered after it has said all', async (who) => {
+it.each(['node', 'gateway'] as const)('a %s gets the response after a half-close', async (who) => {
   const world = await nodeBefore((socket) => {
     const all: Buffer[] = []
     socket
@@ -46,7 +46,7 @@ it.each(['node', 'gateway'] as const)('a %s is answered after it has said all', 
   expect((await buffer(stream.end(sent))).equals(sent)).toBe(true)
 })
 
-it('a stream fails with the gateway, and by a reset', async () => {
+it('a stream fails on a connection reset, and when the gateway closes', async () => {
   const { node, gateway } = await nodeBefore((one) => one.on('data', () => one.resetAndDestroy()))
   await expect(buffer((await node.connect('db', 7)).end('x'))).rejects.toThrow()
   const stream = await node.connect('db', 7)
@@ -54,7 +54,7 @@ it('a stream fails with the gateway, and by a reset', async () => {
   await expect(buffer(stream)).rejects.toThrow()
 })
 
-it('other ports, a closed one, and nodes that are not full are refused', async () => {
+it('unlisted ports, closed ports and light nodes are refused', async () => {
   const { node, gateway, server } = await nodeBefore(() => {}, 'light')
   await expect(node.connect('db', 7)).rejects.toThrow('aborted by gateway')
   await expect(node.connect('db', 8)).rejects.toThrow('8 is no private port')

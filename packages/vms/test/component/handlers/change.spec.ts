@@ -35,20 +35,20 @@ beforeEach(() => {
   whileItEnds = []
 })
 
-it('a VM boots from its disk with more memory, once', async () => {
+it('a memory change reboots the VM from its disk, and repeating it does not', async () => {
   for (const isRestarted of [true, false]) {
     expect(await change({ memoryMebibytes: 512 })).toMatchObject({ isRestarted })
     expect(vm).toMatchObject({ memoryMebibytes: 512, isStopped: false, isNew: false, shape: 1 })
   }
 })
 
-it('it stays stopped if somebody stops it meanwhile', async () => {
+it('the VM stays stopped if it is stopped during the change', async () => {
   whileItEnds.push(() => vmStop(vms, vm, {}))
   await change({ cpus: 2 })
   expect(vm).toMatchObject({ cpus: 2, isStopped: true, startsAgain: undefined })
 })
 
-it('it runs on if its host lacks the memory', async () => {
+it('the VM keeps running if a host lacks the memory', async () => {
   await expect(change({ memoryMebibytes: 1_024 })).rejects.toThrow('2000 MiB on b')
   expect(vm).toMatchObject({ memoryMebibytes: 256, isStopped: false })
 })

@@ -50,7 +50,7 @@ beforeEach(() => {
 describe('a failover', () => {
   const failover = () => vmFailover(vms, { name: 'db' }, {})
 
-  it('is ordered for the present lease alone, and tells who has the next', async () => {
+  it('applies to the current lease only, and returns the next holder', async () => {
     later = [viewOf(undefined, 5n, b), viewOf(b, 6n)]
     expect((await failover()).vm.node).toBe(b)
     expect(vm.failover).toEqual({ epoch: '5' })
@@ -62,7 +62,7 @@ describe('a failover', () => {
     expect(vm.failover).toBeUndefined()
   })
 
-  it('is taken back if it does not happen in time', async () => {
+  it('is cancelled if it times out', async () => {
     await expect(failover()).rejects.toThrow('too late')
     expect(vm.failover).toBeUndefined()
   })
@@ -87,14 +87,14 @@ describe('a migration', () => {
     expect(vm).toEqual(someVm())
   })
 
-  it('is taken back if another node goes on with the guest', async () => {
+  it('is cancelled if a node other than the target continues the guest', async () => {
     later = [viewOf(a, 6n)]
     await expect(migrate()).rejects.toThrow('b did not take over db, which runs on a')
     expect(vm.move).toBeUndefined()
   })
 })
 
-it('a VM is not started while it ends, or while a standby may still take over', async () => {
+it('a VM is not started while it is stopping, or while a standby may take over', async () => {
   const start = () => vmStart(vms, { name: 'db' }, {})
   vm = someVm({ isStopped: true })
   await expect(start()).rejects.toThrow('still being stopped')

@@ -41,7 +41,7 @@ test.each([
   expect(shown.message).toContain(words)
 })
 
-test('hosts that check nothing, or have not yet, protect a VM by its record', () => {
+test('hosts that are too old to check files, or have not yet, count as protecting', () => {
   expect(describeWith(false, 'older', UNCHECKED).message).toBe('protected')
 })
 
@@ -52,11 +52,11 @@ test.each([
   [[GOOD, UNCHECKED], /on b cannot be checked now$/],
   [[GOOD, NO_DISK], /^stopped; b has no complete copy of its disk$/],
   [[NO_DISK, NO_DISK], /^stopped; no host has a complete copy of its disk. To do: /],
-] as const)('a stopped VM with the copies %j is %s', (reports, message) => {
+] as const)('a stopped VM with the replicas %j is %s', (reports, message) => {
   expect(describeWith(true, ...reports).message).toMatch(message)
 })
 
-test('the reports on many VMs fit into an offer', () => {
+test('the reports for 400 VMs fit within the size limit of an offer', () => {
   const kinds = [GOOD, NO_DISK, NO_IMAGE, UNCHECKED]
   const reports = new Map(
     Array.from({ length: 400 }, (_, index) => [`${index}`.padStart(16, 'f'), kinds[index % 4]!]),

@@ -120,7 +120,7 @@ afterEach(async () => {
 })
 
 describe('the disk of a stopped VM', () => {
-  it('outlives the removal of one copy after the other', async () => {
+  it('survives the removal of each replica in turn', async () => {
     await new Host(A).put('used', EPOCH)
     await new Host(B).put('replica', EPOCH)
     await allGood()
@@ -135,7 +135,7 @@ describe('the disk of a stopped VM', () => {
     expect(hosts.map(({ faults }) => faults)).toEqual(['', ''])
   })
 
-  it('is checked every few seconds, and says so when no copy is left', async () => {
+  it('is checked every few seconds, with a fault when no replica is left', async () => {
     const host = await new Host(A).put('used', EPOCH)
     await allGood()
     await host.remove()
@@ -150,7 +150,7 @@ describe('the disk of a stopped VM', () => {
     expect(host.health.canBoot(vm)).toBe(false)
   })
 
-  it.each([true, false])('that was never seen is a fault if it was hosted: %s', async (was) => {
+  it.each([true, false])('if absent, is a fault only on a former host: %s', async (was) => {
     const host = new Host(B, { wasHosted: was })
     await until(() => host.report === 'lacking')
     expect(host.faults.startsWith('vm-disk-missing')).toBe(was)
@@ -160,7 +160,7 @@ describe('the disk of a stopped VM', () => {
     expect(host.faults.includes('copied again')).toBe(was)
   })
 
-  it('replaces an outdated copy after a while, which is no fault', async () => {
+  it('has an outdated replica replaced after a delay, without a fault', async () => {
     record = { state: 'stopped', inSync: [] }
     const source = await new Host(A).put('used', EPOCH)
     const host = await new Host(B).put('replica', EPOCH, Buffer.alloc(CONTENT.length, 7))
@@ -172,7 +172,7 @@ describe('the disk of a stopped VM', () => {
     expect(host.faults).toBe('')
   })
 
-  it('never replaces a copy that is newer than a restored lease', async () => {
+  it('never has a replica replaced that is newer than a restored lease', async () => {
     record = { state: 'stopped', inSync: [] }
     const source = await new Host(A).put('used', EPOCH)
     const host = await new Host(B).put('replica', EPOCH + 2n)
@@ -184,7 +184,7 @@ describe('the disk of a stopped VM', () => {
     expect(network.opened).toEqual([])
   })
 
-  it('is given to its hosts alone', async () => {
+  it("is sent only to the VM's hosts", async () => {
     const source = await new Host(A).put('used', EPOCH)
     const other = new Host('other' as NodeId)
     await until(() => network.opened.length > 1)
@@ -200,14 +200,14 @@ describe('a running VM', () => {
     record = { state: 'running', inSync: [B] }
   })
 
-  it('has no fault on a new standby, which its host process fills', async () => {
+  it('has no fault on a new standby, which its host process syncs', async () => {
     const host = new Host(B)
     host.hasImage = false
     await allGood()
     expect([host.faults, network.opened]).toEqual(['', []])
   })
 
-  it('has a fault where its host process alone has noticed other files', async () => {
+  it('has a fault if only its host process notices that the disk is missing', async () => {
     const host = await new Host(A).put('used', EPOCH)
     await allGood()
     host.state = { role: 'active', text: 'runs it', isDiskMissing: true }
@@ -235,7 +235,7 @@ describe('a running VM', () => {
   it.each([
     ['ended', 7, 'has been ended'],
     ['active', undefined, 'answers again'],
-  ] as const)('names a hung QEMU, also when its host is %s', async (role, hungQemuPid, words) => {
+  ] as const)('reports a hung QEMU, also if its host is %s', async (role, hungQemuPid, words) => {
     const host = new Host(A)
     await allGood()
     host.health.hostChanged('db', { role: 'active', text: '', hungQemuPid: 7 })

@@ -68,8 +68,8 @@ async function send(place: SocketPlace, message: Uint8Array): Promise<void> {
   await once(socket.resume(), 'close')
 }
 
-describe('the will of a host', () => {
-  it('is taken by each of its heirs, also when it is gone', async () => {
+describe('the lease release message of a host', () => {
+  it('is accepted by each recipient, even after the host is gone', async () => {
     const dying = await startHost(A)
     const heirs = [await startHost(B, { peers: [A] }), await startHost(C, { peers: [A] })]
     const places = await heirsOf(dying, 2)
@@ -80,7 +80,7 @@ describe('the will of a host', () => {
     await vi.waitFor(() => expect(heirs.map(({ taken }) => taken)).toEqual([[RELEASE], [RELEASE]]))
   })
 
-  it('is read only as it was sealed, and by a peer', async () => {
+  it('is accepted only if it is unmodified and sealed by a peer', async () => {
     const dying = await startHost(A)
     const heir = await startHost(B, { peers: [A] })
     const stranger = await startHost(A, { vm: 'other' })
@@ -103,8 +103,8 @@ describe('the will of a host', () => {
   })
 })
 
-describe('heirs', () => {
-  it('are those who are there', async () => {
+describe('lease release recipients', () => {
+  it('are the connected peers', async () => {
     const dying = await startHost(A)
     await startHost(B, { peers: [A] })
     await heirsOf(dying, 1)
@@ -112,7 +112,7 @@ describe('heirs', () => {
     await heirsOf(dying, 0)
   })
 
-  it('stay when the channel of their last life is lost at last', async () => {
+  it('stay registered when the channel from before their restart is finally lost', async () => {
     const dying = await startHost(A)
     await startHost(B, { peers: [A] })
     const [before] = await heirsOf(dying, 1)
@@ -134,7 +134,7 @@ describe('heirs', () => {
     ['a name', '[{"host":"localhost","port":1}]'],
     ['no port', `[{"host":"${HOST}","port":0}]`],
     ['too many', JSON.stringify(new Array(5).fill({ host: HOST, port: 1 }))],
-  ])('that say %s are none', async (_, offer) => {
+  ])('are ignored if their offer is invalid: %s', async (_, offer) => {
     const dying = await startHost(A)
     const channel = await network.provider(B).open(A, 'vm/db/wills/1')
     await channel.send(Buffer.from(offer))
@@ -143,7 +143,7 @@ describe('heirs', () => {
   })
 })
 
-it('a host that cannot listen says so', async () => {
+it('start fails if the host cannot listen', async () => {
   const leaseRelease = new LeaseRelease(
     { clock: createVirtualClock(), channels: network.provider(A) },
     { purpose: 'vm/db/wills/1', listen: ['192.0.2.1'], reachable: () => [], take: () => {} },

@@ -10,7 +10,7 @@ it.each([
   ['keeps them if its volume is away too', ['c', 'd'], { state: 'unavailable' }, ['a', 'b']],
   ['keeps them if it has no volume', ['c', 'd'], undefined, ['a', 'b']],
   ['keeps them if one is back', ['b', 'c'], { state: 'degraded' }, ['a', 'b']],
-])('a VM that is started while its hosts are away %s', async (_, reached, disk, hosts) => {
+])('a VM started while its hosts are unreachable %s', async (_, reached, disk, hosts) => {
   const known = reached.map((node) => ({ node, abilities, cores: 1, vms: 0, rivals: 0 }))
   const vms = { placement: { hosts: () => known }, volumes: { show: () => disk } }
   expect(await planBoot(vms as unknown as VmManager, someVm())).toMatchObject({ hosts })

@@ -58,8 +58,8 @@ async function serveHost(channel: BulkChannel): Promise<void> {
   }
 }
 
-describe('a question of a host', () => {
-  it('is carried by its daemon, and so is the answer', async () => {
+describe('a request from a host', () => {
+  it('is relayed by its daemon, and so is the response', async () => {
     const answers = await Promise.all([
       transport.request(A, QUESTION),
       transport.request(B, [Buffer.from('and '), Buffer.from('you?')]),
@@ -74,12 +74,12 @@ describe('a question of a host', () => {
       new TransportRefusedError(A, 'ERR_OF_THE_PEER'),
       { code: 'ERR_TRANSPORT_REFUSED', remoteCode: 'ERR_OF_THE_PEER' },
     ],
-  ])('fails as that of the daemon: %s', async (error, expected) => {
+  ])("fails with the daemon's error: %s", async (error, expected) => {
     answer = async () => await Promise.reject(error)
     await expect(transport.request(A, QUESTION)).rejects.toMatchObject(expected)
   })
 
-  it('fails at once where there is no daemon, or when that ends', async () => {
+  it('fails at once if there is no daemon, or when the daemon is lost', async () => {
     answer = async () => await new Promise(() => {})
     const asked = transport.request(A, QUESTION)
     transport.daemonLost()
@@ -88,7 +88,7 @@ describe('a question of a host', () => {
     await expect(transport.request(A, QUESTION)).rejects.toBeInstanceOf(TransportUnreachableError)
   })
 
-  it('can be given up, and makes room: so many may wait', async () => {
+  it('counts toward the limit of pending requests until it is aborted', async () => {
     answer = async () => await new Promise(() => {})
     const abort = new AbortController()
     const { signal } = abort
@@ -103,8 +103,8 @@ describe('a question of a host', () => {
   })
 })
 
-describe('a question to a host', () => {
-  it('is answered by whoever handles it, or refused with the code of that', async () => {
+describe('a request to a host', () => {
+  it("gets the handler's response, or is refused with the handler's error code", async () => {
     const unhandle = transport.handle(async (from, message) => {
       if (from === B) throw Object.assign(new Error('not you'), { code: 'ERR_NOT_YOU' })
       return await Promise.resolve([Buffer.from(`to ${from}: `), Buffer.from(message)])
@@ -118,7 +118,7 @@ describe('a question to a host', () => {
     })
   })
 
-  it('fails when the host ends', async () => {
+  it('fails when the host exits', async () => {
     transport.handle(async () => await new Promise(() => {}))
     const asked = daemon.asked(A, QUESTION)
     daemon.abort(new Error('it has a newer channel'))
@@ -127,7 +127,7 @@ describe('a question to a host', () => {
   })
 })
 
-it('peers are those of the daemon, as it tells', () => {
+it('the peer list follows what the daemon reports', () => {
   const events: string[] = []
   transport.addEventListener('peer:up', ({ detail }) => events.push(`+${detail.peer}`))
   transport.addEventListener('peer:down', ({ detail }) => events.push(`-${detail.peer}`))

@@ -36,13 +36,13 @@ function follow(): () => void {
 }
 
 describe('the leader', () => {
-  it('is whoever can be asked first, as long as nobody else is known', () => {
+  it('is assumed to be the first reachable voter until another one is known', () => {
     expect(links.leader).toBeUndefined()
     follow()
     expect([links.leader, leaders]).toEqual([A, [A]])
   })
 
-  it('is searched among all in turn while they refuse', async () => {
+  it('is searched for round-robin while the voters refuse', async () => {
     follow()
     for (const node of [A, B, C]) {
       links.refused(node, undefined)
@@ -52,7 +52,7 @@ describe('the leader', () => {
     expect(leaders).toEqual([A, B, C, A])
   })
 
-  it('is whom another one names, if it can be asked', async () => {
+  it('follows a redirect, if the named node is reachable', async () => {
     follow()
     links.refused(A, C)
     links.refused(C, 'd' as NodeId)
@@ -60,14 +60,14 @@ describe('the leader', () => {
     expect(leaders).toEqual([A, C, A])
   })
 
-  it('does not change because somebody else has failed', async () => {
+  it('does not change when another voter fails', async () => {
     follow()
     links.failed(B)
     await clock.advance(LONG_MS)
     expect(leaders).toEqual([A])
   })
 
-  it('is searched anew when its channel ends, and when there was nobody', async () => {
+  it('is searched for again when its channel ends, until a voter is reachable', async () => {
     follow()
     for (const node of [A, B, C]) network.away.add(node)
     for (const node of [B, C, A]) network.lastTo(node).lose()
@@ -78,7 +78,7 @@ describe('the leader', () => {
     expect([links.leader, leaders]).toEqual([B, [A, B]])
   })
 
-  it('is told to nobody who has gone', async () => {
+  it('is not reported to a listener that has unsubscribed', async () => {
     const leave = follow()
     leave()
     links.failed(A)
@@ -88,7 +88,7 @@ describe('the leader', () => {
 })
 
 describe('messages', () => {
-  it('go both ways, to and from whom there is a channel', async () => {
+  it('flow both ways, but only with peers that have a channel', async () => {
     const got: string[] = []
     links.addEventListener('message', ({ detail: { from, message } }) => {
       got.push(`${from}: ${Buffer.from(message).toString()}`)
@@ -103,7 +103,7 @@ describe('messages', () => {
     expect(links.send('d' as NodeId, Buffer.from('lost'))).toBe(false)
   })
 
-  it('can be sent between the events of a peer', async () => {
+  it('have a peer to go to only between its peer:up and peer:down events', async () => {
     const events: string[] = []
     links.addEventListener('peer:up', ({ detail }) => events.push(`+${detail.peer}`))
     links.addEventListener('peer:down', ({ detail }) => events.push(`-${detail.peer}`))
@@ -117,7 +117,7 @@ describe('messages', () => {
     ])
   })
 
-  it('go over the channel of now where a keeper was unwanted for a moment', async () => {
+  it('use the new channel after a voter is removed and added again', async () => {
     links.setVoters([A, C])
     links.setVoters([A, B, C])
     await clock.advance(LONG_MS)

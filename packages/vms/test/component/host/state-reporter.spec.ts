@@ -29,20 +29,20 @@ beforeEach(() => {
   reporter.has('backup')
 })
 
-it('tells a hung QEMU with its process id, until that answers again', () => {
+it('reports a hung QEMU with its process id until it responds again', () => {
   host.tell('fault', { name: 'qemu-hung', isPresent: true })
   expect(state()?.hungQemuPid).toBe(7)
   host.tell('fault', { name: 'qemu-hung', isPresent: false })
   expect(state()).not.toHaveProperty('hungQemuPid')
 })
 
-it('still tells a missing disk in its last state', () => {
+it('still reports a missing disk in its final state', () => {
   host.tell('fault', { name: 'disk-missing', isPresent: true })
   reporter.ended(new Error('its files are gone'))
   expect(state()).toMatchObject({ role: 'ended', text: 'its files are gone', isDiskMissing: true })
 })
 
-it('tells a new daemon all about a guest that was moved here', () => {
+it('sends a new daemon the full state of a guest that migrated here', () => {
   const times = { missedAt: 1, grantedAt: 2, loadedAt: 3 }
   host.tell('takeover', { epoch: '4.9', fencing: 5n, ...times })
   host.tell('moved', { from: 'a' as NodeId, blackoutMs: 20 })
@@ -58,13 +58,13 @@ it('tells a new daemon all about a guest that was moved here', () => {
   ])
 })
 
-it('tells why its QEMU does not take the guest, in one sentence', () => {
+it('reports in one sentence why QEMU cannot load the guest', () => {
   const reason = 'qemu-system-x86_64: Unknown section "hpet". Make sure that\nload failed'
   reporter.ended(new MachineStateError({ doing: 'load', reason }))
   expect(state()?.unfit).toBe('its QEMU cannot load the guest: Unknown section "hpet"')
 })
 
-it('has failed if its disk is full', () => {
+it('reports a failure if its disk is full', () => {
   reporter.ended(
     Object.assign(new Error('ENOSPC'), { code: 'ENOSPC', syscall: 'write', errno: -28 }),
   )

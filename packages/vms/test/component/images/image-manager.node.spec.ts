@@ -68,7 +68,7 @@ async function lie(messages: readonly string[]): Promise<void> {
 }
 
 describe('an image', () => {
-  it('comes as a kernel with its first file system, and leaves no copies', async () => {
+  it('is imported from a kernel and an initrd, leaving no temporary files', async () => {
     const part = startPart(HERE)
     const folder = incomingFolder(join(home, HERE))
     await mkdir(folder, { recursive: true })
@@ -85,7 +85,7 @@ describe('an image', () => {
     await expect(part.import('other', kernel)).rejects.toMatchObject({ code: 'ERR_NODE_USAGE' })
   })
 
-  it('is found by its name where it is, and not made up', async () => {
+  it('is found by name, and a lookup creates no image', async () => {
     const image = await importAt(HERE)
     const part = startPart(HERE)
     expect(await part.find('mine')).toEqual({
@@ -105,7 +105,7 @@ describe('an image', () => {
     expect((await part.list()).map(({ name }) => name)).toEqual(['mine'])
   })
 
-  it('comes from the first node that has it, once', async () => {
+  it('is fetched once, from the first node that has it', async () => {
     const image = await importAt(THERE)
     startPart(THERE)
     startPart(LIAR)
@@ -119,7 +119,7 @@ describe('an image', () => {
     expect(network.opened).toHaveLength(length)
   })
 
-  it('comes with its disk, of which what is empty takes no time and no room', async () => {
+  it('is fetched with its disk, which stays sparse', async () => {
     const disk = Buffer.alloc(40 * 2 ** 20 + 4_096)
     disk.write('first', 0)
     disk.write('last', disk.length - 4)
@@ -134,7 +134,7 @@ describe('an image', () => {
     })
   })
 
-  it.each(['', 'files'])('comes again whenever images/%s is removed', async (path) => {
+  it.each(['', 'files'])('is fetched again whenever images/%s is removed', async (path) => {
     const image = await importAt(THERE)
     await importAt(HERE)
     startPart(THERE)
@@ -148,7 +148,7 @@ describe('an image', () => {
     }
   })
 
-  it('comes to all that want it at once', async () => {
+  it('is delivered to all concurrent callers', async () => {
     const image = await importAt(THERE)
     startPart(THERE)
     const part = startPart(HERE)

@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { LAN_KEY } from '../../../src/component/lan/commands.ts'
 import { FirstPlan, PLAN_MS_MAX } from '../../../src/component/lan/first-plan.ts'
 
-it('a gateway waits for a plan only where there is one, and not for ever', async () => {
+it('a gateway waits for a plan only if one is stored, and only until a timeout', async () => {
   const clock = createVirtualClock()
   const group = createMemoryKeyValueStates({ clock })
   onTestFinished(() => group.stop())

@@ -6,7 +6,7 @@ import { Relays } from '../../../src/component/lan/relays.ts'
 
 const address = '127.0.0.1'
 
-it('a port of UDP says who has it, and leads to the guest once it is free', async () => {
+it('a UDP port in use is reported, and is relayed to the guest once it is free', async () => {
   await using guest = createSocket('udp4', (message, from) =>
     guest.send(message, from.port, address),
   )

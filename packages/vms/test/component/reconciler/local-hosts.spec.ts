@@ -98,7 +98,7 @@ async function next(messages: ReturnType<BulkChannel['receive']>): Promise<ToHos
   return decodeToHost(value.bytes)
 }
 
-it('a host that comes is set up once, hears what is new, and is told to end', async () => {
+it('a host that connects is set up once, gets updates, and is told to exit', async () => {
   const channel = come(controlPurpose('db'))
   const messages = channel.receive()
   const tell = async (message: FromHost): Promise<void> => channel.send(encodeControl(message))
@@ -143,7 +143,7 @@ it('a host that comes is set up once, hears what is new, and is told to end', as
   await vi.waitFor(() => expect(hosts.vms).toEqual([]))
 })
 
-it('a host gets a certificate that holds whenever the clock is put right', async () => {
+it('a host gets a currently valid certificate after each clock correction', async () => {
   const channel = come(controlPurpose('db'))
   const messages = channel.receive()
   const { publicKey } = generateKeyPairSync('ed25519')
@@ -161,7 +161,7 @@ it('a host gets a certificate that holds whenever the clock is put right', async
   }
 })
 
-it('warns once when nobody else holds a guest any more, or backups do not keep up', async () => {
+it('warns once when a guest has no standby in sync, or its standbys fall behind', async () => {
   const channel = come(controlPurpose('db'))
   const runs = async (backupCount: number, state: 'normal' | 'degraded'): Promise<void> => {
     const pace = { state, level: 1, intensity: 0.9, profile: 'low' } as const
@@ -176,7 +176,7 @@ it('warns once when nobody else holds a guest any more, or backups do not keep u
   await vi.waitFor(() => expect(warnings).toEqual(expected))
 })
 
-it('a guest that cannot go on here is not tried again and again', async () => {
+it('a guest that cannot run here is marked as refused, to prevent retries', async () => {
   const channel = come(controlPurpose('db'))
   await vi.waitFor(() => expect(hosts.vms).toEqual(['db']))
   hosts.want(db, surroundings)
@@ -186,7 +186,7 @@ it('a guest that cannot go on here is not tried again and again', async () => {
   expect(warnings).toEqual(['no such device'])
 })
 
-it('others hear why a host does not start, until it does', async () => {
+it('other nodes learn why a host fails to start, until it starts', async () => {
   const channel = come(controlPurpose('db'))
   await vi.waitFor(() => expect(hosts.vms).toEqual(['db']))
   hosts.want(db, surroundings)
@@ -198,7 +198,7 @@ it('others hear why a host does not start, until it does', async () => {
   await vi.waitFor(() => expect(failed.details).toEqual({}))
 })
 
-it('a host is asked to move its guest until it has refused, and why is told once', async () => {
+it('a host is asked to migrate until it refuses, and the reason is reported once', async () => {
   const channel = come(controlPurpose('db'))
   const messages = channel.receive()
   const move = { to: OTHER, epoch: '7', attempt: 'one' }
@@ -216,7 +216,7 @@ it('a host is asked to move its guest until it has refused, and why is told once
   expect(await next(messages)).toEqual({ type: 'move', ...move, attempt: 'two' })
 })
 
-it('a host is controlled under its own name', () => {
+it("a control channel with another VM's name or an unknown purpose is closed", () => {
   expect(come(controlPurpose('db'), { opener: hostSocketName('cache') }).state).toBe('closed')
   expect(come('vm/db/other/1').state).toBe('closed')
   expect(hosts.vms).toEqual([])

@@ -66,15 +66,15 @@ async function pass(seconds: number): Promise<void> {
   }
 }
 
-it('leads to a VM by gateways that are new, and keeps those that are away', async () => {
+it('adds new gateways to a VM, and keeps the unreachable ones', async () => {
   definition = { ...definition, gateways: [OTHER] }
   gateways = [THIRD]
   await pass(1)
   expect(definition.gateways).toEqual([OTHER, THIRD])
 })
 
-describe('a host of a VM that is away', () => {
-  it('is replaced after a while, by the first that is there', async () => {
+describe('an unavailable host of a VM', () => {
+  it('is replaced after a delay, by the first reachable host', async () => {
     holder = `${SELF}/db` as NodeId
     reached = [THIRD]
     await pass(14)
@@ -83,14 +83,14 @@ describe('a host of a VM that is away', () => {
     expect(definition.hosts).toEqual([SELF, THIRD])
   })
 
-  it('is replaced at once where it cannot go on with the guest', async () => {
+  it('is replaced at once if it cannot run the guest', async () => {
     holder = `${SELF}/db` as NodeId
     unfit = [OTHER]
     await pass(1)
     expect(definition.hosts).toEqual([SELF, THIRD])
   })
 
-  it('is replaced while nobody runs the VM only if a new host could boot it', async () => {
+  it('is replaced while no node runs the VM only if a new host could boot it', async () => {
     holder = undefined
     reached = [THIRD]
     await pass(17)
@@ -100,7 +100,7 @@ describe('a host of a VM that is away', () => {
     expect(definition.hosts).toEqual([SELF, THIRD])
   })
 
-  it('is replaced in a stopped VM, unless it may have the last copy of the disk', async () => {
+  it('is replaced in a stopped VM, unless it may have the last replica of the disk', async () => {
     holder = undefined
     record = { state: 'stopped', inSync: [] }
     definition = { ...definition, isStopped: true }
@@ -113,14 +113,14 @@ describe('a host of a VM that is away', () => {
     expect(definition.hosts).toEqual([SELF, THIRD])
   })
 
-  it('is left to others where they come first', async () => {
+  it('is not replaced by this node if another reachable host comes first', async () => {
     definition = { ...definition, hosts: [OTHER, SELF, THIRD], backups: 2 }
     reached = [OTHER]
     await pass(30)
     expect(definition.hosts).toEqual([OTHER, SELF, THIRD])
   })
 
-  it('has time to come back', async () => {
+  it('is kept if it returns within the grace period', async () => {
     for (let times = 0; times < 3; times++) {
       reached = [THIRD]
       await pass(10)
@@ -131,8 +131,8 @@ describe('a host of a VM that is away', () => {
   })
 })
 
-describe('a VM whose hosts have all died', () => {
-  it('boots again from its disk, when no backup can be about to take over', async () => {
+describe('a VM whose hosts have all failed', () => {
+  it('reboots from its disk once no standby can still take over', async () => {
     holder = undefined
     await pass(55)
     expect(definition.bootEpoch).toBe('4')
@@ -140,7 +140,7 @@ describe('a VM whose hosts have all died', () => {
     expect(definition).toMatchObject({ bootEpoch: '7', isNew: false, isStopped: false })
   })
 
-  it('goes on where a backup takes over meanwhile', async () => {
+  it('is not rebooted if a standby takes over meanwhile', async () => {
     holder = undefined
     await pass(55)
     holder = `${SELF}/db` as NodeId
@@ -150,7 +150,7 @@ describe('a VM whose hosts have all died', () => {
     expect(definition.bootEpoch).toBe('4')
   })
 
-  it('stays lost without a disk: nobody wants it back empty without being asked', async () => {
+  it('is not rebooted automatically if it has no disk', async () => {
     const { disk: _, ...rest } = definition
     definition = rest
     holder = undefined
@@ -159,7 +159,7 @@ describe('a VM whose hosts have all died', () => {
   })
 })
 
-it.each([true, false])('a stopped VM is booted if a change was left half done: %s', async (is) => {
+it.each([true, false])('a stopped VM is booted if a change was interrupted: %s', async (is) => {
   definition = { ...definition, isStopped: true, startsAgain: is }
   await pass(1)
   expect(definition.isStopped).toBe(!is)

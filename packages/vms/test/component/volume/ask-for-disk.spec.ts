@@ -42,7 +42,7 @@ async function ask(refusal: Error, request: object, hasStandby: boolean) {
   return { afterMs, asked }
 }
 
-it('a guest whose unflushed writes may be gone does not ask twice', async () => {
+it('a guest whose unflushed writes may be lost does not retry the request', async () => {
   const request = { resume: 3, away: 'dead' as NodeId }
   expect(await ask(new StorageWritesLostError('db'), request, false)).toMatchObject({
     afterMs: 0,
@@ -54,6 +54,6 @@ it.each([
   ['a boot', {}, false, BOOT_MS_MAX],
   ['a guest that another could boot', { resume: 3 }, true, RESUME_MS_MAX],
   ['a guest that nobody else could boot', { resume: 3 }, false, Infinity],
-])('%s has its patience with a daemon that refuses', async (_, request, hasStandby, afterMs) => {
+])('%s has its own retry timeout if a daemon refuses', async (_, request, hasStandby, afterMs) => {
   expect(await ask(new StorageClosedError(), request, hasStandby)).toMatchObject({ afterMs })
 })

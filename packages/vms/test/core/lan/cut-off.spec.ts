@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { CutOff } from '../../../src/core/lan/cut-off.ts'
 
-it('a gateway without the host tells, then yields to one that has it, until it has it too', () => {
+it('a gateway cut off from a host reports it, then yields to another until it reconnects', () => {
   const cutOff = new CutOff()
   const at = (now: number, all = ['a']) => [cutOff.note(all, now), cutOff.yields('a', [['b']])]
   expect(at(0)).toEqual([[], false])

@@ -6,13 +6,13 @@ import { namesOf, plainAnswerOf, readQuery } from '../../../src/core/lan/mdns.ts
 
 const HEAD = [0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0]
 
-it('makes names of whatever a network is called', () => {
+it('derives valid host names from any network name', () => {
   expect(namesOf('a', ' Müller & Co.')).toEqual(['a.muller-co.local', 'a-muller-co.local'])
   expect(namesOf('a', '庭')[0]).toBe('a.mycelium.local')
   expect(namesOf('a', 'n'.repeat(64))[0]).toBe(`a.${'n'.repeat(63)}.local`)
 })
 
-it('reads compressed names, and nothing that is cut off or goes in a circle', () => {
+it('parses compressed names, and rejects truncated queries and pointer loops', () => {
   const query = Uint8Array.of(...HEAD, 1, 97, 0, 0, 1, 0, 1, 1, 98, 0xc0, 12, 0, 28, 0x80, 1)
   expect(readQuery(query)?.questions).toEqual([
     { name: 'a', type: 1 },
@@ -22,7 +22,7 @@ it('reads compressed names, and nothing that is cut off or goes in a circle', ()
   expect(readQuery(Uint8Array.of(...HEAD, 0xc0, 12, 0, 1, 0, 1))).toBeUndefined()
 })
 
-it('reads no name that is longer than DNS allows', () => {
+it('rejects names that are longer than DNS allows', () => {
   const queryOf = (...lengths: number[]): Uint8Array => {
     const name = lengths.flatMap((length) => [length, ...new Uint8Array(length).fill(97)])
     return Uint8Array.of(...HEAD, ...name, 0, 0, 1, 0, 1, 0xc0, 12, 0, 1, 0, 1)
@@ -32,7 +32,7 @@ it('reads no name that is longer than DNS allows', () => {
   expect(readQuery(queryOf(64))).toBeUndefined()
 })
 
-it("Node's resolver understands its answers", async () => {
+it("Node's resolver understands the responses", async () => {
   await using server = createSocket('udp4', (message, { port, address }) => {
     const { id = 0, questions = [] } = readQuery(message) ?? {}
     for (const one of questions) server.send(plainAnswerOf(id, one, '192.0.2.9'), port, address)

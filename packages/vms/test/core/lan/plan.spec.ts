@@ -44,7 +44,7 @@ it.each([
 })
 
 it.each(['', '10.0.0.8-7', '10.0.0.9/29', '10.0.0.8-256', '127.0.0.1', '10.0.0.8-10.0.1.8'])(
-  '%j is none',
+  '%j is not a range',
   (text) => {
     expect(parseRange(text)).toHaveProperty('problem')
   },
@@ -73,20 +73,20 @@ it.each([
   expect(() => planOf(lines)).toThrow(why)
 })
 
-it('publishes as many VMs as a gateway serves', () => {
+it('publishes at most as many VMs as a gateway can serve', () => {
   const full = planOf(Array.from({ length: PUBLICATIONS_MAX }, (_, at) => `s${at} ${at + 1}`))
   expect(() => planOf(['s 99'], full)).toThrow(/at most 64/)
 })
 
-it('those who share leave the address of a stranger together', () => {
+it('VMs that share an address move together when another device has it', () => {
   expect(endsOf(planOf(['sb 2'], planOf(['sa 1']), '10.0.0.1'))).toBe('sa2 sb2')
 })
 
-it('a range keeps the addresses that VMs have', () => {
+it('a range cannot be removed while a VM has an address in it', () => {
   expect(withRange(planOf(['a 1']), undefined)).toMatchObject({ isTaken: true })
 })
 
-it('a VM gets back what it had, unless another has it now', () => {
+it("a VM's publication is restored, unless another VM has its address now", () => {
   const plan = planOf(['a 10.0.0.2:1:1 127.0.0.1:1:1'])
   expect(restored(without(plan, 'a'), plan.publications[0])).toEqual(plan)
   expect(endsOf(restored(planOf(['b 10.0.0.2:2:2']), plan.publications[0]))).toBe('b2')
