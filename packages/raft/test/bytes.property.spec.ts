@@ -17,7 +17,7 @@ const value = fc.oneof(
   fc.record({ type: fc.constant('flag'), value: fc.boolean() }),
 )
 
-it('whatever is written is read again, whatever stands before it', () => {
+it('every value round-trips, whatever precedes it', () => {
   fc.assert(
     fc.property(fc.array(value), (values) => {
       const writer = new ByteWriter(1)
@@ -40,7 +40,7 @@ it('whatever is written is read again, whatever stands before it', () => {
   )
 })
 
-it('a text has the length that its bytes have, unless it is not well-formed', () => {
+it('utf8Length is the encoded length of a text, or undefined if it is ill-formed', () => {
   fc.assert(
     fc.property(fc.string({ unit: codePoint }), fc.nat(0xffff), (text, unit) => {
       const half = text + String.fromCharCode(unit) + text
@@ -53,7 +53,7 @@ it('a text has the length that its bytes have, unless it is not well-formed', ()
   )
 })
 
-it('any bytes are refused, or the only ones for a number', () => {
+it('arbitrary bytes are refused, or are the canonical encoding of a number', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 12 }), fc.nat(7), (bytes, high) => {
       bytes.forEach((byte, at) => (bytes[at] = at < high ? byte | 0x80 : byte))

@@ -22,7 +22,7 @@ describe('numbers', () => {
     [2 ** 32, [0x80, 0x80, 0x80, 0x80, 0x10]],
     [Number.MAX_SAFE_INTEGER, [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xf]],
   ])(
-    'have seven bits a byte, the lowest first, as a number and as a bigint: %d',
+    'use seven bits per byte, lowest first, as a number and as a bigint: %d',
     (value, bytes) => {
       expect(written((writer) => writer.number(value))).toEqual(bytes)
       expect(written((writer) => writer.bigint(BigInt(value)))).toEqual(bytes)
@@ -64,7 +64,7 @@ describe('numbers', () => {
     expect(() => reader(...bytes).bigint()).toThrow(WireError)
   })
 
-  it('are refused above the bound of who reads', () => {
+  it("are refused above the reader's limit", () => {
     expect(reader(200, 1).number(200)).toBe(200)
     expect(() => reader(201, 1).number(200)).toThrow(WireError)
     expect(reader(200, 1).bigint(200n)).toBe(200n)
@@ -90,7 +90,7 @@ describe('text', () => {
     ['\udca1', undefined],
     ['\udca1\ud83d', undefined],
     ['a\ud83da', undefined],
-  ])('has a length in UTF-8: %j', (text, length) => {
+  ])('is prefixed with its UTF-8 length: %j', (text, length) => {
     expect(utf8Length(text)).toBe(length)
     const write = (): readonly number[] => written((writer) => writer.text(text, { max: 9 }))
     if (length === undefined) return expect(write).toThrow(RangeError)
@@ -99,7 +99,7 @@ describe('text', () => {
     expect(reader(length, ...bytes).text({ max: 9 })).toBe(text)
   })
 
-  it('is refused outside of its bounds, on both sides', () => {
+  it('is refused outside its length limits, by both writer and reader', () => {
     for (const text of ['', 'abcde', '💡a']) {
       expect(() => new ByteWriter().text(text, bounds)).toThrow(/^text must have 1..4 bytes, got /)
       const bytes = written((writer) => writer.text(text, { max: 9 }))
@@ -124,7 +124,7 @@ describe('text', () => {
 })
 
 describe('data', () => {
-  it('is copied, or lent', () => {
+  it('is read as a copy or as a view', () => {
     const bytes = Uint8Array.from([2, 7, 8, 1, 9])
     const one = new ByteReader(bytes, BYTES_MAX)
     const [copy, view] = [one.bytes(2), one.view(1)]
@@ -134,7 +134,7 @@ describe('data', () => {
     expect([[...copy], [...view]]).toEqual([[7, 8], [0]])
   })
 
-  it('is a plain array, also out of a Buffer, whose own slice would be no copy', () => {
+  it('is a plain array even when read from a Buffer, whose slice() does not copy', () => {
     const bytes = Buffer.from([0, 2, 7, 8, 1, 9]).subarray(1)
     const one = new ByteReader(bytes, BYTES_MAX)
     const [copy, view] = [one.bytes(2), one.view(1)]
@@ -142,7 +142,7 @@ describe('data', () => {
     expect([copy, view]).toEqual([Uint8Array.from([7, 8]), Uint8Array.from([0])])
   })
 
-  it('is refused when cut off, above a bound, or left over', () => {
+  it('is refused when truncated, over a limit, or followed by extra bytes', () => {
     expect(() => reader(2, 7).bytes(9)).toThrow(WireError)
     expect(() => reader(2, 7).view(9)).toThrow(WireError)
     expect(() => reader(2, 7, 8).bytes(1)).toThrow(WireError)
@@ -150,7 +150,7 @@ describe('data', () => {
     expect(() => new ByteReader(new Uint8Array(BYTES_MAX + 1), BYTES_MAX)).toThrow(WireError)
   })
 
-  it('has lists that are no longer than their bound, or than the bytes that are left', () => {
+  it('has lists no longer than their limit or than the remaining bytes', () => {
     const list = (max: number): readonly number[] => {
       return written((writer) => writer.list(max, [5, 6], (value) => writer.number(value)))
     }

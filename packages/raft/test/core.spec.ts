@@ -30,7 +30,7 @@ const snapshotAt = (term: number, index: number) => {
 }
 
 describe('inflights', () => {
-  it('are full by count and by bytes, and free what has arrived', () => {
+  it('are limited by count and by bytes, and free acknowledged appends', () => {
     const inflights = new Inflights({ countMax: 2, bytesMax: 100 })
     inflights.add(1, 10)
     expect(inflights.isFull).toBe(false)
@@ -81,7 +81,7 @@ describe('progress', () => {
     expect([progress.inflights.count, progress.inflights.bytes]).toEqual([0, 0])
   })
 
-  it('goes back to what is refused, never before what matches; old answers do nothing', () => {
+  it('backs up on a rejection, never below the match index, and ignores stale responses', () => {
     const progress = make(10)
     progress.acknowledged(3)
     expect(progress.refused(4, 2)).toBe(false)
@@ -96,7 +96,7 @@ describe('progress', () => {
     expect(progress.next).toBe(4)
   })
 
-  it('sends nothing but the snapshot, then what follows it', () => {
+  it('pauses while a snapshot is sent, then resumes after it', () => {
     const progress = make(3)
     progress.becomeSnapshot(20)
     expect([progress.isPaused, progress.next]).toEqual([true, 21])
@@ -104,7 +104,7 @@ describe('progress', () => {
     expect([progress.state, progress.next, progress.isPaused]).toEqual(['probe', 21, false])
   })
 
-  it('a higher commit index is worth a message if it can be used', () => {
+  it('sends a higher commit index only if the follower can use it', () => {
     const progress = make(5)
     expect(progress.canRaiseCommit(3)).toBe(true)
     progress.sentCommit = 3
@@ -127,7 +127,7 @@ describe('reads', () => {
     expect(reads.take(9)).toEqual([read(4)])
   })
 
-  it('rounds know when they began, for as long as that is of use', () => {
+  it('rounds remember their start tick until it is too old to matter', () => {
     const rounds = new Rounds(10)
     expect([rounds.begin(1), rounds.begin(1), rounds.begin(5)]).toEqual([1, 2, 3])
     expect([0, 1, 2, 3, 4].map((round) => rounds.tickOf(round))).toEqual([undefined, 1, 1, 5, 5])
@@ -136,8 +136,8 @@ describe('reads', () => {
   })
 })
 
-describe('unstable', () => {
-  it('gives out each entry once, and forgets what is durable', () => {
+describe('unstable log', () => {
+  it('hands out each entry once, and drops entries that are durable', () => {
     const unstable = new Unstable(1)
     unstable.append(entries(1, 1))
     expect(unstable.nextEntries).toEqual(entries(1, 1))
@@ -150,7 +150,7 @@ describe('unstable', () => {
     expect(unstable.nextEntries).toEqual([entry(1, 3)])
   })
 
-  it('what was replaced is not made durable by what was on its way before', () => {
+  it('an earlier in-flight write does not mark replaced entries as durable', () => {
     const unstable = new Unstable(1)
     unstable.append(entries(1, 1, 1))
     unstable.accept()
@@ -164,7 +164,7 @@ describe('unstable', () => {
     expect([unstable.offset, unstable.nextEntries]).toEqual([1, [entry(3, 1)]])
   })
 
-  it('a snapshot comes before the entries after it', () => {
+  it('a restored snapshot replaces its entries, and is kept until it is durable', () => {
     const unstable = new Unstable(1)
     unstable.append(entries(1, 1))
     unstable.restore(snapshotAt(2, 9))
@@ -186,7 +186,7 @@ describe('log', () => {
     return { storage, log: new RaftLog({ storage, applied: 0, applyingBytesMax: 40 }) }
   }
 
-  it('takes what follows, keeps what it has, replaces what differs', () => {
+  it('appends new entries, keeps matching ones, and replaces conflicting ones', () => {
     const { log } = make(1, 1)
     expect(log.offer({ term: 1, index: 2 }, [entry(2, 3)], 0)).toBe(3)
     expect(log.offer({ term: 0, index: 0 }, entries(1), 0)).toBe(1)
@@ -197,13 +197,13 @@ describe('log', () => {
     expect(log.offer({ term: 3, index: 7 }, [], 0)).toBeUndefined()
   })
 
-  it('commits no further than what was compared', () => {
+  it('commits no further than the last matched entry', () => {
     const { log } = make(1, 1, 1)
     log.offer({ term: 1, index: 1 }, [entry(1, 2)], 3)
     expect(log.committed).toBe(2)
   })
 
-  it('never replaces what is committed, nor commits what is not there', () => {
+  it('never replaces committed entries, or commits beyond its end', () => {
     const { log } = make(1, 1)
     log.commitTo(2)
     const replace = (): unknown => log.offer({ term: 1, index: 1 }, [entry(2, 2)], 0)
@@ -212,14 +212,14 @@ describe('log', () => {
     expect(() => log.commitTo(3)).toThrow('commit 3 is beyond the end 2: data was lost')
   })
 
-  it('finds where two logs may agree, whole terms at a time', () => {
+  it('finds where two logs may agree, skipping whole terms', () => {
     const { log } = make(1, 1, 3, 3, 5)
     expect(log.agreementBefore({ term: 4, index: 5 })).toEqual({ term: 3, index: 4 })
     expect(log.agreementBefore({ term: 2, index: 4 })).toEqual({ term: 1, index: 2 })
     expect(log.agreementBefore({ term: 0, index: 4 })).toEqual({ term: 0, index: 0 })
   })
 
-  it('reads over the border between what is durable and what is not, within bytes', () => {
+  it('reads across durable and unstable entries, within a byte limit', () => {
     const { log } = make(1, 1)
     log.append([entry(2, 3), entry(2, 4)])
     expect(log.entries(1, 5, Infinity).map(({ index }) => index)).toEqual([1, 2, 3, 4])
@@ -228,7 +228,7 @@ describe('log', () => {
     expect(() => log.entries(1, 6, 1)).toThrow(InvariantError)
   })
 
-  it('gives out no more to be applied than may be under way', () => {
+  it('limits the bytes of committed entries being applied at once', () => {
     const { log } = make(1, 1, 1, 1)
     log.commitTo(4)
     const first = log.nextCommitted(true)
@@ -245,7 +245,7 @@ describe('log', () => {
 })
 
 describe('memory storage', () => {
-  it('keeps entries after its snapshot, and those before it until told', () => {
+  it('keeps entries after its snapshot, and earlier ones until compaction', () => {
     const storage = new MemoryStorage()
     storage.append(entries(1, 1, 2))
     storage.keep(snapshotAt(1, 2))
@@ -287,7 +287,7 @@ describe('raw node', () => {
     expect(() => make(init)).toThrow(words)
   })
 
-  it('begins where its snapshot ends, though the log begins before', () => {
+  it('starts at the end of its snapshot, even if the log starts earlier', () => {
     const storage = new MemoryStorage()
     storage.append(entries(1, 1, 1))
     storage.keep(snapshotAt(1, 2))
@@ -296,7 +296,7 @@ describe('raw node', () => {
     expect(node.status()).toMatchObject({ applied: 2, commit: 3, membership })
   })
 
-  it('a late word of the disk says nothing of entries that were replaced and came again', () => {
+  it('a late persisted notice does not cover entries that were replaced and re-added', () => {
     const node = make({ isAsync: true })
     const feed = (term: number, list: readonly Entry[]) => {
       const previous = { term: 1, index: 1 }
@@ -338,7 +338,7 @@ describe('raw node', () => {
     expect(node.status()).toMatchObject({ role: 'candidate', membership: { voters: ['a', 'c'] } })
   })
 
-  it('a change applied after a newer snapshot has come leaves that one in force', () => {
+  it('a membership change applied after a newer snapshot does not override it', () => {
     const { node, persist } = makeBoth({ isAsync: true })
     const change = { transition: 'auto', changes: [{ type: 'add-voter', id: 'c' }] } as const
     const list = [{ term: 2, index: 2, kind: 'change', change }] as const
@@ -358,7 +358,7 @@ describe('raw node', () => {
     expect(node.status().membership.voters).toEqual(voters)
   })
 
-  it('calls that come in the wrong order are refused', () => {
+  it('calls in the wrong order are refused', () => {
     const node = make()
     expect(() => node.advance()).toThrow(InvariantError)
     node.campaign()

@@ -186,7 +186,7 @@ function writeAll(
 }
 
 describe('a log of several files', () => {
-  it('is found as it was written, whenever a process ends, and goes on', () => {
+  it('recovers as written, whenever the process ends, and accepts more writes', () => {
     let begun = 0
     fc.assert(
       fc.property(batches, (list) => {
@@ -214,7 +214,7 @@ describe('a log of several files', () => {
     expect(begun).toBeGreaterThan(RUNS)
   })
 
-  it('a frame that was not written to its end is as if it had never been', () => {
+  it('discards a partially written frame', () => {
     fc.assert(
       fc.property(batches, fc.nat(7), (list, way) => {
         writeAll(list, {
@@ -247,7 +247,7 @@ const LOG: readonly (readonly Step[])[] = [
   [{ kind: 'entries', back: 0, sizes: [90, 90] }],
 ]
 
-describe('damage', () => {
+describe('corruption', () => {
   /** The end of each frame's content, and what the log holds once that frame is written. */
   const marks: { readonly segment: number; readonly end: number; readonly model: LogModel }[] = []
   const { disk, model } = writeAll(LOG, {
@@ -265,11 +265,11 @@ describe('damage', () => {
     return after(({ segments }) => segments.get(number)?.set(bytes, at))
   }
 
-  it('has something to damage', () => {
+  it('the fixture has data to corrupt', () => {
     expect(marks.map(({ segment }) => segment)).toEqual([1, 1, 1, 1, 2, 2, 2, 3, 3])
   })
 
-  it('of any bit is noticed, or in what does not count', () => {
+  it('of any bit is detected, unless the bit is unused', () => {
     let harmless = 0
     for (const [number, bytes] of disk.segments) {
       for (let at = 0; at < bytes.length; at++) {
@@ -291,7 +291,7 @@ describe('damage', () => {
     expect(harmless).toBeLessThan((newest * SEGMENT_BYTES) / 2)
   })
 
-  it('by cutting off the newest segment leaves the frames that are whole', () => {
+  it('by truncating the newest segment leaves the complete frames', () => {
     const bytes = disk.segments.get(newest) ?? new Uint8Array()
     for (let length = 0; length <= bytes.length; length++) {
       const cut = disk.copy()
@@ -305,7 +305,7 @@ describe('damage', () => {
     }
   })
 
-  it('by cutting off an older segment is an error, if it had a frame there', () => {
+  it('by truncating an older segment is an error if a frame is lost', () => {
     for (let number = 1; number < newest; number++) {
       const bytes = disk.segments.get(number) ?? new Uint8Array()
       const end = marks.findLast(({ segment }) => segment === number)?.end ?? 0
@@ -316,7 +316,7 @@ describe('damage', () => {
     }
   })
 
-  it('by zeros in place of a frame is an error, unless it is the last', () => {
+  it('by zeroing a frame is an error, unless it is the last', () => {
     for (const [at, { segment, end }] of marks.entries()) {
       const begin =
         Math.floor((marks[at - 1]?.segment === segment ? (marks[at - 1]?.end ?? 0) : 63) / 64 + 1) *
@@ -327,7 +327,7 @@ describe('damage', () => {
     }
   })
 
-  it('by another hand has an error of its own', () => {
+  it('by missing, foreign or newer-format segments has its own error for each', () => {
     const [one, two, three] = [1, 2, 3].map(segmentName) as [string, string, string]
     const missing = (numbers: readonly number[]): (() => FoundLog) => {
       return after(({ segments }) => {

@@ -39,7 +39,7 @@ function read(
 }
 
 describe('frames in a file', () => {
-  it('come back as they were, wherever the file is cut off; what is cut is told', () => {
+  it('round-trip wherever the file is truncated, and the truncation is reported', () => {
     fc.assert(
       fc.property(formats, contents, first, fc.nat(), (format, list, number, cut) => {
         const whole = fileOf(list, { format, number })
@@ -55,7 +55,7 @@ describe('frames in a file', () => {
     )
   })
 
-  it('a bit that turned is damage, or in the padding; it is never read', () => {
+  it('a flipped bit is corruption unless it is in the padding, and is never returned', () => {
     fc.assert(
       fc.property(formats, contents, fc.nat(), fc.nat(7), (format, list, where, bit) => {
         const all = [...list, Uint8Array.of(1)]
@@ -75,7 +75,7 @@ describe('frames in a file', () => {
     )
   })
 
-  it('sectors of the last frame that were never written make it torn, whichever they are', () => {
+  it('any unwritten sectors in the last frame make it torn', () => {
     fc.assert(
       fc.property(formats, contents, fc.nat(2 ** 12 - 1), (format, list, unwritten) => {
         const last = new Uint8Array(1_700).fill(7)
@@ -101,7 +101,7 @@ describe('frames in a file', () => {
     )
   })
 
-  it('a frame that ends with zeros is not taken for a torn one', () => {
+  it('a frame that ends with zeros is not mistaken for a torn one', () => {
     const format = { checksum: crc32, salt: 5, alignment: 512 }
     const content = new Uint8Array(700)
     content.fill(1, 0, 480)
@@ -110,7 +110,7 @@ describe('frames in a file', () => {
     expect(() => read(file, { format, number: 1 })).toThrow('f is damaged at byte 0')
   })
 
-  it('a frame that a later one follows was durable: if it is torn, that is damage', () => {
+  it('a torn frame followed by a later one was durable, so it is corruption', () => {
     const format = { checksum: crc32, salt: 5, alignment: 512 }
     const list = [1, 2, 3].map((byte) => new Uint8Array(600).fill(byte))
     const file = fileOf(list, { format, number: 8 })
@@ -120,7 +120,7 @@ describe('frames in a file', () => {
     )
   })
 
-  it('a frame that is missing, or stands elsewhere, is noticed', () => {
+  it('a missing or misplaced frame is detected', () => {
     const format = { checksum: crc32, salt: 5, alignment: 512 }
     const [one, two, three] = [1, 2, 3].map((byte) => {
       return fileOf([new Uint8Array(9).fill(byte)], { format, number: byte })
@@ -134,7 +134,7 @@ describe('frames in a file', () => {
     )
   })
 
-  it('a content that looks like a frame is none, for who made it does not know the salt', () => {
+  it('a payload that imitates a frame is not read as one, because it lacks the salt', () => {
     const format = { checksum: crc32, salt: 5, alignment: 512 }
     const forged = fileOf([new Uint8Array(30).fill(9)], {
       format: { ...format, salt: 6 },

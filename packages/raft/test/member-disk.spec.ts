@@ -14,7 +14,7 @@ afterEach(async () => {
 })
 
 describe('a disk', () => {
-  it('that is slow delays neither heartbeats nor their answers', async () => {
+  it('that is slow delays neither heartbeats nor their responses', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     await leader.member.propose(bytes('x'))
@@ -31,7 +31,7 @@ describe('a disk', () => {
     await proposed
   })
 
-  it('of a leader that hangs holds up only what the leader itself applies', async () => {
+  it('that hangs on the leader delays only what the leader itself applies', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     await leader.member.propose(bytes('x'))
@@ -43,7 +43,7 @@ describe('a disk', () => {
     expect(leader.member.state.role).toBe('leader')
   })
 
-  it('of a leader that hangs holds up nothing with leaderAppliesUnstable', async () => {
+  it('that hangs on the leader delays nothing with leaderAppliesUnstable', async () => {
     const group = await started({ nodes: 3, init: { leaderAppliesUnstable: true } })
     const leader = await group.leader()
     await leader.member.propose(bytes('x'))
@@ -56,7 +56,7 @@ describe('a disk', () => {
     expect(leader.machine.texts).toEqual(['x', 'y'])
   })
 
-  it('of a follower that hangs for minutes catches up afterwards', async () => {
+  it('that hangs on a follower for minutes lets it catch up afterwards', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     const [follower] = group.others(leader)
@@ -71,7 +71,7 @@ describe('a disk', () => {
     expect(progress.get(follower!.member.id)?.match).toBe(lastIndex)
   })
 
-  it('that fails ends the member, which says so, and nothing more', async () => {
+  it('that fails stops only its member, which reports the failure', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     await leader.member.propose(bytes('x'))
@@ -102,7 +102,7 @@ describe('a disk', () => {
     expect(next.machine.texts.at(-1)).toBe('z')
   })
 
-  it('that has failed already lets no member start', async () => {
+  it('that has already failed prevents the member from starting', async () => {
     const group = new TestGroup({ nodes: 1 })
     const { log, member } = group.node(0)
     const broken = new Error('broken')
@@ -110,7 +110,7 @@ describe('a disk', () => {
     await expect(member.start()).rejects.toBe(broken)
   })
 
-  it('holds the beginning of a group before the member starts', async () => {
+  it("holds the group's bootstrap state before the member starts", async () => {
     const group = new TestGroup({ nodes: 1 })
     const { disk, member } = group.node(0)
     disk.delayMs = 500
@@ -124,7 +124,7 @@ describe('a disk', () => {
     await group.stop()
   })
 
-  it('can be given up while the beginning of a group is written', async () => {
+  it('that hangs during bootstrap does not keep the member from stopping', async () => {
     const group = new TestGroup({ nodes: 1 })
     const { disk, member } = group.node(0)
     disk.delayMs = Infinity
@@ -137,7 +137,7 @@ describe('a disk', () => {
 })
 
 describe('a state machine', () => {
-  it('that throws ends its member', async () => {
+  it('that throws stops its member', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     await leader.member.propose(bytes('x'))
@@ -153,7 +153,7 @@ describe('a state machine', () => {
     await group.until(() => next.machine.texts.length === 2)
   })
 
-  it('is written now and then, and the log is cut', async () => {
+  it('is snapshotted periodically, and the log is compacted', async () => {
     const init = { snapshotEntries: 10, keptEntries: 3, applyCountMax: 4 }
     const group = await started({ nodes: 1, init })
     const node = group.node(0)
@@ -175,7 +175,7 @@ describe('a state machine', () => {
 })
 
 describe('a member that lost its disk', () => {
-  it('is another one: what was for the old one is not taken', async () => {
+  it('has a new identity, and ignores messages for the old one', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     const [lost] = group.others(leader) as [TestNode]

@@ -22,9 +22,9 @@ async function replaced(group: TestGroup, old: TestNode): Promise<number> {
 }
 
 /** These tests use the defaults: a heartbeat of 100 ms and an election timeout of 1 to 2 s. */
-describe('when the leader is gone', () => {
+describe('when the leader fails', () => {
   for (const nodes of [3, 5]) {
-    it(`and its connections end, one of ${nodes} is replaced in two heartbeats`, async () => {
+    it(`and its connections close, ${nodes} nodes replace it within two heartbeats`, async () => {
       const group = await started({ nodes })
       const leader = await group.leader()
       await leader.member.propose(bytes('x'))
@@ -37,7 +37,7 @@ describe('when the leader is gone', () => {
   }
 
   // Both followers campaign before hearing from each other, and must not split the vote.
-  it.each([20, 60, 150])('and messages take %i ms, one is replaced after four', async (delayMs) => {
+  it.each([20, 60, 150])('with %i ms latency, failover takes four delays', async (delayMs) => {
     const group = await started({ nodes: 3, delayMs })
     const leader = await group.leader()
     await group.clock.advance(1_000)
@@ -46,7 +46,7 @@ describe('when the leader is gone', () => {
     expect(await replaced(group, leader)).toBeLessThan(4 * delayMs + 100)
   })
 
-  it('it takes an election timeout when nobody notices', async () => {
+  it('failover takes an election timeout if no connection closes', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     await group.clock.advance(1_000)
@@ -54,7 +54,7 @@ describe('when the leader is gone', () => {
     expect(await replaced(group, leader)).toBeGreaterThan(800)
   })
 
-  it('who has a longer log follows soon when the first one cannot be elected', async () => {
+  it('a member with a longer log soon wins if the first candidate cannot', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     const [first, second] = group.others(leader) as [TestNode, TestNode]
@@ -70,7 +70,7 @@ describe('when the leader is gone', () => {
     await group.until(() => first.machine.texts.length === 2)
   })
 
-  it('proposals that it had not finished are unknown, and may be there', async () => {
+  it('its unfinished proposals have an unknown outcome, and may be committed', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     await leader.member.propose(bytes('x'))
@@ -93,7 +93,7 @@ describe('when the leader is gone', () => {
     expect(leader.machine.texts).toEqual(next.machine.texts)
   })
 
-  it('a leader hands over when it is asked to', async () => {
+  it('a leader transfers leadership on request', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     await leader.member.propose(bytes('x'))
@@ -106,8 +106,8 @@ describe('when the leader is gone', () => {
   })
 })
 
-describe('a leader that only some have lost', () => {
-  it('is not disturbed by the one that lost it, which follows again later', async () => {
+describe('a leader that only some members can reach', () => {
+  it('is not disrupted by a disconnected follower, which rejoins later', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     const [alone] = group.others(leader) as [TestNode]
@@ -123,7 +123,7 @@ describe('a leader that only some have lost', () => {
     expect(leader.member.state).toMatchObject({ role: 'leader', term })
   })
 
-  it('is not forgotten by those who lost each other', async () => {
+  it('is not forgotten by followers that only lose their link to each other', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     const [one, other] = group.others(leader) as [TestNode, TestNode]
@@ -133,7 +133,7 @@ describe('a leader that only some have lost', () => {
     for (const { member } of [one, other]) expect(member.state.leader).toBe(leader.id)
   })
 
-  it('steps down when a majority has lost it, and another is elected', async () => {
+  it('steps down when a majority cannot reach it, and another is elected', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     for (const other of group.others(leader)) group.disconnect(leader, other)

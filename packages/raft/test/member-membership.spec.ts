@@ -19,7 +19,7 @@ function change(...changes: SingleChange[]): MembershipChange {
 }
 
 describe('membership', () => {
-  it('takes in a learner, makes it a voter, and lets another go', async () => {
+  it('adds a learner, promotes it to voter, and removes another voter', async () => {
     const group = await started({ nodes: 4, voters: 3 })
     const leader = await group.leader()
     const spare = group.node(3)
@@ -71,7 +71,7 @@ describe('membership', () => {
     await group.during(gone.member.readIndex())
   })
 
-  it('changes several voters at once, also when that is left when told', async () => {
+  it('changes several voters at once, leaving joint consensus explicitly', async () => {
     const group = await started({ nodes: 5, voters: 3 })
     const leader = await group.leader()
     const [old] = group.others(leader) as [TestNode]
@@ -91,7 +91,7 @@ describe('membership', () => {
     expect(await leader.member.propose(bytes('x'))).toBe(1)
   })
 
-  it('refuses what makes no sense, and a second change before the first is in force', async () => {
+  it('refuses an invalid change, and a second change while the first is pending', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     await leader.member.propose(bytes('x'))
@@ -106,7 +106,7 @@ describe('membership', () => {
     expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled'])
   })
 
-  it('of a leader that removes itself passes to the others', async () => {
+  it('a leader that removes itself is succeeded by another member', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     await leader.member.proposeChange(change({ type: 'remove', id: leader.id }))
@@ -122,7 +122,7 @@ describe('a late joiner', () => {
   const init = { snapshotEntries: 20, keptEntries: 2 }
   const padding = 'x'.repeat(1_000)
 
-  it('is sent a snapshot in pieces, and then what came meanwhile', async () => {
+  it('is sent a snapshot in chunks, and then the entries added meanwhile', async () => {
     const group = await started({ nodes: 4, voters: 3, init, messageBytesMax: 4_096 })
     const leader = await group.leader()
     const spare = group.node(3)
@@ -147,7 +147,7 @@ describe('a late joiner', () => {
     await group.until(() => spare.machine.texts.length === 90 + count)
   })
 
-  it('is sent it again when the connection ends in the middle', async () => {
+  it('is sent the snapshot again if the connection drops midway', async () => {
     const group = await started({ nodes: 4, voters: 3, init, messageBytesMax: 4_096 })
     const leader = await group.leader()
     const spare = group.node(3)

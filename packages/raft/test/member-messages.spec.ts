@@ -22,7 +22,7 @@ function batch(group: string, message: Message): Uint8Array[] {
 }
 
 describe('messages', () => {
-  it('longer than the transport takes go in pieces, and appends stay in order', async () => {
+  it("over the transport's size limit are chunked, and appends stay in order", async () => {
     const group = await started({ nodes: 3, messageBytesMax: 4_096 })
     const leader = await group.leader()
     const texts = Array.from({ length: 40 }, (_, at) => {
@@ -42,7 +42,7 @@ describe('messages', () => {
     expect(rejected).toEqual([0, 0])
   })
 
-  it('of others than members of the group are counted, and change nothing', async () => {
+  it('from outside the group are counted, and change nothing', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     const [one, other] = group.others(leader) as [TestNode, TestNode]
@@ -73,7 +73,7 @@ describe('messages', () => {
     expect(one.member.state).toEqual(before)
   })
 
-  it('of nodes that may not take part change nothing, whatever they say', async () => {
+  it('from nodes that may not take part change nothing, whatever they contain', async () => {
     const group = await started({ nodes: 4, voters: 3, mayTakePart: (node) => node !== 'node3' })
     const leader = await group.leader()
     await leader.member.propose(bytes('x'))
@@ -99,7 +99,7 @@ describe('messages', () => {
     expect(leader.machine.texts).toEqual(['x'])
   })
 
-  it('with proposals of other members are not taken: none passes any on', async () => {
+  it('that forward proposals are refused, because members never forward them', async () => {
     const group = await started({ nodes: 4, voters: 3 })
     const leader = await group.leader()
     const [one] = group.others(leader) as [TestNode]
@@ -114,7 +114,7 @@ describe('messages', () => {
     expect(leader.machine.texts).toEqual([])
   })
 
-  it('in pieces that do not fit are refused with a code', async () => {
+  it('with mismatched chunks are refused with an error code', async () => {
     const group = await started({ nodes: 2 })
     const [one, other] = group.nodes as [TestNode, TestNode]
     const piece = { stream: 1, number: 0, isLast: false, headLength: 0 }
@@ -140,7 +140,7 @@ describe('messages', () => {
     expect(one.member.stats).toMatchObject({ foreignMessages: 1, malformedMessages: 2 })
   })
 
-  it('that find no room are sent again', async () => {
+  it('are resent if the transport has no room', async () => {
     const group = await started({ nodes: 3, messageBytesMax: 4_096 })
     const leader = await group.leader()
     await leader.member.propose(bytes('first'))

@@ -19,7 +19,7 @@ const numbers = (count: number): readonly string[] =>
   Array.from({ length: count }, (_, at) => `${at}`)
 
 describe('a member', () => {
-  it('elects a leader with others, and applies what many propose, in one order', async () => {
+  it('elects a leader with others, and applies concurrent proposals in one order', async () => {
     const group = await started({ nodes: 3 })
     const { member } = await group.leader()
     const answers = await Promise.all(numbers(200).map((text) => member.propose(bytes(text))))
@@ -28,7 +28,7 @@ describe('a member', () => {
     for (const node of group.nodes) expect(node.machine.texts).toEqual(numbers(200))
   })
 
-  it('makes one append of all that is proposed in a turn', async () => {
+  it('batches all proposals of a turn into one append', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     await leader.member.propose(bytes('first'))
@@ -41,7 +41,7 @@ describe('a member', () => {
     expect((leader.transport.sent.get('append') ?? 0) - sent).toBeLessThanOrEqual(4)
   })
 
-  it('applies some at a time, turn after turn, without waiting for anything', async () => {
+  it('applies entries in batches over consecutive turns, without delay', async () => {
     const group = await started({ nodes: 1, init: { applyCountMax: 2 } })
     const { member, machine } = await group.leader()
     await group.clock.advance(0)
@@ -52,7 +52,7 @@ describe('a member', () => {
     expect(member.stats.turns - turns).toBeGreaterThanOrEqual(5)
   })
 
-  it('takes proposals only as leader, and says who leads', async () => {
+  it('accepts proposals only as leader, and names the leader', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     const [follower] = group.others(leader) as [TestNode]
@@ -65,7 +65,7 @@ describe('a member', () => {
     expect(follower.member.status().role).toBe('follower')
   })
 
-  it('answers reads with one round for all of them, at any member', async () => {
+  it('answers concurrent reads with one round, on any member', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     await leader.member.propose(bytes('x'))
@@ -75,7 +75,7 @@ describe('a member', () => {
     expect(follower.transport.sent.get('read-index')).toBeLessThanOrEqual(2)
   })
 
-  it('does not read what it held when it was cut off from the leader', async () => {
+  it('serves no stale reads while cut off from the leader', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     const [alone, other] = group.others(leader) as [TestNode, TestNode]
@@ -93,7 +93,7 @@ describe('a member', () => {
     expect(textsOf(alone)).toBe('x')
   })
 
-  it('begins again from its disk, also when all stop at once', async () => {
+  it('restarts from its disk, even when all members stop at once', async () => {
     const group = await started({ nodes: 3 })
     const first = await group.leader()
     await first.member.propose(bytes('a'))
@@ -105,7 +105,7 @@ describe('a member', () => {
     expect(second.member.state.term).toBeGreaterThan(1)
   })
 
-  it('that was stopped in good order knows alone what was agreed on', async () => {
+  it('that stopped cleanly recovers the committed entries without a quorum', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     await leader.member.propose(bytes('a'))
@@ -117,7 +117,7 @@ describe('a member', () => {
     expect(leader.member.state.leader).toBeUndefined()
   })
 
-  it('follows every entry for who observes it, and tells events after the turn', async () => {
+  it('reports every entry to an observer, and emits events after the turn', async () => {
     const group = await started({ nodes: 1 })
     const { member, entries } = group.node(0)
     const events: string[] = []
@@ -144,7 +144,7 @@ describe('a member', () => {
     expect(entries.map(({ index }) => index)).toEqual([2, 3, 4])
   })
 
-  it('leaves a proposal alone when its caller has gone', async () => {
+  it('does not withdraw a proposal when its caller aborts', async () => {
     const group = await started({ nodes: 3 })
     const { member, machine } = await group.leader()
     const gone = new Error('gone')
@@ -161,7 +161,7 @@ describe('a member', () => {
     expect(machine.texts).toEqual(['x', 'z'])
   })
 
-  it('says what it cannot know when it is stopped', async () => {
+  it('reports unknown outcomes when it is stopped', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()
     for (const node of group.others(leader)) await group.kill(node)
@@ -185,7 +185,7 @@ describe('a member', () => {
     expect(() => leader.member.status()).toThrow(TypeError)
   })
 
-  it('refuses data that no entry may have, and settings that make no sense', async () => {
+  it('refuses invalid entry data and invalid settings', async () => {
     const group = await started({ nodes: 1 })
     const { member } = group.node(0)
     await expect(member.propose(new Uint8Array())).rejects.toThrow('data must have')

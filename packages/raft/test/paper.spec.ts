@@ -47,7 +47,7 @@ describe('paper, figure 2: RequestVote', () => {
     return only(group.out('a'), 'vote-response')[0]?.isGranted
   }
 
-  it('"Reply false if term < currentTerm" (here: no reply, which counts for as little)', () => {
+  it('"Reply false if term < currentTerm" (here: no reply, which has the same effect)', () => {
     const group = Group.start('abc', PLAIN)
     group.elect('a')
     expect(answer(group, vote(1, { term: 9, index: 9 }))).toBeUndefined()

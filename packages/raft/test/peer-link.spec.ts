@@ -76,11 +76,11 @@ function setUp({ names = ['a', 'b'], messageBytesMax = 4_096 } = {}) {
 }
 
 describe('links to other members', () => {
-  it('know the node by what stands before the slash', () => {
+  it('take the node id from the part before the slash', () => {
     expect([nodeOf('node/disk'), nodeOf('node')]).toEqual(['node', 'node'])
   })
 
-  it('pack the messages of a turn into as few as there can be', async () => {
+  it('pack the messages of a turn into as few as possible', async () => {
     const { links, clock, seen, counts } = setUp()
     const all = Array.from({ length: 30 }, (_, at) => append(at + 2, 300))
     links.send('b/1', all)
@@ -90,7 +90,7 @@ describe('links to other members', () => {
     expect(counts()).toEqual({ asked: 0, batches: 3 })
   })
 
-  it('let nothing but appends wait behind a long one', async () => {
+  it('queue only appends behind a long message', async () => {
     const { links, clock, seen, pieces, answerAll } = setUp()
     const [long, short, heartbeat] = [
       append(2, 20_000),
@@ -108,7 +108,7 @@ describe('links to other members', () => {
     expect(seen).toHaveLength(3)
   })
 
-  it('have few pieces on their way, and take parts of a state when they are sent', async () => {
+  it('limit the chunks in flight, and read snapshot parts only as they are sent', async () => {
     const { links, clock, pieces, snapshots, answerAll } = setUp()
     let taken = 0
     function* parts(): Iterable<Uint8Array> {
@@ -125,7 +125,7 @@ describe('links to other members', () => {
     expect([taken, snapshots]).toEqual([20, ['b/1 received']])
   })
 
-  it('give up a long message when nothing arrives any more, and end its parts', async () => {
+  it('abandon a long message that stalls, and close its parts iterator', async () => {
     const { links, clock, pieces, snapshots } = setUp()
     let isEnded = false
     function* parts(): Iterable<Uint8Array> {
@@ -144,7 +144,7 @@ describe('links to other members', () => {
     expect([snapshots, isEnded]).toEqual([['b/1 no chunk was acknowledged in 10000 ms'], true])
   })
 
-  it('send few snapshots at once, one to each member, and none that is of no use', async () => {
+  it('limit concurrent snapshots, send one per member, and skip obsolete ones', async () => {
     const names = Array.from({ length: SNAPSHOTS_SENDING_MAX + 2 }, (_, at) => `n${at}`)
     const { links, clock, snapshots, answerAll } = setUp({ names })
     const ids = names.slice(1).map((name) => `${name}/1`)
@@ -165,7 +165,7 @@ describe('links to other members', () => {
     expect(snapshots.at(-1)).toBe('n2/1 the member is stopping')
   })
 
-  it('say that a member is unreachable when it is', async () => {
+  it('report an unreachable member', async () => {
     const { links, clock, unreachable } = setUp()
     links.send('c/1', [append(2, 10)])
     links.send('c/1', [append(2, 10_000)])
@@ -173,7 +173,7 @@ describe('links to other members', () => {
     expect(unreachable).toEqual(['c/1', 'c/1'])
   })
 
-  it('keep only so much waiting', async () => {
+  it('limit how much is queued', async () => {
     const { links, unreachable } = setUp({ messageBytesMax: MIB })
     // The first message leaves at once. The other two exceed the limit because of their headers.
     const data = new Uint8Array(WAITING_BYTES_MAX / 2)

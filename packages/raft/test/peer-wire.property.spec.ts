@@ -33,8 +33,8 @@ function read<T>(decode: () => T): T | 'refused' {
   }
 }
 
-describe('what members send each other', () => {
-  it('is read as it was written', () => {
+describe('a peer message', () => {
+  it('round-trips', () => {
     const property = fc.property(
       group,
       fc.array(arbitraryMessage, { maxLength: 4 }),
@@ -45,7 +45,7 @@ describe('what members send each other', () => {
     fc.assert(property, { numRuns: 200 })
   })
 
-  it('has one form: what is accepted is what would be written', () => {
+  it('is canonical: accepted bytes re-encode identically', () => {
     const batch = fc.tuple(group, fc.array(arbitraryMessage, { maxLength: 3 }))
     const flips = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 1, max: 255 })), { maxLength: 3 })
     const property = fc.property(batch, flips, fc.nat(), ([name, all], changes, cut) => {
@@ -62,7 +62,7 @@ describe('what members send each other', () => {
     fc.assert(property, { numRuns: 500 })
   })
 
-  it('is refused, and nothing worse, when it is noise', () => {
+  it('of random bytes is refused cleanly', () => {
     const noise = fc.uint8Array({ maxLength: 200 })
     const property = fc.property(group, noise, fc.nat(300), (name, bytes, headLength) => {
       read(() => decodeBatch(bytes, name))
@@ -74,7 +74,7 @@ describe('what members send each other', () => {
     fc.assert(property, { numRuns: 500 })
   })
 
-  it('in pieces has one form too, and little beside its bytes', () => {
+  it('in chunks is canonical too, and has little overhead', () => {
     const piece = fc.record({
       stream: fc.maxSafeNat(),
       number: fc.nat(1_000_000),
@@ -92,7 +92,7 @@ describe('what members send each other', () => {
     fc.assert(property, { numRuns: 200 })
   })
 
-  it('for another group is told from what is malformed', () => {
+  it('for another group is distinguished from a malformed one', () => {
     const property = fc.property(group, group, (one, other) => {
       fc.pre(Buffer.compare(one, other) !== 0)
       expect(decodeBatch(batchOf(one, []), other)).toBeUndefined()
@@ -102,7 +102,7 @@ describe('what members send each other', () => {
     fc.assert(property, { numRuns: 100 })
   })
 
-  it('as a snapshot is put together without a copy of its data', () => {
+  it('with a snapshot is reassembled without copying its data', () => {
     const membership = {
       voters: ['a'],
       votersOutgoing: [],

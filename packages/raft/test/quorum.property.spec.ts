@@ -25,7 +25,7 @@ describe('quorums', () => {
   const indexes = fc.dictionary(fc.constantFrom(...IDS), fc.nat(6))
   const votes = fc.dictionary(fc.constantFrom(...IDS), fc.boolean())
 
-  it('what is committed is what all of some majority of each half have', () => {
+  it('an index is committed when a majority of each joint configuration has it', () => {
     fc.assert(
       fc.property(ids, ids, indexes, (incoming, outgoing, has) => {
         const indexOf = (id: string): number => has[id] ?? 0
@@ -40,7 +40,7 @@ describe('quorums', () => {
     )
   })
 
-  it('a vote is won, or lost whatever comes, or pending', () => {
+  it('a vote is won, irreversibly lost, or pending', () => {
     fc.assert(
       fc.property(ids, ids, votes, (incoming, outgoing, given) => {
         const map = new Map(Object.entries(given))
@@ -122,7 +122,7 @@ describe('membership', () => {
     autoLeave: false,
   }
 
-  it('changes as by a dumb implementation, and keeps what must hold', () => {
+  it('changes like a naive reference implementation, and keeps its invariants', () => {
     fc.assert(
       fc.property(fc.array(change, { maxLength: 12 }), (changes) => {
         let membership = start
@@ -159,7 +159,7 @@ describe('membership', () => {
     expect(isJoint(configs[0]) && isJoint(configs[1])).toBe(false)
   }
 
-  it('refuses a name that is empty', () => {
+  it('refuses an empty id', () => {
     const nobody = { transition: 'auto', changes: [{ type: 'add-voter', id: '' }] } as const
     expect(() => changed(configOf(start), nobody)).toThrow('change must name a node')
   })

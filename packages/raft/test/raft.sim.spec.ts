@@ -60,7 +60,7 @@ const RARE = [
   'torn end of a log cut off',
 ]
 
-it(`the invariants hold and clients see one copy, over ${SEEDS} seeds of faults`, async () => {
+it(`the invariants and linearizability hold, over ${SEEDS} seeds of faults`, async () => {
   const init = { packageName: 'raft', firstSeed: FIRST_SEED, seeds: SEEDS }
   const { coverage } = await runSeeds(raft, init)
   assertReached(coverage, RARE)

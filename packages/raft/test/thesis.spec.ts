@@ -154,7 +154,7 @@ describe('thesis', () => {
     },
   )
 
-  it('3.8: a vote is synchronised, also in a term that is known already', () => {
+  it('3.8: a vote is synced to disk, even in an already known term', () => {
     const node = Group.start('abc').raw('c')
     const request = { type: 'vote', to: 'c', term: 5, isTransfer: false } as const
     node.step({ ...request, from: 'a', last: { term: 0, index: 0 } })

@@ -56,7 +56,7 @@ describe('transcripts', () => {
     expect(Object.values(SETTINGS).filter((word) => !used.has(word))).toEqual([])
   })
 
-  it('what is no command is refused', () => {
+  it('an unknown command is refused', () => {
     const script = new RaftScript()
     expect(() => script.run('jump a')).toThrow(RangeError)
     expect(() => script.run('tick q')).toThrow('id must name a node, got q')

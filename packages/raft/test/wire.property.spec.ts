@@ -29,7 +29,7 @@ function isCanonical<T>(
 const messages = { decode: decodeMessage, encode: encodeMessage }
 const records = { decode: decodeRecord, encode: encodeRecord }
 
-it('every message comes back as it was, and has a description', () => {
+it('every message round-trips, and has a description', () => {
   fc.assert(
     fc.property(message, (one) => {
       expect(decodeMessage(encodeMessage(one))).toEqual(one)
@@ -39,7 +39,7 @@ it('every message comes back as it was, and has a description', () => {
   )
 })
 
-it('every record comes back as it was', () => {
+it('every record round-trips', () => {
   fc.assert(
     fc.property(record, (one) => {
       expect(decodeRecord(encodeRecord(one))).toEqual(one)
@@ -48,7 +48,7 @@ it('every record comes back as it was', () => {
   )
 })
 
-it('bytes that were changed are refused, or stand for something else in the only way', () => {
+it('altered bytes are refused, or are the canonical encoding of another value', () => {
   const changed = fc.tuple(fc.nat(), fc.nat(255), fc.nat(3))
   fc.assert(
     fc.property(

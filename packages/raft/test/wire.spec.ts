@@ -18,7 +18,7 @@ const heartbeat: Message = { ...head, type: 'heartbeat', commit: 3, round: 300 }
 const encoded = bytes(3, 1, 97, 1, 98, 5, 3, 0xac, 2)
 
 describe('messages', () => {
-  it('have the bytes that others expect', () => {
+  it('have the bytes that other members expect', () => {
     expect(encodeMessage(heartbeat)).toEqual(encoded)
     expect(decodeMessage(encoded)).toEqual(heartbeat)
   })
@@ -43,7 +43,7 @@ describe('messages', () => {
     expect(() => decodeMessage(wrong)).toThrow(WireError)
   })
 
-  it('have names and contexts of no more than the bound', () => {
+  it('limit the length of names and contexts', () => {
     const from = 'x'.repeat(ID_BYTES_MAX)
     expect(decodeMessage(encodeMessage({ ...heartbeat, from }))).toEqual({ ...heartbeat, from })
     expect(() => encodeMessage({ ...heartbeat, from: `${from}x` })).toThrow(RangeError)
@@ -56,7 +56,7 @@ describe('messages', () => {
     expect(() => decodeMessage(tooLong)).toThrow(WireError)
   })
 
-  it('have memberships in order, without contradiction, of no more than the bound', () => {
+  it('require memberships to be sorted, consistent and within the size limit', () => {
     const none = { votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false }
     const snapshot = (membership: Membership): Message => {
       const id = { term: 1, index: 1 }

@@ -8,7 +8,7 @@ function make(seed = 1) {
 }
 
 describe('simulated disk', () => {
-  it('keeps what was synchronised, and all, some or nothing of what follows', () => {
+  it('keeps synced data after a crash, and all, some or none of the unsynced data', () => {
     const kept = new Set<number>()
     const seen: Record<string, number> = {}
     for (let seed = 1; seed <= 100; seed++) {
@@ -29,7 +29,7 @@ describe('simulated disk', () => {
     expect(Object.keys(seen).sort()).toEqual(['disk suffix lost', 'disk write torn'])
   })
 
-  it('replaces and cuts off at once; what was read is a copy', () => {
+  it('replaces and truncates durably at once, and reads return a copy', () => {
     const { disk } = make()
     disk.replace('b', bytes(1, 2, 3))
     disk.append('a', bytes(9))
@@ -42,7 +42,7 @@ describe('simulated disk', () => {
     expect([disk.read('a'), disk.files]).toEqual([undefined, ['b']])
   })
 
-  it('is full at its capacity: nothing is written then', () => {
+  it('refuses writes beyond its capacity, and writes nothing of them', () => {
     const { disk } = make()
     disk.capacityBytes = 4
     disk.append('log', bytes(1, 2, 3, 4))
@@ -53,7 +53,7 @@ describe('simulated disk', () => {
     expect(disk.usedBytes).toBe(1)
   })
 
-  it('turns one bit of what is durable', () => {
+  it('flips one bit of durable data', () => {
     const { disk } = make()
     disk.append('log', new Uint8Array(4))
     expect([disk.rot('log'), disk.rot('none')]).toEqual([false, false])
@@ -63,7 +63,7 @@ describe('simulated disk', () => {
     expect(ones.filter((bit) => bit === '1')).toHaveLength(1)
   })
 
-  it('comes back as it was before', () => {
+  it('can be restored from a backup', () => {
     const { disk } = make()
     disk.replace('log', bytes(1))
     const old = disk.backUp()

@@ -43,7 +43,7 @@ function history(text: string): readonly Call[] {
 }
 const isGood = (calls: readonly Call[]): boolean => findViolation(register, calls) === undefined
 
-describe('histories that one copy explains', () => {
+describe('linearizable histories', () => {
   it.each([
     ['one after the other', 'w1@0-1 r1@2-3 w2@4-5 r2@6-7'],
     ['a read during a write sees the old value', 'w1@0-9 r0@1-2'],
@@ -63,7 +63,7 @@ describe('histories that one copy explains', () => {
   })
 })
 
-describe('histories that none explains', () => {
+describe('non-linearizable histories', () => {
   it.each([
     ['a write that was acknowledged is lost', 'w1@0-1 r0@2-3'],
     ['a stale read', 'w1@0-1 w2@2-3 r1@4-5'],
@@ -84,7 +84,7 @@ describe('histories that none explains', () => {
     expect(isGood(history(text))).toBe(false)
   })
 
-  it('the partition is named', () => {
+  it('the failing partition is named', () => {
     const violation = findViolation(register, history('x:w1@0-1 y:w2@0-1 x:r1@2-3 y:r0@2-3'))
     expect(violation?.partition).toBe('y:')
     expect(violation?.operations).toHaveLength(2)
@@ -182,7 +182,7 @@ it.each([1, 2, 3])('agrees with brute force on small histories of %i keys', (key
   expect(good).toBeLessThan(4_500)
 })
 
-it('long histories of few at once are decided fast; a bound ends the others', () => {
+it('long histories with low concurrency are decided fast; a limit stops the others', () => {
   const calls: Call[] = []
   for (let at = 0; at < 3_000; at++) {
     const input = { kind: 'add', value: 1 } as const
@@ -194,7 +194,7 @@ it('long histories of few at once are decided fast; a bound ends the others', ()
   expect(() => findViolation(register, together, { stepsMax: 100 })).toThrow('no decision in 100')
 })
 
-it('a key that cannot be decided does not hide one that is refuted', () => {
+it('an undecided key does not hide a non-linearizable one', () => {
   const times = { client: 'c', invokedAt: 0, returnedAt: 1 }
   const hard = Array.from({ length: 200 }, (): Call => {
     return { ...times, input: { kind: 'add', value: 1, key: 'hard' }, output: 1 }

@@ -4,7 +4,7 @@ import { chooseSwarm, createCoverage, createSeededRandom, createWorld } from '..
 const FAST = { delayMsMin: 1, delayMsMax: 1 }
 
 describe('processes', () => {
-  it('frozen, one sees its timers and messages late, in order; a crash forgets them', () => {
+  it('a paused process gets its timers and messages late, in order; a crash drops them', () => {
     const world = createWorld({ seed: 1, network: FAST })
     const seen: string[] = []
     const process = world.start('a', ({ clock }) => {
@@ -36,7 +36,7 @@ describe('processes', () => {
     expect(world.coverage.counts['process paused']).toBe(2)
   })
 
-  it('clocks run as fast as they are told, leap, and are set', () => {
+  it('clocks can change rate, jump forward, and be set', () => {
     const world = createWorld({ seed: 1 })
     const fired: number[] = []
     let now = (): number => 0
@@ -67,7 +67,7 @@ describe('processes', () => {
     expect(() => process.leapClock(-1)).toThrow('ms must be 0 or more')
   })
 
-  it('never calls before a time between two milliseconds, however wrong the clock is', () => {
+  it('a timer at a fractional millisecond never fires early, whatever the clock drift', () => {
     for (const perMille of [995, 1_000, 1_005]) {
       const world = createWorld({ seed: 1 })
       const calledAt: number[] = []
@@ -106,13 +106,13 @@ describe('network', () => {
     return { got, world }
   }
 
-  it('holds back what is clogged, then lets all of it through', () => {
+  it('holds messages on a clogged link, then delivers all of them', () => {
     const { got, world } = run(({ network }) => network.clog('a', 'b', 25))
     expect(got).toEqual(['1 at 25', '2 at 25', '3 at 31'])
     expect(world.coverage.counts['message clogged']).toBe(2)
   })
 
-  it('lets a liar change what it sends, until it is honest again', () => {
+  it('lets a Byzantine node alter its messages until tampering is turned off', () => {
     const { got } = run(({ network, clock }) => {
       network.tamper('a', (_, [value = 0]) => {
         return value === 1 ? [] : [Uint8Array.of(value + 10), Uint8Array.of(value + 20)]
@@ -124,7 +124,7 @@ describe('network', () => {
 })
 
 describe('swarm', () => {
-  it('chooses each by itself, the same for the same seed', () => {
+  it('chooses each feature independently, and the same for the same seed', () => {
     const names = ['one', 'two', 'three'] as const
     const coverage = createCoverage()
     const choose = (seed: number, of: readonly string[] = names) => {

@@ -4,7 +4,7 @@ import * as api from '../src/index.ts'
 
 const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
 
-it('the table of the API names what is exported', () => {
+it("the README's API table lists only names that are exported", () => {
   const [, table = ''] = /## API\n([^]*?)\n## /.exec(readme) ?? []
   const cells = [...table.matchAll(/^\| (`[^|]*`) +\|/gm)].map(([, cell = '']) => cell)
   const names = cells.flatMap((cell) => [...cell.matchAll(/`(\w+)/g)].map(([, name = '']) => name))
@@ -12,7 +12,7 @@ it('the table of the API names what is exported', () => {
   expect(Object.keys(api)).toEqual(expect.arrayContaining(names))
 })
 
-it('what it says of the virtual clock is there', () => {
+it('the virtual clock has the methods that the README lists', () => {
   const [, list = ''] = /a `Clock` that moves when told: (.*?) *\|/.exec(readme) ?? []
   const names = [...list.matchAll(/`(\w+)`/g)].map(([, name = '']) => name)
   expect(names.length).toBe(4)
@@ -20,7 +20,7 @@ it('what it says of the virtual clock is there', () => {
   for (const name of names) expect(clock).toHaveProperty(name, expect.any(Function))
 })
 
-it('a clock that is told nothing else stops at the bound that it names', () => {
+it('a default clock stops at the callback limit that the README states', () => {
   const [, callbacks = ''] =
     /([\d,]+) callbacks per call of the clock \(`STEPS_MAX`\)/.exec(readme) ?? []
   expect(Number(callbacks.replaceAll(',', ''))).toBe(api.STEPS_MAX)

@@ -13,7 +13,7 @@ const result = (traceHash: string): SimulationResult => ({
 })
 
 describe('runSeeds', () => {
-  it('runs the seeds asked for, the first twice, and sums up', async () => {
+  it('runs the requested seeds, the first one twice, and summarises them', async () => {
     const ran: number[] = []
     const simulate = (seed: number): SimulationResult => {
       ran.push(seed)
@@ -30,7 +30,7 @@ describe('runSeeds', () => {
     expect(sum).toEqual({ seeds: 3, coverage: { elections: 6 }, virtualMs: 30 })
   })
 
-  it('a violation names the seed and the line that repeats it', async () => {
+  it('a violation names the seed and the command that reproduces it', async () => {
     const cause = new Error('two leaders')
     const simulate = (seed: number): SimulationResult => {
       if (seed === 42) throw cause
@@ -47,7 +47,7 @@ describe('runSeeds', () => {
     })
   })
 
-  it('finds a simulation that depends on more than its seed', async () => {
+  it('detects a simulation that depends on more than its seed', async () => {
     let calls = 0
     const simulate = async (): Promise<SimulationResult> => result(String(calls++))
     await expect(runSeeds({ name: 'x', simulate }, { packageName: 'p' })).rejects.toThrow(
@@ -79,7 +79,7 @@ describe('trace', () => {
     expect(trace.events).toEqual(['', 'last'.repeat(100)])
   })
 
-  it('tells apart where one event ends and the next begins', () => {
+  it('distinguishes event boundaries', () => {
     const hashOf = (...events: string[]): string => {
       const trace = createTrace()
       for (const event of events) trace.add(event)

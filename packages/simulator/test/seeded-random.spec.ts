@@ -2,14 +2,14 @@ import { describe, expect, it } from 'vitest'
 import { createSeededRandom } from '../src/index.ts'
 
 describe('seeded random', () => {
-  it('same seed and name, same numbers; else others', () => {
+  it('gives the same numbers for the same seed and name, and different ones otherwise', () => {
     const draw = (seed: number, name?: string): string =>
       Buffer.from(createSeededRandom(seed, name).bytes(16)).toString('hex')
     expect(draw(1)).toBe(draw(1))
     expect(new Set([draw(1), draw(2), draw(1, 'a'), draw(2 ** 53 - 1)]).size).toBe(4)
   })
 
-  it('a fork depends on its name only, not on what its parent has given', () => {
+  it('a fork depends only on its name, not on what its parent has generated', () => {
     const fresh = createSeededRandom(7)
     const used = createSeededRandom(7)
     used.bytes(1_000)
@@ -18,7 +18,7 @@ describe('seeded random', () => {
     expect(fresh.fork('x').fork('y').bytes(8)).toEqual(used.fork('x').fork('y').bytes(8))
   })
 
-  it('below is uniform and within its bound', () => {
+  it('below() is uniform and within its bound', () => {
     const random = createSeededRandom(3)
     const counts = new Array<number>(6).fill(0)
     for (let draw = 0; draw < 60_000; draw++) {
@@ -39,7 +39,7 @@ describe('seeded random', () => {
     expect(Math.abs(ones - 400_000)).toBeLessThan(2_700)
   })
 
-  it('refuses wrong bounds and seeds', () => {
+  it('refuses invalid bounds and seeds', () => {
     for (const bound of [0, -1, 1.5, 2 ** 32 + 1, NaN]) {
       expect(() => createSeededRandom(1).below(bound)).toThrow(/^bound must be/)
     }

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { createVirtualClock } from '../src/index.ts'
 
 describe('virtual clock', () => {
-  it('runs in order of time, then of scheduling, each at its own time', async () => {
+  it('runs callbacks at their times, in time order and then in scheduling order', async () => {
     const clock = createVirtualClock({ startMs: 100 })
     const seen: [string, number][] = []
     for (const [name, at] of [
@@ -25,7 +25,7 @@ describe('virtual clock', () => {
     expect(clock.pendingCount).toBe(1)
   })
 
-  it('agrees with sorting for many times, with cancelled ones in between', () => {
+  it('matches sorted order for many timers, some of them cancelled', () => {
     const clock = createVirtualClock()
     const seen: number[] = []
     const expected: { at: number; id: number }[] = []
@@ -58,7 +58,7 @@ describe('virtual clock', () => {
     expect(seen).toEqual(['promise', 'next'])
   })
 
-  it('runUntil stops when the condition holds, and says when it cannot', async () => {
+  it('runUntil stops when the condition holds, and reports when it cannot', async () => {
     const clock = createVirtualClock()
     let count = 0
     for (let at = 1; at <= 5; at++) clock.schedule(at, () => count++)
@@ -70,7 +70,7 @@ describe('virtual clock', () => {
     })
   })
 
-  it('turns a livelock into an error, at the bound', async () => {
+  it('turns a livelock into an error at the step limit', async () => {
     const clock = createVirtualClock()
     const again = (): void => {
       clock.schedule(clock.now(), again)
@@ -85,14 +85,14 @@ describe('virtual clock', () => {
     await finite.runUntilIdle({ stepsMax: 50 })
   })
 
-  it('refuses wrong times', async () => {
+  it('refuses invalid times', async () => {
     const clock = createVirtualClock()
     await expect(clock.advance(-1)).rejects.toThrow(/^ms must be/)
     expect(() => clock.advanceSync(NaN)).toThrow(/^ms must be/)
     expect(() => clock.schedule(NaN, () => {})).toThrow(/^at must be/)
   })
 
-  it('tells the time of day', async () => {
+  it('reports wall-clock time', async () => {
     const clock = createVirtualClock({ startUnixMs: 5_000 })
     await clock.advance(7)
     expect(clock.unixMs()).toBe(5_007)

@@ -35,7 +35,7 @@ describe('world', () => {
     expect((await run(1, {})).got).toEqual(all)
   })
 
-  it('loses, duplicates and reorders as told, and counts it', async () => {
+  it('loses, duplicates and reorders messages as configured, and counts them', async () => {
     const faults = { lossPerMille: 200, duplicationPerMille: 200, reorders: true, delayMsMax: 50 }
     const { got, world } = await run(2, faults)
     const { coverage } = world.result()
@@ -55,7 +55,7 @@ describe('world', () => {
     expect(hashes[0]).toMatch(/^[0-9a-f]{16}$/)
   })
 
-  it('cuts one way, partitions, heals; what is under way is cut too', async () => {
+  it('cuts links one way, partitions and heals, also dropping messages in flight', async () => {
     const { got } = await run(5, { delayMsMin: 5, delayMsMax: 5 }, ({ clock, network }) => {
       clock.schedule(20.5, () => network.cut('a', 'b'))
       clock.schedule(40.5, () => network.mend('a', 'b'))
@@ -67,7 +67,7 @@ describe('world', () => {
     expect(lost).toEqual([...all.slice(16, 36), ...all.slice(56, 76)])
   })
 
-  it('a message is a copy', async () => {
+  it('messages are copied', async () => {
     const world = createWorld({ seed: 6 })
     const got: Uint8Array[] = []
     world.start('b', () => (_, bytes) => got.push(bytes))
@@ -78,7 +78,7 @@ describe('world', () => {
     expect(got).toEqual([message(1)])
   })
 
-  it('a crash takes timers and messages; a restart is a new life', async () => {
+  it('a crash drops timers and messages; a restart is a new incarnation', async () => {
     const world = createWorld({ seed: 7 })
     const lives: string[] = []
     const process = world.start('p', ({ incarnation, clock, send }) => {
@@ -102,7 +102,7 @@ describe('world', () => {
     expect(world.result().coverage).toEqual({ 'message cut off': 2, 'process crashed': 1 })
   })
 
-  it('refuses wrong faults and a second node of one name', () => {
+  it('refuses invalid faults and a duplicate node name', () => {
     for (const network of [{ delayMsMin: 20 }, { lossPerMille: 1_001 }, { delayMsMin: -1 }]) {
       expect(() => createWorld({ seed: 1, network })).toThrow(RangeError)
     }

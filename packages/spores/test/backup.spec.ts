@@ -57,7 +57,7 @@ const anyHead: fc.Arbitrary<BackupHead> = fc.record({
 const anyParts = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 6 })
 
 describe('a backup', () => {
-  it('gives back what was packed, however the state was cut into parts', () => {
+  it('round-trips, however the state was split into parts', () => {
     fc.assert(
       fc.property(anyHead, anyParts, (head, parts) => {
         const state = Uint8Array.from(Buffer.concat(parts))
@@ -70,17 +70,17 @@ describe('a backup', () => {
     )
   })
 
-  it('says in its first line, for people, what it is', () => {
+  it('describes itself in a human-readable first line', () => {
     const [line = ''] = Buffer.from(BACKUP).toString('latin1').split('\n')
     expect(JSON.parse(line)).toEqual({ format: 'mycelium.primary-backup/1', ...HEAD })
   })
 
-  it('keeps nothing of the head but its fields', () => {
+  it('drops unknown header fields', () => {
     const head = { format: 'mycelium.primary-backup/1', ...HEAD, more: 1 }
     expect(unpackBackup(sealedHead(head))).toEqual({ head: HEAD, state: Buffer.alloc(0) })
   })
 
-  it('takes no part of the state before the one before is used', () => {
+  it('reads the parts of the state lazily, one at a time', () => {
     const taken: number[] = []
     const parts = function* (): Generator<Uint8Array> {
       for (const part of [1, 2]) {
@@ -97,26 +97,26 @@ describe('a backup', () => {
 })
 
 describe('a damaged backup is refused', () => {
-  it('when any single bit of it has changed', () => {
+  it('when any single bit is flipped', () => {
     for (let at = 0; at < BACKUP.length; at++) {
       for (let bit = 0; bit < 8; bit++) expectDamaged(changed(at, (byte) => byte ^ (1 << bit)))
     }
   })
 
-  it('when it ends early, wherever that is', () => {
+  it('when it is truncated at any offset', () => {
     for (let end = 0; end < BACKUP.length; end++) expectDamaged(BACKUP.subarray(0, end))
   })
 
-  it('when its begin is lost, wherever it goes on', () => {
+  it('when any number of leading bytes is missing', () => {
     for (let from = 1; from < BACKUP.length; from++) expectDamaged(BACKUP.subarray(from))
   })
 
-  it('when something follows it', () => {
+  it('when it has trailing bytes', () => {
     expectDamaged(Buffer.concat([BACKUP, Uint8Array.of(0)]))
     expectDamaged(Buffer.concat([BACKUP, BACKUP]))
   })
 
-  it('when bytes are missing, doubled or exchanged within it', () => {
+  it('when bytes inside it are missing, duplicated or swapped', () => {
     const place = fc.nat(BACKUP.length)
     fc.assert(
       fc.property(place, place, place, (one, two, three) => {
@@ -133,19 +133,19 @@ describe('a damaged backup is refused', () => {
   })
 })
 
-describe('what is no backup is refused', () => {
-  it('whatever bytes they are', () => {
+describe('input that is not a backup is refused', () => {
+  it('with arbitrary bytes', () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => expectDamaged(bytes)))
   })
 
-  it('whatever stands in its first line, even if the check sum is right', () => {
+  it('with arbitrary JSON as its first line, even if the checksum is valid', () => {
     fc.assert(fc.property(fc.json(), (text) => expectDamaged(sealed(Buffer.from(`${text}\n`)))))
     for (const head of [null, true, 7, 'text', [], {}]) {
       expectDamaged(sealedHead(head), /format/)
     }
   })
 
-  it('whatever follows the check of bytes that anybody sealed', () => {
+  it('with arbitrary bytes followed by a valid checksum', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         expectDamaged(sealed(bytes))
@@ -154,7 +154,7 @@ describe('what is no backup is refused', () => {
     )
   })
 
-  it('without a field, or with one of another type, or of another format', () => {
+  it('with a missing or mistyped field, or another format', () => {
     const whole = { format: 'mycelium.primary-backup/1', ...HEAD }
     expect(unpackBackup(sealedHead(whole)).head).toEqual(HEAD)
     for (const field of ['network', 'group', 'revision', 'at']) {
@@ -174,8 +174,8 @@ describe('what is no backup is refused', () => {
   })
 })
 
-describe('bounds of a backup', () => {
-  it('the first line ends within its bound, and no more is searched', () => {
+describe('backup size limits', () => {
+  it('a first line at the size limit is accepted, and a longer one is refused', () => {
     const line = (bytes: number): Uint8Array => {
       const rest = JSON.stringify({ format: 'mycelium.primary-backup/1', ...HEAD, network: '' })
       return pack({ ...HEAD, network: 'n'.repeat(bytes - rest.length - 1) }, [])
@@ -184,12 +184,12 @@ describe('bounds of a backup', () => {
     expectDamaged(line(HEAD_BYTES_MAX + 1), /not a backup/)
   })
 
-  it('of the longest is looked at, of a longer one nothing', () => {
+  it('input at the size limit is parsed, and longer input is refused unread', () => {
     expectDamaged(new Uint8Array(BACKUP_BYTES_MAX), /not a backup/)
     expectDamaged(new Uint8Array(BACKUP_BYTES_MAX + 1), /too long/)
   })
 
-  it('the longest state that there can be has room', () => {
+  it('the largest possible state fits', () => {
     expect(HEAD_BYTES_MAX + SNAPSHOT_BYTES_MAX + HASH_BYTES).toBeLessThanOrEqual(BACKUP_BYTES_MAX)
   })
 })

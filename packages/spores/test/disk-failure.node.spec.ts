@@ -9,7 +9,7 @@ import { expect, it, onTestFinished } from 'vitest'
 
 const PROGRAM = fileURLToPath(new URL('programs/failing-primary.ts', import.meta.url))
 
-it('a disk that fails ends what the node keeps, and not the node', async () => {
+it("a disk failure stops the node's replica, but not the node", async () => {
   const folder = mkdtempSync(join(tmpdir(), 'spores-'))
   const args = ['--conditions=@mycelium/source', PROGRAM, folder]
   const child = spawn(process.execPath, args, {

@@ -12,7 +12,7 @@ const samples: readonly CodedError[] = [
   new api.NotKeeperError(),
 ]
 
-it('all classes are exported, and known by their names and codes', () => {
+it('all error classes are exported, with their names and codes', () => {
   const names = samples.map(({ name }) => name).toSorted()
   expect(Object.keys(errors).toSorted()).toEqual(names)
   expect(

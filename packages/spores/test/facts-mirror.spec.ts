@@ -91,7 +91,7 @@ async function settle(): Promise<void> {
   await clock.advance(0)
 }
 
-it('brings facts of this node into the state, each to its place', async () => {
+it("writes this node's facts to the shared state, each under its own key", async () => {
   const source = new Facts()
   source.own.push(fact(1), fact(2))
   mirrored(source)
@@ -100,7 +100,7 @@ it('brings facts of this node into the state, each to its place', async () => {
   expect((await stateOf(2).get(keyOf(2)))?.value).toEqual(fact(2))
 })
 
-it('brings facts of the state here, those that there were and those that come', async () => {
+it('learns existing and new facts from the shared state', async () => {
   await put(keyOf(1), fact(1))
   const source = new Facts()
   mirrored(source)
@@ -112,7 +112,7 @@ it('brings facts of the state here, those that there were and those that come', 
   expect(source.learned).toEqual([fact(1), fact(2)])
 })
 
-it('brings what one node has stated to another', async () => {
+it('carries a fact from one node to another', async () => {
   const [one, two] = [new Facts(), new Facts()]
   const mirror = mirrored(one, 0)
   mirrored(two, 1)
@@ -123,7 +123,7 @@ it('brings what one node has stated to another', async () => {
   expect(two.learned).toEqual([fact(1)])
 })
 
-it('writes nothing that stands there already, and nothing twice', async () => {
+it('writes no fact that is already stored, and none twice', async () => {
   await put(keyOf(1), fact(1))
   const source = new Facts()
   source.own.push(fact(1), fact(2))
@@ -134,7 +134,7 @@ it('writes nothing that stands there already, and nothing twice', async () => {
   expect(written).toEqual([keyOf(2)])
 })
 
-it('writes over nothing, not even what came in the last moment', async () => {
+it('never overwrites a key, even one written concurrently', async () => {
   const source = new Facts()
   const mirror = mirrored(source)
   await settle()
@@ -147,7 +147,7 @@ it('writes over nothing, not even what came in the last moment', async () => {
   expect((await stateOf(2).get(keyOf(1)))?.value).toEqual(other)
 })
 
-it('writes again what was taken away', async () => {
+it('rewrites a fact that was deleted', async () => {
   const source = new Facts()
   source.own.push(fact(1))
   const mirror = mirrored(source)
@@ -162,7 +162,7 @@ it('writes again what was taken away', async () => {
   expect(await stored()).toEqual([keyOf(1)])
 })
 
-it('writes nothing before it knows what stands there', async () => {
+it('writes nothing until it has read the stored facts', async () => {
   await put(keyOf(1), fact(1))
   group.disconnect(0)
   const source = new Facts()
@@ -175,7 +175,7 @@ it('writes nothing before it knows what stands there', async () => {
   expect([written, source.learned]).toEqual([[], [fact(1)]])
 })
 
-it('what could not be written is written with the next fact', async () => {
+it('retries failed writes with the next fact', async () => {
   const source = new Facts()
   const mirror = mirrored(source)
   await settle()
@@ -192,7 +192,7 @@ it('what could not be written is written with the next fact', async () => {
   expect(await stored()).toEqual([keyOf(1), keyOf(2), keyOf(3)])
 })
 
-it('goes on after a fact that is refused', async () => {
+it('continues after a fact is refused', async () => {
   denied.push(keyOf(1))
   const source = new Facts()
   source.own.push(fact(1), fact(2))
@@ -202,7 +202,7 @@ it('goes on after a fact that is refused', async () => {
   expect(logged).toEqual(['debug fact not shared'])
 })
 
-it('goes on after a fact that could not be learned', async () => {
+it('continues after a fact could not be learned', async () => {
   const source = new Facts()
   mirrored(source)
   await settle()
@@ -216,7 +216,7 @@ it('goes on after a fact that could not be learned', async () => {
   expect(source.learned).toEqual([fact(2)])
 })
 
-it('shares and learns nothing after its end', async () => {
+it('shares and learns nothing after it is disposed', async () => {
   const source = new Facts()
   const mirror = mirrored(source)
   await settle()

@@ -16,7 +16,7 @@ async function begun() {
 }
 
 describe('a leader whose disk hangs', () => {
-  it('goes on answering, hands over within seconds, and catches up later', async () => {
+  it('keeps responding, hands over within seconds, and catches up later', async () => {
     const { group, leader } = await begun()
     await using _ = group
     const resume = leader.disk.hang()
@@ -52,7 +52,7 @@ describe('a leader whose disk hangs', () => {
     expect(fencing.lost.aborted).toBe(false)
   })
 
-  it('stays while the others are no majority without it, and still renews leases', async () => {
+  it('stays leader while the others lack a majority, and still renews leases', async () => {
     const { group, leader, followers } = await begun()
     await using _ = group
     const init = { ttlMs: 1_500, record: new Uint8Array() }
@@ -68,7 +68,7 @@ describe('a leader whose disk hangs', () => {
   })
 })
 
-it('a follower whose disk hangs says so', async () => {
+it('a follower whose disk hangs reports it', async () => {
   const { group, leader, followers } = await begun()
   await using _ = group
   followers[0].disk.hang()

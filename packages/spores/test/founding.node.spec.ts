@@ -81,7 +81,7 @@ async function started(): Promise<Primary> {
 }
 
 describe('the first group', () => {
-  it('is one voter with an empty state, in a folder of this user alone', async () => {
+  it('is one voter with an empty state, in a directory private to this user', async () => {
     const group = await found()
     expect(generationOf(group)).toBe(0)
     expect(await readdir(folder)).toEqual([group])
@@ -99,7 +99,7 @@ describe('the first group', () => {
     expect([state.generation, state.revision, keysOf(state)]).toEqual([0, 0n, []])
   })
 
-  it('is made once', async () => {
+  it('is created only once', async () => {
     const group = await found()
     await expect(found()).rejects.toThrow(PrimaryExistsError)
     await expect(found()).rejects.toMatchObject({
@@ -110,7 +110,7 @@ describe('the first group', () => {
     expect(await readdir(folder)).toEqual([group])
   })
 
-  it('is made once also by many at once', async () => {
+  it('is created only once, even by concurrent calls', async () => {
     const all = await Promise.allSettled(Array.from({ length: 8 }, found))
     expect(all.filter(({ status }) => status === 'fulfilled')).toHaveLength(1)
     for (const one of all) {
@@ -118,7 +118,7 @@ describe('the first group', () => {
     }
   })
 
-  it('is made anew after one that was never finished, of which nothing is left', async () => {
+  it('is recreated after an unfinished attempt, whose files are removed', async () => {
     await mkdir(join(folder, 'unfinished'), { recursive: true, mode: 0o700 })
     await writeFile(join(folder, 'unfinished', 'junk'), 'junk')
     const group = await found()
@@ -126,7 +126,7 @@ describe('the first group', () => {
     expect(await readdir(join(folder, group))).not.toContain('junk')
   })
 
-  it('lives on after the node has been started, used and stopped', async () => {
+  it('persists after the node has been started, used and stopped', async () => {
     const group = await found()
     {
       await using node = await started()
@@ -139,15 +139,15 @@ describe('the first group', () => {
   })
 })
 
-describe('the newest group of a folder', () => {
-  it('is none where there is no folder, or no group in it', async () => {
+describe('the newest group in a directory', () => {
+  it('is undefined if the directory is missing or holds no group', async () => {
     expect(await findGroup(folder)).toBeUndefined()
     await mkdir(join(folder, 'unfinished'), { recursive: true })
     await writeFile(join(folder, 'note'), '')
     expect(await findGroup(folder)).toBeUndefined()
   })
 
-  it('is the one of the highest generation', async () => {
+  it('is the one with the highest generation', async () => {
     const [low, high] = ['9.ffffffffffffffff', '10.0000000000000000']
     for (const name of [low, high, '08.ffffffffffffffff']) {
       await mkdir(join(folder, name), { recursive: true })
@@ -155,14 +155,14 @@ describe('the newest group of a folder', () => {
     expect(await findGroup(folder)).toBe(high)
   })
 
-  it('is not looked for in what is no folder', async () => {
+  it('fails with ENOTDIR if the path is not a directory', async () => {
     await writeFile(folder, '')
     await expect(findGroup(folder)).rejects.toMatchObject({ code: 'ENOTDIR' })
   })
 })
 
 describe('a restored group', () => {
-  it('holds the state, and begins above all that was ever given', async () => {
+  it('holds the state, and starts above all numbers issued before', async () => {
     const { group, revision } = await restore(stateWith('kv/a'), 1_000)
     expect(generationOf(group)).toBe(1_000)
     expect(revision).toBe(1n)
@@ -173,7 +173,7 @@ describe('a restored group', () => {
     expect(state.revision).toBeGreaterThanOrEqual(1_000n * BigInt(REVISIONS_PER_GENERATION))
   })
 
-  it('is of the generation that was asked for, or one above what the folder holds', async () => {
+  it("has the requested generation, or one above the directory's newest", async () => {
     const data = stateWith('kv/a')
     const generations: (number | undefined)[] = []
     for (const asked of [0, 5, 5, 3, 9]) {
@@ -184,14 +184,14 @@ describe('a restored group', () => {
     expect(generationOf((await findGroup(folder)) ?? '')).toBe(9)
   })
 
-  it('is of a generation above that of its state', async () => {
+  it('has a generation above that of its state', async () => {
     await restore(stateWith('kv/a'), 40)
     const data = await readOwnState(folder)
     folder = join(root, 'other')
     expect(generationOf((await restore(data, 7)).group)).toBe(41)
   })
 
-  it('is of the highest generation at most', async () => {
+  it('never exceeds the maximum generation', async () => {
     const data = stateWith('kv/a')
     await expect(restore(data, GENERATION_MAX + 1)).rejects.toThrow(RangeError)
     await expect(stat(folder)).rejects.toMatchObject({ code: 'ENOENT' })
@@ -201,7 +201,7 @@ describe('a restored group', () => {
     expect(await readdir(folder)).toEqual([group])
   })
 
-  it('takes the place of the group before it when the node starts', async () => {
+  it('replaces the previous group when the node starts', async () => {
     await found()
     {
       await using node = await started()
@@ -214,7 +214,7 @@ describe('a restored group', () => {
     await expect(found()).rejects.toMatchObject({ code: 'ERR_SPORES_EXISTS' })
   })
 
-  it('is not made of a state that is cut off or none, and leaves nothing behind', async () => {
+  it('is not created from a truncated or invalid state, and leaves no files', async () => {
     const data = stateWith('kv/a')
     for (let end = 0; end < data.length; end++) {
       const cut = restore(data.subarray(0, end), 1)
@@ -228,7 +228,7 @@ describe('a restored group', () => {
 })
 
 describe("a node's own state", () => {
-  it('is all that its log holds', async () => {
+  it('is everything in its log', async () => {
     await found()
     {
       await using node = await started()
@@ -241,17 +241,17 @@ describe("a node's own state", () => {
     expect(state.revision).toBe(2n)
   })
 
-  it('is not read where there is none', async () => {
+  it('cannot be read if there is none', async () => {
     await expect(readOwnState(folder)).rejects.toThrow(NotKeeperError)
     await expect(readOwnState(folder)).rejects.toMatchObject({ code: 'ERR_SPORES_NOT_KEEPER' })
   })
 
-  it('is none for a member whose log has got nothing yet', async () => {
+  it('does not exist for a member whose log is still empty', async () => {
     await mkdir(join(folder, '0.0123456789abcdef'), { recursive: true, mode: 0o700 })
     await expect(readOwnState(folder)).rejects.toThrow(NotKeeperError)
   })
 
-  it('is not read while the node is at work', async () => {
+  it('cannot be read while the node is running', async () => {
     await found()
     await using node = await started()
     await expect(readOwnState(folder)).rejects.toMatchObject({ code: 'ERR_RAFT_LOG_LOCKED' })
@@ -259,7 +259,7 @@ describe("a node's own state", () => {
   })
 })
 
-describe('a damaged folder', () => {
+describe('a damaged directory', () => {
   /** Damages each file of the group in turn, and returns how `act` ends each time. */
   async function damaged(
     act: () => Promise<unknown>,

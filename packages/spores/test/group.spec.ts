@@ -35,13 +35,13 @@ const noGroup = fc.constantFrom(
 )
 
 describe('the generation of a restore', () => {
-  it('is another one at the same moment, most often', () => {
+  it('usually differs between restores at the same time', () => {
     const random = createSeededRandom(3)
     const drawn = Array.from({ length: 50 }, () => newGeneration(random, 1_800_000_000_000))
     expect(new Set(drawn).size).toBeGreaterThan(30)
   })
 
-  it('grows with time, and is never above the highest', () => {
+  it('grows with time, and never exceeds the maximum', () => {
     const random = createSeededRandom(4)
     const lastMs = GENERATION_MAX * 1_000
     fc.assert(
@@ -59,14 +59,14 @@ describe('the generation of a restore', () => {
 })
 
 describe('the name of a group', () => {
-  it('begins with its generation, and is another each time', () => {
+  it('begins with its generation, and is unique', () => {
     const random = createSeededRandom(1)
     const names = Array.from({ length: 50 }, () => newGroupName(random, 7))
     for (const name of names) expect(name).toMatch(/^7\.[0-9a-f]{16}$/)
     expect(new Set(names).size).toBe(names.length)
   })
 
-  it('says its generation, up to the highest', () => {
+  it('yields its generation, up to the maximum', () => {
     fc.assert(
       fc.property(generation, (number) => {
         expect(generationOf(newGroupName(createSeededRandom(2), number))).toBe(number)
@@ -75,7 +75,7 @@ describe('the name of a group', () => {
     expect(generationOf(`${GENERATION_MAX}.${ID}`)).toBe(GENERATION_MAX)
   })
 
-  it('is nothing else', () => {
+  it('yields no generation if it is malformed', () => {
     fc.assert(
       fc.property(fc.oneof(noGroup, fc.string()), (name) => {
         expect(generationOf(name)).toBeUndefined()
@@ -84,8 +84,8 @@ describe('the name of a group', () => {
   })
 })
 
-describe('the group that takes the place of another', () => {
-  it('is the one of the higher generation, as a number', () => {
+describe('the group that supersedes another', () => {
+  it('is the one with the numerically higher generation', () => {
     fc.assert(
       fc.property(generation, generation, id, id, (one, other, oneId, otherId) => {
         fc.pre(one !== other)
@@ -95,7 +95,7 @@ describe('the group that takes the place of another', () => {
     expect(supersedes(`10.${ID}`, `9.${ID}`)).toBe(true)
   })
 
-  it('is one and the same for everybody, of any that there are', () => {
+  it('is unambiguous in any set of groups', () => {
     fc.assert(
       fc.property(fc.uniqueArray(group, { minLength: 2, maxLength: 6 }), (groups) => {
         const firsts = groups.filter((one) =>
@@ -112,7 +112,7 @@ describe('the group that takes the place of another', () => {
     )
   })
 
-  it('is never what is no group, and any group for that', () => {
+  it('never has an invalid name, and any valid group supersedes an invalid one', () => {
     fc.assert(
       fc.property(noGroup, group, (none, one) => {
         expect(supersedes(none, one)).toBe(false)

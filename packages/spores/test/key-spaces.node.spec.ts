@@ -65,7 +65,7 @@ async function makeGroup() {
   }
 }
 
-it('are not opened beside an older keeper, and admit none afterwards', async () => {
+it('key spaces are not enabled beside an older replica, and admit none afterwards', async () => {
   const start = await makeGroup()
   const [one, older] = [await start(0), await start(1, () => {})]
   await older.until('member')
@@ -87,7 +87,7 @@ it('are not opened beside an older keeper, and admit none afterwards', async () 
   expect(three.space.view.changesOf(2)).toMatchObject([{ key: 'a' }])
 })
 
-it('say so when the leader is older', async () => {
+it('key spaces report a leader that runs an older version', async () => {
   const start = await makeGroup()
   await start(0, () => {})
   const two = await start(1)
@@ -98,7 +98,7 @@ it('say so when the leader is older', async () => {
   expect(await two.space.timeOf(1n, { isRenewal: false })).toBeUndefined()
 })
 
-it('a lease lives while it is renewed, and runs out under the next leader', async () => {
+it('a lease lasts while it is renewed, and expires under the next leader', async () => {
   const start = await makeGroup()
   const [one, two, three] = [await start(0), await start(1), await start(2)]
   await vi.waitUntil(async () => {

@@ -6,8 +6,8 @@ import { LEASE_BEAT_MS, LEASE_CLIENTS_MAX, LEASE_SILENT_MS } from '../src/consta
 import { decodeLeaseMessage, encodeLeaseMessage } from '../src/lease-wire.ts'
 import { A, B, Member, reply, Scene, SELF } from './client/link-scene.ts'
 
-describe("a member's end of the links", () => {
-  it('answers frames with where to ask, while it is not in charge', async () => {
+describe('the member side of lease links', () => {
+  it('answers frames with a redirect while it is not the serving leader', async () => {
     await using scene = await Scene.linked()
     const [own] = scene.network.transports
     const said: string[] = []
@@ -24,7 +24,7 @@ describe("a member's end of the links", () => {
     expect(said).toEqual(['b', 'b'])
   })
 
-  it('does not name itself as the one to ask elsewhere', async () => {
+  it('never redirects to itself', async () => {
     await using scene = new Scene()
     scene.a.leader = A
     scene.leaders.leader = A
@@ -33,7 +33,7 @@ describe("a member's end of the links", () => {
     expect(scene.leaders.told).toEqual(['a refused, nobody leads'])
   })
 
-  it('forgets clients that are silent', async () => {
+  it('drops silent clients', async () => {
     await using scene = await Scene.linked()
     await scene.link.close()
     await scene.elapse(LEASE_SILENT_MS - LEASE_BEAT_MS - 1)
@@ -44,7 +44,7 @@ describe("a member's end of the links", () => {
     expect(scene.clock.pendingCount).toBe(0)
   })
 
-  it('does not mind bytes that are no message', async () => {
+  it('ignores bytes that are not a valid message', async () => {
     await using scene = await Scene.linked()
     const [own] = scene.network.transports
     own?.send(A, Uint8Array.of(0, 255, 255))
@@ -53,7 +53,7 @@ describe("a member's end of the links", () => {
     expect([scene.log, scene.a.heard]).toEqual([[], []])
   })
 
-  it(`knows ${LEASE_CLIENTS_MAX} clients; one more only when another is silent`, async () => {
+  it(`holds ${LEASE_CLIENTS_MAX} clients, and one more only if another is silent`, async () => {
     const clock = createVirtualClock()
     const listeners: ((event: { detail: { from: NodeId; message: Uint8Array } }) => void)[] = []
     const welcomed = new Set<NodeId>()

@@ -73,8 +73,8 @@ function codeOf(bytes: Uint8Array): unknown {
 
 const CODES = ['decoded', 'ERR_SPORES_WIRE', 'ERR_LEASE_FRAME']
 
-describe('messages of lease links', () => {
-  it('come back as they went', () => {
+describe('lease link messages', () => {
+  it('round-trip', () => {
     fc.assert(
       fc.property(message, (one) => {
         expect(decodeLeaseMessage(encodeLeaseMessage(one))).toEqual(one)
@@ -82,7 +82,7 @@ describe('messages of lease links', () => {
     )
   })
 
-  it('tell by their first byte whom they are for', () => {
+  it('identify the receiving side by their first byte', () => {
     fc.assert(
       fc.property(message, (one) => {
         const isFromServer = ['welcome', 'elsewhere', 'server'].includes(one.type)
@@ -93,7 +93,7 @@ describe('messages of lease links', () => {
     expect(isForLeaseClient(Uint8Array.of(200))).toBe(false)
   })
 
-  it('are refused with a code when they are cut off, longer, or changed', () => {
+  it('are refused with an error code when truncated, extended or altered', () => {
     fc.assert(
       fc.property(message, fc.nat(), fc.integer({ min: 0, max: 255 }), (one, at, byte) => {
         const bytes = encodeLeaseMessage(one)
@@ -110,7 +110,7 @@ describe('messages of lease links', () => {
     )
   })
 
-  it('never throw anything else, whatever the bytes', () => {
+  it('throw no other error on arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(CODES).toContain(codeOf(bytes))

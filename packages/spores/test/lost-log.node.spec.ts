@@ -71,7 +71,7 @@ async function untilVoting(leader: Primary, index: number, before?: string): Pro
   }, PATIENCE)
 }
 
-it('a voter that was put back to a snapshot votes again, under another name', async () => {
+it('a voter whose disk was rolled back rejoins as a voter with a new Raft id', async () => {
   const leader = await start(0)
   await Promise.all([start(1), start(2)])
   const before = await untilVoting(leader, 2)
@@ -91,7 +91,7 @@ it('a voter that was put back to a snapshot votes again, under another name', as
   expect(Buffer.concat([...(await restored.capture())]).includes('kv/later')).toBe(true)
 })
 
-it('a damaged log is named, and stays in its place until another node leads', async () => {
+it('a damaged log is reported, and is not moved aside until another node leads', async () => {
   await start(0)
   const learner = await start(1)
   await vi.waitUntil(() => learner.status().phase === 'member', PATIENCE)
@@ -111,7 +111,7 @@ it('a damaged log is named, and stays in its place until another node leads', as
   expect(await readdir(folderOf(1))).toHaveLength(2)
 })
 
-it('a crash after a log was put aside does not bring an older group back', async () => {
+it('a crash after a log was moved aside does not bring an older group back', async () => {
   const newer = '5.0123456789abcdef'
   await mkdir(join(folderOf(0), newer))
   await putAside({ random }, { folder: folderOf(0), group: newer })

@@ -94,7 +94,7 @@ function paged(limit: number, between = async (): Promise<void> => {}): MirrorDe
 }
 
 describe('a mirror', () => {
-  it('tells all that there is under its prefix once, and then that it is whole', async () => {
+  it('reports every key under its prefix once, and then that it is in sync', async () => {
     await write('a', 'a/1', 'a/2', 'a0', 'b/1')
     const mirror = mirrored()
     let isWhole = false
@@ -104,12 +104,12 @@ describe('a mirror', () => {
     expect(take()).toEqual(['a/1@2', 'a/2@3'])
   })
 
-  it('is whole where there is nothing', async () => {
+  it('is in sync when there are no keys', async () => {
     await mirrored().whole
     expect(take()).toEqual([])
   })
 
-  it('tells each change under its prefix, once and in order', async () => {
+  it('reports each change under its prefix, once and in order', async () => {
     await write('a/1')
     await mirrored().whole
     take()
@@ -120,7 +120,7 @@ describe('a mirror', () => {
     expect(take()).toEqual(['a/2@2', 'a/1@4', 'a/1@5', '-a/2', 'a/2@7'])
   })
 
-  it('misses nothing that happens while it reads, and tells nothing twice', async () => {
+  it('misses no change during its initial read, and reports none twice', async () => {
     await write('a/1', 'a/2', 'a/3')
     let isFirst = true
     const state = paged(1, async () => {
@@ -147,7 +147,7 @@ describe('a mirror', () => {
 })
 
 describe('a mirror that has fallen behind', () => {
-  it('reads again, and tells only what differs', async () => {
+  it('re-reads, and reports only the differences', async () => {
     await write('a/same', 'a/changed', 'a/gone')
     await mirrored().whole
     take()
@@ -165,7 +165,7 @@ describe('a mirror that has fallen behind', () => {
     expect(take()).toEqual(['a/after@7'])
   })
 
-  it('reads again when pages of its moment are forgotten while it reads', async () => {
+  it('re-reads when its revision is compacted between pages', async () => {
     await write('a/1', 'a/2')
     let isFirst = true
     const state = paged(1, async () => {
@@ -183,7 +183,7 @@ describe('a mirror that has fallen behind', () => {
 })
 
 describe('a mirror that cannot read', () => {
-  it('tries again after a while, until it can, and is whole only then', async () => {
+  it('retries after a delay until it succeeds, and is in sync only then', async () => {
     group.disconnect(0)
     await write('a/1')
     const mirror = mirrored()
@@ -196,7 +196,7 @@ describe('a mirror that cannot read', () => {
     expect([isWhole, take()]).toEqual([true, ['a/1@1']])
   })
 
-  it('asks once in that time, and keeps nothing of each try', async () => {
+  it('sends one request per retry interval, and leaks nothing per attempt', async () => {
     const signals: AbortSignal[] = []
     const failing: MirrorDeps['state'] = {
       range: async (_, options) => {
@@ -217,8 +217,8 @@ describe('a mirror that cannot read', () => {
   })
 })
 
-describe('a mirror that is stopped', () => {
-  it('tells nothing more, and leaves nothing behind', async () => {
+describe('a stopped mirror', () => {
+  it('reports nothing more, and leaves nothing behind', async () => {
     await write('a/1')
     const mirror = mirrored()
     await mirror.whole
@@ -231,7 +231,7 @@ describe('a mirror that is stopped', () => {
     expect(clock.pendingCount).toBe(0)
   })
 
-  it('does not wait for the next try', async () => {
+  it('does not wait for the next retry', async () => {
     group.disconnect(0)
     const mirror = mirrored()
     await settle()

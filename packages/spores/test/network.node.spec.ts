@@ -10,7 +10,7 @@ const NODES = 30
 const SERVICES = 100
 const DEADLINE = { timeout: 60_000, interval: 20 } as const
 
-describe(`a registry of ${NODES} nodes, of which 3 keep the state`, { timeout: 120_000 }, () => {
+describe(`a registry of ${NODES} nodes, 3 of them replicas`, { timeout: 120_000 }, () => {
   let folder: string
   let network: RegistryNetwork
   const seen = new Map<NodeId, string | undefined>()
@@ -29,7 +29,7 @@ describe(`a registry of ${NODES} nodes, of which 3 keep the state`, { timeout: 1
     await rm(folder, { recursive: true })
   })
 
-  it('shows every service at every node, each by the node that signed it', async () => {
+  it('shows every service on every node, attributed to the node that signed it', async () => {
     const expected = Array.from({ length: SERVICES }, (_, index) => ({
       service: 'web',
       node: network.nodes[index % NODES]?.id,
@@ -44,7 +44,7 @@ describe(`a registry of ${NODES} nodes, of which 3 keep the state`, { timeout: 1
     }
   })
 
-  it('brings one change to every node', async () => {
+  it('propagates a change to every node', async () => {
     const [writer] = network.nodes.slice(-1)
     await writer?.registry.announce(nodeRecordOf('2.0.0'))
     await vi.waitFor(() => expect(seen.size).toBe(NODES), DEADLINE)
@@ -53,7 +53,7 @@ describe(`a registry of ${NODES} nodes, of which 3 keep the state`, { timeout: 1
     expect(known).toEqual(Array(NODES).fill([writer?.id]))
   })
 
-  it('takes a service that has gone away from every node', async () => {
+  it('removes a service that has gone from every node', async () => {
     await network.nodes[0]?.registry.deregister('web', 'instance-0')
     for (const { registry } of network.nodes) {
       await vi.waitFor(() => expect(registry.services()).toHaveLength(SERVICES - 1), DEADLINE)

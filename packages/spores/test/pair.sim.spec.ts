@@ -19,7 +19,7 @@ const RARE = [
   'vote freed',
 ]
 
-it(`one at most speaks for a third voter, and either may die, over ${SEEDS} seeds`, async () => {
+it(`at most one node holds the witness vote, and either may fail: ${SEEDS} seeds`, async () => {
   const { coverage } = await runSeeds(pair, { packageName: 'spores', seeds: SEEDS })
   assertReached(coverage, RARE)
 })

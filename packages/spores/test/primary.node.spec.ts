@@ -44,7 +44,7 @@ async function startTwo(): Promise<{
   return { replica, client, connect }
 }
 
-it('is ready when state and leases answer', async () => {
+it('is ready when the state and leases respond', async () => {
   const { replica, client, connect } = await startTwo()
   await replica.ready()
   const reason = new Error('no patience')
@@ -64,7 +64,7 @@ it('is ready when state and leases answer', async () => {
   expect(lease.epoch).toBe(1n)
 })
 
-it('stop ends the loops over its watches, and whoever waits for it to be ready', async () => {
+it('stop ends its watch loops and any wait for readiness', async () => {
   const { replica, client } = await startTwo()
   await replica.ready()
   const count = async (items: AsyncIterable<unknown>): Promise<number> => {

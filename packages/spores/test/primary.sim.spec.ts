@@ -31,7 +31,7 @@ const RARE = [
   'write unknown',
 ]
 
-it(`at most one acts and clients see one copy, over ${SEEDS} seeds of faults`, async () => {
+it(`leases are exclusive and clients see linearizability, over ${SEEDS} fault seeds`, async () => {
   const { coverage } = await runSeeds(primary, { packageName: 'spores', seeds: SEEDS })
   assertReached(coverage, RARE)
 })

@@ -34,7 +34,7 @@ function expectRefused(bytes: Uint8Array, why = /./, place = PLACE): void {
 }
 
 describe('a record', () => {
-  it('says to everybody what its writer has signed for its place', () => {
+  it('gives any reader the content that its writer signed for its key', () => {
     fc.assert(
       fc.property(
         fc.string({ unit: 'grapheme', maxLength: 9 }),
@@ -50,12 +50,12 @@ describe('a record', () => {
     )
   })
 
-  it('names the one who signed it, whoever shows it', () => {
+  it('identifies its signer, whoever presents it', () => {
     const bytes = signRecord(B.signer, PLACE, { at: 0, content: CONTENT })
     expect(readRecord(crypto, PLACE, bytes).writer).toBe(B.id)
   })
 
-  it('is as long as may be, and no longer', () => {
+  it('is accepted up to the size limit, and no further', () => {
     const over = signRecord(A.signer, PLACE, { at: 7, content: new Uint8Array(60_000) })
     const most = RECORD_BYTES_MAX - (over.length - 60_000)
     const longest = signRecord(A.signer, PLACE, { at: 7, content: new Uint8Array(most) })
@@ -67,7 +67,7 @@ describe('a record', () => {
   })
 })
 
-describe('what is no record of this place is refused', () => {
+describe('an invalid record for this key is refused', () => {
   it('when any byte of it has changed', () => {
     for (let at = 0; at < RECORD.length; at++) {
       const bytes = Uint8Array.from(RECORD)
@@ -76,12 +76,12 @@ describe('what is no record of this place is refused', () => {
     }
   })
 
-  it('when it ends early, or something follows', () => {
+  it('when it is truncated or has trailing bytes', () => {
     for (let end = 0; end < RECORD.length; end++) expectRefused(RECORD.subarray(0, end))
     expectRefused(Uint8Array.of(...RECORD, 0))
   })
 
-  it('when it is of another network or another key', () => {
+  it('when it is for another network or another key', () => {
     expectRefused(RECORD, /of another network/, { network: networkOf(8), key: PLACE.key })
     expectRefused(RECORD, /signed for another key/, { network: NETWORK, key: 'nodes/b' })
   })
@@ -95,7 +95,7 @@ describe('what is no record of this place is refused', () => {
     expectRefused(signed(body, [unsigned]), /not signed by one writer/)
   })
 
-  it('when a field is missing or of another type, though it is signed', () => {
+  it('when a field is missing or mistyped, even if it is signed', () => {
     const body = { ...PLACE, at: 7, content: CONTENT }
     expectRefused(signed({ ...body, at: -1 }), /lacks a field/)
     expectRefused(signed({ ...body, at: '7' }), /lacks a field/)
@@ -105,7 +105,7 @@ describe('what is no record of this place is refused', () => {
     for (const other of [null, 7, 'text', [], {}]) expectRefused(signed(other))
   })
 
-  it('when it is longer than a record may be, before anything is verified', () => {
+  it('when it exceeds the size limit, before anything is verified', () => {
     const verified: Uint8Array[] = []
     const counting: typeof crypto = {
       ...crypto,
@@ -119,7 +119,7 @@ describe('what is no record of this place is refused', () => {
     expect(verified).toEqual([])
   })
 
-  it('whatever bytes it is', () => {
+  it('when it is arbitrary bytes', () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => expectRefused(bytes)))
   })
 })

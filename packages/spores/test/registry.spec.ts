@@ -78,7 +78,7 @@ async function settle(): Promise<void> {
 const contentOf = (version: string): Record<string, CborValue> => ({ ...nodeRecordOf(version) })
 
 describe('a node', () => {
-  it('is known to all others, and to itself, as it says', async () => {
+  it('is visible to all nodes, including itself, as it announced itself', async () => {
     const registry = registryOf(ONE)
     await registry.announce(nodeRecordOf('1.0.0'))
     const other = registryOf(TWO)
@@ -92,7 +92,7 @@ describe('a node', () => {
     }
   })
 
-  it('is heard of when it comes, changes and goes', async () => {
+  it('is reported when it joins, changes and leaves', async () => {
     const heard: unknown[] = []
     registryOf(TWO, { onNode: (node, record) => heard.push([node, record?.version]) })
     const registry = registryOf(ONE)
@@ -108,7 +108,7 @@ describe('a node', () => {
     ])
   })
 
-  it('signs each record as later than the one before, whatever its clock says', async () => {
+  it('signs each record with a later time than the last, whatever its clock says', async () => {
     let unixMs: UnixMs = 5_000.75
     const at: Clock = {
       now: () => clock.now(),
@@ -126,7 +126,7 @@ describe('a node', () => {
     expect(times).toEqual([5_000, 5_001, 5_002, 9_000])
   })
 
-  it('says no more than its record has', async () => {
+  it('publishes only the known fields of its record', async () => {
     const registry = registryOf(ONE)
     await registry.announce({ ...nodeRecordOf('1.0.0'), secret: 'x' } as never)
     const key = `nodes/${ONE.id}`
@@ -137,7 +137,7 @@ describe('a node', () => {
 })
 
 describe('a service', () => {
-  it('is known by all its instances, each by the node that has it', async () => {
+  it('lists all its instances, each with the node that runs it', async () => {
     const [one, two] = [registryOf(ONE), registryOf(TWO)]
     await one.register('web', 'a', SERVICE)
     await one.register('db', 'a', SERVICE)
@@ -153,7 +153,7 @@ describe('a service', () => {
     }
   })
 
-  it('has details, which are left out where they make no sense', async () => {
+  it('has details, which are omitted if they are invalid', async () => {
     const registry = registryOf(ONE)
     const details = { kinds: ['a', 'b'], none: [] }
     await registry.register('web', 'a', { ...SERVICE, details })
@@ -177,7 +177,7 @@ describe('a service', () => {
     }
   })
 
-  it('is known no more when it is deregistered, or its lease has ended', async () => {
+  it('disappears when it is deregistered, or its lease has ended', async () => {
     const [one, two] = [registryOf(ONE), registryOf(TWO)]
     const { leaseId } = await stateOf(0).grant(1_000)
     await one.register('web', 'a', SERVICE)
@@ -191,7 +191,7 @@ describe('a service', () => {
 
   const names = ['', '-a', '.', 'A', 'a/b', 'a b', 'ä', 'a'.repeat(64), '\u0000']
 
-  it.each(names)('is not registered under %j', async (name) => {
+  it.each(names)('cannot be registered under %j', async (name) => {
     const registry = registryOf(ONE)
     for (const [service, instance] of [
       [name, 'a'],
@@ -204,7 +204,7 @@ describe('a service', () => {
     expect((await stateOf(2).range({ prefix: '' })).items).toEqual([])
   })
 
-  it('may be registered under as long a name as may be', async () => {
+  it('can be registered under a name of the maximum length', async () => {
     const registry = registryOf(ONE)
     await registry.register('a'.repeat(63), '0.-', SERVICE)
     await settle()
@@ -233,7 +233,7 @@ describe('a record is ignored', () => {
   it.each([
     [nodeKey, contentOf('1.0.0')],
     [serviceKey, SERVICE],
-  ])('at %s when another has signed it, or for another place', async (key, content) => {
+  ])('at %s if signed by another node, or for another key', async (key, content) => {
     await expectIgnored([
       () => write(TWO, key, content),
       () => write(ONE, key, content, { signedFor: `${key}x` }),
@@ -242,7 +242,7 @@ describe('a record is ignored', () => {
     ])
   })
 
-  it('below the place of an instance, whoever has signed it', async () => {
+  it("below an instance's key, whoever has signed it", async () => {
     const keys = [`${serviceKey}/more`, `${serviceKey}/`]
     await expectIgnored(
       keys.map((key) => () => write(ONE, key, SERVICE)),
@@ -263,7 +263,7 @@ describe('a record is ignored', () => {
     ['memoryBytes', null],
   ]
 
-  it.each(wrong)('of a node whose %s make no sense (case %#)', async (field, value) => {
+  it.each(wrong)('for a node whose %s are invalid (case %#)', async (field, value) => {
     await expectIgnored([() => write(ONE, nodeKey, { ...contentOf('1.0.0'), [field]: value })])
   })
 
@@ -277,7 +277,7 @@ describe('a record is ignored', () => {
     },
   )
 
-  it('and with it the good one that stood there', async () => {
+  it('and the valid record that it replaced is dropped', async () => {
     const registry = registryOf(TWO)
     await write(ONE, nodeKey, contentOf('1.0.0'))
     await write(ONE, serviceKey, SERVICE)
@@ -289,7 +289,7 @@ describe('a record is ignored', () => {
     expect([registry.nodes, registry.services()]).toEqual([[], []])
   })
 
-  it('only above its bounds', async () => {
+  it('only above its size limits, not at them', async () => {
     const texts = Array<string>(RECORD_LIST_MAX).fill('a'.repeat(RECORD_TEXT_CHARS_MAX))
     const registry = registryOf(TWO)
     const content = { ...contentOf('1.0.0'), addresses: texts, version: texts[0] ?? '' }

@@ -30,8 +30,8 @@ async function write(group: TestGroup, key: string): Promise<void> {
   await group.drive(client.transact({ compare: [], success: [put(key)] }))
 }
 
-describe('a keeper', () => {
-  it('leads at once if nobody else could', async () => {
+describe('a replica', () => {
+  it('leads at once if no other member could', async () => {
     const group = groups.use(new TestGroup({ servers: 1, clients: 0 }))
     const [server] = group.servers
     if (server === undefined) throw new Error('no server')
@@ -50,7 +50,7 @@ describe('a keeper', () => {
     await group.until(() => group.leader !== undefined)
   })
 
-  it('finds all that was acknowledged when it is started again', async () => {
+  it('recovers everything acknowledged after a restart', async () => {
     const group = await begun({ servers: 1 })
     await write(group, 'a')
     const [server] = group.servers
@@ -62,7 +62,7 @@ describe('a keeper', () => {
     expect(items.map(({ key }) => key)).toEqual(['a'])
   })
 
-  it('captures what was acknowledged before, also where that is not applied yet', async () => {
+  it('captures everything acknowledged earlier, even if it is not applied yet', async () => {
     const group = await begun({ servers: 3 })
     const follower = group.servers.findIndex((server) => server !== group.leader)
     const replica = keeperOf(group, follower)
@@ -74,8 +74,8 @@ describe('a keeper', () => {
   })
 })
 
-describe('a keeper without a majority', () => {
-  it('captures nothing, until whoever asked gives up', async () => {
+describe('a replica without a majority', () => {
+  it('captures nothing, and waits until the caller aborts', async () => {
     const group = await begun({ servers: 3 })
     const [one, ...others] = group.servers
     for (const server of others) await group.kill(server)
@@ -87,8 +87,8 @@ describe('a keeper without a majority', () => {
   })
 })
 
-describe('a keeper whose disk fails', () => {
-  it('leads no more, and others take over', async () => {
+describe('a replica whose disk fails', () => {
+  it('stops leading, and others take over', async () => {
     const group = await begun({ servers: 3, clients: 1 })
     const failing = group.leader
     if (failing === undefined) throw new Error('no leader')
@@ -104,7 +104,7 @@ describe('a keeper whose disk fails', () => {
   })
 })
 
-describe('requests to a keeper', () => {
+describe('requests to a replica', () => {
   it('are answered when they are applied', async () => {
     const group = await begun({ servers: 1 })
     const replica = keeperOf(group)
@@ -117,14 +117,14 @@ describe('requests to a keeper', () => {
     expect(answer).toMatchObject({ type: 'result', result: { succeeded: true, revision: 1n } })
   })
 
-  it('are not taken if they are given up before', async () => {
+  it('are not accepted if they are already aborted', async () => {
     const group = await begun({ servers: 1 })
     const reason = new Error('too late')
     const asked = keeperOf(group).ask([{ type: 'members' }], { signal: AbortSignal.abort(reason) })
     await expect(asked).rejects.toBe(reason)
   })
 
-  it('end with the reason when they are given up, and hold nothing', async () => {
+  it('reject with the reason when aborted, and leak nothing', async () => {
     const group = await begun({ servers: 1 })
     const given = new AbortController()
     const asked = keeperOf(group).ask([POLL], { signal: given.signal })
@@ -134,7 +134,7 @@ describe('requests to a keeper', () => {
     await write(group, 'a') // nobody waits for its change
   })
 
-  it('that wait are told when it stops that it keeps nothing any more', async () => {
+  it('that are pending when it stops are told that it is no longer a replica', async () => {
     const group = await begun({ servers: 1 })
     const replica = keeperOf(group)
     const asked = replica.ask([POLL], { signal: never() })
@@ -144,7 +144,7 @@ describe('requests to a keeper', () => {
     await replica.stop()
   })
 
-  it('are answered when their time is over, by its own timer', async () => {
+  it("are answered on timeout by the replica's own timer", async () => {
     const group = await begun({ servers: 1 })
     const poll = { ...POLL, waitMs: 2_000 }
     const begin = group.clock.now()
@@ -156,7 +156,7 @@ describe('requests to a keeper', () => {
   })
 })
 
-it('a keeper that has stopped leaves no timer behind', async () => {
+it('a stopped replica leaves no timer behind', async () => {
   const group = groups.use(new TestGroup({ servers: 1, clients: 0 }))
   const [server] = group.servers
   if (server === undefined) throw new Error('no server')

@@ -21,7 +21,7 @@ beforeEach(async () => {
 afterEach(() => group[Symbol.asyncDispose]())
 
 describe('one key', () => {
-  it.for(['', 'Pilz 🍄', '\uFEFFmarked'])('%j is put, got and deleted', async (text) => {
+  it.for(['', 'Pilz 🍄', '\uFEFFmarked'])('%j is written, read and deleted', async (text) => {
     const revision = await group.drive(one.put('kv/a', text))
     await group.drive(one.put('kv/ab', Uint8Array.of(0x62)))
     expect(await group.drive(two.get('kv/a'))).toBe(text)
@@ -32,7 +32,7 @@ describe('one key', () => {
     expect(await group.drive(one.get('kv/ab'))).toBe('b')
   })
 
-  it('ends with the lease that it hangs on', async () => {
+  it('is deleted when its lease ends', async () => {
     const { client } = group.node(0)
     const { leaseId } = await group.drive(client.grant(60_000))
     await group.drive(one.put('kv/a', 'x', { leaseId }))
@@ -40,7 +40,7 @@ describe('one key', () => {
     expect(await group.drive(one.get('kv/a'))).toBeUndefined()
   })
 
-  it('refuses what would not come back as it was', async () => {
+  it('refuses a value that would not round-trip', async () => {
     await expect(one.put('kv/a', '\uD83C')).rejects.toThrow(RangeError)
     await expect(one.put('kv/a', 7 as never)).rejects.toThrow(/^value must be a string or/)
     await group.drive(one.put('kv/a', Uint8Array.of(0xff)))
@@ -52,7 +52,7 @@ describe('a lock', () => {
   const tryLock = (): Promise<HeldLock> =>
     group.drive(two.lock('job', (held) => held, { wait: false }))
 
-  it('can have ever new names, and one that was forgotten goes on above its epoch', async () => {
+  it('supports unlimited new names, and an evicted name resumes above its epoch', async () => {
     const epochOf = (name: string): Promise<bigint> => one.lock(name, ({ epoch }) => epoch)
     const first = await group.drive(epochOf('job'))
     const rounds = LEASE_NAMES_MAX / 64 + 2
@@ -66,7 +66,7 @@ describe('a lock', () => {
     await expect(group.drive(two.get(`${LEASES_PREFIX}job`))).rejects.toThrow('UTF-8')
   })
 
-  it('is held by one at a time, also of one node and beyond its time to live', async () => {
+  it('is exclusive, even within one node and beyond its time to live', async () => {
     const { clock } = group
     const epochs: bigint[] = []
     const work = async ({ epoch }: HeldLock): Promise<void> => {
@@ -87,7 +87,7 @@ describe('a lock', () => {
     await expect(one.lock('job', {} as never)).rejects.toThrow(/^work must be a function/)
   })
 
-  it('tells work that is cut off before another begins, and does not pass for done', async () => {
+  it("aborts a cut-off holder's work before the next starts, and rejects as lost", async () => {
     let next = Promise.resolve(false)
     const work = async ({ signal }: HeldLock): Promise<void> => {
       group.cutOff(group.node(0).name)
@@ -99,7 +99,7 @@ describe('a lock', () => {
     expect(await group.drive(next)).toBe(true)
   })
 
-  it('gives the result of work done in time, though nobody hears the release', async () => {
+  it('returns the result of work done in time, even if the release is lost', async () => {
     const work = (): string => {
       group.cutOff(group.node(0).name)
       return 'done'
@@ -107,7 +107,7 @@ describe('a lock', () => {
     expect(await group.drive(one.lock('job', work, { ttlMs: 500 }))).toBe('done')
   })
 
-  it('ends the waiting by abort, but stays held until aborted work has settled', async () => {
+  it('stops waiting on abort, but stays held until aborted work has settled', async () => {
     const caller = new AbortController()
     const options = { signal: caller.signal }
     const [begun, done] = [Promise.withResolvers<HeldLock>(), Promise.withResolvers<void>()]

@@ -49,7 +49,7 @@ const all = fc.record({
   answers: fc.array(answer, few),
 })
 
-it('everything comes back as it was', () => {
+it('everything round-trips', () => {
   fc.assert(
     fc.property(all, (one) => {
       expect(commands.decode(commands.encode(one.command))).toEqual(one.command)
@@ -60,7 +60,7 @@ it('everything comes back as it was', () => {
   )
 })
 
-it('what a client asks to be executed is the command as it came, with who asked', () => {
+it("a client's execute request becomes a command with the same bytes and its sender", () => {
   fc.assert(
     fc.property(fc.array(request, few), (list) => {
       for (const { request: one, bytes } of decodeRequests(encodeRequests(list))) {
@@ -73,7 +73,7 @@ it('what a client asks to be executed is the command as it came, with who asked'
   )
 })
 
-it('bytes that were changed are refused, or stand for something else in the only way', () => {
+it('altered bytes are refused, or are the canonical encoding of another value', () => {
   const change = fc.tuple(fc.nat(), fc.nat(255), fc.constantFrom('insert', 'replace', 'remove'))
   fc.assert(
     fc.property(all, fc.array(change, { minLength: 1, maxLength: 3 }), (one, list) => {

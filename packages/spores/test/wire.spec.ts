@@ -84,7 +84,7 @@ describe('a command', () => {
     expect(() => decodeCommand(bytes(...wrong))).toThrow(SporesWireError)
   })
 
-  it('has keys and values up to their bounds', () => {
+  it('accepts keys and values up to their size limits', () => {
     const most = transact(put('k'.repeat(KEY_BYTES_MAX), new Uint8Array(VALUE_BYTES_MAX)))
     expectSame(most)
     for (const wrong of [
@@ -101,7 +101,7 @@ describe('a command', () => {
     expect(() => decodeCommand(longest)).toThrow(/above 1048576/)
   })
 
-  it('has at most so many mutations, and so many bytes in all', () => {
+  it('is limited in its number of mutations and its total size', () => {
     const many = Array.from({ length: 129 }, (_, at) => put(`${at}`))
     expect(decodeCommand(encodeCommand(transact(...many.slice(1))))).toBeDefined()
     expect(() => encodeCommand(transact(...many))).toThrow(RangeError)
@@ -113,7 +113,7 @@ describe('a command', () => {
     expectSame(two)
   })
 
-  it('has arguments that make sense', () => {
+  it('must have valid arguments', () => {
     const client = { ...execute, type: 'client', node: NODE } as const
     for (const wrong of [
       { ...client, sequence: 0, answeredBelow: 0 },
@@ -130,7 +130,7 @@ describe('a command', () => {
 })
 
 describe('requests', () => {
-  it('have the bytes that other versions expect, and give those of the command', () => {
+  it("have the bytes that other versions expect, and yield the command's bytes", () => {
     const message = encodeRequests([{ type: 'members' }, execute, { type: 'open-session' }])
     expect(message).toEqual(bytes(3, 5, ...executed, 0))
     const found = decodeRequests(message)
@@ -139,7 +139,7 @@ describe('requests', () => {
     expect(encodeRequests([])).toEqual(bytes(0))
   })
 
-  it('are no more than may be, and no longer', () => {
+  it('are limited in number and size', () => {
     const many = new Array<PrimaryRequest>(REQUESTS_MAX + 1).fill({ type: 'members' })
     expect(decodeRequests(encodeRequests(many.slice(1)))).toHaveLength(REQUESTS_MAX)
     expect(() => encodeRequests(many)).toThrow(RangeError)
@@ -148,7 +148,7 @@ describe('requests', () => {
     expect(() => decodeRequests(new Uint8Array(MESSAGE_BYTES_MAX + 1))).toThrow(SporesWireError)
   })
 
-  it('have operations up to their bound, also where the message has room', () => {
+  it('limit the size of an operation, even if the message has room', () => {
     const writer = new ByteWriter()
     // One request: an execution of a transaction with two values of a MiB.
     for (const number of [1, 1, 1, 1, 0, 0, 0, 2]) writer.number(number)
@@ -161,7 +161,7 @@ describe('requests', () => {
     expect(() => decodeRequests(writer.result)).toThrow(/an operation is too long/)
   })
 
-  it('have arguments that make sense', () => {
+  it('must have valid arguments', () => {
     const range = { type: 'range', range: { prefix: '' }, isLinearizable: true } as const
     const poll = { type: 'poll', range: { prefix: '' }, from: 1n } as const
     const node = 'x'.repeat(129) as NodeId
@@ -180,7 +180,7 @@ describe('requests', () => {
   })
 })
 
-describe('answers', () => {
+describe('responses', () => {
   const item = { key: 'a', value: bytes(7), createRevision: 1n, modRevision: 3n }
 
   it('have the bytes that other versions expect', () => {
@@ -206,14 +206,14 @@ describe('answers', () => {
     expect(decodeAnswers(message)).toEqual(list)
   })
 
-  it('have values that are the own of who reads', () => {
+  it('decode to values that the reader owns', () => {
     const message = encodeAnswers([{ type: 'range', items: [item], more: false, revision: 4n }])
     const [answer] = decodeAnswers(message)
     message.fill(0)
     expect(answer).toMatchObject({ items: [item] })
   })
 
-  it('have revisions that go together', () => {
+  it('must have consistent revisions', () => {
     const changes = (current: typeof item): PrimaryAnswer => {
       return {
         type: 'changes',
@@ -235,7 +235,7 @@ describe('answers', () => {
     }
   })
 
-  it('have reasons up to their bound', () => {
+  it('accept reasons up to the size limit', () => {
     const denied = (length: number): PrimaryAnswer => {
       return { type: 'failed', why: { code: 'denied', reason: 'x'.repeat(length) } }
     }
@@ -244,7 +244,7 @@ describe('answers', () => {
     expect(() => encodeAnswers([denied(REASON_BYTES_MAX + 1)])).toThrow(RangeError)
   })
 
-  it('are no longer than a message', () => {
+  it('are limited to the size of a message', () => {
     const large = { ...item, value: new Uint8Array(2 ** 20) }
     const range = { type: 'range', items: [large], more: false, revision: 4n } as const
     expect(decodeAnswers(encodeAnswers([range, range, range]))).toHaveLength(3)

@@ -50,19 +50,19 @@ const OWNED = [`nodes/${OWNER.id}`, `services/web/${OWNER.id}/one`]
 const CENTRAL = ['config/a', 'placement/vm/one']
 
 describe('a put', () => {
-  it('under kv/ is for every member, whatever it is', () => {
+  it('under kv/ is allowed for every member, with any value', () => {
     for (const from of [OWNER, OTHER, AUTHORITY]) {
       expect(putRefusal(from, 'kv/a', Uint8Array.of(1, 2))).toBeUndefined()
     }
   })
 
-  it.each(NOBODYS)('at %j is for nobody, not even an authority with a good record', (key) => {
+  it.each(NOBODYS)('at %j is refused, even for an authority with a valid record', (key) => {
     for (const from of [OWNER, AUTHORITY]) {
       expect(putRefusal(from, key, recordOf(from, key))).toBe(`no client may write ${key}`)
     }
   })
 
-  it.each(OWNED)('at %s is for its node alone, with its signature', (key) => {
+  it.each(OWNED)('at %s is allowed only for its node, with its signature', (key) => {
     expect(putRefusal(OWNER, key, recordOf(OWNER, key))).toBeUndefined()
     for (const from of [OTHER, AUTHORITY]) {
       const reason = `${key} belongs to another node`
@@ -73,7 +73,7 @@ describe('a put', () => {
     expect(putRefusal(OWNER, key, recordOf(OTHER, key))).toBe(`${key}: signed by another node`)
   })
 
-  it.each(CENTRAL)('at %s is for authorities, each with its own signature', (key) => {
+  it.each(CENTRAL)('at %s is allowed only for authorities, with their own signature', (key) => {
     expect(putRefusal(AUTHORITY, key, recordOf(AUTHORITY, key))).toBeUndefined()
     expect(putRefusal(OWNER, key, recordOf(OWNER, key))).toBe(`only authorities write ${key}`)
     expect(putRefusal(OWNER, key, recordOf(AUTHORITY, key))).toMatch(/only authorities/)
@@ -82,7 +82,7 @@ describe('a put', () => {
     expect(putRefusal(OWNER, key, recordOf(OWNER, key))).toBeUndefined()
   })
 
-  it('of a record of another place or network, or of none, is refused', () => {
+  it('of a record for another key or network, or of an invalid record, is refused', () => {
     for (const [from, key] of [
       [OWNER, OWNED[0]],
       [OWNER, OWNED[1]],
@@ -99,7 +99,7 @@ describe('a put', () => {
     }
   })
 
-  it('below or beside the place of a node is refused', () => {
+  it("below or beside a node's own key is refused", () => {
     const keys = [
       `nodes/${OWNER.id}/more`,
       `nodes//${OWNER.id}`,
@@ -117,7 +117,7 @@ describe('a put of a fact', () => {
   const key = factKey(OWNER.id, 4)
   const fact = factOf(OWNER, { network: NETWORK, number: 4 })
 
-  it('is for every member, at the place of its issuer and number', () => {
+  it('is allowed for every member, at the key for its issuer and number', () => {
     expect(key).toBe(`facts/${OWNER.id}/4`)
     for (const from of [OWNER, OTHER, AUTHORITY]) {
       expect(putRefusal(from, key, fact)).toBeUndefined()
@@ -152,13 +152,13 @@ describe('a put of a fact', () => {
 })
 
 describe('a delete', () => {
-  it('within kv/ is for every member', () => {
+  it('within kv/ is allowed for every member', () => {
     for (const range of [{ key: 'kv/a' }, { prefix: 'kv/' }, { start: 'kv/a', end: 'kv/b' }]) {
       expect(deleteRefusal(OTHER, range)).toBeUndefined()
     }
   })
 
-  it('of its own record is for the node, by its key alone', () => {
+  it("of a node's own record is allowed for that node, by exact key only", () => {
     for (const key of OWNED) {
       expect(deleteRefusal(OWNER, { key })).toBeUndefined()
       expect(deleteRefusal(OTHER, { key })).toMatch(/only authorities/)
@@ -167,7 +167,7 @@ describe('a delete', () => {
     }
   })
 
-  it('of records and settings is for authorities', () => {
+  it('of records and settings is allowed for authorities', () => {
     for (const key of [...OWNED, ...CENTRAL]) {
       const [first = ''] = key.split('/')
       const ranges = [{ key }, { prefix: `${first}/` }, { start: `${first}/`, end: `${first}/z` }]
@@ -178,7 +178,7 @@ describe('a delete', () => {
     }
   })
 
-  it('that reaches out of one place is for nobody', () => {
+  it('that spans key prefixes or hits a protected one is always refused', () => {
     const ranges: KeyRange[] = [
       { prefix: '' },
       { prefix: 'kv' },
@@ -196,7 +196,7 @@ describe('a delete', () => {
   })
 })
 
-it('key spaces are changed only by nodes that may keep the state', () => {
+it('key spaces are changed only by nodes that may be replicas', () => {
   const change = { type: 'space', bytes: Uint8Array.of() } as const
   expect(policy.refusal(OWNER.id, change)).toBeUndefined()
   expect(policy.refusal(AUTHORITY.id, change)).toMatch(/only nodes that may be replicas/)
@@ -206,27 +206,27 @@ describe('a transaction', () => {
   const good: Mutation = { type: 'put', key: 'kv/a', value: Uint8Array.of() }
   const bad: Mutation = { type: 'put', key: 'leases/a', value: Uint8Array.of() }
 
-  it('is refused for any one of its mutations, in either branch', () => {
+  it('is refused if any mutation in either branch is refused', () => {
     expect(refusal(OWNER, good, good)).toBeUndefined()
     expect(refusal(OWNER, good, bad)).toBe('no client may write leases/a')
     const transaction = { compare: [], success: [good], failure: [good, bad] }
     expect(policy.refusal(OWNER.id, { type: 'transact', transaction })).toMatch(/leases/)
   })
 
-  it('may compare whatever there is', () => {
+  it('may compare any key', () => {
     const compare = [{ key: 'leases/a', modRevision: 0n }]
     const transaction = { compare, success: [good] }
     expect(policy.refusal(OWNER.id, { type: 'transact', transaction })).toBeUndefined()
   })
 
-  it('that is about leases goes on to the state, which knows whose they are', () => {
+  it('on leases is passed to the state machine, which knows their owners', () => {
     expect(policy.refusal(OWNER.id, { type: 'grant', ttlMs: 1_000 })).toBeUndefined()
     expect(policy.refusal(OWNER.id, { type: 'revoke', leaseId: 1n })).toBeUndefined()
   })
 })
 
-describe('a change of members', () => {
-  it('is for the node itself and for authorities', () => {
+describe('a membership change', () => {
+  it('is allowed for the node itself and for authorities', () => {
     const change = { type: 'demote', node: OWNER.id } as const
     expect(policy.membersRefusal(OWNER.id, change)).toBeUndefined()
     expect(policy.membersRefusal(AUTHORITY.id, change)).toBeUndefined()
@@ -234,8 +234,8 @@ describe('a change of members', () => {
   })
 })
 
-describe('keeping the state', () => {
-  it('is for those who may by their certificates', () => {
+describe('being a replica', () => {
+  it('is allowed for nodes whose certificates permit it', () => {
     expect([OWNER, OTHER].map(({ id }) => policy.mayKeep?.(id))).toEqual([true, false])
   })
 })

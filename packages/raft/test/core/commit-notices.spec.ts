@@ -29,19 +29,19 @@ function leaderInRow(): Bench {
   return bench
 }
 
-it('the commit of a lone proposal is told at once', () => {
+it('the commit of a single proposal is announced at once', () => {
   const bench = leaderOfThree()
   bench.sent.length = 0
   bench.now += NOTICE_WAIT_MS
   expect(commitOne(bench)).toEqual(['1 entries, commit 2', '0 entries, commit 3'])
 })
 
-it('in a row of proposals the next entries tell it', () => {
+it('in a series of proposals, the next append carries the commit index', () => {
   const bench = leaderInRow()
   expect(commitOne(bench)).toEqual(['1 entries, commit 4'])
 })
 
-it('the last of a row is told after a moment', () => {
+it('the last commit of a series is announced after a short delay', () => {
   const bench = leaderInRow()
   expect(bench.driver.nextDeadline).toBe(NOTICE_WAIT_MS)
   bench.now = NOTICE_WAIT_MS
@@ -50,20 +50,20 @@ it('the last of a row is told after a moment', () => {
   expect(bench.driver.nextDeadline).toBe(100)
 })
 
-it('it goes with any other message, so that no read waits for it', () => {
+it('a pending commit is announced with any other message, so no read waits for it', () => {
   const bench = leaderInRow()
   bench.receive({ type: 'read-index', context: Uint8Array.of(1) })
   bench.turn()
   expect(appendsOf(bench)).toEqual(['0 entries, commit 4'])
 })
 
-it('a leader that stops tells it first', () => {
+it('a stopping leader announces its commit index first', () => {
   const bench = leaderInRow()
   bench.driver.writeCommit()
   expect(appendsOf(bench)).toEqual(['0 entries, commit 4'])
 })
 
-it('a follower that waits for it is told at once', () => {
+it('a follower that is waiting for a commit is notified at once', () => {
   const bench = leaderInRow()
   bench.driver.notices.hurry((id) => id === 'b')
   bench.turn()

@@ -4,7 +4,7 @@ import { bytes } from '../member-group.ts'
 import { Bench, leaderOfThree } from './driver-bench.ts'
 
 describe('reads', () => {
-  it('of one moment share a round, and later ones wait for the next', () => {
+  it('issued together share a round, and later ones wait for the next', () => {
     const bench = leaderOfThree()
     const first = [bench.read(), bench.read()]
     bench.turn()
@@ -26,7 +26,7 @@ describe('reads', () => {
     expect(second).toEqual(['readable'])
   })
 
-  it('wait until what they must see is applied', () => {
+  it('wait until their read index is applied', () => {
     const bench = new Bench(['a'], { applyCountMax: 1 })
     bench.lead()
     bench.propose()
@@ -44,7 +44,7 @@ describe('reads', () => {
     expect(bench.machine.count).toBe(2)
   })
 
-  it('that were lost are asked for again, also of another leader', () => {
+  it('that were lost are retried, also with a new leader', () => {
     const bench = new Bench(['a', 'b', 'c'])
     const reading = bench.read()
     bench.turn()
@@ -73,7 +73,7 @@ describe('reads', () => {
     expect(reading).toEqual(['readable'])
   })
 
-  it('do not rely on a lease that ran out while the process was frozen', () => {
+  it('do not rely on a lease that expired while the process was paused', () => {
     const bench = new Bench(['a', 'b', 'c'], { preVote: false, reads: 'lease' })
     bench.now = 2_500 // The election timeout has passed, so it campaigns.
     bench.settle()
@@ -94,7 +94,7 @@ describe('reads', () => {
     expect(answered()).toBe(1)
   })
 
-  it('are not answered by what an earlier life of this member asked', () => {
+  it('ignore responses to requests from before this member restarted', () => {
     const bench = new Bench(['a', 'b', 'c'])
     const reading = bench.read()
     bench.receive({ type: 'heartbeat', from: 'b', term: 2, commit: 1, round: 1 })
@@ -121,7 +121,7 @@ describe('a lost leader', () => {
     return bench.sent.filter(({ type }) => type === 'pre-vote').length / 2
   }
 
-  it('is forgotten, and asked to be replaced a few times, soon', () => {
+  it('is forgotten, and triggers a few prompt pre-vote rounds', () => {
     const bench = followed()
     bench.driver.peerLost('b', 0)
     bench.turn()
@@ -132,7 +132,7 @@ describe('a lost leader', () => {
     expect(votesAsked(bench)).toBe(4)
   })
 
-  it('is left alone once there is one again', () => {
+  it('triggers no election once a leader is heard from again', () => {
     const bench = followed()
     bench.driver.peerLost('b', 0)
     bench.turn()
@@ -141,7 +141,7 @@ describe('a lost leader', () => {
     expect(votesAsked(bench)).toBe(0)
   })
 
-  it('is not given up where that would disturb others, or break a lease', () => {
+  it('is not abandoned if that would disrupt others or break a lease', () => {
     for (const init of [{ preVote: false }, { checkQuorum: false }, { reads: 'lease' }] as const) {
       const bench = followed(init)
       bench.driver.peerLost('b', 0)

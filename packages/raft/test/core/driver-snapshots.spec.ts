@@ -4,7 +4,7 @@ import { bytes, startOf, text } from '../member-group.ts'
 import { Bench, leaderOfThree } from './driver-bench.ts'
 
 describe('snapshots', () => {
-  it('are taken one at a time, while entries are applied, and then the log is cut', () => {
+  it('are taken one at a time, while entries are applied, and then the log is compacted', () => {
     const bench = new Bench(['a'], { snapshotEntries: 3, keptEntries: 1 })
     bench.lead()
     for (let count = 0; count < 8; count++) {
@@ -24,7 +24,7 @@ describe('snapshots', () => {
     expect(bench.saves).toHaveLength(2)
   })
 
-  it('wait until as much was written as the last one had', () => {
+  it('wait until the log has grown by the size of the last snapshot', () => {
     const storage = new MemoryStorage({
       snapshot: { ...startOf(['a']), data: bytes(`${'0'.repeat(199)}1`) },
     })
@@ -40,7 +40,7 @@ describe('snapshots', () => {
     expect(bench.saves).toHaveLength(1)
   })
 
-  it('keep no more bytes of the log than they may', () => {
+  it('retain at most keptBytes of the log', () => {
     const bench = new Bench(['a'], { snapshotEntries: 10, keptEntries: 100, keptBytes: 300 })
     bench.lead()
     for (let count = 0; count < 10; count++) bench.propose('x'.repeat(84))
@@ -48,7 +48,7 @@ describe('snapshots', () => {
     expect(bench.saves[0]).toMatchObject({ snapshot: { id: { index: 12 } }, keepFrom: 10 })
   })
 
-  it('are sent as the machine is now, and told how they went', () => {
+  it('are sent from the current state, and their delivery outcome updates progress', () => {
     const bench = leaderOfThree({ snapshotEntries: 1, keptEntries: 0 })
     const answer = (index: number): void => {
       bench.receive({ type: 'append-response', index })
@@ -77,7 +77,7 @@ describe('snapshots', () => {
     expect(bench.driver.status().progress.get('c')).toMatchObject({ state: 'probe' })
   })
 
-  it('have settings that make sense', () => {
+  it('refuse invalid settings', () => {
     const wrong = (init: DriverInit) => () => new Bench(['a'], init)
     expect(wrong({ snapshotEntries: 0 })).toThrow(
       'snapshotEntries must be an integer of at least 1',

@@ -4,7 +4,7 @@ import { bytes, startOf } from '../member-group.ts'
 import { Bench, leaderOfThree } from './driver-bench.ts'
 
 describe('a driver', () => {
-  it('writes, then applies, then answers, and writes no commit index alone', () => {
+  it('writes, then applies, then responds, and never writes just a commit index', () => {
     const bench = new Bench(['a'])
     bench.lead()
     const outcomes = bench.propose()
@@ -20,7 +20,7 @@ describe('a driver', () => {
     expect(bench.storage.hardState.commit).toBe(3)
   })
 
-  it('applies while writes are under way, and several of these at once', () => {
+  it('applies entries while several writes are in flight', () => {
     const bench = leaderOfThree()
     bench.propose()
     bench.turn()
@@ -34,7 +34,7 @@ describe('a driver', () => {
     expect(bench.writes).toHaveLength(1)
   })
 
-  it('acts on what is durable only in a turn, after the time that passed', () => {
+  it('acts on completed writes only in a turn, after accounting for elapsed time', () => {
     const bench = leaderOfThree()
     bench.propose()
     bench.turn()
@@ -49,7 +49,7 @@ describe('a driver', () => {
     expect(bench.machine.count).toBe(0)
   })
 
-  it('counts time that it missed, but not more than changes anything', () => {
+  it('catches up on missed ticks, up to a limit', () => {
     let ticks = 0
     const bench = new Bench(['a', 'b', 'c'])
     const tick = bench.node.tick.bind(bench.node)
@@ -69,7 +69,7 @@ describe('a driver', () => {
     expect(ticks).toBe(43)
   })
 
-  it('hands in all proposals of a turn together, and finds those that still fit', () => {
+  it('batches the proposals of a turn, and accepts those that still fit', () => {
     const bench = leaderOfThree({ uncommittedBytesMax: 100 })
     const first = bench.propose('x'.repeat(50))
     bench.turn()
@@ -86,7 +86,7 @@ describe('a driver', () => {
     expect(first[0]).toMatchObject({ kind: 'applied', id: { index: 3 } })
   })
 
-  it('bounds the proposals that wait', () => {
+  it('limits the number of pending proposals', () => {
     const bench = leaderOfThree({ proposalsMax: 2 })
     const all = [bench.propose(), bench.propose(), bench.propose()]
     bench.turn()
@@ -95,7 +95,7 @@ describe('a driver', () => {
     expect(later[0]).toMatchObject({ kind: 'dropped', error: { reason: 'log-full' } })
   })
 
-  it('does not know what becomes of proposals when it leads no more', () => {
+  it('reports pending proposals as unknown when it loses leadership', () => {
     const bench = leaderOfThree()
     const outcomes = bench.propose()
     bench.turn()
@@ -107,7 +107,7 @@ describe('a driver', () => {
     expect(dropped[0]).toMatchObject({ kind: 'dropped', error: { reason: 'not-leader' } })
   })
 
-  it('skips a committed change that makes no sense any more, as others do', () => {
+  it('skips a committed membership change that is no longer valid, as other members do', () => {
     const bench = new Bench(['a', 'b', 'c'])
     const remove = { transition: 'auto', changes: [{ type: 'remove', id: 'x' }] } as const
     const leave = { transition: 'auto', changes: [] } as const
@@ -130,7 +130,7 @@ describe('a driver', () => {
     expect(bench.driver.membership.voters).toEqual(['a', 'b', 'c'])
   })
 
-  it('jumps to a snapshot when it is durable, past what it still had to apply', () => {
+  it('restores a snapshot once it is durable, skipping unapplied entries', () => {
     const bench = new Bench(['a', 'b', 'c'], { applyCountMax: 1 })
     const entries = [2, 3, 4].map((index) => {
       return { term: 1, index, kind: 'normal', data: bytes('x') } as const
@@ -156,7 +156,7 @@ describe('a driver', () => {
     expect(bench.sent.at(-1)).toMatchObject({ type: 'append-response', index: 9 })
   })
 
-  it('runs with storage that is not asynchronous, one Ready at a time', () => {
+  it('runs with synchronous storage, one Ready at a time', () => {
     const bench = new Bench(['a'], { isAsync: false })
     bench.lead()
     bench.propose()
@@ -169,7 +169,7 @@ describe('a driver', () => {
     expect(bench.machine.count).toBe(3)
   })
 
-  it('stops when it has ended', () => {
+  it('fails pending and new proposals and reads after end()', () => {
     const bench = leaderOfThree()
     const [pending, gathered] = [bench.propose(), [] as ProposalOutcome<number>[]]
     const reading = bench.read()

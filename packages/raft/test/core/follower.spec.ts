@@ -24,11 +24,11 @@ it('a follower notices that it lacks entries which it has acknowledged', () => {
   expect(() => commitAfter({ term: 2, commit: 3 })).toThrow(LogBehindError)
 })
 
-it('a follower does not commit its own entries for those of a term that it has forgotten', () => {
+it('a follower does not commit its own entries in place of those of a term it has lost', () => {
   expect(commitAfter({ term: 3, commit: 0 })).toBe(1)
   expect(() => commitAfter({ term: 3, commit: 2 })).toThrow(LogBehindError)
 })
 
-it('a leader of the past proves nothing', () => {
+it('a heartbeat from a stale leader is ignored', () => {
   expect(commitAfter({ term: 1, commit: 3 })).toBe(1)
 })

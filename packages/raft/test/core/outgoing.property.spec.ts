@@ -50,7 +50,7 @@ function follow(messages: readonly Message[]): unknown {
 }
 
 describe('messages of one turn', () => {
-  it('say joined what they say one by one', () => {
+  it('mean the same when merged as when sent one by one', () => {
     const step = fc.record({
       kind: fc.constantFrom('append', 'append', 'heartbeat'),
       count: fc.nat(3),
@@ -73,7 +73,7 @@ describe('messages of one turn', () => {
     fc.assert(property, { numRuns: 200 })
   })
 
-  it('stay apart when they do not follow each other, or are too long together', () => {
+  it('are not merged if they are not consecutive, or too long together', () => {
     const gap = [append(1, 2, 1), append(4, 2, 1)]
     expect(joined(gap)).toEqual(gap)
     const older = [append(1, 2, 1), { ...append(3, 2, 1), previous: { term: 1, index: 3 } }]
@@ -85,7 +85,7 @@ describe('messages of one turn', () => {
     expect(joined([append(1, 2, 1), append(3, 2, 1)], 67)).toHaveLength(2)
   })
 
-  it('are answered once, for the last, but each refusal alone', () => {
+  it('have their acknowledgements merged into the highest, but not their rejections', () => {
     const answer = (index: number): MessageOf<'append-response'> => {
       return { ...head, type: 'append-response', index }
     }
@@ -96,7 +96,7 @@ describe('messages of one turn', () => {
     expect(joined([beat(3), beat(2)])).toEqual([beat(3)])
   })
 
-  it('go to whom they are for', () => {
+  it('go to their own recipients', () => {
     const outgoing = new Outgoing(100)
     outgoing.add(append(1, 1, 1))
     outgoing.add({ ...append(1, 1, 1), to: 'c' })
@@ -108,7 +108,7 @@ describe('messages of one turn', () => {
     expect(outgoing.take()).toEqual([])
   })
 
-  it('are not changed by what is joined to them', () => {
+  it('are not mutated by merging', () => {
     const first = append(1, 1, 1)
     joined([first, append(2, 1, 1)])
     expect(first.entries).toHaveLength(1)

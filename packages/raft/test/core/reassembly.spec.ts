@@ -8,7 +8,7 @@ function chunk(number: number, data: string, init: Partial<Chunk> = {}): Chunk {
 }
 
 describe('reassembly', () => {
-  it('puts pieces of several senders together', () => {
+  it('reassembles chunks from several senders', () => {
     const all = new Reassembly()
     expect(all.add('a', chunk(0, 'ab', { headLength: 2 }), 0)).toBeUndefined()
     expect(all.add('b', chunk(0, 'x'), 0)).toBeUndefined()
@@ -20,7 +20,7 @@ describe('reassembly', () => {
     expect(text(short?.bytes ?? bytes(''))).toBe('short')
   })
 
-  it('refuses what does not follow, and forgets what was begun', () => {
+  it('refuses an out-of-order chunk, and drops the partial message', () => {
     for (const wrong of [chunk(2, 'c'), chunk(1, 'b', { stream: 2 }), chunk(3, '')]) {
       const all = new Reassembly()
       all.add('a', chunk(0, 'a'), 0)
@@ -30,7 +30,7 @@ describe('reassembly', () => {
     }
   })
 
-  it('begins anew when the sender does', () => {
+  it('restarts when the sender does', () => {
     const all = new Reassembly()
     all.add('a', chunk(0, 'old'), 0)
     all.add('a', chunk(0, 'new', { stream: 2 }), 0)
@@ -39,7 +39,7 @@ describe('reassembly', () => {
     expect(text(whole?.bytes ?? bytes(''))).toBe('new!')
   })
 
-  it('takes as many bytes as it may, of all together', () => {
+  it('limits the total bytes across all senders', () => {
     const all = new Reassembly(5)
     all.add('a', chunk(0, 'abc'), 0)
     all.add('b', chunk(0, 'ab'), 0)
@@ -48,7 +48,7 @@ describe('reassembly', () => {
     all.add('a', chunk(0, 'abc'), 0)
   })
 
-  it('gives up what nobody continues', () => {
+  it('drops a partial message that is not continued', () => {
     const all = new Reassembly()
     all.add('a', chunk(0, 'a'), 0)
     all.add('b', chunk(0, 'b'), 10)
@@ -71,7 +71,7 @@ describe('chunks', () => {
     })
   }
 
-  it('are full, but for the last, and at least one', () => {
+  it('are full except for the last, and there is at least one', () => {
     expect(lengths([], 3)).toEqual(['0.'])
     expect(lengths([0, 0], 3)).toEqual(['0.'])
     expect(lengths([3], 3)).toEqual(['3.'])
@@ -79,7 +79,7 @@ describe('chunks', () => {
     expect(lengths([1, 1, 1, 1, 9], 3)).toEqual(['3', '3', '3', '3', '1.'])
   })
 
-  it('take no more parts than they need, and end them when they are given up', () => {
+  it('read parts lazily, and close their iterator when abandoned', () => {
     let taken = 0
     let isEnded = false
     function* parts(): Iterable<Uint8Array> {

@@ -20,7 +20,7 @@ import {
 } from './disk-kit.ts'
 
 describe('a log on disk', () => {
-  it('begins with what it is told, and is found as it was left', async () => {
+  it('starts from the given state, and reopens as it was left', async () => {
     using folder = makeFolder()
     const data = new Uint8Array(70_000).fill(5)
     let diskId
@@ -52,7 +52,7 @@ describe('a log on disk', () => {
     expect(log.storage.snapshot()).toEqual(START)
   })
 
-  it('without a start waits to be added, by a snapshot of the leader', async () => {
+  it('without a start state waits to be added by a snapshot from the leader', async () => {
     using folder = makeFolder()
     {
       await using log = await open(folder)
@@ -67,7 +67,7 @@ describe('a log on disk', () => {
     expect(indexesOf(log)).toEqual([8])
   })
 
-  it('goes from segment to segment, also with frames that are longer than one', async () => {
+  it('rolls over segments, even with frames larger than a segment', async () => {
     using folder = makeFolder()
     {
       await using log = await open(folder)
@@ -88,7 +88,7 @@ describe('a log on disk', () => {
     expect(summed(long)).toEqual(summed(entryOf(12, 300_000)))
   })
 
-  it('what was called back is there, at whatever moment a process ends', async () => {
+  it('keeps every acknowledged write, whenever the process ends', async () => {
     using folder = makeFolder()
     using copies = makeFolder()
     let [durable, isSaving] = [1, false]
@@ -123,7 +123,7 @@ describe('a log on disk', () => {
     await expect.poll(() => isSaving).toBe(false)
   })
 
-  it('synchronises once for all of a turn, and once for all that came meanwhile', async () => {
+  it('syncs once per turn, and once for all writes that arrived meanwhile', async () => {
     using folder = makeFolder()
     await using log = await open(folder)
     const { promise, resolve } = Promise.withResolvers<void>()
@@ -145,7 +145,7 @@ describe('a log on disk', () => {
     expect(log.stats()).toMatchObject({ appends: 600, records: 600, waiting: 0, syncs: 2 })
   })
 
-  it('frames have a bound, unless it is one record', async () => {
+  it('limits the size of a frame, unless it holds a single record', async () => {
     using folder = makeFolder()
     await using log = await open(folder)
     // With its overhead, each entry counts as 1 MiB.
@@ -158,7 +158,7 @@ describe('a log on disk', () => {
     expect(log.stats().syncs).toBe(4)
   })
 
-  it('a commit index alone waits for nothing, and goes with the next record', async () => {
+  it('acknowledges a lone commit index at once, and writes it with the next record', async () => {
     using folder = makeFolder()
     {
       await using log = await open(folder)
@@ -186,7 +186,7 @@ describe('a log on disk', () => {
     expect(log.storage.hardState).toEqual(hardStateOf(2, 5))
   })
 
-  it('that keeps nothing is another disk each time', async () => {
+  it('that is not persistent gets a new disk id each time', async () => {
     using folder = makeFolder()
     let diskId
     {
@@ -206,7 +206,7 @@ describe('a log on disk', () => {
     await expect(open(folder, { isDurable: false })).rejects.toThrow(/^isDurable must be true/)
   })
 
-  it('sizes of segments are checked', async () => {
+  it('validates the segment size', async () => {
     using folder = makeFolder()
     for (const segmentBytes of [0, 2 ** 16 - 4_096, 2 ** 16 + 1, 2 ** 30 + 4_096, Number.NaN]) {
       await expect(open(folder, { segmentBytes })).rejects.toThrow(/^segmentBytes must be/)
@@ -214,7 +214,7 @@ describe('a log on disk', () => {
   })
 })
 
-it('entries with a gap before them are not written: they could not be read again', async () => {
+it('entries after a gap are not written, because they could not be read back', async () => {
   using folder = makeFolder()
   {
     await using log = await open(folder, { start: START })

@@ -40,8 +40,8 @@ import {
   within,
 } from './disk-kit.ts'
 
-describe('a torn end', () => {
-  it('is cut off, and what follows is written in its place', async () => {
+describe('a torn write', () => {
+  it('at the end is truncated, and overwritten by later writes', async () => {
     using folder = makeFolder()
     {
       await using log = await open(folder, { start: START })
@@ -76,7 +76,7 @@ describe('a torn end', () => {
     expect(indexesOf(log)).toEqual(numbers(2, 9))
   })
 
-  it('in the middle is damage', async () => {
+  it('in the middle is corruption', async () => {
     using folder = makeFolder()
     {
       await using log = await open(folder, { start: START })
@@ -94,8 +94,8 @@ describe('a torn end', () => {
   })
 })
 
-describe('a folder', () => {
-  it('has one owner', async () => {
+describe('a log directory', () => {
+  it('is locked by one owner', async () => {
     using folder = makeFolder()
     const log = await open(folder)
     await expect(open(folder)).rejects.toThrow(new LogLockedError(folder.path))
@@ -105,7 +105,7 @@ describe('a folder', () => {
     expect(folder.names).toEqual(['disk', 'log-1'])
   })
 
-  it('is of this user alone', async () => {
+  it('must be private to this user', async () => {
     using folder = makeFolder()
     mkdirSync(folder.path, { mode: 0o750 })
     chmodSync(folder.path, 0o750)
@@ -127,7 +127,7 @@ describe('a folder', () => {
     await expect(open(file)).rejects.toThrow(/it is not a directory/)
   })
 
-  it('that was never finished is made anew', async () => {
+  it('whose creation was interrupted is recreated', async () => {
     using folder = makeFolder()
     let diskId
     {
@@ -159,7 +159,7 @@ describe('a folder', () => {
     await expect(open(folder)).rejects.toThrow(damaged)
   })
 
-  it('with files of others is refused, each with its reason', async () => {
+  it('with foreign or missing files is refused, with a specific error for each', async () => {
     using folder = makeFolder()
     using other = makeFolder()
     for (const one of [folder, other]) {

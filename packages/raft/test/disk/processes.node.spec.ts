@@ -15,7 +15,7 @@ import {
 
 const KILLS = 3
 
-test('a process that is killed loses nothing that was called back', async () => {
+test('a killed process loses no acknowledged write', async () => {
   using folder = makeFolder()
   let saved = 1
   for (let life = 1; life <= KILLS; life++) {
@@ -50,7 +50,7 @@ test('while one process has a log open, no other can open it', async () => {
   await expect(openDiskLog({ folder: folder.path })).rejects.toBeInstanceOf(LogLockedError)
 })
 
-test('a write that fails is an end, and loses nothing that was called back', async () => {
+test('a failed write is fatal, and loses no acknowledged write', async () => {
   using folder = makeFolder()
   // The unit is 512 or 1,024 bytes, depending on the shell. Either way a segment fits, and the long
   // frame does not.
@@ -65,7 +65,7 @@ test('a write that fails is an end, and loses nothing that was called back', asy
 })
 
 test.skipIf(noSmallDisk !== '')(
-  `a full disk is an end, and loses nothing that was called back${noSmallDisk}`,
+  `a full disk is fatal, and loses no acknowledged write${noSmallDisk}`,
   () => {
     using folder = makeFolder()
     mkdirSync(folder.path)

@@ -28,7 +28,7 @@ import {
 } from './disk-kit.ts'
 
 describe('snapshots', () => {
-  it('of the own state: two at most, and segments go with what they stand for', async () => {
+  it('taken locally: at most two are kept, and the segments they cover are deleted', async () => {
     using folder = makeFolder()
     const [first, second] = [new Uint8Array(600_000).fill(1), new Uint8Array(700_000).fill(2)]
     {
@@ -57,7 +57,7 @@ describe('snapshots', () => {
     expect(indexesOf(log)).toEqual(numbers(7, 12))
   })
 
-  it('are written while the log goes on', async () => {
+  it('are written while appends continue', async () => {
     using folder = makeFolder()
     await using log = await open(folder, { start: START })
     await fill(log, 2)
@@ -75,7 +75,7 @@ describe('snapshots', () => {
     expect(meanwhile).toBeGreaterThan(20)
   })
 
-  it('of the leader: lie in files of their own; their record replaces the log', async () => {
+  it('from the leader are stored in their own files; their record replaces the log', async () => {
     using folder = makeFolder()
     const data = new Uint8Array(3_000_000).fill(9)
     {
@@ -106,7 +106,7 @@ describe('snapshots', () => {
     expect(indexesOf(log)).toEqual([21, 22])
   })
 
-  it('that no record refers to are none, and go', async () => {
+  it('that no record refers to are ignored and deleted', async () => {
     using folder = makeFolder()
     {
       await using log = await open(folder, { start: START })
@@ -121,7 +121,7 @@ describe('snapshots', () => {
     expect(readdirSync(folder.path).filter((name) => name.endsWith('.new'))).toEqual([])
   })
 
-  it('if the newest cannot be read, the one before serves while the log reaches back', async () => {
+  it('fall back to the previous one if the newest is unreadable and the log allows', async () => {
     using folder = makeFolder()
     {
       await using log = await open(folder, { start: START })
@@ -164,7 +164,7 @@ describe('snapshots', () => {
     )
   })
 
-  it('that make no sense are refused', async () => {
+  it('with invalid arguments are refused', async () => {
     using folder = makeFolder()
     await using log = await open(folder, { start: START })
     await fill(log, 3)
@@ -188,7 +188,7 @@ describe('snapshots', () => {
     ])
   })
 
-  it('have a bound', async () => {
+  it('have a size limit', async () => {
     using folder = makeFolder()
     mkdirSync(folder.path)
     const write = (bytes: number): Promise<SnapshotReference> => {

@@ -25,8 +25,8 @@ function holding(members: ScriptedMembers): { letGo(): void } {
   }
 }
 
-describe('calls of a client', () => {
-  it('that are made in one turn travel in one message', async () => {
+describe('client calls', () => {
+  it('made in one event loop turn are sent in one message', async () => {
     await using members = new ScriptedMembers()
     await members.drive(members.put('first'))
     await members.drive(Promise.all(Array.from({ length: 20 }, (_, at) => members.put(`k${at}`))))
@@ -34,7 +34,7 @@ describe('calls of a client', () => {
     expect(sizes).toEqual([1, 20])
   })
 
-  it('cost two messages before the first: who leads, and a session', async () => {
+  it('need two messages first: to find the leader and to open a session', async () => {
     await using members = new ScriptedMembers()
     await members.drive(Promise.all([members.put('k'), members.put('l')]))
     const types = members.heard.map(({ requests }) => requests.map(({ type }) => type))
@@ -42,7 +42,7 @@ describe('calls of a client', () => {
     expect(members.clock.now()).toBeLessThanOrEqual(1)
   })
 
-  it('gather while two messages are under way, reads and writes apart', async () => {
+  it('are batched while two messages are in flight, reads and writes separately', async () => {
     await using members = new ScriptedMembers()
     await members.drive(Promise.all([members.put('first'), members.client.get('first')]))
     const before = members.heard.length
@@ -67,7 +67,7 @@ describe('calls of a client', () => {
     await members.drive(Promise.all(calls))
   })
 
-  it('may have more messages under way', async () => {
+  it('can have more messages in flight with a higher batchesMax', async () => {
     await using members = new ScriptedMembers({ batchesMax: 3 })
     await members.drive(members.put('first'))
     const { letGo } = holding(members)
@@ -83,7 +83,7 @@ describe('calls of a client', () => {
     await members.drive(Promise.all(calls))
   })
 
-  it('share no message that would be too long', async () => {
+  it('are split so that no message exceeds the size limit', async () => {
     await using members = new ScriptedMembers()
     await members.drive(members.put('first'))
     const value = 'v'.repeat(1_048_576)
@@ -93,7 +93,7 @@ describe('calls of a client', () => {
     for (const { bytes } of messages) expect(bytes).toBeLessThanOrEqual(MESSAGE_BYTES_MAX)
   })
 
-  it('are never counted shorter than they are, whatever is in them', async () => {
+  it('never have their size underestimated, even with maximum framing overhead', async () => {
     await using members = new ScriptedMembers()
     await members.drive(members.put('first'))
     // This maximizes the framing overhead: 128 one-byte keys, each with a lease.
@@ -118,7 +118,7 @@ describe('calls of a client', () => {
     expect(message?.bytes).toBeLessThanOrEqual(counted)
   })
 
-  it(`are ${REQUESTS_MAX} at most in one message`, async () => {
+  it(`are limited to ${REQUESTS_MAX} per message`, async () => {
     await using members = new ScriptedMembers()
     await members.drive(members.client.get('first'))
     const calls = Array.from({ length: REQUESTS_MAX + 1 }, () => members.client.get('k'))
@@ -127,7 +127,7 @@ describe('calls of a client', () => {
     expect(sizes).toEqual([1, REQUESTS_MAX, 1])
   })
 
-  it(`have a span of ${SESSION_WINDOW} operations under way`, async () => {
+  it(`have a window of ${SESSION_WINDOW} operations in flight`, async () => {
     await using members = new ScriptedMembers()
     await members.drive(members.put('first'))
     const { letGo } = holding(members)
@@ -143,7 +143,7 @@ describe('calls of a client', () => {
     expect(last?.answeredBelow).toBe(SESSION_WINDOW + 2)
   })
 
-  it(`wait up to ${CALLS_WAITING_MAX}; one more is unavailable at once`, async () => {
+  it(`queue up to ${CALLS_WAITING_MAX}; one more fails at once as unavailable`, async () => {
     await using members = new ScriptedMembers()
     for (const name of [A, 'b', 'c'] as (typeof A)[]) members.disconnect(name)
     const calls = Array.from({ length: CALLS_WAITING_MAX }, () => members.client.get('k'))
@@ -156,7 +156,7 @@ describe('calls of a client', () => {
     await members.drive(members.client.get('k'))
   })
 
-  it('that were aborted while they waited make room', async () => {
+  it('free their queue slots when aborted while waiting', async () => {
     await using members = new ScriptedMembers()
     members.disconnect(A)
     members.disconnect('b' as typeof A)
@@ -177,7 +177,7 @@ describe('calls of a client', () => {
     expect(members.requests('range')).toHaveLength(1)
   })
 
-  it('whose answers do not fit into one message are asked again', async () => {
+  it('are retried if their responses do not fit into one message', async () => {
     await using members = new ScriptedMembers()
     await members.drive(members.client.get('first'))
     const value = new Uint8Array(1_048_576)

@@ -25,8 +25,8 @@ async function create(group: TestGroup, index: number, key: string): Promise<unk
   }
 }
 
-describe('after the death of a leader', () => {
-  it.each([1, 2, 3])('its clients find the next soon: seed %d', async (seed) => {
+describe('after a leader fails', () => {
+  it.each([1, 2, 3])('its clients soon find the next leader: seed %d', async (seed) => {
     await using group = await TestGroup.begin({ seed })
     await group.drive(Promise.all([0, 1, 2].map((index) => create(group, index, `first${index}`))))
     const { leader } = group
@@ -39,7 +39,7 @@ describe('after the death of a leader', () => {
     expect(outcomes).toEqual(['created', 'created', 'created'])
   })
 
-  it('a lease outlives it, and its link comes up soon', async () => {
+  it('a lease survives, and its link soon reconnects', async () => {
     await using group = await TestGroup.begin()
     const { leases } = group.node(0)
     const record = Buffer.from('r')
@@ -76,8 +76,8 @@ async function trouble(group: TestGroup, random: Random): Promise<void> {
   }
 }
 
-describe('under kills and cuts', () => {
-  it.each([1, 2, 3, 4])('nothing is executed twice or denied: seed %d', async (seed) => {
+describe('under crashes and partitions', () => {
+  it.each([1, 2, 3, 4])('no write runs twice or is misreported: seed %d', async (seed) => {
     await using group = await TestGroup.begin({ seed, client: { timeoutMs: 3_000 } })
     const random = createSeededRandom(seed)
     const outcomes = new Map<string, unknown>()

@@ -33,7 +33,7 @@ function setupWith(isMember: boolean): () => Promise<KeyValueStateSetup> {
   }
 }
 
-describe('clients of a group of three keep the contract', () => {
+describe('clients of a three-member group satisfy the key-value contract', () => {
   for (const { name, run } of keyValueStateCases) it(name, () => run(setupWith(false)))
 })
 
@@ -42,7 +42,7 @@ describe('clients of a group of three keep the contract', () => {
  */
 const NOT_AT_MEMBERS = 'a watch whose next revision was compacted while cut off ends'
 
-describe('members of a group of three, as its clients, keep the contract', () => {
+describe('members of a three-member group, as its clients, satisfy the contract', () => {
   for (const { name, run } of keyValueStateCases) {
     if (name !== NOT_AT_MEMBERS) it(name, () => run(setupWith(true)))
   }

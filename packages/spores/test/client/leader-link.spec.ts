@@ -10,7 +10,7 @@ import { encodeLeaseMessage } from '../../src/lease-wire.ts'
 import { A, B, Member, reply, Scene, SELF } from './link-scene.ts'
 
 describe('a link to the leader', () => {
-  it('does nothing before it is wanted', async () => {
+  it('stays idle until want() is called', async () => {
     await using scene = new Scene()
     scene.a.end.inCharge(true)
     scene.leaders.leader = A
@@ -20,7 +20,7 @@ describe('a link to the leader', () => {
     expect([scene.log, scene.a.heard]).toEqual([[], []])
   })
 
-  it('comes up when it is welcomed, and carries frames both ways', async () => {
+  it('comes up when the leader accepts it, and carries frames both ways', async () => {
     await using scene = await Scene.linked()
     scene.ask(7)
     scene.link.send({ cancel: 3 })
@@ -31,7 +31,7 @@ describe('a link to the leader', () => {
     expect(scene.log).toEqual(['frame 7'])
   })
 
-  it('stays up while nothing is said', async () => {
+  it('stays up while idle', async () => {
     await using scene = await Scene.linked()
     await scene.elapse(10 * LEASE_SILENT_MS)
     expect(scene.link.isUp).toBe(true)
@@ -39,7 +39,7 @@ describe('a link to the leader', () => {
     expect(scene.a.heard).toEqual([])
   })
 
-  it('is never up or down within a call of its client', async () => {
+  it('never changes state synchronously within a call from its client', async () => {
     await using scene = new Scene()
     scene.a.end.inCharge(true)
     scene.leaders.leader = A
@@ -55,7 +55,7 @@ describe('a link to the leader', () => {
     expect(scene.log).toEqual(['down'])
   })
 
-  it('follows a hint of one that is not in charge', async () => {
+  it('follows a redirect from a member that is not the serving leader', async () => {
     await using scene = new Scene()
     scene.b.end.inCharge(true)
     scene.a.leader = B
@@ -69,7 +69,7 @@ describe('a link to the leader', () => {
     expect(scene.b.heard).toEqual(['self asks 1'])
   })
 
-  it('comes up unasked, when a member that it has asked begins to be in charge', async () => {
+  it('comes up by itself when a member it contacted becomes the serving leader', async () => {
     await using scene = new Scene()
     scene.leaders.leader = A
     scene.link.want()
@@ -80,7 +80,7 @@ describe('a link to the leader', () => {
     expect(scene.log).toEqual(['up'])
   })
 
-  it('goes down when its member is in charge no more, and up at the next', async () => {
+  it('goes down when its member stops leading, and comes up at the next leader', async () => {
     await using scene = await Scene.linked()
     scene.b.end.inCharge(true)
     scene.a.leader = B
@@ -104,7 +104,7 @@ describe('a link to the leader', () => {
     expect(scene.log).toEqual(['down', 'up'])
   })
 
-  it('stays with its member until another has welcomed it', async () => {
+  it('stays with its member until another has accepted it', async () => {
     await using scene = await Scene.linked()
     scene.leaders.find(B)
     await scene.elapse(1)
@@ -115,7 +115,7 @@ describe('a link to the leader', () => {
     expect(scene.log).toEqual(['down', 'up'])
   })
 
-  it('goes down when its member is silent', async () => {
+  it('goes down when its member stops responding', async () => {
     await using scene = await Scene.linked()
     scene.theirs.isLossy = true
     await scene.elapse(LEASE_LINK_TIMEOUT_MS - LEASE_BEAT_MS)
@@ -125,7 +125,7 @@ describe('a link to the leader', () => {
     expect(scene.leaders.told).toEqual(['a failed'])
   })
 
-  it('does not wait long for the first answer of a member', async () => {
+  it("times out quickly on a member's first response", async () => {
     await using scene = new Scene()
     scene.theirs.isLossy = true
     scene.leaders.leader = A
@@ -134,7 +134,7 @@ describe('a link to the leader', () => {
     expect(scene.leaders.told).toEqual(['a failed'])
   })
 
-  it('begins anew when a frame of it was lost', async () => {
+  it('reconnects when one of its frames was lost', async () => {
     await using scene = await Scene.linked()
     scene.own.isLossy = true
     scene.ask(1)
@@ -147,7 +147,7 @@ describe('a link to the leader', () => {
     expect(scene.a.heard).toEqual(['self gone', 'self asks 1'])
   })
 
-  it('begins anew when an answer was lost', async () => {
+  it('reconnects when a response was lost', async () => {
     await using scene = await Scene.linked()
     scene.theirs.isLossy = true
     scene.a.end.reply(SELF, reply(1))
@@ -156,7 +156,7 @@ describe('a link to the leader', () => {
     expect(scene.log).toEqual(['down', 'up'])
   })
 
-  it('does not begin anew while frames are under way', async () => {
+  it('does not reconnect while frames are in flight', async () => {
     await using scene = await Scene.linked()
     for (let beat = 0; beat < 20; beat++) {
       scene.ask(beat)
@@ -167,7 +167,7 @@ describe('a link to the leader', () => {
     expect(scene.a.heard).toHaveLength(20)
   })
 
-  it('ignores frames of a life that is over', async () => {
+  it("ignores frames that carry another link's id", async () => {
     await using scene = await Scene.linked()
     const [, a] = scene.network.transports
     a?.send(SELF, encodeLeaseMessage({ type: 'server', link: 12_345, frame: reply(9) }))
@@ -175,7 +175,7 @@ describe('a link to the leader', () => {
     expect(scene.log).toEqual([])
   })
 
-  it('does nothing after its end', async () => {
+  it('does nothing after it is closed', async () => {
     await using scene = await Scene.linked()
     await scene.link.close()
     await scene.link.close()
@@ -189,7 +189,7 @@ describe('a link to the leader', () => {
   })
 })
 
-describe('a link of a member to itself', () => {
+describe('a link from a member to itself', () => {
   it('needs no connection', async () => {
     const loop = new LeaseLoop()
     await using scene = new Scene(loop)

@@ -30,10 +30,10 @@ function setupWith(isMember: boolean): () => Promise<FencingLeasesSetup> {
   }
 }
 
-describe('leases of a group of three keep the contract', () => {
+describe('leases from a three-member group satisfy the lease contract', () => {
   for (const { name, run } of fencingLeasesCases) it(name, () => run(setupWith(false)))
 })
 
-describe('leases of members themselves keep the contract', () => {
+describe('leases held by the members themselves satisfy the lease contract', () => {
   for (const { name, run } of fencingLeasesCases) it(name, () => run(setupWith(true)))
 })

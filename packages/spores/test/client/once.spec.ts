@@ -36,20 +36,20 @@ const sessionLost: PrimaryAnswer = {
   result: { type: 'refused', why: { code: 'session-lost' } },
 }
 
-describe('an operation is repeated under its number', () => {
+describe('an operation is retried with the same sequence number', () => {
   it.each([
     ['a leader that lost', failed({ code: 'unknown' })],
     ['one that does not lead', failed({ code: 'not-leader' })],
     ['a busy one', failed({ code: 'busy' })],
     ['one that fails', new Error('it fails')],
-  ])('after the answer of %s', async (_what, answer) => {
+  ])('after a failure response from %s', async (_what, answer) => {
     await using members = await begun()
     answerFirst(members, answer)
     await members.drive(members.put('k'))
     expect(sequences(members)).toEqual(['100/1', '100/2', '100/2'])
   })
 
-  it('by whoever is named, at once', async () => {
+  it('immediately, at the leader that a redirect names', async () => {
     await using members = await begun()
     members.leader = C
     const before = members.clock.now()
@@ -58,7 +58,7 @@ describe('an operation is repeated under its number', () => {
     expect(members.clock.now() - before).toBeLessThanOrEqual(1)
   })
 
-  it('by whoever leads when the connection is lost, and not by the old one', async () => {
+  it('at the new leader, not the old one, when the connection is lost', async () => {
     await using members = await begun()
     answerFirst(members, undefined)
     const put = members.put('k')
@@ -72,7 +72,7 @@ describe('an operation is repeated under its number', () => {
     expect(members.clock.now() - before).toBeLessThanOrEqual(PAUSE_MS_MIN)
   })
 
-  it('when a leader is silent and others know a new one, soon', async () => {
+  it('promptly, when the leader is silent and other members know a new one', async () => {
     await using members = await begun()
     members.script = (request, by) => (by === A ? undefined : members.answer(request, by))
     members.leader = B
@@ -82,7 +82,7 @@ describe('an operation is repeated under its number', () => {
     expect(members.clock.now() - before).toBeLessThanOrEqual(LEADER_SILENT_MS + PAUSE_MS_MIN)
   })
 
-  it('when the answer is lost although the connection stands, late', async () => {
+  it('after the batch timeout, when the response is lost on a live connection', async () => {
     await using members = await begun()
     answerFirst(members, undefined)
     const before = members.clock.now()
@@ -91,7 +91,7 @@ describe('an operation is repeated under its number', () => {
     expect(members.clock.now() - before).toBeGreaterThanOrEqual(BATCH_TIMEOUT_MS)
   })
 
-  it('with pauses while the leader is busy', async () => {
+  it('with backoff while the leader is busy', async () => {
     await using members = await begun()
     answerFirst(members, ...Array.from({ length: 6 }, () => failed({ code: 'busy' })))
     await members.drive(members.put('k'))
@@ -105,15 +105,15 @@ describe('an operation is repeated under its number', () => {
   })
 })
 
-describe('a session that is lost', () => {
-  it('is replaced, and what was surely not executed is done in the next', async () => {
+describe('a lost session', () => {
+  it('is replaced, and operations known not to have run are retried in the new one', async () => {
     await using members = await begun()
     answerFirst(members, sessionLost, sessionLost)
     await members.drive(Promise.all([members.put('k'), members.put('l')]))
     expect(sequences(members)).toEqual(['100/1', '100/2', '100/3', '101/1', '101/2'])
   })
 
-  it('leaves open what may have been executed', async () => {
+  it('reports an unknown outcome for an operation that may have run', async () => {
     await using members = await begun()
     answerFirst(members, failed({ code: 'unknown' }), sessionLost)
     const put = members.drive(members.put('k'))
@@ -124,8 +124,8 @@ describe('a session that is lost', () => {
   })
 })
 
-describe('a call that takes too long', () => {
-  it('is unavailable when it never left', async () => {
+describe('a call that times out', () => {
+  it('fails as unavailable if it was never sent', async () => {
     await using members = new ScriptedMembers()
     for (const name of [A, B, C]) members.disconnect(name)
     const calls = [members.put('k'), members.client.get('k'), members.client.keepAlive(1n)]
@@ -140,7 +140,7 @@ describe('a call that takes too long', () => {
   it.each([
     ['not-leader', failed({ code: 'not-leader' })],
     ['busy', failed({ code: 'busy' })],
-  ])('is unavailable when every copy was refused: %s', async (_code, answer) => {
+  ])('fails as unavailable if every attempt was refused: %s', async (_code, answer) => {
     await using members = await begun({ timeoutMs: 500 })
     members.script = (request, by) =>
       request.type === 'execute' ? answer : members.answer(request, by)
@@ -152,14 +152,14 @@ describe('a call that takes too long', () => {
   it.each([
     ['is under way', [undefined]],
     ['was doubtful once', [failed({ code: 'unknown' }), ...busy(1_000)]],
-  ])('is of unknown outcome when a copy %s', async (_what, answers) => {
+  ])('has an unknown outcome if an attempt %s', async (_what, answers) => {
     await using members = await begun({ timeoutMs: 500 })
     answerFirst(members, ...answers)
     const put = members.drive(members.put('k'))
     await expect(put).rejects.toMatchObject({ code: 'ERR_KV_OUTCOME_UNKNOWN' })
   })
 
-  it('does not ask without end meanwhile', async () => {
+  it('sends a bounded number of requests meanwhile', async () => {
     await using members = new ScriptedMembers()
     members.leader = undefined
     const put = members.drive(members.put('k'))
@@ -168,7 +168,7 @@ describe('a call that takes too long', () => {
     expect(members.heard.length).toBeLessThan(120)
   })
 
-  it('is said below which number all is answered, when it was given up', async () => {
+  it("counts as answered in the next request's answeredBelow", async () => {
     await using members = await begun({ timeoutMs: 500 })
     answerFirst(members, undefined)
     await members.drive(members.put('k').catch(() => {}))
@@ -183,7 +183,7 @@ function busy(count: number): readonly PrimaryAnswer[] {
 }
 
 describe('an aborted call', () => {
-  it('rejects with the reason, is not repeated, and leaves the others alone', async () => {
+  it('rejects with the reason, is not retried, and does not affect other calls', async () => {
     await using members = await begun()
     answerFirst(members, undefined)
     const controller = new AbortController()
@@ -200,11 +200,11 @@ describe('an aborted call', () => {
   })
 })
 
-describe('a member whose answers make no sense', () => {
+describe('a member that sends a mismatched response', () => {
   it.each([
     ['to something else', { type: 'done' } as const],
     ['to a session', { type: 'session', session: 1 } as const],
-  ])('is asked again: %s', async (_what, answer) => {
+  ])('gets the request again: %s', async (_what, answer) => {
     await using members = await begun()
     answerFirst(members, answer)
     await members.drive(members.put('k'))
@@ -229,14 +229,14 @@ describe('refusals', () => {
     await expect(members.drive(members.put('k'))).rejects.toMatchObject({ code })
   })
 
-  it('after a doubtful copy leave the outcome open', async () => {
+  it('leave the outcome unknown if an earlier attempt may have run', async () => {
     await using members = await begun()
     answerFirst(members, failed({ code: 'unknown' }), failed({ code: 'denied', reason: 'no' }))
     const put = members.drive(members.put('k'))
     await expect(put).rejects.toMatchObject({ code: 'ERR_KV_OUTCOME_UNKNOWN' })
   })
 
-  it('of a keep-alive and a revoke: gone is gone', async () => {
+  it('for a missing lease fail a keep-alive, but not a revoke', async () => {
     await using members = await begun()
     const gone = failed({ code: 'lease-not-found', leaseId: 7n })
     members.script = (request, by) =>
@@ -254,8 +254,8 @@ function refusal(why: Refusal['why']): PrimaryAnswer {
   return { type: 'result', result: { type: 'refused', why } }
 }
 
-describe('requests about members', () => {
-  it('are answered by the leader, with its refusals', async () => {
+describe('membership requests', () => {
+  it('are answered by the leader, whose refusals are passed on', async () => {
     await using members = await begun()
     members.leader = B
     const view = await members.drive(members.client.ask({ type: 'members' }))
@@ -269,7 +269,7 @@ describe('requests about members', () => {
     expect(answer).toEqual(failed({ code: 'refused', reason: 'unknown node' }))
   })
 
-  it('leave open whether a change was made that was lost', async () => {
+  it('report an unknown outcome for a change that gets no response', async () => {
     await using members = await begun({ timeoutMs: 500 })
     const change = { type: 'add', node: 'x' as NodeId } as const
     members.script = (request, by) =>
@@ -280,7 +280,7 @@ describe('requests about members', () => {
 })
 
 describe('a stale read', () => {
-  it('is asked of one member, any, and of another when that one is behind', async () => {
+  it('goes to any one member, and to another if that one is behind', async () => {
     await using members = await begun()
     await members.drive(members.put('k'))
     const asked: NodeId[] = []
@@ -297,7 +297,7 @@ describe('a stale read', () => {
     expect(asked[2]).toBe(asked[1])
   })
 
-  it('waits when all are behind, and does not ask without end', async () => {
+  it('backs off and times out when all members are behind', async () => {
     await using members = await begun({ timeoutMs: 1_000 })
     const before = members.heard.length
     members.script = (request, by) =>
@@ -309,7 +309,7 @@ describe('a stale read', () => {
     expect(members.heard.length - before).toBeLessThan(150)
   })
 
-  it('of a revision that the member does not know asks the leader', async () => {
+  it('falls back to the leader for a revision that the member does not have', async () => {
     await using members = await begun()
     members.script = (request, by) =>
       request.type === 'range' && !request.isLinearizable
@@ -326,12 +326,12 @@ describe('options', () => {
     ['batchesMax', 0],
     ['batchesMax', 1.5],
     ['pollsMax', -1],
-  ])('that make no sense are refused: %s %d', (name, value) => {
+  ])('are refused if invalid: %s %d', (name, value) => {
     expect(() => new ScriptedMembers({ [name]: value })).toThrow(new RegExp(`^${name} must`))
   })
 })
 
-it('answers of a closed client: closed, or unknown where a copy is under way', async () => {
+it('a closed client fails new calls as closed, and in-flight writes as unknown', async () => {
   const members = await begun()
   answerFirst(members, undefined)
   const put = members.put('k')

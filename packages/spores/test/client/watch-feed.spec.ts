@@ -100,8 +100,8 @@ async function writeOneByOne(history: History, count: number): Promise<void> {
   }
 }
 
-describe('a watch from now', () => {
-  it('first tells where it begins, then all that comes', async () => {
+describe('a watch from the current revision', () => {
+  it('first reports its start revision, then every change', async () => {
     const history = new History()
     history.write(7)
     const feed = new WatchFeed(history, undefined)
@@ -111,7 +111,7 @@ describe('a watch from now', () => {
     feed.end()
   })
 
-  it('tells where it begins also when something came before it was read', async () => {
+  it('reports its start revision even if a change arrives before the first read', async () => {
     const history = new History()
     const feed = new WatchFeed(history, undefined)
     await turn()
@@ -122,7 +122,7 @@ describe('a watch from now', () => {
     feed.end()
   })
 
-  it('waits for somebody who knows the newest revision', async () => {
+  it('retries until it learns the newest revision', async () => {
     const history = new History()
     history.failure = new KeyValueUnavailableError('nobody')
     const feed = new WatchFeed(history, undefined)
@@ -145,7 +145,7 @@ describe('a watch from a revision', () => {
     feed.end()
   })
 
-  it('waits when there is nothing left to look at', async () => {
+  it('long-polls once it has caught up', async () => {
     const history = new History()
     history.write(2)
     const feed = new WatchFeed(history, 1n)
@@ -155,7 +155,7 @@ describe('a watch from a revision', () => {
     feed.end()
   })
 
-  it('tells no progress that did not happen', async () => {
+  it('reports no progress before its start revision is reached', async () => {
     const history = new History()
     const feed = new WatchFeed(history, 100n)
     let isRead = false
@@ -169,7 +169,7 @@ describe('a watch from a revision', () => {
   })
 })
 
-describe('a watch that keeps no pace', () => {
+describe('a watch with a slow reader', () => {
   const bound = `has ${WATCH_UNREAD_MAX} batches waiting; one more ends it, and says where to go on`
   it(bound, async () => {
     for (const extra of [0, 1]) {
@@ -191,7 +191,7 @@ describe('a watch that keeps no pace', () => {
     }
   })
 
-  it('has so many bytes waiting; more end it', async () => {
+  it('fails when its unread bytes exceed the limit', async () => {
     const history = new History()
     history.valueBytes = 1_048_576
     const fitting = Math.floor(WATCH_UNREAD_BYTES_MAX / (history.valueBytes + 2))
@@ -205,7 +205,7 @@ describe('a watch that keeps no pace', () => {
     })
   })
 
-  it('makes room by reading', async () => {
+  it('frees buffer space as it is read', async () => {
     const history = new History()
     const feed = new WatchFeed(history, undefined)
     await feed.read()
@@ -216,7 +216,7 @@ describe('a watch that keeps no pace', () => {
     feed.end()
   })
 
-  it('has history before it again when it was cut off, or much comes at once', async () => {
+  it('returns to paced catch-up after a disconnection or a burst', async () => {
     for (const burst of [0, WATCH_BURST_BATCHES]) {
       const history = new History()
       history.batchesMax = Math.max(burst, 1)
@@ -232,8 +232,8 @@ describe('a watch that keeps no pace', () => {
   })
 })
 
-describe('the end of a watch', () => {
-  it('comes after what waits, by an error that is final', async () => {
+describe('ending a watch', () => {
+  it('with an error delivers buffered batches first, then always throws', async () => {
     const history = new History()
     const feed = new WatchFeed(history, undefined)
     await feed.read()
@@ -247,7 +247,7 @@ describe('the end of a watch', () => {
     await expect(feed.read()).rejects.toThrow('compacted')
   })
 
-  it('comes after what waits, without an error where nobody is to blame', async () => {
+  it('normally delivers buffered batches first, then finishes without an error', async () => {
     const history = new History()
     const feed = new WatchFeed(history, undefined)
     await feed.read()
@@ -258,7 +258,7 @@ describe('the end of a watch', () => {
     expect(await feed.read()).toBe(undefined)
   })
 
-  it('comes at once by abort, and nothing is asked any more', async () => {
+  it('by abort takes effect at once, and sends no more requests', async () => {
     const history = new History()
     const feed = new WatchFeed(history, undefined)
     await feed.read()
@@ -273,7 +273,7 @@ describe('the end of a watch', () => {
     expect(history.calls).toHaveLength(length)
   })
 
-  it('wakes a reader that waits, and a feed whose reader has gone', async () => {
+  it('wakes a waiting reader, and stops a feed that nobody reads', async () => {
     const history = new History()
     const feed = new WatchFeed(history, undefined)
     await feed.read()

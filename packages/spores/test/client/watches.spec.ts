@@ -43,7 +43,7 @@ function iteratorOf(members: ScriptedMembers, from?: bigint): AsyncIterator<Watc
 }
 
 describe('a watch', () => {
-  it('waits at one member, and stays there while it works', async () => {
+  it('long-polls one member, and stays with it while it works', async () => {
     await using members = await begun()
     const replica = new PollReplica(members)
     const watch = iteratorOf(members)
@@ -62,7 +62,7 @@ describe('a watch', () => {
     await watch.return?.()
   })
 
-  it('goes on elsewhere, from where it was, when its member is lost', async () => {
+  it('resumes at another member, from the same revision, when its member is lost', async () => {
     await using members = await begun()
     const replica = new PollReplica(members)
     const watch = iteratorOf(members)
@@ -84,7 +84,7 @@ describe('a watch', () => {
     ['is busy', failed({ code: 'busy' })],
     ['keeps nothing', failed({ code: 'not-leader' })],
     ['answers something else', { type: 'done' } as const],
-  ])('goes on elsewhere when a member %s', async (_what, answer) => {
+  ])('resumes elsewhere when a member %s', async (_what, answer) => {
     await using members = await begun()
     const replica = new PollReplica(members)
     const watch = iteratorOf(members)
@@ -101,7 +101,7 @@ describe('a watch', () => {
     await watch.return?.()
   })
 
-  it('does not wait for an answer that is overdue', async () => {
+  it('moves to another member when a response is overdue', async () => {
     await using members = await begun()
     const replica = new PollReplica(members)
     const watch = iteratorOf(members)
@@ -130,7 +130,7 @@ describe('a watch', () => {
     await expect(members.drive(next)).rejects.toMatchObject(expected)
   })
 
-  it('takes its poll back when the reader leaves, aborts or closes', async () => {
+  it('stops polling when the reader returns or aborts, or the client closes', async () => {
     for (const way of ['return', 'abort', 'close'] as const) {
       await using members = await begun()
       const gone: NodeId[] = []
@@ -161,7 +161,7 @@ describe('a watch', () => {
     }
   })
 
-  it('of a member that does not wait is asked now and then, not without end', async () => {
+  it('polls at a fixed interval if the member does not hold long polls', async () => {
     await using members = await begun()
     const watch = iteratorOf(members)
     await members.drive(watch.next())
@@ -174,8 +174,8 @@ describe('a watch', () => {
   })
 })
 
-describe('more watches than may wait at members', () => {
-  it('look for changes together, in one message at a time', async () => {
+describe('watches beyond the long-poll limit', () => {
+  it('poll together, in one message per interval', async () => {
     await using members = await begun({ pollsMax: 2 })
     const replica = new PollReplica(members)
     const watches = Array.from({ length: 10 }, () => iteratorOf(members))
@@ -202,7 +202,7 @@ describe('more watches than may wait at members', () => {
     await Promise.all(watches.map((watch) => watch.return?.()))
   })
 
-  it('take the place of one that ends', async () => {
+  it('take over the long-poll slot of a watch that ends', async () => {
     await using members = await begun({ pollsMax: 1 })
     const replica = new PollReplica(members)
     const [first, second] = [iteratorOf(members), iteratorOf(members)]

@@ -36,8 +36,8 @@ class Said extends TypedTarget<MembershipEvents> {
   }
 }
 
-describe('known keepers', () => {
-  it('are nodes that have proved the type, this one included', () => {
+describe('known replicas', () => {
+  it('are the nodes, including this one, whose proven node type may hold a replica', () => {
     const said = new Said('sclerotium-dynamic', [session(A, 'sclerotium-dedicated')])
     const replicas = new KnownReplicas(said)
     said.proven(B, 'hypha')

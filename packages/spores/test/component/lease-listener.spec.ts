@@ -54,8 +54,8 @@ function come(delegate = HOST): { readonly channel: BulkChannel; readonly served
   return { channel: opener, served: door.serve(delegate, acceptor) }
 }
 
-describe('the door for lease messages', () => {
-  it('lets nodes and hosts of VMs in alike', async () => {
+describe('the lease listener', () => {
+  it('exchanges messages with both nodes and VM hosts', async () => {
     const { channel, served } = come()
     expect(door.peers()).toEqual([NODE, HOST])
     await channel.send(Buffer.from('mine'))
@@ -71,7 +71,7 @@ describe('the door for lease messages', () => {
     expect(door.peers()).toEqual([NODE])
   })
 
-  it('knows a host by its newest channel', async () => {
+  it("replaces a host's channel with its newest one", async () => {
     const old = come()
     const { channel } = come()
     await old.served
@@ -81,14 +81,14 @@ describe('the door for lease messages', () => {
     expect([textOf(value?.bytes ?? []), events]).toEqual(['yours', ['+a/db', '+a/db']])
   })
 
-  it('says when nothing can be sent', async () => {
+  it('returns false when a message cannot be sent', async () => {
     const pair = createMemoryChannelPair()
     void door.serve(HOST, pair.acceptor)
     pair.suspend()
     expect(door.send(HOST, Buffer.from('yours'))).toBe(false)
   })
 
-  it('takes messages up to its bound, and then closes', async () => {
+  it('accepts messages up to the size limit, and closes on a larger one', async () => {
     const { channel, served } = come()
     await channel.send(new Uint8Array(LEASE_MESSAGE_BYTES_MAX))
     await channel.send(new Uint8Array(LEASE_MESSAGE_BYTES_MAX + 1))
@@ -96,7 +96,7 @@ describe('the door for lease messages', () => {
     expect(events).toEqual(['+a/db', `a/db: ${'\0'.repeat(LEASE_MESSAGE_BYTES_MAX)}`, '-a/db'])
   })
 
-  it('has room for so many hosts, and for one that comes again', async () => {
+  it('limits the number of hosts, but lets a known host reconnect', async () => {
     for (let count = 0; count < 1_024; count++) come(`a/${count}` as NodeId)
     const { channel, served } = come()
     await served

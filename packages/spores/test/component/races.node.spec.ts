@@ -35,7 +35,7 @@ async function racer() {
   return { ask, clock, node, races, other, open: { type: 'open', url } }
 }
 
-it('races for authorities only, and touches no file but those of a race', async () => {
+it('runs a witness race test only for authorities, and touches only its files', async () => {
   const { ask, open } = await racer()
   expect(await ask('1', open, 'member' as NodeId)).toContain('only authorities')
   expect(await ask('1', open)).toBe(OPENED)
@@ -45,13 +45,13 @@ it('races for authorities only, and touches no file but those of a race', async 
   expect(await ask('1', { type: 'remove', path: 'notes.txt' })).toContain('error')
 })
 
-it('does not use the log-in of one place at another', async () => {
+it("does not use one witness's credentials at another", async () => {
   const { ask, open, node } = await racer()
   const sealed = sealLogin({ user: 'me', password: 'made-up' }, `${open.url}/other`, [node])[node]
   expect(await ask('1', { ...open, sealed })).toContain('for another node or purpose')
 })
 
-it('holds few races, and ends those that nobody ends', async () => {
+it('limits concurrent race tests, and times out abandoned ones', async () => {
   const { ask, open, clock } = await racer()
   for (let race = 0; race < RACES_MAX; race++) expect(await ask(`${race}`, open)).toBe(OPENED)
   expect(await ask('more', open)).toContain('other witnesses are being tested')
@@ -60,7 +60,7 @@ it('holds few races, and ends those that nobody ends', async () => {
   expect(await ask('more', open)).toBe(OPENED)
 })
 
-it('races with an older version, which refuses names in subfolders', async () => {
+it('runs a race test with an older version, which refuses subdirectory paths', async () => {
   const { races, other, node, open } = await racer()
   other?.handle(async (_, bytes) => {
     const { call } = JSON.parse(Buffer.from(bytes).toString()) as { call: Record<string, string> }

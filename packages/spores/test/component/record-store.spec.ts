@@ -37,7 +37,7 @@ function createKit(init: Partial<SignedRecordStoreInit<Counter>> = {}) {
   return { clock, state, store, warnings, put }
 }
 
-it('stores signed JSON, keeps unknown fields, and never turns the time back', async () => {
+it('stores signed JSON, keeps unknown fields, and never lowers the timestamp', async () => {
   const { state, store, put } = createKit()
   await put(signed({ ...counter(1), later: true }, 5_000))
   const value = { ...counter(2), later: true }
@@ -65,7 +65,7 @@ it('writes nothing for an unchanged value, and deletes together with other keys'
   expect([await store.read(KEY, {}), await state.get('taken')]).toEqual([undefined, undefined])
 })
 
-it('repeats an update that another writer overtakes, up to attemptsMax', async () => {
+it('retries an update that conflicts with another writer, up to attemptsMax', async () => {
   const { store, put } = createKit({ attemptsMax: 3 })
   const overtaken = (times: number) => async (now?: Counter) => {
     if (times-- > 0) await put(signed(counter((now?.count ?? 0) + 10)))
@@ -86,7 +86,7 @@ it.each([
   ['the signature of another key', signed(counter(1), 1, 'counters/b'), /is not valid/],
   ['no signature', Uint8Array.of(1), /is not valid/],
   ['a later version', signed({ version: 2 }), /of a later version. To do: update this node$/],
-])('refuses a record with %s and says so', async (_, bytes, message) => {
+])('refuses and reports a record with %s', async (_, bytes, message) => {
   const { store, put } = createKit()
   await put(bytes)
   const refusal = { code: 'ERR_NODE_NOT_READY', message: expect.stringMatching(message) }
@@ -103,7 +103,7 @@ it('treats an unreadable record as absent if onUnreadable returns', async () => 
   expect(errors).toHaveLength(1)
 })
 
-it('follows a prefix, and logs and drops a record that becomes unreadable', async () => {
+it('watches a prefix, and logs and drops a record that becomes unreadable', async () => {
   const { store, put, warnings } = createKit()
   await put(valid)
   const changes: boolean[] = []
@@ -117,7 +117,7 @@ it('follows a prefix, and logs and drops a record that becomes unreadable', asyn
   expect(warnings).toMatchObject([{ key: KEY }])
 })
 
-it('follows one key without those that begin with it', async () => {
+it('watches one key, ignoring keys that have it as a prefix', async () => {
   const { store, put } = createKit()
   await put(valid)
   await put(signed(counter(2), 1, `${KEY}b`), `${KEY}b`)

@@ -60,7 +60,7 @@ function makeNetwork() {
 
 const ALL_GONE = { members: [WELL], records: [{ node: WELL, key: `nodes/${WELL}` }] }
 
-it('removes a member and its records at once when it is told of a revocation', async () => {
+it('removes a member and its records as soon as it is notified of a revocation', async () => {
   const { clock, state, removal } = makeNetwork()
   removal.reconcile()
   await clock.advance(0)
@@ -82,7 +82,7 @@ it('tries again until there is a leader', async () => {
   expect(state).toMatchObject(ALL_GONE)
 })
 
-it('says once that it is not allowed to, however often it tries', async () => {
+it('logs a refusal only once, however often it retries', async () => {
   const { clock, state, removal } = makeNetwork()
   Object.assign(state, { isAllowed: false, revoked: new Set([REVOKED]) })
   removal.reconcile()
@@ -94,7 +94,7 @@ it('says once that it is not allowed to, however often it tries', async () => {
   expect(state).toMatchObject(ALL_GONE)
 })
 
-it('begins when this node may, also without being told', async () => {
+it('starts once this node is permitted to remove, even without a notification', async () => {
   const { clock, state, removal } = makeNetwork()
   Object.assign(state, { mayRemove: false, revoked: new Set([REVOKED]) })
   removal.reconcile()
@@ -105,7 +105,7 @@ it('begins when this node may, also without being told', async () => {
   expect(state).toMatchObject(ALL_GONE)
 })
 
-it('looks once more after a look during which it was told, and has one timer', async () => {
+it('coalesces notifications during a pass into one more pass, and keeps one timer', async () => {
   const { clock, state, removal } = makeNetwork()
   for (let times = 0; times < 5; times++) removal.reconcile()
   await clock.advance(0)
@@ -116,7 +116,7 @@ it('looks once more after a look during which it was told, and has one timer', a
   expect(clock.pendingCount).toBe(1)
 })
 
-it('ends in the middle of a look without a word', async () => {
+it('stops in the middle of a pass without logging a warning', async () => {
   const { state, removal } = makeNetwork()
   Object.assign(state, { isAllowed: false, revoked: new Set([REVOKED]) })
   removal.reconcile()
@@ -125,7 +125,7 @@ it('ends in the middle of a look without a word', async () => {
   expect(state.members).toHaveLength(2)
 })
 
-it('does nothing any more once it has ended', async () => {
+it('does nothing after it is disposed', async () => {
   const { clock, state, removal } = makeNetwork()
   removal.reconcile()
   await removal[Symbol.asyncDispose]()

@@ -16,7 +16,7 @@ it('a hung or deleted log is a fault of the data disk', () => {
   ])
 })
 
-it('a failed log has its cause and its remedy', () => {
+it('a failed log is reported with its cause and a fix', () => {
   const error = Object.assign(new Error('not written'), { errno: -constants.errno.ENOSPC })
   expect(faults({ error })).toEqual([
     {
@@ -27,7 +27,7 @@ it('a failed log has its cause and its remedy', () => {
   ])
 })
 
-it('a state that is nearly full has a warning', () => {
+it('a nearly full state raises a warning', () => {
   const at = (stateBytes: number) =>
     warningsOf({ view: { stateBytes, quotaBytes: 100 } } as PrimaryStatus)
   expect(at(89)).toEqual([])

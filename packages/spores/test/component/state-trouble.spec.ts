@@ -10,14 +10,14 @@ import { explained } from '../../src/component/state-trouble.ts'
 const noMajority = { phase: 'member', message: 'no leader: 2 of 3 needed' } as const
 const leader = '12D3KooWCw3DKrJ24qA1mK5CzNvu9eRiGyddxiS338uTArUcM9Fs' as NodeId
 
-describe('what is said where the state does not answer', () => {
+describe('the error message when the shared state is unavailable', () => {
   it.each([
     [new KeyValueUnavailableError('no answer in 10000 ms'), /^the state is unavailable: no leader/],
     [
       new KeyValueOutcomeUnknownError('no answer in 10000 ms'),
       /^the outcome is unknown: no leader/,
     ],
-  ])('without a majority: how many are needed, and what to do (%o)', (error, message) => {
+  ])('without a majority, says how many are needed and what to do (%o)', (error, message) => {
     const told = explained(error, noMajority) as typeof error
     expect(told.message).toMatch(message)
     expect(told.message).toMatch(/: 2 of 3 needed\. To do: start the other .* restore --from-disk$/)
@@ -25,7 +25,7 @@ describe('what is said where the state does not answer', () => {
     expect(told.cause).toBe(error)
   })
 
-  it('nothing more where there is a leader, where this node keeps nothing, of other errors', () => {
+  it('is unchanged if there is a leader, if this node is a client, or for other errors', () => {
     const error = new KeyValueUnavailableError('too much waits')
     expect(explained(error, { ...noMajority, leader })).toBe(error)
     expect(explained(error, { ...noMajority, phase: 'client' })).toBe(error)

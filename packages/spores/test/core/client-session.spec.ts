@@ -39,7 +39,7 @@ function send(session: ClientSession, ticket: Ticket): { sequence: number; below
 }
 
 describe('a session', () => {
-  it('must be open before anything leaves', () => {
+  it('must be open before anything is sent', () => {
     const session = new ClientSession()
     const ticket = newTicket()
     expect(session.depart(ticket)).toEqual({ type: 'no-session' })
@@ -53,7 +53,7 @@ describe('a session', () => {
     })
   })
 
-  it('numbers operations in the order in which they leave, each copy alike', () => {
+  it('numbers operations in send order, and keeps the number on retries', () => {
     const session = opened()
     const [one, two] = [newTicket(), newTicket()]
     expect(send(session, one).sequence).toBe(1)
@@ -62,7 +62,7 @@ describe('a session', () => {
     expect(send(session, one).sequence).toBe(1)
   })
 
-  it('says below which number it has all answers', () => {
+  it('reports the sequence number below which it has all responses', () => {
     const session = opened()
     const tickets = [newTicket(), newTicket(), newTicket()] as const
     for (const ticket of tickets) expect(send(session, ticket).below).toBe(1)
@@ -76,7 +76,7 @@ describe('a session', () => {
     expect(send(session, newTicket()).below).toBe(4)
   })
 
-  it('counts what is under way by its span: the server keeps no more results', () => {
+  it('limits in-flight operations by sequence span, as the server keeps no more results', () => {
     expect(SESSION_WINDOW).toBeLessThanOrEqual(SESSION_RESULTS_MAX)
     const session = opened()
     const tickets = Array.from({ length: SESSION_WINDOW }, newTicket)
@@ -89,7 +89,7 @@ describe('a session', () => {
     expect(send(session, more).sequence).toBe(SESSION_WINDOW + 1)
   })
 
-  it('lets a repeated copy leave also when it is full', () => {
+  it('allows a retry even when its window is full', () => {
     const session = opened()
     const tickets = Array.from({ length: SESSION_WINDOW }, newTicket)
     for (const ticket of tickets) send(session, ticket)
@@ -97,7 +97,7 @@ describe('a session', () => {
     expect(send(session, tickets[0] as Ticket).sequence).toBe(1)
   })
 
-  it('gives results on', () => {
+  it('passes results on', () => {
     const session = opened()
     const ticket = newTicket()
     send(session, ticket)
@@ -108,7 +108,7 @@ describe('a session', () => {
     ['was not delivered', REFUSED],
     ['is told not to be for this member', NOT_LEADER],
     ['is told to come later', BUSY],
-  ])('knows that a copy was not executed that %s', (_what, outcome) => {
+  ])('knows that an attempt was not executed if it %s', (_what, outcome) => {
     const session = opened()
     const ticket = newTicket()
     send(session, ticket)
@@ -120,7 +120,7 @@ describe('a session', () => {
     ['was lost', LOST],
     ['was proposed by a leader that lost', UNKNOWN],
     ['got an answer to something else', { type: 'answered', answer: { type: 'done' } } as const],
-  ])('does not know whether a copy was executed that %s', (_what, outcome) => {
+  ])('does not know whether an attempt was executed if it %s', (_what, outcome) => {
     const session = opened()
     const ticket = newTicket()
     send(session, ticket)
@@ -130,14 +130,14 @@ describe('a session', () => {
     expect(session.givenUp(ticket)).toBe(true)
   })
 
-  it('does not know what becomes of a copy that is under way', () => {
+  it('does not know the outcome of an attempt in flight', () => {
     const session = opened()
     const ticket = newTicket()
     send(session, ticket)
     expect(session.givenUp(ticket)).toBe(true)
   })
 
-  it('gives a refusal on, unless an earlier copy may have been executed', () => {
+  it('passes a refusal on, unless an earlier attempt may have been executed', () => {
     const session = opened()
     const [sure, doubtful] = [newTicket(), newTicket()]
     send(session, sure)
@@ -152,8 +152,8 @@ describe('a session', () => {
   })
 })
 
-describe('a session that the server has forgotten', () => {
-  it('does an operation anew that was surely not executed, under the next session', () => {
+describe('a session that the server has evicted', () => {
+  it('retries an operation known not to have run in the next session', () => {
     const session = opened()
     const [refused, fresh] = [newTicket(), newTicket()]
     send(session, refused)
@@ -167,7 +167,7 @@ describe('a session that the server has forgotten', () => {
     expect(session.depart(refused)).toMatchObject({ session: 200, sequence: 2 })
   })
 
-  it('gives up an operation that may have been executed', () => {
+  it('gives up on an operation that may have been executed', () => {
     const session = opened()
     const ticket = newTicket()
     send(session, ticket)
@@ -176,7 +176,7 @@ describe('a session that the server has forgotten', () => {
     expect(session.returned(ticket, SESSION_LOST)).toEqual({ type: 'unknown' })
   })
 
-  it('gives it up also when another operation found out', () => {
+  it('also gives up on it when another operation detected the eviction', () => {
     const session = opened()
     const [doubtful, other] = [newTicket(), newTicket()]
     send(session, doubtful)
@@ -188,7 +188,7 @@ describe('a session that the server has forgotten', () => {
     expect(session.depart(doubtful)).toEqual({ type: 'unknown' })
   })
 
-  it('stays forgotten only once: later answers of it do not end the next', () => {
+  it('is dropped only once: its late responses do not end the next session', () => {
     const session = opened()
     const [one, two] = [newTicket(), newTicket()]
     send(session, one)
@@ -201,7 +201,7 @@ describe('a session that the server has forgotten', () => {
     expect(send(session, two)).toEqual({ sequence: 2, below: 1 })
   })
 
-  it('does not take the end of an old number for that of a new one', () => {
+  it('ignores a late response from the old session for a reused sequence number', () => {
     const session = opened()
     const [old, lost] = [newTicket(), newTicket()]
     send(session, old)

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { Fifo } from '../../src/core/fifo.ts'
 
-it('gives back what was put in, in order, while more comes', () => {
+it('returns items in insertion order while more are added', () => {
   const fifo = new Fifo<number>()
   expect(fifo.shift()).toBeUndefined()
   let [pushed, shifted] = [0, 0]

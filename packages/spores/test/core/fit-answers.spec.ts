@@ -26,13 +26,13 @@ function changes(count: number, key: string, bytes: number | undefined): Primary
 
 const done: PrimaryAnswer = { type: 'result', result: { type: 'revoked' } }
 
-describe('answers to one message', () => {
-  it('stay as they are when they fit', () => {
+describe('responses to one message', () => {
+  it('are unchanged when they fit', () => {
     const answers = [range([item('k', 1_000)]), done, changes(3, 'k', 10), BUSY]
     expect(fitAnswers(answers, MESSAGE_BYTES_MAX)).toEqual(answers)
   })
 
-  it('give way to those before them, and to all that is short', () => {
+  it('become busy when they do not fit after earlier and short responses', () => {
     const long = range([item('k', 1_048_576)])
     const answers = [long, done, long, long, long, done]
     const fitting = fitAnswers(answers, MESSAGE_BYTES_MAX)
@@ -40,13 +40,13 @@ describe('answers to one message', () => {
     expect(encodeAnswers(fitting).length).toBeLessThanOrEqual(MESSAGE_BYTES_MAX)
   })
 
-  it('let the next that fits have the place of one that did not', () => {
+  it('include a later one that fits after one that did not', () => {
     const [long, short] = [range([item('k', 1_048_576)]), range([item('k', 10_000)])]
     const fitting = fitAnswers([long, long, long, long, short], MESSAGE_BYTES_MAX)
     expect(fitting).toEqual([long, long, long, BUSY, short])
   })
 
-  it('never are all put off: the first that is long stays', () => {
+  it('are never all deferred: the first long one is kept', () => {
     const long = range([item('k', 1_048_576)])
     expect(fitAnswers([done, long, long], 100)).toEqual([done, long, BUSY])
   })
@@ -57,7 +57,7 @@ describe('answers to one message', () => {
     ['changes', changes(100, 'k', 50)],
     ['changes with long keys', changes(100, 'ü'.repeat(500), 1)],
     ['deletions', changes(100, 'k', undefined)],
-  ] satisfies [string, PrimaryAnswer][])('are not counted shorter than they are: %s', (_, one) => {
+  ] satisfies [string, PrimaryAnswer][])('are never underestimated in size: %s', (_, one) => {
     const bytesMax = 3 * encodeAnswers([one]).length + 100
     const fitting = fitAnswers([one, one, one, one, one], bytesMax)
     expect(encodeAnswers(fitting).length).toBeLessThanOrEqual(bytesMax)
@@ -65,7 +65,7 @@ describe('answers to one message', () => {
     expect(fitting[4]).toEqual(BUSY)
   })
 
-  it('are not counted shorter than they are: reasons, which always stay', () => {
+  it('are never underestimated in size: refusal reasons, which are always kept', () => {
     const long = range([item('k', 1_000)])
     const denied: PrimaryAnswer = {
       type: 'failed',

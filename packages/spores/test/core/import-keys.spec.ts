@@ -31,7 +31,7 @@ function imported(own: Kit, old: Kit) {
   return { state, report }
 }
 
-it('takes the keys of users, keeps the own records, and lists the others', () => {
+it("imports user keys, keeps this network's records, and lists what is left out", () => {
   const old = withKeys('kv/a', 'placement/vms/db', 'config/places/nas', 'config/kubernetes')
   old.do(transact(put('nodes/old'), put('facts/old/1'), put('leases/vm'), put('members/old')))
   old.do(transact(put('kv/leader', bytes(0), old.grant())))
@@ -55,7 +55,7 @@ it('takes the keys of users, keeps the own records, and lists the others', () =>
   })
 })
 
-it("takes the keys of the etcd API, but not the old network's clients", () => {
+it("imports the keys of the etcd API, but not the old network's clients", () => {
   const old = changeSpace(new Kit(), 'etcd', { type: 'grant', lease: 3n, ttlSeconds: 9 })
   changeSpace(old, 'etcd', putInSpace('lock', 3n))
   changeSpace(old, 'etcd', putInSpace('config'))
@@ -72,7 +72,7 @@ it("takes the keys of the etcd API, but not the old network's clients", () => {
   })
 })
 
-it('counts all records that are left out, and names the first', () => {
+it('counts all records that are left out, and names the first few', () => {
   const count = LEFT_OUT_NAMES_MAX + 1
   const old = withKeys(...Array.from({ length: count }, (_, at) => `placement/volumes/${at}`))
   expect(imported(new Kit(), old).report.leftOut).toMatchObject([

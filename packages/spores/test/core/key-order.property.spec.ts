@@ -10,7 +10,7 @@ const codePoint = fc
   .oneof(fc.nat(0xd7ff), fc.integer({ min: 0xe000, max: 0x10ffff }))
   .map((point) => String.fromCodePoint(point))
 
-it('keys are in the order of their bytes in UTF-8', () => {
+it('keys sort by their UTF-8 bytes', () => {
   const text = fc.oneof(key, fc.string({ unit: codePoint, maxLength: 4 }))
   fc.assert(
     fc.property(text, text, text, (a, b, common) => {
@@ -24,7 +24,7 @@ it('keys are in the order of their bytes in UTF-8', () => {
   )
 })
 
-it('what is in a range follows each other from its start', () => {
+it('the keys in a range are contiguous from its start', () => {
   fc.assert(
     fc.property(range, fc.uniqueArray(key, { maxLength: 40 }), (one, keys) => {
       const sorted = keys.toSorted(bytesOrder)

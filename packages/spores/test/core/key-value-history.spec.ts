@@ -7,7 +7,7 @@ import {
 import { ALL, bytes, Kit, put, remove, transact } from './state-kit.ts'
 
 describe('history', () => {
-  it('keeps a version for as long as a revision that can be read shows it', () => {
+  it('keeps a version as long as it is visible at a readable revision', () => {
     const kit = new Kit({ history: { revisionsMax: 4, bytesMax: 1e6 } })
     const counts: number[] = []
     for (let at = 0; at < 6; at++) {
@@ -25,7 +25,7 @@ describe('history', () => {
     expect(kit.state.compactRevision).toBe(8n)
   })
 
-  it('forgets that a key was deleted before it came back', () => {
+  it('compacts away the deletion of a key that was created again', () => {
     const kit = new Kit({ history: { revisionsMax: 2, bytesMax: 1e6 } })
     kit.do(transact(put('a')))
     kit.do(transact(remove(ALL)))
@@ -33,7 +33,7 @@ describe('history', () => {
     expect([kit.state.compactRevision, kit.state.stats().versions]).toEqual([2n, 1])
   })
 
-  it('holds as many revisions as it may, and then forgets the oldest', () => {
+  it('holds revisions up to its limit, and then drops the oldest', () => {
     const kit = new Kit()
     for (let at = 1; at <= HISTORY_REVISIONS_MAX; at++) kit.do(transact(put(`${at % 7}`)))
     expect(kit.state.compactRevision).toBe(0n)
@@ -47,7 +47,7 @@ describe('history', () => {
     expect(kit.state.changesFrom({ key: 'more' }, 3n).batches).toHaveLength(2)
   })
 
-  it('holds as many bytes as it may', () => {
+  it('holds bytes up to its limit', () => {
     const kit = new Kit()
     const value = bytes(2 ** 20)
     const each = value.length + 1 + CHANGE_OVERHEAD_BYTES
@@ -59,7 +59,7 @@ describe('history', () => {
     expect(kit.state.stats().historyBytes).toBe(count * each)
   })
 
-  it('gives changes in as many answers as they need', () => {
+  it('splits changes across as many responses as needed', () => {
     const kit = new Kit()
     for (let at = 0; at < 5; at++) kit.do(transact(put('a', bytes(400_000, at))))
     const found: bigint[][] = []
@@ -76,7 +76,7 @@ describe('history', () => {
     expect(kit.state.changesFrom(ALL, 9n)).toEqual({ batches: [], next: 9n })
   })
 
-  it('keeps a page within a MiB, but one item in any case, unless all are wanted', () => {
+  it('limits a page to 1 MiB, but returns at least one item, or all if requested', () => {
     const kit = new Kit()
     for (const key of ['a', 'b', 'c']) kit.do(transact(put(key, bytes(2 ** 20))))
     const page = kit.state.range(ALL, { limit: 10 })
@@ -85,7 +85,7 @@ describe('history', () => {
     expect(kit.keys).toEqual(['a', 'b', 'c'])
   })
 
-  it('keeps what is current when all the past is forgotten', () => {
+  it('keeps current values when all history is compacted', () => {
     const kit = new Kit()
     kit.do(transact(put('a', bytes(1, 1)), put('b')))
     kit.do(transact(put('a', bytes(1, 2)), remove({ key: 'b' })))

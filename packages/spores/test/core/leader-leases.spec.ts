@@ -15,7 +15,7 @@ function granted(): LeaderLeasesScene {
 }
 
 describe('a grant', () => {
-  it('is told when its entry is applied, and not before', () => {
+  it('is acknowledged when its entry is applied, and not before', () => {
     const scene = new LeaderLeasesScene()
     const id = scene.acquire(A, 1)
     expect(scene.take()).toEqual([])
@@ -26,7 +26,7 @@ describe('a grant', () => {
     expect(scene.take()).toEqual([{ to: A, id, reply: { kind: 'granted', epoch: 1n } }])
   })
 
-  it('that is told once more waits for a quorum, for it is an old entry that says so', () => {
+  it('that is requested again waits for a quorum round, as its entry may be stale', () => {
     const scene = granted()
     const id = scene.acquire(A, 1)
     expect(scene.proposals).toEqual([])
@@ -35,7 +35,7 @@ describe('a grant', () => {
     expect(scene.take()).toEqual([{ to: A, id, reply: { kind: 'granted', epoch: 1n } }])
   })
 
-  it('is refused to a node that asks for another, without an entry', () => {
+  it('is refused, without a log entry, to a node that requests it for another node', () => {
     const scene = new LeaderLeasesScene()
     const id = scene.acquire(B, 1, { holder: A })
     expect(scene.take()).toEqual([{ to: B, id, reply: { kind: 'refused', why: 'lost' } }])
@@ -43,7 +43,7 @@ describe('a grant', () => {
     expect(scene.leaderLeases.clients).toEqual([])
   })
 
-  it('is granted to a delegate of the node that asks, and not to one of another', () => {
+  it('is given to a delegate of the requesting node, but not of another node', () => {
     const scene = new LeaderLeasesScene()
     const id = scene.acquire(B, 1, { holder: `${A}/vm` as NodeId })
     expect(scene.take()).toEqual([{ to: B, id, reply: { kind: 'refused', why: 'lost' } }])
@@ -51,7 +51,7 @@ describe('a grant', () => {
     expect(scene.proposals).toHaveLength(1)
   })
 
-  it('is refused while somebody holds it, when a quorum says that he may', () => {
+  it('is refused while the lease is held, after a quorum round confirms that', () => {
     const scene = granted()
     const id = scene.acquire(B, 2, { wait: false })
     expect(scene.take()).toEqual([])
@@ -59,7 +59,7 @@ describe('a grant', () => {
     expect(scene.take()).toEqual([{ to: B, id, reply: { kind: 'refused', why: 'held' } }])
   })
 
-  it('comes to who waits when the lease has run out, not a moment before', () => {
+  it('goes to a waiter when the lease expires, and no earlier', () => {
     const scene = granted()
     const id = scene.acquire(B, 2)
     expect(scene.leaderLeases.nextDeadline()).toBe(TTL_MS)
@@ -74,7 +74,7 @@ describe('a grant', () => {
 })
 
 describe('a renewal', () => {
-  it('writes nothing, and is told after a round of a quorum that began after it', () => {
+  it('writes nothing, and is acknowledged after a quorum round that began after it', () => {
     const scene = granted()
     const id = scene.renew(A, 1)
     expect(scene.proposals).toEqual([])
@@ -85,7 +85,7 @@ describe('a renewal', () => {
   })
 
   it.each([['entry first'], ['round first']])(
-    'waits for an entry under way as well: %s',
+    'also waits for a pending entry: %s',
     (order) => {
       const scene = new LeaderLeasesScene()
       scene.acquire(A, 1)
@@ -99,7 +99,7 @@ describe('a renewal', () => {
     },
   )
 
-  it('lengthens the lease from when it was processed', () => {
+  it('extends the lease from the time it was processed', () => {
     const scene = granted()
     scene.now = 600
     scene.renew(A, 1)
@@ -108,7 +108,7 @@ describe('a renewal', () => {
     expect(scene.leaderLeases.nextDeadline()).toBe(600 + TTL_MS)
   })
 
-  it('by another node, or with the token of another, is refused', () => {
+  it('by another node, or with a wrong token, is refused', () => {
     const scene = granted()
     const ids = [scene.renew(B, 1), scene.renew(A, 2)]
     while (scene.rounds.length > 0) scene.hear()
@@ -119,14 +119,14 @@ describe('a renewal', () => {
 })
 
 describe('a release', () => {
-  it('is taken from whoever brings the token of the holder', () => {
+  it("is accepted from any node that presents the holder's token", () => {
     const scene = granted()
     const id = scene.release(B, 1, { holder: A })
     expect(scene.settle().entry.holder).toBeUndefined()
     expect(scene.take()).toEqual([{ to: B, id, reply: { kind: 'released' } }])
   })
 
-  it('is refused to whoever has another token, or says that somebody else holds it', () => {
+  it('is refused with a wrong token or a wrong holder', () => {
     const scene = granted()
     const ids = [scene.release(B, 2, { holder: A }), scene.release(B, 1)]
     expect(scene.proposals).toEqual([])
@@ -137,8 +137,8 @@ describe('a release', () => {
   })
 })
 
-describe('entries about one name', () => {
-  it('go one at a time, each after what is applied, and the newest stands for older ones', () => {
+describe('log entries for one lease', () => {
+  it('are proposed one at a time, after the last is applied, and updates are coalesced', () => {
     const scene = new LeaderLeasesScene()
     const ids = [scene.acquire(A, 1), scene.update(A, 1, 1), scene.update(A, 1, 2)]
     expect(scene.proposals).toHaveLength(1)
@@ -155,7 +155,7 @@ describe('entries about one name', () => {
     expect(scene.proposals).toEqual([])
   })
 
-  it('do not wait for those about another name', () => {
+  it('do not wait for entries for another lease', () => {
     const scene = new LeaderLeasesScene()
     scene.acquire(A, 1, { name: 'n' })
     const id = scene.acquire(A, 2, { name: 'm' })
@@ -165,7 +165,7 @@ describe('entries about one name', () => {
     expect(scene.take()).toEqual([{ to: A, id, reply: { kind: 'granted', epoch: 1n } }])
   })
 
-  it('are proposed again with the next tick, if the log did not take them', () => {
+  it('are proposed again on the next tick if the log dropped them', () => {
     const scene = new LeaderLeasesScene()
     const id = scene.acquire(A, 1)
     scene.settle(false)
@@ -180,7 +180,7 @@ describe('entries about one name', () => {
     expect(scene.proposals).toEqual([])
   })
 
-  it.each([1, 2])('are proposed again with what has come since, and answer all: %i', (last) => {
+  it.each([1, 2])('are proposed again with later updates, and answer all requests: %i', (last) => {
     const scene = new LeaderLeasesScene()
     const ids = [scene.acquire(A, 1), scene.update(A, 1, 1)]
     scene.settle(false)
@@ -193,7 +193,7 @@ describe('entries about one name', () => {
 })
 
 describe('a watch', () => {
-  it('hears of each change when it is applied, without a round', () => {
+  it('is notified of each change when it is applied, without a quorum round', () => {
     const scene = new LeaderLeasesScene()
     const id = scene.watch(B)
     expect(scene.take()).toMatchObject([{ to: B, id, reply: { view: { epoch: 0n } } }])
@@ -207,7 +207,7 @@ describe('a watch', () => {
     expect(scene.rounds).toEqual([])
   })
 
-  it('begins with what is applied, not with what is under way', () => {
+  it('starts from the applied state, not from a pending entry', () => {
     const scene = new LeaderLeasesScene()
     scene.acquire(A, 1)
     scene.watch(B)
@@ -216,7 +216,7 @@ describe('a watch', () => {
     expect(scene.take()).toMatchObject([{ to: A }, { to: B, reply: { view: { holder: A } } }])
   })
 
-  it('ends when it is cancelled, and hears no more', () => {
+  it('ends when it is cancelled, and gets no more notifications', () => {
     const scene = granted()
     const id = scene.watch(B)
     scene.take()
@@ -229,7 +229,7 @@ describe('a watch', () => {
     expect(scene.leaderLeases.openCount).toBe(0)
   })
 
-  it('of another node is not cancelled by its number', () => {
+  it('cannot be cancelled by another node that uses its id', () => {
     const scene = granted()
     const id = scene.watch(B)
     scene.cancel(C, id)
@@ -238,8 +238,8 @@ describe('a watch', () => {
   })
 })
 
-describe('a node that is gone', () => {
-  it('is told nothing, gets nothing, and keeps what it holds until that runs out', () => {
+describe('a disconnected node', () => {
+  it('gets no responses or grants, and keeps its leases until they expire', () => {
     const scene = granted()
     scene.acquire(B, 2)
     scene.watch(B)
@@ -255,7 +255,7 @@ describe('a node that is gone', () => {
     expect(scene.leaderLeases.openCount).toBe(0)
   })
 
-  it('is not told what was under way, but that is applied', () => {
+  it('gets no response to a pending request, which is still applied', () => {
     const scene = new LeaderLeasesScene()
     scene.acquire(A, 1)
     scene.leaderLeases.gone(A, 0)
@@ -266,7 +266,7 @@ describe('a node that is gone', () => {
     expect(scene.take()).toMatchObject([{ to: B, reply: { why: 'held' } }])
   })
 
-  it('makes room: so many may be there', () => {
+  it('frees a slot under the client limit', () => {
     const scene = new LeaderLeasesScene()
     const node = (index: number): NodeId => `node-${index}` as NodeId
     for (let at = 0; at < LEASE_CLIENTS_MAX; at++) scene.renew(node(at), 1)
@@ -281,8 +281,8 @@ describe('a node that is gone', () => {
   })
 })
 
-describe('a request that waits and is asked again under another number', () => {
-  it('takes no more room, and the newest is answered', () => {
+describe('a waiting request that is resent with a new id', () => {
+  it('uses no extra slot, and only the newest id is answered', () => {
     const scene = granted()
     let id = 0
     for (let times = 0; times < 100; times++) {
@@ -295,7 +295,7 @@ describe('a request that waits and is asked again under another number', () => {
     expect(scene.leaderLeases.openCount).toBe(0)
   })
 
-  it('is answered under each number, if the grant was under way already', () => {
+  it('is answered under each id if the grant was already pending', () => {
     const scene = new LeaderLeasesScene()
     const ids = [scene.acquire(A, 1), scene.acquire(A, 1)]
     scene.settle()
@@ -306,7 +306,7 @@ describe('a request that waits and is asked again under another number', () => {
     expect(scene.leaderLeases.openCount).toBe(0)
   })
 
-  it('is answered under each number, if that is what grants it', () => {
+  it('is answered under each id if the resend triggers the grant', () => {
     const scene = granted()
     const ids = [scene.acquire(B, 2)]
     scene.now = TTL_MS // before any tick has run
@@ -318,7 +318,7 @@ describe('a request that waits and is asked again under another number', () => {
     expect(scene.leaderLeases.openCount).toBe(0)
   })
 
-  it('is not mistaken for one about another name, or of another node', () => {
+  it('is not confused with a request for another lease, or from another node', () => {
     const scene = new LeaderLeasesScene([heldBy(A), heldBy(A, { name: 'm' })])
     const ids = [scene.acquire(B, 2), scene.acquire(B, 2, { name: 'm' }), scene.acquire(C, 3)]
     expect(scene.leaderLeases.openCount).toBe(3)
@@ -338,7 +338,7 @@ describe('a new leader', () => {
     expect(scene.take()).toMatchObject([{ to: A, reply: { kind: 'renewed' } }])
   })
 
-  it('writes after what it has found', () => {
+  it('bases its writes on the entries that it found', () => {
     const held = heldBy(A, { version: 7n, epoch: 3n })
     const scene = new LeaderLeasesScene([held])
     scene.release(A, 1, { epoch: 3n })
@@ -348,7 +348,7 @@ describe('a new leader', () => {
     expect(entry.holder).toBeUndefined()
   })
 
-  it('of a restored state gives epochs and versions above all that were given', () => {
+  it('of a restored state issues epochs and versions above all earlier ones', () => {
     const held = heldBy(A, { version: 7n, epoch: 3n })
     const scene = new LeaderLeasesScene(
       [held, heldBy(A, { name: 'm', version: FLOOR, epoch: FLOOR + 5n })],

@@ -48,7 +48,7 @@ function changes(match: number): readonly MembershipChange[] {
   return made
 }
 
-it('a learner votes when it has caught up', () => {
+it('a learner is promoted to voter when it has caught up', () => {
   expect(changes(8)).toEqual([
     {
       transition: 'auto',
@@ -60,6 +60,6 @@ it('a learner votes when it has caught up', () => {
   ])
 })
 
-it('a learner that has never answered does not vote, however short the log is', () => {
+it('a learner that has never responded is not promoted, however short the log is', () => {
   expect(changes(0)).toEqual([])
 })

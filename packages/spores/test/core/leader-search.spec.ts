@@ -34,7 +34,7 @@ function nextAsked(
 }
 
 describe('a search for the leader', () => {
-  it('asks one after the other without pause, in order, and then pauses', () => {
+  it('queries the members in order without delay, and then pauses', () => {
     const search = newSearch()
     for (const node of NODES) {
       expect(search.next(NODES, 0)).toBe(node)
@@ -50,7 +50,7 @@ describe('a search for the leader', () => {
     expect(search.next(NODES, again)).toBeUndefined()
   })
 
-  it('believes whoever says that it leads, and whoever is named', () => {
+  it('accepts a member that claims to lead, or that is named as leader', () => {
     const first = newSearch()
     first.next(NODES, 0)
     first.named(A, A, 0)
@@ -63,7 +63,7 @@ describe('a search for the leader', () => {
     expect(second.leader).toBe(C)
   })
 
-  it('does not wait for one that does not answer: the next is asked as well', () => {
+  it('queries the next member without waiting for an unresponsive one', () => {
     const search = newSearch()
     expect(search.next(NODES, 0)).toBe(A)
     expect(search.next(NODES, ASK_PATIENCE_MS - 1)).toBeUndefined()
@@ -74,7 +74,7 @@ describe('a search for the leader', () => {
     expect(search.leader).toBe(C)
   })
 
-  it('asks nobody twice at once', () => {
+  it('never has two queries to one member in flight', () => {
     const search = newSearch()
     const asked = [0, 100, 200, 300, 400].map((at) => search.next(NODES, at))
     expect(asked.filter((node) => node !== undefined)).toEqual(NODES)
@@ -82,7 +82,7 @@ describe('a search for the leader', () => {
     expect(nextAsked(search, 500).node).toBe(B)
   })
 
-  it('takes pauses that are a share of the time it has taken, up to a bound', () => {
+  it('pauses for a fraction of the elapsed time, up to a limit', () => {
     const search = newSearch()
     for (const node of NODES) {
       search.next(NODES, 0)
@@ -107,7 +107,7 @@ describe('a search for the leader', () => {
     expect(pauses.size).toBeLessThan(120)
   })
 
-  it('follows what one that does not lead says of another, once in a round', () => {
+  it('follows a redirect from a non-leader once per round', () => {
     const search = believing(A)
     search.refused(A, B, 10)
     expect(search.leader).toBe(B)
@@ -124,7 +124,7 @@ describe('a search for the leader', () => {
     expect(search.leader).toBe(B)
   })
 
-  it('believes one that says itself that it leads, whatever was before', () => {
+  it("accepts a member's own claim to lead, whatever happened before", () => {
     const search = believing(A)
     search.refused(A, undefined, 10)
     expect(search.next(NODES, 10)).toBe(B)
@@ -136,14 +136,14 @@ describe('a search for the leader', () => {
     expect(search.leader).toBe(node)
   })
 
-  it('hears a refusal only from whom it believes', () => {
+  it('acts on a refusal only from the presumed leader', () => {
     const search = believing(A)
     search.refused(B, C, 10)
     search.failed(C, 10)
     expect(search.leader).toBe(A)
   })
 
-  it('asks the others at once when the connection to the leader ends', () => {
+  it('queries the others at once when the connection to the leader closes', () => {
     const search = believing(A)
     search.down(B, 1_000)
     expect(search.leader).toBe(A)
@@ -157,7 +157,7 @@ describe('a search for the leader', () => {
     expect(search.leader).toBe(C)
   })
 
-  it('asks them at once also when that leader was found after pauses', () => {
+  it('queries them at once even if that leader was found after backoff', () => {
     const search = newSearch()
     let now = 0
     for (let asks = 0; asks < 20; asks++) {
@@ -173,7 +173,7 @@ describe('a search for the leader', () => {
     expect(search.next([B, C], at)).toBe(C)
   })
 
-  it('begins with short pauses after each success', () => {
+  it('resets its backoff after each success', () => {
     const search = newSearch()
     let before = 0
     for (let asks = 0; asks < 1_000 && before < 10_000; asks++) {
@@ -198,7 +198,7 @@ describe('a search for the leader', () => {
     expect(asked[3]).toBeLessThanOrEqual(2 * PAUSE_MS_MIN)
   })
 
-  it('asks others while it suspects the leader, and believes it until another is named', () => {
+  it('queries others while it suspects the leader, and keeps it until another is named', () => {
     const search = believing(A)
     search.suspect()
     expect(search.leader).toBe(A)
@@ -211,7 +211,7 @@ describe('a search for the leader', () => {
     expect(search.nextDeadline()).toBeUndefined()
   })
 
-  it('suspects no more when the leader has answered', () => {
+  it('stops suspecting the leader once it responds', () => {
     const search = believing(A)
     search.suspect()
     search.served(A)
@@ -220,7 +220,7 @@ describe('a search for the leader', () => {
     expect(search.next(NODES, 10)).toBe(B)
   })
 
-  it('asks one that is connected again', () => {
+  it('queries a member that reconnects', () => {
     const search = newSearch()
     for (const node of NODES) {
       search.next(NODES, 0)
@@ -231,7 +231,7 @@ describe('a search for the leader', () => {
     expect(search.next([B], 1)).toBe(B)
   })
 
-  it('looks again after a pause when there is nobody to ask', () => {
+  it('retries after a pause when there is no member to query', () => {
     const search = newSearch()
     expect(search.next([], 0)).toBeUndefined()
     expect(search.nextDeadline()).toBeGreaterThanOrEqual(PAUSE_MS_MIN / 2)

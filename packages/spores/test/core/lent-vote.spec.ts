@@ -28,7 +28,7 @@ function holding(): LentVote {
   return vote
 }
 
-it('holds writes up only for one who is near, for a second, and leases not at all', () => {
+it('delays writes for a second, only for a nearly caught-up peer, and never leases', () => {
   const vote = holding()
   const more = { term: 2, index: 11 }
   vote.tick({ ...BACK, match: 9 }, 0)
@@ -49,13 +49,13 @@ it.each<[string, Partial<Observation>, string]>([
   ['a third machine leads', { leader: 'c' }, 'held'],
   ['the place fails', { isWitnessHealthy: false }, 'held'],
   ['the other has nothing of this term', { term: 3 }, 'paused'],
-])('when %s', (_, sight, hold) => {
+])('the state of a held witness vote when %s', (_, sight, hold) => {
   const vote = holding()
   vote.tick({ ...BACK, ...sight }, 0)
   expect(vote.hold).toBe(hold)
 })
 
-it('is silent once its record is followed or replaced', () => {
+it('stops responding once its record is superseded or replaced', () => {
   const [followed, replaced] = [holding(), holding()]
   followed.learn({ ...HELD, number: 3, holder: 'b' })
   replaced.replaced()

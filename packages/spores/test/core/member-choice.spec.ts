@@ -5,14 +5,14 @@ import { MemberChoice } from '../../src/core/member-choice.ts'
 
 const NODES = ['a', 'b', 'c', 'd'] as NodeId[]
 
-describe('the choice of a member', () => {
-  it('falls on each, by chance', () => {
+describe('member selection', () => {
+  it('picks at random among all members', () => {
     const random = createSeededRandom(1)
     const picked = Array.from({ length: 100 }, () => new MemberChoice(random).pick(NODES))
     expect(new Set(picked)).toEqual(new Set(NODES))
   })
 
-  it('stays while it works and can be asked', () => {
+  it('keeps a member while it works and is reachable', () => {
     const choice = new MemberChoice(createSeededRandom(1))
     const first = choice.pick(NODES)
     for (let round = 0; round < 10; round++) {
@@ -23,7 +23,7 @@ describe('the choice of a member', () => {
     expect(rest).toContain(choice.pick(rest))
   })
 
-  it('prefers one that can be asked and has not failed', () => {
+  it('prefers a member that is reachable and has not failed', () => {
     const preferred = 'c' as NodeId
     const choice = new MemberChoice(createSeededRandom(1))
     expect(choice.pick(NODES, preferred)).toBe(preferred)
@@ -33,7 +33,7 @@ describe('the choice of a member', () => {
     expect(others).toContain(new MemberChoice(createSeededRandom(1)).pick(others, preferred))
   })
 
-  it('falls on each once, then on nobody, then on each again', () => {
+  it('picks each member once, then none, then each again', () => {
     const choice = new MemberChoice(createSeededRandom(1))
     for (let round = 0; round < 2; round++) {
       const picked = NODES.map(() => {
@@ -47,7 +47,7 @@ describe('the choice of a member', () => {
     expect(choice.pick([])).toBeUndefined()
   })
 
-  it('forgets failures when one has worked', () => {
+  it('clears failures after a success', () => {
     const choice = new MemberChoice(createSeededRandom(1))
     choice.failed(choice.pick(NODES) as NodeId)
     choice.pick(NODES)

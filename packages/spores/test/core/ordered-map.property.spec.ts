@@ -31,7 +31,7 @@ class Pair {
   }
 }
 
-it('is a sorted array, whatever comes and goes', () => {
+it('behaves like a sorted array under any insertions and deletions', () => {
   const step = fc.record({ key, isDelete: fc.boolean() })
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), keyText, (steps, start) => {
@@ -56,7 +56,7 @@ const COUNT = 2_000
 const number = fc.nat(COUNT - 1)
 const name = (at: number): string => `key ${String(at).padStart(6, '0')}`
 
-it('stays in order through thousands of keys that come in any order and go in any order', () => {
+it('stays sorted while thousands of keys are inserted and deleted in any order', () => {
   const orders = fc.constantFrom('up', 'down', 'mixed')
   fc.assert(
     fc.property(orders, orders, fc.integer({ min: 1, max: 97 }), number, (come, go, prime, at) => {
@@ -90,7 +90,7 @@ it('stays in order through thousands of keys that come in any order and go in an
   )
 })
 
-it('takes no key twice', () => {
+it('refuses a duplicate key', () => {
   const map = new OrderedMap<number>()
   map.add('a', 1)
   expect(() => map.add('a', 2)).toThrow(/^key must be new, got a/)

@@ -70,11 +70,11 @@ it.each<[Said, Said, string]>([
   expect(words(a, b)).toContain(`2 voters and a witness, ${expected}`)
 })
 
-it('lets no machine die that serves the place', () => {
+it('does not tolerate the failure of a machine that hosts the witness', () => {
   expect(words({}, {}, 'a' as NodeId)).toContain('only B may fail: A serves the witness itself')
 })
 
-it('counts a slow answer for an hour, and a standstill of its own not at all', () => {
+it('remembers a slow response for an hour, and ignores its own process pauses', () => {
   const slowest = new SlowestCall()
   for (let now = 0; now < 900; now += 100) slowest.tick(now)
   slowest.answered({ askedAt: 0, isCreation: true }, 900)

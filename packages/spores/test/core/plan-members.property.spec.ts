@@ -109,14 +109,14 @@ const byId = ({ replicas }: PlanInput): ReadonlyMap<string, Replica> =>
   new Map(replicas.map((one) => [one.raftId, one]))
 
 describe('planMembers', () => {
-  it('comes to an end', () => {
+  it('terminates', () => {
     fc.assert(
       fc.property(inputArbitrary, (input) => void settled(input)),
       { numRuns: 500 },
     )
   })
 
-  it('never asks for voters of whom no majority is heard', () => {
+  it('never proposes a voter set without an active majority', () => {
     const property = fc.property(inputArbitrary, (input) => {
       for (const step of settled(input)) {
         const plan = planMembers(step)
@@ -135,7 +135,7 @@ describe('planMembers', () => {
     fc.assert(property, { numRuns: 500 })
   })
 
-  it('never makes voters fewer because somebody is silent', () => {
+  it('never reduces the number of voters because one is unreachable', () => {
     const property = fc.property(inputArbitrary, (input) => {
       const unpinned = input.replicas.map(({ pin: _, ...rest }) => ({
         ...rest,
@@ -151,7 +151,7 @@ describe('planMembers', () => {
     fc.assert(property, { numRuns: 500 })
   })
 
-  it('ends with an odd number of voters, none of them sent away', () => {
+  it('ends with an odd number of voters, none of them pinned as removed or learner', () => {
     const property = fc.property(inputArbitrary, (input) => {
       const end = settled(input).at(-1) ?? input
       const replicas = byId(end)
@@ -186,12 +186,12 @@ describe('votersWanted', () => {
     [9, 7, 7],
     [0, 5, 1],
     [5, 3, 3],
-  ])('of %i fit nodes, at most %i: %i', (fit, votersMax, wanted) => {
+  ])('with %i eligible nodes and a limit of %i is %i', (fit, votersMax, wanted) => {
     expect(votersWanted(fit, votersMax)).toBe(wanted)
   })
 })
 
-it('keeps a third voter for its pair alone, and makes one only for two that are there', () => {
+it('keeps a witness only for its own pair, and adds one only for two active voters', () => {
   const [old, offered] = ['@third/nas/old', '@third/nas/new']
   const few = inputArbitrary.filter(({ membership: { voters } }) => voters.length <= 3)
   fc.assert(

@@ -18,8 +18,8 @@ function keysOf(due: readonly { readonly key: number }[]): readonly number[] {
   return due.map(({ key }) => key)
 }
 
-describe('who waits for changes', () => {
-  it('is due once, with what it asked for, when a key of its range changes', () => {
+describe('a poller', () => {
+  it('becomes due once, with its request, when a key in its range changes', () => {
     pollers.add(1, { range: A, from: 5n, until: 100 })
     pollers.add(2, { range: { prefix: 'b' }, from: 5n, until: 100 })
     pollers.changed(['x', 'a'], 5n)
@@ -30,7 +30,7 @@ describe('who waits for changes', () => {
     expect(pollers.count).toBe(0)
   })
 
-  it('is not due by changes before those that it asked for', () => {
+  it('does not become due for changes before its start revision', () => {
     pollers.add(1, { range: A, from: 5n, until: 100 })
     pollers.changed(['a'], 4n)
     expect(pollers.takeDue()).toEqual([])
@@ -38,14 +38,14 @@ describe('who waits for changes', () => {
     expect(keysOf(pollers.takeDue())).toEqual([1])
   })
 
-  it('is due when everything may have changed', () => {
+  it('becomes due when everything may have changed', () => {
     pollers.add(1, { range: A, from: 5n, until: 100 })
     pollers.add(2, { range: { prefix: 'b' }, from: 99n, until: 100 })
     pollers.changedAll()
     expect(keysOf(pollers.takeDue())).toEqual([1, 2])
   })
 
-  it('is late at its time, not a moment before', () => {
+  it('times out at its deadline, and no earlier', () => {
     pollers.add(1, { range: A, from: 1n, until: 100 })
     pollers.add(2, { range: A, from: 1n, until: 101 })
     expect(pollers.takeLate(99)).toEqual([])
@@ -53,14 +53,14 @@ describe('who waits for changes', () => {
     expect(keysOf(pollers.takeLate(500))).toEqual([2])
   })
 
-  it('is answered once, when it is due and late at the same time', () => {
+  it('is answered once if it becomes due and times out at the same time', () => {
     pollers.add(1, { range: A, from: 1n, until: 100 })
     pollers.changed(['a'], 1n)
     expect(keysOf(pollers.takeLate(100))).toEqual([1])
     expect(pollers.takeDue()).toEqual([])
   })
 
-  it('is forgotten when it is removed, also when it was due', () => {
+  it('is dropped when it is removed, even if it was due', () => {
     pollers.add(1, { range: A, from: 1n, until: 100 })
     pollers.add(2, { range: A, from: 1n, until: 100 })
     pollers.changed(['a'], 1n)
@@ -72,7 +72,7 @@ describe('who waits for changes', () => {
     expect(pollers.takeLate(100)).toEqual([])
   })
 
-  it('is one of so many, and one more is not taken', () => {
+  it('is refused beyond the poller limit', () => {
     for (let key = 0; key < POLLERS_MAX; key++) {
       expect(pollers.add(key, { range: A, from: 1n, until: 100 })).toBe(true)
     }
@@ -82,7 +82,7 @@ describe('who waits for changes', () => {
     expect(pollers.add(POLLERS_MAX, { range: A, from: 1n, until: 100 })).toBe(true)
   })
 
-  it('is due as if each was asked alone, whatever the ranges and whoever goes', () => {
+  it('becomes due as if checked individually, for any ranges and removals', () => {
     const poller = fc.record({ range: anyRange, from: fc.bigInt(1n, 4n), goes: fc.boolean() })
     fc.assert(
       fc.property(
@@ -104,7 +104,7 @@ describe('who waits for changes', () => {
   })
 })
 
-describe('those of one range', () => {
+describe('pollers of the same range', () => {
   const asks: (readonly [KeyRange, string])[] = []
 
   beforeEach(() => {
@@ -115,14 +115,14 @@ describe('those of one range', () => {
     })
   })
 
-  it('cost one look at a change together', () => {
+  it('share one range check per change', () => {
     for (let key = 0; key < 100; key++) pollers.add(key, { range: A, from: 1n, until: 100 })
     pollers.changed(['a'], 1n)
     expect(asks).toHaveLength(1)
     expect(pollers.takeDue()).toHaveLength(100)
   })
 
-  it('are looked at no more when all of them are gone', () => {
+  it('are no longer checked once all of them are removed', () => {
     pollers.add(1, { range: A, from: 1n, until: 100 })
     pollers.add(2, { range: A, from: 1n, until: 100 })
     pollers.remove(1)
@@ -133,7 +133,7 @@ describe('those of one range', () => {
     expect(asks).toHaveLength(1)
   })
 
-  it('are not mistaken for those of another that looks alike', () => {
+  it('are not confused with pollers of a similar range', () => {
     const alike: KeyRange[] = [
       { key: 'ab' },
       { prefix: 'ab' },

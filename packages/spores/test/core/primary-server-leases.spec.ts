@@ -24,8 +24,8 @@ function acquire(id = 1, number = 1): LeaseClientFrame {
   return { id, request: { op: 'acquire', name: 'n', holder: CLIENT, ...rest } }
 }
 
-describe('charge', () => {
-  it('begins when an entry of the own term is applied, not with the election', () => {
+describe('serving as leader', () => {
+  it('begins when an entry of its own term is applied, not at the election', () => {
     const scene = new ServerScene()
     scene.lead(2)
     scene.begin(1)
@@ -36,7 +36,7 @@ describe('charge', () => {
     expect(scene.charges).toEqual([true])
   })
 
-  it('is not taken by who only follows', () => {
+  it('never begins on a follower', () => {
     const scene = new ServerScene()
     scene.follow(1, OTHER)
     scene.begin(1)
@@ -44,7 +44,7 @@ describe('charge', () => {
     expect(scene.charges).toEqual([])
   })
 
-  it('ends with leadership, and with the term in which it was won', () => {
+  it('ends when leadership is lost or the term changes', () => {
     const scene = ServerScene.inCharge()
     scene.follow(1)
     expect([scene.server.isInCharge, scene.charges]).toEqual([false, [true, false]])
@@ -58,7 +58,7 @@ describe('charge', () => {
 })
 
 describe('a time-to-live lease', () => {
-  it('is ended when its time is over', () => {
+  it('is revoked when it expires', () => {
     const scene = ServerScene.inCharge()
     scene.now = 500
     const leaseId = grant(scene)
@@ -73,7 +73,7 @@ describe('a time-to-live lease', () => {
     expect(scene.proposals).toEqual([])
   })
 
-  it('is ended once more, if the log did not take it', () => {
+  it('is revoked again if the log dropped the proposal', () => {
     const scene = ServerScene.inCharge()
     const leaseId = grant(scene)
     scene.tick(1_000)
@@ -84,7 +84,7 @@ describe('a time-to-live lease', () => {
     expect(operations(scene)).toEqual([{ type: 'revoke', leaseId }])
   })
 
-  it('is not ended when it was revoked before', () => {
+  it('does not expire if it was already revoked', () => {
     const scene = ServerScene.inCharge()
     const leaseId = grant(scene)
     scene.applied({ type: 'server', operation: { type: 'revoke', leaseId } })
@@ -92,7 +92,7 @@ describe('a time-to-live lease', () => {
     expect(scene.proposals).toEqual([])
   })
 
-  it('counts as renewed when another takes charge, and nobody ends it before', () => {
+  it('counts as renewed when a new leader starts serving, and does not expire before', () => {
     const scene = ServerScene.inCharge()
     const leaseId = grant(scene)
     scene.follow(2, OTHER)
@@ -108,7 +108,7 @@ describe('a time-to-live lease', () => {
     expect(operations(scene)).toEqual([{ type: 'revoke', leaseId }])
   })
 
-  it('is kept alive from the moment that was asked, when a quorum was heard afterwards', () => {
+  it('is renewed from the time of the request, once a later quorum round confirms it', () => {
     const scene = ServerScene.inCharge()
     const leaseId = grant(scene)
     scene.now = 600
@@ -123,7 +123,7 @@ describe('a time-to-live lease', () => {
     expect(scene.proposals).toHaveLength(1)
   })
 
-  it('is not kept alive without a quorum, nor by a promise of an earlier term', () => {
+  it('is not kept alive without a quorum, or by a round from an earlier term', () => {
     const scene = ServerScene.inCharge()
     const leaseId = grant(scene)
     const [alone, early] = [1, 2].map(() => scene.ask({ type: 'keep-alive', leaseId }))
@@ -151,7 +151,7 @@ describe('a time-to-live lease', () => {
     expect(scene.answer(key)).toMatchObject({ type: 'failed', why: { code: 'denied' } })
   })
 
-  it('that there is not, or that is ending, is not found', () => {
+  it('is not found if it does not exist or is expiring', () => {
     const scene = ServerScene.inCharge()
     const leaseId = grant(scene)
     scene.tick(1_000)
@@ -167,7 +167,7 @@ describe('a time-to-live lease', () => {
 })
 
 describe('a fencing lease', () => {
-  it('is granted by who is in charge, when that is applied', () => {
+  it('is granted by the serving leader once the entry is applied', () => {
     const scene = ServerScene.inCharge()
     scene.frame(CLIENT, acquire())
     expect(scene.replies).toEqual([])
@@ -176,14 +176,14 @@ describe('a fencing lease', () => {
     expect(scene.replies).toEqual([{ to: CLIENT, reply: { kind: 'granted', epoch: 1n } }])
   })
 
-  it('is not granted by others', () => {
+  it('is not granted by a leader that is not serving yet', () => {
     const scene = new ServerScene()
     scene.lead(1)
     scene.frame(CLIENT, acquire())
     expect(scene.proposals).toEqual([])
   })
 
-  it('is not told by who lost charge before that; the next one recognises who asks again', () => {
+  it('is not acknowledged by a deposed leader; the next one recognises the retry', () => {
     const scene = ServerScene.inCharge()
     scene.frame(CLIENT, acquire())
     scene.lead(2)
@@ -196,7 +196,7 @@ describe('a fencing lease', () => {
     expect(scene.replies).toEqual([{ to: CLIENT, reply: { kind: 'granted', epoch: 1n } }])
   })
 
-  it('is not told when a round is heard by a later leader, even if that is this member', () => {
+  it('is not acknowledged if the round completes in a later term, even on this member', () => {
     const scene = ServerScene.inCharge()
     scene.frame(CLIENT, acquire())
     scene.apply()
@@ -207,7 +207,7 @@ describe('a fencing lease', () => {
     expect(scene.replies).toHaveLength(1)
   })
 
-  it('is not told without a quorum', () => {
+  it('is not acknowledged without a quorum', () => {
     const scene = ServerScene.inCharge()
     scene.frame(CLIENT, acquire())
     scene.apply()
@@ -216,7 +216,7 @@ describe('a fencing lease', () => {
     expect(scene.replies).toHaveLength(1)
   })
 
-  it('goes on under the next leader, counted anew', () => {
+  it('survives a leader change, with its time to live restarted', () => {
     const scene = ServerScene.inCharge()
     scene.frame(CLIENT, acquire())
     scene.apply()
@@ -227,7 +227,7 @@ describe('a fencing lease', () => {
     expect(scene.server.nextDeadline(1_650)).toBe(700 + TTL_MS)
   })
 
-  it('is wanted no more by a node that is gone', () => {
+  it('is no longer awaited by a disconnected node', () => {
     const scene = ServerScene.inCharge()
     scene.frame(CLIENT, acquire())
     scene.apply()
@@ -247,7 +247,7 @@ describe('after a restore', () => {
     return ServerScene.inCharge(kit)
   }
 
-  it('no fencing lease is granted for the longest time to live, then above the floor', () => {
+  it('no fencing lease is granted for the maximum TTL, then with epochs above the floor', () => {
     const scene = restored()
     expect([scene.server.isInCharge, scene.charges]).toEqual([true, []])
     scene.frame(CLIENT, acquire())
@@ -265,7 +265,7 @@ describe('after a restore', () => {
     expect(scene.replies).toEqual([{ to: CLIENT, reply: { kind: 'granted', epoch } }])
   })
 
-  it('that is said again, if the log did not take it', () => {
+  it('the entry that enables leases is proposed again if the log dropped it', () => {
     const scene = restored()
     scene.tick(LEASE_TTL_MS_MAX)
     scene.lose('dropped')
@@ -275,7 +275,7 @@ describe('after a restore', () => {
     expect(scene.charges).toEqual([true])
   })
 
-  it('a leader that is lost while it waits opens nothing, and the next one waits anew', () => {
+  it('a leader deposed before enabling leases enables none, and the next one waits again', () => {
     const scene = restored()
     scene.tick(LEASE_TTL_MS_MAX)
     scene.lead(2)
@@ -287,7 +287,7 @@ describe('after a restore', () => {
     expect(scene.proposals).toHaveLength(1)
   })
 
-  it('an opening of an earlier term that is applied late counts, when charge is taken', () => {
+  it('a late enabling entry from an earlier term counts once the leader starts serving', () => {
     const scene = restored()
     scene.tick(LEASE_TTL_MS_MAX)
     scene.lead(2)
@@ -297,7 +297,7 @@ describe('after a restore', () => {
     expect(scene.charges).toEqual([true])
   })
 
-  it('once opened, later leaders wait no more, until the next restore', () => {
+  it('once leases are enabled, later leaders do not wait until the next restore', () => {
     const scene = restored()
     scene.tick(LEASE_TTL_MS_MAX)
     scene.apply()
@@ -312,7 +312,7 @@ describe('after a restore', () => {
 })
 
 describe('the next deadline', () => {
-  it('is a tick away, or when a lease that is waited for runs out', () => {
+  it('is the next tick, or the expiry of an awaited lease', () => {
     const scene = ServerScene.inCharge()
     expect(scene.server.nextDeadline(0)).toBe(SERVER_TICK_MS)
     scene.frame(CLIENT, acquire())

@@ -36,7 +36,7 @@ describe('a poll', () => {
     expect(scene.rounds).toEqual([])
   })
 
-  it('waits for a change of its range, and hears of all of one turn at its end', () => {
+  it('waits for a change in its range, and gets all changes of a turn at its end', () => {
     const scene = after(1)
     const key = scene.ask(poll(2n))
     change(scene, 'b')
@@ -49,7 +49,7 @@ describe('a poll', () => {
     expect(seen(scene.answer(key))).toEqual([['3: a1', '4: -a'], 5n])
   })
 
-  it('is answered without changes when it has waited, and told where to go on', () => {
+  it('times out with no changes and the revision to resume from', () => {
     const scene = after(1)
     const key = scene.ask(poll(2n, 1_000))
     change(scene, 'b')
@@ -60,7 +60,7 @@ describe('a poll', () => {
     expect(seen(scene.answer(key))).toEqual([[], 3n])
   })
 
-  it('waits for what is to come, however far ahead, and is not woken sooner', () => {
+  it('waits for a future revision, however far ahead, and is not woken sooner', () => {
     const scene = after(1)
     const key = scene.ask(poll(4n, 1_000))
     change(scene, 'a')
@@ -75,7 +75,7 @@ describe('a poll', () => {
     expect(seen(scene.answer(late))).toEqual([[], 99n])
   })
 
-  it('does not wait if it may not: with others, or without time', () => {
+  it('does not wait if it is batched with other requests or has no wait time', () => {
     const scene = after(1)
     expect(seen(scene.answer(scene.ask(poll(2n, 0))))).toEqual([[], 2n])
     const both = scene.ask(poll(2n), poll(1n))
@@ -85,7 +85,7 @@ describe('a poll', () => {
     ])
   })
 
-  it('waits no longer than any may', () => {
+  it('waits no longer than the maximum', () => {
     const scene = after(1)
     const key = scene.ask(poll(2n, 10 * POLL_WAIT_MS_MAX))
     scene.tick(POLL_WAIT_MS_MAX - 1)
@@ -94,7 +94,7 @@ describe('a poll', () => {
     expect(seen(scene.answer(key))).toEqual([[], 2n])
   })
 
-  it('of what is forgotten fails, also if that happens while it waits', () => {
+  it('of a compacted revision fails, even if compaction happens while it waits', () => {
     const scene = after(3)
     const waiting = scene.ask(poll(4n, 1_000, { key: 'x' }))
     scene.applied({ type: 'compact', revision: 3n })
@@ -105,7 +105,7 @@ describe('a poll', () => {
     expect(seen(scene.answer(waiting))).toEqual([[], 4n])
   })
 
-  it('that nobody waits for is forgotten', () => {
+  it('is dropped when it is cancelled', () => {
     const scene = after(1)
     const key = scene.ask(poll(2n))
     scene.server.cancel(key)
@@ -115,7 +115,7 @@ describe('a poll', () => {
     expect(scene.answers.has(key)).toBe(false)
   })
 
-  it('is one of so many that wait, and one more is told to come again', () => {
+  it('beyond the limit of waiting polls is told to retry', () => {
     const scene = after(1)
     for (let at = 0; at < POLLERS_MAX; at++) scene.ask(poll(2n))
     const busy = scene.ask(poll(2n))
@@ -131,8 +131,8 @@ describe('a poll', () => {
   })
 })
 
-describe('when the state is another at once', () => {
-  it('by a snapshot, all that wait are answered from it', () => {
+describe('when the whole state is replaced', () => {
+  it('by a snapshot, all waiting polls are answered from it', () => {
     const scene = after(1)
     const key = scene.ask(poll(2n))
     const ahead = after(5)
@@ -146,7 +146,7 @@ describe('when the state is another at once', () => {
     expect(seen(scene.answer(next))).toEqual([['6: a'], 7n])
   })
 
-  it('by a restore, which goes on above, all that wait learn that they have to read anew', () => {
+  it('by a restore, which skips revisions, all waiting polls are told to re-read', () => {
     const scene = after(1)
     const key = scene.ask(poll(2n))
     scene.applied({ type: 'restored', generation: 1 })

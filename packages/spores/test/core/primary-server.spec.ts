@@ -37,14 +37,14 @@ function keysIn(answer: PrimaryAnswer | undefined): readonly string[] | undefine
   return answer?.type === 'range' ? answer.items.map(({ key }) => key) : undefined
 }
 
-describe('a member that does not lead', () => {
+describe('a member that is not the leader', () => {
   it.each<PrimaryRequest>([
     OPEN,
     execute(1, 1, put('a')),
     ATTACH,
     DEMOTE,
     { type: 'keep-alive', leaseId: 1n },
-  ])('names the one that does, and proposes nothing: $type', (request) => {
+  ])('redirects to the leader, and proposes nothing: $type', (request) => {
     const scene = new ServerScene()
     expect(scene.answer(scene.ask(request))).toEqual(NOT_LEADER)
     scene.follow(1, OTHER)
@@ -57,7 +57,7 @@ describe('a member that does not lead', () => {
     expect([scene.proposals, scene.rounds]).toEqual([[], []])
   })
 
-  it('never names itself', () => {
+  it('never redirects to itself', () => {
     const scene = new ServerScene()
     scene.lead(1)
     const key = scene.ask({ type: 'keep-alive', leaseId: 1n })
@@ -82,7 +82,7 @@ describe('an operation', () => {
     })
   })
 
-  it('is proposed with the bytes that it came as, and the name of who asked', () => {
+  it("is proposed with its original bytes and the requester's id", () => {
     const scene = ServerScene.inCharge()
     const session = opened(scene)
     for (const request of [OPEN, execute(session, 1, put('a', bytes(3)))]) {
@@ -93,7 +93,7 @@ describe('an operation', () => {
     }
   })
 
-  it('that was dropped is not executed: busy; else nobody knows', () => {
+  it('fails as busy if it was dropped, and as unknown if its outcome is unknown', () => {
     const scene = ServerScene.inCharge()
     const [first, second] = [scene.ask(OPEN), scene.ask(OPEN)]
     scene.lose('dropped')
@@ -115,7 +115,7 @@ describe('an operation', () => {
     expect(scene.proposals).toEqual([])
   })
 
-  it('is refused when its entry turns out to be none', () => {
+  it('is refused when its entry turns out to be malformed', () => {
     const scene = ServerScene.inCharge()
     const key = scene.ask(OPEN)
     scene.next().settle({ kind: 'applied', result: { type: 'malformed' } })
@@ -123,8 +123,8 @@ describe('an operation', () => {
   })
 })
 
-describe('requests of one message', () => {
-  it('are answered together, in their order, when the last is', () => {
+describe('requests in one message', () => {
+  it('are answered together, in order, when the last one completes', () => {
     const scene = ServerScene.inCharge()
     const session = opened(scene)
     const key = scene.ask(linearizable, execute(session, 1, put('a')), local)
@@ -141,7 +141,7 @@ describe('requests of one message', () => {
     expect(scene.answers.get(scene.ask())).toEqual([])
   })
 
-  it('are not answered when nobody waits any more, but what is proposed goes on', () => {
+  it('are not answered once cancelled, but their proposals are still applied', () => {
     const scene = ServerScene.inCharge()
     const session = opened(scene)
     const key = scene.ask(execute(session, 1, put('a')), linearizable)
@@ -154,7 +154,7 @@ describe('requests of one message', () => {
 })
 
 describe('a read', () => {
-  it('waits for a round of a quorum, and sees all that is applied then', () => {
+  it('waits for a quorum round, and sees everything applied by then', () => {
     const scene = ServerScene.inCharge()
     const key = scene.ask(linearizable)
     expect(scene.answer(key)).toBeUndefined()
@@ -164,7 +164,7 @@ describe('a read', () => {
     expect(keysIn(scene.answer(key))).toEqual(['a'])
   })
 
-  it('is not answered from a state that may be old', () => {
+  it('is not answered from a possibly stale state', () => {
     const scene = new ServerScene()
     scene.follow(1, OTHER)
     const key = scene.ask(linearizable)
@@ -172,14 +172,14 @@ describe('a read', () => {
     expect(scene.answer(key)).toMatchObject({ why: { code: 'not-leader', leader: OTHER } })
   })
 
-  it('of whatever this member has applied is answered by any, at once', () => {
+  it('that is not linearizable is answered at once by any member', () => {
     const scene = new ServerScene()
     scene.kit.do(transact(put('a')))
     expect(keysIn(scene.answer(scene.ask(local)))).toEqual(['a'])
     expect(scene.rounds).toEqual([])
   })
 
-  it('of a revision is of that one, if it is known', () => {
+  it("at a revision returns that revision's items, if it is available", () => {
     const scene = new ServerScene()
     for (const key of ['a', 'b', 'c']) scene.kit.do(transact(put(key)))
     scene.kit.apply({ type: 'compact', revision: 2n })
@@ -192,7 +192,7 @@ describe('a read', () => {
     expect(at(4n)).toEqual({ type: 'failed', why: { code: 'future-revision', revision: 3n } })
   })
 
-  it('has as many items as were asked for, and as may be', () => {
+  it('returns the requested number of items, up to the maximum', () => {
     const scene = new ServerScene()
     const count = RANGE_ITEMS_MAX + 1
     const keys = Array.from({ length: count }, (_, at) => `key-${String(at).padStart(5, '0')}`)
@@ -208,25 +208,25 @@ describe('a read', () => {
 })
 
 describe('members', () => {
-  it('are told by any member', () => {
+  it('are listed by any member', () => {
     const scene = new ServerScene()
     const answer = scene.answer(scene.ask({ type: 'members' }))
     expect(answer).toMatchObject({ type: 'members', view: { group: GROUP, votersWanted: 0 } })
   })
 
-  it('may offer themselves to the leader, who says which group it is', () => {
+  it('can apply to the leader to join, and are told the group', () => {
     const scene = ServerScene.inCharge()
     expect(scene.answer(scene.ask(ATTACH))).toEqual({ type: 'attached', group: GROUP })
   })
 
-  it('do not become those whose certificates do not let them, whatever they say', () => {
+  it('cannot join unless their certificate allows it, whatever they claim', () => {
     const scene = ServerScene.inCharge()
     scene.mayKeep = false
     const why = { code: 'denied', reason: 'nodes of this type cannot be replicas' }
     expect(scene.answer(scene.ask(ATTACH))).toEqual({ type: 'failed', why })
   })
 
-  it('change when what was wanted is written down', () => {
+  it('change once the requested change is applied', () => {
     const scene = ServerScene.inCharge()
     const key = scene.ask(DEMOTE)
     expect(scene.answer(key)).toBeUndefined()
@@ -235,7 +235,7 @@ describe('members', () => {
     expect(scene.kit.keys).toEqual([`members/${OTHER}`])
   })
 
-  it('do not change against the policy, against sense, or without the log', () => {
+  it('do not change if the request is denied, invalid or lost by the log', () => {
     const scene = ServerScene.inCharge()
     const [dropped, unknown] = [scene.ask(DEMOTE), scene.ask(DEMOTE)]
     scene.lose('dropped')

@@ -5,7 +5,7 @@ import { SporesWireError } from '../../src/errors.ts'
 import { ALL, bytes, Kit, put, remove, transact, NODE } from './state-kit.ts'
 
 describe('a snapshot', () => {
-  it('is of the moment when it was begun, in parts of about 64 KiB', () => {
+  it('captures the state at the time it began, in parts of about 64 KiB', () => {
     const kit = new Kit()
     for (let at = 0; at < 3_000; at++) kit.do(transact(put(`key ${at}`, bytes(100, at))))
     const digest = kit.state.digest()
@@ -27,7 +27,7 @@ describe('a snapshot', () => {
     expect(other.digest()).not.toBe(kit.state.digest())
   })
 
-  it('of nothing is the state before the first entry', () => {
+  it('with no bytes restores the state before the first entry', () => {
     const kit = new Kit()
     kit.apply({ type: 'restored', generation: 3 })
     kit.grant()

@@ -116,7 +116,7 @@ const limits = fc.record({
   bytesMax: fc.constantFrom(300, 1_000, 1_000_000),
 })
 
-it('does what the contract says, now and in the past, also after a restore', () => {
+it('satisfies the contract at current and past revisions, also after a restore', () => {
   fc.assert(
     fc.property(
       fc.array(modelStep, { maxLength: 25 }),
@@ -229,7 +229,7 @@ function bytesOf(state: PrimaryState): Uint8Array {
   return Buffer.concat([...state.capture()])
 }
 
-it('comes to the same state wherever it is captured and restored', () => {
+it('reaches the same state wherever it is captured and restored', () => {
   fc.assert(
     fc.property(
       fc.array(fc.tuple(step, fc.constantFrom('none', 'restore', 'later')), { maxLength: 40 }),

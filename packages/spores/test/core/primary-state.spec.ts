@@ -19,7 +19,7 @@ const itemBytes = (key: string, value: number): number => key.length + value + I
 describe('the quota', () => {
   const quotaBytes = 2 * itemBytes('a', 100)
 
-  it('counts keys, values and what items cost beside them', () => {
+  it('counts keys, values and per-item overhead', () => {
     const kit = new Kit({ quotaBytes })
     kit.ask(transact(put('a', bytes(100)), put('€', bytes(5))))
     expect(kit.state.stateBytes).toBe(itemBytes('a', 100) + itemBytes('123', 5))
@@ -27,7 +27,7 @@ describe('the quota', () => {
     expect(kit.state.stateBytes).toBe(itemBytes('a', 7))
   })
 
-  it('refuses as a whole what would exceed it by a byte', () => {
+  it('refuses a whole transaction that would exceed it by one byte', () => {
     const kit = new Kit({ quotaBytes })
     expect(kit.ask(transact(put('a', bytes(100)), put('b', bytes(101))))).toEqual(full)
     expect(kit.keys).toEqual([])
@@ -39,7 +39,7 @@ describe('the quota', () => {
     expect(kit.state.revision).toBe(1n)
   })
 
-  it('lets go on what frees room, or takes none, even above it', () => {
+  it('allows writes that do not grow the state, even when it is exceeded', () => {
     const kit = new Kit()
     kit.ask(transact(put('a', bytes(100)), put('b', bytes(100))))
     const small = new Kit({ quotaBytes: 10 })
@@ -54,7 +54,7 @@ describe('the quota', () => {
     expect(small.state.stateBytes).toBe(0)
   })
 
-  it('does not bind the leader itself', () => {
+  it("does not apply to the leader's own writes", () => {
     const kit = new Kit({ quotaBytes: 10 })
     expect(kit.ask(transact(put('a')))).toEqual(full)
     expect(kit.do(transact(put('a')))).toMatchObject({ revision: 1n })
@@ -77,7 +77,7 @@ describe('one revision', () => {
     return kit
   }
 
-  it('deletes as much as one answer can tell of, and no key more', () => {
+  it('deletes at most as many keys as one response can report', () => {
     const kit = filled(countMax + 1)
     const { revision } = kit.state
     expect(kit.do(transact(remove(ALL)))).toEqual(tooLarge)
@@ -92,7 +92,7 @@ describe('one revision', () => {
     expect(next).toBe(revision + 2n)
   })
 
-  it('bounds what hangs on one lease, for its end is one revision', () => {
+  it('limits the keys attached to a lease, because revoking it is one revision', () => {
     const kit = new Kit({ history: { revisionsMax: 3, bytesMax: 1_000 } })
     const leaseId = kit.grant()
     // This key is one byte longer than the remaining room.
@@ -117,7 +117,7 @@ describe('one revision', () => {
 describe('two mutations of one key', () => {
   const created = (kit: Kit): unknown => kit.state.get('a')?.createRevision
 
-  it('make a new one of it when the first deletes it', () => {
+  it('recreate the key when the first one deletes it', () => {
     const kit = new Kit()
     kit.do(transact(put('a')))
     kit.do(transact(put('a'), put('a', bytes(1))))
@@ -129,7 +129,7 @@ describe('two mutations of one key', () => {
     expect(kit.revised.at(-1)?.changes).toHaveLength(1)
   })
 
-  it('change nothing when the key was not there and is not there', () => {
+  it('change nothing when the key exists neither before nor after', () => {
     const kit = new Kit()
     expect(kit.do(transact(put('a'), remove(ALL)))).toMatchObject({ revision: 0n })
     expect(kit.revised).toEqual([])
@@ -137,7 +137,7 @@ describe('two mutations of one key', () => {
 })
 
 describe('leases', () => {
-  it('end with their keys in one revision, in order, and without keys in none', () => {
+  it('delete their keys in order in one revision, and use no revision without keys', () => {
     const kit = new Kit()
     const [one, other] = [kit.grant(), kit.grant()]
     kit.do(transact(put('b', bytes(1), one), put('a', bytes(1), one), put('c', bytes(1), other)))
@@ -156,7 +156,7 @@ describe('leases', () => {
     expect(kit.state.revision).toBe(4n)
   })
 
-  it('lose a key that is put anew without them, or with another', () => {
+  it('release a key that is put again with no lease or another lease', () => {
     const kit = new Kit()
     const [one, other] = [kit.grant(), kit.grant()]
     kit.do(transact(put('a', bytes(1), one), put('b', bytes(1), one), put('c', bytes(1), one)))
@@ -167,7 +167,7 @@ describe('leases', () => {
     expect(kit.keys).toEqual(['a'])
   })
 
-  it('are no more than may be, and known with their times to live', () => {
+  it('are limited in number, and listed with their times to live', () => {
     const kit = new Kit({ leasesMax: 2 })
     const [one, other] = [kit.grant(), kit.grant()]
     const refused = { type: 'refused', why: { code: 'leases-full' } }
@@ -183,7 +183,7 @@ describe('leases', () => {
   })
 })
 
-describe('a lease of one node', () => {
+describe('a lease owned by one node', () => {
   const OTHER = 'other' as NodeId
   const scene = (): { readonly kit: Kit; readonly leaseId: bigint } => {
     const kit = new Kit()
@@ -192,14 +192,14 @@ describe('a lease of one node', () => {
     return { kit, leaseId: granted.leaseId }
   }
 
-  it('may be used and ended by all while nothing hangs on it that is its own alone', () => {
+  it('can be used and revoked by any node while no node-owned key is attached', () => {
     const { kit } = scene()
     const { leaseId } = kit.ask({ type: 'grant', ttlMs: 1_000 }) as { readonly leaseId: bigint }
     kit.ask(transact(put('kv/a', bytes(1), leaseId)), OTHER)
     expect(kit.ask({ type: 'revoke', leaseId }, OTHER)).toEqual({ type: 'revoked' })
   })
 
-  it('is not ended by another, and nothing of another hangs on it', () => {
+  it('cannot be revoked by another node, or have its keys attached', () => {
     const { kit, leaseId } = scene()
     const refused = { type: 'refused', why: { code: 'lease-of-another', leaseId } }
     expect(kit.ask({ type: 'revoke', leaseId }, OTHER)).toEqual(refused)
@@ -210,7 +210,7 @@ describe('a lease of one node', () => {
     expect(kit.keys).toEqual([])
   })
 
-  it('is still its own after the state was captured, and the leader may end it', () => {
+  it('keeps its owner across a snapshot, and the leader can revoke it', () => {
     const { kit, leaseId } = scene()
     kit.state.restore(Buffer.concat([...kit.state.capture()]))
     expect(kit.ask({ type: 'revoke', leaseId }, OTHER)).toMatchObject({ type: 'refused' })
@@ -219,7 +219,7 @@ describe('a lease of one node', () => {
 })
 
 describe('a restore', () => {
-  it('begins above every number that was given before, and knows no client', () => {
+  it('issues ids and epochs above all earlier ones, and drops all sessions', () => {
     const kit = new Kit()
     const session = kit.apply({ type: 'open-session', node: NODE })
     expect(session).toEqual({ type: 'session', session: 1 })
@@ -242,7 +242,7 @@ describe('a restore', () => {
     expect(kit.keys).toEqual([])
   })
 
-  it('goes on at revisions that no other restore of the same state has made', () => {
+  it('continues at revisions that no other restore of the same state uses', () => {
     const revisions = [7, 8].map((generation) => {
       const kit = new Kit()
       kit.do(transact(put('a')))
@@ -258,7 +258,7 @@ describe('a restore', () => {
     ])
   })
 
-  it('never goes back to an earlier generation, and reaches the highest', () => {
+  it('never returns to an earlier generation, and supports the maximum one', () => {
     const kit = new Kit()
     kit.apply({ type: 'restored', generation: GENERATION_MAX })
     const first = kit.grant()
@@ -272,7 +272,7 @@ describe('a restore', () => {
 })
 
 describe('an entry', () => {
-  it('that is no command does nothing', () => {
+  it('that is not a valid command does nothing', () => {
     const kit = new Kit()
     kit.do(transact(put('a')))
     const before = kit.state.digest()
@@ -284,7 +284,7 @@ describe('an entry', () => {
     expect(kit.revised).toHaveLength(1)
   })
 
-  it('may not be changed by who has made it: small values are copies', () => {
+  it('has its small values copied, so later changes to its buffer have no effect', () => {
     const kit = new Kit()
     const data = encodeCommand({ type: 'server', operation: transact(put('a', bytes(3, 7))) })
     kit.state.apply({ index: 1, data })
@@ -292,7 +292,7 @@ describe('an entry', () => {
     expect(kit.state.get('a')?.value).toEqual(bytes(3, 7))
   })
 
-  it('keeps no more than twice its value in memory', () => {
+  it('retains at most twice the size of its value in memory', () => {
     const kit = new Kit()
     kit.do(transact(put('a', bytes(300)), put('b', bytes(100_000)), put('c', bytes(10))))
     const kept = ['a', 'b', 'c'].map((key) => kit.state.get(key)?.value)

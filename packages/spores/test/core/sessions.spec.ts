@@ -31,7 +31,7 @@ class Kit {
 const nth = (count: number): OperationResult => ({ type: 'granted', leaseId: BigInt(count) })
 
 describe('an operation', () => {
-  it('is executed once, in whatever order and however often it comes', () => {
+  it('is executed once, in whatever order and however often it arrives', () => {
     const kit = new Kit()
     kit.open(1)
     expect([2, 1, 3].map((sequence) => kit.execute(1, sequence))).toEqual([nth(1), nth(2), nth(3)])
@@ -39,7 +39,7 @@ describe('an operation', () => {
     expect(kit.executed).toBe(3)
   })
 
-  it('is not executed when its answer has come, or when nobody knows', () => {
+  it('is not executed once its result is acknowledged, or if its session is unknown', () => {
     const kit = new Kit()
     kit.open(1)
     kit.execute(1, 1)
@@ -53,7 +53,7 @@ describe('an operation', () => {
     expect(kit.execute(1, 2, 1)).toEqual(LOST)
   })
 
-  it('of another node is not executed, and changes nothing of the session', () => {
+  it('from another node is not executed, and leaves the session unchanged', () => {
     const kit = new Kit()
     kit.open(1)
     kit.execute(1, 1)
@@ -63,7 +63,7 @@ describe('an operation', () => {
     expect(kit.execute(1, 2)).toEqual(nth(2))
   })
 
-  it('of one session does not touch those of another', () => {
+  it('in one session does not affect those in another', () => {
     const kit = new Kit()
     kit.open(1)
     kit.open(2)
@@ -73,8 +73,8 @@ describe('an operation', () => {
   })
 })
 
-describe('what is forgotten', () => {
-  it('is the lowest number of a session that has too many open', () => {
+describe('eviction', () => {
+  it('drops the lowest sequence number of a session with too many results', () => {
     const kit = new Kit()
     kit.open(1)
     for (let sequence = 1; sequence <= 5; sequence++) kit.execute(1, sequence)
@@ -88,7 +88,7 @@ describe('what is forgotten', () => {
     expect(late.execute(1, 1)).toEqual(LOST)
   })
 
-  it('is the session that was silent for longest, when there are too many', () => {
+  it('drops the least recently used session when there are too many sessions', () => {
     const kit = new Kit()
     for (const id of [1, 2, 3]) kit.open(id)
     kit.execute(1, 1)
@@ -102,7 +102,7 @@ describe('what is forgotten', () => {
     expect(kit.execute(1, 1)).toEqual(nth(1))
   })
 
-  it('is the same session when all of them have too many results', () => {
+  it('drops the least recently used session when there are too many results in total', () => {
     const kit = new Kit()
     for (const id of [1, 2]) kit.open(id)
     for (const sequence of [1, 2, 3]) kit.execute(1, sequence)
@@ -118,7 +118,7 @@ describe('what is forgotten', () => {
     expect(kit.sessions.size).toBe(2)
   })
 
-  it('is everything after a restore', () => {
+  it('drops everything after a restore', () => {
     const kit = new Kit()
     kit.open(1)
     kit.execute(1, 1)
@@ -128,7 +128,7 @@ describe('what is forgotten', () => {
   })
 })
 
-it('jumps of any size cost nothing', () => {
+it('handles sequence number jumps of any size', () => {
   const kit = new Kit()
   kit.open(1)
   expect(kit.execute(1, 2 ** 52, 2 ** 52)).toEqual(nth(1))
@@ -136,7 +136,7 @@ it('jumps of any size cost nothing', () => {
   expect(kit.execute(1, 1)).toEqual(LOST)
 })
 
-it('goes on from an image as if nothing had been', () => {
+it('resumes from a captured image with the same state', () => {
   const kit = new Kit()
   for (const id of [1, 2, 3]) kit.open(id)
   for (const sequence of [1, 2, 3]) kit.execute(2, sequence)

@@ -45,7 +45,7 @@ const put = (key: string, lease = 0n): SpaceChange =>
   only({ type: 'put', key, value: bytes(43), lease })
 const captured = ({ state }: Kit): Buffer => Buffer.concat([...state.capture()])
 
-it('until they are opened they take nothing, and a snapshot is of the first version', () => {
+it('key spaces refuse changes until enabled, and snapshots stay at format version 1', () => {
   const kit = new Kit()
   const change = encodeSpaceChange({ space: 'one', ticket: 1, change: put('a') })
   expect(kit.ask({ type: 'space', bytes: change })).toMatchObject({ type: 'refused' })
@@ -57,7 +57,7 @@ it('until they are opened they take nothing, and a snapshot is of the first vers
   expect([kit.keys, kit.state.revision]).toEqual([[], 0n])
 })
 
-it('a full space refuses what grows, and forgets its oldest history', () => {
+it('a full key space refuses growth, and compacts its oldest history', () => {
   const kit = new SpacesKit()
   for (const key of 'abcaaa') expect(kit.do(put(key))).toMatchObject({ succeeded: true })
   expect(kit.do(put('d'))).toBe('full')
@@ -69,13 +69,13 @@ it('a full space refuses what grows, and forgets its oldest history', () => {
   expect(kit.do(put('d'))).toMatchObject({ succeeded: true })
 })
 
-it('they are 16 at most', () => {
+it('there are at most 16 key spaces', () => {
   const kit = new SpacesKit()
   for (let at = 0; at < SPACES_MAX; at++) expect(kit.do(only(), `${at}`)).not.toBe('full')
   expect(kit.do(only(), 'more')).toBe('full')
 })
 
-it('the end of a lease does not take one that was granted anew under its id', () => {
+it("an old lease's expiry does not affect a new lease with the same id", () => {
   const kit = new SpacesKit()
   const grant = { type: 'grant', lease: -7n, ttlSeconds: 5 } as const
   for (const change of [grant, { type: 'revoke', lease: -7n } as const, grant]) kit.do(change)
@@ -85,7 +85,7 @@ it('the end of a lease does not take one that was granted anew under its id', ()
   expect([kit.space().revision, kit.space().get('a')]).toEqual([3, undefined])
 })
 
-it('after a restore the keys are there, and no revision comes again', () => {
+it('a restore keeps the keys, and never reuses a revision', () => {
   const kit = new SpacesKit()
   kit.do(put('a'))
   kit.kit.apply({ type: 'restored', generation: 3 })

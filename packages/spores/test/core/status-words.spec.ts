@@ -24,11 +24,11 @@ it.each([
   ['lvvvv', [1, 2], '5 voters, 2 unreachable, tolerates 0 more failures'],
   ['lvvn', [3], '3 voters, tolerates 1 failure'],
   ['vvv', [], 'no leader: 2 of 3 needed'],
-] as const)('%s with %j silent: %s', (roles, silent, words) => {
+] as const)('roles %s with %j unreachable: %s', (roles, silent, words) => {
   expect(describeQuorum(view(roles, silent), 'member')).toBe(words)
 })
 
-it('says where those stand that are no members', () => {
+it('describes the status of nodes that are not members', () => {
   expect(describeQuorum(view('lvv'), 'waiting')).toBe('waiting to be added as a replica')
   expect(describeQuorum(view('lvv'), 'removed')).toBe(
     'was removed: mycelium members add lets it rejoin',

@@ -11,8 +11,8 @@ function clocksOf(
   return { clocks: new TtlClocks(leases, now, (id) => !gone.has(id)), gone }
 }
 
-describe('the end of a lease', () => {
-  it('is its time to live after the member came into charge, whatever it was before', () => {
+describe('lease expiry', () => {
+  it('is one TTL after the member became the serving leader, whatever it was before', () => {
     const leases = [
       [1n, 1_000],
       [2n, 3_000],
@@ -23,7 +23,7 @@ describe('the end of a lease', () => {
     expect(clocks.due(8_000)).toEqual([2n])
   })
 
-  it('is its time to live after the grant, and after each keep-alive', () => {
+  it('is one TTL after the grant, and after each keep-alive', () => {
     const { clocks } = clocksOf([])
     clocks.granted(1n, 1_000, 100)
     expect(clocks.due(1_099)).toEqual([])
@@ -32,27 +32,27 @@ describe('the end of a lease', () => {
     expect(clocks.due(2_099)).toEqual([1n])
   })
 
-  it('never comes sooner by a keep-alive that was asked for earlier', () => {
+  it('is never moved earlier by an older keep-alive', () => {
     const { clocks } = clocksOf([[1n, 1_000]], 500)
     expect(clocks.keepAlive(1n, 1_000, 100)).toBe(true)
     expect(clocks.due(1_499)).toEqual([])
     expect(clocks.due(1_500)).toEqual([1n])
   })
 
-  it('comes for a lease that was only heard of by a keep-alive', () => {
+  it('also happens for a lease known only from a keep-alive', () => {
     const { clocks } = clocksOf([])
     expect(clocks.keepAlive(7n, 1_000, 0)).toBe(true)
     expect(clocks.due(1_000)).toEqual([7n])
   })
 
-  it('is told once, and after that the lease cannot be kept alive', () => {
+  it('is reported once, after which the lease cannot be kept alive', () => {
     const { clocks } = clocksOf([[1n, 1_000]])
     expect(clocks.due(1_000)).toEqual([1n])
     expect(clocks.due(9_000)).toEqual([])
     expect(clocks.keepAlive(1n, 1_000, 1_000)).toBe(false)
   })
 
-  it('is told again when it was not taken', () => {
+  it('is reported again if its proposal was dropped', () => {
     const { clocks } = clocksOf([[1n, 1_000]])
     clocks.due(1_000)
     clocks.retry(1n)
@@ -62,7 +62,7 @@ describe('the end of a lease', () => {
     expect(clocks.due(1_999)).toEqual([])
   })
 
-  it('is told no more when the lease has ended', () => {
+  it('is no longer reported once the lease has ended', () => {
     const { clocks } = clocksOf([[1n, 1_000]])
     clocks.due(1_000)
     clocks.ended(1n)
@@ -71,7 +71,7 @@ describe('the end of a lease', () => {
     expect(clocks.count).toBe(0)
   })
 
-  it('is not told of a lease that somebody has revoked before', () => {
+  it('is not reported for a lease that was already revoked', () => {
     const { clocks, gone } = clocksOf([
       [1n, 1_000],
       [2n, 1_000],
@@ -82,13 +82,13 @@ describe('the end of a lease', () => {
   })
 })
 
-it('a keep-alive of a lease that there is not is refused', () => {
+it('a keep-alive for an unknown lease is refused', () => {
   const { clocks } = clocksOf([[1n, 1_000]])
   expect(clocks.keepAlive(2n, undefined, 0)).toBe(false)
   expect(clocks.count).toBe(1)
 })
 
-it('ends so many in one turn, and the others in the next ones', () => {
+it('expires a limited number of leases per turn, and the rest in later turns', () => {
   const count = 2 * TTL_ENDS_AT_ONCE_MAX + 1
   const leases = Array.from({ length: count }, (_, index) => [BigInt(index), 1_000] as const)
   const { clocks } = clocksOf(leases)
@@ -102,7 +102,7 @@ it('ends so many in one turn, and the others in the next ones', () => {
   expect(new Set(turns.flat()).size).toBe(count)
 })
 
-it('keeps a bounded count of ends, however many leases are granted and revoked', () => {
+it('keeps a bounded number of deadlines, however many leases are granted and revoked', () => {
   const { clocks, gone } = clocksOf([[0n, 1_000]])
   for (let id = 1n; id <= 3 * TTL_CLOCKS_MAX; id++) {
     clocks.granted(id, 86_400_000, 0)

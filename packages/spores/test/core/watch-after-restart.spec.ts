@@ -7,7 +7,7 @@ import { ALL, Kit, put, transact } from './state-kit.ts'
 
 const HISTORY = { revisionsMax: 3, bytesMax: 1_000 }
 
-it('a member goes on with a state whose past is forgotten, and tells who waits for it', () => {
+it('a member restarts from a compacted state, and reports compaction to waiting polls', () => {
   const before = new Kit({ history: HISTORY })
   for (let count = 0; count < 10; count++) before.do(transact(put('a')))
   const state = new PrimaryState({ history: HISTORY })

@@ -18,7 +18,7 @@ async function temporaryFolder(): Promise<string> {
   return folder
 }
 
-it('goes on without the founder, and knows after a restart what the place had', async () => {
+it('continues without the founder, and detects lost witness records after a restart', async () => {
   const root = await temporaryFolder()
   const nodes = [signingNode(1), signingNode(2)] as const
   const ids = nodes.map(({ id }) => id)
@@ -56,7 +56,7 @@ it('goes on without the founder, and knows after a restart what the place had', 
   await expect.poll(() => again.status().pair?.limit?.why, PATIENCE).toBe('place-lost')
 })
 
-it('keeps the newest marks, and begins anew where their file is damaged', async () => {
+it('keeps the newest witness marks, and starts afresh if their file is damaged', async () => {
   const folder = await temporaryFolder()
   const levels: string[] = []
   const deps = { logger: { log: (level: string) => void levels.push(level) } }

@@ -13,7 +13,7 @@ const withContent = (content: Uint8Array) => ({
   bytes: signRecord(a.signer, { network, key: 'third-name/2' }, { at: 5, content }),
 })
 
-it('is read by the other of the pair, and has the same bytes each time', () => {
+it("a vote record is readable by the pair's other node, and encodes deterministically", () => {
   const held = { ...free, holder: pairing.self }
   const theirs = { ...pairing, self: pairing.other, other: pairing.self }
   expect(readVote(deps, theirs, signVote(deps, pairing, held))).toEqual(

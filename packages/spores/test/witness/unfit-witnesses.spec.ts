@@ -6,7 +6,7 @@ import { POLL_INTERVAL_MS } from '../../src/constants.ts'
 import { pathOf } from '../../src/witness/record-wire.ts'
 import { expectNoWrite, planted, type Scene, whole } from './pair-kit.ts'
 
-describe('a place loses two records of a holder', () => {
+describe('a witness loses two records of the vote holder', () => {
   async function lost(): Promise<Scene> {
     const scene = await whole({ loadMsMax: 1_000 })
     const { garden, nas, leader, follower, third } = scene
@@ -21,7 +21,7 @@ describe('a place loses two records of a holder', () => {
     return scene
   }
 
-  it('no gap stays when it fails while they are made again', async () => {
+  it('no gap remains if it fails while they are being recreated', async () => {
     const { garden, nas, leader, follower } = await lost()
     const { size } = nas.files
     nas.answerMs = 200
@@ -36,7 +36,7 @@ describe('a place loses two records of a holder', () => {
     await garden.writes(leader)
   })
 
-  it('the holder stops when it finds that the other has got in', async () => {
+  it('the holder stops writing when it finds that the other machine took the vote', async () => {
     const { garden, leader, follower } = await lost()
     garden.judge.expect = () => {} // the violation is expected
     follower.start()
@@ -46,13 +46,13 @@ describe('a place loses two records of a holder', () => {
   })
 })
 
-describe('one machine has a copy of the place', () => {
+describe('one machine sees a separate copy of the witness', () => {
   function copy(nas: SimWitness, { node }: Machine): void {
     for (const [path, data] of nas.files) nas.mountPointOf(node).set(path, data)
     nas.unmountedAt.add(node)
   }
 
-  it.each(['status', 'a restart'])('%s finds it out, and the place loses its vote', async (by) => {
+  it.each(['status', 'a restart'])('%s detects it, and the witness loses its vote', async (by) => {
     const { garden, nas, leader, follower, third } = await whole()
     for (const machine of garden.machines) machine.places = [nas]
     await garden.run(1_000)
@@ -70,7 +70,7 @@ describe('one machine has a copy of the place', () => {
     expect(garden.third).not.toBe(third)
   })
 
-  it('who has found it out does not take the vote', async () => {
+  it('the machine that detected it does not take the vote', async () => {
     const { garden, nas, follower } = await whole()
     await garden.run(1_000)
     copy(nas, follower)
@@ -79,7 +79,7 @@ describe('one machine has a copy of the place', () => {
     await expectNoWrite(garden, follower)
   })
 
-  it('that is synchronised each second: it gets no vote', async () => {
+  it('if the copy is synchronised every second, the witness gets no vote', async () => {
     const garden = planted()
     const [[nas], [founder, other]] = [garden.places, garden.machines]
     for (const machine of garden.machines) {
@@ -98,7 +98,7 @@ describe('one machine has a copy of the place', () => {
     expect(founder.standing?.limit?.why).toBe('place-apart')
   })
 
-  it('and both have gone on: they say so, also after a restart', async () => {
+  it('if both machines continued, they report split brain, even after a restart', async () => {
     const { garden, nas, follower } = await whole()
     garden.judge.expect = () => {} // the violation cannot be prevented
     await garden.run(1_000)

@@ -4,8 +4,8 @@ import { POLL_INTERVAL_MS, WITNESS_AWAY_MS_MAX } from '../../src/constants.ts'
 import { pathOf } from '../../src/witness/record-wire.ts'
 import { expectNoWrite, planted, whole } from './pair-kit.ts'
 
-describe('two machines get a third voter', () => {
-  it('that is no member to anybody, and costs the place a look a minute', async () => {
+describe('two machines get a witness as third voter', () => {
+  it('that is not listed as a member, and is polled once a minute', async () => {
     const { garden, nas, leader } = await whole()
     expect(leader.life?.replica.view()).toMatchObject({ members: [{}, {}], votersWanted: 2 })
     const before = { ...nas.sent }
@@ -13,14 +13,14 @@ describe('two machines get a third voter', () => {
     expect(nas.sent).toEqual({ ...before, read: before.read + 6 })
   })
 
-  it('and know at once how slow its place is', async () => {
+  it('and know its latency at once', async () => {
     const garden = planted()
     garden.places[0].answerMs = 500
     for (const machine of garden.machines) machine.start()
     expect((await garden.whole()).leader.standing?.leaseTtlMs).toBe(5_000)
   })
 
-  it('only when both can speak for one', async () => {
+  it('only when both run a version that supports it', async () => {
     const garden = planted()
     const [founder, other] = garden.machines
     other.isOld = true
@@ -36,7 +36,7 @@ describe('two machines get a third voter', () => {
   })
 
   it.each([0, 1] as const)(
-    'at the next place, if machine %i has not mounted the first',
+    'using the next witness, if machine %i has not mounted the first',
     async (at) => {
       const garden = planted()
       garden.places[0].unmountedAt.add(garden.machines[at].node)
@@ -46,7 +46,7 @@ describe('two machines get a third voter', () => {
     },
   )
 
-  it('when a place that was full at first has room', async () => {
+  it('once a witness that was full has free space', async () => {
     const garden = planted()
     for (const place of garden.places) place.weather = 'full'
     for (const machine of garden.machines) machine.start()
@@ -57,7 +57,7 @@ describe('two machines get a third voter', () => {
     await garden.whole()
   })
 
-  it('that gives way to a third machine, and to a new one for another pair', async () => {
+  it('that is replaced by a third machine, and by a new voter for another pair', async () => {
     const { garden, third, follower } = await whole({ hasSpare: true })
     garden.machines[2]?.start()
     await garden.until('three machines vote', () => garden.third === undefined)
@@ -68,7 +68,7 @@ describe('two machines get a third voter', () => {
     await garden.until('the learner knows', () => follower.standing?.mayDie.length === 2)
   })
 
-  it('that goes with its place', async () => {
+  it('that is removed when the witness is no longer configured', async () => {
     const { garden, leader } = await whole()
     for (const machine of garden.machines) machine.places = []
     await garden.until('one decides', () => garden.voters.length === 1)
@@ -78,7 +78,7 @@ describe('two machines get a third voter', () => {
 })
 
 describe('when a machine fails', () => {
-  it('the leader goes on over a cut link, for as long as it takes, with two records', async () => {
+  it('the leader continues through a partition of any length, using two records', async () => {
     const { garden, leader, follower, third, records } = await whole()
     garden.world.network.partition([])
     await garden.writes(leader, 1_000)
@@ -89,13 +89,13 @@ describe('when a machine fails', () => {
     expect([garden.third, records()]).toEqual([third, 3])
   })
 
-  it.each(['leader', 'follower'] as const)('nobody waits for a %s that stops', async (role) => {
+  it.each(['leader', 'follower'] as const)('writes do not wait for a %s to stop', async (role) => {
     const scene = await whole()
     await scene[role].stop()
     await scene.garden.writes(role === 'leader' ? scene.follower : scene.leader, 300)
   })
 
-  it('one that stops gives the vote back first', async () => {
+  it('a machine that shuts down returns the vote first', async () => {
     const { garden, leader, follower } = await whole()
     follower.crash()
     await garden.run(5_000)
@@ -106,13 +106,13 @@ describe('when a machine fails', () => {
     await garden.writes(follower)
   })
 
-  it('the leader goes on without a follower whose disk hangs', async () => {
+  it('the leader continues without a follower whose disk hangs', async () => {
     const { garden, leader, follower } = await whole()
     follower.isDiskStuck = true
     await garden.writes(leader, 3_000)
   })
 
-  it('a leader whose disk hangs says so, and the other goes on', async () => {
+  it('a leader whose disk hangs reports it, and the other machine continues', async () => {
     const { garden, leader, follower } = await whole()
     leader.isDiskStuck = true
     await garden.run(3_000)
@@ -123,7 +123,7 @@ describe('when a machine fails', () => {
     await garden.writes(follower, 15_000)
   })
 
-  it('nobody takes the vote because both stood still', async () => {
+  it('neither takes the vote after both were paused', async () => {
     const { garden, records } = await whole()
     for (const { process } of garden.machines) process?.pause()
     await garden.run(900)
@@ -132,7 +132,7 @@ describe('when a machine fails', () => {
     expect(records()).toBe(1)
   })
 
-  it('one that was away waits for the one that wrote alone, and says since when', async () => {
+  it('a returning machine waits for the one that wrote alone, and says since when', async () => {
     const { garden, leader, follower } = await whole()
     follower.crash()
     await garden.writes(leader)
@@ -154,7 +154,7 @@ describe('when a machine fails', () => {
     await garden.until('it leads', () => garden.leader === follower, 10_000)
   })
 
-  it('a holder whose disk is from before it took the vote does not go on', async () => {
+  it('a holder whose disk was rolled back to before it took the vote does not write', async () => {
     const { garden, leader, follower } = await whole()
     await garden.run(1_000)
     const backup = leader.disk.backUp()
@@ -168,7 +168,7 @@ describe('when a machine fails', () => {
     expect(leader.standing?.limit?.why).toBe('behind')
   })
 
-  it('one whose disk is from a backup does not take the vote', async () => {
+  it('a machine whose disk was restored from a backup does not take the vote', async () => {
     const { garden, leader, follower } = await whole()
     await garden.run(1_000)
     follower.crash()
@@ -185,8 +185,8 @@ describe('when a machine fails', () => {
   })
 })
 
-describe('when the place fails', () => {
-  it.each(['away', 'full'] as const)('while it is %s both are needed', async (weather) => {
+describe('when the witness fails', () => {
+  it.each(['away', 'full'] as const)('while it is %s, both nodes are needed', async (weather) => {
     const { garden, nas, leader, follower } = await whole()
     nas.weather = weather
     await garden.checkPlaces()
@@ -200,7 +200,7 @@ describe('when the place fails', () => {
     await garden.writes(follower, 3_000)
   })
 
-  it('for one machine alone, a check at the other shows it', async () => {
+  it('for only one machine, a check on the other shows it', async () => {
     const { garden, nas, leader, follower } = await whole()
     await garden.run(1_000)
     nas.unmountedAt.add(follower.node)
@@ -209,7 +209,7 @@ describe('when the place fails', () => {
     expect(leader.standing).toMatchObject({ mayDie: [node], limit: { why: 'place-empty', node } })
   })
 
-  it('one that does not answer is not counted on', async () => {
+  it('an unresponsive witness is not relied on', async () => {
     const { garden, nas, leader } = await whole()
     nas.answerMs = 3_600_000
     await garden.checkPlaces()
@@ -218,7 +218,7 @@ describe('when the place fails', () => {
     await garden.whole()
   })
 
-  it('it is not called slow by a machine that was cut off from everything', async () => {
+  it('a fully isolated machine does not report it as slow', async () => {
     const { garden, nas, leader } = await whole()
     garden.world.network.partition([])
     nas.answerMs = 8_000
@@ -229,7 +229,7 @@ describe('when the place fails', () => {
     expect(leader.standing?.leaseTtlMs).toBeUndefined()
   })
 
-  it('the next gets a third voter after ten minutes', async () => {
+  it('the next witness takes over after ten minutes', async () => {
     const { garden, nas, leader } = await whole({ loadMsMax: 10_000 })
     nas.weather = 'away'
     await garden.run(WITNESS_AWAY_MS_MAX)
@@ -239,7 +239,7 @@ describe('when the place fails', () => {
   })
 
   it.each(['leader', 'follower'] as const)(
-    'slow, it asks for a lease that the %s keeps',
+    'a slow witness raises the required TTL, so that the %s keeps its lease',
     async (role) => {
       const { garden, nas, ...roles } = await whole()
       const { life } = roles[role]
@@ -259,7 +259,7 @@ describe('when the place fails', () => {
     },
   )
 
-  it('one that boots before it is mounted writes nothing there, and waits', async () => {
+  it('a machine that boots before it is mounted writes nothing there, and waits', async () => {
     const { garden, nas, follower } = await whole()
     await garden.run(1_000)
     for (const machine of garden.machines) machine.crash()
@@ -272,7 +272,7 @@ describe('when the place fails', () => {
     await garden.writes(follower)
   })
 
-  it('the holder makes lost records again within a minute', async () => {
+  it('the vote holder recreates lost records within a minute', async () => {
     const { garden, nas, leader, follower, third } = await whole()
     follower.crash()
     await garden.writes(leader)
@@ -286,7 +286,7 @@ describe('when the place fails', () => {
     await expectNoWrite(garden, follower)
   })
 
-  it.each(['emptied', 'restored', 'scribbled on'])('%s, it gets a new third voter', async (how) => {
+  it.each(['emptied', 'restored', 'scribbled on'])('if %s, it gets a new voter', async (how) => {
     const { garden, nas, leader, follower, third } = await whole()
     follower.crash()
     await garden.writes(leader)
