@@ -2,11 +2,11 @@
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { Machine, NOT_TRIED, Site } from './site-kit.ts'
 
-describe.skipIf(NOT_TRIED !== '')(`machines that do not reach each other${NOT_TRIED}`, () => {
+describe.skipIf(NOT_TRIED !== '')(`machines without a direct connection${NOT_TRIED}`, () => {
   const site = new Site()
   afterAll(() => site[Symbol.asyncDispose]())
 
-  it('go by a hub, by two, and by the one that is left', async () => {
+  it('communicate through one hub, through two, and through the remaining one', async () => {
     const all = ['ann', 'bob', 'hub', 'top'].map(
       (name, index) => new Machine(site, name, `10.42.${index}.0/24`),
     )

@@ -73,7 +73,7 @@ describe.skipIf(NOT_TRIED !== '')(`one machine with pods${NOT_TRIED}`, () => {
     await untilHeard(ann.host, /:4000$/)
   })
 
-  it("a pod does not get the port of one of the gateway's sockets towards a VM", async () => {
+  it("a pod's source port is remapped to avoid the gateway's sockets to a VM", async () => {
     const [vm, pod] = [site.host(), await ann.addPod('sender')]
     await wire(vm, 'mycelium0', '10.77.0')
     await ann.host.run('ip addr add 10.77.0.1/24 dev mycelium0')
@@ -82,12 +82,12 @@ describe.skipIf(NOT_TRIED !== '')(`one machine with pods${NOT_TRIED}`, () => {
     await untilHeard(vm, /^10\.77\.0\.1:6[1-5]\d{3}$/)
   })
 
-  it('containers on a bridge keep their way out, and the outside gets no way in', async () => {
+  it('bridged containers keep outbound access and stay unreachable from outside', async () => {
     expect(await container.ask('call', '192.168.0.2', 80)).toBe('172.17.0.2')
     expect(await outside.ask('call', '172.17.0.2', 80, { ms: 300 })).toBe('nobody')
   })
 
-  it('a machine that routes IPv6 goes on doing so', async () => {
+  it('a machine that routes IPv6 keeps routing it', async () => {
     await ann.host.run('sysctl -w net.ipv6.conf.all.forwarding=1')
     for (const [host, link, net] of [
       [outside, 'eth0', 'fd01:'],
@@ -102,7 +102,7 @@ describe.skipIf(NOT_TRIED !== '')(`one machine with pods${NOT_TRIED}`, () => {
     }, PATIENCE)
   })
 
-  it('a firewall that drops the packets of pods is named until it accepts them', async () => {
+  it('a firewall that drops pod traffic is reported until it accepts it', async () => {
     const hooks = ['forward', 'input']
     await ann.host.run(
       'nft add table ip filter',
@@ -128,7 +128,7 @@ describe.skipIf(NOT_TRIED !== '')(`one machine with pods${NOT_TRIED}`, () => {
     await ann.host.run('nft delete table ip filter')
   })
 
-  it('a daemon removes what its predecessor has left, without opening the network', async () => {
+  it('a daemon cleans up after its predecessor without starting the pod network', async () => {
     await ann.daemon.end('kill')
     await ann.start({}, 'removeInNode')
     expect(await forwarding()).toBe('0')
@@ -136,7 +136,7 @@ describe.skipIf(NOT_TRIED !== '')(`one machine with pods${NOT_TRIED}`, () => {
     await ann.daemon.end()
   })
 
-  it('forwarding that a later boot has turned on is not restricted or turned off', async () => {
+  it('IP forwarding enabled in a later boot is not restricted or disabled', async () => {
     writeFileSync(join(ann.folder, 'forwarding-was-off'), 'another boot', { mode: 0o600 })
     await ann.host.run('sysctl -w net.ipv4.ip_forward=1')
     await open()

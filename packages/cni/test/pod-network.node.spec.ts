@@ -12,7 +12,7 @@ const BRIEFLY = { ms: 300 }
 const OUTSIDE = '203.0.113.1'
 const NO_OBJECTS = { policies: [], pods: [], namespaces: [] }
 
-describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}`, () => {
+describe.skipIf(NOT_TRIED !== '')(`two machines connected only by links${NOT_TRIED}`, () => {
   let site: Site
   let outside: Host
   let ann: Machine, bob: Machine
@@ -59,7 +59,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
   })
   afterAll(() => site[Symbol.asyncDispose]())
 
-  it('the configuration appears only when the machine has a range', async () => {
+  it('the CNI configuration is written only once the machine has a pod range', async () => {
     expect((await ann.daemon.ask('status')).trouble).toContain('not heard from Kubernetes')
     await tell({ machines: [bob.facts] })
     expect((await ann.daemon.ask('status')).trouble).toContain('no pod range')
@@ -75,7 +75,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     await tell()
   })
 
-  it('pods reach each other, on any machine, under their own addresses', async () => {
+  it('pods reach each other on any machine without NAT', async () => {
     const portMappings = [{ HostPort: 8080, ContainerPort: 80, Protocol: 'tcp', HostIP: '' }]
     web = await ann.addPod('web', { runtimeConfig: { portMappings } })
     ;[cache, db] = await Promise.all([ann.addPod('cache'), bob.addPod('db')])
@@ -90,7 +90,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     expect(await db.host.ask('call', web.address, 80)).toBe(db.address)
   })
 
-  it('machines reach pods, and pods reach machines and the outside', async () => {
+  it('machines reach pods, and pods reach machines and external hosts', async () => {
     expect(await ann.host.ask('call', web.address, 80)).not.toBe('nobody')
     expect(await ann.host.ask('call', db.address, 80)).toBe('10.42.0.1')
     expect(await ann.host.ask('call', db.address, 80, { from: '192.168.0.2' })).toBe('10.42.0.1')
@@ -98,7 +98,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     expect(await web.host.ask('call', OUTSIDE, 80, { bytes: 1e6 })).toBe('192.168.0.2')
   })
 
-  it('the outside reaches host ports, and nothing else of pods', async () => {
+  it('external hosts reach pods only through host ports', async () => {
     expect(await outside.ask('call', '192.168.0.2', 8080)).toBe('192.168.0.1')
     for (const host of [ann.host, web.host, db.host])
       expect(await host.ask('call', '192.168.0.2', 8080)).not.toBe('nobody')
@@ -106,7 +106,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     expect(await outside.ask('call', web.address, 80, BRIEFLY)).toBe('nobody')
   })
 
-  it('the outside reaches no closed port, not by way of a service either', async () => {
+  it('external hosts cannot reach a closed port, even through a service', async () => {
     await ann.host.run(
       'nft add table ip api',
       'nft add chain ip api early { type nat hook prerouting priority dstnat ; }',
@@ -121,7 +121,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     }
   })
 
-  it('a service is resolved before policies judge it', async () => {
+  it('a service address is translated before policies are applied', async () => {
     await ann.host.run(
       'nft add table ip services',
       'nft add chain ip services early { type nat hook prerouting priority dstnat ; }',
@@ -134,7 +134,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     expect(await cache.host.ask('call', web.address, 80)).toBe(cache.address)
   })
 
-  it('a policy lets in whom it names, and the own machine', async () => {
+  it("a policy admits the peers it selects and the pod's own machine", async () => {
     await tellPolicy({ ...app('db'), ingress: [{ from: [app('web')], ports: [{ port: 'http' }] }] })
     expect(await web.host.ask('call', db.address, 80)).toBe(web.address)
     expect(await bob.host.ask('call', db.address, 81)).not.toBe('nobody')
@@ -170,7 +170,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     expect(await arrivals(db)).not.toBe(before)
   })
 
-  it('a new pod is shut in until its labels are known', async () => {
+  it('a new pod is isolated until its labels are known', async () => {
     await tellPolicy({ ...app('db'), ingress: [] })
     const late = await bob.addPod('late')
     expect(await web.host.ask('call', late.address, 80, BRIEFLY)).toBe('nobody')
@@ -179,7 +179,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     await late.host.end() // without DEL
   })
 
-  it('addresses, policies and the way out survive the death of the daemon', async () => {
+  it('addresses, policies and egress survive a daemon crash', async () => {
     await tellPolicy({ ...app('db'), ingress: [{ from: [app('web')] }] })
     await bob.daemon.end('kill')
     expect(await bob.call('DEL', db)).toMatchObject({ exitCode: 1, code: 11 })
@@ -203,7 +203,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     expect(await bob.call('CHECK', db)).toEqual({ exitCode: 0 })
   })
 
-  it('addresses are given in turn, until there are none', async () => {
+  it('addresses are allocated in order until the range is exhausted', async () => {
     const pods = await Promise.all(['a', 'b', 'c'].map((name) => bob.addPod(name)))
     expect(pods.map(({ address }) => address).sort()).toEqual([
       '10.42.1.4',
@@ -222,7 +222,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     expect(await bob.daemon.ask('status')).toMatchObject({ pods: 1 })
   })
 
-  it('the shim tells its versions, stands in for loopback, and names what is wrong', async () => {
+  it('the shim reports its versions, acts as the loopback plugin, and reports errors', async () => {
     expect(await bob.shim({ CNI_COMMAND: 'VERSION' })).toHaveProperty(
       'supportedVersions.2',
       '1.0.0',
@@ -248,7 +248,7 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     expect(await bob.daemon.ask('status')).toMatchObject({ pods: 1 })
   })
 
-  it('what others take away is put back', async () => {
+  it('externally deleted rules and interfaces are restored', async () => {
     await bob.host.run('nft flush ruleset', 'ip link del mycelium-pods')
     expect(await web.host.ask('call', db.address, 80)).toBe(web.address)
     expect(await db.host.ask('call', OUTSIDE, 80)).toBe('192.168.1.2')
@@ -256,28 +256,28 @@ describe.skipIf(NOT_TRIED !== '')(`two machines that only links join${NOT_TRIED}
     expect(await outside.ask('call', '192.168.1.2', 6443, BRIEFLY)).toBe('nobody')
   })
 
-  it('a machine that has left the cluster is neither reached nor heard', async () => {
+  it('no traffic flows to or from a machine that has left the cluster', async () => {
     await ann.daemon.ask('update', { ...NO_OBJECTS, machines: [ann.facts] })
     expect(await ann.host.run('ip route list table all')).not.toContain('192.168.1.2')
     expect(await db.host.ask('call', web.address, 80, BRIEFLY)).toBe('nobody')
     await bob.daemon.ask('tell', ann.facts.node, [])
   })
 
-  it('remove leaves nothing', async () => {
+  it('remove leaves nothing behind', async () => {
     await bob.daemon.ask('remove')
     const left = ['ip link', 'ip rule', 'ip route list table all', 'nft list ruleset']
     for (const line of left) expect(await bob.host.run(line)).not.toMatch(/myc|10\.42|blackhole/)
     expect([bob.pluginFolder, bob.configFolder].flatMap((one) => readdirSync(one))).toEqual([])
   })
 
-  it('a machine is not cut off from a network that it has in the range of pods', async () => {
+  it("startup fails if one of the machine's networks overlaps the pod range", async () => {
     await bob.daemon.end()
     await bob.host.run('ip addr add 10.42.200.1/24 dev eth0')
     await expect(bob.start()).rejects.toThrow('eth0 has 10.42.200.1')
     await bob.host.run('ip addr del 10.42.200.1/24 dev eth0')
   })
 
-  it('it says what a kernel lacks, and takes no pods', async () => {
+  it('a missing kernel feature is reported, and no pods are accepted', async () => {
     const folder = join(site.folder, 'programs')
     mkdirSync(folder)
     const refusing = '#!/bin/sh\nif grep -q masquerade; then echo No such file >&2; exit 1; fi\n'

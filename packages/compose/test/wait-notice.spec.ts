@@ -7,7 +7,7 @@ function noticeKit(): { clock: ManualClock; lines: string[]; notice: WaitNotice 
   return { clock, lines, notice: new WaitNotice(clock, (line) => lines.push(line)) }
 }
 
-it('counts the silence across short steps, and names a step once', () => {
+it('accumulates silent time across short steps, and reports a step once', () => {
   const { clock, lines, notice } = noticeKit()
   notice.waitFor('a')
   clock.advance(SILENCE_MS_MAX - 1)
@@ -19,7 +19,7 @@ it('counts the silence across short steps, and names a step once', () => {
   expect(lines).toEqual(['waiting for b'])
 })
 
-it('gives a new step its own time after progress, and after a step that was named', () => {
+it('restarts the delay after progress, and after a step was reported', () => {
   const { clock, lines, notice } = noticeKit()
   notice.waitFor('a')
   clock.advance(SILENCE_MS_MAX - 1)
@@ -33,7 +33,7 @@ it('gives a new step its own time after progress, and after a step that was name
   expect(lines).toEqual(['half done', 'waiting for a'])
 })
 
-it('says nothing after its end', () => {
+it('reports nothing after it is disposed', () => {
   const { clock, lines, notice } = noticeKit()
   notice.waitFor('a')
   notice[Symbol.dispose]()

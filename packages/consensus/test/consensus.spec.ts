@@ -25,7 +25,7 @@ describe('decisions', () => {
     [6, 4, 1],
     [7, 5, 2],
   ])(
-    '%i members and a follower decide in one order, and then have no timer',
+    '%i members and a follower agree on one order, and leave no timer running',
     async (count, quorum, liarsMax) => {
       const group = await new Group(count, 1).start()
       await group.run(
@@ -38,7 +38,7 @@ describe('decisions', () => {
     },
   )
 
-  test('who is behind catches up in a quiet log, though it missed all greetings', async () => {
+  test('a lagging node catches up on an idle log even if it missed all greetings', async () => {
     const group = await new Group(4, 1).start([0, 1, 2, 3])
     await group.run(group.at(0).decide(change('key')))
     await group.clock.advance(HOUR_MS)
@@ -55,7 +55,7 @@ describe('decisions', () => {
     expect(group.clock.pendingCount).toBe(0)
   })
 
-  test('of changes of one key at once one wins, also of equal ones', async () => {
+  test('only one of several concurrent changes to a key wins, even if they are equal', async () => {
     const group = await new Group(4).start()
     const calls = [0, 0, 1].map((at) => group.at(at).decide(change('key')))
     const lost = (await group.run(Promise.allSettled(calls))).filter((it) => 'reason' in it)
@@ -63,7 +63,7 @@ describe('decisions', () => {
     await group.run(group.at(1).decide(change('key')))
   })
 
-  test('an approval that takes an hour holds up nothing, and outlasts restarts', async () => {
+  test('an approval that takes an hour blocks nothing else, and survives restarts', async () => {
     const group = await new Group(4).start()
     const person = Promise.withResolvers<boolean>()
     const signals: AbortSignal[] = []
@@ -85,7 +85,7 @@ describe('decisions', () => {
     expect(await group.run(slow)).toMatchObject({ height: 2n, proposer: group.node(0) })
   })
 
-  test('too many noes reject, and silence expires', async () => {
+  test('a proposal fails on too many rejections, and expires without enough votes', async () => {
     const group = await new Group(4).start()
     group.machines[1]!.approve = async () => false
     group.machines[2]!.approve = () => Promise.reject(new Error('broken'))
@@ -99,7 +99,7 @@ describe('decisions', () => {
     expect(group.clock.pendingCount).toBe(0)
   })
 
-  test('an abort takes nothing back, and to propose again decides once', async () => {
+  test('aborting does not withdraw a proposal, and proposing again decides it once', async () => {
     const group = await new Group(2).start()
     const options = { after: 0n, expiresAt: group.clock.unixMs() + DAY_MS }
     const aborting = new AbortController()
@@ -113,7 +113,7 @@ describe('decisions', () => {
     )
   })
 
-  test('a leader that is gone costs no time; it catches up by 64 heights', async () => {
+  test('an unreachable leader causes no delay, and catches up 64 heights at a time', async () => {
     const group = await new Group(3).start()
     for (const at of [0, 1]) group.links.disconnect(group.node(at), group.node(2))
     for (let at = 0; at < 65; at++) await group.run(group.at(0).decide(change(`${at}`)))
@@ -128,7 +128,7 @@ describe('decisions', () => {
     expect([group.clock.now(), answers]).toEqual([0, [64, 1]])
   })
 
-  test('clocks that differ stop the time of the log, not its decisions', async () => {
+  test("clock skew stops the log's time from advancing, but not its decisions", async () => {
     const group = await new Group(2).start()
     const { decidedAt } = await group.run(group.at(0).decide(change('a')))
     group.machines[0]!.skewMs = HOUR_MS
@@ -136,7 +136,7 @@ describe('decisions', () => {
     expect(await group.run(group.at(0).decide(change('b')))).toMatchObject({ decidedAt })
   })
 
-  test('a stop ends readers and rejects calls', async () => {
+  test('stopping ends readers and rejects calls', async () => {
     const group = await new Group(2).start([0])
     const reader = group.at(0).decisions()[Symbol.asyncIterator]().next()
     const call = expect(group.at(0).decide(change('a'))).rejects.toMatchObject(code('CLOSED'))
@@ -146,7 +146,7 @@ describe('decisions', () => {
     await expect(group.at(0).start()).rejects.toMatchObject(code('CLOSED'))
   })
 
-  test('arguments are taken at their bounds and refused past them', async () => {
+  test('arguments are accepted at their limits and rejected beyond them', async () => {
     const group = await new Group(1).start()
     const decide: api.Consensus['decide'] = (...args) => group.run(group.at(0).decide(...args))
     const expiresAt = group.clock.unixMs() + 30 * DAY_MS
@@ -165,7 +165,7 @@ describe('decisions', () => {
   test.each([
     [0, 1],
     [1, 0],
-  ])('%i past the messages of a turn: %i answers', async (past, count) => {
+  ])('%i messages over the per-turn limit: %i responses', async (past, count) => {
     const group = await new Group(1, 1).start([0])
     await group.run(group.at(0).decide(change('a')))
     const { transport } = group.machines[1]!
@@ -182,7 +182,7 @@ describe('decisions', () => {
 })
 
 describe('members', () => {
-  test('come and go by decision, and an outsider follows from the founders', async () => {
+  test('join and leave by decision, which an outsider can verify from the genesis', async () => {
     const group = await new Group(1, 1).start()
     const seat = api.decodeSeat(api.encodeSeat(api.createSeat(group.machines[1]!)))
     await group.run(group.at(1).decide(api.encodeMemberChange({ type: 'seat', seat })))
@@ -220,7 +220,7 @@ describe('members', () => {
     expect(group.at(2).trustOf(group.node(2))).toBe(100)
   })
 
-  test('one that sees a vote of its own that it has forgotten stops', async () => {
+  test('a member stops when it sees its own vote that it has no record of', async () => {
     const group = await new Group(2).start()
     await group.run(group.at(0).decide(change('a')))
     group.links.disconnect(group.node(0), group.node(1))
@@ -230,7 +230,7 @@ describe('members', () => {
     expect((await group.run(errorOf(group.at(1)))).message).toMatch(/restored or copied/)
   })
 
-  test('one whose disk fails stops before its vote leaves', async () => {
+  test('a member whose disk fails stops before sending its vote', async () => {
     const group = await new Group(2).start()
     const cause = new Error('full')
     group.machines[0]!.votes.beforeWrite = () => Promise.reject(cause)
@@ -240,7 +240,7 @@ describe('members', () => {
     expect(await group.machines[1]!.votes.read(1)).toEqual([])
   })
 
-  test('a new log goes on from the last state, in new folders', async () => {
+  test('a new log continues from the last state, in new directories', async () => {
     const group = await new Group(4).start()
     await group.run(group.at(0).report(group.lie(1)))
     const previous = group.at(0).lastState()

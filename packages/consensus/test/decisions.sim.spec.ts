@@ -12,7 +12,7 @@ import { WORKING_TRICKS } from '../sim/decisions/byzantine-workers.ts'
 const SEEDS = shortOrLong(25, 200)
 const timeout = 300_000
 
-test(`${SEEDS} seeds: one decision a height, nobody honest convicted`, { timeout }, async () => {
+test(`${SEEDS} seeds: one decision per height, no honest node convicted`, { timeout }, async () => {
   const { coverage } = await runSeeds(decisions, { packageName: 'consensus', seeds: SEEDS })
   const rare = [
     ...[...VOTING_TRICKS, ...WORKING_TRICKS, 'two seals', 'leads with 2'].map(
@@ -27,7 +27,7 @@ test(`${SEEDS} seeds: one decision a height, nobody honest convicted`, { timeout
   assertReached(coverage, rare)
 })
 
-test('each mistake that is put back is found', { timeout }, async ({ signal }) => {
+test('each deliberately injected bug is detected', { timeout }, async ({ signal }) => {
   const program = join(import.meta.dirname, 'programs/put-back.ts')
   const args = ['--conditions=@mycelium/source', program, 'decisions']
   const { stdout } = await promisify(execFile)(process.execPath, args, { signal })

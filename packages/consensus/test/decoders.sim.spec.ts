@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import * as decoders from '../sim/decoders.sim.ts'
 import * as api from '../src/index.ts'
 
-it('20,000 damaged inputs are refused, or read in their one encoding', async () => {
+it('20,000 corrupted inputs are rejected unless they are canonical encodings', async () => {
   const { coverage } = await runSeeds(decoders, { packageName: 'consensus', seeds: 200 })
   const exported = Object.keys(api).filter((name) => name.startsWith('decode'))
   for (const name of [...exported, 'decodeMessage', 'decodeResultMessage', 'decodeNote']) {

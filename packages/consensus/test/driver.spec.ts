@@ -25,7 +25,7 @@ async function isReadBehind(lengthsOf: (offerBytes: number) => number[]): Promis
 }
 
 test.each([0, 1])(
-  'messages and bytes of a peer in one turn, %i past their bounds',
+  'per-turn message and byte limits of a peer, exceeded by %i',
   async (past) => {
     expect([
       await isReadBehind(() => times(TURN_MESSAGES_MAX - 1 + past, () => 1)),
@@ -36,7 +36,7 @@ test.each([0, 1])(
   },
 )
 
-test('a snapshot follows the last of its heights', async () => {
+test('a snapshot is written after the configured number of heights', async () => {
   const group = await new Group(1).start()
   for (const height of [1, 2, 3, 4]) {
     await group.run(group.at(0).decide(change('a')))
@@ -44,7 +44,7 @@ test('a snapshot follows the last of its heights', async () => {
   }
 })
 
-test('or the height that brings its bytes, restarts included', async () => {
+test('a snapshot is written once SNAPSHOT_BYTES are logged, counting across restarts', async () => {
   const group = new Group(1)
   const { votes } = group.machines[0]!
   group.snapshotHeights = Infinity

@@ -6,7 +6,7 @@ import * as api from '../src/index.ts'
 
 const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
 
-test('every error is exported and has its row, and every export is named', () => {
+test('every error is exported and in the README table, and every export is documented', () => {
   const rows = Object.values(errors).map(({ kind }) => `| \`${kind.code}\` | \`${kind.name}\``)
   expect(readme.match(/^\| `ERR_\w+` \| `\w+`/gm)?.sort()).toEqual(rows.sort())
   expect(api).toMatchObject({ ...errors })
@@ -14,7 +14,7 @@ test('every error is exported and has its row, and every export is named', () =>
   expect(names.filter((name) => !readme.includes(name))).toEqual([])
 })
 
-test('the limits of a log are the real ones', () => {
+test('the log limits in the README match the constants', () => {
   const table = readme.slice(readme.indexOf('## Limits of a log'))
   expect(table.match(/(?<=\| )[\d,]+(?= \|)/g)).toEqual(
     [
@@ -32,7 +32,7 @@ test('the limits of a log are the real ones', () => {
   )
 })
 
-test('three peers find their liar in at most 30 lines', () => {
+test('the README example that detects a Byzantine peer has at most 30 lines', () => {
   const [, program = ''] = /^```ts run\n(.*?)\n```$/ms.exec(readme) ?? []
   expect(program).toContain('createVerifier(')
   expect(program.split('\n').length).toBeLessThanOrEqual(30)

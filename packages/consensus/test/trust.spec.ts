@@ -13,7 +13,7 @@ const trustIn = (group: Group): unknown[] =>
 const pardon = (group: Group, at: number): Promise<unknown> =>
   group.run(group.at(0).decide(api.encodeMemberChange({ type: 'pardon', node: group.node(at) })))
 
-test('final results bring a point a day, with its certificate; idleness costs', async () => {
+test('final results earn one certified point per day, and idleness loses points', async () => {
   const group = await new Group(4, 1).start()
   const peers = [0, 1, 2].map((at) => group.node(at))
   const { certificate } = await group.run(group.at(4).verifyFinally(task(1), { peers }))
@@ -44,7 +44,7 @@ test('final results bring a point a day, with its certificate; idleness costs', 
   expect(api.checkDecisionCertificate(points[1]!.certificate!, roster).type).toBe('result')
 })
 
-test('who is contradicted rests for two days, the third time until a pardon', async () => {
+test('a contradicted node is barred for two days, and the third time until pardoned', async () => {
   const group = await new Group(4).start()
   const peers = [1, 2, 3].map((at) => group.node(at))
   group.machines[3]!.output = 2
@@ -77,7 +77,7 @@ test('a wrong result counts once, however often it is contradicted', async () =>
   expect(trustIn(group)[3]).toBe(25)
 })
 
-test('two votes convict, also after the decision, and an outsider can check it', async () => {
+test('a double vote convicts even after the decision, and an outsider can verify it', async () => {
   const group = await new Group(4).start([0, 1, 2])
   await group.run(group.at(0).decide(change('a')))
   const lie = group.lie(3)
@@ -105,14 +105,14 @@ test('two votes convict, also after the decision, and an outsider can check it',
 test.each([
   [30, true],
   [31, false],
-])('evidence of %i days ago counts: %s', async (days, counts) => {
+])('evidence that is %i days old counts: %s', async (days, counts) => {
   const group = await new Group(2).start()
   await group.run(group.at(0).decide(change('a')))
   await group.clock.advance(days * DAY_MS)
   expect(await group.run(group.at(0).report(group.lie(1)))).toBe(counts)
 })
 
-test('what an honest member signs, or another for it, is no evidence', async () => {
+test("neither honest votes nor votes forged in a member's name count as evidence", async () => {
   const group = await new Group(2, 1).start()
   const value = 'ab'.repeat(32)
   const beside = (other: api.Signed<api.Vote>): api.Evidence =>
@@ -166,6 +166,6 @@ test('a certificate proves its entry and no other', async () => {
   }
 })
 
-test('the score for identity', () => {
+test('identityScoreOf maps trust points to an identity score', () => {
   expect([0, 1, 100, 1_000].map(api.identityScoreOf)).toEqual([0, 500, 550, 1_000])
 })

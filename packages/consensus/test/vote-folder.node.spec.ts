@@ -47,7 +47,7 @@ async function flip(name: string, at: number): Promise<void> {
   await writeFile(path(name), bytes)
 }
 
-test('keeps key, records and snapshot for one user alone', async () => {
+test('persists key, records and snapshot, locked and private to the user', async () => {
   const key = await fill()
   expect(await content()).toBe(WHOLE)
   const closed = await withFolder(async (votes) => {
@@ -59,7 +59,7 @@ test('keeps key, records and snapshot for one user alone', async () => {
   for (const name of await readdir(folder)) expect((await stat(path(name))).mode & 0o77).toBe(0)
 })
 
-test('a last write that is torn anywhere is gone as a whole', async () => {
+test('a last write torn at any byte is discarded entirely', async () => {
   await fill()
   const whole = await readFile(path('journal'))
   for (let back = 1; back <= LAST_FRAME_BYTES; back++) {
@@ -73,7 +73,7 @@ test('a last write that is torn anywhere is gone as a whole', async () => {
   expect(await content()).toBe('0a 1a,1b 2b ')
 })
 
-test('damage anywhere else is refused, as are a newer version and a shorter journal', async () => {
+test('corruption before the last write, a newer version and truncation are rejected', async () => {
   await fill()
   const { size } = await stat(path('journal'))
   for (let at = 0; at < size - LAST_FRAME_BYTES; at++) {
@@ -87,7 +87,7 @@ test('damage anywhere else is refused, as are a newer version and a shorter jour
   await expect(content()).rejects.toThrow(/shorter/)
 })
 
-test('damage by chance to any file is refused, or costs at most the last write', async () => {
+test('random corruption of any file is rejected or loses at most the last write', async () => {
   await fill()
   const random = createSeededRandom(1)
   const names = ['journal', 'index', 'snapshot']
@@ -109,13 +109,13 @@ test('damage by chance to any file is refused, or costs at most the last write',
 test.each([
   ['snapshot', () => flip('snapshot', 40)],
   ['index', () => rm(path('index'))],
-])('does without its %s', async (_, harm) => {
+])('recovers without its %s', async (_, harm) => {
   await fill()
   await harm()
   expect(await content()).toBe(WHOLE)
 })
 
-test('the key goes with the votes', async () => {
+test('the vote key is replaced when the journal is lost', async () => {
   const key = await fill()
   await rm(path('journal'))
   await withFolder(async (votes) => {
@@ -124,7 +124,7 @@ test('the key goes with the votes', async () => {
   })
 })
 
-test('a member restarts without reading what lies before its snapshot', async () => {
+test('a member restarts without reading the journal before its snapshot', async () => {
   const { signer, transport, approve } = new Group(1).machines[0]!
   const live = (count: number): Promise<bigint> =>
     withFolder(async (votes) => {

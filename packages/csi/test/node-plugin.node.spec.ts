@@ -71,7 +71,7 @@ async function start() {
   }
 }
 
-it('registers with a kubelet, and tells if that refuses it', async () => {
+it('registers with a kubelet, and reports a rejected registration', async () => {
   const { at, plugin } = await start()
   const ask = (method: string, request: Buffer) =>
     callGrpc(
@@ -90,7 +90,7 @@ it('registers with a kubelet, and tells if that refuses it', async () => {
   expect(plugin.status().trouble).toBeUndefined()
 })
 
-it('refuses a folder that is too long for a socket', () => {
+it('rejects a directory whose path is too long for a socket', () => {
   const init = { nodeName: 'ann', folder: '/notes', kubeletFolder: `/${'a'.repeat(100)}` }
   expect(() => createNodePlugin(init)).toThrow(RangeError)
 })
@@ -120,7 +120,7 @@ it.for([
 })
 
 describe.skipIf(why)(`with mounts${why}`, () => {
-  it('stages once and at one path, publishes, and takes all back', async () => {
+  it('stages once and at one path, publishes, then unpublishes and unstages', async () => {
     const { about, at, log, publish, stage } = await start()
     await stage()
     await stage()
@@ -141,27 +141,27 @@ describe.skipIf(why)(`with mounts${why}`, () => {
     expect(log()).toEqual(['mount data', 'unmount data'])
   })
 
-  it.for([true, false])('publishes again only with the same readonly: %s', async (readonly) => {
+  it.for([true, false])('republishes only with the same readonly: %s', async (readonly) => {
     const { publish } = await start()
     await publish('pod', readonly)
     await publish('pod', readonly)
     await expect(publish('pod', !readonly)).rejects.toMatchObject({ status: ALREADY_EXISTS })
   })
 
-  it('publishes again what its mount options have made read-only', async () => {
+  it('republishes a volume that its mount options made read-only', async () => {
     const { at, publish } = await start()
     await publish('pod', false, ['ro'])
     await publish('pod', false, ['ro'])
     expect(() => fs.writeFileSync(at('pod/file'), '')).toThrow('EROFS')
   })
 
-  it('gives a volume back if its mount options are wrong', async () => {
+  it('releases a volume if its mount options are invalid', async () => {
     const { log, publish } = await start()
     await expect(publish('pod', false, ['nonsense'])).rejects.toMatchObject({ status: UNAVAILABLE })
     expect(log()).toEqual(['mount data', 'unmount data'])
   })
 
-  it('mounts anew what has ended, and forces a release only if an orderly one fails', async () => {
+  it('remounts a lost mount, and forces a release only if an orderly one fails', async () => {
     const { at, log, plugin, publish, stage } = await start()
     await stage()
     spawnSync('umount', ['--lazy', at('staged')])

@@ -31,7 +31,7 @@ function setUp(make: () => Promise<void>) {
 
 const WANTED = { ...NONE, claims: [CLAIM] }
 
-it('what fails is told once, and tried again ever more slowly until it is done', async () => {
+it('a failure is reported once, and retried with backoff until it succeeds', async () => {
   let isFull = true
   const { provisioner, after } = setUp(async () =>
     isFull ? Promise.reject(new Error('no room')) : undefined,
@@ -47,7 +47,7 @@ it('what fails is told once, and tried again ever more slowly until it is done',
   expect(await after(RETRY_MS_MAX)).toEqual([])
 })
 
-it('a volume whose claim goes meanwhile still gets its PersistentVolume', async () => {
+it('a volume whose claim is deleted during creation still gets its PersistentVolume', async () => {
   const made = Promise.withResolvers<void>()
   const { provisioner, after } = setUp(() => made.promise)
   provisioner.update(WANTED)
@@ -57,7 +57,7 @@ it('a volume whose claim goes meanwhile still gets its PersistentVolume', async 
   expect(await after(0)).toEqual(['allow', '/api/v1/persistentvolumes'])
 })
 
-it('nothing is tried for a claim that is gone, or after the stop', async () => {
+it('nothing is attempted for a deleted claim, or after stopping', async () => {
   const { provisioner, after } = setUp(() => Promise.reject(new Error('no room')))
   provisioner.update(WANTED)
   await after(0)

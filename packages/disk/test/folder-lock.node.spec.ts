@@ -41,8 +41,8 @@ async function holdByFile(body: (mark: string) => Promise<void>): Promise<void> 
   assert.deepEqual(await runUntilKilled(holder, { lines: 1, onLine }), ['locked'])
 }
 
-describe('a folder', () => {
-  test('is one holder’s until it is released, twice or once', async () => {
+describe('a directory lock', () => {
+  test('is exclusive until released, and releasing is idempotent', async () => {
     const release = await lockFolder(folder, PURPOSE)
     assert.equal(await isFree(), false)
     assert.equal(modeOf(file), '600')
@@ -55,7 +55,7 @@ describe('a folder', () => {
     await again?.()
   })
 
-  test('is held by whatever name it is reached, and others are not', async () => {
+  test('follows a renamed directory, not its old path', async () => {
     const release = await lockFolder(folder, PURPOSE)
     const moved = join(parent.path, 'moved')
     renameSync(folder, moved)
@@ -65,14 +65,14 @@ describe('a folder', () => {
     await release?.()
   })
 
-  test('is held by one of many that ask at once', async () => {
+  test('is granted to exactly one of many concurrent callers', async () => {
     const asked = Array.from({ length: 20 }, () => lockFolder(folder, PURPOSE))
     const got = (await Promise.all(asked)).filter((release) => release !== undefined)
     assert.equal(got.length, 1)
     await got[0]?.()
   })
 
-  test('is free after the kill -9 of its holder, and not before', async () => {
+  test('is released by a kill -9 of its holder, and not before', async () => {
     const holder = programOf('hold-lock.ts', folder, PURPOSE)
     const onLine = async (): Promise<void> => assert.equal(await isFree(), false)
     for (let round = 0; round < 2; round++) {
@@ -82,7 +82,7 @@ describe('a folder', () => {
     assert.equal(await isFree(), true)
   })
 
-  test('is free after the end of a holder whose parent never asks how it ended', async () => {
+  test('is released when its holder becomes a zombie process', async () => {
     const [node, ...args] = programOf('hold-lock.ts', folder, PURPOSE)
     // The shell replaces itself with a program that never reaps its child.
     const parent = spawn('sh', ['-c', '"$@" & exec sleep 60', 'sh', node, ...args])
@@ -98,7 +98,7 @@ describe('a folder', () => {
     }
   })
 
-  test('keeps no process alive that has nothing else to do', () => {
+  test('does not keep an otherwise idle process alive', () => {
     const lock = new URL('../src/folder-lock.ts', import.meta.url).href
     const source = `import { lockFolder } from '${lock}'; await lockFolder('${folder}', 'x')`
     const args = ['--conditions=@mycelium/source', '--input-type=module', '--eval', source]
@@ -106,7 +106,7 @@ describe('a folder', () => {
     assert.ok(existsSync(file))
   })
 
-  test.skipIf(noNetwork !== '')(`is held for other network namespaces${noNetwork}`, async () => {
+  test.skipIf(noNetwork !== '')(`holds across network namespaces${noNetwork}`, async () => {
     const release = await lockFolder(folder, PURPOSE)
     const args = ['--net', ...programOf('hold-lock.ts', folder, PURPOSE)]
     const { stdout } = spawnSync('unshare', args, { encoding: 'utf8', timeout: 20_000 })
@@ -115,8 +115,8 @@ describe('a folder', () => {
   })
 })
 
-describe('the file', () => {
-  test('holds the folder while its process lives', async () => {
+describe('the lock file', () => {
+  test('locks the directory while its process is alive', async () => {
     await holdByFile(async (mark) => {
       assert.equal(await isFree(), false)
       assert.equal(readFileSync(file, 'utf8'), mark)
@@ -124,7 +124,7 @@ describe('the file', () => {
     assert.equal(await isFree(), true)
   })
 
-  test('of a process that is gone, of another boot, or of nonsense holds nothing', async () => {
+  test('is ignored if it is from a dead process or another boot, or malformed', async () => {
     await holdByFile(async (mark) => {
       const [pid = '', start = '', boot = ''] = mark.split(' ')
       for (const text of [
@@ -140,7 +140,7 @@ describe('the file', () => {
     })
   })
 
-  test('is written anew over what a crash left unfinished', async () => {
+  test('overwrites a partial file left by a crash', async () => {
     writeFileSync(`${file}.new`, 'half')
     const release = await lockFolder(folder, PURPOSE)
     assert.match(readFileSync(file, 'utf8'), new RegExp(`^${process.pid} \\d+ [\\da-f-]{36}$`))
@@ -148,7 +148,7 @@ describe('the file', () => {
     assert.deepEqual(readdirSync(folder), [])
   })
 
-  test('that cannot be written frees the socket', async () => {
+  test('releases the socket if it cannot be written', async () => {
     mkdirSync(file)
     await assert.rejects(lockFolder(folder, PURPOSE), { code: 'EISDIR' })
     renameSync(file, join(folder, 'away'))
@@ -157,7 +157,7 @@ describe('the file', () => {
 })
 
 describe('the purpose', () => {
-  test('has a bound, at which two folders still are two', async () => {
+  test('has a length limit, at which two directories still get separate locks', async () => {
     const longest = 'é'.repeat(LOCK_PURPOSE_BYTES_MAX / 2)
     const other = join(parent.path, 'other')
     mkdirSync(other)
@@ -173,7 +173,7 @@ describe('the purpose', () => {
     }
   })
 
-  test('fits the name of a socket with the longest numbers', async () => {
+  test('fits in a socket name even with the largest device and inode numbers', async () => {
     const number = `${2n ** 64n - 1n}`
     const name = `\0${'x'.repeat(LOCK_PURPOSE_BYTES_MAX)}/${number}/${number}`
     await using server = createServer()
@@ -184,6 +184,6 @@ describe('the purpose', () => {
   })
 })
 
-test('a folder that is not there is no lock', async () => {
+test('locking a missing directory fails with ENOENT', async () => {
   await assert.rejects(lockFolder(join(folder, 'none'), PURPOSE), { code: 'ENOENT' })
 })

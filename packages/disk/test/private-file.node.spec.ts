@@ -45,12 +45,12 @@ describe('a private file', () => {
     }
   })
 
-  test('that is not there is undefined', async () => {
+  test('yields undefined if it does not exist', async () => {
     assert.equal(await openPrivateFile(join(folder.path, 'none')), undefined)
     assert.equal(await readPrivateFile(join(folder.path, 'none'), 10), undefined)
   })
 
-  test('is read up to the bound, and one more is refused', async () => {
+  test('is read up to the size limit, and rejected if one byte larger', async () => {
     assert.equal((await readPrivateFile(path, 6))?.toString(), 'secret')
     await assert.rejects(readPrivateFile(path, 5), unsafe(/^6 bytes, more than 5$/))
   })
@@ -66,7 +66,7 @@ describe('a private file', () => {
     assert.equal((await readPrivateFile(path, 6))?.toString(), 'secret')
   })
 
-  test('is no link, no pipe and no folder', async () => {
+  test('must not be a symlink, pipe or directory', async () => {
     const target = path
     path = join(folder.path, 'other')
     for (const [put, reason] of [
@@ -84,18 +84,18 @@ describe('a private file', () => {
     }
   })
 
-  test.skipIf(!isRoot)(`is of this user${why}`, async () => {
+  test.skipIf(!isRoot)(`must be owned by this user${why}`, async () => {
     chownSync(path, 12345, 12345)
     await assert.rejects(openPrivateFile(path), unsafe(/^it belongs to user 12345, not to 0$/))
   })
 })
 
-describe('a private folder', () => {
+describe('a private directory', () => {
   beforeEach(() => {
     path = join(folder.path, 'deep', 'folder')
   })
 
-  test('is made with what is missing above it, 0700 whatever the umask is', async () => {
+  test('is created with its missing parents, with mode 0700 regardless of umask', async () => {
     const before = process.umask(0)
     try {
       assert.equal(await openPrivateFolder(path), realpathSync(path))
@@ -107,7 +107,7 @@ describe('a private folder', () => {
     assert.equal(await openPrivateFolder(path), realpathSync(path))
   })
 
-  test('is durable: every folder that got a new name is flushed, by whatever path', async () => {
+  test('is durable: every directory with a new entry is flushed, for any path form', async () => {
     const flushed: number[] = []
     await using any = await open(folder.path, 'r')
     const handles = Object.getPrototypeOf(any) as FileHandle
@@ -136,7 +136,7 @@ describe('a private folder', () => {
     }
   })
 
-  test('is refused when others have access, and when it is no folder', async () => {
+  test('is rejected if others have access or it is not a directory', async () => {
     mkdirSync(path, { recursive: true })
     for (const mode of [0o750, 0o701, 0o702]) {
       chmodSync(path, mode)
@@ -149,14 +149,14 @@ describe('a private folder', () => {
     await assert.rejects(openPrivateFolder(path), unsafe(/^it is not a directory$/))
   })
 
-  test('may be reached through a link, and its real path is told', async () => {
+  test('may be reached through a symlink, and its real path is returned', async () => {
     mkdirSync(path, { recursive: true, mode: 0o700 })
     const link = join(folder.path, 'link')
     symlinkSync(path, link)
     assert.equal(await openPrivateFolder(link), realpathSync(path))
   })
 
-  test.skipIf(!isRoot)(`is of this user${why}`, async () => {
+  test.skipIf(!isRoot)(`must be owned by this user${why}`, async () => {
     mkdirSync(path, { recursive: true, mode: 0o700 })
     chownSync(path, 12345, 12345)
     await assert.rejects(openPrivateFolder(path), unsafe(/^it belongs to user 12345, not to 0$/))

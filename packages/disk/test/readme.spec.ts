@@ -5,7 +5,7 @@ import * as disk from '../src/index.ts'
 
 const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
 
-it('errors, exports and the table agree', () => {
+it('errors, exports and the README table match', () => {
   const errors = [
     new disk.UnsafePathError('/a', 'it is not a file'),
     new disk.FolderSyncError('/a', { cause: new Error('EIO') }),
@@ -21,7 +21,7 @@ it('errors, exports and the table agree', () => {
   ])
 })
 
-it('all exports and limits are in the tables', () => {
+it('all exports and limits are in the README tables', () => {
   const [, api = ''] = readme.split('\n## API\n')
   for (const [name, value] of Object.entries(disk)) {
     if (typeof value === 'function' && !name.endsWith('Error')) expect(api).toContain(`\`${name}(`)

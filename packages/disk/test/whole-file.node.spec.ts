@@ -63,7 +63,7 @@ async function replaceMethod(
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
 
 describe('a file', () => {
-  test('is new or replaced, private, and nothing is left beside it', async () => {
+  test('is created or replaced with mode 0600, leaving no temporary file', async () => {
     const before = process.umask(0)
     undo.push(() => process.umask(before))
     await replaceFile(path, bytesOf('a longer one'))
@@ -74,7 +74,7 @@ describe('a file', () => {
     assert.deepEqual(readdirSync(folder), ['file'])
   })
 
-  test('takes the place of links, and their targets stay', async () => {
+  test('replaces symlinks without changing their targets', async () => {
     const target = join(folder, 'target')
     writeFileSync(target, 'mine')
     symlinkSync(target, path)
@@ -84,7 +84,7 @@ describe('a file', () => {
     assert.equal(readFileSync(path, 'utf8'), 'new')
   })
 
-  test('stays open for more, each write durable if asked for', async () => {
+  test('stays open for more writes, each durable on request', async () => {
     for (const isWriteThrough of [false, true]) {
       const file = await createWholeFile(path, (one) => writeAll(one, bytesOf('new'), 0), {
         isWriteThrough,
@@ -98,7 +98,7 @@ describe('a file', () => {
     }
   })
 
-  test('is flushed before it has its name, and the folder after', async () => {
+  test('is flushed before the rename, and its directory after it', async () => {
     const done: string[] = []
     await replaceMethod('sync', (file) => {
       const what = relative(folder, readlinkSync(`/proc/self/fd/${file.fd}`))
@@ -111,7 +111,7 @@ describe('a file', () => {
     assert.deepEqual(done, expected)
   })
 
-  test('stays the old one when its content fails, and the error comes through', async () => {
+  test('keeps its old content if writing fails, and the error propagates', async () => {
     await replaceFile(path, bytesOf('old'))
     const error = new Error('no content')
     const failing = createWholeFile(path, async (file) => {
@@ -123,7 +123,7 @@ describe('a file', () => {
     assert.deepEqual(readdirSync(folder), ['file'])
   })
 
-  test('is in doubt when its folder cannot be flushed, and nowhere else', async () => {
+  test('fails with ERR_DISK_FOLDER_SYNC only if its directory cannot be flushed', async () => {
     const failure = new Error('EIO')
     let isFolder = true
     await replaceMethod('sync', async (file) => {
@@ -137,27 +137,27 @@ describe('a file', () => {
     assert.deepEqual(readdirSync(folder), [])
   })
 
-  test('is gone when it is removed, also if it was not there', async () => {
+  test('is removed without error even if it does not exist', async () => {
     await replaceFile(path, bytesOf('old'))
     await removeFile(path)
     await removeFile(path)
     assert.deepEqual(readdirSync(folder), [])
   })
 
-  test('that was not finished is swept by its name, others are not', async () => {
+  test('left unfinished is cleaned up by name, and other files are kept', async () => {
     for (const name of ['a', 'a.new', 'b.new', 'c.new']) writeFileSync(join(folder, name), '')
     await removeUnfinished(folder, ['a', 'b', 'none'])
     assert.deepEqual(readdirSync(folder), ['a', 'c.new'])
   })
 })
 
-test('a folder that is not there cannot be flushed', async () => {
+test('flushing a missing directory fails', async () => {
   const none = join(folder, 'none')
   await assert.rejects(syncFolder(none), { code: 'ERR_DISK_FOLDER_SYNC', folder: none })
 })
 
-describe('what the system does by halves', () => {
-  test('is gone on with', async () => {
+describe('short reads and writes', () => {
+  test('are continued until complete', async () => {
     const bytes = Uint8Array.from({ length: 100 }, (_, index) => index)
     const file = await open(path, 'w+')
     undo.push(() => file.close())
@@ -175,13 +175,13 @@ describe('what the system does by halves', () => {
     assert.deepEqual(found.subarray(0, 100), bytes)
   })
 
-  test('and of which it does nothing is an error, not a loop', async () => {
+  test('fail instead of looping if no bytes are written', async () => {
     await replaceMethod('write', () => Promise.resolve({ bytesWritten: 0 }))
     await assert.rejects(replaceFile(path, bytesOf('new')), { message: 'nothing was written' })
   })
 })
 
-test('kill -9 in the middle of writes leaves the file whole, and no older than said', async () => {
+test('kill -9 during writes leaves the file intact, with every acknowledged write', async () => {
   let next = 0
   mkdirSync(join(folder, 'inner'))
   path = join(folder, 'inner', 'file')

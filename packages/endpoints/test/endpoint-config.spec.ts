@@ -31,7 +31,7 @@ describe('the configuration', () => {
     expect(() => resolve(init)).toThrow(message)
   })
 
-  it('takes what lies at the bounds', () => {
+  it('accepts values at the limits', () => {
     const least = { connectMs: 1, connectionsMax: 1, waitingMax: 0, bodyBytesMax: 0 }
     expect(resolve({ ...least, service: 'x'.repeat(128) })).toMatchObject(least)
     expect(resolve({ policy: { type: 'drain', timeoutMs: 2 ** 31 - 1 } })).toMatchObject({
@@ -57,12 +57,12 @@ describe('instances', () => {
     expect(() => checkInstances(instances)).toThrow(message)
   })
 
-  it('takes as many as may be', () => {
+  it('accepts the maximum number', () => {
     expect(() => checkInstances(many(constants.INSTANCES_MAX))).not.toThrow()
   })
 })
 
-it('the limits in the README are the constants', () => {
+it('the limits in the README match the constants', () => {
   const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
   const [, chapter = ''] = readme.split('\n## Limits\n')
   const [table = ''] = chapter.split('\n## ')

@@ -20,7 +20,7 @@ const samples = [
 
 const isErrorName = (name: string): boolean => name.endsWith('Error')
 
-it('classes, exports and the table of the README agree', () => {
+it('error classes, exports and the README table match', () => {
   const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
   const rows = [...readme.matchAll(/^\| `(ERR_\w+)` +\| `(\w+)` +\|/gm)].map(([, code, name]) => ({
     code,
@@ -32,7 +32,7 @@ it('classes, exports and the table of the README agree', () => {
   expect(Object.keys(api).filter(isErrorName).sort()).toEqual(names)
 })
 
-it('each says what happened in one line, and keeps its cause', () => {
+it('each error has a one-line message and keeps its cause', () => {
   for (const error of samples) {
     expect(error).toBeInstanceOf(CodedError)
     expect(error.constructor.name).toBe(error.name)

@@ -7,7 +7,7 @@ import { connectTo, HOST, listenHttp, listenTcp, portOf, until, World } from './
 import { ask, askRaw, listenSilent, named, openHttp } from './http-kit.ts'
 
 describe('requests', () => {
-  it('each goes to an instance of its own, also those of one connection', async () => {
+  it('are balanced individually, even on one connection', async () => {
     await using world = new World()
     for (const name of ['one', 'two']) await world.instance(name, await listenHttp(named(name)))
     const endpoint = await openHttp(world)
@@ -19,7 +19,7 @@ describe('requests', () => {
     agent.destroy()
   })
 
-  it('end without a reset, where the instance closes', async () => {
+  it('end without a reset when the instance closes the connection', async () => {
     await using world = new World()
     const ends: string[] = []
     await world.instance(
@@ -36,7 +36,7 @@ describe('requests', () => {
     expect(new Set(ends)).toEqual(new Set(['end']))
   })
 
-  it('leave an instance that does not close', async () => {
+  it('release their stream if the instance does not close the connection', async () => {
     const clock = new JumpingClock()
     await using world = new World(clock)
     const service = await listenTcp((socket) => {
@@ -50,7 +50,7 @@ describe('requests', () => {
     await until(() => world.servers.get(node)?.streamCount === 0)
   })
 
-  it('arrive as they were sent, but for what belongs to the connection', async () => {
+  it('are forwarded unchanged, except for hop-by-hop headers', async () => {
     await using world = new World()
     const seen: { head: string; headers: IncomingMessage['headers']; body: string }[] = []
     await world.instance(
@@ -93,7 +93,7 @@ describe('requests', () => {
   })
 
   it.each(['GET', 'HEAD', 'OPTIONS', 'DELETE', 'TRACE', 'POST', 'PUT', 'PATCH'])(
-    '%s without a body stays without one',
+    '%s without a body is forwarded without one',
     async (method) => {
       await using world = new World()
       const bodies: string[] = []
@@ -115,7 +115,7 @@ describe('requests', () => {
   )
 
   it.each(['POST', 'PUT'])(
-    '%s with a long body of unknown length arrives whole',
+    '%s with a long body of unknown length arrives intact',
     async (method) => {
       await using world = new World()
       await world.instance(
@@ -133,7 +133,7 @@ describe('requests', () => {
     },
   )
 
-  it('Expect: 100-continue is answered here', async () => {
+  it('Expect: 100-continue is handled by the endpoint', async () => {
     await using world = new World()
     const answering = ({ headers }: IncomingMessage, response: ServerResponse): void => {
       response.end(headers.expect ?? 'done')
@@ -188,7 +188,7 @@ describe('requests', () => {
     },
   )
 
-  it('a body in another encoding is not understood', async () => {
+  it('an unsupported transfer encoding gets 501', async () => {
     await using world = new World()
     await world.instance('one', await listenHttp(named('one')))
     const head = 'PUT / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: gzip, chunked\r\n\r\n'
@@ -198,7 +198,7 @@ describe('requests', () => {
 
 describe('requests that fail', () => {
   it.each(['GET', 'HEAD', 'OPTIONS', 'PUT', 'DELETE', 'TRACE'])(
-    '%s is repeated elsewhere, with its body',
+    '%s is retried on another instance, with its body',
     async (method) => {
       await using world = new World()
       const heads: string[] = []
@@ -220,7 +220,7 @@ describe('requests that fail', () => {
     },
   )
 
-  it.each(['POST', 'PATCH'])('%s is not repeated', async (method) => {
+  it.each(['POST', 'PATCH'])('%s is not retried', async (method) => {
     await using world = new World()
     const heads: string[] = []
     for (const name of ['bad', 'worse']) await world.instance(name, await listenSilent(heads))
@@ -230,7 +230,7 @@ describe('requests that fail', () => {
     expect(heads).toHaveLength(1)
   })
 
-  it('POST goes elsewhere while nothing was sent', async () => {
+  it('POST is retried on another instance if nothing was sent yet', async () => {
     await using world = new World()
     const dead = await listenHttp(named('dead'))
     await world.instance('dead', dead)
@@ -240,7 +240,7 @@ describe('requests that fail', () => {
     expect(answer).toMatchObject({ status: 200, body: 'good' })
   })
 
-  it('GET is repeated elsewhere when its instance has no link for half a second', async () => {
+  it('GET is retried elsewhere when its instance has no link for half a second', async () => {
     const clock = new JumpingClock()
     await using world = new World(clock)
     const heads: string[] = []
@@ -259,7 +259,7 @@ describe('requests that fail', () => {
     expect(await asked).toMatchObject({ status: 200, body: 'two' })
   })
 
-  it('GET is repeated once, not twice', async () => {
+  it('GET is retried only once', async () => {
     await using world = new World()
     const heads: string[] = []
     for (const name of ['a', 'b', 'c']) await world.instance(name, await listenSilent(heads))
@@ -267,7 +267,7 @@ describe('requests that fail', () => {
     expect(heads).toHaveLength(2)
   })
 
-  it('GET is tried twice in all, also where the first could not be reached', async () => {
+  it('GET is tried twice in total, even if the first instance was unreachable', async () => {
     await using world = new World()
     const dead = await listenHttp(named('dead'))
     await world.instance('dead', dead)
@@ -278,7 +278,7 @@ describe('requests that fail', () => {
     expect(heads).toHaveLength(1)
   })
 
-  it('GET is not repeated at the same instance', async () => {
+  it('GET is not retried on the same instance', async () => {
     await using world = new World()
     const heads: string[] = []
     await world.instance('only', await listenSilent(heads))
@@ -286,7 +286,7 @@ describe('requests that fail', () => {
     expect(heads).toHaveLength(1)
   })
 
-  it('GET is not repeated when a byte of the answer came', async () => {
+  it('GET is not retried once a byte of the response has arrived', async () => {
     await using world = new World()
     const heads: string[] = []
     for (const name of ['a', 'b']) await world.instance(name, await listenSilent(heads, 'H'))
@@ -294,7 +294,7 @@ describe('requests that fail', () => {
     expect(heads).toHaveLength(1)
   })
 
-  it('PUT with a body above the bound is not repeated', async () => {
+  it('PUT with a body over the limit is not retried', async () => {
     await using world = new World()
     const heads: string[] = []
     for (const name of ['a', 'b']) await world.instance(name, await listenSilent(heads))
@@ -313,7 +313,7 @@ describe('requests that fail', () => {
     ['of a known length', 'HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\npart'],
     ['in chunks', 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\npart\r\n'],
     ['up to the end', 'HTTP/1.1 200 OK\r\n\r\npart'],
-  ])('a part of an answer %s is not taken for the whole', async (_, answer) => {
+  ])('an interrupted response %s is not treated as complete', async (_, answer) => {
     await using world = new World()
     await world.instance('bad', await listenSilent([], answer))
     const endpoint = await openHttp(world)
@@ -327,7 +327,7 @@ describe('requests that fail', () => {
   it.each([
     ['of a known length', 'Content-Length: 100\r\n\r\npart'],
     ['in chunks', 'Transfer-Encoding: chunked\r\n\r\n4\r\npart\r\n'],
-  ])('an answer %s that ends too early is not taken for the whole', async (_, rest) => {
+  ])('a response %s that ends early is not treated as complete', async (_, rest) => {
     await using world = new World()
     const service = await listenTcp((socket) => {
       socket.once('data', () => socket.end(`HTTP/1.1 200 OK\r\n${rest}`))
@@ -336,7 +336,7 @@ describe('requests that fail', () => {
     await expect(ask(await openHttp(world))).rejects.toThrow()
   })
 
-  it('503 without an instance, 502 where none can be reached', async () => {
+  it('503 if there is no instance, 502 if none is reachable', async () => {
     await using world = new World()
     const endpoint = await openHttp(world)
     expect(await ask(endpoint)).toMatchObject({
@@ -353,7 +353,7 @@ describe('requests that fail', () => {
     })
   })
 
-  it('a client that goes takes its request with it', async () => {
+  it('a client that disconnects cancels its request', async () => {
     await using world = new World()
     const service = await listenHttp(() => {})
     await world.instance('slow', service)

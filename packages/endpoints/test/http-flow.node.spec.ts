@@ -35,7 +35,7 @@ describe('upgrades and tunnels', () => {
     expect(got).toMatch(/earlylate$/)
   })
 
-  it('are told why they cannot be', async () => {
+  it('get a 503 with the reason if there is no healthy instance', async () => {
     await using world = new World()
     const endpoint = await openHttp(world)
     const got = await askRaw(endpoint, 'CONNECT there:80 HTTP/1.1\r\nHost: x\r\n\r\n')
@@ -43,7 +43,7 @@ describe('upgrades and tunnels', () => {
   })
 })
 
-it('an endpoint reads no more of an answer than its client does', async () => {
+it('an endpoint applies backpressure to a response that its client does not read', async () => {
   await using world = new World()
   let written = 0
   await world.instance(

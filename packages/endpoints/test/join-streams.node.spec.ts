@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { joinStreams } from '../src/join-streams.ts'
 import { until } from './endpoint-kit.ts'
 
-describe('what is joined with a connection over TCP', () => {
+describe('a stream joined to a TCP connection', () => {
   let server: Server
   let socket: Socket
   let service: Socket
@@ -30,7 +30,7 @@ describe('what is joined with a connection over TCP', () => {
     server.close()
   })
 
-  it('ends with it, though it was not read', async () => {
+  it('ends cleanly after a FIN, even if the peer left data unread', async () => {
     socket.pause()
     service.end('answer', () => service.destroy()) // It sends a FIN, then a reset for the request.
     await once(service, 'close')
@@ -39,7 +39,7 @@ describe('what is joined with a connection over TCP', () => {
     expect(near.writableEnded).toBe(true)
   })
 
-  it('is cut off with it', async () => {
+  it('is destroyed when the connection is reset', async () => {
     service.write('part', () => service.resetAndDestroy())
     await once(near, 'close')
     expect(near.writableEnded).toBe(false)

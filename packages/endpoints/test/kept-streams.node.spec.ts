@@ -50,7 +50,7 @@ function clientOf(endpoint: Endpoint): (init?: Ask) => Promise<unknown> {
   }
 }
 
-it('a stream serves one client, for a while, and does not count while it is idle', async () => {
+it('a keep-alive stream serves one client, expires, and is not active while idle', async () => {
   const clock = new StandingClock()
   await using world = new World(clock)
   const service = await listenCounting('a')
@@ -64,14 +64,14 @@ it('a stream serves one client, for a while, and does not count while it is idle
   expect(await ann()).toBe('a3')
 })
 
-it.each(['POST', 'PUT', 'DELETE'])('%s takes no kept stream and leaves none', async (method) => {
+it.each(['POST', 'PUT', 'DELETE'])('%s neither reuses nor keeps a stream', async (method) => {
   await using world = new World(new StandingClock())
   await world.instance('a', await listenCounting('a'))
   const get = clientOf(await openHttp(world))
   expect([await get(), await get({ method }), await get()]).toEqual(['a1', 'a2', 'a3'])
 })
 
-it('what a service sends unasked is the answer to nothing', async () => {
+it('unsolicited data from a service is never used as a response', async () => {
   await using world = new World(new StandingClock())
   const service = await listenCounting('a')
   await world.instance('a', service)
@@ -86,14 +86,14 @@ it.each([
   ['an end', (socket: Socket) => socket.end(), 'a2'],
   ['a reset', (socket: Socket) => socket.resetAndDestroy(), 'a2'],
   ['a byte and an end', (socket: Socket) => socket.end('H'), 502],
-])('a request meets %s on the kept stream of the only instance', async (_, close, second) => {
+])('a request gets %s on the keep-alive stream of the only instance', async (_, close, second) => {
   await using world = new World(new StandingClock())
   await world.instance('a', await listenCounting('a', close))
   const get = clientOf(await openHttp(world))
   expect([await get(), await get()]).toEqual(['a1', second])
 })
 
-it('a request that fails on a kept stream is repeated once, elsewhere', async () => {
+it('a request that fails on a keep-alive stream is retried once, on another instance', async () => {
   await using world = new World(new StandingClock())
   const seen: string[] = []
   for (const name of ['a', 'b']) {
@@ -111,7 +111,7 @@ it('a request that fails on a kept stream is repeated once, elsewhere', async ()
   expect(endpoint.stats().instances[0]?.failure).toBeUndefined()
 })
 
-it('a request on a kept stream does not wait with a channel that loses its link', async () => {
+it('a request on a keep-alive stream does not wait for a channel that loses its link', async () => {
   await using world = new World(new StandingClock())
   await world.instance('a', await listenCounting('a', () => world.network.pairs[0]?.pair.suspend()))
   await world.instance('b', await listenCounting('b'))
@@ -119,7 +119,7 @@ it('a request on a kept stream does not wait with a channel that loses its link'
   expect([await get(), await get(), await get()]).toEqual(['a1', 'b1', 'b2'])
 })
 
-it('idle streams leave room for more clients than a channel has streams', async () => {
+it("idle streams do not block new clients at the channel's stream limit", async () => {
   await using world = new World(new StandingClock())
   await world.instance('a', await listenCounting('a'))
   const endpoint = await openHttp(world)
@@ -129,7 +129,7 @@ it('idle streams leave room for more clients than a channel has streams', async 
   }
 })
 
-it('pipelined requests get their own answers, and go with their client', async () => {
+it('pipelined requests get their own responses, and end when the client disconnects', async () => {
   await using world = new World(new StandingClock())
   const service = await listenHttp(({ url }, response) => {
     if (url !== '/never') response.end(`<${url}>`)
@@ -146,7 +146,7 @@ it('pipelined requests get their own answers, and go with their client', async (
   await until(() => service.sockets.size === 0)
 })
 
-it('a client goes on after an upload that was answered before its end', async () => {
+it('a connection stays usable after an early response to an upload', async () => {
   await using world = new World(new StandingClock())
   await world.instance('a', await listenCounting('a', (socket) => socket.pause()))
   const upload = `POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 9000000\r\n\r\n${'x'.repeat(9e6)}`

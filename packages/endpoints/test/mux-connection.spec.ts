@@ -42,7 +42,7 @@ const closed = async (stream: MuxStream): Promise<Error | null> => {
 }
 
 describe('streams over a channel', () => {
-  it('each side ends for itself', async () => {
+  it('each side can half-close independently', async () => {
     const { client, server, streams } = connectEnds()
     const near = await client.open({ signal: never })
     near.end('question')
@@ -57,7 +57,7 @@ describe('streams over a channel', () => {
     expect([near.errored, far.errored]).toEqual([null, null])
   })
 
-  it('carries much both ways, whole', async () => {
+  it('large data arrives intact in both directions', async () => {
     const { client, streams } = connectEnds()
     const near = await client.open({ signal: never })
     for (const far of streams) far.pipe(far)
@@ -67,7 +67,7 @@ describe('streams over a channel', () => {
     expect((await buffer(near)).equals(sent)).toBe(true)
   })
 
-  it('a stream that nobody reads holds up no other, and a bounded part of its writer', async () => {
+  it('an unread stream blocks no other, and applies backpressure to its writer', async () => {
     const { client, streams } = connectEnds()
     const stopped = await client.open({ signal: never })
     const [far] = streams
@@ -99,7 +99,7 @@ describe('streams over a channel', () => {
     expect(await closed(far as MuxStream)).toMatchObject({ code: 'ERR_ENDPOINTS_RESET' })
   })
 
-  it('who destroys a stream resets it', async () => {
+  it('destroying a stream resets it', async () => {
     const { client, streams } = connectEnds()
     const near = await client.open({ signal: never })
     streams[0]?.destroy()
@@ -107,7 +107,7 @@ describe('streams over a channel', () => {
     expect(client.streamCount).toBe(0)
   })
 
-  it('a refusal says why', async () => {
+  it('a refusal includes its reason', async () => {
     const { client } = connectEnds((stream) => {
       stream.resetCode = 'unreachable'
       stream.destroy()
@@ -118,7 +118,7 @@ describe('streams over a channel', () => {
     })
   })
 
-  it('a bound on streams, and room again after one', async () => {
+  it('the stream limit is enforced, and closing a stream frees a slot', async () => {
     const { client } = connectEnds(undefined, 1)
     const only = await client.open({ signal: never })
     await expect(client.open({ signal: never })).rejects.toMatchObject({
@@ -132,7 +132,7 @@ describe('streams over a channel', () => {
     expect(again.destroyed).toBe(false)
   })
 
-  it('an opening is given up by its signal', async () => {
+  it('opening a stream can be aborted by its signal', async () => {
     const opened: MuxStream[] = []
     const { client, server } = connectEnds((stream) => opened.push(stream))
     const giveUp = new AbortController()
@@ -144,7 +144,7 @@ describe('streams over a channel', () => {
     await expect(client.open({ signal: giveUp.signal })).rejects.toThrow('enough')
   })
 
-  it('is held up by a gap, and goes on after it', async () => {
+  it('a stream stalls while the channel is suspended, and then resumes', async () => {
     const { pair, client, streams } = connectEnds()
     const near = await client.open({ signal: never })
     pair.suspend()
@@ -203,14 +203,14 @@ describe('bundles', () => {
     for (const { mock } of sends) expect(mock.calls.length).toBeLessThan(2 * COUNT)
   })
 
-  it('are not sent to an acceptor that does not know them', async () => {
+  it('are not sent to an acceptor that does not support them', async () => {
     const pair = createMemoryChannelPair()
     const { running } = withoutBundles(pair.acceptor, 'acceptor')
     const client = new MuxConnection(pair.opener, { role: 'opener', streamsMax: COUNT })
     expect(await Promise.race([sayAll(client), running])).toEqual(words)
   })
 
-  it('are not sent to an opener that does not know them', async () => {
+  it('are not sent to an opener that does not support them', async () => {
     const pair = createMemoryChannelPair()
     const left = [...words]
     const server: MuxConnection = new MuxConnection(pair.acceptor, {
@@ -229,7 +229,7 @@ describe('bundles', () => {
     expect(heard).toEqual(words)
   })
 
-  it('do not pile up before a channel that takes nothing', async () => {
+  it('do not accumulate while the channel is blocked', async () => {
     const pair = createMemoryChannelPair({ bufferBytesMax: 4_096 })
     withoutBundles(pair.acceptor, 'acceptor')
     const client = new MuxConnection(pair.opener, { role: 'opener', streamsMax: 1 })
@@ -251,7 +251,7 @@ describe('the end of the channel', () => {
     ['is aborted here', ({ client }): void => client.abort(new Error('enough'))],
     ['is aborted there', ({ server }): void => server.abort(new Error('enough'))],
     ['is closed there', ({ pair }): void => void pair.acceptor.close()],
-  ])('%s: all its streams are reset, none opens', async (_, endIt) => {
+  ])('%s: all its streams are reset, and no new ones open', async (_, endIt) => {
     const ends = connectEnds()
     const { client, server } = ends
     const near = await client.open({ signal: never })

@@ -18,7 +18,7 @@ async function twoInstances(world: World): Promise<[NodeId, NodeId]> {
   ]
 }
 
-describe('an instance that goes', () => {
+describe('an instance that is removed or fails', () => {
   it('immediate: its streams are reset, new ones go elsewhere', async () => {
     await using world = new World()
     const [, two] = await twoInstances(world)
@@ -30,7 +30,7 @@ describe('an instance that goes', () => {
     expect((await reach(endpoint)).name).toBe('two')
   })
 
-  it('drain: its streams go on to their end, new ones go elsewhere', async () => {
+  it('drain: its streams run to completion, new ones go elsewhere', async () => {
     await using world = new World()
     const [one, two] = await twoInstances(world)
     const policy = { type: 'drain', timeoutMs: 1_000_000 } as const
@@ -44,7 +44,7 @@ describe('an instance that goes', () => {
     await until(() => world.servers.get(one)?.channelCount === 0)
   })
 
-  it('drain: a channel without streams goes at once', async () => {
+  it('drain: a channel without streams closes immediately', async () => {
     await using world = new World()
     const [one, two] = await twoInstances(world)
     const policy = { type: 'drain', timeoutMs: 1_000_000 } as const
@@ -57,7 +57,7 @@ describe('an instance that goes', () => {
     await until(() => world.servers.get(one)?.channelCount === 0)
   })
 
-  it('drain: what lasts longer than the timeout is reset', async () => {
+  it('drain: streams that outlast the timeout are reset', async () => {
     const clock = new JumpingClock()
     await using world = new World(clock)
     const [, two] = await twoInstances(world)
@@ -81,7 +81,7 @@ describe('an instance that goes', () => {
     expect(await text(socket)).toBe('still there')
   })
 
-  it('one that is not healthy keeps its streams and gets no new ones', async () => {
+  it('an unhealthy instance keeps its streams and gets no new ones', async () => {
     await using world = new World()
     const [one, two] = await twoInstances(world)
     const endpoint = await world.endpoint()
@@ -92,7 +92,7 @@ describe('an instance that goes', () => {
     expect(await text(socket)).toBe('still there')
   })
 
-  it('its node dies: its streams are reset, new ones go elsewhere, unasked', async () => {
+  it('its node fails: its streams are reset, new ones go elsewhere automatically', async () => {
     await using world = new World()
     const [one] = await twoInstances(world)
     const endpoint = await world.endpoint()
@@ -102,7 +102,7 @@ describe('an instance that goes', () => {
     for (let count = 0; count < 5; count++) expect((await reach(endpoint)).name).toBe('two')
   })
 
-  it('immediate: what has no link for half a second is reset, nothing else', async () => {
+  it('immediate: only streams that have no link for half a second are reset', async () => {
     const clock = new JumpingClock()
     await using world = new World(clock)
     await twoInstances(world)
@@ -122,7 +122,7 @@ describe('an instance that goes', () => {
     expect(world.network.pairs.length).toBe(2)
   })
 
-  it('drain, wait: without a link its streams wait for the next one', async () => {
+  it('drain, wait: its streams survive until a link is restored', async () => {
     for (const type of ['drain', 'wait'] as const) {
       const clock = new JumpingClock()
       await using world = new World(clock)
@@ -137,7 +137,7 @@ describe('an instance that goes', () => {
     }
   })
 
-  it('its channel loses its link while a stream is being opened: that goes elsewhere', async () => {
+  it('its channel loses its link while a stream opens: the stream goes elsewhere', async () => {
     await using world = new World()
     const mute = 'mute' as NodeId // This node accepts channels but never responds.
     const channels = world.network.provider(mute).accept('endpoint/')[Symbol.asyncIterator]()
@@ -168,12 +168,12 @@ describe('an instance that goes', () => {
 describe('no instance', () => {
   const wait = { type: 'wait', timeoutMs: 1_000_000 } as const
 
-  it('immediate: a client is turned away', async () => {
+  it('immediate: a client is rejected', async () => {
     await using world = new World()
     expect(await isReset(await connectTo(await world.endpoint()))).toBe(true)
   })
 
-  it('wait: clients wait for one, as many as may', async () => {
+  it('wait: up to waitingMax clients wait for an instance', async () => {
     await using world = new World()
     const endpoint = await world.endpoint({ policy: wait, waitingMax: 2 })
     const held = [reach(endpoint), reach(endpoint)]
@@ -185,7 +185,7 @@ describe('no instance', () => {
     expect(endpoint.stats().waitingCount).toBe(0)
   })
 
-  it('wait: not longer than the timeout', async () => {
+  it('wait: a client is reset after the timeout', async () => {
     const clock = new JumpingClock()
     await using world = new World(clock)
     const endpoint = await world.endpoint({ policy: wait })
@@ -196,7 +196,7 @@ describe('no instance', () => {
     expect(endpoint.stats().waitingCount).toBe(0)
   })
 
-  it('wait: a node that cannot be reached is tried again', async () => {
+  it('wait: an unreachable node is retried', async () => {
     const clock = new JumpingClock()
     await using world = new World(clock)
     const node = await world.instance('one', await echo('one'))
@@ -222,7 +222,7 @@ describe('no instance', () => {
     )
   })
 
-  it('an instance that does not answer an opening is given up in time', async () => {
+  it('opening a stream to an unresponsive instance times out', async () => {
     const clock = new JumpingClock()
     await using world = new World(clock)
     await twoInstances(world)
@@ -251,7 +251,7 @@ describe('where an endpoint listens', () => {
     }
   }
 
-  it('a unix socket is for this user only, replaces what is left of a dead one, goes', async () => {
+  it('a unix socket is private to the user, removed on stop, and can be bound again', async () => {
     await inFolder(async (path) => {
       const listen = { path }
       await using world = new World()
@@ -268,7 +268,7 @@ describe('where an endpoint listens', () => {
     })
   })
 
-  it('refuses an address that is taken', async () => {
+  it('refuses an address that is in use', async () => {
     await inFolder(async (path) => {
       await using world = new World()
       const listen = { path }
@@ -301,7 +301,7 @@ describe('where an endpoint listens', () => {
     })
   })
 
-  it('stop is final, resets its clients, and may come twice', async () => {
+  it('stop is final and idempotent, and resets its clients', async () => {
     await using world = new World()
     await world.instance('one', await echo('one'))
     const endpoint = await world.endpoint()

@@ -89,7 +89,7 @@ async function echo(socket: Socket, word: string): Promise<string> {
   return bytes.toString()
 }
 
-it('streams survive the loss of a relay and a path, requests that of a node', async () => {
+it('streams survive losing a relay and a path, and requests survive losing a node', async () => {
   const init = { retryMs: 1, backoffMs: 1, backoffMsMax: 4 }
   const net = open.use(new MemberNet([init, init, init, { ...init, isRelay: true }]))
   const [client, first, second, relay] = (await net.start()).members

@@ -49,7 +49,7 @@ it.each([
   [`${OK}Connection: a, Close\r\n${TWO}`, false],
   [`HTTP/1.0 200 OK\r\n${TWO}`, false],
   [`${OK}\r\nup to the end`, false],
-])('reads %j as Node does, in pieces of any size', async (answer, isReusable) => {
+])('parses %j as Node does, in chunks of any size', async (answer, isReusable) => {
   const seen = await readByNode(answer)
   for (let bytes = 1; bytes <= answer.length; bytes++) {
     expect(read(answer, bytes)).toEqual({ seen, isReusable })
@@ -72,16 +72,16 @@ it.each([
   for (const bytes of [1, 999]) expect(() => read(answer, bytes)).toThrow('answered with')
 })
 
-it('refuses what cannot be carried on', () => {
+it('rejects upgrades and encodings that it cannot forward', () => {
   expect(() => read('HTTP/1.1 101 Up\r\n\r\n')).toThrow('upgrade')
   expect(() => read(`${OK}Transfer-Encoding: gzip, chunked\r\n\r\n`)).toThrow('encoding gzip')
 })
 
-it('drops what follows the answer, and trusts the stream no more', () => {
+it('drops data after the response, and marks the stream as not reusable', () => {
   expect(read(`${OK}${TWO}${OK}${TWO}`)).toEqual({ ...read(`${OK}${TWO}`), isReusable: false })
 })
 
-it('bounds lines, but not the number of chunks', () => {
+it('limits the header size, but not the number of chunks', () => {
   expect(() => read('x'.repeat(RESPONSE_HEAD_BYTES_MAX), 999)).toThrow('a part')
   expect(() => read('x'.repeat(RESPONSE_HEAD_BYTES_MAX + 1), 999)).toThrow('bytes of headers')
   expect(() => read(OK + 'a:\r\n'.repeat(RESPONSE_HEAD_BYTES_MAX))).toThrow('bytes of headers')

@@ -7,8 +7,8 @@ import { MemoryNetwork } from './memory-channels.ts'
 import { HOST, until } from './endpoint-kit.ts'
 import { echo, isReset, reach } from './echo-kit.ts'
 
-describe('the serving end', () => {
-  it('connects to nothing but what was named, for whom it was allowed', async () => {
+describe('the server side', () => {
+  it('connects only to configured services, and only for authorized nodes', async () => {
     const network = new MemoryNetwork()
     const clock = new JumpingClock()
     const [server, client] = ['server', 'client'] as NodeId[] as [NodeId, NodeId]
@@ -52,7 +52,7 @@ describe('the serving end', () => {
     ])
   })
 
-  it('ends the connections of a member that loses its right, and no others', async () => {
+  it('closes only the connections of a member that loses its permission', async () => {
     const network = new MemoryNetwork()
     const clock = new JumpingClock()
     const server = 'server' as NodeId
@@ -78,7 +78,7 @@ describe('the serving end', () => {
     expect(await text(ofAnn.socket.end('still'))).toBe('still')
   })
 
-  it('takes a bounded number of channels', async () => {
+  it('accepts a limited number of channels', async () => {
     const network = new MemoryNetwork()
     const node = 'server' as NodeId
     await using serving = serveInstances(

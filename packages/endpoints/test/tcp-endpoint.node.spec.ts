@@ -10,7 +10,7 @@ const echo = async (name: string): Promise<Service> =>
   })
 
 describe('an endpoint over TCP', () => {
-  it('carries both ways, each end for itself', async () => {
+  it('forwards data in both directions, and supports half-close', async () => {
     await using world = new World()
     await world.instance('one', await echo('one'))
     const socket = await connectTo(await world.endpoint())
@@ -18,7 +18,7 @@ describe('an endpoint over TCP', () => {
     expect(await text(socket)).toBe('one:hello')
   })
 
-  it('carries much, whole', async () => {
+  it('forwards large data intact', async () => {
     await using world = new World()
     await world.instance('one', await echo(''))
     const socket = await connectTo(await world.endpoint())
@@ -29,7 +29,7 @@ describe('an endpoint over TCP', () => {
     expect(got.subarray(1).equals(sent)).toBe(true)
   })
 
-  it('takes instances in turn', async () => {
+  it('picks instances round-robin', async () => {
     await using world = new World()
     for (const name of ['one', 'two', 'three']) await world.instance(name, await echo(name))
     const endpoint = await world.endpoint()

@@ -68,7 +68,7 @@ async function connectedByCable(): Promise<{
   return { cable, port: portOf(endpoint), stack }
 }
 
-it('a download goes on where it was when its only link was cut', async () => {
+it('a download resumes after its only link is cut', async () => {
   const { cable, port, stack } = await connectedByCable()
   await using _ = stack
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -89,7 +89,7 @@ it('a download goes on where it was when its only link was cut', async () => {
   expect(hash.digest('hex')).toBe(createHash('sha256').update(DOWNLOAD).digest('hex'))
 })
 
-it('a WebSocket session goes on through cuts', async () => {
+it('a WebSocket session survives link cuts', async () => {
   const { cable, port, stack } = await connectedByCable()
   await using _ = stack
   const socket = new WebSocket(`ws://${HOST}:${port}/`)

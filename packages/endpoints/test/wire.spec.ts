@@ -48,8 +48,8 @@ const head = (type: number, flags = 0, stream = 1): number[] => [
   0,
 ]
 
-describe('the frames of streams', () => {
-  it('come back as they went', () => {
+describe('stream frames', () => {
+  it('round-trip through encoding and decoding', () => {
     fc.assert(
       fc.property(frame, (made) => {
         const expected =
@@ -62,7 +62,7 @@ describe('the frames of streams', () => {
     )
   })
 
-  it('have the layout that is written down', () => {
+  it('have the documented layout', () => {
     const parts = [Uint8Array.of(1), Uint8Array.of(2, 3)]
     const data = bytesOf({ type: 'data', id: 0x060504030201, isStarved: true, parts })
     expect(data.toString('hex')).toBe('0301010203040506' + '010203')
@@ -100,7 +100,7 @@ describe('the frames of streams', () => {
     expect(() => decodeFrame(Uint8Array.from(bytes))).toThrow(StreamFrameError)
   })
 
-  it('takes what lies at the bounds', () => {
+  it('accepts values at the limits', () => {
     const longest = Uint8Array.from([...head(3), ...new Uint8Array(DATA_BYTES_MAX)])
     expect(decodeFrame(longest).type).toBe('data')
     expect(decodeFrame(Uint8Array.from([...head(6), 0, 0, 0, 1]))).toMatchObject({
@@ -108,7 +108,7 @@ describe('the frames of streams', () => {
     })
   })
 
-  it('damaged ones are refused, or are other frames: nothing else is thrown', () => {
+  it('corrupted frames decode as other frames or throw only StreamFrameError', () => {
     const damaged = fc.tuple(frame, fc.nat(), fc.integer({ min: 0, max: 255 }), fc.nat())
     fc.assert(
       fc.property(damaged, ([made, at, value, cut]) => {
@@ -128,7 +128,7 @@ describe('the frames of streams', () => {
 })
 
 describe('bundles', () => {
-  it('hold frames, which keep no other in memory', () => {
+  it('round-trip their frames, which share no buffer after decoding', () => {
     fc.assert(
       fc.property(fc.array(frame, { minLength: 1 }), (made) => {
         const bundle = encodeBundle(made.map(encodeFrame))
@@ -141,7 +141,7 @@ describe('bundles', () => {
     )
   })
 
-  it('have the layout that is written down', () => {
+  it('have the documented layout', () => {
     const bundle = encodeBundle([encodeFrame({ type: 'end', id: 1 })])
     expect([...bundle]).toEqual([7, 8, 0, ...head(4)])
   })
@@ -155,7 +155,7 @@ describe('bundles', () => {
     expect(() => decodeFrames(Uint8Array.from(bytes))).toThrow(StreamFrameError)
   })
 
-  it('are bounded', () => {
+  it('have a size limit', () => {
     const of = (bytes: number): Uint8Array => {
       const parts = [new Uint8Array(bytes - 11)]
       return encodeBundle([encodeFrame({ type: 'data', id: 1, isStarved: false, parts })])

@@ -87,7 +87,7 @@ function randomCalls(newest: number): fc.Arbitrary<Call> {
   )
 }
 
-describe.skipIf(NO_STOCK_PROGRAMS)(`etcd and ours${NO_STOCK_PROGRAMS}`, () => {
+describe.skipIf(NO_STOCK_PROGRAMS)(`same responses as real etcd${NO_STOCK_PROGRAMS}`, () => {
   let kit: Kit
   let both: readonly [Target, Target]
 
@@ -105,7 +105,7 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`etcd and ours${NO_STOCK_PROGRAMS}`, () => {
 
   it.each(CALLS)('%s', (...call) => expectSame(call))
 
-  it('random calls, and the events that they make', async () => {
+  it('random calls and the watch events that they cause', async () => {
     const everything = { key: Buffer.of(0), range_end: Buffer.of(0) }
     const streams = await Promise.all(both.map(openWatch))
     for (const stream of streams) {

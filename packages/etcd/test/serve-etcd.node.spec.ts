@@ -38,7 +38,7 @@ function handClock() {
   return { clock: { ...createSystemClock(), now: () => PROGRESS_EVERY_MS, schedule }, tick }
 }
 
-it('lets in only clients of its authority that are admitted', async () => {
+it('accepts only admitted clients with a certificate from its CA', async () => {
   let isAdmitted = true
   const target = await kit.serve({ space: spaceOf('door'), admits: () => isAdmitted })
   const { ca } = CLIENT
@@ -50,7 +50,7 @@ it('lets in only clients of its authority that are admitted', async () => {
   await expect(target.http('/version')).rejects.toThrow()
 })
 
-it('takes a value of 1.5 MiB, and keeps history beyond that of kv', async () => {
+it('accepts a 1.5 MiB value, and keeps more history than kv does', async () => {
   const space = spaceOf('long')
   const { client } = await kit.serve({ space })
   const value = Buffer.alloc(1.5 * MIB, 'abc')
@@ -63,7 +63,7 @@ it('takes a value of 1.5 MiB, and keeps history beyond that of kv', async () => 
   expect([header.revision, kvs[0]?.value.equals(value)]).toEqual(['12014', true])
 })
 
-it('gives a slow reader every event in order, or tells it what was compacted', async () => {
+it('sends a slow watcher every event in order, or reports the compaction', async () => {
   const space = spaceOf('slow')
   const target = await kit.serve({ space })
   const body = JSON.stringify({ create_request: { key: 'AA==', range_end: 'AA==' } })
@@ -93,7 +93,7 @@ it('gives a slow reader every event in order, or tells it what was compacted', a
   expect(cut).toEqual([...all.slice(0, cut.length - 1), -41])
 })
 
-it('loses no event by a compaction that is applied with it', async () => {
+it('loses no event to a compaction applied in the same batch', async () => {
   const space = spaceOf('same turn')
   using watch = await openWatch(await kit.serve({ space }))
   watch.write({ create_request: { ...ALL, prev_kv: true } })
@@ -107,7 +107,7 @@ it('loses no event by a compaction that is applied with it', async () => {
   expect(events.map(({ prev_kv }) => prev_kv?.mod_revision)).toEqual([undefined, '2'])
 })
 
-it('cuts a long revision into fragments for who asks', async () => {
+it('splits a large revision into fragments on request', async () => {
   const space = spaceOf('fragments')
   for (const key of ['a', 'b', 'c']) await put(space, [key], MIB)
   const target = await kit.serve({ space })
@@ -119,7 +119,7 @@ it('cuts a long revision into fragments for who asks', async () => {
   expect(parts).toMatchObject([true, true, false].map((fragment) => ({ fragment, events: [{}] })))
 })
 
-it('tells of progress, but never of less than a watch begins with', async () => {
+it("sends progress notifications, but none before a watch's start revision", async () => {
   const space = spaceOf('progress')
   const { clock, tick } = handClock()
   using watch = await openWatch(await kit.serve({ space, clock }))
@@ -142,7 +142,7 @@ it('tells of progress, but never of less than a watch begins with', async () => 
   expect([Number(watch_id), header.revision, events]).toEqual([0, '4', []])
 })
 
-it('ends the watches that need a leader, and is not healthy, when the copy is gone', async () => {
+it('ends watches that require a leader, and is unhealthy, when the replica is gone', async () => {
   const own = new Kit()
   const space = (await own.keepers(1))[0]!('gone')
   const { clock, tick } = handClock()
@@ -165,7 +165,7 @@ it('ends the watches that need a leader, and is not healthy, when the copy is go
   expect(await text(await target.http('/v3/kv/put', '{"key":"YQ=="}'))).toContain('not a replica')
 })
 
-it('names itself as it was reached, and the others; says what it does not serve', async () => {
+it('lists itself by the URL used, lists other members, and rejects unsupported calls', async () => {
   const others = () => [{ node: 'other', urls: ['https://other:1'] }]
   const target = await kit.serve({ space: spaceOf('members'), others })
   const ask = async (path: string, body = '{}'): Promise<unknown> =>

@@ -57,7 +57,7 @@ const all = fc.record({
   key: fc.uint8Array().map((key) => Buffer.from(key).toString('latin1')),
 })
 
-it('protobufjs reads what is written, and what it writes is read; so is JSON', () => {
+it('binary and JSON encodings interoperate with protobufjs in both directions', () => {
   const property = fc.property(all, (value) => {
     const read = Theirs.decode(Ours.encode(value))
     const json = Theirs.toObject(read, { longs: String, bytes: String, enums: String })
@@ -70,7 +70,7 @@ it('protobufjs reads what is written, and what it writes is read; so is JSON', (
   fc.assert(property)
 })
 
-it('any bytes and any JSON are read, or refused as an invalid argument', () => {
+it('arbitrary bytes and JSON are decoded, or rejected with INVALID_ARGUMENT', () => {
   const near = fc.tuple(all, fc.nat(), fc.nat(255)).map(([value, at, byte]) => {
     const encoded = Ours.encode(value)
     encoded[at % encoded.length] = byte
@@ -94,7 +94,7 @@ it('any bytes and any JSON are read, or refused as an invalid argument', () => {
   fc.assert(property, { numRuns: 300 })
 })
 
-it('messages are nested 100 times at most', () => {
+it('messages can be nested at most 100 levels deep', () => {
   interface Chain {
     readonly next?: Chain | undefined
   }

@@ -61,7 +61,7 @@ function ask(client: Client, path: string, text: string): Promise<unknown> {
   })
 }
 
-it('answers, refuses with a status, and bounds a request', async () => {
+it('responds to calls, returns error statuses, and limits the request size', async () => {
   const client = await clientOf(ECHOES)
   const longest = 'x'.repeat(BYTES_MAX - 4)
   expect(await ask(client, '/one', '')).toBe('')
@@ -85,7 +85,7 @@ it('streams in order, and ends with a status', async () => {
   await expect(refused.toArray()).rejects.toMatchObject({ code: 5 })
 })
 
-it('tells a method when its caller has gone', async () => {
+it("aborts a handler's signal when the caller cancels", async () => {
   const begun = Promise.withResolvers<AbortSignal>()
   const wait = unary(Text, Text, async (request, { signal }) => {
     begun.resolve(signal)
@@ -119,7 +119,7 @@ it('keeps a connection whose client cancels thousands of calls', async () => {
   expect(trailers).toMatchObject({ 'grpc-status': '0' })
 })
 
-it('serves the same as JSON', async () => {
+it('serves the same methods as JSON over HTTP', async () => {
   const server = createHttpServer((request, response) => {
     void answerJson(ECHOES[request.url ?? ''], { request, response }, { requestBytesMax: 20 })
   })

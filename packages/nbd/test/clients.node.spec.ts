@@ -79,8 +79,8 @@ function why(lack: string | undefined): string {
 }
 
 const noQemu = missingTools(['qemu-img', 'qemu-io'], 'qemu-utils')
-describe.skipIf(noQemu !== undefined)(`the tools of QEMU${why(noQemu)}`, () => {
-  test('copy an image in and out, and see where its data is', async () => {
+describe.skipIf(noQemu !== undefined)(`the QEMU tools${why(noQemu)}`, () => {
+  test('copy an image in and out, and map its allocated data', async () => {
     const image = makeImage()
     await run('qemu-img', ['convert', '-n', '-f', 'raw', '-O', 'raw', image, uri])
     await assertIsImage(image)
@@ -123,8 +123,8 @@ describe.skipIf(noQemu !== undefined)(`the tools of QEMU${why(noQemu)}`, () => {
 })
 
 const noLibnbd = missingTools(['nbdinfo', 'nbdcopy'], 'libnbd-bin')
-describe.skipIf(noLibnbd !== undefined)(`the tools of libnbd${why(noLibnbd)}`, () => {
-  test('know all about the export', async () => {
+describe.skipIf(noLibnbd !== undefined)(`the libnbd tools${why(noLibnbd)}`, () => {
+  test('report all properties of the export', async () => {
     const { stdout } = await run('nbdinfo', ['--json', uri])
     const info = JSON.parse(stdout) as { readonly exports: readonly Record<string, unknown>[] }
     const can = ['cache', 'df', 'fast_zero', 'flush', 'fua', 'multi_conn', 'trim', 'zero']
@@ -158,7 +158,7 @@ const noFio =
   missingTools(['fio'], 'fio') ??
   (spawnSync('fio', ['--enghelp=nbd']).status === 0 ? undefined : 'this fio cannot do NBD')
 test.skipIf(noFio !== undefined)(
-  `fio finds what it wrote, by two jobs at once${why(noFio)}`,
+  `fio verifies its writes with two concurrent jobs${why(noFio)}`,
   async () => {
     const job = ['--ioengine=nbd', `--uri=${uri}`, '--rw=randrw', '--bs=512-64k', '--iodepth=16']
     const verify = ['--verify=crc32c', '--verify_fatal=1', '--size=8M', '--fsync=50']

@@ -48,7 +48,7 @@ describe('an export', () => {
     assert.deepEqual(await types(LIST, Buffer.from('x')), [INVALID])
   })
 
-  test('tells its size, what it can do and its block sizes', async () => {
+  test('reports its size, capabilities and block sizes', async () => {
     await client.greet()
     const flagsOf = async (name: string): Promise<readonly [bigint, string]> => {
       const [info, sizes] = await client.option(INFO, infoData(name))
@@ -64,7 +64,7 @@ describe('an export', () => {
     assert.deepEqual(await flagsOf('disk'), [2n ** 20n, '110111101101'])
   })
 
-  test('tells name and description to those who ask', async () => {
+  test('reports its name and description on request', async () => {
     await client.greet()
     const replies = await client.option(INFO, infoData('disk', 1, 2, 99))
     const texts = replies.slice(2).map(({ type, payload }) => [type, payload.toString()])
@@ -75,7 +75,7 @@ describe('an export', () => {
     ])
   })
 
-  test('is chosen by GO, or by EXPORT_NAME with zeroes and without', async () => {
+  test('is selected by GO, or by EXPORT_NAME with or without zero padding', async () => {
     for (const [flags, bytes] of [
       [1, 10 + 124],
       [3, 10],
@@ -91,7 +91,7 @@ describe('an export', () => {
     }
   })
 
-  test('that is not there is refused, and by EXPORT_NAME the connection ends', async () => {
+  test('that does not exist is rejected, and EXPORT_NAME then closes the connection', async () => {
     await client.greet()
     assert.deepEqual(await types(GO, infoData('none')), [UNKNOWN])
     assert.deepEqual(await types(INFO, infoData('')), [UNKNOWN])
@@ -99,7 +99,7 @@ describe('an export', () => {
     await client.ended()
   })
 
-  test('that is alone needs no name', async () => {
+  test('is the default if it is the only one', async () => {
     server.setExports(exports.slice(1))
     await client.greet()
     const replies = await client.option(INFO, infoData('', 1))
@@ -112,7 +112,7 @@ describe('an export', () => {
 describe('metadata contexts', () => {
   const name = 'base:allocation'
 
-  test('are listed and chosen, once replies are structured', async () => {
+  test('can be listed and selected once structured replies are negotiated', async () => {
     await client.greet()
     assert.deepEqual(await types(SET_CONTEXTS, contextData('disk', name)), [INVALID])
     assert.deepEqual(await types(STRUCTURED, Buffer.from('x')), [INVALID])
@@ -137,7 +137,7 @@ describe('metadata contexts', () => {
     assert.deepEqual(await types(SET_CONTEXTS, cut), [INVALID])
   })
 
-  test('hold for the export for which they were chosen last', async () => {
+  test('apply only to the export for which they were last selected', async () => {
     const status = { command: 7, length: 4_096 }
     for (const [last, error] of [
       ['disk', 0],
@@ -157,7 +157,7 @@ describe('metadata contexts', () => {
 })
 
 describe('a client that', () => {
-  test('asks for what there is not, too much or nonsense is told so, and goes on', async () => {
+  test('sends unknown, oversized or malformed options gets errors and can continue', async () => {
     await client.greet()
     assert.deepEqual(await types(STARTTLS), [UNSUP])
     assert.deepEqual(await types(4_242, Buffer.from('x')), [UNSUP])
@@ -175,7 +175,7 @@ describe('a client that', () => {
     assert.deepEqual(await types(LIST), [SERVER, SERVER, ACK])
   })
 
-  test('asks on and on and does not read gets no more answers', async () => {
+  test('keeps sending options without reading gets no more responses', async () => {
     server.setExports([{ name: 'disk', volume, description: 'x'.repeat(4_096) }])
     const sizes = vi.spyOn(volume, 'sizeBytes', 'get')
     await client.greet()
@@ -186,7 +186,7 @@ describe('a client that', () => {
     assert.ok(answers >= 1 && answers < 40, `${answers} answers`)
   })
 
-  test('gives up hears that it may', async () => {
+  test('sends ABORT gets an acknowledgement', async () => {
     await client.greet()
     assert.deepEqual(await types(ABORT), [ACK])
     await client.ended()
@@ -213,7 +213,7 @@ describe('a client that', () => {
     await strict.stop()
   })
 
-  test('says nothing is disconnected after a while', async () => {
+  test('sends nothing is disconnected after the handshake timeout', async () => {
     const impatient = createNbdServer({ exports, handshakeTimeoutMs: 1 })
     client.close()
     client = connectRaw(impatient)
@@ -223,7 +223,7 @@ describe('a client that', () => {
   })
 })
 
-test('exports have names of their own, and bounds', () => {
+test('exports must have unique names and stay within the limits', () => {
   const many = Array.from({ length: EXPORTS_MAX }, (_, index) => ({ name: `${index}`, volume }))
   server.setExports(many)
   assert.throws(() => server.setExports([...many, { name: 'x', volume }]), /^RangeError: exports/)

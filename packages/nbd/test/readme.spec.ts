@@ -6,7 +6,7 @@ import * as nbd from '../src/index.ts'
 
 const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
 
-it('errors, exports and the table agree', () => {
+it('errors, exports and the README table match', () => {
   const errors = [new nbd.NbdFolderLockedError('/a'), new nbd.NbdClosedError()]
   const rows = [...readme.matchAll(/^\| `(ERR_\w+)` \| `(\w+Error)` \|/gm)].map(([, ...row]) => row)
   expect(rows).toEqual(errors.map(({ code, name }) => [code, name]))
@@ -15,7 +15,7 @@ it('errors, exports and the table agree', () => {
   for (const error of errors) expect(error).toBeInstanceOf(CodedError)
 })
 
-it('the limits are what the table says', () => {
+it('the limits in the README match the constants', () => {
   const [, table = ''] = readme.split('\n## Limits\n')
   const mebibytes = (bytes: number): string => `${bytes / 2 ** 20} MiB`
   const dataMax = mebibytes(constants.REQUEST_BYTES_MAX)

@@ -59,7 +59,7 @@ async function rest(): Promise<void> {
 }
 
 for (const isStructured of [true, false]) {
-  test(`what is written is read, ${isStructured ? 'structured' : 'simple'}`, async () => {
+  test(`written data is read back, ${isStructured ? 'structured' : 'simple'}`, async () => {
     const client = await connect(isStructured)
     const payload = Buffer.from('any bytes, anywhere')
     assert.equal((await client.request({ command: WRITE, offset: 4_090, payload })).error, 0)
@@ -71,7 +71,7 @@ for (const isStructured of [true, false]) {
   })
 }
 
-test('a payload in many pieces, and requests in one', async () => {
+test('handles a payload split across chunks, and several requests in one chunk', async () => {
   const client = await connect()
   const { stream } = client
   const original = stream.write.bind(stream)
@@ -96,7 +96,7 @@ test('a payload in many pieces, and requests in one', async () => {
   assert.equal((await contentOf(0, 10)).toString(), 'piecexiece')
 })
 
-test('what clients ask for reaches the volume', async () => {
+test('client commands map to volume operations', async () => {
   const client = await connect()
   const seen: VolumeOperation[] = []
   disk.onOperation = (operation) => void seen.push(operation)
@@ -125,7 +125,7 @@ test('what clients ask for reaches the volume', async () => {
   ])
 })
 
-test('the status of blocks: data, zeroes, holes; one extent if no more is wanted', async () => {
+test('block status reports data, zeroes and holes, or one extent with REQ_ONE', async () => {
   const client = await connect()
   await volume.write(4_096, new Uint8Array(4_096).fill(1))
   await volume.writeZeroes(8_192, 4_096, { unmap: false })
@@ -162,7 +162,7 @@ describe('errors', () => {
     [{ command: WRITE, payload: Buffer.alloc(PAYLOAD_BYTES_MAX) }, 0],
   ]
 
-  test('each request has its own, and the connection goes on', async () => {
+  test('each invalid request gets its own error, and the connection stays open', async () => {
     const client = await connect()
     for (const [command, error] of cases) {
       const { payload: _, ...shown } = command
@@ -177,7 +177,7 @@ describe('errors', () => {
     assert.equal((await client.request({ command: BLOCK_STATUS, length: 1 })).error, EINVAL)
   })
 
-  test('a volume that can only be read', async () => {
+  test('a read-only volume rejects writes with EPERM', async () => {
     server.setExports([{ name: '', volume: disk.open() }])
     const client = await connect()
     const payload = Buffer.alloc(70_000)
@@ -192,7 +192,7 @@ describe('errors', () => {
     assert.equal((await client.request({ command: READ, length: 1 })).error, 0)
   })
 
-  test('what the volume says, with its message', async () => {
+  test('volume errors map to NBD errors, with their message', async () => {
     const client = await connect()
     for (const [error, number] of [
       [new VolumeFullError('v'), ENOSPC],
@@ -227,7 +227,7 @@ describe('many requests', () => {
     }
   }
 
-  test('are answered in the order in which they are done', async () => {
+  test('are answered in completion order', async () => {
     const client = await connect()
     const { held, release } = hold()
     const order: string[] = []
@@ -242,7 +242,7 @@ describe('many requests', () => {
     assert.deepEqual(order, ['second', 'first'])
   })
 
-  test('of one connection are taken up to the bound; the rest waits in the client', async () => {
+  test('of one connection are accepted up to the limit, and the rest wait', async () => {
     const client = await connect()
     const { held, release } = hold()
     const all = Array.from({ length: REQUESTS_MAX + 1 }, () =>
@@ -257,7 +257,7 @@ describe('many requests', () => {
     await Promise.all(all)
   })
 
-  test('take so much memory, for what comes and for answers that nobody reads', async () => {
+  test('use bounded memory, for incoming payloads and for unread responses', async () => {
     const bytes = PAYLOAD_BYTES_MAX / 4
     const fits = REQUEST_BYTES_MAX / bytes
     let begun = 0
@@ -283,7 +283,7 @@ describe('many requests', () => {
     }
   })
 
-  test('of all connections reach the volume up to its bound', async () => {
+  test('of all connections reach the volume only up to its operation limit', async () => {
     const count = Math.ceil((VOLUME_OPERATIONS_MAX + 1) / REQUESTS_MAX)
     const many = await Promise.all(Array.from({ length: count }, () => connect()))
     const { held, release } = hold()
@@ -303,8 +303,8 @@ describe('many requests', () => {
   })
 })
 
-describe('the end', () => {
-  test('of one connection waits for what it has asked', async () => {
+describe('closing', () => {
+  test('a connection waits for its pending requests', async () => {
     const client = await connect()
     const go = Promise.withResolvers<void>()
     disk.onOperation = () => go.promise
@@ -316,7 +316,7 @@ describe('the end', () => {
     await client.ended()
   })
 
-  test('comes at once for one that breaks the protocol; its work is waited for', async () => {
+  test('is immediate on a protocol violation, but stop waits for pending work', async () => {
     const client = await connect()
     const go = Promise.withResolvers<void>()
     disk.onOperation = () => go.promise
@@ -331,7 +331,7 @@ describe('the end', () => {
     await stopped
   })
 
-  test('comes for clients of an export that has gone, and for no others', async () => {
+  test('affects only the clients of a removed export', async () => {
     const other = createMemoryDisk({ sizeBytes: 4_096 }).open({ writer: 1n })
     const exports = [
       { name: 'stays', volume },
@@ -349,7 +349,7 @@ describe('the end', () => {
     await stays.ended()
   })
 
-  test('of the server comes when no volume is in use any more', async () => {
+  test('the server completes only when no volume is in use', async () => {
     const client = await connect()
     const go = Promise.withResolvers<void>()
     disk.onOperation = () => go.promise
@@ -368,13 +368,13 @@ describe('the end', () => {
   })
 })
 
-test('a volume that grows while it is served', async () => {
+test('a volume can grow while it is served', async () => {
   const client = await connect()
   await volume.resize(SIZE + 4_096)
   assert.equal((await client.request({ command: READ, offset: SIZE, length: 1 })).error, 0)
 })
 
-test('parts of one block, written at once under two names, are all there', async () => {
+test('concurrent partial writes to one block through two exports are all kept', async () => {
   server.setExports([])
   server.setExports([
     { name: 'a', volume },

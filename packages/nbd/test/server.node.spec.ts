@@ -28,7 +28,7 @@ function serve(init: NbdServerInit = {}): NbdServer {
 }
 const dial = (server: NbdServer): Socket => connect(server.socketPath ?? assert.fail())
 
-test('it listens for its own user, also over what a dead one left', async () => {
+test('listens on a socket private to its user, replacing a stale one', async () => {
   for (const _ of [1, 2]) {
     const server = serve()
     await server.start()
@@ -45,7 +45,7 @@ test('it listens for its own user, also over what a dead one left', async () => 
   }
 })
 
-test('one server for each folder', async () => {
+test('allows only one server per directory', async () => {
   const first = serve()
   await Promise.all([first.start(), first.start()])
   const second = serve()
@@ -54,7 +54,7 @@ test('one server for each folder', async () => {
   await serve().start()
 })
 
-test('so many connections, and no more', async () => {
+test('accepts at most connectionsMax connections', async () => {
   const server = serve({ connectionsMax: 2 })
   await server.start()
   const [one, two] = [new RawClient(dial(server)), new RawClient(dial(server))]
@@ -73,7 +73,7 @@ test('so many connections, and no more', async () => {
   }
 })
 
-test('a client that vanishes leaves work, for whose end the server waits', async () => {
+test('stop waits for the pending requests of a disconnected client', async () => {
   const server = serve()
   await server.start()
   const client = new RawClient(dial(server))
@@ -101,7 +101,7 @@ async function until(isTrue: () => boolean): Promise<void> {
   while (!isTrue()) await new Promise((resolve) => void setImmediate(resolve))
 }
 
-test('a folder whose socket nobody could reach is refused', () => {
+test('rejects a directory whose socket path would be too long', () => {
   const folder = `/${'x'.repeat(102)}`
   assert.equal(serve({ folder }).socketPath, `${folder}/nbd`)
   assert.throws(() => serve({ folder: `${folder}x` }), /^RangeError: folder is too long/)

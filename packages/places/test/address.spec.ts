@@ -13,7 +13,7 @@ it.each([
     's3://b/p?endpoint=https://s3.test&region=eu',
     { base: 'https://s3.test/b/p/', region: 'eu' },
   ],
-])('%s is %s', (text, url, rest) => {
+])('%s is parsed as %s', (text, url, rest) => {
   expect(parsePlaceUrl(text)).toMatchObject({ url, ...rest })
   expect(parsePlaceUrl(url)).toEqual(parsePlaceUrl(text))
 })
@@ -35,7 +35,7 @@ it.each([
   'file:///SECRET%00',
   'file:///SECRET%',
   '/SECRET'.padEnd(TEXT_LENGTH_MAX, 'x'),
-])('what names no place is refused and not repeated (%#)', (text) => {
+])('an invalid witness URL is rejected without being echoed (%#)', (text) => {
   expect(() => parsePlaceUrl(text)).toThrow(/^url must (?!.*SECRET)/i)
 })
 
@@ -46,10 +46,10 @@ it.each([
   ['davs://nas.test', 'me:SECRET', 'x'],
   ['davs://nas.test', 'me', 'SECRET'.padEnd(TEXT_LENGTH_MAX + 1)],
   ['s3://b?endpoint=https://s3.test', 'SECRET€', 'x'],
-])('so is a log-in that cannot be sent (%#)', (url, user, password) => {
+])('invalid credentials are rejected without being echoed (%#)', (url, user, password) => {
   expect(() => openPlace(url, { login: { user, password } })).toThrow(/^login must (?!.*SECRET)/)
 })
 
-it.each([0, Number.NaN, Infinity])('%d ms are no time', (timeoutMs) => {
+it.each([0, Number.NaN, Infinity])('rejects a timeout of %d ms', (timeoutMs) => {
   expect(() => openPlace('/mnt', { timeoutMs })).toThrow('timeoutMs must')
 })

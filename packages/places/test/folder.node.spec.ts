@@ -27,7 +27,7 @@ it.each(placeCases)('$name', ({ run }) => {
   return run(async () => ({ one: openPlace(folder), other: openPlace(folder) }))
 })
 
-it('passes the race, which leaves nothing', async () => {
+it('passes the race test, which leaves no files behind', async () => {
   const folder = scratch(stack)
   await using one = openPlace(folder)
   await using other = openPlace(folder)
@@ -36,7 +36,7 @@ it('passes the race, which leaves nothing', async () => {
   expect(await one.isServedHere()).toBe(true)
 })
 
-it('makes nothing where the NAS is not mounted', async () => {
+it('creates nothing if the NAS is not mounted', async () => {
   const point = scratch(stack)
   await using at = openPlace(point)
   await expect(at.create('vote/2', data, { beside })).rejects.toThrow('unmounted')
@@ -47,7 +47,7 @@ it('makes nothing where the NAS is not mounted', async () => {
   expect(readdirSync(point)).toEqual([])
 })
 
-it('creates in the folder in which it has read, though another has its name by then', async () => {
+it('creates in the directory that it read from, even if that was renamed since', async () => {
   const folder = scratch(stack)
   const first = hanging(join(folder, 'vote/1@once/data'))
   await using place = openPlace(folder)
@@ -62,7 +62,7 @@ it('creates in the folder in which it has read, though another has its name by t
   expect(await place.read('known/2')).toEqual(data)
 })
 
-it('a folder that hangs holds no thread here, and is used again afterwards', async () => {
+it('a hung directory blocks no thread in this process, and is usable again later', async () => {
   const folder = scratch(stack)
   hanging(join(folder, 'dead'))
   // The last read must start a new helper process within this time, also on a busy machine.
@@ -75,7 +75,7 @@ it('a folder that hangs holds no thread here, and is used again afterwards', asy
   expect(await vi.waitFor(() => place.read('other'), 60_000)).toBeUndefined()
 })
 
-it('a program that does not close it ends all the same', () => {
+it('a program exits even if it does not close the witness', () => {
   const index = new URL('../src/index.ts', import.meta.url).href
   const program = `import(process.argv[1]).then(({ openPlace }) =>
     openPlace(process.argv[2]).create('a', Buffer.of(1))).then(String).then(console.log)`
@@ -83,7 +83,7 @@ it('a program that does not close it ends all the same', () => {
   expect(execFileSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 })).toBe('true\n')
 })
 
-it.each([0o700, 0o770])('what it makes is as open as the folder (%i)', async (mode) => {
+it.each([0o700, 0o770])("new files inherit the directory's permissions (%i)", async (mode) => {
   const folder = scratch(stack)
   chmodSync(folder, mode)
   await using place = openPlace(folder)
@@ -92,7 +92,7 @@ it.each([0o700, 0o770])('what it makes is as open as the folder (%i)', async (mo
   expect(modes.map((found) => found & 0o777)).toEqual([mode, mode, mode & 0o666])
 })
 
-it('reads no more than a file may have, and leaves nothing of a write that fails', async () => {
+it('rejects oversized files, and leaves nothing behind after a failed write', async () => {
   const folder = scratch(stack)
   writeFileSync(join(folder, 'large'), Buffer.alloc(PLACE_FILE_BYTES_MAX + 1))
   mkdirSync(join(folder, 'taken'))

@@ -35,7 +35,7 @@ class CachingFiles extends FileProcess {
   }
 }
 
-it.each(['2', 'votes/2', 'votes/next/2'])('finds %s after it has missed it', async (path) => {
+it.each(['2', 'votes/2', 'votes/next/2'])('finds %s despite a cached miss', async (path) => {
   const folder = scratch(stack)
   const files = new CachingFiles()
   stack.defer(() => files.kill())
@@ -47,7 +47,7 @@ it.each(['2', 'votes/2', 'votes/next/2'])('finds %s after it has missed it', asy
   expect(await find()).toEqual(Buffer.from(data))
 })
 
-it('removes a folder only when it is empty', async () => {
+it('removes a directory only when it is empty', async () => {
   const folder = scratch(stack)
   await using place = openPlace(folder)
   await place.create('votes/1', data)

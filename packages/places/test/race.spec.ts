@@ -22,7 +22,7 @@ const FLAWED: readonly [string, string, (place: Place) => Place['create']][] = [
   ['keeps nothing', 'wrong-content', () => async () => true],
 ]
 
-it.each(FLAWED)('refuses a place that %s', async (_, flaw, createAt) => {
+it.each(FLAWED)('rejects a witness that %s', async (_, flaw, createAt) => {
   const files = new Map<string, Uint8Array>()
   const place = createMemoryPlace({ files })
   const view = { ...place, create: createAt(place) }
@@ -30,31 +30,31 @@ it.each(FLAWED)('refuses a place that %s', async (_, flaw, createAt) => {
   expect(files.size).toBe(0)
 })
 
-it('refuses two places of one name', async () => {
+it('rejects two separate witnesses with the same name', async () => {
   const proof = provePlace([createMemoryPlace(), createMemoryPlace()])
   await expect(proof).rejects.toMatchObject({ flaw: 'not-shared' })
 })
 
-it('takes a place at which nothing may be removed', async () => {
+it('accepts a witness that does not allow deletion', async () => {
   const view = { ...createMemoryPlace(), remove: () => Promise.reject(new Error('no right')) }
   expect(await provePlace([view], { namesCount: 2 })).toEqual({ namesCount: 2, writersCount: 2 })
 })
 
-it('proves nothing by nothing, and can be aborted', async () => {
+it('rejects an empty test, and can be aborted', async () => {
   await expect(provePlace([])).rejects.toThrow(RangeError)
   await expect(provePlace([createMemoryPlace()], { namesCount: 0 })).rejects.toThrow(RangeError)
   const signal = AbortSignal.abort(new Error('enough'))
   await expect(provePlace([createMemoryPlace()], { signal })).rejects.toThrow('enough')
 })
 
-it('refuses a log-in that is not told what is missing', async () => {
+it('rejects credentials that get 403 for a missing file', async () => {
   const place = createMemoryPlace()
   const read: Place['read'] = async (path) =>
     (await place.read(path)) ?? Promise.reject(new Error('it answers 403'))
   await expect(provePlace([{ ...place, read }])).rejects.toThrow('403')
 })
 
-it('refuses a machine that remembers what was missing in a subfolder', async () => {
+it('rejects a machine that caches missing files in a subdirectory', async () => {
   const files = new Map<string, Uint8Array>()
   const place = createMemoryPlace({ files })
   const missed = new Set<string>()

@@ -6,13 +6,13 @@ import * as places from '../src/index.ts'
 
 const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
 
-it('the table has every error of a place', () => {
+it('the README table lists every witness error', () => {
   const rows = [...readme.matchAll(/^\| `ERR_PLACE_\w+` \| `(\w+)` \|/gm)].map(([, name]) => name)
   const classes = Object.keys({ ...contracts, ...places }).filter((n) => /^Place.*Error$/.test(n))
   expect(new Set(rows)).toEqual(new Set(classes))
 })
 
-it('the limits are the constants', () => {
+it('the limits in the README match the constants', () => {
   const [, table = ''] = /\n## Limits\n(.*?)\n## /s.exec(readme) ?? []
   const bounds = [...table.matchAll(/\| ([\d,]+) \|$/gm)].map(([, bound]) => bound)
   expect(bounds).toEqual(

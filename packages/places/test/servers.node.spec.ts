@@ -41,11 +41,11 @@ function isFit(newPlace: real.NewPlace): void {
     return run(async () => ({ one: openPlace(url, init), other: openPlace(url, init) }))
   })
 
-  it('passes the race', async () => {
+  it('passes the race test', async () => {
     expect(await race(newPlace())).toEqual({ namesCount: 50, writersCount: 4 })
   })
 
-  it('refuses a wrong log-in, and none', async () => {
+  it('rejects wrong or missing credentials', async () => {
     for (const wrong of [{ user: 'stranger', password: 'wrong' }, undefined]) {
       await using place = openPlace(newPlace(), { login: wrong })
       const denied = { code: 'ERR_PLACE_DENIED' }
@@ -56,14 +56,14 @@ function isFit(newPlace: real.NewPlace): void {
     }
   })
 
-  it('is served here', async () => {
+  it('is recognized as served by this machine', async () => {
     await using place = openPlace(newPlace())
     expect(await place.isServedHere()).toBe(true)
   })
 }
 
 function isUnfit(newPlace: real.NewPlace): void {
-  it('is refused by the race', async () => {
+  it('fails the race test', async () => {
     await expect(race(newPlace())).rejects.toMatchObject({ flaw: 'two-winners' })
   })
 }
@@ -71,12 +71,12 @@ function isUnfit(newPlace: real.NewPlace): void {
 against({ name: 'Apache with DAV', lacks: noApache, start: real.startApache }, (newPlace) => {
   isFit(newPlace)
 
-  it('does not make the place itself', async () => {
+  it('does not create the witness directory itself', async () => {
     await using place = openPlace(`${newPlace()}/missing`, { login })
     await expect(place.create('a/1', data)).rejects.toThrow('there is no such directory')
   })
 
-  it('is read by HTTP, which changes nothing', async () => {
+  it('is read-only over plain HTTP', async () => {
     await using dav = openPlace(newPlace(), { login })
     await using web = openPlace(dav.url.replace('dav', 'http'), { login })
     await dav.create('a/created', data)

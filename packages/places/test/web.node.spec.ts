@@ -21,7 +21,7 @@ async function placeAt(form: string, listener: RequestListener, init: PlaceInit 
 }
 
 describe.each([S3, 'dav://HOST/garden', 'http://HOST/garden'])('%s', (form) => {
-  it('follows no redirect', async () => {
+  it('does not follow redirects', async () => {
     const elsewhere = vi.fn<RequestListener>((_, response) => response.end())
     const location = `http://127.0.0.1:${await serve(stack, elsewhere)}/`
     const place = await placeAt(form, (_, response) => response.writeHead(307, { location }).end())
@@ -30,7 +30,7 @@ describe.each([S3, 'dav://HOST/garden', 'http://HOST/garden'])('%s', (form) => {
     expect(elsewhere).not.toHaveBeenCalled()
   })
 
-  it('shows no log-in, even if the server repeats it', async () => {
+  it('does not leak credentials, even if the server echoes them', async () => {
     const words = `${login.user} ${login.password}`
     const place = await placeAt(form, (_, response) => response.writeHead(403, words).end(words))
     const error: unknown = await place.read('a').catch((thrown: unknown) => thrown)
@@ -39,14 +39,14 @@ describe.each([S3, 'dav://HOST/garden', 'http://HOST/garden'])('%s', (form) => {
     expect(shown).not.toMatch(new RegExp(`${login.user}|${login.password}|Basic`))
   })
 
-  it('takes no log-in from the environment', async () => {
+  it('does not read credentials from the environment', async () => {
     vi.stubEnv('AWS_ACCESS_KEY_ID', 'made-up').stubEnv('AWS_SECRET_ACCESS_KEY', 'made-up')
     stack.defer(() => void vi.unstubAllEnvs())
     const place = await placeAt(form, ({ headers }, out) => out.end(headers.authorization), {})
     expect(await place.read('a')).toHaveLength(0)
   })
 
-  it('takes neither too much, nor a part, nor silence for a file', async () => {
+  it('rejects oversized, truncated and stalled responses', async () => {
     const much = await placeAt(form, (_, out) => out.end(Buffer.alloc(PLACE_FILE_BYTES_MAX + 1)))
     await expect(much.read('a')).rejects.toThrow('has more than')
     const part = await placeAt(form, (_, out) => out.write('half', () => out.destroy()))
@@ -64,12 +64,12 @@ it.each([
   [403, 'AccessDenied', 's3:ListBucket'],
   [403, 'QuotaExceeded', 'is full'],
   [507, '', 'is full'],
-])('%i %s is no missing file', async (status, code, words) => {
+])('%i %s is not treated as a missing file', async (status, code, words) => {
   const place = await placeAt(S3, (_, out) => out.writeHead(status).end(`<Code>${code}</Code>`))
   await expect(place.read('a')).rejects.toThrow(words)
 })
 
-it('a conflict decides nothing, and is tried again a few times', async () => {
+it('a 409 conflict is inconclusive, and is retried a limited number of times', async () => {
   const answers = [409, 412, ...Array.from({ length: BUSY_TRIES_MAX }, () => 409)]
   const place = await placeAt(S3, (_, out) => out.writeHead(answers.shift() ?? 200).end())
   expect(await place.create('a', data)).toBe(false)
@@ -77,7 +77,7 @@ it('a conflict decides nothing, and is tried again a few times', async () => {
   expect(answers).toEqual([])
 })
 
-it.each([429, 500, 502, 503, 504])('repeats each kind of request after %i', async (status) => {
+it.each([429, 500, 502, 503, 504])('retries each kind of request after %i', async (status) => {
   let count = 0
   const place = await placeAt(S3, (_, out) => out.writeHead(++count % 2 ? status : 200).end(data))
   expect([await place.create('a', data), await place.read('a')]).toEqual([true, data])
@@ -86,7 +86,7 @@ it.each([429, 500, 502, 503, 504])('repeats each kind of request after %i', asyn
   expect(count).toBe(8)
 })
 
-it('says that a store has no conditional PUT', async () => {
+it('reports that a store has no conditional PUT', async () => {
   const place = await placeAt(S3, (_, out) => out.writeHead(501).end('<Code>NotImplemented</Code>'))
   await expect(place.create('a', data)).rejects.toThrow('no conditional PUT')
 })
@@ -94,24 +94,24 @@ it('says that a store has no conditional PUT', async () => {
 it.each([
   ['eu-west-1', '&region=eu-west-1'],
   ['run this', 'is &region= right?'],
-])('tells the region of a bucket, if it is one: %s', async (region, words) => {
+])("reports the bucket's region only if it is valid: %s", async (region, words) => {
   const headers = { 'x-amz-bucket-region': region }
   const place = await placeAt(S3, (_, out) => out.writeHead(301, headers).end())
   await expect(place.read('a')).rejects.toThrow(words)
 })
 
-it('asks again where the server has closed a kept connection', async () => {
+it('retries when the server has closed a keep-alive connection', async () => {
   let count = 0
   const place = await placeAt(S3, (_, out) => (++count === 2 ? out.destroy() : out.end(data)))
   expect([await place.read('a'), await place.read('a'), count]).toEqual([data, data, 3])
 })
 
-it('says that a server has no TLS', async () => {
+it('reports that a server does not support TLS', async () => {
   const place = await placeAt('davs://HOST', (_, out) => out.end())
   await expect(place.read('a')).rejects.toThrow('it does not support TLS')
 })
 
-it('bounds the calls that wait, and ends them by abort and by disposal', async () => {
+it('limits pending calls, and ends them on abort and on disposal', async () => {
   const place = await placeAt(S3, () => {}, { timeoutMs: 100_000 })
   const caller = new AbortController()
   const first = place.read('a', caller)
@@ -127,7 +127,7 @@ it.each([
   ['MOVE', 504, false],
   ['MOVE', 403, true],
   ['PUT', 504, true],
-])('deletes no folder that may still be moving: %s %i', async (failing, status, isDeleted) => {
+])('deletes no directory whose MOVE may be pending: %s %i', async (failing, status, isDeleted) => {
   const methods: string[] = []
   const place = await placeAt('dav://HOST/garden', ({ method = '' }, out) => {
     methods.push(method)

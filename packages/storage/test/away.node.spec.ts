@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { startNode } from './start-node.ts'
 import { A, B, holds, ID, MIB, Network } from './storage-kit.ts'
 
-test('a failover does not wait for the silent copy of a node that is said to be away', async () => {
+test('a failover does not wait for the replica of a node reported as unreachable', async () => {
   await using network = await Network.of([A])
   network.nodes.set(B, await startNode(network, { self: B, slowMs: 600_000 }))
   await network.engine(A).create(ID, { sizeBytes: MIB }, [A, B])

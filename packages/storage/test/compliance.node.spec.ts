@@ -49,7 +49,7 @@ describe.for([{ nodes: [] }, { nodes: [B] }, { nodes: [A, B, C] }])(
   },
 )
 
-describe('BlockVolume, but that a write waits for room', () => {
+describe('BlockVolume, except that a write waits for free space', () => {
   for (const one of blockVolumeCases) {
     if (!one.name.startsWith('without room')) test(one.name, () => one.run(volume))
   }

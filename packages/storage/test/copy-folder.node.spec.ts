@@ -6,7 +6,7 @@ import { openFileVolume } from '@mycelium/volume'
 import { expect, it, onTestFinished } from 'vitest'
 import { CopyFolder } from '../src/copy-folder.ts'
 
-it('keeps its marks when one of their files is wiped, and then the other', async () => {
+it('keeps its dirty-region marks when their two files are wiped one after the other', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'copy-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const copy = new CopyFolder({ random: createSystemRandom(), openBlocks: openFileVolume }, folder)
@@ -21,7 +21,7 @@ it('keeps its marks when one of their files is wiped, and then the other', async
   await copy.perform({ type: 'close' })
 })
 
-it('does not take its open files for a replica that has replaced them', async () => {
+it('reopens its files when another replica directory has replaced them', async () => {
   const root = mkdtempSync(join(tmpdir(), 'copy-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
   const deps = { random: createSystemRandom(), openBlocks: openFileVolume }

@@ -37,7 +37,7 @@ const waiting = (reason: WaitReason | undefined): Promise<void> =>
 const isEqual = (one: NodeId, other: NodeId): boolean =>
   readFileSync(network.fileOf(one)).equals(readFileSync(network.fileOf(other)))
 
-test('a copy that returns is read where marked and sent what differs', async () => {
+test('a returning replica is compared only in marked regions and sent the changes', async () => {
   const first = await begin([A, B], { isInMemory: true })
   for (const at of [0, 8, 16]) await first.write(at * MIB, data)
   await network.until(BOTH)
@@ -56,7 +56,7 @@ test('a copy that returns is read where marked and sent what differs', async () 
   expect(seen.filter(({ offset = 8 * MIB }) => offset < 8 * MIB || offset >= 12 * MIB)).toEqual([])
 })
 
-test('a stale copy is never opened: the one in sync is waited for', async () => {
+test('opening waits for the in-sync replica and never uses a stale one', async () => {
   const volume = await begin([B, C])
   await network.stop(B)
   await volume.resize(4 * SIZE + 4096)
@@ -72,7 +72,7 @@ test('a stale copy is never opened: the one in sync is waited for', async () => 
   expect(await holds(await network.open(B), 4 * SIZE, block)).toBe(true)
 })
 
-test('when all copies lose power, the owner sends again what was not flushed', async () => {
+test('when all replicas lose power, the owner resends unflushed writes', async () => {
   const volume = await begin([B, C], { isInMemory: true })
   await volume.write(0, data)
   await network.losePower([B, C])
@@ -80,7 +80,7 @@ test('when all copies lose power, the owner sends again what was not flushed', a
   expect(await holds(volume, 0, data)).toBe(true)
 })
 
-test('when the owner is gone too, its user is not resumed and finds no socket', async () => {
+test('if the owner is lost with all replicas, resume fails and the socket changes', async () => {
   await (await begin([B, C], { isInMemory: true }))[Symbol.asyncDispose]()
   const engine = network.engine(A)
   const first = await engine.attach(ID, network.writer!)
@@ -94,7 +94,7 @@ test('when the owner is gone too, its user is not resumed and finds no socket', 
   expect((await engine.attach(ID, writer)).uri).not.toBe(first.uri)
 })
 
-test('a full copy is left behind; at the last, writes wait and reads do not', async () => {
+test('a full replica is skipped; if it is the last, writes wait but reads do not', async () => {
   const volume = await begin([A, B], { isInMemory: true })
   network.disks.get(B)!.isFull = true
   await volume.write(0, data)
@@ -108,7 +108,7 @@ test('a full copy is left behind; at the last, writes wait and reads do not', as
   expect(await holds(await network.open(B), 8 * MIB, block)).toBe(true)
 })
 
-test('a copy whose flush failed is out until its machine has started anew', async () => {
+test('a replica whose flush failed is excluded until its machine reboots', async () => {
   const volume = await begin([A, B], { isInMemory: true })
   network.disks.get(B)!.isFlushFailing = true
   await volume.write(0, data, { fua: true })
@@ -123,7 +123,7 @@ test('a copy whose flush failed is out until its machine has started anew', asyn
   expect(await holds(await network.open(B), 0, data)).toBe(true)
 })
 
-test('below copiesMin writes wait until a dead copy is replaced', async () => {
+test('below copiesMin, writes wait until a failed replica is replaced', async () => {
   const volume = await begin([A, B], { copiesMin: 2 })
   await volume.write(0, data)
   const said = waiting('copies')
@@ -146,7 +146,7 @@ test.each([
     () => writeFileSync(network.fileOf(B, 'copy.json'), '{"version":2}'),
     'version must be 1, got 2',
   ],
-])('a copy is not used when %s, and is filled anew without its folder', async (_, harm, said) => {
+])('a replica is not used when %s, and is refilled once deleted', async (_, harm, said) => {
   const first = await begin([A, B])
   await first.write(0, data)
   await first[Symbol.asyncDispose]()
@@ -165,7 +165,7 @@ test.each([
   expect(isEqual(A, B)).toBe(true)
 })
 
-test('reads and the scrub mend damage, and name what no copy has', async () => {
+test('reads and scrubs repair corruption, and report blocks lost on every replica', async () => {
   const volume = await begin([A, B])
   await volume.write(0, data, { fua: true })
   await network.until(BOTH)
@@ -185,7 +185,7 @@ test('reads and the scrub mend damage, and name what no copy has', async () => {
   })
 })
 
-test('damage among zeroes is mended too', async () => {
+test('corruption in zeroed blocks is repaired too', async () => {
   const volume = await begin([A, B], { sizeBytes: MIB })
   await volume.write(0, Buffer.alloc(MIB), { fua: true })
   await network.until(BOTH)
@@ -197,7 +197,7 @@ test('damage among zeroes is mended too', async () => {
   expect(await volume.scrub()).toEqual({ repairedBytes: 0, lostBytes: 0 })
 })
 
-test('a copy whose sums are damaged takes writes, and is mended', async () => {
+test('a replica with corrupt checksums accepts writes and is repaired', async () => {
   const first = await begin([A, B], { copiesMin: 2, sizeBytes: 3 * MIB })
   await first.write(0, data)
   await first[Symbol.asyncDispose]()
@@ -211,7 +211,7 @@ test('a copy whose sums are damaged takes writes, and is mended', async () => {
   expect(isEqual(A, B)).toBe(true)
 })
 
-test('reads that were given up do not pile up before a frozen copy', async () => {
+test('aborted reads do not accumulate on a frozen replica', async () => {
   const volume = await begin([A], { isInMemory: true })
   const frozen = Promise.withResolvers<void>()
   let reads = 0
@@ -230,7 +230,7 @@ test('reads that were given up do not pile up before a frozen copy', async () =>
   expect(reads).toBeLessThanOrEqual(REQUESTS_MAX)
 })
 
-test('the user of a removed volume is not resumed on a new one of its id', async () => {
+test('the user of a removed volume cannot resume on a new volume with the same id', async () => {
   const { continuity: resume } = await begin([A])
   await network.release()
   const engine = network.engine(A)
@@ -241,7 +241,7 @@ test('the user of a removed volume is not resumed on a new one of its id', async
   await expect(resumed).rejects.toMatchObject({ code: 'ERR_STORAGE_WRITES_LOST' })
 })
 
-test('the largest volume is thin, and discard gives room back', async () => {
+test('the largest volume is thin-provisioned, and discard frees space', async () => {
   const volume = await begin([A, B], { sizeBytes: VOLUME_BYTES_MAX })
   const taken = (): number => Math.round((statSync(network.fileOf(B)).blocks * 512) / MIB)
   await volume.write(VOLUME_BYTES_MAX - data.length, data, { fua: true })
@@ -252,7 +252,7 @@ test('the largest volume is thin, and discard gives room back', async () => {
   await expect(volume.resize(VOLUME_BYTES_MAX + 4096)).rejects.toThrow(RangeError)
 })
 
-test('nothing stays of a volume that was removed, or could not be made', async () => {
+test('a removed volume or a failed creation leaves nothing behind', async () => {
   await (await begin([A, B]))[Symbol.asyncDispose]()
   await network.release()
   await network.engine(C).remove(ID)
@@ -264,7 +264,7 @@ test('nothing stays of a volume that was removed, or could not be made', async (
   expect([A, B].flatMap((node) => network.copiesOn(node))).toEqual([])
 })
 
-test('a folder and a volume are open once, and stop ends what waits', async () => {
+test('a directory or volume can be opened only once, and stop ends pending calls', async () => {
   const volume = await begin([B])
   const { engine, channels } = network.nodes.get(A)!
   await using leases = createLeaseClient({}, { self: A, socketPath: network.socketPath })
@@ -283,7 +283,7 @@ test('a folder and a volume are open once, and stop ends what waits', async () =
   await expect(engine.status(ID)).rejects.toMatchObject({ code: 'ERR_STORAGE_CLOSED' })
 })
 
-test('a wrong name, a damaged message and too many requests end their channel alone', async () => {
+test('a bad name, a corrupt message or too many requests close only that channel', async () => {
   const volume = await begin([A], { isInMemory: true })
   const held = Promise.withResolvers<void>()
   network.disks.get(B)!.onOperation = () => held.promise

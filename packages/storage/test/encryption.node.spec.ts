@@ -24,7 +24,7 @@ test('blocks are XTS-AES-256: the beginning of vector 10 of IEEE 1619', () => {
   expect(block.toString('hex', 0, 16)).toBe('1c3b3a102f770386e4836c99e370cf9b')
 })
 
-test('no two blocks of a copy are alike, nor those of two volumes with one key', async () => {
+test('no two encrypted blocks are equal, even across two volumes with the same key', async () => {
   const engine = network.engine(A)
   await engine.create('other', { sizeBytes: 8 * MIB, key }, [C])
   for (const id of [ID, 'other']) {
@@ -40,7 +40,7 @@ test('no two blocks of a copy are alike, nor those of two volumes with one key',
   expect(stored.includes('secret')).toBe(false)
 })
 
-test('what is discarded reads as zeroes, and takes no room', async () => {
+test('discarded blocks read as zeroes and use no space', async () => {
   const volume = await network.open(A, { key })
   await volume.write(0, text)
   await volume.discard(0, MIB)
@@ -49,7 +49,7 @@ test('what is discarded reads as zeroes, and takes no room', async () => {
   expect(statSync(network.fileOf(B)).blocks * 512).toBeLessThan(1.5 * MIB)
 })
 
-test('without its key it is mended, moved and grown, but neither read nor written', async () => {
+test('without its key a volume can be repaired, moved and grown, but not accessed', async () => {
   const first = await network.open(A, { key })
   await first.write(0, text, { fua: true })
   await network.spoil(B, 5_000)
@@ -63,7 +63,7 @@ test('without its key it is mended, moved and grown, but neither read nor writte
   expect(await holds(await network.open(C, { key }), 0, text)).toBe(true)
 })
 
-test('a key that is refused changes nothing', async () => {
+test('a rejected key changes nothing', async () => {
   const engine = network.engine(A)
   const before = await engine.status(ID)
   await expect(network.open(A, { key: randomBytes(64) })).rejects.toMatchObject(refusal)

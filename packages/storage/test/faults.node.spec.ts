@@ -24,11 +24,11 @@ describe.skipIf(why !== undefined)(
       expect(lines.match(/^ok /gm), lines).toHaveLength(faults.length + WORKLOADS.length)
     })
 
-    test('nor on the path in TypeScript', async () => {
+    test('nothing is lost on the TypeScript data path either', async () => {
       expect(await tried({ faults: ['all-rebooted'], dataPath: 'typescript' })).toMatch(/^ok /)
     })
 
-    test('a copy that ignores flushes is found out', async () => {
+    test('a replica that ignores flushes is detected', async () => {
       const lines = await tried({ workloads: ['fio'], cutsMax: 1_000, ignoresFlush: true })
       expect(lines).toMatch(/^FAILED power-cuts[^]*(?:bad pattern|verify failed)/m)
     })

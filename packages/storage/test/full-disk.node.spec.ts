@@ -13,7 +13,7 @@ async function run(name: string, signal: AbortSignal): Promise<string> {
   return (await promisify(execFile)('unshare', args, { signal })).stdout
 }
 
-test.skipIf(!mayMount)(`a write waits for room in a real file system${why}`, async ({ signal }) => {
+test.skipIf(!mayMount)(`a write waits for space on a real filesystem${why}`, async ({ signal }) => {
   expect(await run('full-disk.ts', signal)).toContain('true')
 })
 

@@ -29,13 +29,13 @@ async function startBehindNarrowWay(network: Network, onStuck: () => void): Prom
   await network.engine(A).create(ID, { sizeBytes: MIB }, [B])
 }
 
-test('whoever invites cannot choose what the owner sends to the hosts that it names', () => {
+test('the sender of an invitation cannot choose the ticket that the owner sends to hosts', () => {
   const message = encodeInvitation({ key: randomBytes(32), port: 1, hosts: ['a'] })
   expect(Buffer.from(message).includes(Buffer.from(decodeInvitation(message).ticket))).toBe(false)
 })
 
-describe.skipIf(noRing)(`a lane that is stuck ${noRing}`, () => {
-  test('gets no more writes, although its mandate has ended for another reason', async () => {
+describe.skipIf(noRing)(`a stuck lane (native replica connection) ${noRing}`, () => {
+  test('gets no more writes, even if its delegation ended for another reason', async () => {
     await using network = await Network.of([])
     await network.start(A, { slowMs: 600_000 })
     const stuck = Promise.withResolvers<void>()
@@ -50,7 +50,7 @@ describe.skipIf(noRing)(`a lane that is stuck ${noRing}`, () => {
     expect(network.engine(A).nativeRequests).toBe(before)
   })
 
-  test('is told of, and done without for longer each time', async () => {
+  test('is logged, and bypassed for longer each time', async () => {
     await using network = await Network.of([])
     await network.start(A, { slowMs: 1_000 })
     let stuck = 0

@@ -27,7 +27,7 @@ async function networkWith(
 
 const hashOf = (path: string): string => hash('sha256', readFileSync(path))
 
-test('an engine says why it is not native, and refuses to start if it must be', async () => {
+test('an engine reports why it is not native, and fails to start if that is required', async () => {
   await using network = await Network.of([A], MIB)
   const reason = 'blocks come from openBlocks'
   expect(network.engine(A).dataPath).toEqual({ kind: 'typescript', reason })
@@ -37,8 +37,8 @@ test('an engine says why it is not native, and refuses to start if it must be', 
   })
 })
 
-describe.skipIf(noRing)(`both paths ${noRing}`, () => {
-  test('leave the same files', async () => {
+describe.skipIf(noRing)(`the native and TypeScript data paths ${noRing}`, () => {
+  test('write identical files', async () => {
     const writes = [
       [0, randomBytes(BLOCK)],
       [4 * MIB - 3 * BLOCK, randomBytes(MIB + BLOCK)], // crosses a checksum page and a mark
@@ -62,7 +62,7 @@ describe.skipIf(noRing)(`both paths ${noRing}`, () => {
     expect(found).toEqual(found.map(() => found[0]))
   })
 
-  test('read what the other has encrypted, and holes', async () => {
+  test("read each other's encrypted blocks, and holes", async () => {
     const [key, one, other] = [randomBytes(64), randomBytes(3 * BLOCK), randomBytes(3 * BLOCK)]
     await using network = await networkWith([B], { key })
     await using guest = await Guest.on(network, A, key)
@@ -74,7 +74,7 @@ describe.skipIf(noRing)(`both paths ${noRing}`, () => {
     expect(readFileSync(network.fileOf(B)).includes(one.subarray(0, 16))).toBe(false)
   })
 
-  test('work together, and the owner says which copy keeps it in TypeScript', async () => {
+  test('interoperate, and the owner logs which replica forces the TypeScript path', async () => {
     await using network = await networkWith([A, C])
     await using guest = await Guest.on(network, A)
     while (!/storage:lane.*"c"/.test(network.logged.join()))
@@ -85,7 +85,7 @@ describe.skipIf(noRing)(`both paths ${noRing}`, () => {
     await guest.natively()
   })
 
-  test('hand over requests of all kinds that are under way on two connections', async () => {
+  test('hand over in-flight requests of all kinds on two connections', async () => {
     await using network = await networkWith()
     await using first = await Guest.on(network, A)
     await using second = new Guest(network.engine(A), first.attachment)
@@ -116,7 +116,7 @@ describe.skipIf(noRing)(`both paths ${noRing}`, () => {
 })
 
 describe.skipIf(noRing)(`the native path ${noRing}`, () => {
-  test('never returns a damaged block, which is mended', async () => {
+  test('repairs a corrupt block and never returns it', async () => {
     await using network = await networkWith()
     await using guest = await Guest.on(network, A)
     const bytes = randomBytes(2 * BLOCK)
@@ -126,7 +126,7 @@ describe.skipIf(noRing)(`the native path ${noRing}`, () => {
     expect(hashOf(network.fileOf(A))).toBe(hashOf(network.fileOf(B)))
   })
 
-  test('goes on without a copy, which gets those writes when it is back', async () => {
+  test('continues without a replica, which gets the missed writes when it returns', async () => {
     await using network = await networkWith([A, B], { slowMs: 5_000 })
     await using guest = await Guest.on(network, A)
     await guest.natively()
@@ -140,7 +140,7 @@ describe.skipIf(noRing)(`the native path ${noRing}`, () => {
     await guest.natively()
   })
 
-  test('hands back unflushed writes, for a last copy that has lost them in a reboot', async () => {
+  test('hands back unflushed writes if the last replica lost them in a reboot', async () => {
     await using network = await networkWith([B], { slowMs: 20_000 })
     await using guest = await Guest.on(network, A)
     const [one, other] = [randomBytes(MIB), randomBytes(BLOCK)]
@@ -152,7 +152,7 @@ describe.skipIf(noRing)(`the native path ${noRing}`, () => {
     expect([await guest.holds(0, one), await guest.holds(2 * MIB, other)]).toEqual([true, true])
   })
 
-  test('answers nothing once the lease is given up', async () => {
+  test('rejects requests once the lease is released', async () => {
     await using network = await networkWith([A])
     await using guest = await Guest.on(network, A)
     await guest.natively()
@@ -160,7 +160,7 @@ describe.skipIf(noRing)(`the native path ${noRing}`, () => {
     expect((await guest.ask({ command: 0, length: BLOCK })).error).toBe(1)
   })
 
-  test('refuses what lies beyond the end, until the volume has grown', async () => {
+  test('rejects writes beyond the end until the volume has grown', async () => {
     await using network = await networkWith()
     await using guest = await Guest.on(network, A)
     const payload = randomBytes(BLOCK)
@@ -172,7 +172,7 @@ describe.skipIf(noRing)(`the native path ${noRing}`, () => {
     expect(await holds(guest.attachment.volume, sizeBytes, payload)).toBe(true)
   })
 
-  test('gets requests that were sent before the end of the handshake', async () => {
+  test('handles requests sent before the handshake has finished', async () => {
     await using network = await networkWith([A])
     await using first = await Guest.on(network, A)
     const bytes = randomBytes(BLOCK)
@@ -188,7 +188,7 @@ describe.skipIf(noRing)(`the native path ${noRing}`, () => {
     expect(bytes.equals((await client.receive(cookie)).payload)).toBe(true)
   })
 
-  test('does without a lane that cannot be made, and says why', async () => {
+  test('works without a lane that cannot be opened, and logs why', async () => {
     await using network = await networkWith()
     await network.stop(B)
     await network.start(B, { lanes: { hosts: [] } })
@@ -197,7 +197,7 @@ describe.skipIf(noRing)(`the native path ${noRing}`, () => {
     expect(network.logged.join()).toContain('lanes.hosts must not be empty')
   })
 
-  test('lets a lane in once for each ticket, and ends it with its channel', async () => {
+  test('accepts one lane per ticket, and closes it with its channel', async () => {
     await using network = await Network.of([A, B])
     const channel = await network.nodes
       .get(A)!

@@ -87,7 +87,7 @@ describe.skipIf(missing !== undefined)(`three processes${missing ? ` (${missing}
     ['auto', 'typescript'],
     ['typescript', 'auto'],
   ])(
-    'fio sees no error while copies are killed and frozen: owner %s, one back as %s',
+    'fio sees no error while replicas are killed and frozen: owner %s, one restarted as %s',
     async ([owner, returning]) => {
       await start('e' as NodeId, owner)
       const { uri } = await attach('e' as NodeId)
@@ -115,7 +115,7 @@ describe.skipIf(missing !== undefined)(`three processes${missing ? ` (${missing}
     },
   )
 
-  test('an owner that was frozen beyond its lease spoils nothing', async () => {
+  test('an owner that was frozen past its lease expiry corrupts nothing', async () => {
     const old = await attach(A, SHORT_TTL_MS)
     expect(await fio(old.uri, 1)).toBe('ok')
     await network.until(ALL)
@@ -132,7 +132,7 @@ describe.skipIf(missing !== undefined)(`three processes${missing ? ` (${missing}
     expect(await fio(uri, 2, '--offset=8m', '--verify_only')).toMatch(/bad pattern/)
   })
 
-  test('QEMU lives through the death of the owner, with what it had not flushed', async () => {
+  test('QEMU survives a crash of the owner and keeps its unflushed writes', async () => {
     const { blockdev } = await attach(A, SHORT_TTL_MS)
     const commands = ['write', 'read'].flatMap((verb) =>
       Array.from({ length: 255 }, (_, at) => [

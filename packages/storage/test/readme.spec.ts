@@ -7,7 +7,7 @@ import { FRAME_BYTES_MAX } from '../src/wire.ts'
 
 const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
 
-test('errors, exports and the tables agree', () => {
+test('errors, exports and the README tables match', () => {
   const rows = [...readme.matchAll(/^\| `(ERR_\w+)` \| `(\w+)` \|/gm)].map(([, ...row]) =>
     row.join(),
   )
@@ -20,7 +20,7 @@ test('errors, exports and the tables agree', () => {
   for (const name of Object.keys(storage)) expect(readme).toContain(`\`${name}`)
 })
 
-test('the limits are the real ones', () => {
+test('the limits in the README match the constants', () => {
   const { COPIES_MAX, LOG_BYTES_MAX, REQUESTS_MAX, VOLUME_BYTES_MAX } = constants
   const limits = [
     `${VOLUME_BYTES_MAX / 2 ** 40} TiB`,

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { A, B, holds, ID, MIB, Network } from './storage-kit.ts'
 
-test('reads that meet the same damage share one repair', async () => {
+test('reads that hit the same corruption share one repair', async () => {
   await using network = await Network.of([A, B])
   await network.engine(A).create(ID, { sizeBytes: MIB, copiesMin: 2 }, [A, B])
   const volume = await network.open(A)

@@ -9,7 +9,7 @@ import * as simulation from '../sim/storage.sim.ts'
 
 const SEEDS = shortOrLong(50, 200)
 
-test(`${SEEDS} seeds keep the invariants, and see what is rare`, async () => {
+test(`${SEEDS} seeds keep the invariants and cover the rare events`, async () => {
   const { coverage } = await runSeeds(simulation, { packageName: 'storage', seeds: SEEDS })
   const rare = [
     'ended: fenced',
@@ -30,15 +30,15 @@ test(`${SEEDS} seeds keep the invariants, and see what is rare`, async () => {
   expect(coverage['whole again']).toBeGreaterThan(SEEDS * 0.9)
 })
 
-test('a failover whose source dies goes on with a copy that came late', () => {
+test('a failover whose source fails continues with a replica that connected late', () => {
   expect(simulation.simulate(553).coverage['whole again']).toBe(1)
 })
 
-test('opened with one copy of three, which is then wiped, it is whole once reopened', () => {
+test('a volume opened with one of three replicas, which is then wiped, recovers on reopen', () => {
   expect(simulation.simulate(6_479).coverage['whole again']).toBe(1)
 })
 
-test('each mistake that is put back is found', async ({ signal }) => {
+test('each deliberately injected bug is detected', async ({ signal }) => {
   const args = [
     '--conditions=@mycelium/source',
     join(import.meta.dirname, 'programs/find-mistakes.ts'),

@@ -14,7 +14,7 @@ const hello: Request = {
   isNew: true,
 }
 
-test('messages at their bounds are read as they were written', () => {
+test('messages at their limits round-trip', () => {
   const requests: Request[] = [
     hello,
     { type: 'zero', offset: 2 ** 41, length: ZEROES_BYTES, mayUnmap: false },
@@ -35,13 +35,13 @@ test('messages at their bounds are read as they were written', () => {
     expect(decodeReply(encode(message), crc32)).toEqual({ id: 7, message })
 })
 
-test('version 1 stays as it is', () => {
+test('the version 1 encoding is stable', () => {
   expect(Buffer.from(encode(hello)).toString('hex', 4)).toBe(
     '01000100' + '0700000000000000' + '0100000000000080' + '0010000000000000' + '64',
   )
 })
 
-test('what is beyond a bound, cut off or changed is refused', () => {
+test('out-of-range, truncated or corrupted frames are rejected', () => {
   const length = PIECE_BYTES + 4096
   const whole = encode(hello)
   const frames = [

@@ -3,7 +3,7 @@ import { runSeeds } from '@mycelium/simulator'
 import { expect, it } from 'vitest'
 import * as dispatch from '../sim/dispatch.sim.ts'
 
-it('100 seeds: every task settles once, and no worker is over its places', async () => {
+it('100 seeds: every task settles once, and no worker exceeds its slots', async () => {
   const { coverage } = await runSeeds(dispatch, { packageName: 'tasks', seeds: 100 })
   // The seeds must cover all of these events.
   for (const event of [

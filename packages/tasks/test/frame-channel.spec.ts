@@ -33,7 +33,7 @@ async function take(frames: FrameChannel, count: number): Promise<readonly Uint8
 }
 
 describe('frames over a channel', () => {
-  it('come as they were sent, in order, however long messages may be', async () => {
+  it('arrive intact and in order, for any message size limit', async () => {
     const frame = fc.uint8Array({ minLength: 1, maxLength: FRAME_BYTES_MAX })
     await fc.assert(
       fc.asyncProperty(
@@ -49,7 +49,7 @@ describe('frames over a channel', () => {
     )
   })
 
-  it('wait while the other end does not read, and urgent ones do not', async () => {
+  it('are queued while the other end does not read, except urgent ones', async () => {
     const { near, far } = pairOf()
     const long = new Uint8Array(FRAME_BYTES_MAX)
     for (let count = 0; count < 40; count++) near.send(long)
@@ -62,7 +62,7 @@ describe('frames over a channel', () => {
     expect(near.unsentCount).toBeLessThan(5)
   })
 
-  it('of the longest bytes pass, one more does not: the channel is aborted', async () => {
+  it('of the maximum size pass, and one byte more aborts the channel', async () => {
     const { near, far, channels } = pairOf()
     near.send(new Uint8Array(FRAME_BYTES_MAX))
     near.send(new Uint8Array(FRAME_BYTES_MAX + 1))
@@ -94,7 +94,7 @@ describe('frames over a channel', () => {
     expect([near.unsentCount, channels.acceptor.state]).toEqual([0, 'closed'])
   })
 
-  it('end when what takes them fails: the other end need not read first', async () => {
+  it('end when their handler fails, without waiting for the other end to read', async () => {
     const { near, far, channels } = pairOf()
     for (let count = 0; count < 40; count++) far.send(new Uint8Array(FRAME_BYTES_MAX))
     near.send(Uint8Array.of(1))

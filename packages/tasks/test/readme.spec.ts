@@ -9,7 +9,7 @@ const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
 const grouped = (value: number): string => value.toLocaleString('en')
 const mebibytes = (value: number): string => `${value / 2 ** 20} MiB`
 
-it('the limits are the constants', () => {
+it('the limits in the README match the constants', () => {
   const [, chapter = ''] = readme.split('\n## Limits\n')
   const [table = ''] = chapter.split('\n## ')
   const rows = [...table.matchAll(/^\| (.+) \| (.+) \|$/gm)].slice(2).map(([, ...row]) => row)

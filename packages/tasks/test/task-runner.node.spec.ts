@@ -33,13 +33,13 @@ async function untilRunning(runner: TaskRunner): Promise<void> {
 }
 
 describe('runs a task', () => {
-  it('and gives its output', async () => {
+  it('and returns its output', async () => {
     const runner = runnerOf()
     expect(await runner.run(loadTaskModule(wasm.SUM), bytes(1, 2, 255))).toEqual(bytes(2, 1, 0, 0))
     expect(await runner.run(echo, bytes())).toEqual(bytes())
   })
 
-  it('in a fresh memory each time, compiled once', async () => {
+  it('with fresh memory each time', async () => {
     const at = i32Const(8)
     // This task increments a byte of its memory and returns it.
     const counts = loadTaskModule(
@@ -55,7 +55,7 @@ describe('runs a task', () => {
     expect(await runner.run(counts, bytes())).toEqual(bytes(1))
   })
 
-  it('of many, in the order of the calls, each with its own', async () => {
+  it('among many concurrent ones, each with its own output', async () => {
     const runner = runnerOf({ threadsMax: 2, queueMax: 100 })
     const calls = Array.from({ length: 50 }, (_, number) => runner.run(echo, bytes(number)))
     expect(await Promise.all(calls)).toEqual(calls.map((_, number) => bytes(number)))
@@ -63,8 +63,8 @@ describe('runs a task', () => {
   })
 })
 
-describe('bounds', () => {
-  it('the time of a loop without end; the runner goes on', async () => {
+describe('limits', () => {
+  it('the run time of an infinite loop, and the runner stays usable', async () => {
     const runner = runnerOf()
     const running = runner.run(endless, bytes(), { timeoutMs: 50 })
     const behind = runner.run(echo, bytes(7))
@@ -72,7 +72,7 @@ describe('bounds', () => {
     expect(await behind).toEqual(bytes(7))
   })
 
-  it('the time of a start function without end', async () => {
+  it('the run time of a start function that never returns', async () => {
     const module = loadTaskModule(startsForEver())
     const run = runnerOf().run(module, bytes(), { timeoutMs: 50 })
     await expect(run).rejects.toMatchObject({ code: 'ERR_TASKS_TIMEOUT' })
@@ -95,7 +95,7 @@ describe('bounds', () => {
     })
   })
 
-  it('input and output, at the bound and past it', async () => {
+  it('the size of input and output', async () => {
     const runner = runnerOf({ inputBytesMax: 4, outputBytesMax: 3 })
     expect(await runner.run(echo, bytes(1, 2, 3))).toHaveLength(3)
     await expect(runner.run(echo, bytes(1, 2, 3, 4))).rejects.toMatchObject({
@@ -109,7 +109,7 @@ describe('bounds', () => {
     })
   })
 
-  it('an input for which the memory of the module has no room', async () => {
+  it("the input to what fits in the module's memory", async () => {
     // The memory has one page, and the input starts at 1,024.
     const runner = runnerOf()
     expect(await runner.run(echo, new Uint8Array(64_512))).toHaveLength(64_512)
@@ -119,7 +119,7 @@ describe('bounds', () => {
     })
   })
 
-  it('the time that may be asked for', async () => {
+  it('the timeout that a caller may request', async () => {
     const runner = runnerOf({ timeoutMsMax: 1_000 })
     expect(await runner.run(echo, bytes(), { timeoutMs: 1_000 })).toEqual(bytes())
     const longer = runner.run(echo, bytes(), { timeoutMs: 1_001 })
@@ -127,7 +127,7 @@ describe('bounds', () => {
     await expect(runner.run(echo, bytes(), { timeoutMs: 0 })).rejects.toThrow(/^timeoutMs must/)
   })
 
-  it('tasks that wait, and their bytes', async () => {
+  it('the number and total bytes of queued tasks', async () => {
     const runner = runnerOf({ queueMax: 2, queueBytesMax: 4 })
     const stopped = new AbortController()
     const { signal } = stopped
@@ -152,7 +152,7 @@ describe('bounds', () => {
   })
 })
 
-describe('a task that goes wrong', () => {
+describe('a failing task', () => {
   it.each([
     ['traps', wasm.TRAPPING],
     ['divides by zero', task({ run: [0x42, 1, 0x42, 0, 0x7f] })],
@@ -162,27 +162,27 @@ describe('a task that goes wrong', () => {
       task({ run: i64Const(0), alloc: i32Const(65_536) }),
     ],
     ['has data outside of its memory', dataAt(65_536)],
-  ])('%s: a trap', async (_, binary) => {
+  ])('%s: ERR_TASKS_TRAP', async (_, binary) => {
     const runner = runnerOf()
     const run = runner.run(loadTaskModule(binary), bytes(1))
     await expect(run).rejects.toMatchObject({ code: 'ERR_TASKS_TRAP' })
     expect(await runner.run(echo, bytes(1))).toEqual(bytes(1))
   })
 
-  it('refuses its input: the trap names how long that was', async () => {
+  it('traps in alloc: the error includes the input length', async () => {
     const binary = task({ run: i64Const(0), alloc: [0x00] })
     await expect(runnerOf().run(loadTaskModule(binary), bytes(1, 2))).rejects.toMatchObject({
       message: 'the task trapped: unreachable in alloc(2)',
     })
   })
 
-  it('recurses without end: its stack ran out, which depends on the engine', async () => {
+  it('recurses infinitely: ERR_TASKS_CRASHED, as the stack limit is engine-specific', async () => {
     const recursing = task({ run: [...localGet(0), ...localGet(1), 0x10, 1] })
     const run = runnerOf().run(loadTaskModule(recursing), bytes())
     await expect(run).rejects.toMatchObject({ code: 'ERR_TASKS_CRASHED' })
   })
 
-  it('is not what the engine takes', async () => {
+  it("fails the engine's validation", async () => {
     // It returns an i32 instead of the declared i64.
     const module = loadTaskModule(task({ run: i32Const(0) }))
     await expect(runnerOf().run(module, bytes())).rejects.toMatchObject({
@@ -190,14 +190,14 @@ describe('a task that goes wrong', () => {
     })
   })
 
-  it('was not loaded', async () => {
+  it('does not come from loadTaskModule', async () => {
     const run = runnerOf().run({ ...echo, byteLength: 1, hash: echo.hash }, bytes())
     await expect(run).rejects.toThrow(/^module must come from loadTaskModule/)
   })
 })
 
 describe('a thread', () => {
-  it('that dies rejects, and so does one that is gone', async () => {
+  it('that crashes rejects its current job and later ones', async () => {
     const thread = new TaskThread()
     const nothing = null as never // This invalid job makes the thread throw.
     await expect(thread.run(nothing)).rejects.toMatchObject({ code: 'ERR_TASKS_CRASHED' })
@@ -207,8 +207,8 @@ describe('a thread', () => {
   })
 })
 
-describe('ends', () => {
-  it('a task that runs, by its signal', async () => {
+describe('terminates', () => {
+  it('a running task when its signal aborts', async () => {
     const runner = runnerOf()
     const stopped = new AbortController()
     const run = runner.run(endless, bytes(), { signal: stopped.signal })

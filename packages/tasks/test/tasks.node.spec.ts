@@ -107,7 +107,7 @@ describe('tasks of a dispatcher', () => {
     ])
   })
 
-  it('end with a trap, and with a module that the engine refuses', async () => {
+  it('fail on a trap, and on a module that the engine rejects', async () => {
     const dispatcher = dispatcherOf([workerOf('ann')])
     await expect(dispatcher.run(loadTaskModule(wasm.TRAPPING), bytes())).rejects.toMatchObject({
       code: 'ERR_TASKS_TRAP',
@@ -117,7 +117,7 @@ describe('tasks of a dispatcher', () => {
     await expect(dispatcher.run(wrong, bytes())).rejects.toMatchObject({ code: 'ERR_TASKS_MODULE' })
   })
 
-  it('end when they are too large, for their worker or for themselves', async () => {
+  it('fail if they exceed the memory of their worker or of their module', async () => {
     const dispatcher = dispatcherOf([workerOf('ann', { runner: { memoryPagesMax: 20 } })])
     const options = { waitsForWorkers: false }
     await expect(dispatcher.run(echo, new Uint8Array(64_513), options)).rejects.toMatchObject({
@@ -131,7 +131,7 @@ describe('tasks of a dispatcher', () => {
     })
   })
 
-  it('go to who can do what they require', async () => {
+  it('go to a worker with the required capabilities', async () => {
     const workers = [
       workerOf('ann'),
       workerOf('bob', { capabilities: [{ name: 'x', version: 3 }] }),
@@ -147,7 +147,7 @@ describe('tasks of a dispatcher', () => {
     })
   })
 
-  it('that take too long fail, with what each worker said', async () => {
+  it("that time out fail with each worker's error", async () => {
     const dispatcher = dispatcherOf([workerOf('ann'), workerOf('bob')])
     const failed = dispatcher.run(endless, bytes(), { timeoutMs: 20 })
     const failure = 'ERR_TASKS_TIMEOUT'
@@ -160,7 +160,7 @@ describe('tasks of a dispatcher', () => {
     })
   })
 
-  it('of too many are refused', async () => {
+  it('beyond tasksMax are rejected', async () => {
     const dispatcher = dispatcherOf([], { tasksMax: 1 }, { clock })
     const first = dispatcher.run(echo, bytes(), { deadlineMs: 50 })
     await expect(dispatcher.run(echo, bytes())).rejects.toMatchObject({
@@ -180,8 +180,8 @@ describe('tasks of a dispatcher', () => {
   })
 })
 
-describe('a worker that goes', () => {
-  it('loses its tasks to another', async () => {
+describe('a worker that disconnects', () => {
+  it('has its tasks reassigned to another', async () => {
     const [ann, bob] = [workerOf('ann'), workerOf('bob')]
     const dispatcher = dispatcherOf([ann])
     const lost = new Promise((resolve) => {
@@ -195,7 +195,7 @@ describe('a worker that goes', () => {
     expect(await result).toEqual({ output: bytes(0x30, 0x75, 0, 0), worker: 'bob' })
   })
 
-  it('in the middle of a task ends that task there too', async () => {
+  it('during a task also stops running that task', async () => {
     const [ann, bob] = [workerOf('ann'), workerOf('bob', { runner: { timeoutMsMax: 30_000 } })]
     const dispatcher = dispatcherOf([ann])
     const reissued = new Promise((resolve) => {
@@ -216,7 +216,7 @@ describe('a worker that goes', () => {
     expect(await dispatcher.run(echo, bytes(5))).toMatchObject({ worker: 'bob' })
   })
 
-  it('that is suspended is given up when it is silent for too long', async () => {
+  it('by being suspended is dropped after the silence timeout', async () => {
     const [ann, bob] = [workerOf('ann'), workerOf('bob')]
     const time = createVirtualClock()
     const times = { pingMs: 100, silenceMs: 300 }
@@ -244,12 +244,12 @@ describe('a verifier', () => {
     },
   }
 
-  it('takes what others computed as well', async () => {
+  it('accepts a result that another worker confirms', async () => {
     const dispatcher = dispatcherOf([workerOf('ann'), workerOf('bob')], {}, { verifier: bothAgree })
     expect(await dispatcher.run(sum, bytes(1, 2))).toMatchObject({ output: bytes(3, 0, 0, 0) })
   })
 
-  it('refuses the result of a liar', async () => {
+  it('rejects the result of a Byzantine worker', async () => {
     const liar = createMemoryChannelPair({ acceptor: 'eve' as NodeId })
     void lie(liar.acceptor)
     const dispatcher = dispatcherOf([workerOf('ann')], {}, { verifier: bothAgree })
@@ -287,7 +287,7 @@ describe('a service', () => {
     ['a task without its module', [task(1)]],
     ['more tasks than it offers', [module, task(1), task(2)]],
     ['an assignment twice', [module, task(1), task(1)]],
-  ])('cuts off who sends %s', async (name, frames) => {
+  ])('disconnects a peer that sends %s', async (name, frames) => {
     const slots = name.startsWith('more') ? 1 : 2
     const { pair, service, runner } = workerOf('ann', { slots })
     for (const frame of frames) await pair.opener.send([bytes(1), encodeRequesterFrame(frame)])
@@ -300,14 +300,14 @@ describe('a service', () => {
     expect(service.channelsCount).toBe(0)
   })
 
-  it('cuts off who sends no frames', async () => {
+  it('disconnects a peer that sends a malformed frame', async () => {
     const { pair } = workerOf('ann')
     await pair.opener.send([bytes(1), encode('hello')])
     await expect(pair.opener.receive().return()).resolves.toBeDefined()
     expect(pair.opener.state).toBe('closed')
   })
 
-  it('answers a module that is none, and goes on', async () => {
+  it('responds to an invalid module with an error instead of disconnecting', async () => {
     const { pair } = workerOf('ann')
     const bad = bytes(1, 2, 3)
     const rest = { timeoutMs: 1_000, outputBytesMax: 10, input: bytes() }
@@ -324,7 +324,7 @@ describe('a service', () => {
     expect(said[1]).toContain('ERR_TASKS_MODULE') // The first frame is the offer.
   })
 
-  it('takes so many channels, and ends with all of them', async () => {
+  it('accepts at most channelsMax channels, and closes them all on stop', async () => {
     const pairs = [createMemoryChannelPair(), createMemoryChannelPair()]
     const runner = createTaskRunner({ clock }, { threadsMax: 1 })
     const channels = pairs.map(({ acceptor }) => acceptor)
@@ -354,7 +354,7 @@ describe('a service', () => {
     await runner.stop()
   })
 
-  it('serves on when no more channels come, and says why when it is stopped', async () => {
+  it('keeps serving if its channel source fails, and reports the error on stop', async () => {
     const { opener, acceptor } = createMemoryChannelPair()
     const runner = createTaskRunner({ clock }, { threadsMax: 1 })
     const channels = (function* () {
@@ -384,8 +384,8 @@ describe('a service', () => {
   })
 })
 
-describe('a dispatcher that is stopped', () => {
-  it('ends its tasks and channels', async () => {
+describe('a dispatcher', () => {
+  it('ends its tasks and channels when stopped', async () => {
     const ann = workerOf('ann')
     const dispatcher = dispatcherOf([ann])
     const ended = expect(dispatcher.run(endless, bytes())).rejects.toMatchObject({
@@ -406,7 +406,7 @@ describe('a dispatcher that is stopped', () => {
     ['tasksMax', { tasksMax: 0 }],
     ['silenceMs', { silenceMs: 600_001 }],
     ['silenceMs', { pingMs: 500, silenceMs: 500 }],
-  ])('and one with %s out of bounds is none', (name, init) => {
+  ])('cannot be created with %s out of bounds', (name, init) => {
     expect(() => createTaskDispatcher({ clock }, init)).toThrow(new RegExp(`^${name} must be`))
   })
 })

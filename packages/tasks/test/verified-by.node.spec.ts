@@ -75,7 +75,7 @@ async function networkOf(computes: readonly Compute[], ranks: WorkerRank[] = [])
   return { clock, nodes, dispatch, judge }
 }
 
-it('a worker that lies is outvoted, named, and not asked for two days', async () => {
+it('a Byzantine worker is outvoted, reported, and excluded for two days', async () => {
   const { nodes, dispatch, clock } = await networkOf([lying, honest, honest, honest])
   const shunned = new Map<NodeId, number>()
   const { run } = dispatch({ shunned })
@@ -87,7 +87,7 @@ it('a worker that lies is outvoted, named, and not asked for two days', async ()
   expect((await run()).verified).toMatchObject(found)
 })
 
-it('a failure is no result and no lie: others take the place', async () => {
+it('a failed worker is replaced, and is not counted as Byzantine', async () => {
   const { nodes, dispatch } = await networkOf([failing, lying, honest, honest])
   expect((await dispatch({}).run()).verified).toMatchObject({
     agreeing: nodes.slice(2),
@@ -95,7 +95,7 @@ it('a failure is no result and no lie: others take the place', async () => {
   })
 })
 
-it('traps, a full stack and the end of time are told, and nobody is shunned', async () => {
+it('traps, stack overflows and timeouts are reported, and no worker is excluded', async () => {
   const shunned = new Map<NodeId, number>()
   const { run } = (await networkOf([honest, honest, honest])).dispatch({ shunned })
   await expect(run(wasm.TRAPPING)).rejects.toMatchObject({
@@ -109,7 +109,7 @@ it('traps, a full stack and the end of time are told, and nobody is shunned', as
   expect(shunned.size).toBe(0)
 })
 
-it('workers make the one NaN', async () => {
+it('workers produce the canonical NaN', async () => {
   const { i32Const } = wasm
   const root = [...i32Const(0), 0x43, 1, 2, 0xf3, 0xff, 0x91, 0x38, 0, 0]
   const module = wasm.task({ run: [...root, ...wasm.packed(i32Const(0), i32Const(4))] })
@@ -117,7 +117,7 @@ it('workers make the one NaN', async () => {
   expect([...output]).toEqual([0, 0, 0xc0, 0x7f])
 })
 
-it('workers refuse what is no task of theirs', async () => {
+it('workers reject unknown programs and malformed tasks', async () => {
   for (const task of [
     { program: 'other', input: new Uint8Array(12) },
     { program: 'mycelium-wasm/1', input: new Uint8Array(11) },
@@ -126,7 +126,7 @@ it('workers refuse what is no task of theirs', async () => {
     await expect(honest(task, {})).rejects.toMatchObject({ code: 'ERR_TASKS_FRAME' })
 })
 
-it('the unproven work only where too few are trusted, and the barred never', async () => {
+it('unproven workers are used only if too few are trusted, and barred ones never', async () => {
   const ranks: WorkerRank[] = ['barred', 'unproven', 'unproven', 'trusted', 'trusted']
   const { nodes, dispatch } = await networkOf(
     ranks.map(() => honest),
@@ -144,7 +144,7 @@ it('the unproven work only where too few are trusted, and the barred never', asy
   await expect(plain.run()).rejects.toMatchObject({ code: 'ERR_TASKS_UNPLACED' })
 })
 
-it('a judge overrules two liars, clears the one who disputed, and gets evidence', async () => {
+it('a judge overrules two Byzantine workers, clears the dissenter, and gets evidence', async () => {
   const { nodes, dispatch, judge } = await networkOf([lying, lying, honest, honest, honest])
   expect(await dispatch({ judge }).run()).toMatchObject({
     output: INPUT,
@@ -153,7 +153,7 @@ it('a judge overrules two liars, clears the one who disputed, and gets evidence'
   expect(judge.report.mock.calls.map(([bytes]) => decodeEvidence(bytes).type)).toEqual(['result'])
 })
 
-it('one result in twenty is judged; it stands if the judge fails', async () => {
+it('one result in twenty is audited by the judge, and stands if the judge fails', async () => {
   const { dispatch, judge } = await networkOf([honest, honest, honest])
   let turn = 0
   const random = { ...IN_ORDER, below: (bound: number) => turn % bound }
@@ -168,7 +168,7 @@ it('one result in twenty is judged; it stands if the judge fails', async () => {
   expect(judge.report).not.toHaveBeenCalled()
 })
 
-it('a task ends by its deadline, by an abort and with the dispatcher', async () => {
+it('a task ends at its deadline, on abort, and when the dispatcher stops', async () => {
   const { dispatch, clock } = await networkOf([silent, silent, silent])
   const { run, dispatcher } = dispatch({})
   const codeOf = async (options: DispatchOptions = {}) =>

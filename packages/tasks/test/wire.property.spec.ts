@@ -73,7 +73,7 @@ const refused = (why: RegExp): object =>
   expect.objectContaining({ code: 'ERR_TASKS_FRAME', message: expect.stringMatching(why) })
 
 describe('frames', () => {
-  it('come out as they went in', () => {
+  it('round-trip through encoding and decoding', () => {
     fc.assert(
       fc.property(workerFrame, requesterFrame, (ofWorker, ofRequester) => {
         expect(decodeWorkerFrame(encodeWorkerFrame(ofWorker))).toEqual(ofWorker)
@@ -82,7 +82,7 @@ describe('frames', () => {
     )
   })
 
-  it('any bytes, and any damage, are frames or ERR_TASKS_FRAME', () => {
+  it('arbitrary or corrupted bytes decode as frames or fail with ERR_TASKS_FRAME', () => {
     const damaged = fc
       .tuple(workerFrame, fc.nat(), fc.integer({ min: 0, max: 255 }), fc.boolean())
       .map(([frame, at, value, isCut]) => {
@@ -125,7 +125,7 @@ const TASK = {
 }
 const FAILURE = { type: 'failure', assignment: 1, code: 'ERR_X', why: 'so' }
 
-describe('refuses of a worker', () => {
+describe('rejects from a worker', () => {
   it.each<readonly [string, object, RegExp]>([
     ['a list', [1], /not a map/],
     ['an unknown type', { type: 'task' }, /its type is unknown/],
@@ -160,7 +160,7 @@ describe('refuses of a worker', () => {
   })
 })
 
-describe('refuses of whoever gives tasks', () => {
+describe('rejects from a requester', () => {
   it.each<readonly [string, object, RegExp]>([
     ['an unknown type', { type: 'offer' }, /its type is unknown/],
     ['a hash that is none', { ...TASK, module: 'A'.repeat(64) }, /not a hash/],
@@ -176,7 +176,7 @@ describe('refuses of whoever gives tasks', () => {
     expect(() => decodeRequesterFrame(encode(frame))).toThrow(refused(reason))
   })
 
-  it('what is not strict: twice the same key, an indefinite length, a tag', () => {
+  it('non-strict CBOR: a duplicate key, an indefinite length, a tag', () => {
     const ping = encodeRequesterFrame({ type: 'ping', nonce: 1 })
     expect(decodeRequesterFrame(ping)).toEqual({ type: 'ping', nonce: 1 })
     const entries = [...ping.subarray(1)]

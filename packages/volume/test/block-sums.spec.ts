@@ -57,8 +57,8 @@ async function damage(): Promise<readonly number[]> {
   return found
 }
 
-describe('damage is found', () => {
-  test('after the volume was closed, also when a block lies at another place', async () => {
+describe('corruption is detected', () => {
+  test('after the volume was closed, including a misplaced block', async () => {
     for (const at of [1, 2, 3, 2_000]) await write(at, at % 251)
     await opened.volume[Symbol.asyncDispose]()
     const moved = new Uint8Array(BLOCK_BYTES)
@@ -72,7 +72,7 @@ describe('damage is found', () => {
     assert.deepEqual(await damage(), [3, 2_000])
   })
 
-  test('after a power loss, in what was quiet before it', async () => {
+  test('after a power loss, in regions that were idle before it', async () => {
     await write(1, 1)
     await write(REGION_BLOCKS, 2)
     quiet()
@@ -90,7 +90,7 @@ describe('damage is found', () => {
     assert.deepEqual([target[0], target[1]], [3 ^ 4, 3])
   })
 
-  test('in the sums: their region is lost until it is written, the others are not', async () => {
+  test('in the checksums: only their region is unreadable, until it is rewritten', async () => {
     await write(1, 1)
     await write(REGION_BLOCKS, 2)
     await opened.volume[Symbol.asyncDispose]()
@@ -112,7 +112,7 @@ describe('damage is found', () => {
     ['data', 1, () => write(1, 1)],
     ['zeroes', 0, () => opened.volume.writeZeroes(0, BLOCK_BYTES, { unmap: false })],
     ['a block without a sum', REGION_BLOCKS, () => write(REGION_BLOCKS, 1)],
-  ])('after a repair of %s that found no room', async (_, at, repair) => {
+  ])('after a repair of %s that ran out of space', async (_, at, repair) => {
     await write(1, 1)
     await opened.sums.rot(PAGE_BYTES + 100)
     await opened.image.rot(at * BLOCK_BYTES)
@@ -123,7 +123,7 @@ describe('damage is found', () => {
   })
 })
 
-test('a write that failed halfway leaves blocks that can be read', async () => {
+test('a write that failed halfway leaves its blocks readable', async () => {
   await opened.volume.write(0, new Uint8Array(4 * BLOCK_BYTES).fill(1))
   const { image } = files
   vi.spyOn(image, 'write').mockImplementationOnce(async (source, position) => {
@@ -135,7 +135,7 @@ test('a write that failed halfway leaves blocks that can be read', async () => {
   assert.deepEqual(await Promise.all([0, 1, 2, 3].map(read)), [2, 2, 1, 1])
 })
 
-test('a mark is written after the seal that it replaces', async () => {
+test('a dirty mark is written after the pending seal that it replaces', async () => {
   await write(1, 1)
   const { sums } = files
   const original = sums.write.bind(sums)
@@ -159,7 +159,7 @@ test('a mark is written after the seal that it replaces', async () => {
   spy.mockRestore()
 })
 
-test('sums of so many regions are in memory, and no more', async () => {
+test('checksums of at most regionsMax regions are cached in memory', async () => {
   await opened.volume[Symbol.asyncDispose]()
   open({ regionsMax: 2 })
   const pages = vi.spyOn(files.sums, 'read')

@@ -14,7 +14,7 @@ const change = fc.record({
   turns: fc.nat(3),
 })
 
-test('every byte is what was written last, or zero', async () => {
+test('every byte reads as its last written value, or zero', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.array(change, { minLength: 1, maxLength: 8 }), { maxLength: 6 }),

@@ -37,6 +37,6 @@ async function setup(): Promise<BlockVolumeSetup> {
   }
 }
 
-describe('a volume in a file keeps the contract', () => {
+describe('a file-backed volume meets the BlockVolume contract', () => {
   for (const { name, run } of blockVolumeCases) it(name, () => run(setup))
 })

@@ -14,7 +14,7 @@ function newVolume(): Promise<BlockVolume> {
   return openFileVolume(folder, { sizeBytes, writer: { epoch: 1n } })
 }
 
-test('a volume reads what was written under a loan', async () => {
+test('a volume reads what was written while its image was borrowed', async () => {
   await using volume = await newVolume()
   const [block, found] = [Buffer.alloc(BLOCK_BYTES, 7), Buffer.alloc(BLOCK_BYTES)]
   const loan = await lendImage(volume)
@@ -26,14 +26,14 @@ test('a volume reads what was written under a loan', async () => {
   expect(found.equals(block)).toBe(true)
 })
 
-test('after a failed flush of a loan, no flush succeeds and nothing is lent', async () => {
+test("after a borrower's flush fails, later flushes and lendImage calls fail", async () => {
   await using volume = await newVolume()
   await (await lendImage(volume)).end({ hasFlushFailed: true })
   await expect(volume.flush()).rejects.toMatchObject({ code: 'ERR_VOLUME_IO' })
   await expect(lendImage(volume)).rejects.toMatchObject({ code: 'ERR_VOLUME_IO' })
 })
 
-test('a loan holds no more sums than a volume does', async () => {
+test('a borrowed image pins checksums for at most REGIONS_MAX regions', async () => {
   await using volume = await newVolume()
   const loan = await lendImage(volume)
   await Promise.all(Array.from({ length: REGIONS_MAX }, (_, region) => loan.pin(region, 'read')))

@@ -61,7 +61,7 @@ async function setup(): Promise<BlockVolumeSetup> {
   }
 }
 
-describe('a volume in a folder keeps the contract', () => {
+describe('a volume in a directory meets the BlockVolume contract', () => {
   for (const { name, run } of blockVolumeCases) test(name, () => run(setup))
 })
 
@@ -79,7 +79,7 @@ async function damage(volume: BlockVolume): Promise<readonly number[]> {
 }
 
 describe('opening', () => {
-  test('makes a sparse image of that size, private, and keeps what is there', async () => {
+  test('creates a private sparse image of the given size, and keeps an existing one', async () => {
     const sizeBytes = 2 ** 40
     const volume = await openFileVolume(folder, { sizeBytes, writer })
     assert.deepEqual([volume.id, volume.sizeBytes, volume.writer], ['disk', sizeBytes, 1n])
@@ -97,7 +97,7 @@ describe('opening', () => {
     assert.ok(found.every((byte) => byte === 7))
   })
 
-  test('takes a raw image from elsewhere, and finds damage from then on', async () => {
+  test('adopts an external raw image, and detects corruption from then on', async () => {
     mkdirSync(folder, { mode: 0o700 })
     const image = join(folder, 'image')
     const bytes = Buffer.alloc((REGION_BLOCKS + 5) * BLOCK_BYTES + 512, 'from elsewhere')
@@ -121,7 +121,7 @@ describe('opening', () => {
     assert.deepEqual(await damage(accepted), [])
   })
 
-  test('is for one at a time, and for no older writer', async () => {
+  test('is exclusive, and fences out older writers', async () => {
     const options = { sizeBytes: BLOCK_BYTES }
     const volume = await openFileVolume(folder, { ...options, writer: { epoch: 5n } })
     await assert.rejects(openFileVolume(folder), { code: 'ERR_VOLUME_LOCKED', folder })
@@ -132,7 +132,7 @@ describe('opening', () => {
     await (await openFileVolume(folder, { writer: { epoch: 5n } }))[Symbol.asyncDispose]()
   })
 
-  test('says what is wrong, and leaves nothing open or behind', async () => {
+  test('reports errors, and leaks no handles or files', async () => {
     await assert.rejects(openFileVolume(folder), { code: 'ERR_VOLUME_NOT_FOUND', folder })
     assert.equal(existsSync(folder), false)
     await assert.rejects(openFileVolume(folder, { sizeBytes: 100 }), /^RangeError: sizeBytes must/)
@@ -164,7 +164,7 @@ describe('opening', () => {
   })
 })
 
-test('long runs that are discarded or zeroed give their room back', async () => {
+test('discarding or zeroing long ranges frees their space', async () => {
   await using volume = await openFileVolume(folder, { sizeBytes: 2 ** 26, writer })
   const room = (): number => statSync(join(folder, 'image')).blocks * 512
   const bytes = new Uint8Array(2 ** 24).fill(1)
@@ -184,7 +184,7 @@ test('long runs that are discarded or zeroed give their room back', async () => 
   assert.ok(room() >= 2 ** 22)
 })
 
-test('kill -9 in the middle of writes: what was flushed is there, nothing is damaged', async () => {
+test('kill -9 during writes keeps flushed data and corrupts nothing', async () => {
   const count = 3 * REGION_BLOCKS
   await (
     await openFileVolume(folder, { sizeBytes: count * BLOCK_BYTES, writer })

@@ -59,7 +59,7 @@ class Model {
   }
 }
 
-test('no power loss loses what is durable, nor makes a block look damaged', async () => {
+test('a power loss never loses durable data or makes a block look corrupt', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 12 }), async (steps) => {
       const files = memoryFiles()

@@ -6,7 +6,7 @@ import * as volume from '../src/index.ts'
 
 const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
 
-it('errors, exports and the table agree', () => {
+it('errors, exports and the README table match', () => {
   const errors = [
     new volume.VolumeLockedError('/a'),
     new volume.VolumeNotFoundError('/a'),
@@ -19,7 +19,7 @@ it('errors, exports and the table agree', () => {
   for (const error of errors) expect(error).toBeInstanceOf(CodedError)
 })
 
-it('all exports and limits are in the tables', () => {
+it('all exports and limits are in the README tables', () => {
   const [, api = ''] = readme.split('\n## API\n')
   for (const name of Object.keys(volume)) {
     if (!name.endsWith('Error')) expect(api).toContain(`\`${name}(`)

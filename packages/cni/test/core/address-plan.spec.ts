@@ -15,7 +15,7 @@ function planOf(
   return new AddressPlan('ann' as NodeId, parseRange('10.42.0.0/16')!, all)
 }
 
-it('an address leads to one machine, or to none', () => {
+it('an address belongs to at most one machine', () => {
   const plan = planOf(
     ['cat', '10.42.2.0/23', '192.168.0.2', '10.42.0.9', '127.0.0.1', 'fd00::1'],
     ['ann', '10.42.0.0/24', '192.168.0.2', '192.0.2.1'],
@@ -36,7 +36,7 @@ it('an address leads to one machine, or to none', () => {
   expect([plan.peers, plan.peerAddresses.map(formatIpv4)]).toEqual([['bob', 'cat'], ['192.0.2.2']])
 })
 
-it('a machine whose range cannot be is left out, and named', () => {
+it('a machine with an invalid pod range is skipped and reported', () => {
   const plan = planOf(
     ['bob', '10.42.0.128/25'],
     ['ann', '10.42.0.0/24'],
@@ -55,7 +55,7 @@ it('a machine whose range cannot be is left out, and named', () => {
   ])
 })
 
-it('only a hub passes packets on, or speaks for others', () => {
+it("only a hub forwards packets or sends with another machine's source address", () => {
   const machines = ['ann', 'bob', 'hub', 'top'].map((node, index) => {
     return { node: node as NodeId, podRange: `10.42.${index}.0/24`, isHub: index > 1 }
   })

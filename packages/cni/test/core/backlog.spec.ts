@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { BACKLOG_BYTES_MAX, BACKLOG_BYTES_MIN, BACKLOG_MS_MAX } from '../../src/constants.ts'
 import { Backlog } from '../../src/core/backlog.ts'
 
-it('takes bytes up to its bound, and more when they have arrived', () => {
+it('admits bytes up to its limit, and more once they are delivered', () => {
   const backlog = new Backlog()
   const arrived = backlog.admit(BACKLOG_BYTES_MAX, 0)
   expect(backlog.admit(1, 0)).toBeUndefined()
@@ -10,7 +10,7 @@ it('takes bytes up to its bound, and more when they have arrived', () => {
   expect(backlog.admit(BACKLOG_BYTES_MAX, 1)).toBeDefined()
 })
 
-it('takes little while the oldest waits much longer than a round trip', () => {
+it('lowers its limit while the oldest bytes have waited much longer than a round trip', () => {
   const backlog = new Backlog()
   backlog.admit(1, 0)?.(300)
   backlog.admit(1, 1_000)

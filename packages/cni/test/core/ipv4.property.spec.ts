@@ -5,7 +5,7 @@ import { formatRange, isIn, parseRange, type Range, without } from '../../src/co
 
 const range = fc.tuple(fc.nat(40), fc.nat(12)).map(([first, more]): Range => [first, first + more])
 
-it('a range without holes has the addresses that no hole has, in pieces that do not touch', () => {
+it('subtracting ranges leaves exactly the other addresses, in non-adjacent pieces', () => {
   fc.assert(
     fc.property(range, fc.array(range, { maxLength: 5 }), (whole, holes) => {
       const left = without(whole, holes)
@@ -18,7 +18,7 @@ it('a range without holes has the addresses that no hole has, in pieces that do 
   )
 })
 
-it('a range holds the address that it was written with, and is written as it is read', () => {
+it('a parsed range contains its address and round-trips through formatRange', () => {
   fc.assert(
     fc.property(fc.nat(2 ** 32 - 1), fc.nat(32), (address, bits) => {
       const read = parseRange(`${formatIpv4(address)}/${bits}`)!

@@ -100,14 +100,14 @@ it.each(RULES)('ingress by %s', (_, rule, allowed) => {
   expect(words(isolationOf([{ ingress: [rule] }]).ingress)).toBe(allowed)
 })
 
-it('a name in egress is a port of each pod at the other end', () => {
+it('a named egress port is resolved for each destination pod', () => {
   const { egress } = isolationOf([
     { egress: [{ to: [{ namespaceSelector: {}, podSelector: web }], ports: [{ port: 'http' }] }] },
   ])
   expect(words(egress)).toBe('2 tcp 8080-8080; 4 tcp 80-80')
 })
 
-it('a pod is isolated in the directions of the policies that select it, and they add up', () => {
+it('a pod is isolated in the directions of the policies that select it, which are additive', () => {
   const both = (...given: Parameters<typeof isolationOf>): unknown[] => {
     const { ingress, egress } = isolationOf(...given)
     return [words(ingress), words(egress)]
@@ -121,7 +121,7 @@ it('a pod is isolated in the directions of the policies that select it, and they
   expect(both([{ podSelector: web }], 'shop', { ...db, name: 'new' })).toEqual(['', undefined])
 })
 
-it('an address that has a new pod here is not taken for the old one', () => {
+it("a new local pod that reuses an address does not inherit the old pod's access", () => {
   const policies = [
     {
       metadata: { namespace: 'shop', name: 'one' },
@@ -132,7 +132,7 @@ it('an address that has a new pod here is not taken for the old one', () => {
   expect(isolate({ policies, pods, namespaces }, [db, heir])[0]?.ingress).toEqual([])
 })
 
-it.skipIf(NOT_TRIED)(`the kernel takes all these rules, and the probes${NOT_TRIED}`, () => {
+it.skipIf(NOT_TRIED)(`the kernel accepts all these rules and the probes${NOT_TRIED}`, () => {
   const rules = RULES.map(([, rule]) => rule)
   const isolation = isolationOf([{ ingress: rules, egress: rules }])
   const hostPorts = [{ protocol: 'sctp', hostAddress: 1, hostPort: 2, podPort: 3 }] as const

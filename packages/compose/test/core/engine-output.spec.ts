@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { FrameReader, LINE_BYTES_MAX, LineReader } from '../../src/core/engine-output.ts'
 
-it('reads frames and lines, wherever they are cut', () => {
+it('reads frames and lines split at any byte', () => {
   const bytes = Buffer.from('\x01\0\0\0\0\0\0\x04ü\na\x01\0\0\0\0\0\0\0\x02\0\0\0\0\0\0\x02e\n')
   for (let at = 0; at < bytes.length; at++) {
     const frames = new FrameReader()
@@ -12,11 +12,11 @@ it('reads frames and lines, wherever they are cut', () => {
   }
 })
 
-it('refuses what is no frame', () => {
+it('rejects data that is not a frame', () => {
   expect(() => new FrameReader().push(Buffer.from('HTTP/1.1'))).toThrow('garbled')
 })
 
-it('cuts a line that is too long', () => {
+it('splits a line that is too long', () => {
   const full = 'x'.repeat(LINE_BYTES_MAX)
   expect(new LineReader().push(Buffer.from(`${full}\n${full}y\n`))).toEqual([full, full, 'y'])
 })

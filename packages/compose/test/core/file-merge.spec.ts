@@ -52,23 +52,23 @@ it.each([
   ['d/ibdata1=1 d/a=1', 'd/ibdata1=1 d/log/b=1', 'd/ibdata1=1 d/a=1', 'conflicts d left d/a'],
   ['d/db=1', 'd/db=1 d/db-wal=1 d/a=1', 'd/db=2', 'put d/a conflicts d/db'],
   ['d/db=1', 'd/db=2', 'd/db=1 d/db-wal=1', 'conflicts d/db'],
-])('taken %s, here %s, in the guest %s: %s', (taken, here, there, expected) => {
+])('base %s, local %s, guest %s: %s', (taken, here, there, expected) => {
   expect(outcome(merge(first(taken).after, { here, there }))).toBe(expected)
 })
 
-it('takes back what a killed apply may have done', () => {
+it('reverts what a killed apply may have written', () => {
   const state = 'a=1 b=1'
   const { during } = merge(first(state).after, { here: 'a=2 c=2', there: state })
   expect(outcome(merge(during, { here: state, there: state }))).toBe('')
   expect(outcome(merge(during, { here: state, there: 'a=2 c=2' }))).toBe('put a b remove c')
 })
 
-it('brings the second half of a database', () => {
+it('uploads the rest of a partly uploaded database', () => {
   const here = 'd/PG_VERSION=1 d/a=1'
   expect(outcome(merge(first(here).during, { here, there: 'd/PG_VERSION=1' }))).toBe('put d/a')
 })
 
-it('names 20 files in a line', () => {
+it('lists at most 20 files per line', () => {
   const state = Array.from({ length: 21 }, (_, index) => `f${index}=1`).join(' ')
   expect(mergeLines(first(state)).changes.join()).toMatch(/f19 and 1 more: uploaded$/)
 })

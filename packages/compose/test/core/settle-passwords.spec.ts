@@ -24,7 +24,7 @@ describe('a password that is not set', () => {
     ['a URL', db({ P: 'x://u:o$$l d@host' }), db({ P: 'x://u:${A_PW}@${MYCELIUM_HOST}' })],
     ['a command', { db: { command: ['-p', 'o$$l d'] } }, { db: { command: ['-p', '${A_PW}'] } }],
     ['a renamed service', db({ P: 'o$$l d' }), { sql: { environment: { P: '${A_PW}' } } }],
-  ])('keeps what an older release has put into %s', (_, before, now) => {
+  ])('keeps the value that an older release wrote into %s', (_, before, now) => {
     expect(settlePasswords(wanting(now, 'A_PW'), after(before))).toMatchObject({
       passwords: { A_PW: 'o$l d' },
       givenNames: ['A_PW'],
@@ -40,7 +40,7 @@ describe('a password that is not set', () => {
     expect(settlePasswords(source, history).source.environment).toEqual({ A_PW: 'old' })
   })
 
-  it('is written as if it were given, and an escaped variable is not', () => {
+  it('is substituted like a supplied one, except in an escaped variable', () => {
     const source = wanting(db({ P: '${A_PW}', Q: '$${A_PW}' }), 'A_PW')
     const { model } = settlePasswords(
       source,
@@ -49,13 +49,13 @@ describe('a password that is not set', () => {
     expect(model.services['db']?.environment).toEqual({ P: '$$&', Q: '$${A_PW}' })
   })
 
-  it('keeps what the services have, if an older release has changed it since the record', () => {
+  it('keeps the deployed value if an older release changed it after it was recorded', () => {
     const source = wanting(db({ P: '${A_PW}' }), 'A_PW')
     const history = after(db({ P: 'newer' }), { passwords: { A_PW: 'generated' } })
     expect(settlePasswords(source, history).passwords).toEqual({ A_PW: 'newer' })
   })
 
-  it('stays a variable if it was generated, also where it replaces another', () => {
+  it('stays a variable if it was generated, even where it replaces another', () => {
     const passwords = { A_PW: 'a', B_PW: 'b' }
     const source = wanting(db({ P: '${A_PW}' }), 'A_PW')
     for (const P of ['${A_PW}', '${B_PW}']) {
@@ -81,13 +81,13 @@ describe('a password that is not set', () => {
     ['may have given', db({ P: 'x://one@a' }), db({ P: 'x://${A_PW}@b' })],
     ['may have given', db({ P: 'one:two:three' }), db({ P: '${A_PW}:${B_PW}' })],
     ['may have given', { db: { command: ['-a', 'one'] } }, { db: { command: ['-p', '${A_PW}'] } }],
-  ])('is refused by name: %s', (why, before, now) => {
+  ])('is rejected with an error that names it: %s', (why, before, now) => {
     const settle = (): unknown => settlePasswords(wanting(now, 'A_PW'), after(before))
     expect(settle).toThrow(new RegExp(`^A_PW is not set, but .*${why}.* To do: set it in .env`))
     expect(settle).not.toThrow(/one|two/)
   })
 
-  it('is refused if it was given and would get a default or be empty, until it is emptied', () => {
+  it('is rejected if a supplied value would become a default or empty, unless cleared', () => {
     const source = sourceOf(db({ P: 'default' }), { unsetPasswords: ['A_PW', 'B_PW'] })
     expect(() => settlePasswords(source, after({}, RECORDED))).toThrow(/^A_PW is not set/)
     const emptied = after({}, { ...RECORDED, passwords: { A_PW: '' } })
@@ -99,7 +99,7 @@ describe('a change', () => {
   const namesOf = (source: ProjectSource, history: PasswordHistory): unknown[] =>
     settlePasswords(source, history).changes.map((line) => line.split(';')[0])
 
-  it.each([RECORDED, {}])('of a given password is named once, with the record %j', (record) => {
+  it.each([RECORDED, {}])('of a supplied password is reported once, with record %j', (record) => {
     const given = (A_PW: string): ProjectSource =>
       sourceOf(db({ DB_PASSWORD: A_PW }), { givenPasswords: { A_PW } })
     const history = after(db({ DB_PASSWORD: 'old' }), record)
@@ -107,12 +107,12 @@ describe('a change', () => {
     expect(namesOf(given('new'), history)).toEqual(['password A_PW: changed'])
   })
 
-  it('is named for a variable that comes back with another value', () => {
+  it('is reported for a variable that returns with a different value', () => {
     const source = sourceOf(db({ P: 'new' }), { givenPasswords: { A_PW: 'new' } })
     expect(namesOf(source, after({}, RECORDED))).toEqual(['password A_PW: changed'])
   })
 
-  it('is named for a setting without a variable, as from an env_file', () => {
+  it('is reported for a setting without a variable, such as one from an env_file', () => {
     const history = after(db({ DB_PASSWORD: 'old', API_KEY: 'old', MODE: 'old', X_SALT: 'same' }))
     expect(namesOf(sourceOf(db({ DB_PASSWORD: 'new', X_SALT: 'same' })), history)).toEqual([
       'password DB_PASSWORD of db: changed',
@@ -121,7 +121,7 @@ describe('a change', () => {
   })
 })
 
-it('the script of a guest gives its model and variables back', () => {
+it("the model and variables can be parsed back from the guest's compose script", () => {
   const { model } = sourceOf(db({ P: "it's\nexec \u2028" }))
   const environment = { A: "'B=c'\nexec x", B: '', C: "''=" }
   const parsed = parseComposeScript(`${composeScript('shop', model, environment)}\n`)

@@ -9,7 +9,7 @@ const made = (service: string, createdMs: number, ...tiedTo: string[]) => ({
 })
 const rest = [made('c', 3, 'b'), made('b', 2, 'a'), made('free', 2)]
 
-it('replaces what is tied to a service with it, also after half a replacement', () => {
+it('replaces a service together with its dependents, even after a partial replacement', () => {
   expect(staleServices([...rest, made('a', 1)])).toEqual([])
   expect(staleServices([...rest, { ...made('a', 1), isOutdated: true }])).toEqual(['a', 'b', 'c'])
   expect(staleServices([...rest, made('a', 4)])).toEqual(['b', 'c'])

@@ -22,13 +22,13 @@ it.each([
   ['no HTTP', () => answering('SSH-2.0\r\n'), 'UNREACHABLE'],
   ['no JSON', () => answering(answer(200, '<html>')), 'REFUSED'],
   ['an error', () => answering(answer(500, '{"message":"no"}')), 'REFUSED'],
-])('has a code for %s', async (_, connect, code) => {
+])('has an error code for %s', async (_, connect, code) => {
   const engine = createProjectEngine({ connect })
   await expect(engine.services()).rejects.toMatchObject({ code: `ERR_COMPOSE_ENGINE_${code}` })
   engine.close()
 })
 
-it('uses a connection again, and another when that has died', async () => {
+it('reuses a connection, and opens a new one when it has closed', async () => {
   let count = 0
   const engine = createProjectEngine({
     connect() {
@@ -41,7 +41,7 @@ it('uses a connection again, and another when that has died', async () => {
   engine.close()
 })
 
-it('gives up a connection that never comes', async () => {
+it('can abort a connection attempt that hangs', async () => {
   const ended = new AbortController()
   const pinged = createProjectEngine({ connect: () => new Promise(() => {}) }).ping(ended)
   ended.abort(new Error('enough'))

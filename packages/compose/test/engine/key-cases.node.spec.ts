@@ -17,7 +17,7 @@ import { execute } from './engine-kit.ts'
 const lack = nativeEngineLack()
 
 it.skipIf(lack)(
-  `the 15 most used keys do as under Compose${lack}`,
+  `the 15 most used keys behave as in Docker Compose${lack}`,
   { timeout: 600_000 },
   async () => {
     const native = await startNativeEngine()

@@ -93,7 +93,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     await native.stop()
   })
 
-  it('changes nothing for the same project, and of a changed one what differs', async () => {
+  it('changes nothing for an unchanged project, and otherwise only what differs', async () => {
     const job = { command: ['true'] }
     const web = { depends_on: { db: { condition: 'service_started' } } }
     const db = { volumes: [{ type: 'volume', target: '/data' }] }
@@ -119,7 +119,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     expect(await sh('db', 'cat /data/rows')).toBe('row\n')
   })
 
-  it('takes edited files again, and keeps what services wrote', async () => {
+  it('uploads edited files again, and keeps what services wrote', async () => {
     const odd = `site/-it's $(a) \\ \n ü${'x'.repeat(200)}`
     const services = {
       db: { volumes: [bind('data'), bind('conf')] },
@@ -172,7 +172,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     expect(await sh('web', 'cd /site; cat both away/a theirs; stat -c %a theirs')).toBe('22g600\n')
   })
 
-  it('makes a password once, and shows secrets in no argument and no error', async () => {
+  it('generates a password once, and keeps secrets out of arguments and errors', async () => {
     const withSecret = (TOKEN: string, more: ComposeService = {}): ProjectSource =>
       project(
         {
@@ -206,7 +206,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     )
   })
 
-  it('keeps a given password that was not recorded, as by an older release', async () => {
+  it('keeps a supplied password that an older release did not record', async () => {
     await apply(project({ db: { environment: { GIVEN: "it's $$old" } } }))
     const passwords = [{ name: 'GIVEN_PW', form: 'hex', length: 24 }] as const
     expect(
@@ -218,7 +218,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     expect(await sh('db', 'echo "$GIVEN"')).toBe("it's $old\n")
   })
 
-  it('finishes an apply that was killed, also with newer edits', async () => {
+  it('completes a killed apply, even with newer edits', async () => {
     let round = 0
     const next = (): ProjectSource => {
       const text = `${++round}`
@@ -331,7 +331,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     await expect(lines.next()).rejects.toThrow('enough')
   })
 
-  it('boots all but what was stopped', async () => {
+  it('starts all services on boot except stopped ones', async () => {
     await apply(
       project({
         db: { restart: 'always' },
@@ -346,7 +346,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     expect(await states()).toEqual(['db running', 'web running'])
   })
 
-  it('says what failed, and what to do', async () => {
+  it('reports what failed and how to fix it', async () => {
     const junk = { name: 'junk.tar', ...contentOf(Buffer.alloc(2000, 'x')) }
     await expect(apply(project({ db: {} }, { archives: [junk] }))).rejects.toThrow(
       /^archive junk.tar .*docker save$/,
@@ -359,7 +359,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     ).rejects.toThrow(/^compose up failed: dependency .* shop-db-1 is unhealthy. Read its logs/)
   })
 
-  it.skipIf(noRegistry)(`pulls, updates and builds with a log-in${noRegistry}`, async () => {
+  it.skipIf(noRegistry)(`pulls, updates and builds with credentials${noRegistry}`, async () => {
     const users = 'ada:$2b$04$abcdefghijklmnopqrstuuCYhJMbRE.2T7zAkyFOoPoWJul1rwtb2\n'
     const { host: registry } = await startRegistry(native, { address: '127.0.0.1', users })
     const image = `${registry}/team/shop`

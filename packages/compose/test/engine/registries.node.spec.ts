@@ -72,7 +72,7 @@ describe.skipIf(lack)(`a private registry${lack}`, { timeout: 300_000 }, () => {
   })
 
   // This one comes first, while the guest keeps no settings for any other registry.
-  it('without TLS is used only while that is allowed for it', async () => {
+  it('without TLS is used only while plain HTTP is allowed for it', async () => {
     const { host } = await startRegistry(native, { address: ADDRESS })
     const other = await startRegistry(native, { address: ADDRESS })
     const allow = (isPlainHttp: boolean): RegistrySettings => ({ registry: host, isPlainHttp })

@@ -45,7 +45,7 @@ async function killAfter(source: string, code: string): Promise<void> {
   await ended
 }
 
-it('the copies are gone before the files of a project are read', async () => {
+it("temporary copies are deleted before the project's files are read", async () => {
   const path = temporaryFolder()
   writeFileSync(join(path, '.env'), 'DB_PASSWORD=given')
   // The copies are in a mounted directory, so any that were left would be uploaded.
@@ -58,7 +58,7 @@ it('the copies are gone before the files of a project are read', async () => {
   expect(existsSync(made)).toBe(false)
 })
 
-it('the copies of a command go when it is killed', async () => {
+it("a command's temporary copies are deleted when it is killed", async () => {
   const folder = temporaryFolder()
   writeFileSync(join(folder, '.env'), 'DB_PASSWORD=given')
   await killAfter(
@@ -68,7 +68,7 @@ it('the copies of a command go when it is killed', async () => {
   await vi.waitFor(() => expect(existsSync(folder)).toBe(false), { timeout: 100_000 })
 })
 
-it('the next command removes what others left, and nothing that is in use', async () => {
+it('the next command removes leftover copies, but none that are in use', async () => {
   const parent = temporaryFolder()
   const age = (path: string, ms: number): string => {
     mkdirSync(path, { recursive: true })

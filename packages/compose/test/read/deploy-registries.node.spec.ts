@@ -36,7 +36,7 @@ async function find(
   return { settings: await findRegistrySettings(hosts, options, search), warnings }
 }
 
-it('allows plain HTTP for the registries that are meant, and no others', async () => {
+it('allows plain HTTP only for the selected registries', async () => {
   const settings = [{ registry: HOME, isPlainHttp: true }]
   expect(await find(['docker.io', HOME], { plainHttp: true })).toMatchObject({ settings })
   expect(await find(['ghcr.io', HOME], { insecureRegistry: [HOME] })).toMatchObject({ settings })
@@ -46,7 +46,7 @@ it('allows plain HTTP for the registries that are meant, and no others', async (
   ])
 })
 
-it("takes the certificates of the project's registries, and keys only in pairs", async () => {
+it("loads certificates of the project's registries, and client keys only in pairs", async () => {
   const certificates = { 'ca.crt': 'ca', 'ann.cert': 'certificate', 'ann.key': 'key' }
   const own = { ...certificates, 'lone.cert': 'x', 'other.key': 'x', 'notes.txt': 'x' }
   const { settings, warnings } = await find(
@@ -62,7 +62,7 @@ it("takes the certificates of the project's registries, and keys only in pairs",
   expect(warnings).toEqual([expect.stringMatching(/lone.cert is left out: .*lone.key/)])
 })
 
-it('takes only private CAs from NODE_EXTRA_CA_CERTS', async () => {
+it('loads only private CAs from NODE_EXTRA_CA_CERTS', async () => {
   const key = '-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----'
   const files = { 'extra.pem': [rootCertificates[0], AUTHORITY, key].join('\n') }
   expect((await find(['docker.io', HOME], {}, files)).settings).toEqual([
@@ -70,7 +70,7 @@ it('takes only private CAs from NODE_EXTRA_CA_CERTS', async () => {
   ])
 })
 
-it('leaves out a file that is too large, with a warning', async () => {
+it('skips a file that is too large, with a warning', async () => {
   const largest = 'x'.repeat(CERTIFICATE_BYTES_MAX)
   const files = { [`${HOME}/a.crt`]: largest, [`${HOME}/b.crt`]: `${largest}x` }
   const { settings, warnings } = await find([HOME], {}, files)
@@ -81,7 +81,7 @@ it('leaves out a file that is too large, with a warning', async () => {
 it.each([
   ['', 'has no certificate in PEM format'],
   [AUTHORITY.replace('MIHYMIGL', 'AAAA'), 'a certificate in it is damaged'],
-])('says why NODE_EXTRA_CA_CERTS is of no use', async (text, why) => {
+])('warns why NODE_EXTRA_CA_CERTS is unusable', async (text, why) => {
   const found = await find([HOME], {}, { 'extra.pem': text })
   expect(found).toEqual({ settings: [], warnings: [expect.stringContaining(why)] })
 })

@@ -42,8 +42,8 @@ async function refusalOf(files: Files): Promise<ProjectRefusedError> {
   return error as ProjectRefusedError
 }
 
-describe('files that Compose reads', () => {
-  it('are merged, included and extended, each with its own folder and variables', async () => {
+describe('Compose files', () => {
+  it('are merged, included and extended, each with its own directory and variables', async () => {
     const { source, findings } = await read(
       {
         'docker-compose.yml': `include: [db/db.yaml]\n${web(
@@ -87,7 +87,7 @@ secrets: {key: {file: key.txt}, token: {environment: TOKEN}}`,
     ])
   })
 
-  it('are those of COMPOSE_FILE, under a name that a VM may have', async () => {
+  it('are selected by COMPOSE_FILE, and the project name is made a valid VM name', async () => {
     const { source } = await read({
       '.env': 'COMPOSE_FILE=a.yml:b.yml',
       'a.yml': `name: 2_shops\n${web('ports: ["80:80"]')}---\n`,
@@ -116,7 +116,7 @@ secrets: {key: {file: key.txt}, token: {environment: TOKEN}}`,
     })
   })
 
-  it('become a model that means the same when it is read again', async () => {
+  it('produce a model that keeps its meaning when it is read again', async () => {
     const { source } = await read({
       'compose.yaml': `${web(
         'command: echo $$HOME',
@@ -136,8 +136,8 @@ secrets: {key: {file: key.txt}, token: {environment: TOKEN}}`,
   })
 })
 
-describe('what cannot work', () => {
-  it('is named all at once, each with its line', async () => {
+describe('invalid or unsupported configuration', () => {
+  it('is reported all at once, with line numbers', async () => {
     const file = `x-common: &common
   gpus: all # refusal
 services:
@@ -236,14 +236,14 @@ secrets:
     [web('environment: {A: "hunter2${"}'), /^compose.yaml:4: invalid interpolation/],
     [web('environment: {A: *hunter2}'), /^compose.yaml:4: this \* names no anchor/],
     [web('ports: ["${KEY}"]'), /\*\*\*/, { '.env': 'KEY=hunter2\nB=a$hunter2' }],
-  ])('%j is refused as %s, and no secret is told', async (file, message, more) => {
+  ])('%j is rejected with %s, without leaking secrets', async (file, message, more) => {
     const error = await refusalOf({ 'compose.yaml': file, ...more })
     expect(error.message).toMatch(message)
     expect(JSON.stringify(error.findings)).not.toContain('hunter2')
   })
 })
 
-it('gives each port one number', async () => {
+it('assigns exactly one number to each port', async () => {
   const { source } = await read({
     'compose.yaml': `${web('ports: [80, 81, "80-85:90", "127.0.0.1:53:53/udp", "[::1]:53:53/udp"]')}
   bare: {image: bare, network_mode: host, ports: ["8080:80"]}`,
@@ -259,7 +259,7 @@ it('gives each port one number', async () => {
 })
 
 describe('templates', () => {
-  it('get the passwords that nobody has set or issued', async () => {
+  it('get generated passwords, except those that are set or issued externally', async () => {
     const names = ['DB_PASSWORD', 'JWT_SECRET:?', 'SMTP_PASSWORD', 'A_PASS:-a', 'B_PASS', 'C_PASS']
     const { source, findings } = await read({
       'compose.yaml': web(
@@ -278,7 +278,7 @@ describe('templates', () => {
     ])
   })
 
-  it('get none for a name that has its value elsewhere, and one for a secret', async () => {
+  it('get no password for a variable defined elsewhere, but get one for a secret', async () => {
     const { source } = await read({
       'compose.yaml': `${web(
         'env_file: a.env',
@@ -292,7 +292,7 @@ describe('templates', () => {
     expect(source.model.services['web']?.environment).toMatchObject({ URL: 'me:a' })
   })
 
-  it('tell which passwords are given and which are not, of the services that run', async () => {
+  it('report which passwords of enabled services are set and which are not', async () => {
     const { source } = await read(
       {
         'compose.yaml': `include: [db/db.yaml]\n${web(
@@ -314,7 +314,7 @@ secrets: {root: {environment: ROOT}}`,
     expect(source.unsetPasswords).toEqual(['B_PASS', 'SMTP_PASSWORD', 'D_PASS'])
   })
 
-  it("of Coolify's kind get addresses, ports and volumes", async () => {
+  it("in Coolify's format get addresses, ports and volumes", async () => {
     const { source } = await read({
       'compose.yaml': `# port: 3000\n${web(
         'exclude_from_hc: true',
@@ -336,8 +336,8 @@ secrets: {root: {environment: ROOT}}`,
   })
 })
 
-describe('what goes along', () => {
-  it('is a context without what it ignores, and links as links', async () => {
+describe('uploaded content', () => {
+  it('includes the build context without ignored files, and preserves symlinks', async () => {
     const empty = ['a.log', 'src/b.log', 'src/c.tmp', 'cache/x', 'cache/keep/y', '../secret']
     const { source, findings } = await read(
       {
@@ -362,7 +362,7 @@ describe('what goes along', () => {
     ])
   })
 
-  it('is given only as it was read', async () => {
+  it('is served only if it is unchanged since it was read', async () => {
     const path = folderWith({
       'compose.yaml': web('volumes: ["${PWD}/site:/site"]'),
       'site/a': 'one',
@@ -379,7 +379,7 @@ describe('what goes along', () => {
     await expect(text(open(file))).rejects.toThrow(/has changed/)
   })
 
-  it('is an archive, whose images are never pulled', async () => {
+  it('includes archives, whose images are never pulled', async () => {
     const path = folderWith({
       'compose.yaml': web(),
       'manifest.json': '[{"RepoTags": ["docker.io/library/web:latest"]}]',
@@ -396,6 +396,6 @@ describe('what goes along', () => {
   })
 })
 
-it.each(['Docker-Compose.YML', 'compose.yaml.txt'])('names %s, which is not read', async (name) => {
+it.each(['Docker-Compose.YML', 'compose.yaml.txt'])('suggests renaming %s', async (name) => {
   expect((await refusalOf({ [name]: web() })).message).toContain(`rename ${name}, or give it by -f`)
 })

@@ -99,14 +99,14 @@ async function hear(
   return bootstrap.adopted?.log
 }
 
-it('signs one genesis, also after a restart', async () => {
+it('signs only one genesis, even after a restart', async () => {
   const [one, other] = [signedGenesisOf(net.all), signedGenesisOf(net.all, { lateMs: 1 })]
   for (const { genesis } of [one, other]) {
     expect(idOf((await (await started()).pledge(genesis, net.all[1].node))!)).toBe(idOf(one))
   }
 })
 
-it('signs none with other founders, a policy, a later generation or a time ahead', async () => {
+it('signs no genesis with other founders, a policy, later generation or future time', async () => {
   const bootstrap = await started()
   for (const { genesis } of [
     signedGenesisOf(net.all.slice(0, 3)),
@@ -121,7 +121,7 @@ it('signs none with other founders, a policy, a later generation or a time ahead
   }
 })
 
-it('founds with the first 31 of 32 full nodes', async () => {
+it('bootstraps with the first 31 of 32 full nodes', async () => {
   const more = Array.from({ length: MEMBERS_MAX - 3 }, () => authorOf())
   for (const { signer } of more)
     stateBy(net.state, net.all[0], { kind: 'authority-added', node: signer.publicKey })
@@ -135,7 +135,7 @@ it('founds with the first 31 of 32 full nodes', async () => {
   ).toBeDefined()
 })
 
-it('gives its log up for the word of two of four, and not of one', async () => {
+it('switches to another log when two of four nodes report it, but not when one does', async () => {
   const bootstrap = await started()
   const [, b, c] = net.all
   const [first, next] = [signedGenesisOf(net.all), signedGenesisOf([b], { generation: 2 })]
@@ -145,7 +145,7 @@ it('gives its log up for the word of two of four, and not of one', async () => {
   expect(await hear(bootstrap, c, next)).toBe(idOf(next))
 })
 
-it('takes a charter with a quorum of different founders, for this network', () => {
+it('accepts a genesis only if a quorum of distinct founders signed it for this network', () => {
   const { genesis, pledges } = signedGenesisOf(net.all)
   const prove = (indexes: number[], network: string = net.state.network): string =>
     verifySignedGenesis(
@@ -158,7 +158,7 @@ it('takes a charter with a quorum of different founders, for this network', () =
   expect(() => prove([0, 1, 2], 'other')).toThrow('another network')
 })
 
-it('believes a single holder only of a log from before the others came', () => {
+it('trusts a log reported by a single node only if it predates the other nodes', () => {
   const [a, b, c] = net.all
   const accepts = (signedGenesis: SignedGenesis, logOfC?: string): boolean =>
     isOfNetwork(
@@ -178,7 +178,7 @@ it('believes a single holder only of a log from before the others came', () => {
   expect(accepts(signedGenesisOf([a, authorOf()], early))).toBe(false)
 })
 
-it('lets no later node pass for the first by admitting that one again', () => {
+it('does not let a later node pose as the first by readmitting the first node', () => {
   const [a, b] = net.all
   stateBy(net.state, b, { kind: 'authority-added', node: a.signer.publicKey })
   const signedGenesis = signedGenesisOf([b], { lateMs: -9_000 })
@@ -188,7 +188,7 @@ it('lets no later node pass for the first by admitting that one again', () => {
   expect(isOfNetwork(signedGenesis, net.state, heard)).toBe(false)
 })
 
-it('signs no new log for the node without which it is founded', async () => {
+it('does not sign a new log at the request of the node that it excludes', async () => {
   const [a, b, c, liar] = net.all
   const bootstrap = await started()
   bootstrap.consent([liar.node])
@@ -211,7 +211,7 @@ it('follows the last survivor to a new log once the lost members are revoked', a
   expect(await hear(bootstrap, survivor, next)).toBe(idOf(next))
 })
 
-it('is behind by the word of two of four in its own log, and not of one', () => {
+it('considers itself behind when two of four nodes in its log are ahead, but not one', () => {
   const behind = (...logs: string[]): boolean => {
     const ahead = new Map(logs.map((log, at) => [net.all[at]!.node, { log, height: 65 }]))
     return isBehind({ log: 'own', height: 64 }, net.state, ahead)

@@ -53,7 +53,7 @@ it.each([
   expect(() => checkEvidenceFile(Buffer.from(file), expected)).toThrow(why)
 })
 
-it('takes the word of a log against a result only if the reader names that log', async () => {
+it("accepts a log's verdict against a result only if the caller specifies that log", async () => {
   const group = await new Group(1, 1).start()
   const [forger, honest] = [group.at(0), group.node(1)]
   group.machines[0]!.output = 2

@@ -5,7 +5,7 @@ import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { PeerRpc } from '../../src/component/peer-rpc.ts'
 
-it('tells of a new card at the next look if the transport took no word of it', async () => {
+it('announces a changed card again at the next poll if the transport dropped it', async () => {
   const clock = createVirtualClock()
   const nodes = ['a', 'b'] as NodeId[]
   const ended = new AbortController()

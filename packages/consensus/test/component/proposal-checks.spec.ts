@@ -31,7 +31,7 @@ const exclusionOf = ({ node }: Author, lastNumber = 0): Motion => ({
   lastNumber,
 })
 
-it('signs no mandate that adds or drops a member or a permit', async () => {
+it('rejects a quorum policy that adds or drops a member or a permit', async () => {
   const view = viewOn(await networkOfFour())
   const { members, permits } = mandateOf(view)
   const objection = (changes: object): string | undefined =>
@@ -47,13 +47,13 @@ it('signs no mandate that adds or drops a member or a permit', async () => {
   }
 })
 
-it('signs no exclusion that undoes admissions, or leaves room for later facts', async () => {
+it('rejects an exclusion that undoes admissions or allows later facts', async () => {
   const net = await networkOfFour()
   const signs = (last: number): boolean => !objectionTo(exclusionOf(net.all[0], last), viewOn(net))
   expect([2, 3, 4].map(signs)).toEqual([false, true, false])
 })
 
-it('lets no node put its exclusion off by stating what is decided or known', async () => {
+it('does not let a node delay its exclusion by restating decided or known facts', async () => {
   const net = await networkOfFour()
   const [a, b, c, d] = net.all
   const body = {
@@ -68,7 +68,7 @@ it('lets no node put its exclusion off by stating what is decided or known', asy
   expect(objectionTo(exclusionOf(d), { ...viewOn(net), decidedState })).toBeUndefined()
 })
 
-it('has no rule for an exclusion without evidence, nor for the end of the quorum', async () => {
+it('has no rule that approves an exclusion without evidence or disabling the quorum', async () => {
   const net = await networkOfFour()
   const [honest, liar] = net.all
   const view = { ...viewOn(net), liars: [liar.node] }
@@ -80,14 +80,14 @@ it('has no rule for an exclusion without evidence, nor for the end of the quorum
   ).toBeDefined()
 })
 
-it('shows neither control characters nor sentences of a proposer', () => {
+it('masks control characters and free text from a proposer', () => {
   expect(describeMotion({ type: 'policy', name: '\u001b[2J', value: '1\n' })).toBe('policy ??2J 1?')
   expect(describeMotion({ type: 'policy', name: 'a.b', value: '1: run x' })).toBe(
     'policy a.b 1??run?x',
   )
 })
 
-it('bounds the vote keys that one node gets in a day', () => {
+it('limits the vote keys that one node gets per day', () => {
   const author = authorOf()
   const change = encodeMemberChange({ type: 'seat', seat: seatOf(author) })
   const body = { type: 'change', ...change, after: 0, proposer: author.node, expiresAt: 0 } as const
@@ -97,7 +97,7 @@ it('bounds the vote keys that one node gets in a day', () => {
   expect(maySeat(authorOf().node, entries, DAY_MS - 1)).toBe(true)
 })
 
-it('asks for no final result while a quorum is away', () => {
+it('refuses to request a final result while no quorum is reachable', () => {
   const members = Array.from({ length: 4 }, () => authorOf().node)
   expect(() => checkJudges(members, members.slice(1))).not.toThrow()
   expect(() => checkJudges(members, [...members.slice(2), authorOf().node])).toThrow('2 can vote')

@@ -171,7 +171,7 @@ async function founded(founders: number, others: number): Promise<Network> {
   return network
 }
 
-it('keeps its quorum when two of four machines are installed anew, one after another', async () => {
+it('keeps its quorum when two of four machines are reinstalled one after another', async () => {
   const network = await founded(4, 2)
   await network.stop(3)
   await network.start(4)

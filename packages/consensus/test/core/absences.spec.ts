@@ -18,7 +18,7 @@ function after(...counts: number[]): Absences {
 const isReplaced = (absences: Absences, membersCount: number, fullNodesCount = membersCount) =>
   absences.isReplaced(GONE, { membersCount, fullNodesCount }, ABSENT_MS)
 
-it('counts a member as absent after a time without a break', () => {
+it('counts a member as absent only after an uninterrupted period', () => {
   const absences = after(4, 5)
   const counts = { membersCount: 5, fullNodesCount: 5 }
   expect([absences.absent(ABSENT_MS - 1), absences.absent(ABSENT_MS)]).toEqual([[], [GONE]])

@@ -30,14 +30,14 @@ function notarizes(entries: readonly Entry[], header: Partial<Header> = {}, view
 }
 
 describe('members', () => {
-  test('two quorums share an honest member, and the honest are a quorum', () => {
+  test('any two quorums share an honest member, and the honest members form a quorum', () => {
     for (let count = 1; count <= 31; count++) {
       expect(2 * quorumOf(count) - count).toBeGreaterThan(faultsMaxOf(count))
       expect(count - faultsMaxOf(count)).toBeGreaterThanOrEqual(quorumOf(count))
     }
   })
 
-  test('31, with 1 MiB from the founders', () => {
+  test('are limited to 31, and genesis data to 1 MiB', () => {
     const found = (count: number, bytes: number): unknown =>
       foundLog({
         name: '',
@@ -56,7 +56,7 @@ describe('members', () => {
     expect(() => seatsAfter(crypto, seats, { type: 'seat', seat })).toThrow(/not signed/)
   })
 
-  test('4,096 changes, and 1,024 points of trust', () => {
+  test('are limited to 4,096 changes and 1,024 trust history entries', () => {
     const bench = new Bench()
     const { node } = AUTHORS[0]!
     const pardon = (after: number): void =>
@@ -71,12 +71,12 @@ describe('members', () => {
 })
 
 describe('a proposal', () => {
-  test('1,024 entries', () => {
+  test('has at most 1,024 entries', () => {
     expect(notarizes(times(1_024, entryOf))).toBe(true)
     expect(() => notarizes(times(1_025, entryOf))).toThrow(MalformedError)
   })
 
-  test.each([0, 1])('entry, batch and time %i past their bounds', (past) => {
+  test.each([0, 1])('checks entry, batch and time at %i past their limits', (past) => {
     const halves = (count: number): Entry[] =>
       times(count, (at) => sized(at, 32_768 + (at === 0 ? past : 0)))
     expect([
@@ -90,12 +90,12 @@ describe('a proposal', () => {
     ]).toEqual(times(7, () => past === 0))
   })
 
-  test('one entry for a key, and no time that stands still without need', () => {
+  test('has at most one entry per key, and must advance the time when it can', () => {
     expect(notarizes([entryOf(0), sized(0, 999)])).toBe(false)
     expect(notarizes([], { time: 0 })).toBe(false)
   })
 
-  test('700 views of 31 members fit into a message, and the last waits for its leader', () => {
+  test('fits 700 views of 31 members in a message, and the last view waits for its leader', () => {
     const bench = new Bench(31)
     const proposal = bench.proposal(bench.batch([]), 700)
     const { length } = encodeMessage(proposal)
@@ -114,7 +114,7 @@ describe('a proposal', () => {
     ])
   })
 
-  test('another state is ignored from a leader, and fatal from a quorum', () => {
+  test('with a different state is ignored from a leader, and fatal from a quorum', () => {
     const header = { state: 'ab'.repeat(32) }
     expect(notarizes([], header)).toBe(false)
     const bench = new Bench()
@@ -124,8 +124,8 @@ describe('a proposal', () => {
   })
 })
 
-describe('one liar', () => {
-  test('is remembered with the vote of this view and its newest, and starts no timer', () => {
+describe('one Byzantine node', () => {
+  test('has only its current-view and newest votes stored, and starts no timer', () => {
     const bench = new Bench()
     for (const view of [1, 2, 4, 3]) {
       const { vote, signatures } = bench.quorum('nullify', view)
@@ -137,7 +137,7 @@ describe('one liar', () => {
     expect(bench.replica.nextDeadline()).toBe(Infinity)
   })
 
-  test('fills its own room, and takes no place of another in a batch', () => {
+  test('can fill only its own quota, and cannot crowd others out of a batch', () => {
     const bench = new Bench()
     const [flood, own] = [times(1_024, entryOf), [entryOf('own', { proposer: AUTHORS[2]!.node })]]
     expect(bench.offer(1, flood, bench.approvals(flood))).toBe(1_024)
@@ -147,13 +147,13 @@ describe('one liar', () => {
     expect([items.length, items[1]?.entry]).toEqual([1_024, own[0]])
   })
 
-  test.each([0, 1])('has 4 MiB, and offers %i byte more', (past) => {
+  test.each([0, 1])('has a 4 MiB quota, tested with %i byte more', (past) => {
     const bench = new Bench()
     const taken = times(128, (at) => bench.offer(1, [sized(at, 32_768 + (at === 0 ? past : 0))]))
     expect(taken.filter(Boolean)).toHaveLength(128 - past)
   })
 
-  test('with many names of followers takes no room of members', () => {
+  test('with many follower identities cannot use up the quota of members', () => {
     const bench = new Bench()
     const flood = (from: number): number =>
       bench.offer(
@@ -166,7 +166,7 @@ describe('one liar', () => {
   test.each([
     [16, 1],
     [17, 0],
-  ])('sends %i opinions early: of the first %i counts', (count, kept) => {
+  ])('sends %i early approvals: %i is kept for the first entry', (count, kept) => {
     const bench = new Bench()
     times(count, (at) =>
       bench.hear(1, { type: 'approve', approval: bench.approvals([entryOf(at)])[0]! }),
@@ -175,7 +175,7 @@ describe('one liar', () => {
     expect([...bench.replica.pool.waiting.values()][0]?.approvals.size).toBe(kept)
   })
 
-  test('gets a block once, and is asked three times for heights that it does not have', () => {
+  test('is sent a block once, and is asked only three times for heights that it lacks', () => {
     const bench = new Bench()
     const batch = bench.batch([])
     bench.hear(2, bench.proposal(batch))
@@ -188,7 +188,7 @@ describe('one liar', () => {
     expect(types.filter((type) => type !== 'vote')).toEqual(['block', 'ask', 'ask', 'ask'])
   })
 
-  test('with many names is asked under 31 of them, and keeps no member from being asked', () => {
+  test('with many identities is queried under at most 31, and members are still queried', () => {
     const { replica, ledger, now } = new Bench()
     const names = [...times(32, (at) => authorOf(100 + at).node), ledger.members[1]!]
     for (const from of names) {
@@ -200,7 +200,7 @@ describe('one liar', () => {
     expect(asked).toEqual(names.toSpliced(31, 1))
   })
 
-  test('cannot make a message a hundred times as large in memory', () => {
+  test('cannot send a message that expands a hundredfold in memory', () => {
     const listOf = (count: number): Buffer => {
       const bytes = Buffer.alloc(5 + count, 0x9a).fill(0, 5)
       bytes.writeUInt32BE(count, 1)
@@ -210,7 +210,7 @@ describe('one liar', () => {
     expect(() => decodeMessage(listOf(263_168))).toThrow(/too many items/)
   })
 
-  test('approves 128 changes at once, and a batch carries 256 KiB of that', () => {
+  test('can approve at most 128 changes at once, and a batch holds 256 KiB of approvals', () => {
     const bench = new Bench()
     const approval = bench.approvals(times(128, entryOf))[0]!
     const { ids } = approval.body
@@ -228,7 +228,7 @@ describe('one liar', () => {
 })
 
 describe('the state', () => {
-  test('knows 65,536 keys; what is older than a forgotten one is superseded', () => {
+  test('tracks 65,536 keys, and supersedes changes older than an evicted key', () => {
     const bench = new Bench()
     const item = bench.item(entryOf(''))
     const items = times(65_536, (at) => ({ ...item, claim: entryOf(at) }))
@@ -242,7 +242,7 @@ describe('the state', () => {
     expect(verdicts()).toEqual(['superseded', 'superseded', 'now'])
   })
 
-  test('has 4,096 seals of an asker a day, each once, of members that bear f liars', () => {
+  test('allows 4,096 distinct seals per requester per day, by members tolerating f faults', () => {
     const { members } = new Bench().ledger
     const book = new SealBook([])
     const claimOf = (at: number, more: Partial<Spec> = {}): Parameters<SealBook['add']>[0] => {
@@ -277,7 +277,7 @@ describe('the state', () => {
     expect([judge(1, ofFollower(0)), judge(1)]).toEqual(['busy', 'now'])
   })
 
-  test('takes a result for 30 days, and once; trust ends at 1,000', () => {
+  test('accepts a result once and within 30 days, and caps trust at 1,000', () => {
     const { trust, members } = new Bench().ledger
     const node = members[0]!
     const claimOf = (time: number): Parameters<typeof trust.judge>[0] => ({
@@ -308,17 +308,17 @@ describe('trust', () => {
     return standingAfter(firstStanding(node, trust, NOW), cause, moment).trust
   }
 
-  test('falls to a quarter of at most 120, and to no less than 1', () => {
+  test('drops to a quarter when contradicted, but to at most 30 and at least 1', () => {
     const left = [3, 119, 120, 124, 1_000].map((trust) => after(trust, 'contradicted'))
     expect(left).toEqual([1, 29, 30, 30, 30])
   })
 
-  test('fades after 30 days, down to 10, and does not rise to that', () => {
+  test('decays to 10 after 30 idle days, but never rises to 10', () => {
     const left = [30, 31, 119, 120, 121].map((days) => after(100, 'idle', days))
     expect([...left, after(6, 'idle', 121)]).toEqual([100, 99, 11, 10, 10, 6])
   })
 
-  test('is lost by two votes for 30 days after their height', () => {
+  test('is lost for a double vote reported within 30 days of its height', () => {
     const { trust, members } = new Bench().ledger
     const findings = [{ node: members[0]!, cause: 'lied', occasion: '1' }] as const
     const verdicts = [0, 30, 31].map((days, at) => {

@@ -62,7 +62,7 @@ test.each([
   [1_250, 1],
   [1_249, undefined],
   [1_250 - 600_000, undefined],
-])('a seal with %i ms left fills a height or begins none', (leftMs, count) => {
+])('a seal with %i ms left is either proposed or starts no height', (leftMs, count) => {
   const bench = new Bench()
   expect(outcomeOf(bench, sealOf(bench, NOW + leftMs))).toBe(count)
 })
@@ -70,6 +70,6 @@ test.each([
 test.each([
   [601_250, 1],
   [1_250, undefined],
-])('so does evidence with %i ms left', (leftMs, count) => {
+])('evidence with %i ms left is either proposed or starts no height', (leftMs, count) => {
   expect(outcomeOf(new Bench(), evidenceOf(NOW + leftMs))).toBe(count)
 })

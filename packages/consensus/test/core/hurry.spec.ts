@@ -22,14 +22,14 @@ function hurried() {
   return { bench, batch, proofOf, leave }
 }
 
-test('a member finalizes each view that it is taken out of or past, once', () => {
+test('a member votes once to finalize each view that it is forced to leave or skip', () => {
   const { bench, batch, proofOf, leave } = hurried()
   const proposal = { ...bench.proposal(batch, 2), proof: proofOf(1) }
   expect(finalizedIn(bench.hear(3, proposal))).toEqual([1])
   expect([4, 2, 2, 1].map(leave)).toEqual([[4], [2], [], []])
 })
 
-test('but none that it has nullified, may still nullify, or that is not notarized', () => {
+test('a member finalizes no view that it nullified, may still nullify, or is not notarized', () => {
   const { bench, proofOf, leave } = hurried()
   bench.now.monotonicMs = bench.replica.nextDeadline()
   bench.replica.endTurn(bench.now)
@@ -40,7 +40,7 @@ test('but none that it has nullified, may still nullify, or that is not notarize
   }
 })
 
-test('the vote of a slow member decides, however far the others have been taken', () => {
+test("a slow member's vote decides the height, however far ahead the others are", () => {
   const { bench, batch, leave } = hurried()
   const finalize = (from: number, view: number): void => {
     const { vote, signatures } = bench.quorum('finalize', view, batch.value)
@@ -54,7 +54,7 @@ test('the vote of a slow member decides, however far the others have been taken'
   expect(bench.ledger.height).toBe(1)
 })
 
-test('after a restart it knows which earlier views it has nullified or finalized', () => {
+test('a restarted member remembers which earlier views it nullified or finalized', () => {
   const { bench, proofOf } = hurried()
   const enter = (view: number) => ({ type: 'enter', height: 1, proof: proofOf(view) }) as const
   bench.now.monotonicMs = bench.replica.nextDeadline()

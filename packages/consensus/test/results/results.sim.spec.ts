@@ -10,7 +10,7 @@ import { MISTAKES } from '../../sim/results/mistakes.ts'
 const timeout = 180_000
 
 it(
-  '200 seeds: no wrong or copied result counts, nobody honest is convicted',
+  '200 seeds: no wrong or copied result is accepted, and no honest node is convicted',
   { timeout },
   async () => {
     const { coverage } = await runSeeds(results, { packageName: 'consensus', seeds: 200 })
@@ -25,7 +25,7 @@ it(
   },
 )
 
-it('each mistake that is put back is found', { timeout }, async () => {
+it('each deliberately injected bug is detected', { timeout }, async () => {
   const program = join(import.meta.dirname, '../programs/put-back.ts')
   const { stdout } = await promisify(execFile)(process.execPath, [
     '--conditions=@mycelium/source',

@@ -42,7 +42,7 @@ async function peersOf(computes: readonly (Compute | undefined)[], messageBytesM
   return { clock, peers, asker, verify }
 }
 
-it('two of three make a result, with a certificate that names the third', async () => {
+it('two of three matching workers yield a result whose certificate names the third', async () => {
   const { peers, verify } = await peersOf([echo, lie, echo])
   const { certificate, ...result } = await verify()
   const [agreeing, liars] = [[peers[0], peers[2]], [peers[1]]]
@@ -50,7 +50,7 @@ it('two of three make a result, with a certificate that names the third', async 
   expect(proveResult(createCrypto(), certificate)).toMatchObject({ agreeing, differing: liars })
 })
 
-it('without enough equal results it says who said what', async () => {
+it("reports each worker's response if too few results match", async () => {
   const fail: Compute = () => {
     throw Object.assign(new Error(`\u001b${'x'.repeat(256)}`), { code: 'ERR_MINE' })
   }
@@ -65,20 +65,20 @@ it('without enough equal results it says who said what', async () => {
 it.each([
   [[echo, echo, never], 2_000, 'fulfilled'],
   [[echo, never, never], 60_000, 'rejected'],
-])('silent workers cost the patience, or the timeout', async (computes, ms, status) => {
+])('silent workers delay a call by patienceMs or timeoutMs', async (computes, ms, status) => {
   const { clock, verify } = await peersOf(computes)
   const settled = Promise.allSettled([verify()]).then(([one]) => [one.status, clock.now()])
   await clock.runUntilIdle()
   expect(await settled).toEqual([status, ms])
 })
 
-it.each([0, 16_384, 16_385, 300_000])('%i bytes travel in the shortest messages', async (size) => {
+it.each([0, 16_384, 16_385, 300_000])('sends %i bytes at the lowest message size', async (size) => {
   const { verify } = await peersOf([lie, echo, echo], 32_768)
   const input = createSeededRandom(size).bytes(size)
   expect(Buffer.compare((await verify({}, { input })).output, input)).toBe(0)
 })
 
-it('takes all at its bound, and nothing past it', { timeout: 120_000 }, async () => {
+it('accepts arguments at their limits, but not beyond', { timeout: 120_000 }, async () => {
   const { verify, peers } = await peersOf(Array.from({ length: 32 }, () => echo))
   const most = { liarsMax: 15, timeoutMs: 3_000_000, patienceMs: 3_000_000 }
   expect((await verify(most, { program: 'p'.repeat(256) })).agreeing).toHaveLength(31)
@@ -96,7 +96,7 @@ it('takes all at its bound, and nothing past it', { timeout: 120_000 }, async ()
   await expect(peersOf([echo], 32_767)).rejects.toThrow('transport.messageBytesMax must')
 })
 
-it('64 calls are open, 1,024 wait their turn, and stop ends them', async () => {
+it('runs 64 calls at once, queues 1,024, and stop ends them all', async () => {
   const compute = vi.fn(never)
   const { asker, verify } = await peersOf([compute])
   const first = new AbortController()

@@ -57,7 +57,7 @@ class Bench {
   }
 }
 
-it('has 64 tasks of an asker and 1,024 of all; one that is revealed gives way', () => {
+it('holds 64 tasks per requester and 1,024 in total, and evicts a revealed task', () => {
   const bench = new Bench()
   const revealed = bench.task()
   revealed.open()
@@ -73,7 +73,7 @@ it('has 64 tasks of an asker and 1,024 of all; one that is revealed gives way', 
   expect(bench.task({}, 1).open()).toMatchObject(BUSY)
 })
 
-it('holds 128 MiB for an asker and 512 MiB for all, results included', () => {
+it('holds 128 MiB per requester and 512 MiB in total, including results', () => {
   const bench = new Bench()
   for (let asker = 1; asker <= 4; asker++) {
     const open = (inputBytes: number) => bench.task({ inputBytes }, asker).open()
@@ -88,14 +88,14 @@ it('holds 128 MiB for an asker and 512 MiB for all, results included', () => {
   expect(bench.task({ inputBytes: PAYLOAD_BYTES_MAX }, 1).open()).toMatchObject(BUSY)
 })
 
-it('takes an expiry up to an hour ahead', () => {
+it('accepts an expiry up to an hour ahead', () => {
   const said = [0, 1, HOUR_MS, HOUR_MS + 1].map((ms) =>
     new Bench().task({ expiresAt: 1_000 + ms }).open(),
   )
   expect(said).toMatchObject([EXPIRED, COMPUTE, COMPUTE, EXPIRED])
 })
 
-it('drops a task at its expiry, and signs for no older one when its clock is set back', () => {
+it('drops an expired task, and rejects older tasks after its clock is set back', () => {
   const bench = new Bench()
   bench.task().open()
   bench.time.now = 999
@@ -107,7 +107,7 @@ it('drops a task at its expiry, and signs for no older one when its clock is set
   expect(bench.task({}, 2).open()).toMatchObject(COMPUTE)
 })
 
-it('reveals 64 KiB, more by their hash, and no more than 64 MiB', () => {
+it('reveals up to 64 KiB inline, larger results by hash, and at most 64 MiB', () => {
   const said = [65_536, 65_537, PAYLOAD_BYTES_MAX + 1].map((bytes) => {
     const task = new Bench().task()
     task.open()
@@ -117,7 +117,7 @@ it('reveals 64 KiB, more by their hash, and no more than 64 MiB', () => {
   expect(said).toEqual([65_536, 0, 'decline'])
 })
 
-it('takes t+1 to 2t+1 different workers', () => {
+it('requires t+1 to 2t+1 distinct workers', () => {
   const counts = [[0], [0, 1], [0, 1, 2], [0, 1, 2, 3], [0, 1, 1], [1, 2]].map((indexes) => {
     const workers = indexes.map((index) => authorOf(index).node)
     return new Bench().task({ liarsMax: 1, workers }).open().length
@@ -125,7 +125,7 @@ it('takes t+1 to 2t+1 different workers', () => {
   expect(counts).toEqual([0, 1, 1, 0, 0, 0])
 })
 
-it('computes none of the last 1,024 tasks again', () => {
+it('does not recompute any of the last 1,024 tasks', () => {
   const bench = new Bench()
   const tasks = Array.from({ length: 1_025 }, () => bench.task())
   for (const task of tasks) {
@@ -139,7 +139,7 @@ it('computes none of the last 1,024 tasks again', () => {
 it.each([
   [1, 'reveal'],
   [2, 'decline'],
-])('after a restart it signs only the result that is sealed', (bytes, type) => {
+])('signs only the sealed result after a restart', (bytes, type) => {
   const bench = new Bench()
   const task = bench.task()
   task.open()

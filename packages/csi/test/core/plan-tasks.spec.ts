@@ -16,7 +16,7 @@ const claims = (spec: object, metadata: object = {}) => [
 const classes = (more: object) => NONE.classes.map((one) => ({ ...one, ...more }))
 const asking = (storage: string) => ({ resources: { requests: { storage } } })
 
-it('a claim gets a volume as its class says, and only then a PersistentVolume', () => {
+it('a claim first gets a volume as its class specifies, then a PersistentVolume', () => {
   const parameters = {
     copies: '2',
     copiesMin: '2',
@@ -48,7 +48,7 @@ it('a claim gets a volume as its class says, and only then a PersistentVolume', 
   })
 })
 
-it('none is made for others, too early, too late, or twice', () => {
+it('no volume is created for another provisioner, too early, too late, or twice', () => {
   expect(typesOf({ claims: [CLAIM], classes: classes({ provisioner: 'longhorn' }) })).toBe('')
   expect(typesOf({ claims: claims({}, { annotations: {} }) })).toBe('')
   expect(typesOf({ claims: claims({}, { deletionTimestamp: 'now' }) })).toBe('')
@@ -71,7 +71,7 @@ it.each([
   ])
 })
 
-it('a volume grows with its own claim, and Kubernetes hears of its capacity last', () => {
+it('a volume grows only for its own claim, and its capacity is patched last', () => {
   const bound = (storage: string, uid = '1') => ({
     claims: claims({ ...asking(storage), volumeName: 'pvc-1' }, { uid }).map((one) => ({
       ...one,
@@ -102,7 +102,7 @@ it.each([
   expect(typesOf({ volumes: [volume] })).toBe(types)
 })
 
-it('only the own finalizer is taken, of the version that was seen', () => {
+it("only the driver's own finalizer is removed, guarded by resourceVersion", () => {
   const [, patch] = stepsOf({ volumes: [{ ...VOLUME, status: { phase: 'Released' } }] })
   expect(patch).toHaveProperty('body.metadata', {
     resourceVersion: '7',
@@ -110,7 +110,7 @@ it('only the own finalizer is taken, of the version that was seen', () => {
   })
 })
 
-it('a claim may name its class by the older annotation, which comes first', () => {
+it('a claim may name its class in the legacy annotation, which takes precedence', () => {
   const naming = (name: string) => ({
     annotations: { ...CLAIM.metadata.annotations, 'volume.beta.kubernetes.io/storage-class': name },
   })

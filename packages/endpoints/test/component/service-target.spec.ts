@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { formatTarget, parseService, parseTarget } from '../../src/component/service-target.ts'
 
-describe('addresses of services', () => {
+describe('service addresses', () => {
   it.each([
     ['127.0.0.1:8080', { host: '127.0.0.1', port: 8080 }],
     ['localhost:0', { host: 'localhost', port: 0 }],
@@ -14,7 +14,7 @@ describe('addresses of services', () => {
   })
 
   it.each(['', '8080', ':8080', 'host:', 'host:65536', '::1:80', 'unix:web.sock', 'a b:1'])(
-    'no address: %j',
+    'rejects the address %j',
     (text) => {
       expect(parseTarget(text)).toBeUndefined()
       expect(parseService(`web=${text}`)).toBeUndefined()
@@ -22,13 +22,13 @@ describe('addresses of services', () => {
   )
 
   it.each(['127.0.0.1:80', '=127.0.0.1:80', 'Web=127.0.0.1:80', `${'w'.repeat(64)}=a:80`])(
-    'no service: %j',
+    'rejects the service %j',
     (text) => {
       expect(parseService(text)).toBeUndefined()
     },
   )
 
-  it('a path of a socket has at most 107 bytes', () => {
+  it('a socket path has at most 107 bytes', () => {
     expect(parseTarget(`unix:/${'a'.repeat(106)}`)).toBeDefined()
     expect(parseTarget(`unix:/${'a'.repeat(107)}`)).toBeUndefined()
   })

@@ -29,7 +29,7 @@ const fail = (table: InstanceTable, node: NodeId, times: number, now = 0): void 
 }
 
 describe('strategies', () => {
-  it('round-robin takes turns, also when instances come and go', () => {
+  it('round-robin rotates, even when instances are added and removed', () => {
     const table = tableOf('round-robin', ...nodes(A, B))
     expect(choices(table, 4)).toEqual([A, B, A, B])
     expect(table.set(nodes(B, C))).toEqual([A])
@@ -43,7 +43,7 @@ describe('strategies', () => {
     }
   })
 
-  it('least-connections counts what is open', () => {
+  it('least-connections counts open streams', () => {
     const table = tableOf('least-connections', ...nodes(A, B))
     expect(choices(table, 3)).toEqual([A, B, A])
     table.finished(A)
@@ -51,7 +51,7 @@ describe('strategies', () => {
     expect(choices(table, 3)).toEqual([A, B, A])
   })
 
-  it('latency finds out about the unknown, then takes the nearest', () => {
+  it('latency probes unmeasured instances, then picks the fastest', () => {
     const table = tableOf('latency', ...nodes(A, B))
     expect(choices(table, 2)).toEqual([A, B])
     table.opened(A, 9)
@@ -61,7 +61,7 @@ describe('strategies', () => {
     expect(choices(table, 1)).toEqual([A])
   })
 
-  it('least-load goes by what the owner says, then by open streams', () => {
+  it('least-load ranks by reported load, then by open streams', () => {
     const table = tableOf('least-load', { node: A, load: 0.9 }, { node: B, load: 0.1 })
     expect(choices(table, 2)).toEqual([B, B])
     table.set([
@@ -71,7 +71,7 @@ describe('strategies', () => {
     expect(choices(table, 2)).toEqual([A, A])
   })
 
-  it('all choose exactly among the usable', () => {
+  it('every strategy picks a usable instance if there is one, and never another', () => {
     const instance = fc.record({
       isHealthy: fc.boolean(),
       isOut: fc.boolean(),
@@ -100,8 +100,8 @@ describe('strategies', () => {
   })
 })
 
-describe('instances that fail', () => {
-  it('several failures in a row leave one out, one success ends it', () => {
+describe('failing instances', () => {
+  it('consecutive failures eject an instance, and one success resets the count', () => {
     const table = tableOf('round-robin', ...nodes(A))
     fail(table, A, FAILURES_MAX - 1)
     table.succeeded(A)
@@ -112,7 +112,7 @@ describe('instances that fail', () => {
     expect(table.nextProbeAt(0)).toBe(EJECTION_MS_FIRST)
   })
 
-  it('after a while one stream tries it, others do not follow', () => {
+  it('after the ejection period, only one stream probes the instance', () => {
     const table = tableOf('round-robin', ...nodes(A))
     fail(table, A, FAILURES_MAX)
     expect(table.choose(EJECTION_MS_FIRST, NONE)).toBe(A)
@@ -121,7 +121,7 @@ describe('instances that fail', () => {
     expect(table.choose(EJECTION_MS_FIRST, NONE)).toBe(A)
   })
 
-  it('each failed trial leaves it out for longer, up to a bound', () => {
+  it('each failed probe lengthens the ejection, up to a limit', () => {
     const table = tableOf('round-robin', ...nodes(A))
     fail(table, A, FAILURES_MAX)
     let now = 0
@@ -137,7 +137,7 @@ describe('instances that fail', () => {
     expect(waits.at(-1)).toBe(EJECTION_MS_MAX)
   })
 
-  it('one refusal leaves one out, and others of the same moment not for longer', () => {
+  it('one refusal ejects an instance, and simultaneous ones do not extend the ejection', () => {
     const table = tableOf('round-robin', ...nodes(A))
     for (let count = 0; count < 10; count++) table.failed(A, 0, REFUSED)
     expect(table.choose(0, NONE)).toBeUndefined()
@@ -147,7 +147,7 @@ describe('instances that fail', () => {
     expect(table.nextProbeAt(EJECTION_MS_FIRST)).toBe(3 * EJECTION_MS_FIRST)
   })
 
-  it('one that was left out is unhealthy until it works again', () => {
+  it('an ejected instance is unhealthy until it succeeds again', () => {
     const table = tableOf('round-robin', ...nodes(A))
     table.failed(A, 0, REFUSED)
     table.choose(EJECTION_MS_FIRST, NONE)
@@ -165,7 +165,7 @@ describe('instances that fail', () => {
     expect(choices(table, 2)).toEqual([B, A])
   })
 
-  it('nothing is remembered of one that is gone', () => {
+  it('no state is kept for a removed instance', () => {
     const table = tableOf('round-robin', ...nodes(A))
     fail(table, A, FAILURES_MAX)
     table.set([])

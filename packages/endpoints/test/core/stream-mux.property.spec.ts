@@ -213,7 +213,7 @@ const steps = fc.array(
   { minLength: 40, maxLength: 200, size: '+1' },
 )
 
-test('every byte of each stream comes once and in order, or the stream is reset', () => {
+test('every byte of each stream arrives once and in order, or the stream is reset', () => {
   fc.assert(
     fc.property(steps, (chosen) => {
       const judge = new Judge()

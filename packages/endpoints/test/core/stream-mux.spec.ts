@@ -67,20 +67,20 @@ describe('what the peer may not do', () => {
     expect(() => take(mux, ...(last === undefined ? [] : [last]))).toThrow(StreamFrameError)
   })
 
-  it('use a stream whose opening has not gone out', () => {
+  it('use a stream whose open frame has not been sent', () => {
     const mux = at('opener')
     mux.open()
     expect(() => take(mux, { type: 'accept', id: 1 })).toThrow(StreamFrameError)
   })
 
-  it('send as much as was granted', () => {
+  it('(but it may send and grant exactly up to the window limit)', () => {
     expect(take(serving(), data(1, WINDOW_BYTES_FIRST))).toHaveLength(1)
     const grown = { type: 'credit', id: 1, bytes: WINDOW_BYTES_MAX - WINDOW_BYTES_FIRST } as const
     expect(() => take(serving(), grown)).not.toThrow()
   })
 })
 
-it('whatever a peer sends is taken within the bounds, or is a broken protocol', () => {
+it('any input from a peer is handled within the limits, or is a protocol error', () => {
   const id = fc.integer({ min: 1, max: 6 })
   const frame: fc.Arbitrary<MuxFrame> = fc.oneof(
     fc.record({ type: fc.constantFrom('open' as const, 'accept' as const, 'end' as const), id }),
@@ -115,8 +115,8 @@ it('whatever a peer sends is taken within the bounds, or is a broken protocol', 
   )
 })
 
-describe('bounds', () => {
-  it('an opener has no more streams than its bound, and room again after one', () => {
+describe('limits', () => {
+  it('an opener stays within its stream limit, and can open again after a release', () => {
     const mux = at('opener', 2)
     expect([mux.open(), mux.open(), mux.open()]).toEqual([1, 2, undefined])
     // It was never sent, so it needs no reset.
@@ -130,7 +130,7 @@ describe('bounds', () => {
     ])
   })
 
-  it('an acceptor refuses what is above its bound, but not for ever', () => {
+  it('an acceptor refuses streams over its limit, and fails after too many refusals', () => {
     const mux = at('acceptor', 1)
     const opens = (count: number, first: number): MuxFrame[] =>
       Array.from({ length: count }, (_, index) => ({ type: 'open', id: first + index }))
@@ -141,7 +141,7 @@ describe('bounds', () => {
     expect(() => take(mux, ...more)).toThrow(StreamFrameError)
   })
 
-  it('what the opener has given up needs no refusal', () => {
+  it('no refusal is sent for a stream that the opener has already reset', () => {
     const mux = at('acceptor', 1)
     take(mux, { type: 'open', id: 1 }, { type: 'open', id: 2 })
     take(mux, { type: 'reset', id: 2, code: 'aborted' })
@@ -169,8 +169,8 @@ const write = (id: number, size: number): MuxInput => ({
   parts: [new Uint8Array(size)],
 })
 
-describe('flow', () => {
-  it('one who does not read holds up nobody else', () => {
+describe('flow control', () => {
+  it('a stream that is not read does not block other streams', () => {
     const { pair, got } = connected(2)
     pair.step('opener', write(1, 1_000_000))
     pair.settle()
@@ -182,7 +182,7 @@ describe('flow', () => {
     ])
   })
 
-  it('streams take turns, a frame each', () => {
+  it('streams take turns, one frame each', () => {
     const { pair } = connected(2)
     pair.step('opener', write(1, 3 * DATA_BYTES))
     pair.step('opener', write(2, 2 * DATA_BYTES))
@@ -225,7 +225,7 @@ describe('flow', () => {
 })
 
 describe('the end of a stream', () => {
-  it('a reset tells the other end why, and what comes late is dropped', () => {
+  it('a reset carries its reason to the other end, and late data is dropped', () => {
     const { pair } = connected(1)
     const effects: MuxEffect[] = []
     pair.onEffect = (_, effect) => effects.push(effect)
@@ -239,7 +239,7 @@ describe('the end of a stream', () => {
     expect([pair.ends.opener.streamCount, pair.ends.acceptor.streamCount]).toEqual([0, 0])
   })
 
-  it('who has ended, and does not wait for the end of the other, resets it', () => {
+  it('releasing a half-closed stream resets it', () => {
     const { pair } = connected(1)
     const effects: MuxEffect[] = []
     pair.onEffect = (_, effect) => effects.push(effect)
@@ -253,7 +253,7 @@ describe('the end of a stream', () => {
     ])
   })
 
-  it('after both ends nothing more is said', () => {
+  it('no frames are sent after both sides have ended', () => {
     const { pair } = connected(1)
     for (const role of ['opener', 'acceptor'] as const) pair.step(role, { type: 'end', id: 1 })
     pair.settle()

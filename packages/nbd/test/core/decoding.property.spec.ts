@@ -49,7 +49,7 @@ function encode({ flags, command, offset, length }: { [key: string]: number }): 
 }
 
 describe('requests', () => {
-  test('are the same in whatever pieces they come', () => {
+  test('decode identically however the input is split', () => {
     fc.assert(
       fc.property(fc.array(request, { maxLength: 20 }), sizes, (all, pieceSizes) => {
         const queue = new ByteQueue()
@@ -73,7 +73,7 @@ describe('requests', () => {
     )
   })
 
-  test('never take more than their bounds, whatever comes', () => {
+  test('never exceed the count and byte limits, for any input', () => {
     fc.assert(
       fc.property(fc.array(request, { maxLength: 300 }), fc.array(number(8)), (all, rest) => {
         const queue = new ByteQueue()
@@ -92,7 +92,7 @@ describe('requests', () => {
   })
 })
 
-test('options: any bytes are answered, skipped or refused, and cost no more than they are', () => {
+test('options: arbitrary bytes are answered, skipped or rejected, with bounded output', () => {
   const option = fc
     .record({
       option: fc.oneof(number(4), number(32)),

@@ -18,6 +18,6 @@ it.each([
   ['/mnt/a - b/garden', { kind: 'host', host: 'fe80::9' }],
   ['/mnt/pool/garden', { kind: 'local' }],
   ['/mnt/far/garden', { kind: 'unknown' }],
-])('who serves %s', (path, server) => {
+])('identifies the server that provides %s', (path, server) => {
   expect(serverOf({ path, mountinfo })).toEqual(server)
 })

@@ -16,7 +16,7 @@ function makeFolder(): string {
   return folder
 }
 
-test('a disk of its own is hung while a write to it does not return', async () => {
+test('a dedicated disk is reported as hung while a probe write to it blocks', async () => {
   const [clock, folder] = [createVirtualClock(), makeFolder()]
   // Opening a named pipe waits for its reader.
   execFileSync('mkfifo', [join(folder, 'probe')])
@@ -36,7 +36,7 @@ test('the disk of the data directory is not written to', async () => {
   expect(existsSync(join(folder, 'probe'))).toBe(false)
 })
 
-test('no further read is begun while one hangs', async () => {
+test('no further read starts while one hangs', async () => {
   const clock = createVirtualClock()
   const local = new LocalReplicas({ clock, folder: makeFolder(), stopped: AbortSignal.any([]) })
   const scanning = local.inventory()
@@ -46,7 +46,7 @@ test('no further read is begun while one hangs', async () => {
   expect([await scanning, local.isHung]).toEqual([{ disks: [] }, false])
 })
 
-test('many missing replicas make one fault', () => {
+test('many missing replicas are reported as one fault', () => {
   const volumes = [...'abcde'].map((name) => ({ name, trouble: 'missing' as const }))
   expect(replicaFaults(volumes, '/disk').map(({ message }) => message)).toEqual([
     'the replica of each of the volumes a, b, c and 2 more is missing',

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { GuardedChannels } from '../../src/component/guarded-channels.ts'
 import { A, B, C, Network } from '../storage-kit.ts'
 
-test('a node reaches the copies of its volumes, for as long as it may use them', async () => {
+test("a node can reach a volume's replicas only while it is allowed to use it", async () => {
   await using network = await Network.of([A, B, C])
   const guarded = new GuardedChannels(network.nodes.get(A)!.channels)
   guarded.mayOpen = (node, id) => node === B && id === 'web'

@@ -25,7 +25,7 @@ function partsOn(
 }
 
 test.for([A, B])(
-  'tending that would never end gives way to a user on %s',
+  'maintenance that would never finish yields to a user on %s',
   async (on, { signal }) => {
     const network = await Network.of([A, B])
     onTestFinished(() => network[Symbol.asyncDispose]())

@@ -41,7 +41,7 @@ describe.concurrent('a missing replica', () => {
   )
 
   test.for(['', 'image'])(
-    'is refilled under a running node, with nobody asking, when ./%s is gone',
+    'is refilled automatically on a running node when ./%s is gone',
     async (file, { expect }) => {
       await using pair = await startPair(data)
       takeAway(join(pair.bob.replica, file), pair.bob)
@@ -82,7 +82,7 @@ describe.concurrent('a missing replica', () => {
     expect(await holds(used.volume, 0, data)).toBe(true)
   })
 
-  test('refuses a mount if it is the last, until its disk is back', async ({ expect }) => {
+  test('blocks mounting if it is the last one, until its disk is back', async ({ expect }) => {
     await using pair = await startPair(data)
     const { ann, bob } = pair
     await bob.stop()
@@ -110,7 +110,7 @@ describe.concurrent('a missing replica', () => {
     expect(imageOf(bob, later).equals(later)).toBe(true)
   })
 
-  test('is not assumed to be there when the volumes of its node cannot start', async (context) => {
+  test("is not assumed present when its node's volume service cannot start", async (context) => {
     await using pair = await startPair(data)
     const { ann, bob } = pair
     await bob.stop()
@@ -123,7 +123,7 @@ describe.concurrent('a missing replica', () => {
     await eventually(() => context.expect(bob.faults).toMatch(/^volumes-stopped: .*mode 0755/))
   })
 
-  test('is told apart from one that cannot be read, which is left alone', async ({ expect }) => {
+  test('is distinguished from an unreadable one, which is left alone', async ({ expect }) => {
     await using pair = await startPair(data)
     writeFileSync(join(pair.bob.replica, 'copy.json'), '{"version":2}')
     await eventually(() => expect(pair.bob.faults).toMatch(/^replica-unreadable: .*got 2/))
@@ -132,7 +132,7 @@ describe.concurrent('a missing replica', () => {
 })
 
 describe.concurrent('the loss of the last replica in sync', () => {
-  test('is named, and can be accepted; a replica that returns follows', async ({ expect }) => {
+  test('is reported and can be accepted; a returning replica is resynced', async ({ expect }) => {
     await using pair = await startPair(data)
     const { ann, bob } = pair
     const accept = (from?: string) => ann.ask('volume.accept-loss', { name: NAME, from })

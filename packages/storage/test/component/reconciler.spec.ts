@@ -152,7 +152,7 @@ test.for([false, true])('finds a missing replica within 10 s; older node: %s', a
   expect(scene.warned).toHaveLength(1)
 })
 
-test('does not call a replica missing that was moved since the record was read', async () => {
+test('does not report a replica as missing if it moved after the record was read', async () => {
   await using scene = new Scene('a b')
   await scene.after(10_000)
   scene.record = recordOf('a c')
@@ -160,7 +160,7 @@ test('does not call a replica missing that was moved since the record was read',
   expect([await scene.after(10_000), scene.warned]).toEqual([[], []])
 })
 
-test('does not trust a node that has come back before it has answered', async () => {
+test('does not trust a returning node until it has responded', async () => {
   await using scene = new Scene('a b')
   await scene.after(10_000)
   scene.away.add('b')
@@ -171,7 +171,7 @@ test('does not trust a node that has come back before it has answered', async ()
   expect(scene.state).toContain('healthy')
 })
 
-test('does not trust an earlier answer when status asks for a fresh one', async () => {
+test('does not trust an earlier response when status requests a fresh one', async () => {
   await using scene = new Scene('a b')
   await scene.after(10_500)
   scene.silent.add('b')
@@ -193,7 +193,7 @@ test('replaces the replica of a removed node at once', async () => {
   expect(await scene.after(8_000)).toEqual(['ac'])
 })
 
-test('aborts a job whose plan has become pointless', async () => {
+test('aborts a job whose plan is obsolete', async () => {
   await using scene = new Scene('a b:stale')
   await scene.after(8_000)
   scene.away.add('b')
@@ -207,7 +207,7 @@ test('pauses after a job has failed', async () => {
   expect([await scene.after(4_000), await scene.after(5_000)]).toEqual([['ab'], ['ab', 'ab']])
 })
 
-test('begins nothing and keeps open files when no replica is left', async () => {
+test('starts no job and keeps its open files when no replica is left', async () => {
   await using scene = new Scene('a b')
   await scene.after(10_000)
   scene.disks.clear()

@@ -4,7 +4,7 @@ import { RetryingVolume } from '../../src/component/mount/retrying-volume.ts'
 import type { VolumeAttachment } from '../../src/index.ts'
 import { A, B, holds, ID, MIB, Network } from '../storage-kit.ts'
 
-test('a mount waits through a lost lease, and fails for good after another writer', async () => {
+test('a mount survives a lost lease, but fails permanently after another writer', async () => {
   await using network = await Network.of([A, B])
   const engine = network.engine(A)
   await engine.create(ID, { sizeBytes: 4 * MIB }, [A, B])

@@ -12,6 +12,6 @@ test.each([
   expect(renderSize(parseSize(text))).toBe(shown)
 })
 
-test.each(['', '10', '0G', '-1G', '1,5G', '4.001T', '1e3M'])('%j is no size', (text) => {
+test.each(['', '10', '0G', '-1G', '1,5G', '4.001T', '1e3M'])('rejects the size %j', (text) => {
   expect(() => parseSize(text)).toThrow('like 500M')
 })

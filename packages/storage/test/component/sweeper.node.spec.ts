@@ -27,7 +27,7 @@ async function sweep(network: Network, self: NodeId, record: VolumeRecord): Prom
 }
 
 test.for(['erased', 'older'])(
-  'a restored record whose copy is %s erases no other',
+  'a restored record whose replica is %s does not cause another replica to be erased',
   async (kind) => {
     await using network = await Network.of([A, B])
     await network.engine(A).create(ID, { sizeBytes: MIB }, [A])

@@ -18,11 +18,11 @@ test.for<[Partial<VolumeView> | undefined, string]>([
   [{ state: 'healthy', usedOn: 'b' }, 'b holds it'],
   [{ state: 'healthy', usedOn: 'a', isOpening: true }, 'it is being opened'],
   [undefined, 'its nodes have not answered yet'],
-])('a mount of %j says within 2 s, and once: %s', async ([view, cause]) => {
+])('a mount of %j reports once, within 2 s: %s', async ([view, cause]) => {
   for (const ms of [2_000, 20_000])
     expect(await notesAfter(ms, view)).toEqual([`Waiting for volume web: ${cause}`])
 })
 
-test('a quick mount says nothing', async () => {
+test('a quick mount reports nothing', async () => {
   expect(await notesAfter(900, { state: 'healthy' })).toEqual([])
 })

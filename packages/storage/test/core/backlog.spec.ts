@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Backlog } from '../../src/core/backlog.ts'
 
-test('writes add to what was recorded, up to a region each and the size of the volume', () => {
+test('writes add to the recorded backlog, capped per region and by the volume size', () => {
   const backlog = new Backlog({ since: 7, bytes: 5 }, 100)
   for (let count = 0; count < 50; count++) backlog.add({ offset: 10, length: 10 })
   backlog.add({ offset: 190, length: 20 })
@@ -9,7 +9,7 @@ test('writes add to what was recorded, up to a region each and the size of the v
   expect([backlog.report(1_000), backlog.report(50).bytes]).toEqual([{ since: 7, bytes: 125 }, 50])
 })
 
-test('a growing backlog changes the record seldom, and by at most a quarter too little', () => {
+test('a growing backlog rarely changes the record, and underreports by at most a quarter', () => {
   const backlog = new Backlog({ since: 0, bytes: 0 }, 100)
   const reported = new Set<number>()
   for (let offset = 0; offset < 100_000; offset++) {

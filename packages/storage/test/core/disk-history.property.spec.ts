@@ -133,7 +133,7 @@ const action = fc.oneof(
   fc.record({ type: fc.constant('die' as const), host, regions }),
 )
 
-test('a disk that comes back lacks nothing but where it may differ', () => {
+test('a returning disk is out of date only in the regions marked as possibly different', () => {
   let [compared, joins] = [0, 0]
   fc.assert(
     fc.property(fc.array(action, { minLength: 20, maxLength: 60 }), (actions) => {

@@ -3,7 +3,7 @@ import { DiskMap } from '../../src/core/disk-map.ts'
 
 const PART = 4_096
 
-test('a map has every part in which some of a range lies, the last and short one too', () => {
+test('a map contains every part that a range overlaps, including the short last one', () => {
   const map = new DiskMap(10 * PART + 1, PART)
   map.add(PART - 1, 2)
   map.add(10 * PART, 1)
@@ -14,7 +14,7 @@ test('a map has every part in which some of a range lies, the last and short one
   expect([...DiskMap.full(10 * PART + 1, PART)]).toHaveLength(11)
 })
 
-test('parts can be taken out while others are added', () => {
+test('parts can be drained while others are added', () => {
   const map = new DiskMap(20 * PART, PART)
   for (const part of [2, 9, 17]) map.add(part * PART, PART)
   const seen: number[] = []
@@ -26,7 +26,7 @@ test('parts can be taken out while others are added', () => {
   expect([...map]).toEqual([3])
 })
 
-test('what both have stays, and what either has is joined', () => {
+test('keep intersects two maps, and addAll unites them', () => {
   const [one, other] = [new DiskMap(20 * PART, PART), new DiskMap(20 * PART, PART)]
   one.add(0, 3 * PART)
   other.add(2 * PART, 10 * PART)
@@ -36,7 +36,7 @@ test('what both have stays, and what either has is joined', () => {
   expect([...one]).toEqual([...other])
 })
 
-test('only the map of a disk of the same size is read', () => {
+test('decoding rejects the map of a disk of a different size', () => {
   const map = DiskMap.full(11 * PART, PART)
   expect([...DiskMap.decode(map.bytes, 11 * PART, PART, SyntaxError)]).toEqual([...map])
   for (const parts of [3, 10, 17]) {

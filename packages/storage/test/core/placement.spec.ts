@@ -47,7 +47,7 @@ test.each<[Partial<PlacementWish>, string]>([
   expect([place(wish), place(wish, candidates.toReversed())]).toEqual([nodes, nodes])
 })
 
-test('a number that was asked for is kept or refused', () => {
+test('an explicit replica count that is invalid or cannot be met is rejected', () => {
   expect(() => place({ copies: 5 })).toThrow(StoragePlacementError)
   expect(() => place({}, [])).toThrow(StoragePlacementError)
   for (const copies of [0, 1.5, 6]) expect(() => place({ copies })).toThrow(RangeError)

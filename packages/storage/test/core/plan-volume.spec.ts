@@ -73,11 +73,11 @@ test.each<[string, Case, string]>([
   ['a b c:stale:leaving d:joining', { away: 'd', overdue: 'd' }, 'abc'],
   ['a b c:failed', { isScrubDue: true }, 'scrub'],
   ['a b', { isScrubDue: true }, 'abc'],
-])('copies %s with %j: %s', (record, given, expected) => {
+])('replicas %s with %j: %s', (record, given, expected) => {
   expect(plan(record, given)).toBe(expected)
 })
 
-test('a copy is overdue after one whole outage, and not while it catches up', () => {
+test('a replica is overdue after one continuous outage, but not while it catches up', () => {
   const outages = new Outages()
   const at = (now: number, away: string): string =>
     outages
@@ -95,7 +95,7 @@ test('a copy is overdue after one whole outage, and not while it catches up', ()
   ])
 })
 
-test('the steward has a copy in sync, if one can', () => {
+test('the maintainer is a node with an in-sync replica, if one is available', () => {
   expect(['abc', 'ca', ''].map((able) => maintainerOf(recordOf('a:stale b'), ids(able)))).toEqual([
     'b',
     'a',
@@ -109,7 +109,7 @@ test.each([
   ['a c', 'uid', false],
   ['a b:joining', 'uid', false],
   ['a away', 'uid', false],
-])('beside %s, the copy of %s on c may go: %s', (record, uid, expected) => {
+])('with replicas %s, the replica of %s on c may be deleted: %s', (record, uid, expected) => {
   expect(
     isLeftBehind({ node: 'c' as NodeId, uid }, recordOf(record), (node) => node !== 'away'),
   ).toBe(expected)

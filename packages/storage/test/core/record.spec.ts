@@ -16,7 +16,7 @@ const record = { uid, sizeBytes: 4096, copiesMin: 1, continuity: 1, copies: [cop
 const names = (count: number, bytes = NODE_BYTES_MAX): NodeId[] =>
   Array.from({ length: count }, (_, at) => String(at).padEnd(bytes, 'x') as NodeId)
 
-test('version 1 is read, and nothing else', () => {
+test('only valid version 1 records are decoded', () => {
   expect(decodeRecord(encodeJson({ version: 1, ...record }))).toEqual(record)
   const changes = [
     { version: 2 },
@@ -34,7 +34,7 @@ test('version 1 is read, and nothing else', () => {
   }
 })
 
-test('the largest record fits a lease', () => {
+test('the largest record fits in a lease', () => {
   const copies = names(2 * COPIES_MAX).map((node) => ({ ...copy, node }))
   expect(encodeRecord({ ...record, keyCheck: uid, copies }).length).toBeLessThan(4000)
   checkNodes(names(COPIES_MAX), COPIES_MAX)

@@ -2,7 +2,7 @@ import type { NodeId } from '@mycelium/interface'
 import { expect, test } from 'vitest'
 import { Owner } from '../../src/core/owner.ts'
 
-test('a stale copy that has long been away is still tried more often than once in slowMs', () => {
+test('a stale replica that stays unreachable is still retried more than once per slowMs', () => {
   const [self, away] = ['self' as NodeId, 'away' as NodeId]
   const copy = { disk: 'disk', boot: 'boot', isLeaving: false }
   const copies = [

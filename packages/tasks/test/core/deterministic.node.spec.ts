@@ -16,7 +16,7 @@ import * as wasm from '../kit/wasm.ts'
 
 const { i32Const, localGet, section, task, u32 } = wasm
 
-it('each of the 48 instructions that make a NaN makes the same one, and numbers stay', () => {
+it('all 48 NaN-producing instructions yield the canonical NaN, and numbers are unchanged', () => {
   let changed = 0
   for (const instruction of INSTRUCTIONS) {
     const module = moduleOf(instruction)
@@ -34,11 +34,11 @@ it('each of the 48 instructions that make a NaN makes the same one, and numbers 
   expect(changed).toBe(48)
 })
 
-it('all arithmetic gives the bytes that it gives on arm64', () => {
+it('all arithmetic gives the same bytes as on arm64', () => {
   expect(digestOfAll(makeDeterministic)).toBe(DIGEST)
 })
 
-it('changes only the lanes that are a NaN, also where an opcode is written at length', () => {
+it('changes only the SIMD lanes that are NaN, even with a padded opcode', () => {
   const sqrt = makeDeterministic(moduleOf([0xfd, 0xe3, 0x81, 0x00]) ?? wasm.ECHO)
   expect(resultOf(sqrt, '000080bf00008040')).toBe('0000c07f00000040'.repeat(2))
 })
@@ -55,7 +55,7 @@ const GROWING = {
 it.each([
   ['memory', '--wasm-max-mem-pages=4'],
   ['table', '--wasm-max-table-size=4'],
-] as const)('a %s grows to its maximum, or traps on a machine that has less', (what, flag) => {
+] as const)("a %s grows to its maximum, or traps if the machine's limit is lower", (what, flag) => {
   const answers = [0, 15, 16, -1].map((by) => exportsOf(makeDeterministic(GROWING[what](by))).run())
   expect(answers).toEqual([1n, 1n, -1n, -1n])
   const program = `
@@ -80,23 +80,23 @@ it.each([
   ['nullfuncref', [0x73]],
   ['(ref func)', [0x64, 0x70]],
   ['(ref null 67)', [0x63, 0xc3, 0x00]],
-])('%s as the type of a block is read to its end, and hides no instruction', (_, type) => {
+])('the block type %s is fully parsed, and hides no instruction', (_, type) => {
   const code = new ByteReader(Uint8Array.of(0x02, ...type, 0x91))
   skipInstruction(code)
   expect(code.byte()).toBe(0x91)
 })
 
-it('refuses a type whose length it does not know', () => {
+it('rejects a type of unknown length', () => {
   const module = task({ run: [0x02, 0x63, 0x65, 0x70, 0x00, 0x0b] })
   expect(() => makeDeterministic(module)).toThrow('value type 0x65 is not allowed')
 })
 
-it('runs a block that gives a typed null', () => {
+it('runs a block that returns a typed null', () => {
   const module = task({ run: [0x02, 0x63, 0x00, 0xd0, 0x73, 0x0b, 0xd1, 0xad] })
   expect(exportsOf(makeDeterministic(module)).run()).toBe(1n)
 })
 
-it('a module may grow to the longest, and no byte more', () => {
+it('a rewritten module may reach MODULE_BYTES_MAX, but not exceed it', () => {
   const small = GROWING.memory(1)
   const room = MODULE_BYTES_MAX - makeDeterministic(small).length - 5
   const padded = (bytes: number): Uint8Array =>

@@ -104,20 +104,20 @@ const answered = (task: number, worker: string, answer: WorkerAnswer = OUTPUT): 
   settled(task, { type: 'answered', worker, answer })
 
 describe('a task', () => {
-  it('goes to a worker, and ends with its answer', () => {
+  it('is assigned to a worker, and settles with its response', () => {
     const bench = new Bench({}, [{}])
     expect(bench.submit(1)).toEqual([assigned(1, 1, 1)])
     expect(bench.answer(1, 1)).toEqual([answered(1, 'n1')])
   })
 
-  it('waits for a place, and the module is sent once', () => {
+  it('waits for a free slot, and the module is sent only once', () => {
     const bench = new Bench({}, [{}])
     bench.submit(1)
     expect(bench.submit(2)).toEqual([])
     expect(bench.answer(1, 1)).toEqual([answered(1, 'n1'), assigned(1, 2, 2, false)])
   })
 
-  it('that nobody suits holds up nobody', () => {
+  it('with no suitable worker does not block other tasks', () => {
     const bench = new Bench({}, [{}])
     expect(bench.submit(1, { memoryPagesMax: 101 })).toEqual([])
     expect(bench.submit(2)).toEqual([assigned(1, 1, 2)])
@@ -130,13 +130,13 @@ describe('a task', () => {
     ['a capability', { requires: [image(2)] }, { requires: [image(3)] }],
     ['another capability', { requires: [] }, { requires: [{ name: 'proof', version: 0 }] }],
     ['who it is', { without: [node('n2')] }, { without: [node('n1')] }],
-  ])('is suited by %s, at the bound and not past it', (_, at, past) => {
+  ])('is matched to a worker by %s, up to the limit and not beyond', (_, at, past) => {
     const bench = new Bench({ tasksBytesMax: 10_000 }, [{ capabilities: [image(2)] }])
     expect(bench.submit(1, past)).toEqual([])
     expect(bench.submit(2, at)).toEqual([assigned(1, 1, 2)])
   })
 
-  it('ends with a trap, and when it is too large: so it would be anywhere', () => {
+  it('is not retried if it traps or is too large, as it would fail on any worker', () => {
     const bench = new Bench({}, [{}, {}])
     bench.submit(1)
     expect(bench.answer(1, 1, TRAP)).toEqual([answered(1, 'n1', TRAP)])
@@ -144,7 +144,7 @@ describe('a task', () => {
     expect(bench.answer(1, 2, TOO_LARGE)).toEqual([answered(2, 'n1', TOO_LARGE)])
   })
 
-  it('ends at once where nobody is left who suits it, if it does not wait for others', () => {
+  it('fails immediately if no suitable worker is left and waitsForWorkers is false', () => {
     const bench = new Bench({}, [{}, { memoryPagesMax: 200 }])
     const demand = { waitsForWorkers: false }
     const limit = { type: 'limit', what: 'memory pages', got: 201, max: 200 }
@@ -160,14 +160,14 @@ describe('a task', () => {
     )
   })
 
-  it('is refused only when all workers have said what they offer', () => {
+  it('is rejected only after all workers have sent their offers', () => {
     const bench = new Bench()
     bench.step({ type: 'connected', worker: 1, node: node('n1') })
     expect(bench.submit(1, { waitsForWorkers: false })).toEqual([])
     expect(bench.step({ type: 'offer', worker: 1, offer: OFFER })).toEqual([assigned(1, 1, 1)])
   })
 
-  it('ends at its deadline, whether anybody had it or not', () => {
+  it('ends at its deadline, whether or not it was assigned', () => {
     const bench = new Bench({ silenceMs: 600_000 }, [{ timeoutMsMax: 60_000 }])
     bench.submit(1, { deadlineMs: 5_000, timeoutMs: 60_000 })
     bench.submit(2, { deadlineMs: 5_000 })
@@ -179,7 +179,7 @@ describe('a task', () => {
     ])
   })
 
-  it('is refused when there are too many, or too many bytes of them', () => {
+  it('is rejected when the queue is full, by count or by bytes', () => {
     const bench = new Bench()
     expect(bench.submit(1, { inputBytes: 1_000 })).toEqual([])
     expect(bench.submit(2, { inputBytes: 1 })).toEqual([settled(2, { type: 'queue-full' })])
@@ -194,13 +194,13 @@ function image(version: number): { name: string; version: number } {
   return { name: 'image', version }
 }
 
-describe('a task is tried elsewhere', () => {
+describe('a task is reassigned', () => {
   const elsewhere = [
     { type: 'reissued', task: 1, attempt: { worker: 'n1', failure: 'lost' } },
     assigned(2, 2, 1),
   ]
 
-  it('when its worker is lost, before those that wait', () => {
+  it('when its worker is lost, ahead of queued tasks', () => {
     const bench = new Bench({}, [{}, {}])
     for (const task of [1, 2, 3]) bench.submit(task)
     const effects = bench.step({ type: 'lost', worker: 1 })
@@ -208,7 +208,7 @@ describe('a task is tried elsewhere', () => {
     expect(bench.answer(2, 2)).toEqual([answered(2, 'n2'), assigned(2, 3, 1, false)])
   })
 
-  it('when its worker is silent, and one that answers pings is not', () => {
+  it('when its worker stops responding, while one that answers pings is kept', () => {
     const bench = new Bench({}, [{}, {}])
     bench.submit(1, { timeoutMs: 10_000 })
     let nonce = 0
@@ -226,7 +226,7 @@ describe('a task is tried elsewhere', () => {
     expect(bench.answer(1, 1)).toEqual([]) // This response is too late.
   })
 
-  it('when no answer comes in time; its place stays taken until it answers', () => {
+  it('when no response arrives in time; its slot stays occupied until one does', () => {
     const bench = new Bench({ silenceMs: 600_000 }, [{}, {}])
     bench.submit(1)
     bench.submit(2, { without: [node('n2')] })
@@ -239,7 +239,7 @@ describe('a task is tried elsewhere', () => {
     expect(bench.answer(1, 1)).toEqual([assigned(1, 3, 2, false)]) // Task 1 produces no effect.
   })
 
-  it('not again by who had it while others suit it, busy or not', () => {
+  it('not to a previous worker while other suitable ones exist, even busy ones', () => {
     const bench = new Bench({}, [{}, {}])
     bench.submit(1)
     bench.submit(2)
@@ -249,7 +249,7 @@ describe('a task is tried elsewhere', () => {
     expect(Array.from(bench.core.workers, ({ assignments }) => assignments.size)).toEqual([1])
   })
 
-  it('not by who had it and came back, while others suit it', () => {
+  it('to a previous worker that reconnected if that is the only one', () => {
     const bench = new Bench({}, [{}])
     bench.submit(1)
     bench.step({ type: 'lost', worker: 1 })
@@ -275,7 +275,7 @@ describe('a task is tried elsewhere', () => {
     ])
   })
 
-  it('not when all are busy: nobody had a place for it', () => {
+  it('not when all workers are busy: it ends as unplaced', () => {
     const bench = new Bench({ silenceMs: 600_000 }, [{}])
     bench.submit(1, { deadlineMs: 3 * ATTEMPT_MS })
     bench.step({ type: 'load', worker: 1, othersCount: 1 })
@@ -286,7 +286,7 @@ describe('a task is tried elsewhere', () => {
     ])
   })
 
-  it('not by who had no time or no memory for it', () => {
+  it('not to a worker on which it timed out', () => {
     const bench = new Bench({}, [{}, {}])
     const late = { type: 'failure', code: 'ERR_TASKS_TIMEOUT', why: 'x' } as const
     bench.submit(1)
@@ -295,7 +295,7 @@ describe('a task is tried elsewhere', () => {
     expect(bench.answer(2, 2, late)).toEqual([settled(1, { type: 'failed', attempts })])
   })
 
-  it('until it was tried too often', () => {
+  it('at most until attemptsMax is reached', () => {
     const bench = new Bench({ attemptsMax: 2 }, [{}, {}])
     bench.submit(1)
     bench.answer(1, 1, BUSY)
@@ -306,7 +306,7 @@ describe('a task is tried elsewhere', () => {
 })
 
 describe('a worker', () => {
-  it('that keeps what was withdrawn is given up', () => {
+  it('that does not confirm a withdrawal is dropped', () => {
     const bench = new Bench({ silenceMs: 600_000 }, [{}])
     bench.submit(1)
     expect(bench.step({ type: 'cancel', task: 1 })).toEqual([
@@ -318,7 +318,7 @@ describe('a worker', () => {
     expect(bench.elapse(1)).toEqual([{ type: 'drop', worker: 1, why }])
   })
 
-  it('gets no more tasks than it has places', () => {
+  it('gets no more tasks than it has slots', () => {
     const bench = new Bench({ tasksMax: 9 }, [{ slots: 2 }])
     const effects = [1, 2, 3].flatMap((task) => bench.submit(task))
     expect(effects).toHaveLength(2)
@@ -332,7 +332,7 @@ describe('a worker', () => {
     expect(bench.step({ type: 'offer', worker: 9, offer: OFFER })).toEqual([])
   })
 
-  it('that answers twice, or what it was not asked, changes nothing', () => {
+  it('that responds twice, or to an unknown assignment, is ignored', () => {
     const bench = new Bench({}, [{}])
     bench.submit(1)
     bench.answer(1, 1)
@@ -343,11 +343,11 @@ describe('a worker', () => {
 })
 
 describe('the next deadline', () => {
-  it('is none where there is nothing', () => {
+  it('is Infinity without workers or tasks', () => {
     expect(new Bench().core.nextDeadline()).toBe(Infinity)
   })
 
-  it('is a ping, then the silence, or what a task waits for', () => {
+  it("is the earliest of the next ping, the silence timeout and a task's deadline", () => {
     const { core } = new Bench({ pingMs: 1_000 }, [{}])
     expect(core.nextDeadline()).toBe(5_000) // The first ping is in flight.
     core.step({ type: 'pong', worker: 1, nonce: 1 }, 100)

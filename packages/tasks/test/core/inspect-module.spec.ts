@@ -27,7 +27,7 @@ const { WebAssembly: engine } = globalThis as unknown as {
 const refusal = (why: RegExp): object =>
   expect.objectContaining({ code: 'ERR_TASKS_MODULE', message: expect.stringMatching(why) })
 
-it('tells with how much memory a task begins and ends', () => {
+it('reports the initial and maximum memory of a task', () => {
   const memory = [0x01, ...u32(3), ...u32(1_000)]
   expect(inspectModule(task({ run: i64Const(0), memory }))).toEqual({
     memoryPagesMin: 3,
@@ -35,7 +35,7 @@ it('tells with how much memory a task begins and ends', () => {
   })
 })
 
-describe('takes what an engine takes', () => {
+describe('accepts what a WebAssembly engine accepts', () => {
   it.each<readonly [string, number[]]>([
     ['blocks and branches', [0x02, 0x40, 0x03, 0x40, 0x0b, 0x0c, 0, 0x0b]],
     ['if and else', [...i32Const(1), 0x04, 0x40, 0x01, 0x05, 0x0b]],
@@ -105,7 +105,7 @@ describe('refuses', () => {
     expect(() => inspectModule(module)).toThrow(refusal(/UTF-8/))
   })
 
-  it('more than its bounds, and takes the bounds', () => {
+  it('a module over the limits, but not one at the limits', () => {
     const table = (elements: number): Uint8Array =>
       task({ run: i64Const(0), tables: tables(1, 0, ...u32(elements)) })
     expect(inspectModule(table(TABLE_ELEMENTS_MAX))).toBeDefined()
@@ -126,7 +126,7 @@ describe('refuses', () => {
     ['types', 1, TYPES_MAX],
     ['functions', 3, FUNCTIONS_MAX],
     ['exports', 7, EXPORTS_MAX],
-  ] as const)('more %s than the bound, before it reads them', (what, id, max) => {
+  ] as const)('more %s than the limit, before parsing them', (what, id, max) => {
     const module = Uint8Array.from([...wasm.ECHO.subarray(0, 8), ...section(id, u32(max + 1))])
     expect(() => inspectModule(module)).toThrow(refusal(new RegExp(`${max + 1} ${what}`)))
     const atBound = Uint8Array.from([...wasm.ECHO.subarray(0, 8), ...section(id, u32(max))])
@@ -144,7 +144,7 @@ function swapRun(module: Uint8Array): Uint8Array {
   return module
 }
 
-it('a module cut off or changed anywhere is refused or inspected, and nothing else happens', () => {
+it('a truncated or corrupted module is either inspected or rejected with ERR_TASKS_MODULE', () => {
   const samples = [wasm.SUM, wasm.ECHO, withCode(...V128, DROP)]
   fc.assert(
     fc.property(

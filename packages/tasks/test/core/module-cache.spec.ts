@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { ModuleCache } from '../../src/core/module-cache.ts'
 
-it('holds so many bytes, and gives up what was not used for longest', () => {
+it('holds at most bytesMax, and evicts the least recently used module', () => {
   const moduleCache = new ModuleCache<number>({ bytesMax: 10, modulesMax: 9 })
   moduleCache.put('a', 1, 4)
   moduleCache.put('b', 2, 6)
@@ -16,13 +16,13 @@ it('holds so many bytes, and gives up what was not used for longest', () => {
   expect(moduleCache.bytes).toBe(9)
 })
 
-it('holds so many modules', () => {
+it('holds at most modulesMax modules', () => {
   const moduleCache = new ModuleCache<number>({ bytesMax: 10, modulesMax: 2 })
   for (const hash of ['a', 'b', 'c']) moduleCache.put(hash, 0, 0)
   expect(['a', 'b', 'c'].filter((hash) => moduleCache.has(hash))).toEqual(['b', 'c'])
 })
 
-it('does not take what is larger than itself, nor count anything twice', () => {
+it('skips a module larger than the cache, and counts no module twice', () => {
   const moduleCache = new ModuleCache<number>({ bytesMax: 10, modulesMax: 9 })
   moduleCache.put('a', 1, 10)
   moduleCache.put('b', 2, 11)

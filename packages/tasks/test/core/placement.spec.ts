@@ -43,7 +43,7 @@ function occupied(worker: WorkerState, count: number): WorkerState {
   return worker
 }
 
-describe('the worker that is done first is', () => {
+describe('the chosen worker is', () => {
   it.each<readonly [string, () => WorkerState, () => WorkerState, Partial<TaskDemand>]>([
     ['the nearer one', () => workerOf({}, 5), () => workerOf({}, 50), {}],
     ['the one without tasks of others', () => workerOf(), () => withOthers(workerOf(), 2), {}],
@@ -79,12 +79,12 @@ describe('the worker that is done first is', () => {
     expect(choose([worse, better], task, new RunTimes())).toBe(better)
   })
 
-  it('one with a free place, even if another would be done before', () => {
+  it('one with a free slot, even if another would finish sooner', () => {
     const [near, far] = [occupied(workerOf({}, 1), 2), workerOf({}, 900)]
     expect(choose([near, far], taskOf(), new RunTimes())).toBe(far)
   })
 
-  it('nobody, where nobody has a place', () => {
+  it('none if no worker has a free slot', () => {
     expect(choose([occupied(workerOf(), 2)], taskOf(), new RunTimes())).toBeUndefined()
   })
 })
@@ -104,8 +104,8 @@ function having(worker: WorkerState): WorkerState {
   return worker
 }
 
-describe('what is expected', () => {
-  it('is the round trip, what must travel, and the run for each round before it', () => {
+describe('the time estimate', () => {
+  it('is the round trip, plus the transfer time, plus the run time of each round', () => {
     const times = new RunTimes()
     const task = taskOf({ moduleBytes: 1_000_000, inputBytes: 250_000 })
     expect(expectedMs(workerOf({}, 10), task, times)).toBe(10 + 100 + 100)
@@ -114,7 +114,7 @@ describe('what is expected', () => {
     expect(expectedMs(busy, task, times)).toBe(10 + 100 + 200)
   })
 
-  it('is learned: of the program from all, of the worker from its own', () => {
+  it('is learned per program from all runs, and per worker from its own runs', () => {
     const times = new RunTimes()
     const [quick, slow] = [workerOf(), workerOf()]
     for (let run = 0; run < 200; run++) {
@@ -126,7 +126,7 @@ describe('what is expected', () => {
     expect(choose([slow, quick], taskOf(), times)).toBe(quick)
   })
 
-  it('forgets programs, the ones that did not run for longest first', () => {
+  it('forgets the least recently run programs first', () => {
     const times = new RunTimes()
     for (let program = 0; program <= PROGRAMS_MAX; program++) {
       times.learn(workerOf(), `m${program}`, 7)

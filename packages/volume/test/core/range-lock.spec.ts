@@ -7,7 +7,7 @@ const use = (start: number, end: number, isExclusive = true): RangeUse => ({
   isExclusive,
 })
 
-it('lets begin at once what meets nobody, or only those that share', () => {
+it('grants a range immediately if it overlaps nothing, or if all overlaps are shared', () => {
   const lock = new RangeLock()
   expect(lock.enter(use(0, 4))).toBe(true)
   expect(lock.enter(use(4, 8, false))).toBe(true)
@@ -17,7 +17,7 @@ it('lets begin at once what meets nobody, or only those that share', () => {
   expect(lock.enter(use(8, 10))).toBe(false)
 })
 
-it('names those that may begin when the last one in their way has gone', () => {
+it('returns the waiters that can proceed once their last blocker has left', () => {
   const lock = new RangeLock()
   const [a, b, both, beside] = [use(0, 2), use(2, 4), use(1, 3), use(0, 1)]
   expect([a, b, both].map((each) => lock.enter(each))).toEqual([true, true, false])
@@ -29,7 +29,7 @@ it('names those that may begin when the last one in their way has gone', () => {
   expect(lock.enter(use(0, 9))).toBe(true)
 })
 
-it('lets nobody overtake one that waits and whom it would hold up', () => {
+it('does not let a request overtake a waiter that it would block', () => {
   const lock = new RangeLock()
   const [reader, writer, late] = [use(0, 4, false), use(0, 4), use(0, 4, false)]
   expect([reader, writer, late].map((each) => lock.enter(each))).toEqual([true, false, false])

@@ -9,7 +9,7 @@ function plan(image: string, hashPauseMs?: number): ReturnType<typeof planOnHost
   return planOnHosts(selection, (settings) => Promise.resolve({ ...answer, settings }), true)
 }
 
-it('a new project mirrors its memory where no host hashes', async () => {
+it('a new project gets --survive memory if no host hashes memory pages', async () => {
   const memory = { survive: 'memory' }
   expect(await plan('redis')).toMatchObject({ selection: memory, found: { settings: memory } })
 })
@@ -17,7 +17,7 @@ it('a new project mirrors its memory where no host hashes', async () => {
 it.each([
   ['redis', 'disk'],
   ['nginx', 'restart'],
-])('%s on a host that hashes gets --survive disk, and is told the pause', async (image, best) => {
+])('%s gets --survive disk and a pause estimate if a host hashes memory', async (image, best) => {
   expect(await plan(image, 160)).toMatchObject({
     selection: { survive: best, why: expect.stringContaining('up to 160 ms') as string },
     defaults: { survive: 'disk' },

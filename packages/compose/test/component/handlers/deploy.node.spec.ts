@@ -13,7 +13,7 @@ const UNPROTECTED = {
 const CHECKED = sourceOf({ db: { healthcheck: {} } })
 
 describe('a new project', () => {
-  it('is planned without a change, and deployed once', async () => {
+  it('is planned without side effects, and deployed idempotently', async () => {
     const kit = new ProjectsKit()
     expect(await kit.plan()).toMatchObject({ isNew: true, hosts: [kit.self, OTHER], lacks: [] })
     expect(await kit.run('project.list', {})).toEqual({ projects: [] })
@@ -29,20 +29,20 @@ describe('a new project', () => {
     expect(kit.changes).toEqual(['vm.create'])
   })
 
-  it('is refused where no machine has room, and leaves no record', async () => {
+  it('is rejected if no machine has capacity, and leaves no record', async () => {
     const kit = new ProjectsKit()
     kit.lacks = ['no machine has 1024 MiB']
     await expect(kit.deploy()).rejects.toThrow('no machine has 1024 MiB')
     expect(await kit.run('project.list', {})).toEqual({ projects: [] })
   })
 
-  it('is refused on a node that is no full node', async () => {
+  it('is rejected on a node that is not a full node', async () => {
     const kit = new ProjectsKit()
     kit.network = { isAuthority: false }
     await expect(kit.deploy()).rejects.toThrow('only full nodes')
   })
 
-  it('gets its archives from the caller, piece by piece', async () => {
+  it('receives its archives from the caller in chunks', async () => {
     const kit = new ProjectsKit()
     kit.answers.push(Buffer.from('one '), Buffer.from('two'))
     const archives = [{ name: 'a.tar', ...contentOf(Buffer.from('one two')) }]
@@ -71,7 +71,7 @@ describe('a later deploy', () => {
     expect(kit.vm).toMatchObject({ ...wishes, state: 'running' })
   })
 
-  it('cannot change what the project survives, or its disk', async () => {
+  it('cannot change --survive or the disk size', async () => {
     const kit = await deployed(SHOP, { diskMebibytes: 512 })
     expect((await kit.plan(SHOP, { survive: 'disk', diskMebibytes: 1_024 })).lacks).toEqual([
       expect.stringContaining('made with --survive memory, which cannot change'),
@@ -88,7 +88,7 @@ describe('a later deploy', () => {
     expect(kit.changes).toEqual([])
   })
 
-  it('finishes one that failed, whose error names a missing way out', async () => {
+  it('completes a failed deploy, whose error reported missing egress', async () => {
     const kit = await deployed()
     const next = sourceOf({ db: {}, web: {}, cache: {} })
     kit.changeVm({ noWayOut: 'install passt' })
@@ -106,7 +106,7 @@ describe('a later deploy', () => {
     expect((await kit.deploy(next)).project.state).toBe('running')
   })
 
-  it('begins again when the engine goes away, three times at most', async () => {
+  it('retries when the engine disconnects, for at most three attempts', async () => {
     const kit = await deployed()
     let runs = 0
     kit.engine.onCompose = () => {
@@ -120,7 +120,7 @@ describe('a later deploy', () => {
     expect((await kit.deploy(next)).project.services).toMatchObject([{ name: 'cache' }])
   })
 
-  it('trusts no engine whose certificate the guest its guest announced', async () => {
+  it('rejects an engine whose certificate differs from the one its guest announced', async () => {
     const kit = new ProjectsKit()
     kit.namedCertificate = '0'.repeat(64)
     const refused = kit.deploy()
@@ -139,7 +139,7 @@ describe('ports', () => {
     )
   const hostOf = (kit: ProjectsKit): unknown => kit.engine.containers.get('web')?.environment
 
-  it('are on the loopback until the LAN has a range, and services learn their host', async () => {
+  it('are bound to loopback until the LAN has a range, and services get their host', async () => {
     const kit = new ProjectsKit()
     const source = withPorts({}, { port: 81 }, { port: 53, protocol: 'udp', address: '127.0.0.2' })
     const { project } = await kit.deploy(source)
@@ -155,7 +155,7 @@ describe('ports', () => {
     expect((await kit.deploy(source)).changes).toEqual([])
   })
 
-  it('are closed when the file has none any more', async () => {
+  it('are closed when the file no longer lists any', async () => {
     const kit = await deployed(withPorts({}))
     expect((await kit.deploy(withPorts())).changes).toEqual(['ports: none'])
     expect(kit.house.vms).toEqual([])
@@ -172,7 +172,7 @@ describe('passwords', () => {
   const KEPT = 'password DB_PASSWORD: not set here, so it keeps the value that the project has'
   const passwordOf = (kit: ProjectsKit): unknown => kit.engine.containers.get('db')?.environment
 
-  it('that were given are kept by a deploy without them, which replaces nothing', async () => {
+  it('that were supplied are kept by a deploy that omits them, replacing no service', async () => {
     const kit = await deployed(given('first'))
     expect((await kit.plan(missing)).changes).toEqual([KEPT])
     expect(await kit.deploy(missing)).toMatchObject({ changes: [], project: { notes: [KEPT] } })
@@ -182,7 +182,7 @@ describe('passwords', () => {
   it.each([
     ['this release', (notes: object) => notes],
     ['an older release', (notes: object) => ({ ...notes, passwords: {}, givenNames: undefined })],
-  ])('that %s was given come back with their variable', async (_, asRecorded) => {
+  ])('supplied to %s are restored when their variable returns', async (_, asRecorded) => {
     const kit = await deployed(given('first'))
     const { files } = kit.engine
     files.set('notes', JSON.stringify(asRecorded(JSON.parse(files.get('notes')!) as object)))
@@ -192,7 +192,7 @@ describe('passwords', () => {
     expect(passwordOf(kit)).toEqual({ PW: 'first' })
   })
 
-  it('are named by the plan when they change', async () => {
+  it('are listed in the plan when they change', async () => {
     const kit = await deployed(given('first'))
     const plan = await kit.plan(given('second'))
     expect(plan.changes).toEqual([
@@ -207,7 +207,7 @@ describe('passwords', () => {
 })
 
 describe('the end of a deploy', () => {
-  it('waits for health checks, and says so', async () => {
+  it('waits for health checks and reports the wait', async () => {
     const kit = new ProjectsKit()
     const done = kit.deploy(CHECKED)
     await kit.untilSaid('waiting for db to be ready')
@@ -226,7 +226,7 @@ describe('the end of a deploy', () => {
     expect((await kit.finish(done)).project.state).toBe('starting')
   })
 
-  it('waits for a standby that is being filled, and names it', async () => {
+  it('waits for a standby that is syncing, and names it', async () => {
     const kit = await deployed()
     kit.changeVm(UNPROTECTED)
     const done = kit.deploy()

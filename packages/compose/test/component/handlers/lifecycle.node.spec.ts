@@ -13,7 +13,7 @@ const conditionsOf = ({ project }: { project: ProjectView }): string[] =>
 const WITH_PORT = { ...SHOP, ports: [{ service: 'web', port: 80, protocol: 'tcp' }] } as const
 
 describe('stop, start and restart', () => {
-  it('touch only the services that are named', async () => {
+  it('affect only the named services', async () => {
     const kit = await deployed()
     const only = { name, services: ['web'] }
     const [db] = (await kit.view()).services
@@ -25,7 +25,7 @@ describe('stop, start and restart', () => {
     expect(kit.changes).toEqual([])
   })
 
-  it('stop the services before the guest, which then refuses work until a start', async () => {
+  it('stop the services before the guest, which then rejects commands until started', async () => {
     const kit = await deployed()
     kit.engine.onCompose = ([verb = '']) => void kit.changes.push(verb)
     expect((await kit.run('project.stop', { name })).project).toMatchObject({
@@ -59,7 +59,7 @@ it('update renews the system, the images, or both', async () => {
   await expect(update()).rejects.toThrow(/no mirror; .* update shop --only images$/)
 })
 
-it('rm needs --volumes, and finishes a removal that was cut off', async () => {
+it('rm needs --volumes, and completes an interrupted removal', async () => {
   const kit = await deployed(WITH_PORT)
   await expect(kit.run('project.remove', { name })).rejects.toThrow('rm shop --volumes')
   expect(kit.changes).toEqual([])
@@ -74,7 +74,7 @@ it('rm needs --volumes, and finishes a removal that was cut off', async () => {
   await expect(kit.view()).rejects.toThrow('there is no project shop')
 })
 
-it('logs and exec pass on what the services say', async () => {
+it('logs and exec relay the output of services', async () => {
   const kit = await deployed()
   await kit.run('project.logs', { name, services: ['db'] })
   expect(kit.messages.splice(0)).toEqual([
@@ -105,7 +105,7 @@ describe('a command that waits', () => {
     ['project.logs', 'vm.show', 'the shared state'],
     ['project.deploy', 'compose', 'the engine of shop to apply the project'],
     ['project.deploy', 'house.unpublish', 'the gateways to publish the ports of shop'],
-  ] as const)('names the step within 2 s: %s at %s', async (command, step, awaited) => {
+  ] as const)('reports the step within 2 s: %s at %s', async (command, step, awaited) => {
     const kit = await deployed(WITH_PORT, { survive: 'disk' })
     let said: string | undefined
     const take2Seconds = (): undefined => {
@@ -118,7 +118,7 @@ describe('a command that waits', () => {
     expect(said).toBe(`waiting for ${awaited}`)
   })
 
-  it('names a guest that does not run, and then its engine', async () => {
+  it('reports waiting for a guest that is not running, then for its engine', async () => {
     const kit = await deployed()
     kit.changeVm({ state: 'lost', message: 'nobody runs it' })
     kit.isEngineReached = false
@@ -131,7 +131,7 @@ describe('a command that waits', () => {
     expect(kit.messages).toHaveLength(2)
   })
 
-  it('names another command that changes the project, and runs after it', async () => {
+  it('reports waiting for another command on the project, and runs after it', async () => {
     const kit = await deployed()
     const [reached, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     kit.before['vm.stop'] = () => (reached.resolve(), released.promise)
@@ -149,21 +149,21 @@ describe('the failover drill', () => {
     [{ survive: 'restart' }, 'this would empty its volumes'],
     [{ state: 'lost' }, 'nothing was killed, because shop is lost'],
     [{ backups: 0, protectedBy: [], isProtected: false }, 'without a standby'],
-  ])('kills nothing of a project with %j', async (change, message) => {
+  ])('refuses to run on a project with %j', async (change, message) => {
     const kit = await deployed()
     kit.changeVm(change)
     await expect(kit.run('project.failover', { name })).rejects.toThrow(message)
     expect(kit.changes).toEqual([])
   })
 
-  it('passes if the connection and the services go on', async () => {
+  it('passes if the connection and the services survive', async () => {
     const kit = await deployed()
     const report = await kit.finish(kit.run('project.failover', { name }))
     expect(report).toMatchObject({ ok: true, from: kit.self, failures: [] })
     expect(kit.changes).toEqual(['vm.failover'])
   })
 
-  it('names a broken connection and each harmed service', async () => {
+  it('reports a broken connection and each affected service', async () => {
     const kit = await deployed()
     kit.before['vm.failover'] = () => {
       kit.engine.disconnect()
@@ -176,7 +176,7 @@ describe('the failover drill', () => {
     })
   })
 
-  it('lets a project boot again that survives by its disk, but misses its ports', async () => {
+  it('allows a reboot with --survive disk, but reports ports that stop responding', async () => {
     const kit = await deployed(WITH_PORT, { survive: 'disk' })
     const server = createServer((socket) => socket.on('error', () => {}).end())
     onTestFinished(() => void server.close())
@@ -198,12 +198,12 @@ describe('the failover drill', () => {
   })
 })
 
-describe('without a command', () => {
+describe('in the background', () => {
   const start = (kit: ProjectsKit): unknown =>
     kit.component.start?.({ signal: new AbortController().signal })
   const healthOf = (kit: ProjectsKit): unknown => kit.component.offers?.()[1]?.details
 
-  it('health is published, and shown where the engine cannot be asked', async () => {
+  it('health is published, and shown when the engine is unreachable', async () => {
     const kit = await deployed()
     await start(kit)
     await kit.until(() => expect(healthOf(kit)).toEqual({ running: ['db', 'web'] }))

@@ -16,7 +16,7 @@ function itemOfAnother(): Item {
   return { proposal: sign(authorOf(), PROPOSAL_BODY, body), isApproved: undefined }
 }
 
-it('bounds each proposer, keeps answers, and drops a damaged file', async () => {
+it('limits proposals per proposer, persists votes, and drops a corrupt file', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'docket-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const [proposalStore, item] = [new ProposalStore(folder), itemOfAnother()]
