@@ -13,8 +13,8 @@ const record = {
   disk: { totalBytes: 2 ** 36, availableBytes: 0 },
 }
 
-describe('measured', () => {
-  it('what this machine has, in a record that passes as JSON', async () => {
+describe('measuring capabilities', () => {
+  it('returns the resources of this machine in a record that survives JSON', async () => {
     const clock = createSystemClock()
     const measured = await measureCapabilities({ clock }, { folder: tmpdir(), processorMs: 5 })
     expect(parseCapabilities(JSON.parse(JSON.stringify(measured)))).toEqual(measured)
@@ -22,13 +22,13 @@ describe('measured', () => {
     expect(measured.memory.totalBytes).toBeGreaterThan(2 ** 20)
   })
 
-  it('a folder that is not there: the error of the file system', async () => {
+  it('rejects with the file system error for a missing directory', async () => {
     const clock = createSystemClock()
     const init = { folder: '/nonexistent/folder', processorMs: 1 }
     await expect(measureCapabilities({ clock }, init)).rejects.toMatchObject({ code: 'ENOENT' })
   })
 
-  it('aborted: the reason', async () => {
+  it('rejects with the abort reason when aborted', async () => {
     const clock = createSystemClock()
     const reason = new Error('no')
     const init = { folder: tmpdir(), signal: AbortSignal.abort(reason) }
@@ -36,8 +36,8 @@ describe('measured', () => {
   })
 })
 
-describe('from elsewhere', () => {
-  it('a proper record', () => {
+describe('parsing received capabilities', () => {
+  it('accepts a valid record', () => {
     expect(parseCapabilities(record)).toEqual(record)
   })
 
@@ -57,12 +57,12 @@ describe('from elsewhere', () => {
     ['disk.totalBytes', { ...record, disk: { totalBytes: 1.5, availableBytes: 0 } }],
     ['disk', { ...record, disk: { ...record.disk, path: '/' } }],
   ]
-  it.each(wrong)('wrong: %s', (field, value) => {
+  it.each(wrong)('rejects: %s', (field, value) => {
     const error = { code: 'ERR_FABRIC_CAPABILITIES', field }
     expect(() => parseCapabilities(value)).toThrow(expect.objectContaining(error))
   })
 
-  it('any JSON: a proper record or its error', () => {
+  it('any JSON yields a valid record or the expected error', () => {
     fc.assert(
       fc.property(fc.jsonValue(), fc.constantFrom(...Object.keys(record)), (value, key) => {
         for (const candidate of [value, { ...record, [key]: value }]) {

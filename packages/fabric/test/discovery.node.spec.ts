@@ -18,7 +18,7 @@ async function start(init: Partial<FabricInit> = {}): Promise<Fabric> {
   return fabric
 }
 
-it('over a relay, between two that cannot reach each other', async () => {
+it('two nodes that cannot reach each other connect over a relay', async () => {
   const relay = await start({ relay: true })
   const via = `${relay.addresses[0]}/p2p-circuit`
   // This node listens only through the relay, so it must know the relay.
@@ -64,7 +64,7 @@ async function freeUdpPort(): Promise<number> {
   return port
 }
 
-it('by mDNS, without being told of each other', async ({ skip }) => {
+it('two nodes discover each other by mDNS, without configuration', async ({ skip }) => {
   const port = await freeUdpPort()
   if (!(await hasMulticast(port))) skip('this machine does not hear its own multicast')
   const mdns = { port, interval: 1_000 }

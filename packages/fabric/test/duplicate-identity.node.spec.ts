@@ -41,7 +41,7 @@ async function witnessed(init: Partial<FabricInit> = {}) {
 }
 
 describe('two processes with one key', () => {
-  it.each(['older', 'younger'])('the older goes on, if the %s connects first', async (first) => {
+  it.each(['older', 'younger'])('the older survives if the %s connects first', async (first) => {
     const privateKey = await newKey()
     const [older, younger] = [await start({ privateKey }, 600_000), await start({ privateKey })]
     const witness = await start()
@@ -59,7 +59,7 @@ describe('two processes with one key', () => {
     await expect(younger.libp2p.dial(witness.libp2p.getMultiaddrs())).rejects.toThrow()
   })
 
-  it('one goes on, if witnesses differ about which is the older', async () => {
+  it('exactly one survives if observers disagree about which is older', async () => {
     const privateKey = await newKey()
     const [one, two] = [await witnessed({ privateKey }), await witnessed({ privateKey })]
     const [ofOne, ofTwo] = [await one.tell(STAY, two.name), await two.tell(STAY, one.name)]
@@ -68,7 +68,7 @@ describe('two processes with one key', () => {
   })
 })
 
-it('a node without a twin yields to nothing that a peer can bring', async () => {
+it('a node without a duplicate cannot be made to yield by a peer', async () => {
   const [node, other] = [await witnessed(), await witnessed()]
   await expect(node.tell(YIELD, other.name, await other.tell(STAY, node.name))).rejects.toThrow()
   await expect(node.tell(STAY, node.name)).rejects.toThrow()
@@ -76,7 +76,7 @@ it('a node without a twin yields to nothing that a peer can bring', async () => 
   expect(node.hasYielded()).toBe(false)
 })
 
-it('a peer that tells no life is pinged as libp2p does it', async () => {
+it('a peer without the heartbeat protocol is checked with the libp2p ping', async () => {
   const [node, old] = [await start(), await start()]
   await old.libp2p.unhandle(HEARTBEAT.protocol)
   await connect(node, old)
@@ -84,7 +84,7 @@ it('a peer that tells no life is pinged as libp2p does it', async () => {
   expect(node.clocks).toEqual([])
 })
 
-it('heartbeats leave no stream behind', async () => {
+it('heartbeats leak no streams', async () => {
   const nodes = [await start(), await start()] as const
   await connect(...nodes)
   const ends = nodes.flatMap(({ libp2p }) => libp2p.getConnections())

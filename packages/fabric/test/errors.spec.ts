@@ -12,7 +12,7 @@ const errors = [
   new api.FabricCapabilitiesError('field', 'why', { cause }),
 ]
 
-it('classes, exports and the table of the README agree', () => {
+it('error classes, exports and the README table agree', () => {
   const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
   const rows = [...readme.matchAll(/^\| `(ERR_FABRIC_\w+)` +\| `(\w+)` +\|/gm)].map(
     ([, code, name]) => ({ code, name }),
@@ -22,7 +22,7 @@ it('classes, exports and the table of the README agree', () => {
   expect(classes.toSorted()).toEqual(rows.map(({ name }) => name).toSorted())
 })
 
-it('each says what happened and keeps its cause', () => {
+it('each error describes what happened and keeps its cause', () => {
   for (const error of errors) {
     expect(error).toBeInstanceOf(CodedError)
     expect(error.constructor.name).toBe(error.name)
@@ -32,7 +32,7 @@ it('each says what happened and keeps its cause', () => {
   expect(errors[0]?.message).toContain('underneath')
 })
 
-it('an address in use is told in one line, without the stacks of libp2p', () => {
+it('an address in use is reported in one line, without libp2p stack traces', () => {
   const text = `Some configured addresses failed to be listened on:
 
   /ip4/127.0.0.1/tcp/7: Error: listen EADDRINUSE: address already in use 127.0.0.1:7

@@ -31,7 +31,7 @@ const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const text = (message: Uint8Array): string => new TextDecoder().decode(message)
 
 describe('connections', () => {
-  it('only one side knows the other: both come to know, and see the way', async () => {
+  it('when only one side knows the other, both learn addresses and direction', async () => {
     const [a, b] = [await start(), await start()]
     const told = new Promise((resolve) => {
       b.addEventListener('peer:addresses', ({ detail }) => resolve(detail), { once: true })
@@ -64,7 +64,7 @@ describe('connections', () => {
     expect(text(await toB.request(a.nodeId, bytes('there')))).toBe('there')
   })
 
-  it('a round trip is measured by heartbeats', async () => {
+  it('heartbeats measure the round-trip time', async () => {
     const [a, b] = await pair({ heartbeatMs: 100 })
     const { promise, resolve } = Promise.withResolvers<number>()
     const ask = (): void => {
@@ -77,7 +77,7 @@ describe('connections', () => {
     expect(a.peers[0]?.roundTripMs).toBeGreaterThan(0)
   })
 
-  it('a peer of another id at the address: refused', async () => {
+  it('a peer with an unexpected id at the address is refused', async () => {
     const [a, b] = [await start(), await start()]
     const { nodeId } = await newFabric()
     const dialled = a.libp2p.dial(multiaddr(`${withoutId(b.addresses[0] ?? '')}/p2p/${nodeId}`))
@@ -88,7 +88,7 @@ describe('connections', () => {
   const hasIpv6 = Object.values(networkInterfaces()).some((addresses) =>
     addresses?.some(({ address }) => address === '::1'),
   )
-  it.skipIf(!hasIpv6)('IPv6, beside IPv4 (skipped without ::1)', async () => {
+  it.skipIf(!hasIpv6)('IPv6 works alongside IPv4 (skipped without ::1)', async () => {
     const a = await start({ listen: ['/ip6/::1/tcp/0', '/ip4/127.0.0.1/tcp/0'] })
     const [b, c] = [await start({ listen: ['/ip6/::1/tcp/0'] }), await start({ listen: [] })]
     expect(a.addresses.map((address) => address.split('/')[1])).toEqual(['ip6', 'ip4'])
@@ -99,8 +99,8 @@ describe('connections', () => {
   })
 })
 
-describe('the gate', () => {
-  it('drop: down at once, refused from then on; readmit: up again', async () => {
+describe('connection gating', () => {
+  it('drop disconnects a peer at once and refuses it; readmit reconnects it', async () => {
     const [a, b] = await pair()
     const transport = a.transport('test')
     const log: string[] = []
@@ -123,7 +123,7 @@ describe('the gate', () => {
     expect(log).toContain('a: up')
   })
 
-  it('mayConnect keeps a peer out, calling and called', async () => {
+  it('mayConnect blocks a peer, both inbound and outbound', async () => {
     const banned = new Set<NodeId>()
     const [a, b] = [await start({ mayConnect: (peer) => !banned.has(peer) }), await start()]
     banned.add(b.nodeId)
@@ -138,7 +138,7 @@ describe('the gate', () => {
     await meshed([a, b])
   })
 
-  it('no message of a peer is heard once it was dropped, not even of the same chunk', async () => {
+  it('no message from a dropped peer is delivered, even from the same chunk', async () => {
     const [a, b] = await pair()
     const [toA, toB] = [a.transport('test'), b.transport('test')]
     const heard: string[] = []
@@ -151,7 +151,7 @@ describe('the gate', () => {
     expect(heard).toEqual(['message 0'])
   })
 
-  it('drop in the middle of an event of the same peer', async () => {
+  it('a peer can be dropped while one of its events is being handled', async () => {
     const [a, b] = [await start(), await start()]
     const log: string[] = []
     a.addEventListener('peer:up', ({ detail }) => {
@@ -165,8 +165,8 @@ describe('the gate', () => {
   })
 })
 
-describe('life', () => {
-  it('an address that is taken: ERR_FABRIC_LISTEN', async () => {
+describe('lifecycle', () => {
+  it('an address in use fails with ERR_FABRIC_LISTEN', async () => {
     const a = await start()
     const listen = a.addresses.map(withoutId)
     const b = await newFabric({ listen })
@@ -174,7 +174,7 @@ describe('life', () => {
     await b.stop()
   })
 
-  it('stop: peers hear of it, nothing works, a second life is refused', async () => {
+  it('after stop, peers see it go down, calls fail, and a restart is refused', async () => {
     const [a, b] = await pair()
     const transport = a.transport('test')
     const stopped = a.stop()
@@ -188,7 +188,7 @@ describe('life', () => {
     await expect(a.start()).rejects.toMatchObject({ code: 'ERR_FABRIC_STOPPED' })
   })
 
-  it('stop during start, and before it', async () => {
+  it('can be stopped during start and before start', async () => {
     const a = await newFabric()
     const starting = a.start().catch((error: unknown) => error)
     await a.stop()
@@ -199,7 +199,7 @@ describe('life', () => {
     await expect(b.start()).rejects.toMatchObject({ code: 'ERR_FABRIC_STOPPED' })
   })
 
-  it('services of the caller, and announced addresses', async () => {
+  it('supports caller-supplied services and announced addresses', async () => {
     const privateKey = await newKey()
     const announce = ['/dns4/example.net/tcp/4001']
     const services = { greeter: () => ({ greet: () => 'hello' }) }
@@ -208,7 +208,7 @@ describe('life', () => {
     expect(a.libp2p.services).toMatchObject({ greeter: { greet: expect.any(Function) } })
   })
 
-  it('what is wrong in its settings is told at once', async () => {
+  it('invalid settings are reported immediately', async () => {
     const privateKey = await newKey()
     const wrong: readonly (readonly [RegExp, Partial<FabricInit>])[] = [
       [/^privateKey must be Ed25519/, { privateKey: await generateKeyPair('secp256k1') }],

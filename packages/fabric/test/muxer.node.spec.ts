@@ -24,7 +24,7 @@ function countingTls(counted: { pieces: number }) {
   }
 }
 
-it('a short question and its answer are two packets, also beyond the largest window', async () => {
+it('a short request and its response take two packets, even past the largest window', async () => {
   const counted = { pieces: 0 }
   const init = { connectionEncrypters: [countingTls(counted)] }
   await using ann = await newFabric(init)

@@ -81,7 +81,7 @@ describe('an outbox', () => {
     expect(outbox.protocol).toBe('/mycelium/toy/1.0')
   })
 
-  it('waits for drain; what is not wanted any more is left out', async () => {
+  it('waits for drain, and skips frames that were cancelled', async () => {
     const { outbox, state, push } = create()
     push(1)
     await settle()
@@ -99,7 +99,7 @@ describe('an outbox', () => {
     expect(outbox.hasRoom(100)).toBe(true)
   })
 
-  it('has room up to its bounds of frames and of bytes; answers take none', async () => {
+  it('queues up to its frame and byte limits; responses skip the frame count', async () => {
     const { outbox, state, push } = create(2)
     state.connection = undefined
     expect(outbox.hasRoom(100)).toBe(true)
@@ -112,7 +112,7 @@ describe('an outbox', () => {
     expect(outbox.hasRoom(0)).toBe(false)
   })
 
-  it('moves to another connection: the old stream ends in order, the rest goes on', async () => {
+  it('moves to another connection: the old stream closes cleanly, the rest follows', async () => {
     const { outbox, state, push } = create()
     push(1)
     await settle()
@@ -131,7 +131,7 @@ describe('an outbox', () => {
     expect(state.broken).toEqual([])
   })
 
-  it('a stream that comes for a connection no longer used is closed', async () => {
+  it('closes a stream that opens on a connection no longer in use', async () => {
     const { outbox, state, push } = create()
     push(1)
     state.connection = { status: 'open' } as Connection
@@ -141,7 +141,7 @@ describe('an outbox', () => {
     expect(state.streams.map(({ sent }) => sent)).toEqual([[], [1]])
   })
 
-  it('refused: all is dropped, and held off for a while', async () => {
+  it('drops everything and backs off when the stream is refused', async () => {
     const { outbox, state, push, dropped } = create()
     state.refusals = 1
     push(1)
@@ -157,7 +157,7 @@ describe('an outbox', () => {
     expect(state.streams.map(({ sent }) => sent)).toEqual([[3]])
   })
 
-  it('broken while its connection stands: told, held off; the next goes by a new one', async () => {
+  it('reports a stream reset on a live connection, backs off, and opens a new one', async () => {
     const { outbox, state, push } = create()
     push(1)
     await settle()
@@ -170,7 +170,7 @@ describe('an outbox', () => {
     expect(state.streams.map(({ sent }) => sent)).toEqual([[1], [2]])
   })
 
-  it('broken with its connection: what waits goes by the next one', async () => {
+  it('sends queued frames over the next connection when its connection breaks', async () => {
     const { outbox, state, push, dropped } = create()
     push(1)
     await settle()
@@ -187,7 +187,7 @@ describe('an outbox', () => {
     expect(state.streams.map(({ sent }) => sent)).toEqual([[1, 2], [3]])
   })
 
-  it('closed: drops what waits, and all that comes later', async () => {
+  it('once closed, drops queued frames and all later ones', async () => {
     const { outbox, state, push, dropped } = create()
     push(1)
     outbox.close()

@@ -4,7 +4,7 @@ import { introduce, newFabric, whenever } from './kit/hosts.ts'
 
 const MINUTE_MS = 60_000
 
-it('both ends know how their clocks differ, and follow when one is set', async () => {
+it('both ends know their clock offset, and track it when a clock is set', async () => {
   let aheadMs = 10 * MINUTE_MS
   const clock = { ...createSystemClock(), unixMs: () => Date.now() + aheadMs }
   await using right = await newFabric({ heartbeatMs: 100 })
@@ -21,7 +21,7 @@ it('both ends know how their clocks differ, and follow when one is set', async (
   expect(right.clocks).toEqual([])
 })
 
-it('the time of a peer is read without a connection, and of nobody in its place', async () => {
+it('the clock of a peer is read without joining it, and never from another node', async () => {
   const clock = { ...createSystemClock(), unixMs: () => Date.now() - 120 * MINUTE_MS }
   await using behind = await newFabric({}, clock)
   await using right = await newFabric()

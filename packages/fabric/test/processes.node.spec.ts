@@ -18,8 +18,8 @@ function withoutId(address: string): string {
   return address.replace(/\/p2p\/\w+$/, '')
 }
 
-describe('five nodes, one of them a process', () => {
-  it('killed: all hear of it; started again: all heal, by its calls or by theirs', async () => {
+describe('five nodes, one of them in a separate process', () => {
+  it('killed: all detect it; restarted: all reconnect, whichever side dials', async () => {
     const fabrics = await startAll(4)
     const key = await newKey()
     const peers = fabrics.map(({ nodeId, addresses }) => ({ peer: nodeId, addresses }))
@@ -53,7 +53,7 @@ describe('five nodes, one of them a process', () => {
     await Promise.all(fabrics.map((fabric) => fabric.stop()))
   })
 
-  it('frozen: found out by heartbeats; thawed: connected again', async () => {
+  it('paused: detected by heartbeats; resumed: reconnected', async () => {
     const [fabric] = await startAll(1)
     if (fabric === undefined) throw new Error('not started')
     const peers = [{ peer: fabric.nodeId, addresses: fabric.addresses }]

@@ -39,7 +39,7 @@ describe('versions', () => {
   const BOTH = { versions: ['1.1', '1.0'] }
   const OLD = { versions: ['1.0'] }
 
-  it('a node of the version before is understood, both ways', async () => {
+  it('interoperates with a node of the previous version, in both directions', async () => {
     const { transports } = await connected(BOTH, OLD, BOTH)
     const [newer, older, newest] = [at(transports, 0), at(transports, 1), at(transports, 2)]
     expect(older.protocols).toEqual(['/mycelium/test/1.0'])
@@ -59,7 +59,7 @@ describe('versions', () => {
     expect(await heard).toBe('news')
   })
 
-  it('nothing in common: not delivered, and messages are dropped for a while', async () => {
+  it('with no common version, requests fail and messages are dropped for a while', async () => {
     const { transports } = await connected(BOTH, { versions: ['2.0'] })
     const [one, other] = [at(transports, 0), at(transports, 1)]
     const unreachable = { code: 'ERR_TRANSPORT_UNREACHABLE' }
@@ -68,7 +68,7 @@ describe('versions', () => {
     await expect(one.request(other.self, bytes('x'))).rejects.toMatchObject(unreachable)
   })
 
-  it('a peer without that protocol; one that gets it later', async () => {
+  it('handles a peer that lacks the protocol, and one that registers it later', async () => {
     const { fabrics, transports } = await connected({}, {})
     const [a, b] = [at(fabrics, 0), at(fabrics, 1)]
     const asking = a.transport('later')
@@ -85,7 +85,7 @@ describe('versions', () => {
   })
 })
 
-describe('a peer that breaks the rules', () => {
+describe('a peer that violates the protocol', () => {
   const MESSAGE_BYTES_MAX = 1_000
 
   /** Opens a raw stream to the transport of `to`, on which a test can violate the protocol. */
@@ -109,7 +109,7 @@ describe('a peer that breaks the rules', () => {
     ['an unknown kind', Uint8Array.of(0, 0, 0, 9, 77, 0, 0, 0, 0, 0, 0, 0, 0)],
     ['garbage', new Uint8Array(100).fill(1)],
     ['a question twice', Buffer.concat([question, question])],
-  ])('%s: its stream is reset, others go on', async (_, garbage) => {
+  ])('%s: its stream is reset, others continue', async (_, garbage) => {
     const init = { messageBytesMax: MESSAGE_BYTES_MAX }
     const { fabrics, transports } = await connected(init, init)
     const stream = await rawStream(at(fabrics, 0), at(fabrics, 1))
@@ -121,7 +121,7 @@ describe('a peer that breaks the rules', () => {
     expect(text(await b.request(a.self, bytes('still here')))).toBe('still here')
   })
 
-  it('answers that nobody asked for are nobody’s', async () => {
+  it('unsolicited responses are ignored', async () => {
     const { fabrics, transports } = await connected({}, {})
     const stream = await rawStream(at(fabrics, 0), at(fabrics, 1))
     const heard = nextMessage(at(transports, 1))
@@ -132,7 +132,7 @@ describe('a peer that breaks the rules', () => {
     expect(await heard).toBe('after all that')
   })
 
-  it('more streams than allowed: the ones above are reset', async () => {
+  it('streams above the limit are reset', async () => {
     const { fabrics } = await connected({}, {})
     const streams: Stream[] = []
     for (let index = 0; index < 4; index++) {
@@ -145,7 +145,7 @@ describe('a peer that breaks the rules', () => {
     expect(streams.every(({ status }) => status === 'open')).toBe(true)
   })
 
-  it('who floods with questions is refused, within bounds', async () => {
+  it('a flood of requests does not stop later messages and requests', async () => {
     const { fabrics, transports } = await connected({}, {})
     const asked = at(transports, 1)
     const stream = await rawStream(at(fabrics, 0), at(fabrics, 1))

@@ -103,8 +103,8 @@ async function sendAndEnd(stream: Stream): Promise<void> {
   await vi.waitFor(() => expect(stream.status).not.toBe('open'), DEADLINE)
 }
 
-describe('a connection without the proof', () => {
-  it.for(['a stranger', 'a member'])('of %s serves the host alone', async (whose) => {
+describe('a connection without proof of membership', () => {
+  it.for(['a stranger', 'a member'])('from %s is usable only by the host', async (whose) => {
     const [a, b] = await startPair()
     const [heard, told, sent] = [vi.fn(), vi.fn(), vi.fn()]
     a.fabric.transport('news').addEventListener('message', heard)
@@ -129,7 +129,7 @@ describe('a connection without the proof', () => {
     for (const listener of [heard, told, sent]) expect(listener).not.toHaveBeenCalled()
   })
 
-  it('does not keep the fabric from dialling one with it', async () => {
+  it('does not stop the fabric from dialling an authenticated one', async () => {
     const [a, b] = await startPair()
     await (await startUnproven(b.privateKey)).dial(a.host.getMultiaddrs())
     await vi.waitFor(() => expect(a.host.getConnections()).toHaveLength(2), DEADLINE)
@@ -140,7 +140,7 @@ describe('a connection without the proof', () => {
     expect(a.fabric.peers).toMatchObject([{ isOutbound: true }])
   })
 
-  it('is not left behind by each dial of a known peer that proves nothing', async () => {
+  it('is not leaked by each dial of a known peer that does not authenticate', async () => {
     const counts: number[] = []
     const logger: Logger = {
       log: (_, event) => {
@@ -159,7 +159,7 @@ describe('a connection without the proof', () => {
 })
 
 describe('the service', () => {
-  it('speaks with a fabric that has its own host, until that is revoked', async () => {
+  it('talks to a standalone fabric until that node is revoked', async () => {
     const a = await startMember()
     await a.membership.createNetwork({ name: 'meadow' })
     const { membership, privateKey } = await newIdentity()
@@ -173,7 +173,7 @@ describe('the service', () => {
     await whenever([a.fabric], () => !isUp(a.fabric, own.nodeId))
   })
 
-  it('leaves a second connection of a member to the host', async () => {
+  it('leaves a second connection to a member open for the host', async () => {
     const clock = new ElasticClock()
     const [a, b] = await startPair({ clock, pingTimeoutMs: 600_000 })
     await a.host.dial(b.host.getMultiaddrs(), { force: true })
@@ -185,7 +185,7 @@ describe('the service', () => {
     expect(connections.map(({ status }) => status)).toEqual(['open', 'open'])
   })
 
-  it("bears a cut in the turn in which a stream was opened, with the host's yamux", async () => {
+  it("tolerates a drop in the tick in which a stream opens, with the host's yamux", async () => {
     const [a, b] = await startPair()
     a.fabric.transport('news').send(b.fabric.nodeId, BYTES)
     a.fabric.drop(b.fabric.nodeId, 'a test')
@@ -193,7 +193,7 @@ describe('the service', () => {
     expect(a.fabric.peers).toEqual([])
   })
 
-  it('stops and starts again with its host, and tells only listeners that are left', async () => {
+  it('stops and restarts with its host, and does not notify removed listeners', async () => {
     const [a, b] = await startPair()
     const [kept, removed] = [vi.fn(), vi.fn()]
     for (const listener of [kept, removed]) a.fabric.addEventListener('peer:down', listener)
@@ -205,7 +205,7 @@ describe('the service', () => {
     await expectAnswer(b.fabric, a.fabric)
   })
 
-  it('refuses a host that would not prove membership, or not end it', async () => {
+  it('refuses a host that would not authenticate membership or enforce its end', async () => {
     const { membership, privateKey } = await newIdentity()
     const proof = membership.secure(tls())
     const options = { privateKey, services: { fabric: fabric() } }

@@ -49,6 +49,6 @@ async function setup(): Promise<MessageTransportSetup> {
   }
 }
 
-describe('a transport over libp2p keeps the contract', () => {
+describe('a transport over libp2p satisfies the contract', () => {
   for (const { name, run } of messageTransportCases) it(name, () => run(setup))
 })

@@ -47,7 +47,7 @@ function readAll(stream: Uint8Array, cuts: readonly number[], max = MESSAGE_BYTE
 }
 
 describe('frames', () => {
-  it('come out as they went in, however the stream is cut', () => {
+  it('round-trip, however the stream is split', () => {
     fc.assert(
       fc.property(fc.array(frame), fc.array(fc.nat()), (frames, cuts) => {
         const stream = Buffer.concat(frames.map(encode))
@@ -56,14 +56,14 @@ describe('frames', () => {
     )
   })
 
-  it('have bytes of their own', () => {
+  it('do not share memory with the input', () => {
     const stream = encodeFrame('message', undefined, [Uint8Array.of(1, 2)])
     const [read] = readAll(stream, [])
     stream.fill(9)
     expect(read).toEqual({ kind: 'message', bytes: Uint8Array.of(1, 2) })
   })
 
-  it('any bytes are frames or ERR_FABRIC_FRAME, never more', () => {
+  it('any bytes yield frames or ERR_FABRIC_FRAME, and no other error', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (stream) => {
         const reader = new FrameReader({ messageBytesMax: MESSAGE_BYTES_MAX })
@@ -76,7 +76,7 @@ describe('frames', () => {
     )
   })
 
-  it('a message of the longest bytes passes, one more does not', () => {
+  it('a message of maximum size is accepted, one byte more is not', () => {
     for (const kind of ['message', 'question', 'answer'] as const) {
       const number = kind === 'message' ? undefined : 1n
       const of = (length: number): Uint8Array => encodeFrame(kind, number, [new Uint8Array(length)])

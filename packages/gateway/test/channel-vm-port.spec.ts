@@ -4,7 +4,7 @@ import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it } from 'vitest'
 import { createVmPort } from '../src/index.ts'
 
-it('asks a gateway that is gone less and less often, and remembers nothing of it', async () => {
+it('retries an unreachable gateway with backoff, without leaking abort listeners', async () => {
   const clock = createVirtualClock()
   const signals: AbortSignal[] = []
   const channels: Pick<BulkChannelProvider, 'open'> = {

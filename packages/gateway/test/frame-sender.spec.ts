@@ -5,7 +5,7 @@ import { FrameSender } from '../src/frame-sender.ts'
 
 const MESSAGE_BYTES = UNDERWAY_BYTES_MAX / 2
 
-test('only frames are dropped above the bound, and there is room again later', async () => {
+test('only frames are dropped above the limit, and capacity recovers later', async () => {
   const { opener, acceptor } = createMemoryChannelPair({
     bufferBytesMax: 2 * UNDERWAY_BYTES_MAX,
     messageBytesMax: MESSAGE_BYTES,
@@ -24,7 +24,7 @@ test('only frames are dropped above the bound, and there is room again later', a
   expect(sender.send([one], true)).toBe(true)
 })
 
-test('a channel that takes nothing more is given up', async () => {
+test('a channel that stops accepting data is abandoned', async () => {
   const { opener, acceptor } = createMemoryChannelPair({ bufferBytesMax: 16, messageBytesMax: 8 })
   const sender = new FrameSender(opener)
   const closed = new Promise((resolve) => {

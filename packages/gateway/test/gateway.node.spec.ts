@@ -12,7 +12,7 @@ const send = (port: VmPort, ...marks: readonly number[]): void => {
   port.send(batch(...marks.map((mark) => packet({ mark }))))
 }
 
-describe('a port keeps its contract:', () => {
+describe('a port satisfies its contract:', () => {
   const setup = async (): Promise<VmPortSetup> => {
     const world = await makeWorld()
     const { segment, gateway } = await world.gateway()
@@ -34,7 +34,7 @@ describe('a port keeps its contract:', () => {
 })
 
 describe('a guest with one gateway', () => {
-  it('keeps its network when the gateway is started anew', async () => {
+  it('keeps its network when the gateway restarts', async () => {
     const world = await makeWorld()
     const before = await world.gateway()
     const port = await world.host('a')
@@ -52,7 +52,7 @@ describe('a guest with one gateway', () => {
     expect(new Set(after.segment.marks)).toEqual(new Set([2]))
   })
 
-  it('runs without a network when no gateway answers, and has one when one does', async () => {
+  it('runs without a network until a gateway responds', async () => {
     const world = await makeWorld()
     const port = await world.host('a')
     await port.activate({ fencing: 1n })
@@ -65,7 +65,7 @@ describe('a guest with one gateway', () => {
   })
 })
 
-it('both gateways of a guest show what it sends, and bring what comes', async () => {
+it('both gateways of a guest forward its outbound and inbound frames', async () => {
   const world = await makeWorld()
   const [left, right] = [await world.gateway('left'), await world.gateway('right')]
   const port = await world.host('a', VM, ['left', 'right'])
@@ -82,7 +82,7 @@ it('both gateways of a guest show what it sends, and bring what comes', async ()
   await card.shows(2, 3)
 })
 
-it('a guest that runs gets another gateway, and leaves the one before', async () => {
+it('a running guest switches to another gateway and leaves the previous one', async () => {
   const world = await makeWorld()
   const [left, right] = [await world.gateway('left'), await world.gateway('right')]
   const port = await world.host('a', VM, ['left'])
@@ -106,7 +106,7 @@ it('a guest that runs gets another gateway, and leaves the one before', async ()
 describe('a gateway', () => {
   const OTHER_VM: GatewayVm = { vm: 'other', mac: OTHER.mac, addresses: [OTHER.address] }
 
-  it('is a switch between its VMs and the world', async () => {
+  it('switches frames between its VMs and the external network', async () => {
     const world = await makeWorld()
     const { segment } = await world.gateway('gateway', [GUEST_VM, OTHER_VM])
     const [one, other] = [await world.host('a'), await world.host('b', 'other')]
@@ -135,7 +135,7 @@ describe('a gateway', () => {
     await otherCard.shows(1, 3, 6)
   })
 
-  it('refuses frames that name another sender, and what is above the limit', async () => {
+  it('refuses frames with a spoofed sender, and traffic above the limit', async () => {
     const world = await makeWorld()
     const limit = { bytesPerSecond: 1, burstBytes: 120 }
     const { segment, gateway } = await world.gateway('gateway', [{ ...GUEST_VM, limit }])
@@ -151,7 +151,7 @@ describe('a gateway', () => {
     expect(() => gateway.stats('nobody')).toThrow('nobody has no port at this gateway')
   })
 
-  it('gives up a host that talks nonsense, says what goes wrong, and goes on', async () => {
+  it('disconnects a host that sends garbage, reports errors, and keeps running', async () => {
     const world = await makeWorld()
     const { segment, logged } = await world.gateway()
     const channels = await world.channels('liar')
@@ -167,7 +167,7 @@ describe('a gateway', () => {
     await segment.shows(1)
   })
 
-  it('serves other VMs from one moment on, and those that stay without a break', async () => {
+  it('changes its set of VMs at runtime without interrupting those that remain', async () => {
     const world = await makeWorld()
     const { segment, gateway } = await world.gateway()
     const port = await world.host('a')
@@ -197,7 +197,7 @@ describe('a gateway', () => {
     [Array.from({ length: VMS_MAX + 1 }, (_, index) => ({ ...GUEST_VM, vm: `${index}` })), 'most'],
     [[GUEST_VM, GUEST_VM], 'vms must differ, got vm twice'],
     [[{ ...GUEST_VM, mac: 'x' }], 'mac must be a unicast address like'],
-  ])('refuses what it cannot serve', (vms, message) => {
+  ])('refuses a configuration that it cannot serve', (vms, message) => {
     const clock = createSystemClock()
     expect(() => createGateway({ clock } as GatewayDeps, { vms })).toThrow(message)
   })

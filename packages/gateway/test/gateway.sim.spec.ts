@@ -23,7 +23,7 @@ const RARE = [
   'takeovers',
 ]
 
-test(`nothing seen is undone and nothing kept is lost, over ${SEEDS} seeds of faults`, async () => {
+test(`no output is rolled back, no buffered input lost, over ${SEEDS} fault seeds`, async () => {
   const { coverage } = await runSeeds(gateway, { packageName: 'gateway', seeds: SEEDS })
   assertReached(coverage, RARE)
 })

@@ -50,7 +50,7 @@ async function startServer(
   return { address: '127.0.0.1', port }
 }
 
-test("asks the next server where one is not there, and takes no other's answer", async () => {
+test('tries the next server if one is unreachable, and ignores unrelated responses', async () => {
   const gone = await startServer(() => [])
   const other = Uint8Array.of(7, 9, ...answerTo(QUESTION, 30).subarray(2))
   const server = await startServer((question) => [other, question, answerTo(question, 40)])
@@ -59,7 +59,7 @@ test("asks the next server where one is not there, and takes no other's answer",
   expect(await askNameServers(QUESTION, [])).toBeUndefined()
 })
 
-test('asks over TCP for what was cut off', async () => {
+test('retries over TCP when a response is truncated', async () => {
   const cut = (question: Uint8Array): Uint8Array => answerTo(question, 12, 0x8380)
   const whole = await startServer(
     (question) => [cut(question)],
@@ -70,7 +70,7 @@ test('asks over TCP for what was cut off', async () => {
   expect(await askNameServers(QUESTION, [deaf])).toHaveLength(12)
 })
 
-test('reads whom this machine asks', async () => {
+test('reads the name servers of this machine', async () => {
   const path = join(tmpdir(), `resolv-${process.pid}.conf`)
   await writeFile(path, 'nameserver 10.0.0.9\n')
   expect(await ownNameServers(path)).toEqual([{ address: '10.0.0.9', port: 53 }])
@@ -97,7 +97,7 @@ function guestOf(ask: (question: Uint8Array) => Promise<Uint8Array | undefined>)
   return { outside, segment, heard, send }
 }
 
-test('a gateway answers for names, and only for itself', async () => {
+test('a gateway answers only DNS queries addressed to it', async () => {
   const answers = [answerTo(QUESTION, 100), undefined, answerTo(QUESTION, 2_000)]
   const { outside, segment, heard, send } = guestOf(() => Promise.resolve(answers.shift()))
   const others = [send('10.77.0.3'), send(ADDRESS, 123), send('9.9.9.9')]
@@ -121,7 +121,7 @@ test('a gateway answers for names, and only for itself', async () => {
   expect(outside.batches).toEqual(others)
 })
 
-test('drops questions above its bound', async () => {
+test('drops queries above its limit', async () => {
   const asked: PromiseWithResolvers<undefined>[] = []
   const { heard, send } = guestOf(async () => {
     const pending = Promise.withResolvers<undefined>()

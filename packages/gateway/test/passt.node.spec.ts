@@ -83,8 +83,8 @@ async function connected(port: number): Promise<void> {
 
 const isSyn = (frame: Buffer): boolean => frame.readUInt16BE(12) === 0x0800 && frame[23] === 6
 
-describe.skipIf(why !== '')(`a way to guests without root${why}`, () => {
-  it('leads from a port of this machine to one of the guest', async () => {
+describe.skipIf(why !== '')(`rootless access to guests through passt${why}`, () => {
+  it('forwards a port of this machine to a port of the guest', async () => {
     const { segment, frames } = open()
     const guest = await newGuest()
     segment.setGuests([guest])
@@ -96,7 +96,7 @@ describe.skipIf(why !== '')(`a way to guests without root${why}`, () => {
     expect(segment.problemOf(MAC)).toBeUndefined()
   })
 
-  it('answers for the address of its gateway, and for no other', async () => {
+  it('answers only for the address of its gateway', async () => {
     const { segment, frames } = open()
     const guest = await newGuest()
     segment.setGuests([guest])
@@ -111,7 +111,7 @@ describe.skipIf(why !== '')(`a way to guests without root${why}`, () => {
     expect(new Set(senders)).toEqual(new Set(['10.77.0.1']))
   })
 
-  it('says which port another program has, and leads there when it is free', async () => {
+  it('reports a port that another program uses, and forwards it once it is free', async () => {
     const { segment } = open()
     const guest = await newGuest()
     const other = createServer().listen(guest.own, '127.77.0.2')
@@ -124,7 +124,7 @@ describe.skipIf(why !== '')(`a way to guests without root${why}`, () => {
     await connected(guest.own)
   })
 
-  it('is there again after its program was killed, and ends with its guest', async () => {
+  it('restarts passt after it is killed, and stops with its guest', async () => {
     const { segment, whys } = open()
     const guest = await newGuest()
     segment.setGuests([guest])
@@ -141,7 +141,7 @@ describe.skipIf(why !== '')(`a way to guests without root${why}`, () => {
     }, PATIENCE)
   })
 
-  it('gives passt nothing that is for this machine, or for another card', async () => {
+  it('gives passt no frames addressed to this machine or to another MAC address', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'passt-'))
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
     writeFileSync(join(folder, 'passt'), '#!/bin/sh\nexec cat <&3 >&3\n', { mode: 0o755 })
@@ -167,7 +167,7 @@ describe.skipIf(why !== '')(`a way to guests without root${why}`, () => {
     expect(new Set(packets.map(targetOf))).toEqual(new Set(['192.0.2.99']))
   })
 
-  it('refuses what is no address', () => {
+  it('refuses an invalid address', () => {
     const { segment } = open()
     expect(() =>
       segment.setGuests([{ mac: 'a', address: '10.77.0.2', reachedAt: '127.0.0.1', ports: [] }]),

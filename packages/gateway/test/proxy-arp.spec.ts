@@ -11,7 +11,7 @@ const question = arpFrame('request', GUEST, { address: ROUTER })
 const answer = arpFrame('reply', { mac: MAC, address: ROUTER }, GUEST)
 const announcement = arpFrame('request', { mac: MAC, address: ROUTER }, { address: ROUTER })
 
-it('answers for gateways that are gone, as long as they are, and tells guests so', () => {
+it('answers ARP for failed gateways while they are down, and announces this to guests', () => {
   const segment = new MemorySegment()
   const wrapped = withStandIn(segment, MAC)
   const heard: Uint8Array[] = []
@@ -33,7 +33,7 @@ it('answers for gateways that are gone, as long as they are, and tells guests so
   expect(segment.batches).toEqual([question, other, question])
 })
 
-it('a question of ARP is read as it was asked, and nothing else is one', () => {
+it('parses an ARP request, and does not mistake other frames for one', () => {
   expect(askedInArp(question.subarray(4))).toEqual({ by: GUEST, address: ROUTER })
   expect(askedInArp(answer.subarray(4))).toBeUndefined()
   expect(askedInArp(packet())).toBeUndefined()
@@ -42,7 +42,7 @@ it('a question of ARP is read as it was asked, and nothing else is one', () => {
   }
 })
 
-it('refuses what is no address', () => {
+it('refuses an invalid address', () => {
   expect(() => withStandIn(new MemorySegment(), '')).toThrow('mac must be a unicast address like')
   expect(() => withStandIn(new MemorySegment(), MAC).standInFor(['x'])).toThrow('10.77.0.2')
 })

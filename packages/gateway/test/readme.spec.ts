@@ -20,7 +20,7 @@ const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
 const mebibyte = 2 ** 20
 const grouped = (value: number): string => value.toLocaleString('en')
 
-it('the limits are the constants', () => {
+it('the limits in the README match the constants', () => {
   const [, chapter = ''] = readme.split('\n## Limits\n')
   const [table = ''] = chapter.split('\n## ')
   const bounds = [...table.matchAll(/^\| .+ \| (.+) \|$/gm)].slice(2).map(([, bound]) => bound)
@@ -37,7 +37,7 @@ it('the limits are the constants', () => {
   ])
 })
 
-it('classes, exports and the table of errors agree', () => {
+it('error classes, exports and the README table agree', () => {
   const cause = new Error('underneath')
   const samples = [
     new errors.GatewayMessageError('why', { cause }),

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { makeWorld, until, VM } from './gateway-kit.ts'
 
-it('a gateway tells a new boot from a takeover, and knows when it has no host', async () => {
+it('a gateway distinguishes a new boot from a takeover, and detects a missing host', async () => {
   const world = await makeWorld()
   const { gateway, booted } = await world.gateway()
   const from = { fencing: 1n, counter: 1 }

@@ -49,7 +49,7 @@ const said =
 const why = status === 0 ? '' : ` (not tried: ${said})`
 
 describe.skipIf(why !== '')(`a TAP interface${why}`, () => {
-  it('carries frames both ways, with the address and packet length asked for', () => {
+  it('carries frames both ways, with the requested address and MTU', () => {
     const ran = runProgram('tap')
     expect(ran.stderr).toBe('')
     expect(JSON.parse(ran.stdout)).toEqual({
@@ -61,7 +61,7 @@ describe.skipIf(why !== '')(`a TAP interface${why}`, () => {
     })
   })
 
-  it('whose name is taken is refused, with what to do', () => {
+  it('whose name is taken is refused, with advice', () => {
     const twice = failing(`openTap({ name: 'same' }); openTap({ name: 'same' })`)
     const ran = run(...NAMESPACE, ...NODE, `${twice}; process.exit()`)
     expect(JSON.parse(ran.stdout)).toEqual({
@@ -73,7 +73,7 @@ describe.skipIf(why !== '')(`a TAP interface${why}`, () => {
     })
   })
 
-  it('that somebody deletes says so', ({ skip }) => {
+  it('reports when it is deleted externally', ({ skip }) => {
     skip(run('ip', '-V').status !== 0, 'needs ip(8)')
     const ran = run(
       ...NAMESPACE,
@@ -94,22 +94,22 @@ describe.skipIf(why !== '')(`a TAP interface${why}`, () => {
     })
   })
 
-  it('goes with a worker that ends, and with a process that is not asked', () => {
+  it('is removed when its worker ends, and does not block process exit', () => {
     const ran = runProgram('tap-left-open')
     expect(ran).toMatchObject({ stderr: '', status: 7 })
     expect(JSON.parse(ran.stdout)).toEqual([['main', 'worker'], ['main']])
   })
 })
 
-describe.skipIf(why !== '')(`a door${why}`, () => {
-  it('leads from a free address to published ports, as long as its lease lasts', ({ skip }) => {
+describe.skipIf(why !== '')(`a virtual IP${why}`, () => {
+  it('forwards a free address to published ports while its lease lasts', ({ skip }) => {
     skip(run('ip', '-V').status !== 0, 'needs ip(8)')
     const ran = runProgram('virtual-ip')
     expect(ran.status, ran.stdout + ran.stderr).toBe(0)
   })
 })
 
-it('is refused to who may not have one, with what to do', ({ skip }) => {
+it('is refused without the required privileges, with advice', ({ skip }) => {
   skip(process.getuid?.() !== 0, 'only root can become somebody else')
   const ran = run('setpriv', '--reuid=65534', '--clear-groups', ...NODE, failing('openTap()'))
   skip(ran.stdout === '', `nobody cannot run this: ${ran.stderr}`)

@@ -43,7 +43,7 @@ const gatewayMessage: fc.Arbitrary<GatewayMessage> = fc.oneof(
 const joined = (parts: readonly Uint8Array[]): Uint8Array => new Uint8Array(Buffer.concat(parts))
 
 describe('messages', () => {
-  it('of hosts arrive as they were sent', () => {
+  it('from hosts round-trip', () => {
     fc.assert(
       fc.property(hostMessage, (message) => {
         expect(decodeHostMessage(joined(encodeHostMessage(message)))).toEqual(message)
@@ -51,7 +51,7 @@ describe('messages', () => {
     )
   })
 
-  it('of gateways arrive as they were sent', () => {
+  it('from gateways round-trip', () => {
     fc.assert(
       fc.property(gatewayMessage, (message) => {
         expect(decodeGatewayMessage(joined(encodeGatewayMessage(message)))).toEqual(message)
@@ -59,7 +59,7 @@ describe('messages', () => {
     )
   })
 
-  it('that are damaged are refused, or mean something else', () => {
+  it('that are corrupted are refused, or decode to a different message', () => {
     const bytes = fc
       .oneof(hostMessage.map(encodeHostMessage), gatewayMessage.map(encodeGatewayMessage))
       .map(joined)
@@ -78,7 +78,7 @@ describe('messages', () => {
     )
   })
 
-  it('of a host that runs on from a newer one are refused', () => {
+  it('from a host that resumes from an epoch not older than its own are refused', () => {
     const from = { fencing: 7n, counter: 1 }
     const parts = encodeHostMessage({ type: 'activate', fencing: 7n, from, received: 0 })
     expect(() => decodeHostMessage(joined(parts))).toThrow('epoch 7 cannot resume from epoch 7')

@@ -69,8 +69,8 @@ async function rejectsWith(code: string, body: () => Promise<unknown>): Promise<
   })
 }
 
-describe('a log in a folder', () => {
-  test('gives back what was appended, and passes', async () => {
+describe('an audit log in a directory', () => {
+  test('returns what was appended, and passes verification', async () => {
     await write(3)
     assert.deepEqual(await eventsOf(), [
       'audit:begun',
@@ -84,7 +84,7 @@ describe('a log in a folder', () => {
     assert.deepEqual([verdict.first, verdict.last, verdict.unsigned], [1, 5, 0])
   })
 
-  test('goes on after it was closed', async () => {
+  test('continues after being closed and reopened', async () => {
     await write(1)
     await write(1)
     const expected = ['audit:begun', 'happened', 'audit:closed', 'audit:opened', 'happened']
@@ -92,7 +92,7 @@ describe('a log in a folder', () => {
     assert.equal(kindOf(await verify()), 'ok')
   })
 
-  test('is private, and in use by one process', async () => {
+  test('has private permissions and is locked by one process', async () => {
     await using log = await createAuditLog(deps, { folder })
     assert.equal((statSync(folder).mode & 0o777).toString(8), '700')
     for (const name of readdirSync(folder)) {
@@ -119,7 +119,7 @@ describe('a log in a folder', () => {
     }
   })
 
-  test('keeps to its budget, over closings', async () => {
+  test('stays within its size budget across restarts', async () => {
     const bytesMax = 3 * 2 ** 16
     for (let round = 0; round < 3; round++) {
       await using log = await createAuditLog(deps, { folder, bytesMax, segmentBytes: 2 ** 16 })
@@ -142,7 +142,7 @@ describe('a log in a folder', () => {
     assert.ok(verdict.last > 3 * 300 * 5)
   })
 
-  test('signs 10 s after an entry, and tells of strangers every 10 s', async () => {
+  test('signs 10 s after an entry, and aggregates non-member events every 10 s', async () => {
     const virtual = createVirtualClock()
     await using log = await createAuditLog({ ...deps, clock: virtual }, { folder })
     const stranger = { event: 'member:refused', reason: 'busy', address: 'a', isStranger: true }
@@ -157,7 +157,7 @@ describe('a log in a folder', () => {
     assert.ok((await eventsOf()).includes('audit:head'))
   })
 
-  test('passes to another key, in use or after a restart', async () => {
+  test('rotates its signing key, while open or after a restart', async () => {
     await using log = await createAuditLog(deps, { folder })
     log.append({ event: 'happened' })
     await log.rotateKey(other)
@@ -173,7 +173,7 @@ describe('a log in a folder', () => {
     assert.equal(kindOf(await verify()), 'ok')
   })
 
-  test('stops once, and counts what comes later', async () => {
+  test('stops idempotently, and counts later entries as lost', async () => {
     const log = await createAuditLog(deps, { folder })
     await Promise.all([log.stop(), log.stop(), log[Symbol.asyncDispose]()])
     log.append({ event: 'late' })
@@ -186,7 +186,7 @@ describe('a log in a folder', () => {
 })
 
 describe('after kill -9', () => {
-  test('all that was flushed is there, and the chain goes on and passes', async () => {
+  test('all flushed entries survive, and the hash chain continues and verifies', async () => {
     for (let round = 0; round < 6; round++) {
       const run = await runUntilKilled('audit-writer.ts', [folder], 20 + 31 * round)
       assert.equal(run.complaint, '')
@@ -203,7 +203,7 @@ describe('after kill -9', () => {
     }
   })
 
-  test('a long tail of zeroes, as a file system may leave it, is cut off', async () => {
+  test('a long tail of zeroes, as a file system may leave, is truncated', async () => {
     await write(1)
     const name = segments()[0] ?? ''
     appendFileSync(file(name), new Uint8Array(5000))
@@ -212,7 +212,7 @@ describe('after kill -9', () => {
     assert.equal(kindOf(await verify()), 'ok')
   })
 
-  test('a torn entry is cut off at every length, and an entry says so', async () => {
+  test('a torn entry of any length is truncated, and the truncation is logged', async () => {
     const log = await createAuditLog(deps, { folder })
     log.append({ event: 'first' })
     await log.flush()
@@ -241,8 +241,8 @@ describe('after kill -9', () => {
   })
 })
 
-describe('what was signed and is damaged', () => {
-  test('is refused at the next opening, and left as it is', async () => {
+describe('corruption of signed data', () => {
+  test('is refused at the next open, and the files are left untouched', async () => {
     await write(5)
     const name = segments()[0] ?? ''
     const whole = readFileSync(file(name))
@@ -274,7 +274,7 @@ describe('what was signed and is damaged', () => {
     assert.equal(kindOf(await verify()), 'ok')
   })
 
-  test('is refused in entries without a signature too, if others follow', async () => {
+  test('is also refused in unsigned entries, if other entries follow', async () => {
     const log = await createAuditLog(deps, { folder })
     const name = segments()[0] ?? ''
     const { size } = statSync(file(name))
@@ -300,7 +300,7 @@ describe('what was signed and is damaged', () => {
     }
   })
 
-  test('shows its file and byte', async () => {
+  test('is reported with its file and byte offset', async () => {
     await write(5)
     const name = segments()[0] ?? ''
     const bytes = readFileSync(file(name))
@@ -312,7 +312,7 @@ describe('what was signed and is damaged', () => {
     await rejectsWith('ERR_IDENTITY_AUDIT_DAMAGED', eventsOf)
   })
 
-  test('an earlier state of the folder passes only if no later head is known', async () => {
+  test('a rolled-back directory verifies only if no later head is known', async () => {
     await write(1)
     const earlier = join(parent.path, 'earlier')
     cpSync(folder, earlier, { recursive: true })
@@ -329,7 +329,7 @@ describe('what was signed and is damaged', () => {
     assert.equal(kindOf(await verifyAudit(folder, { publicKey, expected })), 'ok')
   })
 
-  test('heads are read only as they are written', () => {
+  test('heads are parsed only in their canonical format', () => {
     const hash = 'ab'.repeat(32)
     assert.ok(parseAuditHead(`1:${hash}`))
     const bad = ['', '1', `01:${hash}`, `1:${hash}0`, `1:${hash.toUpperCase()}`, `x:${hash}`]
@@ -339,8 +339,8 @@ describe('what was signed and is damaged', () => {
   })
 })
 
-describe('a disk that takes nothing for a while', () => {
-  test('is tried again after 10 s, and nothing is written twice', async () => {
+describe('a disk that rejects writes for a while', () => {
+  test('is retried after 10 s, and nothing is written twice', async () => {
     const virtual = createVirtualClock()
     const complaints: unknown[] = []
     const logger: Logger = { log: (level, event) => complaints.push([level, event]) }
@@ -370,7 +370,7 @@ describe('a disk that takes nothing for a while', () => {
 
 describe('a full disk', () => {
   test.skipIf(noSmallDisk !== '')(
-    `holds nobody up, and what is lost is counted${noSmallDisk}`,
+    `blocks no caller, and lost entries are counted${noSmallDisk}`,
     () => {
       const { lines, complaint } = runOnSmallDisk('full-disk-audit.ts', {
         mountPoint: parent.path,

@@ -26,7 +26,7 @@ beforeEach(() => {
 })
 
 describe('a backup', () => {
-  it('makes another machine the same node', async () => {
+  it('restores the same node identity on another machine', async () => {
     await unpackIdentity({ store }, { backup: packed, passphrase })
     await using membership = await createMembership({ store })
     expect(membership.node).toBe(node)
@@ -34,7 +34,7 @@ describe('a backup', () => {
     expect(membership.tokens()).toMatchObject([{ state: 'open' }])
   })
 
-  it('is of no use without its passphrase, or changed', async () => {
+  it('cannot be restored without its passphrase, or if modified', async () => {
     const wrong = { code: 'ERR_IDENTITY_PASSPHRASE_WRONG' }
     const given = unpackIdentity({ store }, { backup: packed, passphrase: 'correct house' })
     await expect(given).rejects.toMatchObject(wrong)
@@ -51,12 +51,12 @@ describe('a backup', () => {
     ['something else', () => new TextEncoder().encode('MYCELKEY and more')],
     ['its first half', () => packed.slice(0, packed.length / 2)],
     ['more than it', () => Uint8Array.from([...packed, 0])],
-  ])('is told from %s', async (_, backup) => {
+  ])('is distinguished from %s', async (_, backup) => {
     const given = unpackIdentity({ store }, { backup: backup(), passphrase })
     await expect(given).rejects.toMatchObject({ code: 'ERR_IDENTITY_BACKUP_FOREIGN' })
   })
 
-  it('takes the place of nobody who is a member', async () => {
+  it('does not overwrite the identity of an existing member', async () => {
     await using membership = await createMembership({ store })
     await membership.createNetwork({ name: 'other' })
     const given = unpackIdentity({ store }, { backup: packed, passphrase })
@@ -64,7 +64,7 @@ describe('a backup', () => {
     expect(membership.status().network?.name).toBe('other')
   })
 
-  it('shows nothing of what it holds', () => {
+  it('does not expose its contents in plaintext', () => {
     const text = Buffer.from(packed).toString('latin1')
     expect(text).not.toContain('home')
     expect(text).not.toContain('node-key')

@@ -188,7 +188,7 @@ const values: fc.Arbitrary<CborValue> = fc.letrec<{ value: CborValue }>((tie) =>
 })).value
 
 describe('canonical CBOR', () => {
-  it('comes back, whatever the order of keys was', () => {
+  it('round-trips, whatever the order of keys', () => {
     fc.assert(
       fc.property(values, (value) => {
         const encoded = encodeCanonical(value)
@@ -201,7 +201,7 @@ describe('canonical CBOR', () => {
 })
 
 describe.each(formats)('$name', ({ values: arbitrary, encode, decode }) => {
-  it('comes back as it was', () => {
+  it('round-trips', () => {
     fc.assert(
       fc.property(arbitrary, (value) => {
         expect(decode(encode(value))).toEqual(value)
@@ -209,7 +209,7 @@ describe.each(formats)('$name', ({ values: arbitrary, encode, decode }) => {
     )
   })
 
-  it('is refused with an error of its own, or is what it was made of', () => {
+  it('when mutated, is rejected with a typed error or re-encodes to the same bytes', () => {
     const random = createSeededRandom(FUZZ_SEED)
     const samples = fc.sample(arbitrary, { numRuns: 100, seed: FUZZ_SEED }).map(encode)
     let accepted = 0
@@ -268,8 +268,8 @@ function damaged(sample: Uint8Array, random: SeededRandom): Uint8Array {
   return input
 }
 
-describe('ids of nodes', () => {
-  it('hold the key', () => {
+describe('node ids', () => {
+  it('embed the public key', () => {
     fc.assert(
       fc.property(key, (publicKey) => {
         expect(publicKeyOf(nodeIdOf(publicKey))).toEqual(publicKey)
@@ -278,8 +278,8 @@ describe('ids of nodes', () => {
   })
 })
 
-describe('the bound of a genesis', () => {
-  it('has room for the largest', () => {
+describe('the size limit of a genesis', () => {
+  it('fits the largest genesis', () => {
     const largest = fc
       .sample(genesis, { numRuns: 200, seed: FUZZ_SEED })
       .map((value) => encodeGenesis(value).byteLength)

@@ -124,7 +124,7 @@ const degenerate: fc.Arbitrary<Signed> = fc.record({
 })
 
 describe('verify', () => {
-  it('is the rule', () => {
+  it('matches the reference verification rule', () => {
     const verdicts = { valid: 0, invalid: 0 }
     fc.assert(
       fc.property(fc.oneof(signed, mutated, degenerate), ({ key, message, signature }) => {
@@ -137,7 +137,7 @@ describe('verify', () => {
     expect(Math.min(verdicts.valid, verdicts.invalid)).toBeGreaterThan(RUNS / 10)
   })
 
-  it('is what noble says without ZIP 215, but for what only holds with the cofactor', () => {
+  it('matches noble without ZIP 215, except for signatures valid only with the cofactor', () => {
     let differences = 0
     fc.assert(
       fc.property(signed, ({ key, message, signature, isPlain }) => {

@@ -34,7 +34,7 @@ describe('the vectors of RFC 8032', () => {
     expect(verify(signer.publicKey, message, signature)).toBe(true)
   })
 
-  it.each(cases)('hold for nothing else: $publicKey', ({ publicKey, message, signature }) => {
+  it.each(cases)('fail if altered: $publicKey', ({ publicKey, message, signature }) => {
     const parts = [publicKey, signature].map(hex)
     const text = Uint8Array.from([...hex(message), 0])
     const [key = text, valid = text] = parts
@@ -52,7 +52,7 @@ describe('the vectors of RFC 8032', () => {
   })
 })
 
-describe('the cases on which implementations differ', () => {
+describe('edge cases on which implementations differ', () => {
   it.each(casesOf('ed25519-speccheck'))('$why: $isValid', (one) => {
     const { isValid, publicKey, message, signature } = one
     expect(verify(hex(publicKey), hex(message), hex(signature))).toBe(isValid)
@@ -88,7 +88,7 @@ describe('points', () => {
     }
   })
 
-  it('next to those are not refused for their form', () => {
+  it('adjacent to the refused ones pass the encoding check', () => {
     for (const y of [2n, 3n, 2n ** 255n - 21n]) {
       const bytes = hex(y.toString(16).padStart(64, '0')).reverse()
       expect(isStrictPoint(bytes)).toBe(true)
@@ -96,7 +96,7 @@ describe('points', () => {
     expect(isStrictPoint(Point.BASE.toBytes())).toBe(true)
   })
 
-  it('of other lengths are refused', () => {
+  it('of the wrong length are refused', () => {
     for (const length of [0, 31, 33]) expect(isStrictPoint(new Uint8Array(length))).toBe(false)
   })
 })
@@ -106,7 +106,7 @@ describe('verify', () => {
   const message = Uint8Array.of(1, 2, 3)
   const signature = signer.sign(message)
 
-  it('refuses the second signature that anybody can make: S + L', () => {
+  it('refuses the malleated signature S + L', () => {
     const order = 2n ** 252n + 27742317777372353535851937790883648493n
     const s = BigInt(`0x${Buffer.from(signature.slice(32).reverse()).toString('hex')}`)
     const malleated = Uint8Array.from(signature)
@@ -117,7 +117,7 @@ describe('verify', () => {
     expect(verify(signer.publicKey, message, malleated)).toBe(false)
   })
 
-  it('refuses lengths that are not a key and a signature, and points off the curve', () => {
+  it('refuses wrong key and signature lengths, and points off the curve', () => {
     const none = new Uint8Array()
     for (const bytes of [none, signature.slice(0, 63), Uint8Array.from([...signature, 0])]) {
       expect(verify(signer.publicKey, message, bytes)).toBe(false)
@@ -130,7 +130,7 @@ describe('verify', () => {
     expect(verify(offCurve, message, signature)).toBe(false)
   })
 
-  it('verifies right when more keys were used than it remembers', () => {
+  it('stays correct when more keys are used than its cache holds', () => {
     const verifier = new StrictVerifier()
     for (let index = 0; index < PUBLIC_KEYS_CACHED_MAX + 2; index++) {
       const key = ed25519.Point.BASE.multiply(BigInt(index + 1)).toBytes()
@@ -142,13 +142,13 @@ describe('verify', () => {
 })
 
 describe('createSigner', () => {
-  it('says what is wrong with a seed', () => {
+  it('explains why a seed is invalid', () => {
     expect(() => createSigner(new Uint8Array(31))).toThrow(
       new RangeError('seed: must be 32 bytes (got 31)'),
     )
   })
 
-  it('does not depend on its seed later', () => {
+  it('is unaffected by later changes to the seed buffer', () => {
     const seed = new Uint8Array(32).fill(9)
     const signer = createSigner(seed)
     const before = signer.sign(Uint8Array.of(1))

@@ -80,8 +80,8 @@ const addressOf = (node: { getMultiaddrs(): Multiaddr[] }): Multiaddr => {
 const reasonsOf = (node: TestNode): readonly (string | undefined)[] =>
   node.audit.filter(({ event }) => event === 'member:refused').map(({ reason }) => reason)
 
-describe('somebody in the middle with TLS keys of its own', () => {
-  test('passes every byte on, and is refused by both, who stay strangers to it', async () => {
+describe('a man in the middle with its own TLS keys', () => {
+  test('forwards every byte, and is refused before any identity claim is sent', async () => {
     const [first, second] = [await start(), await start()]
     await first.membership.createNetwork({ name: 'home' })
     const { text } = await first.membership.createToken()
@@ -122,14 +122,14 @@ describe('somebody in the middle with TLS keys of its own', () => {
   })
 })
 
-describe('behind a right TLS', () => {
+describe('inside a valid TLS connection', () => {
   const first = async (): Promise<TestNode> => {
     const node = await start()
     await node.membership.createNetwork({ name: 'home' })
     return node
   }
 
-  test('bytes that are no handshake are refused, and no protocol is ever offered', async () => {
+  test('non-handshake bytes are refused, and no protocol is ever offered', async () => {
     const member = await first()
     const answers: (string | undefined)[] = []
     const garbage: readonly Uint8Array[] = [
@@ -156,7 +156,7 @@ describe('behind a right TLS', () => {
     expect(member.libp2p.getConnections()).toEqual([])
   })
 
-  test('a hello that is cut in its middle, and then the end of the stream', async () => {
+  test('a truncated hello followed by the end of the stream is refused', async () => {
     const member = await first()
     const hello = addFrameHeader(
       encodeMessage({ kind: 'hello', mode: 'member', min: 1, max: 1, nonce: new Uint8Array(32) }),
@@ -169,7 +169,7 @@ describe('behind a right TLS', () => {
     await until([member], () => reasonsOf(member).includes('malformed'))
   })
 
-  test('a handshake replayed from another connection', async () => {
+  test('a handshake replayed from another connection is refused', async () => {
     const [member, other] = [await first(), await start()]
     const { text } = await member.membership.createToken()
     await other.membership.join(text, { dial: () => other.libp2p.dial(addressOf(member.libp2p)) })
@@ -199,7 +199,7 @@ describe('behind a right TLS', () => {
 })
 
 describe('without the proof of membership', () => {
-  test('ordinary encryption is not spoken at all', async () => {
+  test('plain encryption is not negotiated at all', async () => {
     const member = await start()
     await member.membership.createNetwork({ name: 'home' })
     const plain = await createLibp2p({
@@ -212,7 +212,7 @@ describe('without the proof of membership', () => {
     expect(member.libp2p.getConnections()).toEqual([])
   })
 
-  test('a libp2p node with another key than the membership’s is refused to be made', async () => {
+  test('creating a libp2p node with a key other than the membership key fails', async () => {
     const { membership } = await start()
     const options = {
       privateKey: await generateKeyPair('Ed25519'),
@@ -239,7 +239,7 @@ describe('a flood of half-open handshakes', () => {
     return socket
   }
 
-  test('takes so many places and no more; then members get in again', async () => {
+  test('occupies a bounded number of slots; afterwards members connect again', async () => {
     // No timeout ever fires, so slots are freed only when the flood disconnects.
     const clock = { ...createSystemClock(), schedule: () => () => undefined }
     const [member, other] = [await start({ clock }), await start()]
@@ -267,7 +267,7 @@ describe('a flood of half-open handshakes', () => {
   })
 })
 
-test('addresses are told apart by their host', () => {
+test('addresses are distinguished by their host', () => {
   expect(hostOf('/ip4/192.0.2.1/tcp/4001/p2p/12D3')).toBe('/ip4/192.0.2.1')
   expect(hostOf('/ip6/2001:db8::1/tcp/4001')).toBe('/ip6/2001:db8::1')
   expect(hostOf('')).toBe('unknown')

@@ -54,8 +54,8 @@ async function codeOf(body: () => Promise<unknown>): Promise<string> {
   }
 }
 
-describe('privacy', () => {
-  test('a new folder is 0700 and its files 0600, whatever the umask is', async () => {
+describe('file permissions', () => {
+  test('a new directory is 0700 and its files 0600, whatever the umask', async () => {
     const before = process.umask(0)
     try {
       folder = join(parent.path, 'deep', 'identity')
@@ -70,7 +70,7 @@ describe('privacy', () => {
     }
   })
 
-  test('a folder or file that others can read or write is refused, and which is said', async () => {
+  test('a directory or file that others can read or write is refused and named', async () => {
     await write('a')
     for (const [path, bits] of [
       [folder, 0o750],
@@ -99,7 +99,7 @@ describe('privacy', () => {
     assert.equal(mode(file('tokens')), '600')
   })
 
-  test('links, pipes and folders in the place of files are refused', async () => {
+  test('links, pipes and directories in place of files are refused', async () => {
     await write('a')
     const secret = join(parent.path, 'elsewhere')
     cpSync(file('tokens'), secret)
@@ -128,7 +128,7 @@ describe('privacy', () => {
     assert.equal(await codeOf(factsOf), 'ERR_IDENTITY_UNSAFE_PATH')
   })
 
-  test('the folder may be reached through a link, and may not be a file', async () => {
+  test('the directory may be reached through a link, but may not be a file', async () => {
     await write('a')
     const link = join(parent.path, 'link')
     symlinkSync(folder, link)
@@ -153,7 +153,7 @@ describe('privacy', () => {
     assert.equal(await codeOf(factsOf), 'ERR_IDENTITY_UNSAFE_PATH')
   })
 
-  test('a record is one of the names, and no path', async () => {
+  test('a record name must be a known name, not a path', async () => {
     await using(async (store) => {
       const name = '../elsewhere' as 'tokens'
       await assert.rejects(async () => await store.write(name, bytesOf('x')), TypeError)
@@ -163,8 +163,8 @@ describe('privacy', () => {
   })
 })
 
-describe('one process', () => {
-  test('holds the folder; another is refused until it dies', async () => {
+describe('the directory lock', () => {
+  test('refuses a second process until the holder exits', async () => {
     const running = runUntilKilled('store-writer.ts', [folder, '0'], 30)
     await vi.waitUntil(() => existsSync(file('lock')), { timeout: 20_000, interval: 1 })
     assert.equal(await codeOf(factsOf), 'ERR_IDENTITY_LOCKED')
@@ -175,7 +175,7 @@ describe('one process', () => {
 
   const isAlone = spawnSync('unshare', ['--net', 'true']).status === 0
   const notTried = isAlone ? '' : ' (not tried: needs the right to make a network namespace)'
-  test.skipIf(!isAlone)(`holds it for other network namespaces too${notTried}`, async () => {
+  test.skipIf(!isAlone)(`also applies across network namespaces${notTried}`, async () => {
     await using(() => {
       const program = new URL('programs/store-writer.ts', import.meta.url).pathname
       const node = [process.execPath, '--conditions=@mycelium/source', program, folder, '0']
@@ -190,7 +190,7 @@ describe('one process', () => {
     })
   })
 
-  test('leaves no lock behind when it ends, also after a failed opening', async () => {
+  test('is removed on close, and after a failed open', async () => {
     await write('a')
     assert.ok(!existsSync(file('lock')))
     const whole = readFileSync(file('facts.log'))
@@ -200,7 +200,7 @@ describe('one process', () => {
     assert.equal(await factsOf(), 'a')
   })
 
-  test('that died long ago holds nothing', async () => {
+  test('is ignored if its process exited long ago', async () => {
     await write('a')
     writeFileSync(file('lock'), '1 12345 another-boot')
     assert.equal(await factsOf(), 'a')
@@ -208,7 +208,7 @@ describe('one process', () => {
 })
 
 describe('kill -9 in the middle of writes', () => {
-  test('leaves each record whole, and all facts that were acknowledged', async () => {
+  test('leaves every record intact and keeps all acknowledged facts', async () => {
     let next = 0
     for (let round = 0; round < 6; round++) {
       const run = await runUntilKilled('store-writer.ts', [folder, `${next}`], 5 + round * 9)
@@ -237,8 +237,8 @@ describe('kill -9 in the middle of writes', () => {
   })
 })
 
-describe('damage', () => {
-  test('a torn tail is cut off at every length, and appending goes on', async () => {
+describe('corruption', () => {
+  test('a torn tail of any length is truncated, and appending continues', async () => {
     await write('a', 'b')
     const whole = readFileSync(file('facts.log'))
     await using((store) => store.appendFacts([bytesOf('c'), bytesOf('d')]))
@@ -255,7 +255,7 @@ describe('damage', () => {
     }
   })
 
-  test('a tail of zeroes or noise is torn too', async () => {
+  test('a tail of zeroes or random bytes also counts as torn', async () => {
     await write('a')
     const whole = readFileSync(file('facts.log'))
     for (const tail of [Buffer.alloc(5000), Buffer.alloc(5000, 0x5a)]) {
@@ -265,7 +265,7 @@ describe('damage', () => {
     }
   })
 
-  test('every changed byte of facts before the last is refused, with its place', async () => {
+  test('any changed byte before the last fact is refused, with its position', async () => {
     await write('first', 'middle', 'last')
     const whole = readFileSync(file('facts.log'))
     const lastFrame = whole.length - (24 + 4 + 'last'.length)
@@ -286,7 +286,7 @@ describe('damage', () => {
     }
   })
 
-  test('facts that the file was made with are never taken for torn', async () => {
+  test('truncation within the initial facts is corruption, not a torn tail', async () => {
     await using((store) => store.replaceFacts([bytesOf('a'), bytesOf('b')]))
     const whole = readFileSync(file('facts.log'))
     for (let length = 0; length < whole.length; length++) {
@@ -295,7 +295,7 @@ describe('damage', () => {
     }
   })
 
-  test('every changed byte of a record is found, and a record of another name', async () => {
+  test('any changed byte of a record is detected, as is a renamed record', async () => {
     await write()
     const whole = readFileSync(file('tokens'))
     await using(async (store) => {
@@ -314,7 +314,7 @@ describe('damage', () => {
 })
 
 describe('a full disk', () => {
-  test.skipIf(noSmallDisk !== '')(`changes nothing, and is not for ever${noSmallDisk}`, () => {
+  test.skipIf(noSmallDisk !== '')(`changes nothing, and is recoverable${noSmallDisk}`, () => {
     const { lines, complaint } = runOnSmallDisk('full-disk-store.ts', {
       mountPoint: parent.path,
       bytes: 2 ** 18,

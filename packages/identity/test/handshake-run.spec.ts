@@ -73,7 +73,7 @@ const newClock = (): ReturnType<typeof createVirtualClock> =>
   createVirtualClock({ startUnixMs: NOW * 1000 })
 
 describe('a handshake on a stream', () => {
-  test('leaves what comes behind its last message to whoever reads next', async () => {
+  test('leaves the bytes after its last message for the next reader', async () => {
     const [near, far] = ends()
     const clock = newClock()
     const init = pair()
@@ -98,7 +98,7 @@ describe('a handshake on a stream', () => {
     expect(clock.pendingCount).toBe(0)
   })
 
-  test('ends at its deadline, at an abort and when the peer hangs up', async () => {
+  test('ends at its deadline, on abort, and when the peer disconnects', async () => {
     const run = (act: (end: End, abort: AbortController) => void): Promise<unknown> => {
       const [near] = ends()
       const abort = new AbortController()

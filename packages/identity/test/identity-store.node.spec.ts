@@ -41,6 +41,6 @@ function inMemory(): Promise<IdentityStoreSetup> {
 describe.each([
   ['a folder', onDisk],
   ['memory', inMemory],
-])('the contract of a store, in %s', (_, setup) => {
+])('the store contract, in %s', (_, setup) => {
   for (const { name, run } of identityStoreCases) test(name, () => run(setup))
 })

@@ -29,7 +29,7 @@ async function codeOf(promise: Promise<unknown>): Promise<unknown> {
 }
 
 describe('a key file', () => {
-  test('gives back its key, with and without a passphrase', async () => {
+  test('returns its key, with and without a passphrase', async () => {
     assert.deepEqual(await openKeyFile(plain, { kind }), {
       kind,
       publicKey,
@@ -40,20 +40,20 @@ describe('a key file', () => {
     assert.deepEqual(opened, { kind, publicKey, isSealed: true, seed })
   })
 
-  test('says what it is without its passphrase, which hides the seed', () => {
+  test('shows its metadata without the passphrase, but hides the seed', () => {
     assert.deepEqual(describeKeyFile(plain), { kind, publicKey, isSealed: false })
     assert.deepEqual(describeKeyFile(sealed), { kind, publicKey, isSealed: true })
     assert.ok(has(plain, seed))
     assert.ok(!has(sealed, seed) && !has(sealed, new TextEncoder().encode(passphrase)))
   })
 
-  test('is another one each time: salt and nonce are never used twice', async () => {
+  test('differs each time: salt and nonce are never reused', async () => {
     const again = await sealKeyFile({ random }, { kind, seed, passphrase, costLog2 })
     assert.notDeepEqual(again, sealed)
     assert.deepEqual((await openKeyFile(again, { kind, passphrase })).seed, seed)
   })
 
-  test('tells a missing and a wrong passphrase', async () => {
+  test('reports a missing and a wrong passphrase', async () => {
     assert.equal(await codeOf(openKeyFile(sealed, { kind })), 'ERR_IDENTITY_PASSPHRASE_MISSING')
     for (const wrong of ['Correct horse', 'correct horse ', 'x']) {
       const opening = openKeyFile(sealed, { kind, passphrase: wrong })
@@ -61,14 +61,14 @@ describe('a key file', () => {
     }
   })
 
-  test('opens whichever way its passphrase was typed', async () => {
+  test('opens with any Unicode normalization of its passphrase', async () => {
     const composed = 'Gr\u00fc\u00dfe'
     const file = await sealKeyFile({ random }, { kind, seed, passphrase: composed, costLog2 })
     const opened = await openKeyFile(file, { kind, passphrase: 'Gru\u0308\u00dfe' })
     assert.deepEqual(opened.seed, seed)
   })
 
-  test('refuses every single changed byte, and every cut', async () => {
+  test('refuses every single-byte change and every truncation', async () => {
     for (const file of [plain, sealed]) {
       for (let offset = 0; offset < file.length; offset++) {
         const changed = Uint8Array.from(file)
@@ -92,7 +92,7 @@ describe('a key file', () => {
     assert.equal(await codeOf(other), 'ERR_IDENTITY_KEY_FOREIGN')
   })
 
-  test('refuses misuse by name', async () => {
+  test('rejects invalid arguments by name', async () => {
     const bad = [
       { kind, seed: new Uint8Array(31) },
       { kind, seed, passphrase: '' },
@@ -107,14 +107,14 @@ describe('a key file', () => {
     await sealKeyFile({ random }, { kind, seed, passphrase: 'x'.repeat(1024), costLog2 })
   })
 
-  test('takes the cost of the advice if none is given', async () => {
+  test('defaults to the recommended key derivation cost', async () => {
     const file = await sealKeyFile({ random }, { kind, seed, passphrase })
     // Look for the text "costLog2" followed by 17 in CBOR.
     assert.ok(has(file, Uint8Array.of(...new TextEncoder().encode('costLog2'), 17)))
     assert.deepEqual((await openKeyFile(file, { kind, passphrase })).seed, seed)
   })
 
-  test('is not made after an abort', async () => {
+  test('is not created after an abort', async () => {
     const reason = new Error('enough')
     const signal = AbortSignal.abort(reason)
     const init = { kind, seed, passphrase, costLog2 } as const

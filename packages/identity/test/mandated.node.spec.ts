@@ -14,7 +14,7 @@ async function join(node: TestNode, issuer: TestNode): Promise<void> {
   await node.membership.join(text, { dial: () => dial(node, issuer) })
 }
 
-test('under a mandate an authority that goes its own way changes nothing for others', async () => {
+test('under a quorum policy, an authority acting alone changes nothing for others', async () => {
   const [liar, honest, victim, stranger] = [
     await start(),
     await start(),

@@ -34,7 +34,7 @@ const serialOf = (node: TestNode): string =>
   node.membership.status().network?.certificate.serial.join() ?? ''
 
 describe('a session', () => {
-  test('is proved again each hour, and streams go on', async () => {
+  test('is re-authenticated every hour without interrupting streams', async () => {
     const clock = createShiftedClock()
     const [first, second] = [await start({ clock }), await start({ clock })]
     await first.membership.createNetwork({ name: 'home' })
@@ -58,7 +58,7 @@ describe('a session', () => {
     expect(second.libp2p.getConnections()).toHaveLength(1)
   })
 
-  test('that was not proved again in time ends with its connection', async () => {
+  test('that is not re-authenticated in time is closed with its connection', async () => {
     const clock = createShiftedClock()
     const [first, second] = [await start({ clock }), await start({ clock })]
     await first.membership.createNetwork({ name: 'home' })
@@ -67,7 +67,7 @@ describe('a session', () => {
     await until([first, second], () => !isConnected(first, second) && !isConnected(second, first))
   })
 
-  test('of a member with an expired certificate goes on; others are refused', async () => {
+  test('continues with an expired certificate, but new connections are refused', async () => {
     const clock = createShiftedClock()
     const [first, second, third] = [
       await start({ clock }),
@@ -94,7 +94,7 @@ describe('a session', () => {
 })
 
 describe('a certificate', () => {
-  test('is renewed when a third of its time has passed, by whoever is an authority', async () => {
+  test('is renewed by any authority after a third of its lifetime', async () => {
     const clock = createShiftedClock()
     const [first, second] = [await start({ clock }), await start({ clock })]
     await first.membership.createNetwork({ name: 'home' })
@@ -128,7 +128,7 @@ describe('a certificate', () => {
     expect(second.membership.status().network?.isDegraded).toBe(false)
   })
 
-  test('that was renewed is the one that counts: revoking it ends connections', async () => {
+  test('that was renewed replaces the old one: revoking it closes connections', async () => {
     const [first, second] = [await start(), await start()]
     await first.membership.createNetwork({ name: 'home' })
     await join(second, first, { nodeType: 'hypha' })
@@ -157,11 +157,11 @@ describe('a certificate', () => {
   })
 })
 
-describe('a certificate that begins in the future', () => {
+describe('a certificate that is not yet valid', () => {
   const hasBegun = (node: TestNode): boolean =>
     node.membership.status().network!.certificate.notBefore <= Date.now() / 1000
 
-  test('is replaced by its authority as soon as the clock is right, and others join', async () => {
+  test('is replaced by its authority once the clock is right, and others can join', async () => {
     const clock = createShiftedClock()
     const first = await start({ clock })
     await first.membership.createNetwork({ name: 'home' })
@@ -172,7 +172,7 @@ describe('a certificate that begins in the future', () => {
     await join(await start(), first)
   })
 
-  test('is replaced for a member that is no authority, at its second call', async () => {
+  test('is replaced for a non-authority member on its second dial', async () => {
     const clock = createShiftedClock()
     clock.leapWall(DAY_MS / 2)
     const [first, second] = [await start({ clock }), await start({ clock })]
@@ -187,7 +187,7 @@ describe('a certificate that begins in the future', () => {
     expect(hasBegun(second)).toBe(true)
   })
 
-  test('is replaced over a connection that stands, which goes on', async () => {
+  test('is replaced over an established connection, which stays open', async () => {
     const clock = createShiftedClock()
     clock.leapWall(DAY_MS / 2)
     const [first, second] = [await start({ clock }), await start({ clock })]
@@ -199,7 +199,7 @@ describe('a certificate that begins in the future', () => {
     expect(isConnected(second, first)).toBe(true)
   })
 
-  test('only by the clock of its holder still lets it in', async () => {
+  test('only by the clock of its holder is still accepted', async () => {
     const [right, behind] = [createShiftedClock(), createShiftedClock()]
     const [first, second] = [await start({ clock: right }), await start({ clock: behind })]
     await first.membership.createNetwork({ name: 'home' })
@@ -211,7 +211,7 @@ describe('a certificate that begins in the future', () => {
     expect(isConnected(second, first)).toBe(true)
   })
 
-  test('is what a joiner names whose clock is behind', async () => {
+  test('makes a joiner whose clock is behind report a clock error', async () => {
     const clock = createShiftedClock()
     clock.leapWall(-600_000)
     const [first, second] = [await start(), await start({ clock })]
@@ -220,8 +220,8 @@ describe('a certificate that begins in the future', () => {
   })
 })
 
-describe('a member that was away', () => {
-  test('accepts who was certified by an authority that it never heard of', async () => {
+describe('a member that was offline', () => {
+  test('accepts a peer certified by an authority that it did not know', async () => {
     const [first, second, third] = [await start(), await start(), await start()]
     await first.membership.createNetwork({ name: 'home' })
     await join(third, first, { nodeType: 'hypha' })
@@ -238,7 +238,7 @@ describe('a member that was away', () => {
 })
 
 describe('a rotation of the isolation key', () => {
-  test('gives members the new one, by which they meet when the old one has ended', async () => {
+  test('distributes the new key, which members use once the old one has expired', async () => {
     const clock = createShiftedClock()
     const [first, second] = [await start({ clock }), await start({ clock })]
     await first.membership.createNetwork({ name: 'home' })
@@ -258,7 +258,7 @@ describe('a rotation of the isolation key', () => {
 })
 
 describe('a rotation of the network key', () => {
-  test('by its holder, or by the authorities when the holder is gone, reaches all', async () => {
+  test('by its holder, or by the authorities if it is gone, reaches all members', async () => {
     const [first, second, third] = [await start(), await start(), await start()]
     await first.membership.createNetwork({ name: 'home' })
     await join(second, first)
@@ -281,7 +281,7 @@ describe('a rotation of the network key', () => {
 })
 
 describe('a rotation of a node’s key', () => {
-  test('takes its membership and its place as an authority along', async () => {
+  test('preserves its membership and its authority role', async () => {
     const disk = createMemoryDisk()
     const [first, second] = [await start(), await start({ store: disk.open() })]
     await first.membership.createNetwork({ name: 'home' })
@@ -306,7 +306,7 @@ describe('a rotation of a node’s key', () => {
     })
   })
 
-  test('of the only authority, without anybody else', async () => {
+  test('works for the only authority, without any other node', async () => {
     const disk = createMemoryDisk()
     const first = await start({ store: disk.open() })
     await first.membership.createNetwork({ name: 'home' })
@@ -319,7 +319,7 @@ describe('a rotation of a node’s key', () => {
     await join(second, again)
   })
 
-  test('that a crash cut in two is finished at the next start', async () => {
+  test('that was interrupted by a crash is completed at the next start', async () => {
     const disk = createMemoryDisk()
     const store = disk.open()
     // Simulate a power loss after the next key is recorded, but before it replaces the old one.
@@ -346,8 +346,8 @@ describe('a rotation of a node’s key', () => {
   })
 })
 
-describe('a disk', () => {
-  test('holds a token’s use before the welcome goes out, and after a crash', async () => {
+describe('persistence', () => {
+  test('the use of a token is stored before the welcome, and survives a crash', async () => {
     const disk = createMemoryDisk()
     const first = await start({ store: disk.open() })
     await first.membership.createNetwork({ name: 'home' })
@@ -374,7 +374,7 @@ describe('a disk', () => {
     await until([again], () => isConnected(again, second))
   })
 
-  test('that does not take a token’s use: its holder stays outside', async () => {
+  test('if the use of a token cannot be stored, its holder is not admitted', async () => {
     const store = createMemoryDisk().open()
     let isFull = false
     const full = new Proxy(store, {
@@ -395,7 +395,7 @@ describe('a disk', () => {
     expect(second.membership.state).toBeUndefined()
   })
 
-  test('of the node that joins, which does not take it: that is said', async () => {
+  test('a write failure on the joining node is reported', async () => {
     const disk = createMemoryDisk()
     const [first, second] = [await start(), await start({ store: disk.open() })]
     await first.membership.createNetwork({ name: 'home' })
@@ -405,7 +405,7 @@ describe('a disk', () => {
     await expect(joining).rejects.toThrow('no space')
   })
 
-  test('that does not take it: nobody is admitted, and the token stays good', async () => {
+  test('a write failure on the issuer admits nobody, and the token stays valid', async () => {
     const disk = createMemoryDisk()
     const first = await start({ store: disk.open() })
     await first.membership.createNetwork({ name: 'home' })

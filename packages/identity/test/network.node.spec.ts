@@ -41,7 +41,7 @@ const membersOf = (node: TestNode): readonly string[] =>
   node.membership.status().members.map((member) => member.node)
 
 describe('three nodes', () => {
-  test('form a network; without the first, the second renews, admits, revokes', async () => {
+  test('form a network; without the first, the second renews, admits and revokes', async () => {
     const [first, second, third, fourth] = [
       await start(),
       await start(),
@@ -83,7 +83,7 @@ describe('three nodes', () => {
     )
   })
 
-  test('of another network, and strangers, are refused by all and learn only that', async () => {
+  test('refuse non-members and nodes of another network, revealing nothing else', async () => {
     const [first, second, foreign, stranger] = [
       await start(),
       await start(),
@@ -114,7 +114,7 @@ describe('three nodes', () => {
 })
 
 describe('a token', () => {
-  test('lets one node in, and tells the next why not', async () => {
+  test('admits one node, and tells the next why it is refused', async () => {
     const [first, second, third] = [await start(), await start(), await start()]
     await first.membership.createNetwork({ name: 'home' })
     const { text, id } = await first.membership.createToken()
@@ -128,7 +128,7 @@ describe('a token', () => {
     expect(third.membership.state).toBeUndefined()
   })
 
-  test('that was revoked, or is of another network, says so in one line', async () => {
+  test('that is revoked or of another network fails with a one-line error', async () => {
     const [first, second, foreign] = [await start(), await start(), await start()]
     await first.membership.createNetwork({ name: 'home' })
     await foreign.membership.createNetwork({ name: 'next door' })
@@ -144,7 +144,7 @@ describe('a token', () => {
 })
 
 describe('facts', () => {
-  test('made while a member was away come when it returns', async () => {
+  test('issued while a member was offline are delivered when it returns', async () => {
     const [first, second, third] = [await start(), await start(), await start()]
     await first.membership.createNetwork({ name: 'home' })
     await join(second, first)
@@ -158,7 +158,7 @@ describe('facts', () => {
     await until([second], () => second.membership.state?.isNodeRevoked(key) === true)
   })
 
-  test('about a compromised node bring all others a new isolation key', async () => {
+  test('about a compromised node give all other nodes a new isolation key', async () => {
     const [first, second, third] = [await start(), await start(), await start()]
     await first.membership.createNetwork({ name: 'home' })
     await join(second, first)
@@ -176,7 +176,7 @@ describe('facts', () => {
 })
 
 describe('a network of two founders and a threshold of two', () => {
-  test('admits only while both are there', async () => {
+  test('admits nodes only while both founders are online', async () => {
     const [one, two, three, four] = [await start(), await start(), await start(), await start()]
     const init = { name: 'home', authorityThreshold: 2 }
     const proposal = await one.membership.proposeNetwork(init, [two.membership.node])
@@ -196,7 +196,7 @@ describe('a network of two founders and a threshold of two', () => {
 })
 
 describe('leaving', () => {
-  test('ends the membership everywhere, and the node may come again by a new token', async () => {
+  test('ends the membership everywhere, and the node can rejoin with a new token', async () => {
     const [first, second] = [await start(), await start()]
     const network = await first.membership.createNetwork({ name: 'home' })
     await join(second, first, { nodeType: 'rhizomorph' })

@@ -48,7 +48,7 @@ describe('the errors', () => {
 })
 
 describe('the exports', () => {
-  it('that can be called are in the tables', () => {
+  it('that are callable are listed in the README tables', () => {
     const api = chapter('API')
     const functions = Object.entries(identity)
       .filter(([name, value]) => typeof value === 'function' && !name.endsWith('Error'))
@@ -58,7 +58,7 @@ describe('the exports', () => {
 })
 
 describe('the limits', () => {
-  it('are the constants', () => {
+  it('in the README match the constants', () => {
     const limits = tableOf('Limits').map((cells) => cells.join(' '))
     const count = (value: number): string => value.toLocaleString('en')
     const expected = [

@@ -10,7 +10,7 @@ function holder(number: number) {
   return { seed, node: nodeIdOf(createSigner(seed).publicKey), purpose: 'test' }
 }
 
-it('opens for its node and purpose alone', () => {
+it('a sealed message opens only for its node and purpose', () => {
   for (let number = 0; number < 32; number++) {
     const one = holder(number)
     const sealed = sealForNode(secret, one)
@@ -21,7 +21,7 @@ it('opens for its node and purpose alone', () => {
   }
 })
 
-it('does not open when a byte is changed or missing', () => {
+it('a sealed message does not open if a byte is changed or missing', () => {
   const one = holder(1)
   const sealed = sealForNode(secret, one)
   for (const [at, byte] of sealed.entries()) {
@@ -30,7 +30,7 @@ it('does not open when a byte is changed or missing', () => {
   }
 })
 
-it('opens what the first version has sealed', () => {
+it('a message sealed by the first version still opens', () => {
   const kept = 'AV/pmpX7Ymr/47buPYakVzEqfZeiapBHs5kPNQYl7q0uO2BOuGDEQAUdfvLqS/mP5nfLbCU8+nRfX4qn'
   expect(openSealed(Buffer.from(kept, 'base64'), holder(1))).toEqual(secret)
 })

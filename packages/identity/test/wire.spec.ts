@@ -74,7 +74,7 @@ describe('canonical CBOR', () => {
     expect(() => decodeCanonical(hex(text), limits)).toThrow(DocumentError)
   })
 
-  it('keeps fields with names that mean something to JavaScript', () => {
+  it('preserves fields whose names are special in JavaScript', () => {
     const value = JSON.parse('{"__proto__": 1, "constructor": 2}') as CborValue
     const decoded = decodeCanonical(encodeCanonical(value), limits)
     expect(Object.entries(decoded as object).sort()).toEqual([
@@ -83,7 +83,7 @@ describe('canonical CBOR', () => {
     ])
   })
 
-  it('reads levels up to the bound and none beyond, however many', () => {
+  it('decodes nesting up to the depth limit and rejects anything deeper', () => {
     const nested = (levels: number): Uint8Array =>
       Uint8Array.from([...new Array<number>(levels).fill(0x81), 0])
     expect(decodeCanonical(nested(CBOR_DEPTH_MAX), limits)).toBeDefined()
@@ -99,12 +99,12 @@ describe('canonical CBOR', () => {
     expect(() => encodeCanonical(deeper)).toThrow(TypeError)
   })
 
-  it('does not count what lies beside as levels', () => {
+  it('does not count siblings towards the nesting depth', () => {
     const wide = new Array<CborValue>(50).fill([[1], { a: [] }])
     expect(decodeCanonical(encodeCanonical(wide), limits)).toEqual(wide)
   })
 
-  it('reads input up to the bound', () => {
+  it('decodes input up to the size limit', () => {
     const bytes = encodeCanonical(new Uint8Array(100))
     const { byteLength } = bytes
     expect(decodeCanonical(bytes, { bytesMax: byteLength })).toEqual(new Uint8Array(100))
@@ -116,7 +116,7 @@ describe('canonical CBOR', () => {
   it.each([
     ['an array', (bytes: Uint8Array): Uint8Array => bytes],
     ['a buffer', (bytes: Uint8Array): Uint8Array => Buffer.from(bytes)],
-  ])('gives copies of byte strings in %s', (_, from) => {
+  ])('returns copies of byte strings in %s', (_, from) => {
     const bytes = from(encodeCanonical(Uint8Array.of(1, 2)))
     const value = decodeCanonical(bytes, limits)
     bytes.fill(0)
@@ -142,8 +142,8 @@ describe('canonical CBOR', () => {
   })
 })
 
-describe('texts of bytes', () => {
-  it('come back, and no other text is taken for them', () => {
+describe('text encodings of bytes', () => {
+  it('round-trip, and non-canonical text is rejected', () => {
     const bytes = Uint8Array.of(0, 0, 1, 255)
     for (const base of ['base58btc', 'base64url', 'hex'] as const) {
       expect(bytesOfText(textOf(bytes, base), base, 100)).toEqual(bytes)

@@ -12,7 +12,7 @@ const stacks = [
 ] as const
 
 describe.each(stacks)('AsyncDisposableStack, %s', (_, AsyncDisposableStack) => {
-  it('disposes of the last one first, and waits for each', async () => {
+  it('disposes in reverse order, and awaits each resource', async () => {
     const log: string[] = []
     const stack = new AsyncDisposableStack()
     const slowly = async (name: string): Promise<void> => {
@@ -31,7 +31,7 @@ describe.each(stacks)('AsyncDisposableStack, %s', (_, AsyncDisposableStack) => {
     expect(log).toEqual(order)
   })
 
-  it('takes the method that a value has when it is put on the stack', async () => {
+  it('captures the dispose method when a value is added to the stack', async () => {
     const log: string[] = []
     const both = {
       name: 'both',
@@ -47,20 +47,20 @@ describe.each(stacks)('AsyncDisposableStack, %s', (_, AsyncDisposableStack) => {
     expect(log).toEqual(['asynchronous, of both'])
   })
 
-  it('does not wait for what a synchronous method returns', async () => {
+  it('does not await the return value of a synchronous method', async () => {
     const stack = new AsyncDisposableStack()
     stack.use({ [Symbol.dispose]: () => new Promise<void>(() => {}) })
     await stack.disposeAsync()
     expect(stack.disposed).toBe(true)
   })
 
-  it('takes null and undefined', async () => {
+  it('accepts null and undefined', async () => {
     const stack = new AsyncDisposableStack()
     expect([stack.use(null), stack.use(undefined)]).toEqual([null, undefined])
     await stack.disposeAsync()
   })
 
-  it('disposes once, and of nothing more', async () => {
+  it('disposes only once, and refuses further use', async () => {
     let calls = 0
     const stack = new AsyncDisposableStack()
     stack.defer(() => void calls++)
@@ -75,7 +75,7 @@ describe.each(stacks)('AsyncDisposableStack, %s', (_, AsyncDisposableStack) => {
     expect(() => stack.move()).toThrow(ReferenceError)
   })
 
-  it('moves all to a new stack', async () => {
+  it('moves all resources to a new stack', async () => {
     const log: number[] = []
     const stack = new AsyncDisposableStack()
     stack.defer(() => void log.push(1))
@@ -90,7 +90,7 @@ describe.each(stacks)('AsyncDisposableStack, %s', (_, AsyncDisposableStack) => {
     expect(log).toEqual([3, 2, 1])
   })
 
-  it('goes on after a failure, and rejects with it', async () => {
+  it('continues after a failure, and rejects with it', async () => {
     let isCalled = false
     const stack = new AsyncDisposableStack()
     stack.defer(() => void (isCalled = true))
@@ -99,7 +99,7 @@ describe.each(stacks)('AsyncDisposableStack, %s', (_, AsyncDisposableStack) => {
     expect(isCalled).toBe(true)
   })
 
-  it('rejects with all that was thrown, the last one outermost', async () => {
+  it('rejects with all thrown errors, the last one outermost', async () => {
     const stack = new AsyncDisposableStack()
     for (const name of ['third', 'second', 'first']) {
       stack.defer(() => {
@@ -121,7 +121,7 @@ describe.each(stacks)('AsyncDisposableStack, %s', (_, AsyncDisposableStack) => {
   })
 
   it.each([{}, 3, { [Symbol.asyncDispose]: 3, [Symbol.dispose]: () => {} }])(
-    'refuses %o at once, which cannot be disposed of',
+    'immediately refuses %o, which is not disposable',
     async (value) => {
       const stack = new AsyncDisposableStack()
       expect(() => stack.use(value as unknown as Disposable)).toThrow(TypeError)
@@ -131,7 +131,7 @@ describe.each(stacks)('AsyncDisposableStack, %s', (_, AsyncDisposableStack) => {
     },
   )
 
-  it('says what it is', () => {
+  it('has the string tag AsyncDisposableStack', () => {
     expect(String(new AsyncDisposableStack())).toBe('[object AsyncDisposableStack]')
   })
 })

@@ -41,7 +41,7 @@ const errors = [
   new api.PlaceClosedError('p', { cause }),
 ]
 
-it('classes, exports and the table of the README agree', () => {
+it('error classes, exports and the README table agree', () => {
   const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
   const rows = [...readme.matchAll(/^\| `(ERR_\w+)` +\| `(\w+)` +\|/gm)].map(([, code, name]) => ({
     code,
@@ -54,7 +54,7 @@ it('classes, exports and the table of the README agree', () => {
   )
 })
 
-it('each says what happened and keeps its cause', () => {
+it('each error describes what happened and keeps its cause', () => {
   for (const error of errors) {
     expect(error).toBeInstanceOf(api.CodedError)
     expect(error.constructor.name).toBe(error.name)
@@ -74,7 +74,7 @@ it('each says what happened and keeps its cause', () => {
   expect(errors[24]).toMatchObject({ offset: 4_096 })
 })
 
-it('a class says name and code once, whatever it or one that extends it is called', () => {
+it('an error class declares name and code once, unaffected by renaming or subclassing', () => {
   class Minified extends api.KnownError<typeof Minified> {
     static readonly kind = { name: 'FullError', code: 'ERR_FULL' } as const
   }

@@ -10,7 +10,7 @@ class Bell extends TypedTarget<{ rung: number }> {
   }
 }
 
-it('a listener hears until it is removed, or once', () => {
+it('a listener is called until it is removed, or only once', () => {
   const bell = new Bell()
   const heard: number[] = []
   const listener = ({ detail }: { readonly detail: number }): void => void heard.push(detail)

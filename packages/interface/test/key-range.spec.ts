@@ -17,7 +17,7 @@ function isInside(range: KeyRange, key: string): boolean {
   return !isBefore(key, range.start) && isBefore(key, range.end)
 }
 
-it('the rest of a range is what lies in it after the key', () => {
+it('keyRangeAfter returns the part of a range after the key', () => {
   const ranges: KeyRange[] = ['', ...characters, ...pairs].map((prefix) => ({ prefix }))
   ranges.push({ start: '', end: '\uffff' }, { start: '\uffff', end: '\u{10000}' }, { key: 'a' })
   for (const range of ranges) {
@@ -30,7 +30,7 @@ it('the rest of a range is what lies in it after the key', () => {
   }
 })
 
-it('is well-formed, and no longer than bounds may be', () => {
+it('keyRangeAfter returns well-formed bounds within the length limit', () => {
   for (const character of characters) {
     const bytes = Buffer.byteLength(character)
     const prefix = 'a'.repeat(KEY_BYTES_MAX % bytes) + character.repeat(KEY_BYTES_MAX / bytes)
@@ -45,7 +45,7 @@ it('is well-formed, and no longer than bounds may be', () => {
   }
 })
 
-it('the rest of all keys holds the last key that there can be', () => {
+it('keyRangeAfter on all keys includes the greatest possible key', () => {
   const last = '\u{10ffff}'.repeat(KEY_BYTES_MAX / 4)
   expect(isInside(keyRangeAfter({ prefix: '' }, 'a'), last)).toBe(true)
   expect(isInside(keyRangeAfter({ prefix: '\u{10ffff}' }, '\u{10ffff}'), last)).toBe(true)

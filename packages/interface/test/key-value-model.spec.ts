@@ -13,7 +13,7 @@ function write(model: KeyValueModel, ...success: Mutation[]): bigint {
   return model.transact({ compare: [], success }).revision
 }
 
-it('numbers revisions from 1 and keeps all until told otherwise', () => {
+it('numbers revisions from 1 and keeps all of them by default', () => {
   const model = new KeyValueModel()
   expect([model.revision, model.compactRevision]).toEqual([0n, 0n])
   expect(write(model, put('a'))).toBe(1n)
@@ -27,7 +27,7 @@ it('numbers revisions from 1 and keeps all until told otherwise', () => {
 })
 
 describe('quota', () => {
-  it('counts keys and values, up to it and not past it', () => {
+  it('counts keys and values, up to the quota and not past it', () => {
     const model = new KeyValueModel({ quotaBytes: 10 })
     write(model, put('é', 3), put('b', 4))
     const full = expect.objectContaining({ code: 'ERR_KV_FULL' })
@@ -37,13 +37,13 @@ describe('quota', () => {
     write(model, put('b', 3), put('c'))
   })
 
-  it('lets a state shrink that is above it already', () => {
+  it('lets a state that already exceeds it shrink', () => {
     const model = new KeyValueModel({ quotaBytes: 0 })
     expect(() => write(model, put('a'))).toThrow(/full/)
     write(model, { type: 'delete', range: ALL })
   })
 
-  it('bounds leases', () => {
+  it('limits leases', () => {
     const model = new KeyValueModel({ leasesMax: 2 })
     const leases = [model.grant(1_000, 0), model.grant(1_000, 0)]
     expect(() => model.grant(1_000, 0)).toThrow(expect.objectContaining({ code: 'ERR_KV_FULL' }))
@@ -53,7 +53,7 @@ describe('quota', () => {
 })
 
 describe('time', () => {
-  it('comes as an argument: leases end when they are due, not before', () => {
+  it('is passed as an argument: leases expire when due, not before', () => {
     const model = new KeyValueModel()
     expect(model.nextDeadline()).toBeUndefined()
     const [long, short] = [model.grant(5_000, 100), model.grant(1_000, 100)]

@@ -35,15 +35,15 @@ function setupWith(init: MemoryKeyValueStatesInit): () => Promise<KeyValueStateS
 }
 
 for (const disconnected of ['wait', 'reject'] as const) {
-  describe(`memory states that ${disconnected} without a connection keep the contract`, () => {
+  describe(`in-memory states that ${disconnected} when disconnected satisfy the contract`, () => {
     for (const { name, run } of keyValueStateCases) it(name, () => run(setupWith({ disconnected })))
   })
 }
 
-describe('memory states', () => {
+describe('in-memory states', () => {
   const clock = new ManualClock()
 
-  it('refuse counts that there are not, and strangers', () => {
+  it('refuse invalid counts and unknown clients', () => {
     for (const count of [0, 1.5, Number.NaN]) {
       expect(() => createMemoryKeyValueStates({ clock }, { clientsCount: count })).toThrow(
         /^clientsCount/,
@@ -56,7 +56,7 @@ describe('memory states', () => {
     expect(() => disconnect(1)).toThrow(/^index must be a client, got 1/)
   })
 
-  it('keep as many revisions as they were told', async () => {
+  it('keep the configured number of revisions', async () => {
     const { states } = createMemoryKeyValueStates({ clock }, { clientsCount: 1, revisionsMax: 2 })
     const state = states[0] as KeyValueState
     const success = [{ type: 'put', key: 'k', value: new Uint8Array() }] as const
@@ -66,7 +66,7 @@ describe('memory states', () => {
     await expect(compacted).rejects.toMatchObject({ compactRevision: 2n })
   })
 
-  it('let 4,096 calls of a client wait, and no more', async () => {
+  it('allow at most 4,096 pending calls per client', async () => {
     const group = createMemoryKeyValueStates({ clock }, { clientsCount: 1 })
     const state = group.states[0] as KeyValueState
     group.disconnect(0)

@@ -16,7 +16,7 @@ async function setup(): Promise<BulkChannelSetup> {
   }
 }
 
-describe('the memory channel keeps the contract', () => {
+describe('the in-memory channel satisfies the contract', () => {
   for (const { name, run } of bulkChannelCases) it(name, () => run(setup))
 })
 
@@ -28,7 +28,7 @@ it('works as pipe() uses it: source is read twice, and sink is called unbound', 
   expect([...(await received)]).toEqual([1, 2])
 })
 
-it('refuses sizes out of bounds, at the bound and past it', () => {
+it('validates sizes at and past their limits', () => {
   expect(() => createMemoryChannelPair({ bufferBytesMax: 15 })).toThrow(/^bufferBytesMax/)
   expect(() => createMemoryChannelPair({ bufferBytesMax: 16 })).not.toThrow()
   const message = { bufferBytesMax: 1_600 }

@@ -28,12 +28,12 @@ function setupOf(blockBytes: number): () => Promise<BlockVolumeSetup> {
 }
 
 for (const blockBytes of [512, 4_096]) {
-  describe(`a volume in memory, in blocks of ${blockBytes}, keeps the contract`, () => {
+  describe(`an in-memory volume with blocks of ${blockBytes} satisfies the contract`, () => {
     for (const { name, run } of blockVolumeCases) it(name, () => run(setupOf(blockBytes)))
   })
 }
 
-describe('a disk in memory', () => {
+describe('an in-memory disk', () => {
   it('loses every second block that was not durable', async () => {
     const disk = createMemoryDisk({ sizeBytes: 8, blockBytes: 1 })
     const volume = disk.open({ writer: 1n })
@@ -49,7 +49,7 @@ describe('a disk in memory', () => {
     expect([...found]).toEqual([1, 2, 1, 2, 1, 2, 1, 2])
   })
 
-  it('delays and fails operations as a test wants', async () => {
+  it('delays and fails operations on demand', async () => {
     const disk = createMemoryDisk({ sizeBytes: 8, blockBytes: 1 })
     const volume = disk.open({ writer: 1n })
     const seen: unknown[] = []
@@ -73,7 +73,7 @@ describe('a disk in memory', () => {
     expect(seen).toEqual(all)
   })
 
-  it('refuses older writers, sizes that do not fit, and damage where nothing is', () => {
+  it('refuses stale writers, invalid sizes, and corruption of a nonexistent block', () => {
     const disk = createMemoryDisk({ sizeBytes: 8, blockBytes: 4 })
     disk.open({ writer: 2n })
     expect(() => disk.open({ writer: 1n })).toThrow(/newer epoch/)

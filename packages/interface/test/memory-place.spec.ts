@@ -10,7 +10,7 @@ it.each(placeCases)('$name', async (each) => {
   }))
 })
 
-it('a creation can land after its caller gave up', async () => {
+it('a create can take effect after its caller gave up', async () => {
   const files = new Map<string, Uint8Array>()
   const late: (() => unknown)[] = []
   const place = createMemoryPlace({

@@ -23,18 +23,18 @@ async function setup(): Promise<MessageTransportSetup> {
   }
 }
 
-describe('the memory transports keep the contract', () => {
+describe('the in-memory transports satisfy the contract', () => {
   for (const { name, run } of messageTransportCases) it(name, () => run(setup))
 })
 
-it('refuses names that come twice, and strangers', () => {
+it('refuses duplicate names and unknown nodes', () => {
   const clock = new ManualClock()
   expect(() => createMemoryTransports({ clock }, ['a', 'a'] as NodeId[])).toThrow(/^names/)
   const { connect } = createMemoryTransports({ clock }, names)
   expect(() => connect('a' as NodeId, 'x' as NodeId)).toThrow(/^name must be a member/)
 })
 
-it('the queue is full at its bounds, of messages and of bytes', () => {
+it('the queue is full at its message limit and at its byte limit', () => {
   const clock = new ManualClock()
   const init = { messageBytesMax: 100, queueBytesMax: 150, queueMax: 3 }
   const { transports } = createMemoryTransports({ clock }, names, init)

@@ -6,7 +6,7 @@ import * as testing from '../src/testing.ts'
 const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8')
 const readme = read('../README.md')
 
-it('the table names the contracts that there are', () => {
+it('the README table lists the existing contracts', () => {
   const [, table = ''] = /^\| contract +\|([^]*?)\n\n/m.exec(readme) ?? []
   const rows = [...table.matchAll(/`(\w+)`/g)].map(([, name = '']) => name)
   expect(rows.length).toBeGreaterThanOrEqual(8)
@@ -14,20 +14,20 @@ it('the table names the contracts that there are', () => {
   for (const name of rows) expect(index).toMatch(new RegExp(`\\b${name}\\b`))
 })
 
-it('it names every export of ./testing', () => {
+it('the README lists every export of ./testing', () => {
   const [, list = ''] = /^`@mycelium\/interface\/testing` exports (.*?)\./m.exec(readme) ?? []
   const names = [...list.matchAll(/`(\w+)`/g)].map(([, name = '']) => name)
   expect(names.toSorted()).toEqual(Object.keys(testing).toSorted())
 })
 
-it('the table of limits says what they are', () => {
+it('the README table of limits matches the constants', () => {
   const rows = [...readme.matchAll(/^\| `([A-Z_]+)` +\| ([\d,]+) +\|/gm)]
   const limits = rows.map(([, name = '', value = '']) => [name, Number(value.replaceAll(',', ''))])
   const constants = Object.entries(api).filter(([, value]) => typeof value === 'number')
   expect(limits.toSorted()).toEqual(constants.toSorted())
 })
 
-it('it has one dependency, as it says', () => {
+it('the package has one dependency, as the README says', () => {
   expect(readme).toMatch(/## Dependencies\n[^]*`main-event`/)
   const { dependencies } = JSON.parse(read('../package.json')) as { dependencies: object }
   expect(Object.keys(dependencies)).toEqual(['main-event'])

@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { Serial } from '../src/serial.ts'
 
-it('work waits for the work before, and goes on when that fails', async () => {
+it('each job waits for the previous one, and runs even if that one fails', async () => {
   const serial = new Serial()
   const gate = Promise.withResolvers<void>()
   const begun: string[] = []

@@ -8,10 +8,10 @@ import {
   withClockAndRandom,
 } from '../src/system.ts'
 
-describe('the clock of the system', () => {
+describe('the system clock', () => {
   const clock = createSystemClock()
 
-  it('never calls before the time, nor at once', async () => {
+  it('never fires early or synchronously', async () => {
     const at = clock.now() + 5.5
     let isInCall = true
     const calledAt = new Promise<number>((resolve) => {
@@ -24,7 +24,7 @@ describe('the clock of the system', () => {
     expect(await calledAt).toBeGreaterThanOrEqual(at)
   })
 
-  it('takes back what was scheduled, also far away', async () => {
+  it('cancels timers, including those far in the future', async () => {
     const called: string[] = []
     const cancel = clock.schedule(clock.now() + 1, () => called.push('cancelled'))
     const cancelFar = clock.schedule(clock.now() + 2 ** 40, () => called.push('far'))
@@ -39,10 +39,10 @@ describe('the clock of the system', () => {
   })
 })
 
-describe('chance of the system', () => {
+describe('the system random source', () => {
   const random = createSystemRandom().fork('test')
 
-  it('gives bytes and numbers within their bound', () => {
+  it('returns bytes, and numbers within their bound', () => {
     expect(random.bytes(16)).toHaveLength(16)
     expect(random.bytes(16)).not.toEqual(random.bytes(16))
     expect(random.below(1)).toBe(0)
@@ -55,13 +55,13 @@ describe('chance of the system', () => {
   })
 })
 
-describe('the clock of the uptime', () => {
-  it('counts from the start of the machine', () => {
+describe('the uptime clock', () => {
+  it('counts from machine boot', () => {
     const beforeMs = uptime() * 1_000
     expect(createUptimeClock().now()).toBeGreaterThanOrEqual(beforeMs)
   })
 
-  it('counts a sleep, and never goes back', async () => {
+  it('includes time spent suspended, and never goes backwards', async () => {
     let seconds = 5
     let asked = 0
     const clock = createUptimeClock(() => {
@@ -77,7 +77,7 @@ describe('the clock of the uptime', () => {
   })
 })
 
-it('dependencies keep what they have, and get what they lack', () => {
+it('withClockAndRandom keeps the given dependencies and fills in missing ones', () => {
   const given = { clock: createSystemClock(), random: createSystemRandom() }
   expect(withClockAndRandom(given)).toBe(given)
   expect(withClockAndRandom({ clock: given.clock }).clock).toBe(given.clock)

@@ -90,8 +90,8 @@ const expected = [
   { type: 'data', priority: 'control', sequence: 2 ** 45, offset: 0, totalBytes: 1_000 },
 ]
 
-describe('channel wire', () => {
-  it('gives back what was encoded, however the stream is cut', () => {
+describe('channel wire format', () => {
+  it('round-trips, however the stream is split', () => {
     for (let size = 1; size <= 64; size++) {
       const frames = decode(stream, () => size)
       expect(frames).toMatchObject(expected)
@@ -102,7 +102,7 @@ describe('channel wire', () => {
     expect(decode(stream, () => stream.byteLength)).toMatchObject(expected)
   })
 
-  it('refuses at the bound and past it', () => {
+  it('enforces its limits at the boundary values', () => {
     const refused = (change: (bytes: Buffer) => void, frame: Uint8Array): void => {
       const bytes = Buffer.from(frame)
       change(bytes)
@@ -143,14 +143,14 @@ describe('channel wire', () => {
     refused((bytes) => bytes.writeUInt32LE(0, 36), greeting) // a message limit of 0
   })
 
-  it('a whole fragment passes, at the bound', () => {
+  it('accepts a whole fragment of maximum size', () => {
     const bytes = new Uint8Array(FRAGMENT_BYTES_MAX)
     const totalBytes = FRAGMENT_BYTES_MAX
     const frame = { ...data, offset: 0, totalBytes, parts: [bytes] } as const
     expect(decode(Buffer.concat(encodeFrame(frame)), () => 65_536)).toMatchObject([{ totalBytes }])
   })
 
-  it('damaged and random inputs: frames in bounds or ERR_RHIZOMORPH_FRAME', () => {
+  it('corrupt and random input yields frames within limits or ERR_RHIZOMORPH_FRAME', () => {
     const inputs = shortOrLong(100_000, 1_000_000)
     const random = createSeededRandom(20_240_601)
     const tally = { frames: 0, refused: 0 }

@@ -43,10 +43,10 @@ const clock = new JumpingClock()
 const now = Math.floor(clock.unixMs() / 1_000) * 1_000
 const init = { purpose: 'vm/7/', from: now - 1_000, until: now + 60_000 }
 
-describe('a certificate for links of a node', () => {
+describe('a delegated link certificate', () => {
   const { publicKey } = pair()
 
-  it('means the node, for purposes that begin so, while it counts', () => {
+  it('identifies the node for a purpose prefix, during its validity period', () => {
     const certificate = new X509Certificate(delegateLinks(one, { ...init, publicKey }))
     const delegation = { purpose: 'vm/7/', untilUnixMs: init.until }
     expect(linkPeerIn(certificate, keys, now)).toEqual({ node: one.node, delegation })
@@ -55,21 +55,21 @@ describe('a certificate for links of a node', () => {
     expect(linkPeerIn(certificate, keys, init.until)).toBeUndefined()
   })
 
-  it('counts on both sides of the year 2050, from which its times are written otherwise', () => {
+  it('is valid on both sides of the year 2050, when the X.509 time format changes', () => {
     const from = Date.UTC(2049, 11, 31, 23)
     const times = { ...init, from, until: from + 2 * 3_600_000 }
     const certificate = new X509Certificate(delegateLinks(one, { ...times, publicKey }))
     expect(linkPeerIn(certificate, keys, from)?.delegation?.untilUnixMs).toBe(times.until)
   })
 
-  it('means nobody when another node signed it, or the issuer is no node', () => {
+  it('identifies no node if another node signed it, or if the issuer is not a node', () => {
     const forged = delegateLinks({ node: one.node, seed: two.seed }, { ...init, publicKey })
     expect(linkPeerIn(new X509Certificate(forged), keys, now)).toBeUndefined()
     const nobody = delegateLinks({ node: 'me' as NodeId, seed: one.seed }, { ...init, publicKey })
     expect(linkPeerIn(new X509Certificate(nobody), keys, now)).toBeUndefined()
   })
 
-  it('is not made for other keys, for longer than 24 h, or without a purpose', () => {
+  it('is not issued for other keys, for longer than 24 h, or without a purpose', () => {
     const bad = (change: Partial<Parameters<typeof delegateLinks>[1]>) => () =>
       delegateLinks(one, { ...init, publicKey, ...change })
     expect(bad({ publicKey: generateKeyPairSync('x25519').publicKey })).toThrow(TypeError)
@@ -80,7 +80,7 @@ describe('a certificate for links of a node', () => {
   })
 })
 
-describe('a process with such a certificate', () => {
+describe('a process with a delegated certificate', () => {
   let running: NodeChannels[] = []
   afterEach(async () => {
     await Promise.all(running.map(async (channels) => await channels.stop()))
@@ -121,7 +121,7 @@ describe('a process with such a certificate', () => {
     }
   }
 
-  it('owns links of its purpose, and no others, until the certificate ends', async () => {
+  it('opens links only for its purpose, until the certificate expires', async () => {
     const { near, far } = await start([delegate(one), two.credentials])
     const accepted = far.accept('')[Symbol.asyncIterator]()
     const channel = await near.open(two.node, 'vm/7/memory')
@@ -138,7 +138,7 @@ describe('a process with such a certificate', () => {
   })
 
   it.each(['opens', 'accepts'])(
-    'that %s goes on with a certificate that was renewed',
+    'that %s continues with a renewed certificate',
     async (how) => {
       const isOpener = how === 'opens'
       const own = delegate(isOpener ? one : two)
@@ -163,7 +163,7 @@ describe('a process with such a certificate', () => {
     },
   )
 
-  it('takes links of its purpose, and no others', async () => {
+  it('accepts links only for its purpose', async () => {
     const { near, far } = await start([one.credentials, delegate(two)])
     far.accept('')
     const channel = await near.open(two.node, 'vm/7/memory')

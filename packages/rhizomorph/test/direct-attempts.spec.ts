@@ -42,8 +42,8 @@ class Rig {
   }
 }
 
-describe('direct attempts', () => {
-  it('give way to the fallback when all of them have failed', async () => {
+describe('direct connection attempts', () => {
+  it('yield to the fallback when all of them have failed', async () => {
     const rig = new Rig()
     const [one, other] = [rig.begin('one'), rig.begin('other')]
     const turn = rig.attempts.allFailed(() => ['one', 'other'], signal)
@@ -56,7 +56,7 @@ describe('direct attempts', () => {
     expect(await rig.isTurn()).toBe(true)
   })
 
-  it('hold it off when one works, and from then on', async () => {
+  it('suppress the fallback once one of them succeeds', async () => {
     const rig = new Rig()
     await rig.fail('one')
     await rig.fail('other')
@@ -72,7 +72,7 @@ describe('direct attempts', () => {
     await expect(turn).rejects.toThrow('one can be reached directly')
   })
 
-  it('count as failed after a while without an answer, and may work still', async () => {
+  it('count as failed after a timeout, but may still succeed', async () => {
     const rig = new Rig()
     const slow = rig.begin('slow')
     await rig.clock.advance(PATIENCE_MS - 1)
@@ -85,7 +85,7 @@ describe('direct attempts', () => {
     expect(rig.clock.pendingCount).toBe(0)
   })
 
-  it('say nothing when nobody wants them any more', async () => {
+  it('record no result once they are aborted', async () => {
     const rig = new Rig()
     const ends = new AbortController()
     const { reject, made } = rig.begin('one', ends.signal)
@@ -95,7 +95,7 @@ describe('direct attempts', () => {
     expect(await rig.isTurn('one')).toBe(false)
   })
 
-  it('are forgotten above the bound, oldest first', async () => {
+  it('are evicted above the limit, oldest first', async () => {
     const rig = new Rig()
     for (let index = 0; index <= FAILED_MAX; index++) await rig.fail(`${index}`)
     expect(await rig.isTurn('0')).toBe(false)

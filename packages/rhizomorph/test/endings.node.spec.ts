@@ -10,7 +10,7 @@ const CONDITIONS = '--conditions=@mycelium/source'
 /** The number of rounds. Each is terminated at a different moment. */
 const ROUNDS = 2
 
-it('a thread that is terminated in the middle of a transfer ends alone', async () => {
+it('terminating a thread in the middle of a transfer ends only that thread', async () => {
   for (let round = 0; round < ROUNDS; round++) {
     const program = `${BEGIN} (await import('node:worker_threads')).parentPort.postMessage('begun')`
     const worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(program)}`), {

@@ -45,13 +45,13 @@ const wrongAddresses = [
 ]
 const refused = expect.objectContaining({ code: 'ERR_RHIZOMORPH_INTRODUCTION' }) as Error
 
-describe('introduction wire', () => {
-  it('gives back what was encoded', () => {
+describe('introduction wire format', () => {
+  it('round-trips', () => {
     for (const request of requests) expect(decodeRequest(encodeRequest(request))).toEqual(request)
     for (const answer of answers) expect(decodeAnswer(encodeAnswer(answer))).toEqual(answer)
   })
 
-  it('refuses questions past each bound', () => {
+  it('refuses requests past each limit', () => {
     const open = { op: 'open', session: sixteen, purpose: 'p' }
     const relay = { op: 'relay', id: sixteen, to: 'n' }
     expect(decodeRequest(encode({ ...open, purpose: 'p'.repeat(256) }))).toBeDefined()
@@ -81,7 +81,7 @@ describe('introduction wire', () => {
     for (const value of bad) expect(() => decodeRequest(encode(value))).toThrow(refused)
   })
 
-  it('refuses answers past each bound', () => {
+  it('refuses responses past each limit', () => {
     const answer = { hosts: ['h'], port: 1 }
     const bad: readonly unknown[] = [
       { ...answer, hosts: Array.from({ length: LINKS_MAX + 1 }, () => 'h') },
@@ -103,14 +103,14 @@ describe('introduction wire', () => {
     for (const value of bad) expect(() => decodeAnswer(encode(value))).toThrow(refused)
   })
 
-  it('refuses what is longer than the bound before it reads it', () => {
+  it('refuses oversized input before decoding it', () => {
     const head = Uint8Array.of(0xa1, 0x62, 0x6f, 0x70) // {"op": ...
     const long = (bytes: number): Uint8Array => Buffer.concat([head, new Uint8Array(bytes - 4)])
     expect(() => decodeRequest(long(INTRODUCTION_BYTES_MAX + 1))).toThrow('too long')
     expect(() => decodeRequest(long(INTRODUCTION_BYTES_MAX))).toThrow('not CBOR')
   })
 
-  it('is strict: no doubles, no indefinite lengths, no rest', () => {
+  it('is strict: no duplicates, no indefinite lengths, no trailing bytes', () => {
     const where = Buffer.from(encodeRequest({ op: 'where' }))
     const pair = where.subarray(1)
     const bad = [
@@ -123,7 +123,7 @@ describe('introduction wire', () => {
     for (const bytes of bad) expect(() => decodeRequest(bytes)).toThrow(refused)
   })
 
-  it('damaged and random bytes: an answer, or the coded error', () => {
+  it('corrupt and random bytes yield a decoded value or the coded error', () => {
     const random = createSeededRandom(1)
     let refusals = 0
     for (let input = 0; input < 20_000; input++) {

@@ -8,7 +8,7 @@ const hasIpv6 = Object.values(networkInterfaces())
   .flat()
   .some((one) => one?.family === 'IPv6')
 
-it.skipIf(!hasIpv6)('takes links over IPv4 and IPv6 on one port (needs IPv6)', async () => {
+it.skipIf(!hasIpv6)('accepts links over IPv4 and IPv6 on one port (needs IPv6)', async () => {
   const warnings: unknown[] = []
   const logger = { log: (...event: unknown[]) => void warnings.push(event) }
   const listeners = new LinkListeners(

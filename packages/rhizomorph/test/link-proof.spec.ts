@@ -19,13 +19,13 @@ const proof = (purpose: LinkPurpose) => {
 }
 
 describe('link proof', () => {
-  it('gives back what was encoded', () => {
+  it('round-trips', () => {
     for (const purpose of ['introduce', 'resume', 'relay'] as const) {
       expect(decodeLinkProof(encodeLinkProof(proof(purpose)))).toEqual(proof(purpose))
     }
   })
 
-  it('refuses another length, protocol, version and purpose, and bits that must be 0', () => {
+  it('refuses a wrong length, protocol, version or purpose, and nonzero reserved bits', () => {
     const bytes = encodeLinkProof(proof('relay'))
     const refused = expect.objectContaining({ code: 'ERR_RHIZOMORPH_LINK_PROOF' }) as Error
     for (let at = 0; at < 8; at++) {
@@ -40,7 +40,7 @@ describe('link proof', () => {
     expect(() => decodeLinkProof(Buffer.concat([bytes, Buffer.of(0)]))).toThrow(refused)
   })
 
-  it('is worth nothing for anything else: secret, purpose, session, end, connection', () => {
+  it('is invalid for any other secret, purpose, session, side or connection', () => {
     const about = { purpose: 'introduce', id } as const
     const own = macOf(secret, about, ends, exporter)
     const others = [
@@ -56,7 +56,7 @@ describe('link proof', () => {
     expect(isSameMac(own, own.subarray(1))).toBe(false)
   })
 
-  it('the secret of further links follows from the token and its first connection', () => {
+  it('the secret for further links is derived from the token and its first connection', () => {
     const resume = resumeSecretOf(secret, exporter)
     expect(resume).toHaveLength(TOKEN_BYTES)
     expect(resumeSecretOf(secret, exporter)).toEqual(resume)

@@ -31,7 +31,7 @@ describe.skipIf(lack !== '')(`links between network namespaces${why}`, () => {
   )
 
   it.each(['reset', 'drop'] as const)(
-    'all break (%s), and one comes back within the grace time: the transfer completes',
+    'all break (%s), and one recovers within the grace period: the transfer completes',
     async (fault) => {
       const afterMs = await breakAll(fault, { ...FAULT, outageMs: OUTAGE_MS })
       console.log(`${fault} of all: the next message ${afterMs.toFixed(0)} ms after the outage`)
@@ -39,7 +39,7 @@ describe.skipIf(lack !== '')(`links between network namespaces${why}`, () => {
   )
 
   it.each(['kill', 'spoil'] as const)(
-    'a relay fails (%s) and costs its link, nothing else',
+    'a relay fails (%s): only its link is lost',
     async (how) => {
       const report = await breakRelay(how, RELAY)
       expect(report.linksUp).toBe(1)
@@ -47,7 +47,7 @@ describe.skipIf(lack !== '')(`links between network namespaces${why}`, () => {
     },
   )
 
-  it('a link that is added to a running transfer carries its part', async () => {
+  it('a link added during a transfer carries its share', async () => {
     await using setting = await Setting.create([100, 100])
     const { ends } = setting
     await setting.open(setting.paths([0]))
@@ -65,7 +65,7 @@ describe.skipIf(lack !== '')(`links between network namespaces${why}`, () => {
 })
 
 describe('a receiver that does not read', () => {
-  it('holds up the sender: both hold their buffers, and no more', async () => {
+  it('applies backpressure to the sender: neither side exceeds its buffer', async () => {
     // Each end fills its share for bulk messages, which is 15/16 of its buffer.
     const { bufferBytesMax } = resolveChannelConfig({})
     const fullBytes = (2 * 15 * bufferBytesMax) / 16

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { MessagePool } from '../src/message-pool.ts'
 
 describe('message pool', () => {
-  it('gives memory again, for messages of about the same length', () => {
+  it('reuses buffers for messages of about the same length', () => {
     const pool = new MessagePool(1_000)
     const first = pool.take(100)
     pool.give(first)
@@ -15,7 +15,7 @@ describe('message pool', () => {
     expect(pool.take(100).buffer).toBe(first.buffer)
   })
 
-  it.each([49, 101])('lets go of what does not fit a message of %i bytes', (bytes) => {
+  it.each([49, 101])('discards a buffer that does not suit a message of %i bytes', (bytes) => {
     const pool = new MessagePool(1_000)
     const first = pool.take(100)
     pool.give(first)
@@ -23,7 +23,7 @@ describe('message pool', () => {
     expect(pool.freeBytes).toBe(0)
   })
 
-  it('takes nothing twice, nothing that it did not give, and nothing that was given away', () => {
+  it('ignores buffers that are returned twice, foreign or transferred', () => {
     const pool = new MessagePool(1_000)
     const [first, moved] = [pool.take(100), pool.take(200)]
     pool.give(first)
@@ -36,7 +36,7 @@ describe('message pool', () => {
     expect(pool.freeBytes).toBe(100)
   })
 
-  it('keeps no more than its bound, and rather what came last', () => {
+  it('keeps no more than its limit, preferring the most recently returned buffers', () => {
     const pool = new MessagePool(250)
     const all = [pool.take(100), pool.take(100), pool.take(100)]
     for (const bytes of all) pool.give(bytes)

@@ -13,14 +13,14 @@ import { dialTls } from '../src/tls-sockets.ts'
 import { MemberNet } from '../src/testing/member-net.ts'
 import { createNet, exchange, type Net, open, setupOver, until } from './member-harness.ts'
 
-describe('a channel between members keeps the contract', () => {
+describe('a channel between members satisfies the contract', () => {
   for (const { name, run } of bulkChannelCases) {
     it(name, () => run(async () => await setupOver(await createNet(1))))
   }
 })
 
 describe('createNodeChannels', () => {
-  it('has a link over each address of its peer, and goes on over those that are left', async () => {
+  it('opens a link to each address of its peer, and continues on those that remain', async () => {
     const world = await createNet(3)
     const { near, far } = await open(world)
     await until(() => near.links().length === 3)
@@ -41,7 +41,7 @@ describe('createNodeChannels', () => {
     ])
   })
 
-  it('has 16 links, if it may, and goes on over the last one', async () => {
+  it('opens 16 links if allowed, and continues on the last one left', async () => {
     const world = await createNet(16, { linksMax: 16 })
     const { near, far } = await open(world)
     await until(() => near.links().length === 16)
@@ -51,7 +51,7 @@ describe('createNodeChannels', () => {
     await exchange(far, near)
   })
 
-  it('has a link from each address of its own', async () => {
+  it('opens a link from each local address', async () => {
     const localAddresses = ['127.0.0.201', '127.0.0.202']
     const world = await createNet(0, { localAddresses: () => localAddresses })
     const { near, far } = await open(world)
@@ -61,7 +61,7 @@ describe('createNodeChannels', () => {
     await exchange(near, far)
   })
 
-  it('a wire that changes bits costs its link, nothing else', async () => {
+  it('loses only the affected link when bits are corrupted in transit', async () => {
     const world = await createNet(2)
     const { near, far } = await open(world)
     await until(() => near.links().length === 2)
@@ -69,7 +69,7 @@ describe('createNodeChannels', () => {
     await exchange(near, far)
   })
 
-  it('needs the fabric no more: a link comes back while that is down', async () => {
+  it('reconnects a link while the fabric is down', async () => {
     const world = await createNet(1)
     const { net, opener, acceptor, cables } = world
     const { near, far } = await open(world)
@@ -92,7 +92,7 @@ describe('createNodeChannels', () => {
     await exchange(near, far)
   })
 
-  it('goes through a third node, beside the direct link and without it', async () => {
+  it('relays through a third node, with and without a direct link', async () => {
     const world = await createNet(2)
     const { net, opener, acceptor, relay, cables } = world
     const [before = '', after = ''] = acceptor.hosts
@@ -113,7 +113,7 @@ describe('createNodeChannels', () => {
     expect(near.state).toBe('open')
   })
 
-  it('says nothing to a third node that leads on', async () => {
+  it('reveals no plaintext to a relaying node', async () => {
     const world = await createNet(0)
     const { opener, acceptor, relay } = world
     const [host, port] = ['127.0.0.203', acceptor.channels.port ?? 0]
@@ -143,7 +143,7 @@ describe('createNodeChannels', () => {
     listener.close()
   })
 
-  it('goes over one way only, if that is asked for', async () => {
+  it('uses a single path on request', async () => {
     const world = await createNet(2)
     const { near: all } = await open(world)
     await until(() => all.links().length === 2)
@@ -164,7 +164,7 @@ describe('createNodeChannels', () => {
     await exchange(near, next.value)
   })
 
-  it('refuses whoever lost its standing, and ends what it had', async () => {
+  it('refuses a peer that lost its authorization, and closes its channels', async () => {
     const world = await createNet(0)
     const { net, opener, acceptor, relay } = world
     const { near, far } = await open(world)
@@ -182,7 +182,7 @@ describe('createNodeChannels', () => {
     })
   })
 
-  it('looks at the standing of its peers again: certificates expire', async () => {
+  it('rechecks the authorization of its peers, since certificates expire', async () => {
     const world = await createNet(0)
     const { near, far } = await open(world)
     world.net.outcasts.add(world.opener.node)
@@ -204,7 +204,7 @@ describe('createNodeChannels', () => {
     await expect(asked()).rejects.toMatchObject({ code: 'ERR_BULK_UNREACHABLE' })
   })
 
-  it('refuses bounds that make no sense', () => {
+  it('refuses invalid limits', () => {
     expect(() => new MemberNet([{ linksMax: 17 }])).toThrow(RangeError)
     expect(() => new MemberNet([{ linksMax: 0 }])).toThrow(RangeError)
     expect(() => certifyNodeKey('node', new Uint8Array(31))).toThrow(RangeError)
@@ -220,7 +220,7 @@ const HELLO = {
   ...{ messageBytesMax: 1_000, bufferBytesMax: 100_000 },
 } as const
 
-describe('a connection that proves nothing is closed', () => {
+describe('a connection that does not authenticate is closed', () => {
   interface Attempt {
     /**
      * The member that connects.

@@ -10,8 +10,8 @@ import {
 
 const seed = Uint8Array.from({ length: SEED_BYTES }, (_, index) => index)
 
-describe('certificate of a node', () => {
-  it('of a key that exists: another certificate, the same key', () => {
+describe('node certificate', () => {
+  it('for an existing key is a new certificate with the same key', () => {
     const [one, other] = [certifyNodeKey('node', seed), certifyNodeKey('node', seed)]
     expect(one.fingerprint).toBe(other.fingerprint)
     expect(one.certificate).not.toBe(other.certificate) // The serial numbers differ.
@@ -23,7 +23,7 @@ describe('certificate of a node', () => {
     expect(verify(null, seed, certificate.publicKey, signature)).toBe(true)
   })
 
-  it('the public key of a seed is that of RFC 8032, section 7.1, test 1', () => {
+  it('the public key derived from a seed matches RFC 8032, section 7.1, test 1', () => {
     const hex = '9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60'
     const { certificate } = certifyNodeKey('node', Buffer.from(hex, 'hex'))
     expect(Buffer.from(publicKeyIn(new X509Certificate(certificate)) ?? []).toString('hex')).toBe(
@@ -31,7 +31,7 @@ describe('certificate of a node', () => {
     )
   })
 
-  it('takes seeds and names within their bounds', () => {
+  it('accepts seeds and names within their limits', () => {
     expect(() => certifyNodeKey('node', seed.subarray(1))).toThrow(/seed must have 32 bytes/)
     expect(() => certifyNodeKey('node', new Uint8Array(SEED_BYTES + 1))).toThrow(RangeError)
     expect(() => createNodeCertificate('')).toThrow(/name must have 1..64 bytes, got 0/)

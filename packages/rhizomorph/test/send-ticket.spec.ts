@@ -11,7 +11,7 @@ function lent(bytes = 4, signal?: AbortSignal) {
 }
 
 describe('send ticket', () => {
-  it('reads lent memory in place, and copies what is not lent when it is accepted', async () => {
+  it('reads borrowed buffers in place, and copies other buffers on acceptance', async () => {
     const { ticket, memory } = lent()
     ticket.accept()
     expect(ticket.parts[0]?.buffer).toBe(memory.buffer)
@@ -22,7 +22,7 @@ describe('send ticket', () => {
     await Promise.all([ticket.accepted, own.accepted])
   })
 
-  it('gives memory back only when no link writes any more, whatever was acknowledged', () => {
+  it('releases a buffer only when no link is writing it, even if it was acknowledged', () => {
     const { ticket, count } = lent()
     ticket.accept()
     ticket.hold() // The same message is written to two links.
@@ -36,7 +36,7 @@ describe('send ticket', () => {
     expect(ticket.parts).toEqual([])
   })
 
-  it('does not give it back between two writes', () => {
+  it('does not release a buffer between two writes', () => {
     const { ticket, count } = lent()
     ticket.accept()
     ticket.hold()
@@ -46,7 +46,7 @@ describe('send ticket', () => {
     expect(count.released).toBe(1)
   })
 
-  it('rejects with the reason of the caller, else with the error, and gives back', async () => {
+  it('rejects with the abort reason, or else the error, and releases the buffer', async () => {
     const error = new Error('closed')
     const refused = lent()
     refused.ticket.reject(error)
@@ -64,7 +64,7 @@ describe('send ticket', () => {
     expect([refused.count.released, aborted.count.released, withdrawals]).toEqual([1, 1, 1])
   })
 
-  it('does not listen to the caller after it was accepted', () => {
+  it('ignores an abort after it was accepted', () => {
     const abort = new AbortController()
     const { ticket } = lent(4, abort.signal)
     let withdrawals = 0
@@ -74,7 +74,7 @@ describe('send ticket', () => {
     expect(withdrawals).toBe(0)
   })
 
-  it('counts bytes of all parts, and takes nothing else', () => {
+  it('counts the bytes of all parts, and rejects anything that is not bytes', () => {
     expect(
       new SendTicket([new Uint8Array(3), new Uint8Array(0), new Uint8Array(5)], {}).bytes,
     ).toBe(8)

@@ -41,10 +41,10 @@ function paths(
   return dialler.paths(answer, { relays: [RELAY], up }).map(({ key }) => key)
 }
 
-describe('ways to a peer', () => {
+describe('paths to a peer', () => {
   const relayed = `through ${RELAY}`
 
-  it('are its addresses, WebSockets and relays, and loopback only alone', () => {
+  it('are its addresses, WebSockets and relays; loopback only if there is nothing else', () => {
     const hosts = ['127.0.0.1', '10.0.0.1', 'fd00::1', '10.0.0.2']
     expect(paths({ hosts })).toEqual(['10.0.0.1:7', '[fd00::1]:7', ADDRESS, relayed])
     expect(paths({ hosts: ['127.0.0.1'] })).toEqual(['127.0.0.1:7', ADDRESS, relayed])
@@ -52,7 +52,7 @@ describe('ways to a peer', () => {
     expect(paths({ hosts: [], webSockets })).toEqual([...webSockets.slice(2), relayed])
   })
 
-  it('are other addresses when the first ones have failed, but for those that work', async () => {
+  it('prefer other addresses to failed ones, but keep those with a working link', async () => {
     const attempts = new DirectAttempts(createVirtualClock(), 1)
     const dialler = createDialler(undefined, attempts)
     const { signal } = new AbortController()
@@ -69,7 +69,7 @@ describe('ways to a peer', () => {
     ])
   })
 
-  it('lead from each address here to each there, first those that have none in common', () => {
+  it('pair each local address with each remote address, disjoint pairs first', () => {
     const init = { linksMax: 5, localAddresses: () => ['10.0.1.1', '10.0.2.1', 'fd01::1'] }
     const dialler = createDialler(undefined, undefined, init)
     const hosts = ['10.0.0.1', '10.0.0.2', 'fd00::1']
@@ -83,7 +83,7 @@ describe('ways to a peer', () => {
     ])
   })
 
-  it('have no WebSocket while a direct link works, but for one that is there', () => {
+  it('omit WebSockets while a direct link works, except one that is already connected', () => {
     const [direct] = paths({})
     if (direct === undefined) throw new Error('no direct way')
     expect(paths({ up: [relayed] })).toEqual([direct, ADDRESS, relayed])
@@ -91,7 +91,7 @@ describe('ways to a peer', () => {
     expect(paths({ up: [direct, ADDRESS] })).toEqual([direct, ADDRESS, relayed])
   })
 
-  it('lead into a WebSocket only when the direct ones have failed', async () => {
+  it('use a WebSocket only when the direct paths have failed', async () => {
     const attempts = new DirectAttempts(createVirtualClock(), 1)
     const { signal } = new AbortController()
     const [direct, webSocket] = createDialler(undefined, attempts).paths(
@@ -104,7 +104,7 @@ describe('ways to a peer', () => {
     await expect(connected).rejects.toThrow('10.0.0.1:7 can be reached directly')
   })
 
-  it('can be one alone', () => {
+  it('can be restricted to a single path', () => {
     expect(paths({}, createDialler(ADDRESS))).toEqual([ADDRESS])
     expect(paths({}, createDialler(relayed))).toEqual([relayed])
     expect(paths({}, createDialler('none'))).toEqual([])

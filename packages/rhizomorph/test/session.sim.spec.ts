@@ -5,7 +5,7 @@ import * as session from '../sim/session.sim.ts'
 
 const SEEDS = shortOrLong(50, 200)
 
-it(`${SEEDS} seeds: no message lost, doubled, reordered or damaged, no window exceeded`, async () => {
+it(`${SEEDS} seeds: no message lost, duplicated, reordered or corrupt; windows hold`, async () => {
   const { coverage } = await runSeeds(session, { packageName: 'rhizomorph', seeds: SEEDS })
   // The long form's seeds must cover each of these events often enough.
   const counts = [

@@ -62,11 +62,11 @@ async function setup([ours, theirs]: (typeof ENGINES)[number]): Promise<BulkChan
   return await setupOver({ opener, acceptor, cable, clock, dispose })
 }
 
-describe.for(ENGINES)('a channel over TLS by %s and %s keeps the contract', (engines) => {
+describe.for(ENGINES)('a channel over TLS by %s and %s satisfies the contract', (engines) => {
   for (const { name, run } of bulkChannelCases) it(name, () => run(() => setup(engines)))
 })
 
-it('the addon of this machine is used', () => {
+it('the native addon for this machine is used', () => {
   expect(loadLinksAddon()).toBeDefined()
 })
 
@@ -90,7 +90,7 @@ describe('createTlsChannels', () => {
     return createNode(new JumpingClock(), OPENER, key, { peers })
   }
 
-  it('refuses a stranger: its key is pinned by nobody', async () => {
+  it('refuses an unknown peer whose key is not pinned', async () => {
     await using acceptor = await listening()
     acceptor.accept('test/')
     await using stranger = openerOf(acceptor, 'stranger')
@@ -99,7 +99,7 @@ describe('createTlsChannels', () => {
     })
   })
 
-  it('does not speak to an impostor: it shows another key', async () => {
+  it('does not talk to an impostor that presents a different key', async () => {
     await using acceptor = await listening()
     acceptor.accept('test/')
     await using opener = openerOf(acceptor, 'opener', keys.stranger.fingerprint)
@@ -133,7 +133,7 @@ describe('createTlsChannels', () => {
     })
   })
 
-  it.each(['native', 'node'] as const)('speaks TLS 1.3 only, resumes none: %s', async (engine) => {
+  it.each(['native', 'node'] as const)('uses TLS 1.3 only, no resumption: %s', async (engine) => {
     await using acceptor = await listening(engine)
     const address = acceptor.address ?? ANY
     const { certificate: cert, privateKey: key } = keys.opener
@@ -178,7 +178,7 @@ describe('createTlsChannels', () => {
 })
 
 describe('createNodeCertificate', () => {
-  it('makes a certificate that signs itself, with its name', () => {
+  it('creates a self-signed certificate with the given name', () => {
     const { certificate, fingerprint } = createNodeCertificate('node 1 – é')
     const parsed = new X509Certificate(certificate)
     expect(parsed.verify(parsed.publicKey)).toBe(true)
@@ -188,7 +188,7 @@ describe('createNodeCertificate', () => {
     expect(fingerprint).toMatch(/^[0-9a-f]{64}$/)
   })
 
-  it('checks the name at its bounds', () => {
+  it('validates the name at its limits', () => {
     expect(() => createNodeCertificate('')).toThrow(/^name must/)
     expect(() => createNodeCertificate('x'.repeat(65))).toThrow(/^name must/)
     expect(() => createNodeCertificate('x'.repeat(64))).not.toThrow()

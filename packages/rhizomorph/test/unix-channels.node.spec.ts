@@ -40,7 +40,7 @@ async function setup(): Promise<BulkChannelSetup> {
   return await setupOver({ opener, acceptor, cable, clock, dispose })
 }
 
-describe('a channel over unix sockets keeps the contract', () => {
+describe('a channel over unix sockets satisfies the contract', () => {
   for (const { name, run } of bulkChannelCases) it(name, () => run(setup))
 })
 
@@ -85,7 +85,7 @@ describe('createUnixChannels', () => {
     }
   }
 
-  it('makes its folder 0700 and its socket 0600, and removes the socket', async () => {
+  it('creates its directory as 0700 and its socket as 0600, and removes the socket', async () => {
     const node = await started('a')
     expect((await stat(join(base, 's'))).mode & 0o777).toBe(0o700)
     expect((await stat(node.socketPath('a' as NodeId))).mode & 0o777).toBe(0o600)
@@ -93,7 +93,7 @@ describe('createUnixChannels', () => {
     await expect(stat(node.socketPath('a' as NodeId))).rejects.toThrow(/ENOENT/)
   })
 
-  it('refuses a folder that others can enter, or that is none', async () => {
+  it('refuses a directory that others can access, or a path that is no directory', async () => {
     const folder = join(base, 's')
     await mkdir(folder)
     await chmod(folder, 0o750)
@@ -105,7 +105,7 @@ describe('createUnixChannels', () => {
     expect(await codeOf(linked.start())).toBe('ERR_RHIZOMORPH_SOCKET_FOLDER')
   })
 
-  it('takes over the socket of a dead process, not that of a living one', async () => {
+  it('takes over the socket of an exited process, but not of a running one', async () => {
     const first = await started('a')
     expect(await codeOf(create('a').start())).toBe('ERR_RHIZOMORPH_SOCKET_FOLDER')
     await first.stop()
@@ -117,7 +117,7 @@ describe('createUnixChannels', () => {
     await started('a')
   })
 
-  it('checks the length of the path and the name, at the bound', () => {
+  it('validates the length of the path and the name at the limit', () => {
     const name = (bytes: number): string => 'n'.repeat(bytes - join(base, 's', '.sock').length)
     expect(() => create(name(107))).not.toThrow()
     expect(() => create(name(108))).toThrow(RangeError)
@@ -126,7 +126,7 @@ describe('createUnixChannels', () => {
     }
   })
 
-  it('ERR_BULK_UNREACHABLE: nobody there; ERR_BULK_REFUSED: nobody listens for it', async () => {
+  it('ERR_BULK_UNREACHABLE without a process, ERR_BULK_REFUSED without a listener', async () => {
     const opener = create('o')
     expect(await codeOf(opener.open(ACCEPTOR, 'x/1'))).toBe('ERR_BULK_UNREACHABLE')
     const acceptor = await started(ACCEPTOR)
@@ -175,7 +175,7 @@ describe('createUnixChannels', () => {
     expect(await gone).toMatchObject({ code: 'ERR_BULK_ABORTED' })
   })
 
-  it('purpose and remote are checked at their bounds', async () => {
+  it('purpose and remote are validated at their limits', async () => {
     const acceptor = await started(ACCEPTOR)
     acceptor.accept('')
     const opener = create('o')
@@ -184,7 +184,7 @@ describe('createUnixChannels', () => {
     await expect(opener.open(ACCEPTOR, '')).rejects.toThrow(RangeError)
   })
 
-  it('a peer process that lost the session says so: ERR_BULK_SESSION_LOST', async () => {
+  it('a peer process that lost the session causes ERR_BULK_SESSION_LOST', async () => {
     const acceptor = await started(ACCEPTOR)
     acceptor.accept('x/')
     const opener = create('o')
@@ -209,7 +209,7 @@ describe('createUnixChannels', () => {
     await cable.close()
   })
 
-  it('a stranger that sends nonsense, or nothing, is cut off and costs little', async () => {
+  it('an unknown client that sends garbage or nothing is disconnected cheaply', async () => {
     const acceptor = await started(ACCEPTOR)
     acceptor.accept('x/')
     const path = acceptor.socketPath(ACCEPTOR)
@@ -249,7 +249,7 @@ describe('createUnixChannels', () => {
     }
   })
 
-  it('abort of an open: signal.reason', async () => {
+  it('an aborted open rejects with signal.reason', async () => {
     const reason = new Error('no more')
     const opener = create('o')
     const signal = AbortSignal.abort(reason)
@@ -261,7 +261,7 @@ describe('createUnixChannels', () => {
     await expect(create('b').start({ signal })).rejects.toBe(reason)
   })
 
-  it('both ends use the smaller bounds', async () => {
+  it('both ends use the smaller limits', async () => {
     const acceptor = create(ACCEPTOR, { bufferBytesMax: 2 ** 16, messageBytesMax: 2 ** 12 })
     await acceptor.start()
     acceptor.accept('x/')
@@ -269,7 +269,7 @@ describe('createUnixChannels', () => {
     expect(channel).toMatchObject({ bufferBytesMax: 2 ** 16, messageBytesMax: 2 ** 12 })
   })
 
-  it('bounds of the configuration are checked', () => {
+  it('configuration limits are validated', () => {
     for (const init of [
       { bufferBytesMax: 15 },
       { bufferBytesMax: 2 ** 32 },

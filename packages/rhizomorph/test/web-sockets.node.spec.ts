@@ -36,7 +36,7 @@ const HOST = '127.0.0.1'
 const NOWHERE = '127.0.0.99'
 const webSockets = { port: 0 }
 
-describe('a channel inside a WebSocket keeps the contract', () => {
+describe('a channel inside a WebSocket satisfies the contract', () => {
   for (const { name, run } of bulkChannelCases) {
     it(name, () => run(async () => await setupOver(await createNet(1, { webSockets }))))
   }
@@ -125,7 +125,7 @@ describe('links inside WebSockets are the fallback', () => {
     await exchange(near, far)
   })
 
-  it('and can be asked for alone', async () => {
+  it('and can be requested exclusively', async () => {
     const world = await createNet(0, { webSockets })
     const { acceptor, opener } = world
     await open(world)
@@ -134,7 +134,7 @@ describe('links inside WebSockets are the fallback', () => {
     expect(linksOf(one)).toEqual([link])
   })
 
-  it('through a proxy that ends TLS, and cuts in the middle: nothing is lost', async () => {
+  it('through a TLS-terminating proxy that disconnects midway: nothing is lost', async () => {
     let port = 0
     let cutAfter = 500_000
     const proxy = createProxy(() => port)
@@ -181,7 +181,7 @@ function createProxy(to: () => number): Server {
 }
 
 describe('the stream in a WebSocket', () => {
-  it('cuts what is too long for a message, and holds little that nobody reads', async () => {
+  it('splits data that is too long for one message, and buffers little unread data', async () => {
     const server = createHttpServer()
     const { port } = await listen(server)
     const sockets = new WebSocketServer({ server, maxPayload: WEB_SOCKET_MESSAGE_BYTES_MAX })
@@ -201,7 +201,7 @@ describe('the stream in a WebSocket', () => {
     if (!near.closed) await once(near.resume(), 'close')
   })
 
-  it('is not there when its server says no, or nobody wants it any more', async () => {
+  it('fails to open if the server refuses, or if it is aborted', async () => {
     const server = createHttpServer((_, response) => response.writeHead(502).end())
     const { port } = await listen(server)
     const dial = async (signal: AbortSignal): Promise<Duplex> =>
@@ -218,7 +218,7 @@ describe('the stream in a WebSocket', () => {
   })
 })
 
-describe('the port for WebSockets', () => {
+describe('the WebSocket port', () => {
   /** Sends an HTTP request, and returns the response. */
   async function ask(port: number, options: RequestOptions): Promise<IncomingMessage> {
     const asked = request({ host: HOST, port, agent: false, ...options })
@@ -228,7 +228,7 @@ describe('the port for WebSockets', () => {
     return response
   }
 
-  it('refuses all else with the status that says why', async () => {
+  it('refuses other requests with the appropriate HTTP status', async () => {
     const { acceptor } = await createNet(0, { webSockets })
     const port = acceptor.channels.webSocketPort ?? 0
     const upgrade = { connection: 'upgrade', upgrade: 'websocket', 'sec-websocket-version': '13' }
@@ -249,7 +249,7 @@ describe('the port for WebSockets', () => {
     }
   })
 
-  it('closes a connection whose message is longer than the bound, or no TLS', async () => {
+  it('closes a connection that sends an oversized message or non-TLS data', async () => {
     const { acceptor } = await createNet(0, { webSockets })
     const codes: number[] = []
     for (const bytes of [WEB_SOCKET_MESSAGE_BYTES_MAX, WEB_SOCKET_MESSAGE_BYTES_MAX + 1]) {
@@ -264,7 +264,7 @@ describe('the port for WebSockets', () => {
     expect(codes).toEqual([withoutReason, tooBig])
   })
 
-  it('closes a connection that proves nothing inside', async () => {
+  it('closes a connection that does not authenticate inside the WebSocket', async () => {
     const { acceptor } = await createNet(0, { webSockets })
     const signal = AbortSignal.timeout(60_000)
     const address = `ws://${HOST}:${acceptor.channels.webSocketPort}`
@@ -282,7 +282,7 @@ describe('the port for WebSockets', () => {
     expect(acceptor.channels.channels).toEqual([])
   })
 
-  it('holds so many connections that prove nothing, and for so long', async () => {
+  it('limits the number and lifetime of unauthenticated connections', async () => {
     const world = await createNet(0, { webSockets })
     const { net, acceptor } = world
     const port = acceptor.channels.webSocketPort ?? 0
@@ -302,7 +302,7 @@ describe('the port for WebSockets', () => {
     await acceptor.channels.stop()
   })
 
-  it('is told only to those who understand, and missed by nobody else', async () => {
+  it('is advertised only to peers whose protocol version supports it', async () => {
     const { net, acceptor } = await createNet(0, { webSockets })
     const ask = async (version: object): Promise<object> => {
       const question = encodeRequest({ op: 'where', ...version })
@@ -317,7 +317,7 @@ describe('the port for WebSockets', () => {
     expect(await ask({ version: 3 })).toEqual(now)
   })
 
-  it('may be asked for of a peer that does not know it', async () => {
+  it('can be requested from an older peer without breaking the channel', async () => {
     await using net = new MemberNet([INIT, INIT])
     const [opener, acceptor] = net.members
     const transport = net.wires.transports[1]
@@ -328,7 +328,7 @@ describe('the port for WebSockets', () => {
     await exchange(near, far)
   })
 
-  it('is refused where it makes no sense', () => {
+  it('is refused in an invalid configuration', () => {
     const make = (addresses: string[]) => () =>
       new MemberNet([{ webSockets: { port: 0, addresses } }])
     expect(make(['https://host'])).toThrow(TypeError)

@@ -32,7 +32,7 @@ const pong = (connection: number, roundTripMs = 1): LinksInput => ({
 })
 
 describe('one connection', () => {
-  it('up, pinged at once, then about every heartbeat; down', () => {
+  it('is reported up, pinged immediately and about every heartbeat, then reported down', () => {
     const links = create()
     expect(links.step(open(z, 1), 0)).toEqual([
       { type: 'up', peer: z, connection: 1 },
@@ -52,7 +52,7 @@ describe('one connection', () => {
     expect(links.peers).toEqual([])
   })
 
-  it('silent once: asked again; twice: cut', () => {
+  it('is pinged again after one missed response, and closed after two', () => {
     const links = create()
     links.step(open(z, 1), 0)
     expect(links.step({ type: 'silence', connection: 1 }, 5_000)).toEqual([])
@@ -64,7 +64,7 @@ describe('one connection', () => {
     ])
   })
 
-  it('an answer forgives a silence', () => {
+  it('a response resets the count of missed pings', () => {
     const links = create()
     links.step(open(z, 1), 0)
     for (let round = 0; round < 5; round++) {
@@ -73,7 +73,7 @@ describe('one connection', () => {
     }
   })
 
-  it('round trip: the median of the last ones', () => {
+  it('reports the median of recent round trips', () => {
     const links = create()
     links.step(open(z, 1), 0)
     expect(links.roundTripMs(z)).toBeUndefined()
@@ -82,7 +82,7 @@ describe('one connection', () => {
     expect(links.roundTripMs(a)).toBeUndefined()
   })
 
-  it('dropped: cut at once, and what it still says is nothing', () => {
+  it('is closed immediately when its peer is dropped, and its later events are ignored', () => {
     const links = create()
     links.step(open(z, 1), 0)
     links.step(open(z, 2), 0)
@@ -100,7 +100,7 @@ describe('one connection', () => {
 })
 
 describe('two connections', () => {
-  it('dialled by both: the one that the smaller id dialled, once it answers', () => {
+  it('when both sides dial, the one dialled by the smaller id is used once it responds', () => {
     const links = create(m)
     links.step(open(z, 1, { isOutbound: false }), 0)
     links.step(pong(1), 0)
@@ -117,7 +117,7 @@ describe('two connections', () => {
     expect(links.used(z)).toBe(2)
   })
 
-  it('the one that the smaller id dialled stays when the other comes later', () => {
+  it('the one dialled by the smaller id is kept when the other arrives later', () => {
     const links = create(m)
     links.step(open(z, 1, { isOutbound: true }), 0)
     links.step(open(z, 2, { isOutbound: false }), 10)
@@ -127,7 +127,7 @@ describe('two connections', () => {
     expect(links.step({ type: 'tick' }, 1_020)).toEqual([{ type: 'close', connection: 2 }])
   })
 
-  it('the greater id comes to the same, and closes nothing', () => {
+  it('the node with the greater id makes the same choice, and closes nothing', () => {
     const links = create(m)
     links.step(open(a, 1, { isOutbound: true }), 0)
     links.step(pong(1), 0)
@@ -139,7 +139,7 @@ describe('two connections', () => {
     expect(links.used(a)).toBe(2)
   })
 
-  it('the used one is dead: the other, as soon as it answers', () => {
+  it('if the one in use fails, the other takes over as soon as it responds', () => {
     const links = create(m)
     links.step(open(z, 1, { isOutbound: true }), 0)
     links.step(pong(1), 0)
@@ -151,7 +151,7 @@ describe('two connections', () => {
     ])
   })
 
-  it('a direct one goes before a relayed one', () => {
+  it('a direct one is preferred to a relayed one', () => {
     const links = create(m)
     links.step(open(z, 1, { isRelayed: true }), 0)
     links.step(open(z, 2, { isOutbound: false }), 0)
@@ -159,7 +159,7 @@ describe('two connections', () => {
     expect(links.step(pong(2), 0)).toEqual([{ type: 'use', peer: z, connection: 2 }])
   })
 
-  it('of one dialler, the newer', () => {
+  it('of two from the same dialler, the newer is used', () => {
     const links = create(m)
     links.step(open(z, 1), 0)
     links.step(pong(1), 0)
@@ -167,7 +167,7 @@ describe('two connections', () => {
     expect(links.step(pong(2), 0)).toEqual([{ type: 'use', peer: z, connection: 2 }])
   })
 
-  it('one that lingers and is needed again stays', () => {
+  it('a lingering one that is needed again stays open', () => {
     const links = create(m)
     links.step(open(z, 1, { isOutbound: false }), 0)
     links.step(open(z, 2), 0)
@@ -180,7 +180,7 @@ describe('two connections', () => {
     expect(links.used(z)).toBe(1)
   })
 
-  it('past the bound: cut, and nothing else changes', () => {
+  it('a connection past the limit is closed, and nothing else changes', () => {
     const links = create()
     for (const connection of [1, 2, 3]) links.step(open(z, connection), 0)
     expect(links.step(open(z, 4), 0)).toEqual([{ type: 'cut', connection: 4, why: 'too-many' }])
@@ -189,7 +189,7 @@ describe('two connections', () => {
   })
 })
 
-describe('two lives of one peer', () => {
+describe('two incarnations of one peer', () => {
   const answer = (connection: number, name: 'old' | 'new'): LinksInput => ({
     type: 'pong',
     connection,
@@ -205,13 +205,13 @@ describe('two lives of one peer', () => {
     return links
   }
 
-  it('the new one is used with its first answer; last words of the old make no twin', () => {
+  it('the new one is used once it responds; one late response of the old is no duplicate', () => {
     const links = both()
     expect(links.step(answer(2, 'new'), 2)).toEqual([{ type: 'use', peer: z, connection: 2 }])
     expect(links.step(answer(1, 'old'), 3)).toEqual([{ type: 'ping', connection: 1 }])
   })
 
-  it('are twins if the old one answers once more, and that one is used', () => {
+  it('are duplicates if the old one responds again, and the old one is used', () => {
     const links = both()
     links.step(answer(2, 'new'), 2)
     links.step(answer(1, 'old'), 3)
@@ -226,7 +226,7 @@ describe('two lives of one peer', () => {
     expect(links.step({ type: 'tick' }, 2_000)).toEqual([])
   })
 
-  it('one life on two connections has no twin', () => {
+  it('one incarnation on two connections is not a duplicate', () => {
     const links = both()
     const effects = [1, 1, 2].flatMap((connection) => links.step(answer(connection, 'old'), 2))
     expect(effects.map(({ type }) => type)).toEqual(['ping', 'use'])

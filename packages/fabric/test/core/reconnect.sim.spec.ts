@@ -24,7 +24,7 @@ const RARE = [
   'switched',
 ]
 
-it(`every pair comes to use one connection, over ${SEEDS} seeds of faults`, async () => {
+it(`every pair converges on one connection, over ${SEEDS} seeds of faults`, async () => {
   const { coverage } = await runSeeds(reconnect, { packageName: 'fabric', seeds: SEEDS })
   for (const event of RARE) expect(coverage[event] ?? 0, event).toBeGreaterThan(0)
   expect(coverage['pairs healed']).toBeGreaterThan(SEEDS * 10)

@@ -49,7 +49,7 @@ function untilDial(core: Reconnect): { readonly at: number; readonly effects: Re
 }
 
 describe('a known peer', () => {
-  it('is dialled within the first range, once', () => {
+  it('is dialled once, within the initial backoff range', () => {
     const core = create()
     expect(learn(core, [a])).toEqual([])
     const { at, effects } = untilDial(core)
@@ -59,7 +59,7 @@ describe('a known peer', () => {
     expect(core.nextDeadline()).toBeUndefined()
   })
 
-  it('is dialled for ever, within the range of its failures', () => {
+  it('is redialled indefinitely, within the backoff range for its failure count', () => {
     const core = create()
     learn(core, [a])
     let last = untilDial(core).at
@@ -79,7 +79,7 @@ describe('a known peer', () => {
     expect(Math.max(...delays)).toBeGreaterThan(0.9)
   })
 
-  it('begins with another address at each try', () => {
+  it('is dialled starting with a different address on each attempt', () => {
     const core = create()
     core.step({ type: 'learn', peer: a, addresses: ['x', 'y', 'x', 'z', 'past the bound'] }, 0)
     const firsts: string[] = []
@@ -92,7 +92,7 @@ describe('a known peer', () => {
     expect(firsts).toEqual(['xyz', 'yzx', 'zxy', 'xyz'])
   })
 
-  it('is left alone while it is up, whoever dialled', () => {
+  it('is not dialled while it is connected, whichever side dialled', () => {
     const core = create()
     core.step({ type: 'up', peer: a }, 0)
     learn(core, [a])
@@ -103,7 +103,7 @@ describe('a known peer', () => {
     expect(at).toBeLessThanOrEqual(6_000 + CONFIG.delayMsMin)
   })
 
-  it('that goes before it was stable counts as a failure; after, as none', () => {
+  it('counts a disconnect as a failure only if the connection was not yet stable', () => {
     for (const [lastsMs, failures] of [
       [CONFIG.stableMs - 1, 5],
       [CONFIG.stableMs, 0],
@@ -129,7 +129,7 @@ describe('a known peer', () => {
     }
   })
 
-  it('with new addresses is tried soon; with the old ones not', () => {
+  it('is retried soon if its addresses are new, but not if they are unchanged', () => {
     const core = create()
     learn(core, [a])
     let now = untilDial(core).at
@@ -146,7 +146,7 @@ describe('a known peer', () => {
     expect(core.known).toEqual([{ peer: a, addresses: ['elsewhere'] }])
   })
 
-  it('hurry: all are tried soon', () => {
+  it('is retried soon after hurry, like all others', () => {
     const core = create({ dialsMax: 4 })
     learn(core, [a, b])
     core.step({ type: 'tick' }, 1_000)
@@ -156,7 +156,7 @@ describe('a known peer', () => {
     expect(effects.map(({ type }) => type)).toEqual(['dial', 'dial'])
   })
 
-  it('forgotten: not dialled, and a dial under way is cancelled', () => {
+  it('once forgotten is not dialled, and a dial in progress is cancelled', () => {
     const core = create()
     learn(core, [a])
     const { at } = untilDial(core)
@@ -167,8 +167,8 @@ describe('a known peer', () => {
   })
 })
 
-describe('bounds', () => {
-  it('dials at once, and who comes first', () => {
+describe('limits', () => {
+  it('concurrent dials are limited, and a waiting peer gets the next free slot', () => {
     const core = create({ dialsMax: 2 })
     learn(core, [a, b, c, d])
     const dials = core.step({ type: 'tick' }, 1_000)
@@ -181,7 +181,7 @@ describe('bounds', () => {
     expect(dials.map(({ peer }) => peer)).not.toContain(next?.peer)
   })
 
-  it('a peer that failed less goes before those that are gone', () => {
+  it('a peer with fewer failures is dialled before long-unreachable ones', () => {
     const core = create({ dialsMax: 1 })
     learn(core, [a, b])
     let now = 1_000
@@ -198,7 +198,7 @@ describe('bounds', () => {
     expect(next).toEqual([{ type: 'dial', peer: c, addresses: ['at c'] }])
   })
 
-  it('known peers: one more is refused, a known one not', () => {
+  it('at the limit of known peers a new one is refused, but an existing one is not', () => {
     const core = create()
     expect(learn(core, [a, b, c, d])).toEqual([])
     expect(learn(core, [e])).toEqual([{ type: 'full', peer: e }])
@@ -213,14 +213,14 @@ describe('a discovered peer', () => {
   const discover = (core: Reconnect, peer: NodeId, now = 0): ReconnectEffect[] =>
     core.step({ type: 'discover', peer, addresses: [`near ${peer}`] }, now)
 
-  it('is dialled, and is not known', () => {
+  it('is dialled, but is not listed as known', () => {
     const core = create()
     discover(core, a)
     expect(untilDial(core).effects).toEqual([{ type: 'dial', peer: a, addresses: ['near a'] }])
     expect(core.known).toEqual([])
   })
 
-  it('one more takes the place of the one that failed most', () => {
+  it('at the limit replaces the one with the most failures', () => {
     const core = create()
     discover(core, a)
     discover(core, b)
@@ -234,7 +234,7 @@ describe('a discovered peer', () => {
     expect(dialled.toSorted()).toEqual([b, c])
   })
 
-  it('adds to the addresses of a known one, and replaces none', () => {
+  it('adds to the addresses of a known peer without replacing any', () => {
     const core = create()
     learn(core, [a])
     discover(core, a)
@@ -245,7 +245,7 @@ describe('a discovered peer', () => {
   })
 })
 
-it('backoff: in 1..range, whatever the failures', () => {
+it('backoff stays in 1..range for any number of failures', () => {
   fc.assert(
     fc.property(fc.nat(), fc.nat(10_000), (seed, failures) => {
       const range = { delayMsMin: 250, delayMsMax: 30_000 }
@@ -257,6 +257,6 @@ it('backoff: in 1..range, whatever the failures', () => {
   )
 })
 
-it('median: the middle one', () => {
+it('median returns the middle value', () => {
   expect([[], [3], [1, 9], [9, 1, 5], [4, 1, 3, 2]].map(median)).toEqual([undefined, 3, 5, 5, 2.5])
 })

@@ -18,7 +18,7 @@ function untilHeld(claim: AddressClaim): readonly unknown[] {
   return senders
 }
 
-it('answers only after three probes', () => {
+it('answers for the address only after three ARP probes', () => {
   const claim = new AddressClaim(self)
   expect(claim.hear(from('192.0.2.2'), 0)).toBeUndefined()
   expect(untilHeld(claim)).toEqual(['0.0.0.0', '0.0.0.0', '0.0.0.0', self.address])
@@ -26,7 +26,7 @@ it('answers only after three probes', () => {
 })
 
 it.each([self.address, '0.0.0.0'])(
-  'leaves it to who asks for it as %s, and tries later',
+  'yields the address to a host whose ARP sender is %s, and retries later',
   (address) => {
     const claim = new AddressClaim(self)
     claim.hear(from(address), 0)
@@ -36,7 +36,7 @@ it.each([self.address, '0.0.0.0'])(
   },
 )
 
-it('defends it once in ten seconds, and yields to who insists', () => {
+it('defends the address once in ten seconds, and yields on a repeated conflict', () => {
   const claim = new AddressClaim(self)
   untilHeld(claim)
   for (const now of [1_000, 11_000]) expect(claim.hear(from(self.address), now)).toBeDefined()

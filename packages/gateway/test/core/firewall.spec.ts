@@ -19,7 +19,7 @@ beforeEach(() => {
 it.each([
   ['tcp', TCP, UDP],
   ['udp', UDP, TCP],
-] as const)('only open ports of %s are reached', (protocol, own, other) => {
+] as const)('only open ports of %s are reachable', (protocol, own, other) => {
   firewall.open([
     { protocol, port: 1 },
     ...[1, 2].map((port) => ({ protocol, port, isLocal: true })),
@@ -35,7 +35,7 @@ it.each([
   expect(reached(local, own)).toEqual([])
 })
 
-it('what the guest begins is answered, by who was asked', () => {
+it('replies to guest traffic are allowed only from the host that it contacted', () => {
   firewall.sent(packet(guest(7), neighbour, { protocol: UDP }).frame)
   expect([neighbour, local].map((from) => passes(from, guest(7), UDP))).toEqual([true, false])
   expect([0x12, 2].map((flags) => passes(neighbour, guest(7), TCP, flags))).toEqual([true, false])
@@ -44,7 +44,7 @@ it('what the guest begins is answered, by who was asked', () => {
 it.each([
   [{}, TCP, UDP],
   [{ protocol: 'udp' }, UDP, TCP],
-] as const)('one socket is admitted, for as long as it is: %j', (how, own, other) => {
+] as const)('one socket is admitted until it is closed: %j', (how, own, other) => {
   const close = firewall.admit({ own: local.port, guest: 7, ...how })
   const all = [local, neighbour, { ...local, port: 1 }]
   expect(all.filter((from) => passes(from, guest(7), own))).toEqual([local])
@@ -60,7 +60,7 @@ it('ARP passes, IPv6 and VLANs do not', () => {
   ])
 })
 
-it('a line of passt leads where it was announced to, and nobody inherits it', () => {
+it('a passt connection goes to its registered guest port; a new one does not inherit it', () => {
   const board = new Switchboard('10.0.0.9')
   const leadsTo = (flags: number): number => {
     const { frame } = packet(local, guest(SWITCHED_PORT), { flags })

@@ -9,7 +9,7 @@ const frames = fc.array(fc.uint8Array({ minLength: FRAME_BYTES_MIN, maxLength: 4
   maxLength: 8,
 })
 
-test('selected are those that are wanted, in their order', () => {
+test('selection returns the matching frames, in order', () => {
   fc.assert(
     fc.property(frames, fc.nat(255), (all, wanted) => {
       const isWanted = (_: unknown, index: number): boolean => ((wanted >> index) & 1) === 1
@@ -25,7 +25,7 @@ test('selected are those that are wanted, in their order', () => {
   )
 })
 
-test('a batch that is cut anywhere is refused', () => {
+test('a batch truncated at any point is refused', () => {
   fc.assert(
     fc.property(frames, fc.nat(), (all, cut) => {
       const bytes = batch(...all)
@@ -39,7 +39,7 @@ test('a batch that is cut anywhere is refused', () => {
   )
 })
 
-test('frames pass between the shortest and the longest; one of another length does not', () => {
+test('only frames between the minimum and maximum length are accepted', () => {
   const longest = new Uint8Array(FRAME_BYTES_MAX)
   expect(readBatch(batch(new Uint8Array(FRAME_BYTES_MIN), longest)).count).toBe(2)
   for (const size of [FRAME_BYTES_MIN - 1, FRAME_BYTES_MAX + 1, 0]) {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { FrameStore } from '../../src/core/frame-store.ts'
 
-test('a few frames of a large batch do not keep its memory', () => {
+test('keeping a few frames of a large batch does not retain the whole batch', () => {
   const store = new FrameStore()
   const large = new Uint8Array(65_536)
   store.push({ bytes: large.subarray(100, 164), count: 1 })

@@ -43,7 +43,7 @@ const marked = (...marks: readonly number[]): FrameBatch =>
 const many = (count: number, bytes: number): FrameBatch =>
   readBatch(batch(...Array.from({ length: count }, () => new Uint8Array(bytes))))
 
-test('only the newest host counts, and over its last connection', () => {
+test('only the newest host is accepted, and only over its latest connection', () => {
   const harness = new Harness()
   harness.activate(5n, 1)
   harness.activate(6n, 2)
@@ -62,7 +62,7 @@ test('only the newest host counts, and over its last connection', () => {
   expect(harness.seen).toEqual([])
 })
 
-test('who boots from nothing gets nothing of another life, and shows nothing of it', () => {
+test('a cold boot discards the inbound and outbound frames of the previous run', () => {
   const harness = new Harness()
   harness.activate(2n)
   harness.send(2n, marked(1))
@@ -77,7 +77,7 @@ test('who boots from nothing gets nothing of another life, and shows nothing of 
 test.each([
   ['frames', many(KEPT_FRAMES_MAX, 14)],
   ['bytes', many(KEPT_BYTES_MAX / 4_096, 4_092)],
-])('so many %s wait for their release; the next frame is dropped', (_, full) => {
+])('buffers the maximum of %s until release, and drops the next frame', (_, full) => {
   const harness = new Harness()
   harness.activate(2n)
   harness.send(2n, full)
@@ -90,7 +90,7 @@ test.each([
   expect(marksIn(harness.seen.slice(1))).toEqual([2])
 })
 
-test('of what comes for a guest the newest is kept', () => {
+test('the newest inbound frames for a guest are kept', () => {
   const harness = new Harness()
   harness.step({ type: 'arrived', frames: marked(1) })
   harness.step({ type: 'arrived', frames: many(KEPT_FRAMES_MAX - 1, 14) })
@@ -102,7 +102,7 @@ test('of what comes for a guest the newest is kept', () => {
   expect(marksIn(harness.given.slice(1))).toEqual([2])
 })
 
-test('a host that takes over gets what no checkpoint contains, before what comes then', () => {
+test('after a takeover, frames not in a checkpoint are replayed before new ones', () => {
   const harness = new Harness()
   harness.activate(2n, 1)
   harness.step({ type: 'arrived', frames: marked(1) })
@@ -120,7 +120,7 @@ test('a host that takes over gets what no checkpoint contains, before what comes
 test.each([
   [ORIGINS_MAX, [1]],
   [ORIGINS_MAX + 1, []],
-])('after %i takeovers in a row that let nothing out, seen: %j', (takeovers, expected) => {
+])('after %i consecutive takeovers without a release, the output is %j', (takeovers, expected) => {
   const harness = new Harness()
   harness.tell({ type: 'activate', fencing: 1n, received: 0 })
   harness.send(1n, marked(1))

@@ -38,7 +38,7 @@ function active(...gateways: readonly string[]): Harness {
   return harness
 }
 
-test('it is agreed when all gateways agree that are connected', () => {
+test('activation is agreed when all connected gateways have confirmed it', () => {
   const port = new HostPort<string>()
   expect(port.isAgreed).toBe(false)
   port.step({ type: 'connected', gateway: 'a' })
@@ -58,7 +58,7 @@ test('it is agreed when all gateways agree that are connected', () => {
   expect(port.isAgreed).toBe(true)
 })
 
-test('before it is active it says nothing', () => {
+test('sends nothing before it is activated', () => {
   const harness = new Harness()
   harness.step({ type: 'connected', gateway: 'a' })
   harness.step({ type: 'send', frames })
@@ -66,7 +66,7 @@ test('before it is active it says nothing', () => {
   expect(harness.told).toEqual({})
 })
 
-test('each gateway is told what the checkpoint before contains of its own frames', () => {
+test('each gateway is told how many of its frames the previous checkpoint contains', () => {
   const harness = active('a', 'b')
   harness.arrive('a', 11)
   harness.arrive('b', 501)
@@ -81,7 +81,7 @@ test('each gateway is told what the checkpoint before contains of its own frames
   expect(harness.last('a')).toMatchObject({ type: 'sent', checkpoint: 3 })
 })
 
-test('a gateway that returns is told who runs the guest, what it has had, and what holds', () => {
+test('a reconnecting gateway is sent the fencing epoch, received count and open state', () => {
   const harness = active('a')
   harness.arrive('a', 11)
   harness.step({ type: 'open' })
@@ -97,7 +97,7 @@ test('a gateway that returns is told who runs the guest, what it has had, and wh
 test.each([
   [MARKS_MAX, 1],
   [MARKS_MAX + 1, 0],
-])('after %i checkpoints without a release gateways may forget up to %i', (count, received) => {
+])('after %i checkpoints without a release, gateways may discard up to %i', (count, received) => {
   const harness = active('a')
   harness.arrive('a', 1)
   for (let index = 0; index < count; index++) {

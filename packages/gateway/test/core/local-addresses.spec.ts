@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { localAddressesIn } from '../../src/core/local-addresses.ts'
 
-it('finds the addresses of the machine, and neither its networks nor their broadcast', () => {
+it('finds the addresses of the machine, excluding network and broadcast addresses', () => {
   const fibTrie = `Local:
   +-- 172.17.0.0/16 2 0 2
      +-- 172.17.0.0/31 1 0 0

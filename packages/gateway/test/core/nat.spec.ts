@@ -24,7 +24,7 @@ function waysOf(nat: Nat, to = client, isHeld = true): number[] | undefined {
   return nat.fromGuest(packet(guest, to), () => isHeld)?.map(({ frame }) => read(frame).from.port)
 }
 
-it('answers go back the way that the client came, and no other', () => {
+it('replies return only by the route that the client used', () => {
   const nat = published()
   nat.fromLan(packet(client, lan(81)))
   expect(waysOf(nat)).toEqual([81])
@@ -34,7 +34,7 @@ it('answers go back the way that the client came, and no other', () => {
   expect(waysOf(nat, end('10.77.0.1', 1))).toBeUndefined()
 })
 
-it('a new holder tries every way, and the reset of a wrong one does not reach the guest', () => {
+it('a new holder tries every route, and a reset from a wrong one does not reach the guest', () => {
   const nat = published()
   expect(waysOf(nat)).toEqual([80, 81])
   expect(nat.fromLan(packet(client, lan(80), RESET))).toEqual({})
@@ -51,7 +51,7 @@ it.each([
   expect(published().fromLan(sent)).not.toHaveProperty('toGuest')
 })
 
-it('answers a ping, and tells the guest of its packets that did not arrive', () => {
+it('answers a ping, and tells the guest about its undeliverable packets', () => {
   const ping = packet({ ...client, port: 8 << 8 }, lan(0), { protocol: ICMP })
   const echo = read(published().fromLan(ping).answer)
   expect([echo.to.address, echo.frame[echo.bodyAt]]).toEqual([client.address, 0])
@@ -59,7 +59,7 @@ it('answers a ping, and tells the guest of its packets that did not arrive', () 
   expect(undelivered(read(toGuest))).toEqual({ protocol: TCP, from: guest })
 })
 
-it('adjusted checksums are those that are computed anew', () => {
+it('incrementally updated checksums match recomputed ones', () => {
   const ends = fc.record({ address: fc.nat(2 ** 32 - 1), port: fc.nat(65_535) })
   fc.assert(
     fc.property(ends, ends, fc.constantFrom(TCP, UDP), (before, after, protocol) => {
@@ -69,7 +69,7 @@ it('adjusted checksums are those that are computed anew', () => {
   )
 })
 
-it('no damaged frame throws', () => {
+it('corrupt frames never throw', () => {
   const nat = published()
   const whole = fc.constantFrom(
     packet(client, lan(80)),
@@ -93,7 +93,7 @@ it('no damaged frame throws', () => {
   )
 })
 
-it('what is remembered has a bound', () => {
+it('the connection table is bounded', () => {
   const recent = new Recent<number, number>(2)
   for (const key of [1, 2, 3, 4]) recent.set(key, key)
   expect([2, 3, 4].map((key) => recent.get(key))).toEqual([undefined, 3, 4])

@@ -6,6 +6,6 @@ it.each([
   ['in a container', '0 1000 1\n1 100000 65529\n', ['--runas', '0:65529']],
   ['where the ids end just before the group', '0 100000 65529\n', []],
   ['where only root is mapped', '0 1000 1\n', []],
-])('the user and group of passt %s', (_, gidMap, expected) => {
+])('chooses the user and group for passt %s', (_, gidMap, expected) => {
   expect(runAsArguments(gidMap)).toEqual(expected)
 })

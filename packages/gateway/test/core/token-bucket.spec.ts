@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { TokenBucket } from '../../src/core/token-bucket.ts'
 
-test('a burst passes, then what the rate allows', () => {
+test('allows a burst, then limits to the rate', () => {
   const bucket = new TokenBucket({ bytesPerSecond: 1_000, burstBytes: 300 })
   expect(bucket.take(300, 0)).toBe(true)
   expect(bucket.take(1, 0)).toBe(false)
@@ -10,14 +10,14 @@ test('a burst passes, then what the rate allows', () => {
   expect(bucket.take(1, 100)).toBe(false)
 })
 
-test('what a pause saves is never more than a burst', () => {
+test('an idle period never accumulates more than one burst', () => {
   const bucket = new TokenBucket({ bytesPerSecond: 1_000, burstBytes: 300 })
   expect(bucket.take(300, 0)).toBe(true)
   expect(bucket.take(301, 60_000)).toBe(false)
   expect(bucket.take(300, 60_000)).toBe(true)
 })
 
-test('a clock that goes back gives nothing and takes nothing', () => {
+test('a clock that goes backwards neither adds nor removes tokens', () => {
   const bucket = new TokenBucket({ bytesPerSecond: 1_000, burstBytes: 300 })
   expect(bucket.take(300, 500)).toBe(true)
   expect(bucket.take(1, 100)).toBe(false)

@@ -21,7 +21,7 @@ const SENT: Datagram = {
   payload: Uint8Array.of(1, 2, 3),
 }
 
-test('a datagram comes back from its frame, whatever follows it there', () => {
+test('a datagram round-trips through its frame, ignoring trailing bytes', () => {
   const [first = 0, second = 0, third = 0, length = 0, ...frame] = datagramFrame(SENT)
   expect([first, second, third, length]).toEqual([0, 0, 0, 45])
   expect(readDatagram(Uint8Array.from(frame))).toEqual(SENT)
@@ -34,7 +34,7 @@ test('a datagram comes back from its frame, whatever follows it there', () => {
   expect((sum & 0xffff) + (sum >> 16)).toBe(0xffff)
 })
 
-test('takes no fragment, no options, no other protocol, and no more than a card sends', () => {
+test('rejects fragments, IP options, other protocols and oversized frames', () => {
   const frame = datagramFrame(SENT).subarray(4)
   const changes = [
     ...[[12, 0x86] as const, [14, 0x46] as const, [20, 0x20] as const, [21, 1] as const],
@@ -50,7 +50,7 @@ test('takes no fragment, no options, no other protocol, and no more than a card 
   expect(() => datagramFrame({ ...SENT, payload: new Uint8Array(1_473) })).toThrow(RangeError)
 })
 
-test('reads any frame', () => {
+test('parses arbitrary frames without throwing', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
       const { payload } = readDatagram(bytes) ?? { payload: new Uint8Array() }

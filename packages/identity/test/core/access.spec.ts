@@ -25,7 +25,7 @@ describe('the access level', () => {
     expect(() => accessLevelOf(trust)).toThrow(RangeError)
   })
 
-  it('allows what a lower one allows', () => {
+  it('allows everything that a lower level allows', () => {
     const levels = ACCESS_LEVELS.map(({ level }) => level)
     levels.forEach((level, index) => {
       levels.forEach((needed, other) => {
@@ -39,7 +39,7 @@ describe('the score', () => {
   const proven: Factors = { crypto: true, network: true, history: undefined, consensus: undefined }
   const admitted = (factors: Factors): boolean => isAdmitted(factors, ADMISSION_THRESHOLD)
 
-  it('is the sum of its weights, an unknown factor counting half', () => {
+  it('is a weighted sum in which an unknown factor counts half', () => {
     expect(Object.values(SCORE_WEIGHTS).reduce((sum, weight) => sum + weight, 0)).toBe(1_000)
     expect(scoreOf({ ...proven, history: 1_000, consensus: 1_000 })).toBe(1_000)
     expect(scoreOf(proven)).toBe(850)
@@ -48,18 +48,18 @@ describe('the score', () => {
     expect(scoreOf({ ...proven, history: 333, consensus: 333 })).toBe(799)
   })
 
-  it('admits a new node, and one with a past that is not proven bad', () => {
+  it('admits a new node, and one with no proven misbehaviour in its history', () => {
     expect(admitted(proven)).toBe(true)
     expect(admitted({ ...proven, history: 1, consensus: 20 })).toBe(true)
   })
 
-  it('refuses proven misbehaviour, whatever part it takes in decisions', () => {
+  it('refuses proven misbehaviour, whatever the consensus participation', () => {
     for (const consensus of [undefined, 0, 500, 1_000]) {
       expect(admitted({ ...proven, history: 0, consensus })).toBe(false)
     }
   })
 
-  it('makes up for no proof', () => {
+  it('never compensates for a missing key or network proof', () => {
     const best = { ...proven, history: 1_000, consensus: 1_000 }
     for (const missing of [{ crypto: false }, { network: false }]) {
       expect(isAdmitted({ ...best, ...missing }, 0)).toBe(false)

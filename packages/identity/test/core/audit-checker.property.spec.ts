@@ -52,15 +52,15 @@ function withSegment(first: number, payloads: readonly Uint8Array[] | Uint8Array
 }
 const segment = (first: number): Uint8Array[] => [...(large.segments.get(first) ?? [])]
 
-test('untouched logs pass', () => {
+test('unmodified logs pass verification', () => {
   assert.ok(firsts.length > 2 && (firsts[0] ?? 1) > 1)
   for (const image of [small, large, logOf(5, { isClosed: false }), logOf(0)]) {
     assert.equal(verdictOf(filesOf(image), image.head), 'ok')
   }
 })
 
-describe('bytes', () => {
-  test('every single one that changes is found, with its place', () => {
+describe('tampering with bytes', () => {
+  test('every single-byte change is detected, with its position', () => {
     for (let offset = 0; offset < smallFile.length; offset++) {
       for (const bit of [1, 128]) {
         const bytes = Uint8Array.from(smallFile)
@@ -72,7 +72,7 @@ describe('bytes', () => {
     }
   })
 
-  test('in any segment of a long log', () => {
+  test('is detected in any segment of a long log', () => {
     const change = place.chain(([first]) => {
       const { length } = segmentOf(segment(first))
       return fc.tuple(
@@ -93,7 +93,7 @@ describe('bytes', () => {
     )
   })
 
-  test('of the head too, and a head that is gone or of another log', () => {
+  test('is detected in the head, as is a missing head or one from another log', () => {
     const { head } = small
     assert.ok(head !== undefined)
     const files = filesOf(small)
@@ -108,7 +108,7 @@ describe('bytes', () => {
     assert.equal(verdictOf(files, logOf(30).head), 'truncated')
   })
 
-  test('a file that ends anywhere else than it did is found', () => {
+  test('a truncated or extended file is detected', () => {
     for (let length = 0; length < smallFile.length; length++) {
       const verdict = verdictOf(new Map([[1, smallFile.subarray(0, length)]]), small.head)
       assert.notEqual(verdict, 'ok', `${length} bytes`)
@@ -123,8 +123,8 @@ describe('bytes', () => {
   })
 })
 
-describe('entries', () => {
-  test('each that is removed is found, chained anew or not', () => {
+describe('tampering with entries', () => {
+  test('any removed entry is detected, even if the chain is recomputed', () => {
     fc.assert(
       fc.property(place, fc.boolean(), ([first, index], isChained) => {
         const payloads = segment(first).toSpliced(index, 1)
@@ -135,7 +135,7 @@ describe('entries', () => {
     )
   })
 
-  test('a gap and a wrong order are named, and where they begin', () => {
+  test('a missing entry and a wrong order get distinct verdicts', () => {
     const verdict = (payloads: readonly Uint8Array[]): string =>
       verdictOf(new Map([[1, segmentOf(payloads)]]), small.head)
     assert.equal(verdict(smallPayloads.toSpliced(5, 1)), 'missing')
@@ -143,7 +143,7 @@ describe('entries', () => {
     assert.equal(verdict(smallPayloads.slice(1)), 'missing')
   })
 
-  test('two that are swapped are found, within a segment and between two', () => {
+  test('two swapped entries are detected, within a segment and across segments', () => {
     fc.assert(
       fc.property(place, place, ([one, i], [other, j]) => {
         fc.pre(one !== other || i !== j)
@@ -159,7 +159,7 @@ describe('entries', () => {
     )
   })
 
-  test('each that is changed or doubled is found, all after it chained anew', () => {
+  test('any modified or duplicated entry is detected, even with a recomputed chain', () => {
     for (let index = 0; index < smallPayloads.length; index++) {
       const payload = smallPayloads[index]
       assert.ok(payload !== undefined)
@@ -173,7 +173,7 @@ describe('entries', () => {
     }
   })
 
-  test('a signature is of this key and of nothing else', () => {
+  test('a signature is accepted only from the expected key', () => {
     const last = smallPayloads.at(-1)
     assert.ok(last !== undefined)
     const { key: _, ...body } = bodyOf(last)
@@ -184,14 +184,14 @@ describe('entries', () => {
     assert.notEqual(verdictOf(new Map([[1, segmentOf(whole)]]), whole.at(-1)), 'ok')
   })
 
-  test('a whole log of somebody else is found', () => {
+  test('a whole log signed by another key is detected', () => {
     const log = new LogInMemory({ signer: stranger })
     log.step({ kind: 'begin', id: new Uint8Array(16) })
     log.step({ kind: 'close' })
     assert.equal(verdictOf(filesOf(log.image), log.head), 'foreign')
   })
 
-  test('any that is added to a closed log is found, rightly chained and all', () => {
+  test('an entry appended to a closed log is detected, even if correctly chained', () => {
     const last = smallPayloads.at(-1)
     assert.ok(last !== undefined)
     const next = {
@@ -213,8 +213,8 @@ describe('entries', () => {
   })
 })
 
-describe('segments', () => {
-  test('each that is gone is found, also the last', () => {
+describe('segment files', () => {
+  test('any missing segment is detected, including the last', () => {
     for (const first of firsts) {
       const files = new Map(filesOf(large))
       files.delete(first)
@@ -224,7 +224,7 @@ describe('segments', () => {
     assert.equal(verdictOf(new Map(), undefined), 'missing')
   })
 
-  test('one under another name is found', () => {
+  test('a renamed segment is detected', () => {
     const files = new Map(filesOf(large))
     const first = firsts.at(-1) ?? 0
     const bytes = files.get(first)
@@ -234,7 +234,7 @@ describe('segments', () => {
     assert.equal(verdictOf(files, large.head), 'order')
   })
 
-  test('the oldest may be there longer than the cut says: a crash came before its deletion', () => {
+  test('a dropped segment may still exist if a crash preceded its deletion', () => {
     const bytesMax = 2 ** 18
     const log = new LogInMemory({ bytesMax })
     log.step({ kind: 'begin', id: new Uint8Array(16) })
@@ -249,7 +249,7 @@ describe('segments', () => {
   })
 })
 
-describe('what cannot be found', () => {
+describe('tampering that cannot be detected', () => {
   test('changes after the last signature, never more than 64 entries', () => {
     const image = logOf(30, { isClosed: false })
     const payloads = image.segments.get(1) ?? []
@@ -270,7 +270,7 @@ describe('what cannot be found', () => {
     assert.equal(verdictOf(new Map([[1, segmentOf(last)]]), image.head), 'unsigned')
   })
 
-  test('a folder put back to an earlier state, unless a head was kept elsewhere', () => {
+  test('a directory rolled back to an earlier state, unless a head was saved elsewhere', () => {
     const log = new LogInMemory()
     log.step({ kind: 'begin', id: new Uint8Array(16) })
     log.say('early')

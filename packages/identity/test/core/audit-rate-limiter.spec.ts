@@ -22,7 +22,7 @@ const sum = (counted: readonly Counted[]): number =>
   counted.reduce((all, { count }) => all + count, 0)
 
 describe('one address', () => {
-  test('gets one entry at once, then one each 10 s with the count of all since', () => {
+  test('gets one entry immediately, then one every 10 s with the aggregated count', () => {
     const windows = new AuditRateLimiter()
     const written: (readonly [number, Counted])[] = []
     const take = (now: number): void => {
@@ -46,7 +46,7 @@ describe('one address', () => {
     assert.equal(sum(windows.take(refused('busy', 'a'), 40_001)), 1)
   })
 
-  test('is counted apart for each reason and event', () => {
+  test('is counted separately for each reason and event', () => {
     const windows = new AuditRateLimiter()
     for (const reason of ['busy', 'timeout']) {
       for (const address of ['a', 'b']) {
@@ -60,7 +60,7 @@ describe('one address', () => {
   })
 })
 
-test('an entry names a node only if all that it counts are of this node', () => {
+test('an aggregated entry names a node only if all its events come from that node', () => {
   const windows = new AuditRateLimiter()
   const of = (node: string): AuditEntry => ({ ...refused('busy', 'a'), node: node as NodeId })
   for (const now of [0, 1]) windows.take(of('one'), now)
@@ -71,7 +71,7 @@ test('an entry names a node only if all that it counts are of this node', () => 
 })
 
 describe('a flood from many addresses', () => {
-  test('gets its own entries only up to a bound; the others are counted by reason', () => {
+  test('gets per-address entries up to a limit; the rest is counted by reason', () => {
     const windows = new AuditRateLimiter()
     const written: Counted[] = []
     for (let i = 0; i < 10_000; i++) {
@@ -88,7 +88,7 @@ describe('a flood from many addresses', () => {
     })
   })
 
-  test('of endless duration writes little', () => {
+  test('writes few entries, however long it lasts', () => {
     const windows = new AuditRateLimiter()
     let entries = 0
     const hours = 1
@@ -100,7 +100,7 @@ describe('a flood from many addresses', () => {
     assert.ok(entries >= each10s, `${entries} entries`)
   })
 
-  test('with reasons of its own invention is bounded too', () => {
+  test('is also bounded when it uses arbitrary reasons', () => {
     const windows = new AuditRateLimiter()
     const fill = (): void => {
       for (let i = 0; i < RATE_BURST; i++) windows.take(refused('busy', `${i}`), 0)
@@ -116,7 +116,7 @@ describe('a flood from many addresses', () => {
   })
 })
 
-test('nothing is lost, whatever comes when', () => {
+test('every event is counted, whatever the order and timing', () => {
   const event = fc.record({
     wait: fc.nat({ max: 9000 }),
     address: fc.nat({ max: 400 }),
@@ -144,7 +144,7 @@ test('nothing is lost, whatever comes when', () => {
   )
 })
 
-test('the log writes counts, and those of members never wait', () => {
+test('the log aggregates non-member events, but never those of members', () => {
   const log = new LogInMemory()
   log.step({ kind: 'begin', id: new Uint8Array(16) })
   const stranger: AuditEntry = { ...refused('busy', 'a'), isStranger: true }

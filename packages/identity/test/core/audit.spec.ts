@@ -33,7 +33,7 @@ const records = (
 }
 
 describe('an entry', () => {
-  test('is given back with every field', () => {
+  test('is read back with every field', () => {
     const log = begun()
     const entry: AuditEntry = {
       event: 'member:admitted',
@@ -50,7 +50,7 @@ describe('an entry', () => {
     assert.equal(third?.event, 'audit:closed')
   })
 
-  test('has bounds: texts of others are cut, mistakes of the caller are refused', () => {
+  test('has limits: untrusted text is truncated, invalid caller input is rejected', () => {
     const log = begun()
     const long = '\ufeff\ud800' + '\u20ac'.repeat(5000)
     const pairs = Array.from({ length: 16 }, (_, i) => [`${i}`.padStart(64, 'x'), long] as const)
@@ -91,7 +91,7 @@ describe('an entry', () => {
 })
 
 describe('signatures', () => {
-  test('come after 64 entries, and not before', () => {
+  test('are written after 64 entries, and not before', () => {
     const log = begun()
     for (let i = 0; i < 2 * AUDIT_UNSIGNED_MAX; i++) log.say('x')
     const signed = records(log).filter(({ isSigned }) => isSigned)
@@ -102,7 +102,7 @@ describe('signatures', () => {
     assert.equal(bodyOf(log.head ?? id).number, 3 + 2 * AUDIT_UNSIGNED_MAX)
   })
 
-  test('come 10 s after the first entry without one', () => {
+  test('are written 10 s after the first unsigned entry', () => {
     const log = begun()
     assert.equal(log.core.nextDeadline(), undefined)
     log.now = 5
@@ -122,7 +122,7 @@ describe('signatures', () => {
     assert.equal(log.core.nextDeadline(), undefined)
   })
 
-  test('pass to another key, which the one before has to sign', () => {
+  test('rotate to a new key through an entry signed by the previous key', () => {
     const log = begun()
     log.say('x')
     log.step({ kind: 'rotate', signer: stranger })
@@ -132,7 +132,7 @@ describe('signatures', () => {
     assert.equal(verdictOf(filesOf(log.image), log.head), 'foreign')
   })
 
-  test('of two keys without such an entry are refused', () => {
+  test('from two keys without a rotation entry are refused', () => {
     const log = begun()
     const other = new LogInMemory({ signer: stranger })
     other.segments.set(1, log.segments.get(1) ?? [])
@@ -148,8 +148,8 @@ describe('signatures', () => {
   })
 })
 
-describe('the budget', () => {
-  test('holds at every moment, and a signed entry tells what was dropped before it is', () => {
+describe('the size budget', () => {
+  test('is never exceeded, and a signed entry records each drop before it happens', () => {
     const bytesMax = 2 ** 18
     const log = begun({ bytesMax })
     const dropped: number[] = []
@@ -179,7 +179,7 @@ describe('the budget', () => {
     assert.equal(first?.number, cut)
   })
 
-  test('holds with the longest entries', () => {
+  test('is respected with entries of maximum length', () => {
     const bytesMax = 2 ** 18
     const log = begun({ bytesMax })
     const detail = Object.fromEntries(
@@ -190,7 +190,7 @@ describe('the budget', () => {
     records(log)
   })
 
-  test('has a least size, and a segment too', () => {
+  test('has a minimum, as does the segment size', () => {
     const make = (bytesMax: number, segmentBytes: number): (() => AuditCore) => {
       return () => new AuditCore({ crypto, signer: own }, { bytesMax, segmentBytes })
     }
@@ -201,7 +201,7 @@ describe('the budget', () => {
 })
 
 describe('a resumed log', () => {
-  test('goes on where it ended and says what it found', () => {
+  test('continues where it ended and records the state it found', () => {
     const log = begun()
     log.say('x')
     const payloads = log.segments.get(1) ?? []
@@ -217,7 +217,7 @@ describe('a resumed log', () => {
     assert.ok(third.isSigned)
   })
 
-  test('tells what was lost', () => {
+  test('records what was lost', () => {
     const log = begun()
     log.step({ kind: 'lost', count: 12 })
     const last = records(log).at(-1)

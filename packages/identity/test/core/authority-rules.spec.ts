@@ -20,12 +20,12 @@ import {
 } from '../kit/paper-state.ts'
 
 describe('authorities', () => {
-  it('are the genesis nodes at first', () => {
+  it('are initially the genesis nodes', () => {
     expect(stateOf(paper).authorities).toEqual([g1.publicKey])
     expect(stateOf(pair).authorities).toEqual(pair.genesis.genesisNodes)
   })
 
-  it('need as many signatures as the network says, of authorities alone', () => {
+  it('need the network threshold of signatures, counting only authorities', () => {
     const statement: Statement = { kind: 'authority-added', node: a.publicKey }
     const alone = fact({ issuer: g1, number: 1, statement }, pair)
     const padded = fact({ issuer: g1, number: 1, statement, coSigners: [b, c] }, pair)
@@ -38,7 +38,7 @@ describe('authorities', () => {
     expect(isAuthority(state, a)).toBe(true)
   })
 
-  it('that are removed issue no more, but what they issued before stays', () => {
+  it('cannot issue after removal, but what they issued earlier stays valid', () => {
     const state = stateOf(paper, { facts: [added(g1, 1, a), added(g1, 2, b)] })
     const before = fact({ issuer: a, number: 1, statement: spent(1) })
     const after = fact({ issuer: a, number: 2, statement: spent(2) })
@@ -52,7 +52,7 @@ describe('authorities', () => {
     expect(isAuthority(state, a), 'a removed one never comes back').toBe(false)
   })
 
-  it('that a removed one added after its last number are none', () => {
+  it('are void if added by a removed authority after its last valid number', () => {
     const facts = [added(g1, 1, a), added(a, 2, b), added(b, 1, c)]
     const state = stateOf(paper, { facts })
     expect(isAuthority(state, c)).toBe(true)
@@ -60,7 +60,7 @@ describe('authorities', () => {
     expect([a, b, c].map((one) => isAuthority(state, one))).toEqual([false, false, false])
   })
 
-  it('go on without the genesis node', () => {
+  it('keep working without the genesis node', () => {
     const state = stateOf(paper, { facts: [added(g1, 1, a)] })
     const verdict = state.add(fact({ issuer: a, number: 1, statement: removal(g1, 1) }), NOW)
     expect(verdict.verdict).toBe('added')
@@ -69,13 +69,13 @@ describe('authorities', () => {
     expect(isAuthority(state, b)).toBe(true)
   })
 
-  it('can leave by themselves', () => {
+  it('can remove themselves', () => {
     const state = stateOf(paper, { facts: [added(g1, 1, a)] })
     state.add(fact({ issuer: a, number: 1, statement: removal(a, 1) }), NOW)
     expect(isAuthority(state, a)).toBe(false)
   })
 
-  it('cannot take away what makes them one', () => {
+  it('cannot issue a removal that would void their own authority', () => {
     const state = stateOf(paper, { facts: [added(g1, 1, a)] })
     const absurd = [
       fact({ issuer: a, number: 1, statement: removal(g1, 0) }),
@@ -85,7 +85,7 @@ describe('authorities', () => {
     expect(state.authorities).toHaveLength(2)
   })
 
-  it('that remove each other: the senior one stays', () => {
+  it('that remove each other: the senior one remains', () => {
     const facts = [added(g1, 1, a)]
     const mutual = [
       fact({ issuer: g1, number: 2, statement: removal(a, 0) }),
@@ -98,7 +98,7 @@ describe('authorities', () => {
     }
   })
 
-  it('that a thief adds after the removal became known do not count, though dated before', () => {
+  it('added by a backdated fact from a stolen, removed key do not count', () => {
     const state = stateOf(paper, { facts: [added(g1, 1, a)] })
     state.add(fact({ issuer: g1, number: 2, statement: removal(a, 0) }), NOW + 100)
     const forged = fact({
@@ -111,7 +111,7 @@ describe('authorities', () => {
     expect(isAuthority(state, b)).toBe(false)
   })
 
-  it('removed by number count no more as co-signers of what is dated later', () => {
+  it('once removed do not count as co-signers of facts dated later', () => {
     const add = (at: number, node: Signer, number: number): Uint8Array =>
       fact(
         {
@@ -134,11 +134,11 @@ describe('authorities', () => {
   })
 })
 
-describe('facts that others overrule', () => {
+describe('overruled facts', () => {
   const remove = (issuer: Signer, number: number, node: Signer, lastNumber: number): Uint8Array =>
     fact({ issuer, number, statement: removal(node, lastNumber) })
 
-  it('count once whoever overruled them is removed, also for who joined meanwhile', () => {
+  it('apply once the overruling authority is removed, also on nodes that joined since', () => {
     const before = stateOf(paper, { facts: [added(g1, 1, a), added(g1, 2, b), added(g1, 3, c)] })
     before.add(remove(a, 1, c, 0), NOW)
     expect(isAuthority(before, c)).toBe(false)
@@ -151,7 +151,7 @@ describe('facts that others overrule', () => {
     }
   })
 
-  it('are no less kept if they are revocations: a stolen key cannot wipe them out', () => {
+  it('are still kept if they are revocations, so a stolen key cannot erase them', () => {
     const revoked = fact({
       issuer: a,
       number: 1,
@@ -168,7 +168,7 @@ describe('facts that others overrule', () => {
     }
   })
 
-  it('are told to other members: they leave in doubt what else would be certain', () => {
+  it('are synced to other members, so that all derive the same authorities', () => {
     const facts = [
       remove(g1, 9, b, 0),
       added(g1, 2, b),
@@ -182,7 +182,7 @@ describe('facts that others overrule', () => {
     expect(one.vector()).toEqual(other.vector())
   })
 
-  it('are kept up to a bound, so that who was removed cannot fill the memory of others', () => {
+  it('are kept up to a limit, so a removed authority cannot exhaust memory', () => {
     const late = Array.from({ length: OVERRULED_FACTS_MAX + 1 }, (_, index) =>
       added(a, index + 1, b),
     )
@@ -200,7 +200,7 @@ describe('facts that others overrule', () => {
     expect(beyond.add(added(g1, 3, c), NOW).verdict).toBe('added')
   })
 
-  it('are nothing that a certificate stands on', () => {
+  it('are not among the facts that support a certificate', () => {
     const facts = [added(g1, 1, a), added(g1, 2, b), remove(g1, 3, a, 0), added(a, 1, b)]
     const state = stateOf(paper, { facts })
     expect(state.factCount).toBe(4)
@@ -208,8 +208,8 @@ describe('facts that others overrule', () => {
   })
 })
 
-describe('an issuer that says two things under one number', () => {
-  it('gets what restricts counted, and nothing that permits', () => {
+describe('an issuer that signs two different facts with one sequence number', () => {
+  it('has its restricting facts applied and its permitting facts ignored', () => {
     const one = added(g1, 1, a)
     const other = fact({ issuer: g1, number: 1, statement: { ...removal(b, 0) } })
     const state = stateOf(paper, { facts: [added(g1, 2, b)] })
@@ -220,7 +220,7 @@ describe('an issuer that says two things under one number', () => {
     expect(state.facts()).toEqual(expect.arrayContaining([one, other]))
   })
 
-  it('rotates no isolation key with either', () => {
+  it('has neither of two conflicting isolation key rotations applied', () => {
     const rotated = (fill: number): Uint8Array =>
       fact({
         issuer: g1,
@@ -238,7 +238,7 @@ describe('an issuer that says two things under one number', () => {
     expect(state.isolationHashes(NOW)).toEqual([paper.genesis.isolationHash])
   })
 
-  it('is found out by members that each heard one of them', () => {
+  it('is detected by members that each received one of the two facts', () => {
     const [one, other] = [stateOf(paper), stateOf(paper)]
     one.add(fact({ issuer: g1, number: 1, statement: spent(1) }), NOW)
     other.add(fact({ issuer: g1, number: 1, statement: spent(2) }), NOW)

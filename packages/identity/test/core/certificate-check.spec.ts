@@ -39,12 +39,12 @@ describe('certificates', () => {
   const envelope = sealedCertificate(certificate, [g1])
   const revoked = (statement: Statement): Uint8Array => fact({ issuer: g1, number: 9, statement })
 
-  it('hold if signed by an authority', () => {
+  it('are valid if signed by an authority', () => {
     const verdict = stateOf(paper).checkCertificate(envelope, subject, NOW)
     expect(verdict).toEqual({ certificate })
   })
 
-  it('are refused by the first thing that is wrong with them', () => {
+  it('are refused with the reason of the first failed check', () => {
     const state = stateOf(paper)
     const other = certificateOf(pair.id, subject)
     const foreign = paperNetwork({ networkSigner: signerOf(77) })
@@ -59,7 +59,7 @@ describe('certificates', () => {
     expect(check(state, sealedFactAsCertificate)).toBe('certificate-invalid')
   })
 
-  it('count from notBefore to notAfter, with 120 s at both ends', () => {
+  it('are valid from notBefore to notAfter, with 120 s of tolerance at both ends', () => {
     const state = stateOf(paper)
     expect(check(state, envelope, NOW - 121)).toBe('certificate-not-yet-valid')
     expect(check(state, envelope, NOW - 120)).toBe('member')
@@ -78,7 +78,7 @@ describe('certificates', () => {
     expect(check(state, next)).toBe(statement.kind === 'node-revoked' ? 'revoked' : 'member')
   })
 
-  it('need the threshold, of different authorities', () => {
+  it('need the threshold of signatures from distinct authorities', () => {
     const state = stateOf(pair)
     const two = certificateOf(pair.id, subject)
     expect(check(state, sealedCertificate(two, [g1]))).toBe('certificate-invalid')
@@ -87,7 +87,7 @@ describe('certificates', () => {
     expect(check(state, sealedCertificate(two, [g1, g2, b]))).toBe('member')
   })
 
-  it('outlive the removal of who signed them, unless it is compromised', () => {
+  it('stay valid after their signer is removed, unless it was compromised', () => {
     const facts = [added(g1, 1, b)]
     const ofB = sealedCertificate(certificate, [b])
     const remove = fact({ issuer: g1, number: 2, at: NOW + 10, statement: removal(b, 0) })

@@ -46,7 +46,7 @@ const codeOf = (run: () => unknown): string | undefined => {
 describe('ids', () => {
   const { publicKey } = signerOf(1)
 
-  it('of nodes are what libp2p calls them', async () => {
+  it('of nodes are their libp2p peer ids', async () => {
     const { publicKeyFromRaw } = await import('@libp2p/crypto/keys')
     const { peerIdFromPublicKey } = await import('@libp2p/peer-id')
     const peer = peerIdFromPublicKey(publicKeyFromRaw(publicKey))
@@ -60,7 +60,7 @@ describe('ids', () => {
     expect(parseNetworkId(id)).toBe(id)
   })
 
-  it('are no other texts', () => {
+  it('are rejected when malformed', () => {
     const node = nodeIdOf(publicKey)
     const network = networkIdOf(crypto, publicKey)
     const others = ['', node.slice(1), `${node} `, `1${node}`, network, 'x'.repeat(100_000)]
@@ -79,7 +79,7 @@ describe('an envelope', () => {
   const body = Uint8Array.of(0xa0)
   const [one, two] = [signerOf(1), signerOf(2)]
 
-  it('is signed under its kind: no document passes for another', () => {
+  it('is signed together with its kind, so it cannot pass as another kind', () => {
     const kinds: readonly DocumentKind[] = [
       'genesis',
       'certificate',
@@ -100,7 +100,7 @@ describe('an envelope', () => {
     )
   })
 
-  it('is right as a whole: one bad signature spoils it', () => {
+  it('is invalid as a whole if one signature is bad', () => {
     const { signatures } = signEnvelope({ kind: 'fact', body, signers: [one, two] })
     const [first] = signatures
     if (first === undefined) throw new Error('no signature')
@@ -113,7 +113,7 @@ describe('an envelope', () => {
     expect(verifyEnvelope(crypto, 'fact', { body: bytesOf(1, 1), signatures })).toBeUndefined()
   })
 
-  it('can be co-signed, in any order, once by each', () => {
+  it('can be co-signed in any order, once per signer', () => {
     const both = signEnvelope({ kind: 'fact', body, signers: [one, two] })
     for (const [first, second] of [
       [one, two],
@@ -158,7 +158,7 @@ describe('an envelope', () => {
       },
     ],
     ['a field too many', { body, signatures: [[bytesOf(32, 1), bytesOf(64, 1)]], more: 1 }],
-  ] satisfies readonly (readonly [string, CborValue])[])('is not one with %s', (_, value) => {
+  ] satisfies readonly (readonly [string, CborValue])[])('is rejected with %s', (_, value) => {
     expect(codeOf(() => decodeEnvelope(encodeCanonical(value)))).toBe(message)
   })
 })
@@ -166,13 +166,13 @@ describe('an envelope', () => {
 describe('a genesis', () => {
   const { genesis } = paper
 
-  it('holds when signed by the network key and by all genesis nodes', () => {
+  it('is valid when signed by the network key and by all genesis nodes', () => {
     const { id, envelope } = paper
     const hash = crypto.sha256(encodeGenesis(genesis))
     expect(verifyGenesis(crypto, envelope)).toEqual({ genesis, network: id, hash })
   })
 
-  it('does not hold with a signature too few, too many or wrong', () => {
+  it('is invalid with a missing, extra or wrong signature', () => {
     const body = encodeGenesis(genesis)
     const { networkSigner, nodes } = paper
     const [n1 = signerOf(1), n2 = signerOf(2)] = nodes
@@ -207,7 +207,7 @@ describe('a genesis', () => {
     ['no days between rotations', { rotation: { everyDays: 0, overlapHours: 1 } }],
     ['an overlap too long', { rotation: { everyDays: 1, overlapHours: 721 } }],
   ] satisfies readonly (readonly [string, Partial<Genesis>])[])(
-    'is not one with %s',
+    'is rejected with %s',
     (_, changes) => {
       const changed = { ...genesis, ...changes }
       expect(codeOf(() => encodeGenesis(changed))).toBe(message)
@@ -234,7 +234,7 @@ describe('a certificate', () => {
     ['a short serial', { serial: bytesOf(15, 1) }],
     ['no network', { network: 'meadow' as Certificate['network'] }],
   ] satisfies readonly (readonly [string, Partial<Certificate>])[])(
-    'is not one with %s',
+    'is rejected with %s',
     (_, changes) => {
       const changed = { ...certificate, ...changes }
       expect(codeOf(() => encodeCertificate(changed))).toBe(message)
@@ -243,7 +243,7 @@ describe('a certificate', () => {
     },
   )
 
-  it('lacks no field, and has no other', () => {
+  it('is rejected with a missing or unknown field', () => {
     const all = certificate as unknown as CborMap
     for (const key of Object.keys(all)) {
       const rest = Object.fromEntries(Object.entries(all).filter(([name]) => name !== key))
@@ -253,17 +253,17 @@ describe('a certificate', () => {
     expect(codeOf(() => decodeCertificate(encodeCanonical(all)))).toBeUndefined()
   })
 
-  it('lives for 30 days at most', () => {
+  it('is valid for at most 30 days', () => {
     const longest = { ...certificate, notAfter: NOW + 30 * DAY }
     expect(decodeCertificate(encodeCertificate(longest))).toEqual(longest)
   })
 
-  it('is renewed from a third of its life on', () => {
+  it('is due for renewal after a third of its lifetime', () => {
     expect(renewalDueAt({ notBefore: 0, notAfter: 7 * DAY })).toBe(201_600)
     expect(renewalDueAt({ notBefore: 10, notAfter: 11 })).toBe(11)
   })
 
-  it('counts 120 s longer at both ends', () => {
+  it('has 120 s of clock tolerance at both ends', () => {
     const times = { notBefore: 1_000, notAfter: 2_000 }
     const verdicts = [879, 880, 2_120, 2_121].map((now) => validityOf(times, now))
     expect(verdicts).toEqual(['not-yet-valid', 'valid', 'valid', 'expired'])
@@ -309,12 +309,12 @@ describe('a fact', () => {
         },
       },
     ],
-  ] satisfies readonly (readonly [string, Partial<Fact>])[])('is not one with %s', (_, changes) => {
+  ] satisfies readonly (readonly [string, Partial<Fact>])[])('is invalid with %s', (_, changes) => {
     const bytes = encodeCanonical({ ...base, ...changes } as unknown as CborMap)
     expect(codeOf(() => decodeFact(bytes))).toBe(message)
   })
 
-  it('may expire if it is about what ends', () => {
+  it('may have an expiry time if its subject is temporary', () => {
     const passing = { ...base, expiresAt: NOW + 1 }
     expect(decodeFact(encodeFact(passing))).toEqual(passing)
   })
@@ -337,7 +337,7 @@ describe('a key rotation', () => {
     ['the old key as new one', { newKey: bytesOf(32, 1) }],
     ['an overlap before its time', { overlapUntil: NOW - 1 }],
     ['an overlap too long', { overlapUntil: NOW + 30 * DAY + 1 }],
-  ])('is not one with %s', (_, changes) => {
+  ])('is rejected with %s', (_, changes) => {
     expect(codeOf(() => encodeKeyRotation({ ...rotation, ...changes }))).toBe(message)
   })
 })

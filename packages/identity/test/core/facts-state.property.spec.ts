@@ -159,7 +159,7 @@ describe('the state of a network', () => {
     )
   })
 
-  it('is the same for two members that met after each heard a part', () => {
+  it('converges for two members that sync after each received a subset of the facts', () => {
     fc.assert(
       fc.property(scenario, fc.nat(24), ({ network, envelopes }, cut) => {
         const [one, other] = [envelopes.slice(0, cut), envelopes.slice(cut)].map((given) => {

@@ -24,7 +24,7 @@ import {
 } from '../kit/paper-state.ts'
 
 describe('facts', () => {
-  it('count when they come from an authority, whatever is missing before them', () => {
+  it('from an authority are applied even if earlier sequence numbers are missing', () => {
     const state = stateOf(paper)
     const envelope = fact({ issuer: g1, number: 7, statement: spent(1) })
     expect(state.add(envelope, NOW)).toEqual({ verdict: 'added', released: [] })
@@ -35,7 +35,7 @@ describe('facts', () => {
     expect(state.factCount).toBe(1)
   })
 
-  it('are held until their issuer is an authority, and released then', () => {
+  it('are buffered until their issuer becomes an authority, then applied', () => {
     const state = stateOf(paper)
     const early = fact({ issuer: b, number: 1, statement: spent(1) })
     expect(state.add(early, NOW)).toEqual({ verdict: 'held' })
@@ -110,7 +110,7 @@ describe('facts', () => {
     expect([state.factCount, state.heldCount]).toEqual([0, 0])
   })
 
-  it('of strangers are held up to the bound, the newest of them', () => {
+  it('from unknown issuers are buffered up to a limit, keeping the newest', () => {
     const state = stateOf(paper)
     const envelopes = Array.from({ length: FACTS_HELD_MAX + 1 }, (_, index) =>
       fact({ issuer: a, number: index + 1, statement: spent(index % 256) }),
@@ -121,7 +121,7 @@ describe('facts', () => {
     expect(verdict.verdict === 'added' && verdict.released).toEqual(envelopes.slice(1))
   })
 
-  it('end when they expire, but for the last number of their issuer', () => {
+  it('are dropped when they expire, except the highest-numbered one of their issuer', () => {
     const state = stateOf(paper)
     const passing = [1, 2].map((number) =>
       fact({ issuer: g1, number, statement: spent(number), expiresAt: NOW + 10 }),
@@ -135,7 +135,7 @@ describe('facts', () => {
     expect([isSpent(state, 5), state.lastNumberOf(g1.publicKey)]).toEqual([true, 5])
   })
 
-  it('are kept as what was signed, though the caller uses its buffer again', () => {
+  it('are copied, so the caller can reuse its buffer', () => {
     const state = stateOf(paper)
     const envelope = fact({ issuer: g1, number: 1, statement: spent(1) })
     const copy = Uint8Array.from(envelope)
@@ -158,7 +158,7 @@ describe('the isolation key', () => {
       },
     })
 
-  it('is the newest, and the one before until the overlap ends', () => {
+  it('is the newest key, plus the previous one until the overlap ends', () => {
     const state = stateOf(paper)
     expect(state.isolationHashes(NOW)).toEqual([paper.genesis.isolationHash])
     state.add(rotated(2, 9, NOW + 100), NOW)
@@ -173,8 +173,8 @@ describe('the isolation key', () => {
   })
 })
 
-describe('what another member lacks', () => {
-  it('is told by vectors with gaps, oldest first, in pieces', () => {
+describe('the facts that another member is missing', () => {
+  it('are computed from vectors with gaps, and returned oldest first in batches', () => {
     const one = stateOf(paper)
     const other = stateOf(paper)
     const numbers = [1, 2, 3, 5, 6, 9]
@@ -203,7 +203,7 @@ describe('what another member lacks', () => {
     expect(other.vector()).toEqual(one.vector())
   })
 
-  it('is found out under a known number too, however many facts there are', () => {
+  it('include a conflicting fact with a known number, however many facts there are', () => {
     const many = Array.from({ length: 300 }, (_, index) =>
       fact({ issuer: g1, number: index + 1, statement: spent(1) }),
     )
@@ -226,7 +226,7 @@ describe('what another member lacks', () => {
     expect(other.vector()).toEqual(one.vector())
   })
 
-  it('does not depend on what a stranger writes into its vector', () => {
+  it('are not affected by malformed entries in its vector', () => {
     const state = stateOf(paper)
     state.add(fact({ issuer: g1, number: 1, statement: spent(1) }), NOW)
     const hex = Buffer.from(g1.publicKey).toString('hex')

@@ -42,13 +42,13 @@ function chained(): {
   }
 }
 
-describe('a member that was away while the authorities changed', () => {
-  test('is brought what a certificate stands on, and no more, in an order that counts', () => {
+describe('a member that was offline while the authorities changed', () => {
+  test('is sent only the facts that support a certificate, in dependency order', () => {
     const { member, facts } = chained()
     expect(member.membership.foundations()).toEqual([facts[1], facts[2]])
   })
 
-  test('accepts who was certified by an authority that it had not heard of', () => {
+  test('accepts a peer certified by an authority that it did not know', () => {
     for (const role of ['initiator', 'responder'] as const) {
       const { away, member, facts, c } = chained()
       const pair: PairInit =
@@ -62,14 +62,14 @@ describe('a member that was away while the authorities changed', () => {
     }
   })
 
-  test('would refuse it without them', () => {
+  test('refuses that peer without the supporting facts', () => {
     const { away, member } = chained()
     const silent = { ...member, membership: { ...member.membership, foundations: () => [] } }
     const { responder } = runPair({ random, initiator: silent, responder: away })
     expect(responder).toEqual({ refused: 'certificate-invalid', isByPeer: false })
   })
 
-  test('is not overwhelmed: too many facts are no handshake', () => {
+  test('refuses a handshake with too many facts as malformed', () => {
     const { away, member } = chained()
     const some = Array.from({ length: 65 }, () => random.bytes(300))
     const flooding = { ...member, membership: { ...member.membership, foundations: () => some } }

@@ -18,8 +18,8 @@ function pairOf(changes: Partial<PairInit> = {}): PairInit {
   return { random: random.fork('nonces'), initiator, responder, ...changes }
 }
 
-describe('somebody in the middle', () => {
-  test('with keys of its own: both ends see it, and neither the other', () => {
+describe('a man in the middle', () => {
+  test('with its own keys is detected by both ends, and neither is authenticated', () => {
     const middle = network.newSigner().publicKey
     const init = pairOf()
     const { initiator, responder } = runPair({
@@ -31,7 +31,7 @@ describe('somebody in the middle', () => {
     expect(refusal(initiator)).toBe('by peer: wrong-network')
   })
 
-  test('who is a member itself, and passes the claims of others on', () => {
+  test('that is itself a member is refused when it forwards the claim of another', () => {
     // The attacker makes its own proofs, but forwards the victim's claim as its own.
     const middle = createTestMember(network)
     const victim = createTestMember(network)
@@ -50,7 +50,7 @@ describe('somebody in the middle', () => {
     expect(refusal(responder)).toBe('by self: certificate-of-another')
   })
 
-  test('who replays a whole handshake is refused at the first proof', () => {
+  test('that replays a whole handshake is refused at the first proof', () => {
     const init = pairOf()
     const recorded = runPair(init).frames.filter(({ from }) => from === 'initiator')
     const responder = newResponder(init)
@@ -59,7 +59,7 @@ describe('somebody in the middle', () => {
     expect(answers[1]?.at(-1)).toMatchObject({ reason: 'wrong-network' })
   })
 
-  test('who replays the answers of a responder is refused at its proof', () => {
+  test('that replays the messages of a responder is refused at its proof', () => {
     const init = pairOf()
     const recorded = runPair(init).frames.filter(({ from }) => from === 'responder')
     const initiator = newInitiator(init)
@@ -72,7 +72,7 @@ describe('somebody in the middle', () => {
 })
 
 describe('messages', () => {
-  test('out of order are refused in every stage, by both', () => {
+  test('that are out of order are refused at every stage, by both sides', () => {
     const init = pairOf()
     const { frames } = runPair(init)
     const of = (name: string): readonly Uint8Array[] =>
@@ -102,7 +102,7 @@ describe('messages', () => {
     return (frame, from) => [from === sender && count++ === stage ? wrong : frame]
   }
 
-  test('after the end change nothing', () => {
+  test('that arrive after the handshake has ended are ignored', () => {
     const init = pairOf()
     const responder = newResponder(init)
     responder.step({ kind: 'malformed' }, timeAt(0))
@@ -112,7 +112,7 @@ describe('messages', () => {
     expect(responder.step({ kind: 'frame', frame: frames[0]!.frame }, timeAt(0))).toEqual([])
   })
 
-  test('that do not come are waited for until the deadline', () => {
+  test('that never arrive are awaited until the deadline', () => {
     const init = pairOf()
     for (const handshake of [newInitiator(init), newResponder(init)]) {
       expect(handshake.nextDeadline()).toBe(HANDSHAKE_TIMEOUT_MS)
@@ -123,8 +123,8 @@ describe('messages', () => {
   })
 })
 
-describe('wrong tries', () => {
-  test('are slowed after 5 in a minute, and nothing is read meanwhile', () => {
+describe('failed attempts', () => {
+  test('are throttled after 5 in a minute, and no input is read during the delay', () => {
     const throttle = createAuthThrottle()
     const stranger = createTestMember(foreign)
     const init = pairOf({ initiator: stranger })
@@ -146,7 +146,7 @@ describe('wrong tries', () => {
     ])
   })
 
-  test('of others at the same address do not slow a member', () => {
+  test('by others at the same address do not throttle a member', () => {
     const throttle = createAuthThrottle()
     const init = pairOf({ initiator: createTestMember(foreign) })
     for (let count = 0; count < 20; count++) {
@@ -158,8 +158,8 @@ describe('wrong tries', () => {
   })
 })
 
-describe('an expired certificate on a connection that stands', () => {
-  test('goes on, marked as degraded', () => {
+describe('an expired certificate on an established connection', () => {
+  test('is accepted, and the session is marked as degraded', () => {
     const member = createTestMember(network, { notBefore: NOW - WEEK_S, notAfter: NOW - 3600 })
     const init = pairOf({ initiator: member })
     const { responder, initiator } = runPair({
@@ -171,7 +171,7 @@ describe('an expired certificate on a connection that stands', () => {
     expect(initiator).toMatchObject({ proven: { isDegraded: false } })
   })
 
-  test('renews itself in a mode of its own, within the time of grace', () => {
+  test('is renewed in renew mode, within the grace period', () => {
     const signer = network.newSigner()
     const renewing = (notAfter: number): PairInit => {
       const member = createTestMember(network, { notBefore: notAfter - WEEK_S, notAfter }, signer)

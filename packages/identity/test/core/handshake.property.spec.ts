@@ -21,8 +21,8 @@ const pair: PairInit = {
 /** The number of frames in a handshake between two members. */
 const FRAMES = 8
 
-describe('whatever is done to a frame on its way', () => {
-  test('a flipped bit: one side refuses at least, and nobody throws', () => {
+describe('a frame tampered with in transit', () => {
+  test('with a flipped bit is refused by at least one side, and neither throws', () => {
     fc.assert(
       fc.property(fc.nat(FRAMES - 1), fc.nat(), (target, bit) => {
         const result = runPair({
@@ -46,7 +46,7 @@ describe('whatever is done to a frame on its way', () => {
     )
   })
 
-  test('cut short: refused as malformed', () => {
+  test('by truncation is refused as malformed', () => {
     fc.assert(
       fc.property(fc.nat(FRAMES - 1), fc.nat(), (target, length) => {
         const result = runPair({
@@ -62,7 +62,7 @@ describe('whatever is done to a frame on its way', () => {
   })
 
   // Each side's last frame is excluded, because what follows it is not part of the handshake.
-  test('any bytes in its place, or lost, or twice: nobody is proven that was not', () => {
+  test('by replacement, loss or duplication never causes a false authentication', () => {
     const bytes = fc.uint8Array({ maxLength: 200 })
     const change = fc.oneof(
       bytes.map((some) => () => [some]),
@@ -83,7 +83,7 @@ describe('whatever is done to a frame on its way', () => {
   })
 })
 
-test('any sequence of inputs at any times ends, without a throw and without a proof', () => {
+test('any sequence and timing of inputs terminates without throwing or authenticating', () => {
   const recorded = runPair(pair).frames.map(({ frame }) => frame)
   const frame = fc.oneof(
     fc.constantFrom(...recorded).map((bytes) => ({ kind: 'frame' as const, frame: bytes })),
@@ -106,7 +106,7 @@ test('any sequence of inputs at any times ends, without a throw and without a pr
   )
 })
 
-test('no bytes make the decoder of messages throw', () => {
+test('the message decoder never throws, whatever the bytes', () => {
   const recorded = runPair(pair).frames.map(({ frame }) => frame)
   for (const frame of recorded) expect(decodeMessage(frame)).toBeDefined()
   fc.assert(
@@ -118,7 +118,7 @@ test('no bytes make the decoder of messages throw', () => {
 })
 
 describe('frames', () => {
-  test('come out as they went in, however they are cut, and the rest stays', () => {
+  test('round-trip however the stream is split, and trailing bytes are preserved', () => {
     const frames = fc.array(fc.uint8Array({ minLength: 1, maxLength: 300 }), { maxLength: 8 })
     fc.assert(
       fc.property(frames, fc.array(fc.integer({ min: 1, max: 90 })), (list, cuts) => {
@@ -147,7 +147,7 @@ describe('frames', () => {
     )
   })
 
-  test('that are empty or too long are told by their first 2 bytes', () => {
+  test('that are empty or too long are detected from their first 2 bytes', () => {
     for (const header of [
       [0, 0],
       [0x40, 0x01],
@@ -163,8 +163,8 @@ describe('frames', () => {
   })
 })
 
-describe('wrong tries', () => {
-  test('wait longer and longer, up to a bound; after a minute they are free again', () => {
+describe('failed attempts', () => {
+  test('are delayed increasingly, up to a limit; the delay resets after a minute', () => {
     const throttle = createAuthThrottle()
     const delays = Array.from({ length: 12 }, () => {
       const delay = throttle.failed('/ip4/192.0.2.1', 0)
@@ -177,7 +177,7 @@ describe('wrong tries', () => {
     expect(throttle.failed('/ip4/192.0.2.1', 60_000)).toBe(0)
   })
 
-  test('of which 16 wait get no answer any more', () => {
+  test('are dropped without a response once 16 are waiting', () => {
     const throttle = createAuthThrottle()
     const answers = Array.from({ length: 5 + 17 }, () => throttle.failed('/ip4/192.0.2.1', 0))
     expect(answers.slice(5, 21).every((one) => typeof one === 'number')).toBe(true)
@@ -186,7 +186,7 @@ describe('wrong tries', () => {
     expect(throttle.failed('/ip4/192.0.2.1', 0)).toBe(4000)
   })
 
-  test('of more addresses than are remembered: the quietest is forgotten', () => {
+  test('from more addresses than are tracked evict the least active address', () => {
     const throttle = createAuthThrottle()
     for (let count = 0; count < 6; count++) throttle.failed('first', 0)
     for (let index = 0; index < 1023; index++) throttle.failed(`other ${index}`, 0)

@@ -18,7 +18,7 @@ function pairOf(changes: Partial<PairInit> = {}): PairInit {
 }
 
 describe('two members', () => {
-  test('prove to each other who they are, in 3 round trips', () => {
+  test('authenticate each other in 3 round trips', () => {
     const init = pairOf()
     const { initiator, responder, frames } = runPair(init)
     if (initiator === undefined || !('proven' in initiator)) throw new Error('not proven')
@@ -40,7 +40,7 @@ describe('two members', () => {
     ])
   })
 
-  test('name each session differently', () => {
+  test('derive a different id for each session', () => {
     const init = pairOf()
     const sessions = [runPair(init), runPair(init)].map(({ initiator }) =>
       initiator !== undefined && 'proven' in initiator ? initiator.proven.session : undefined,
@@ -49,7 +49,7 @@ describe('two members', () => {
     expect(sessions[0]).not.toEqual(sessions[1])
   })
 
-  test('speak the highest version that both know', () => {
+  test('negotiate the highest version that both support', () => {
     const init = pairOf()
     const { initiator } = runPair({
       ...init,
@@ -59,7 +59,7 @@ describe('two members', () => {
     expect(initiator).toMatchObject({ proven: { version: 3 } })
   })
 
-  test('meet while one of them knows only the isolation key before the newest', () => {
+  test('connect while one of them knows only the previous isolation key', () => {
     const init = pairOf()
     const newest = random.bytes(32)
     const { membership } = init.responder
@@ -75,8 +75,8 @@ describe('two members', () => {
   })
 })
 
-describe('who is refused', () => {
-  test('a node of another network learns `refused` and no more, and so does a stranger', () => {
+describe('the handshake refuses', () => {
+  test('a node of another network or a non-member, which learns only `refused`', () => {
     const init = pairOf({ initiator: createTestMember(foreign) })
     const { initiator, responder, frames } = runPair(init)
     expect(refusal(responder)).toBe('by self: wrong-network')
@@ -89,13 +89,13 @@ describe('who is refused', () => {
     ])
   })
 
-  test('nobody says to a responder of another network what network this is', () => {
+  test('a responder of another network, without revealing which network this is', () => {
     const { initiator, frames } = runPair(pairOf({ responder: createTestMember(foreign) }))
     expect(refusal(initiator)).toBe('by peer: wrong-network')
     expect(kindsOf(frames)).toEqual(['hello', 'welcome-hello', 'proof', 'refused'])
   })
 
-  test('a responder that lacks the isolation key and says that it has it', () => {
+  test('a responder that falsely claims to have the isolation key', () => {
     const init = pairOf()
     const liar = { ...init.responder.membership!, isolationKeys: () => [random.bytes(32)] }
     const { initiator } = runPair({
@@ -109,7 +109,7 @@ describe('who is refused', () => {
     expect(refusal(initiator)).toBe('by self: wrong-network')
   })
 
-  test('a responder that sends the initiator its own proof back', () => {
+  test('a responder that reflects the proof of the initiator', () => {
     const sent: Uint8Array[] = []
     const init = pairOf({
       responder: { signer: network.newSigner() },
@@ -122,7 +122,7 @@ describe('who is refused', () => {
     expect(refusal(runPair(init).initiator)).toBe('by self: wrong-network')
   })
 
-  test('a node that is of no network, without its saying so', () => {
+  test('a node that is in no network, which does not reveal that fact', () => {
     const { initiator, frames } = runPair(pairOf({ responder: { signer: network.newSigner() } }))
     expect(refusal(initiator)).toBe('by peer: wrong-network')
     expect(kindsOf(frames)).toEqual(['hello', 'welcome-hello', 'proof', 'refused'])
@@ -174,13 +174,13 @@ describe('who is refused', () => {
     return { ...member, membership: { ...member.membership, certificate } }
   }
 
-  test.each(certificates)('%s, by name, as initiator', (_, member, reason) => {
+  test.each(certificates)('%s, with the reason, as initiator', (_, member, reason) => {
     const { initiator, responder } = runPair(pairOf({ initiator: member() }))
     expect(refusal(responder)).toBe(`by self: ${reason}`)
     expect(refusal(initiator)).toBe(`by peer: ${reason}`)
   })
 
-  test.each(certificates)('%s, by name, as responder', (_, member, reason) => {
+  test.each(certificates)('%s, with the reason, as responder', (_, member, reason) => {
     const { initiator, responder } = runPair(pairOf({ responder: member() }))
     expect(refusal(initiator)).toBe(`by self: ${reason}`)
     expect(refusal(responder)).toBe(`by peer: ${reason}`)
@@ -218,7 +218,7 @@ describe('who is refused', () => {
     }
   })
 
-  test('a node whose behaviour was bad, by who knows it', () => {
+  test('a node that the responder knows to have misbehaved', () => {
     const withHistory = (history: number): PairInit => {
       const init = pairOf()
       const trust = { historyOf: () => history, consensusOf: () => undefined }
@@ -231,8 +231,8 @@ describe('who is refused', () => {
   })
 })
 
-describe('networks that differ only a little', () => {
-  test('by another genesis under the same keys', () => {
+describe('nearly identical networks', () => {
+  test('are distinguished by a different genesis under the same keys', () => {
     const seeds = (): TestNetwork[] =>
       ['a', 'b'].map((name) => createTestNetwork(createSeededRandom(8, 'twins'), { name }))
     const [one, other] = seeds()
@@ -243,7 +243,7 @@ describe('networks that differ only a little', () => {
     expect(refusal(responder)).toBe('by self: wrong-network')
   })
 
-  test('by another rotation of the network key; who knows fewer is let in', () => {
+  test('are distinguished by diverging key rotations; a node that only lags is accepted', () => {
     const twins = [1, 2, 3].map(() => createTestNetwork(createSeededRandom(9, 'twins')))
     const [one, other, behind] = twins.map((twin, index) => {
       if (index < 2) twin.rotate()
@@ -261,7 +261,7 @@ describe('networks that differ only a little', () => {
 })
 
 describe('clocks', () => {
-  test('that differ by 120 s at either end do no harm, and by 121 s do', () => {
+  test('may be off by 120 s at either end of the validity period, but not by 121 s', () => {
     const ends = NOW + 1000
     const begins = NOW - 1000
     const member = createTestMember(network, { notBefore: begins, notAfter: ends })
@@ -278,7 +278,7 @@ describe('clocks', () => {
 })
 
 describe('versions', () => {
-  test('that do not meet are refused by name, without a hang', () => {
+  test('that do not overlap are refused with a reason, without hanging', () => {
     const init = pairOf()
     const { initiator, responder, frames } = runPair({
       ...init,
@@ -304,7 +304,7 @@ describe('versions', () => {
       'wrong-network',
     ],
   ]
-  test.each(downgrades)('lowered on the way (what %s) are found', (_, tamper, reason) => {
+  test.each(downgrades)('downgraded in transit (what %s) are detected', (_, tamper, reason) => {
     const init = pairOf({ tamper })
     const { initiator, responder } = runPair({
       ...init,

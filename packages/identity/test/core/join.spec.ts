@@ -79,7 +79,7 @@ const said = ({ frames }: PairResult, from: 'initiator' | 'responder'): readonly
     })
 
 describe('a node with a token', () => {
-  test('becomes a member: what it got is stored before it says so', () => {
+  test('becomes a member, and stores the welcome before it confirms', () => {
     const { init, joiner } = joinOf()
     const result = runPair(init)
     expect(result.initiator).toMatchObject({
@@ -105,13 +105,13 @@ describe('a node with a token', () => {
     ])
   })
 
-  test('may come again with it if its connection ended before the welcome', () => {
+  test('may reuse it if the connection ended before the welcome', () => {
     const joiner = network.newSigner()
     const { init } = joinOf({ kept: { usedBy: joiner.publicKey } }, joiner)
     expect(runPair(init).initiator).toHaveProperty('proven')
   })
 
-  test('gets a welcome of many frames whole, and none of one part changed', () => {
+  test('reassembles a multi-frame welcome, and refuses one with a duplicated frame', () => {
     const { init, joiner } = joinOf()
     const welcome = welcomeOf(network, issuer, joiner)
     const peers = Array.from({ length: 32 }, () => ({
@@ -139,14 +139,14 @@ describe('a token', () => {
     ['that has expired', joinOf({ kept: { expiresAt: NOW } }), 'token-expired'],
     ['that was revoked', joinOf({ kept: { isRevoked: true } }), 'token-unknown'],
   ]
-  test.each(refused)('%s: its holder learns why', (_, { init }, reason) => {
+  test.each(refused)('%s: its holder is told the reason', (_, { init }, reason) => {
     const result = runPair(init)
     expect(reasonOf(result.responder)).toBe(reason)
     expect(result.initiator).toEqual({ refused: reason, isByPeer: true })
     expect(result.order).not.toContain('responder admit')
   })
 
-  test('unknown, used or expired looks the same to who lacks its secret', () => {
+  test('that is unknown, used or expired looks the same to a peer without its secret', () => {
     const guesses = [{}, { usedBy: random.bytes(32) }, { expiresAt: NOW }, { isRevoked: true }]
     const answers = guesses.map((kept) => {
       const { init, token } = joinOf({ kept })
@@ -166,7 +166,7 @@ describe('a token', () => {
     }
   })
 
-  test('of another network proves nothing here, even with the right secret', () => {
+  test('of another network is refused, even with the right secret', () => {
     const { init, token } = joinOf()
     const moved = { ...token, network: foreign.network }
     const result = runPair({ ...init, initiator: { ...init.initiator, token: moved } })
@@ -174,7 +174,7 @@ describe('a token', () => {
     expect(said(result, 'responder')).toEqual(['welcome-hello', 'refused'])
   })
 
-  test('is of no use to somebody in the middle of the connection', () => {
+  test('is useless to a man in the middle', () => {
     const middle = network.newSigner().publicKey
     const { init } = joinOf()
     const result = runPair({
@@ -185,7 +185,7 @@ describe('a token', () => {
     expect(reasonOf(result.responder)).toBe('token-proof')
   })
 
-  test('is not given up to a node that says it is the issuer', () => {
+  test('does not let a node without its secret pose as the issuer', () => {
     const { init } = joinOf()
     const impostor = { ...init.responder, tokenOf: () => undefined }
     const result = runPair({
@@ -247,7 +247,7 @@ describe('a welcome', () => {
     expect(result.stored).toEqual([])
   })
 
-  test('is not sent to a revoked node, nor while the disk did not take the token’s use', () => {
+  test('is not sent to a revoked node, or if the use of the token cannot be persisted', () => {
     const { init } = joinOf()
     for (const reason of ['revoked', 'busy'] as const) {
       const result = runPair({ ...init, responder: { ...init.responder, admit: () => reason } })

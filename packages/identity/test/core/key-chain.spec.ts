@@ -40,7 +40,7 @@ describe('the network key', () => {
   const keysOf = (state: NetworkState): readonly Uint8Array[] =>
     state.rotations.map(({ newKey }) => newKey)
 
-  it('changes by a chain, from facts or from the start, in any order', () => {
+  it('follows a chain of rotations, given as facts or at startup, in any order', () => {
     const keys = [next[0].publicKey, next[1].publicKey]
     expect(keysOf(stateOf(paper, { rotations: chain }))).toEqual(keys)
     expect(keysOf(stateOf(paper, { rotations: chain.toReversed() }))).toEqual(keys)
@@ -54,7 +54,7 @@ describe('the network key', () => {
     expect(stateOf(paper).networkKeys(NOW)).toEqual([paper.genesis.networkKey])
   })
 
-  it('does not change without the signatures of both keys', () => {
+  it('does not rotate without the signatures of both keys', () => {
     const forged = [
       rotation(1, paper.networkSigner, next[0], { by: [next[1]] }),
       rotation(1, next[1], next[0]),
@@ -66,7 +66,7 @@ describe('the network key', () => {
       expect(keysOf(stateOf(paper, { rotations: [envelope] }))).toEqual([])
   })
 
-  it('changes in an emergency by authorities, over what a thief of the old key signs', () => {
+  it('can be rotated by authorities in an emergency, overriding a stolen old key', () => {
     const emergency = rotation(1, paper.networkSigner, next[2], { cause: 'emergency', by: [g1] })
     const state = stateOf(paper, { rotations: [...chain] })
     state.add(told(1, emergency), NOW)
@@ -84,7 +84,7 @@ describe('the network key', () => {
     })
   })
 
-  it('never goes back to one that was given up', () => {
+  it('never returns to a retired key', () => {
     const back = [
       rotation(1, paper.networkSigner, next[0]),
       rotation(2, next[0], paper.networkSigner),
@@ -92,7 +92,7 @@ describe('the network key', () => {
     expect(keysOf(stateOf(paper, { rotations: back }))).toEqual([next[0].publicKey])
   })
 
-  it('is not given rotations that cannot be read', () => {
+  it('throws on a rotation or genesis that cannot be decoded', () => {
     const init = { rotations: [Uint8Array.of(1)] }
     expect(() => stateOf(paper, init)).toThrow(SignatureError)
     expect(() => createNetworkState({ crypto }, { genesis: Uint8Array.of(1) })).toThrow(

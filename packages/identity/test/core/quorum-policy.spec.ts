@@ -32,7 +32,7 @@ function mandated() {
   return { net, state, full, light, members, permits, stateLater }
 }
 
-it('takes certificates of members alone, and of the type that they were admitted as', () => {
+it('accepts certificates only for members, and only with their admitted node type', () => {
   const { net, state, full, light } = mandated()
   const check = (key: Uint8Array, nodeType: 'hypha' | 'sclerotium-dynamic'): object =>
     state.checkCertificate(net.certify(key, { nodeType }), key, NOW)
@@ -42,7 +42,7 @@ it('takes certificates of members alone, and of the type that they were admitted
   expect(check(net.newSigner().publicKey, 'hypha')).toEqual({ refused: 'distrusted' })
 })
 
-it('holds a fact that comes before its decision', () => {
+it('buffers a fact that arrives before its decision', () => {
   const { net, state, light, members, permits } = mandated()
   const act = { kind: 'node-revoked', node: light, reason: 'removed' } as const
   const fact = net.issueFact(act)
@@ -52,7 +52,7 @@ it('holds a fact that comes before its decision', () => {
   expect(state.isNodeRevoked(light)).toBe(true)
 })
 
-it('lets no issuer undo its facts by contradicting them, or by repeating older ones', () => {
+it('does not let an issuer undo its facts by contradicting them or repeating older ones', () => {
   const { state, stateLater } = mandated()
   for (const number of [1, 3])
     stateLater(number, { kind: 'token-revoked', tokenId: new Uint8Array(16) })
@@ -61,13 +61,13 @@ it('lets no issuer undo its facts by contradicting them, or by repeating older o
   expect(state.isolationHashes(NOW)[0]?.[0]).toBe(2)
 })
 
-it('takes the certificates of members after a rotation whose decision it has missed', () => {
+it('accepts certificates of members after a rotation whose decision it missed', () => {
   const { net, state, full } = mandated()
   const renewed = net.certify(full, { epoch: 1 })
   expect(state.checkCertificate(renewed, full, NOW)).toHaveProperty('certificate')
 })
 
-it('lets nobody void what an excluded authority has certified by the date of its removal', () => {
+it('keeps the member certificates of an excluded authority valid if removal is backdated', () => {
   const { net, state, light, members, permits, stateLater } = mandated()
   const excluded = net.newSigner()
   const acts = [

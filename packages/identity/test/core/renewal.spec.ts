@@ -30,21 +30,21 @@ function renew(member: TestMember): ReturnType<typeof runPair>['responder'] {
   return runPair({ random, initiator: { ...member, mode: 'renew' }, responder }).responder
 }
 
-describe('a certificate that has not begun', () => {
-  test('is due beyond the tolerance and within the grace; that of an authority always', () => {
+describe('a certificate that is not yet valid', () => {
+  test('is due for renewal past the tolerance, within the grace period or if an authority', () => {
     const due = [120, 121, RENEWAL_GRACE_S, RENEWAL_GRACE_S + 1].map((byS) => isDue(early(byS)))
     expect(due).toEqual([false, true, true, false])
     expect(isDue(early(RENEWAL_GRACE_S + 1, network.authority))).toBe(true)
   })
 
-  test('is renewed within the grace, and the new one is what counts', () => {
+  test('is renewed within the grace period, and the new certificate takes effect', () => {
     expect(renew(early(RENEWAL_GRACE_S))).toMatchObject({
       proven: { certificate: { notBefore: NOW - 3600 } },
     })
     expect(refusal(renew(early(RENEWAL_GRACE_S + 1)))).toBe('by self: certificate-not-yet-valid')
   })
 
-  test('is not replaced if it was revoked, or made by no authority', () => {
+  test('is not replaced if it was revoked or not issued by an authority', () => {
     expect(isDue(early(3600, network.authority, REVOKED))).toBe(false)
     expect(refusal(renew(early(3600, undefined, REVOKED)))).toBe('by self: revoked')
     const { signer, membership } = early(3600)

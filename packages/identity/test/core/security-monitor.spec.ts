@@ -27,7 +27,7 @@ describe('rules', () => {
     // If possible, choose a cause that triggers no other rule at these counts.
     const cause = rule === 'rate' ? 'abuse' : (causes[0] ?? 'abuse')
 
-    test(`${rule}: one source breaks it at ${perSource} in a minute, not below`, () => {
+    test(`${rule}: one source triggers it at ${perSource} per minute, not below`, () => {
       const core = new SecurityMonitorCore()
       observe(core, perSource - 1, { cause })
       assert.deepEqual(core.tick(ROUND_MS), [])
@@ -36,7 +36,7 @@ describe('rules', () => {
       assert.equal(core.metrics.findingsTotal[rule], 1)
     })
 
-    test(`${rule}: many sources break it together at ${inAll}`, () => {
+    test(`${rule}: many sources together trigger it at ${inAll}`, () => {
       const core = new SecurityMonitorCore()
       for (let i = 0; i < inAll - 1; i++) core.observe({ cause, source: `${i}` }, 0)
       assert.deepEqual(core.tick(ROUND_MS), [])
@@ -46,7 +46,7 @@ describe('rules', () => {
     })
   }
 
-  test('count over a minute and no longer', () => {
+  test('count events over a window of one minute', () => {
     const core = new SecurityMonitorCore()
     observe(core, 2)
     assert.deepEqual(core.tick(5 * ROUND_MS), [])
@@ -59,7 +59,7 @@ describe('rules', () => {
     assert.deepEqual(other.tick(7 * ROUND_MS), [])
   })
 
-  test('are looked at every 10 s, and one that stays broken is told of once a minute', () => {
+  test('are evaluated every 10 s, and an ongoing violation is reported once a minute', () => {
     const core = new SecurityMonitorCore()
     const told: number[] = []
     for (let now = 0; now < 180_000; now += 1000) {
@@ -70,7 +70,7 @@ describe('rules', () => {
     assert.deepEqual(told, [10_000, 70_000, 130_000])
   })
 
-  test('end with the events: then nothing is kept and no time is set', () => {
+  test('keep no state and no timer once the events stop', () => {
     const core = new SecurityMonitorCore()
     observe(core, 5)
     assert.equal(core.nextDeadline(), ROUND_MS)
@@ -88,7 +88,7 @@ describe('rules', () => {
   })
 })
 
-test('memory and findings are bounded, whoever comes', () => {
+test('memory and findings are bounded, whatever the sources', () => {
   const core = new SecurityMonitorCore()
   for (let i = 0; i < 3 * SOURCES_MAX; i++) observe(core, 3, { source: `${i}` })
   assert.equal(core.metrics.sources, SOURCES_MAX)
@@ -100,7 +100,7 @@ test('memory and findings are bounded, whoever comes', () => {
   assert.equal(core.metrics.eventsTotal.signature, 9 * SOURCES_MAX)
 })
 
-test('refusals have the cause that their name says', () => {
+test('refusal reasons map to their security causes', () => {
   assert.equal(securityCauseOf('no-possession'), 'signature')
   assert.equal(securityCauseOf('token-used'), 'replay')
   assert.equal(securityCauseOf('wrong-network'), 'authentication')
@@ -108,7 +108,7 @@ test('refusals have the cause that their name says', () => {
   assert.equal(securityCauseOf('incompatible'), undefined)
 })
 
-test('before an audit log: entries go through, findings are added, one may respond', async () => {
+test('in front of an audit log, forwards entries, adds findings and calls respond', async () => {
   const clock = createVirtualClock()
   const entries: AuditEntry[] = []
   const responses: SecurityFinding[] = []

@@ -16,7 +16,7 @@ const token: JoinToken = {
 const text = encodeToken(token)
 
 describe('a token', () => {
-  it('comes back, also from a mail that broke its line', () => {
+  it('round-trips, even after an email wrapped its line', () => {
     expect(text).toMatch(/^myc1_[A-Za-z0-9_-]+$/)
     expect(decodeToken(text)).toEqual(token)
     expect(decodeToken(`\n  ${text.slice(0, 70)}\r\n${text.slice(70)} `)).toEqual(token)
@@ -36,12 +36,12 @@ describe('a token', () => {
     ['myc2_abc', 'does not begin with myc1_'],
     [`myc1_${'A'.repeat(TOKEN_CHARS_MAX)}`, 'too long'],
     [' '.repeat(3 * TOKEN_CHARS_MAX), 'too long'],
-  ])('is not %j', (bad, why) => {
+  ])('is not parsed from %j', (bad, why) => {
     expect(() => decodeToken(bad)).toThrow(TokenError)
     expect(() => decodeToken(bad)).toThrow(why)
   })
 
-  it('is cut nowhere without notice, and no error tells any of it', () => {
+  it('is rejected if truncated anywhere, and no error leaks any part of it', () => {
     for (let length = 0; length < text.length; length++) {
       try {
         decodeToken(text.slice(0, length))
@@ -67,11 +67,11 @@ describe('a token', () => {
     ['an empty address', { issuers: [{ ...token.issuers[0]!, addresses: [''] }] }],
     ['a short secret', { secret: bytesOf(31, 1) }],
     ['a short id', { tokenId: bytesOf(15, 1) }],
-  ] satisfies readonly (readonly [string, Partial<JoinToken>])[])('has not %s', (_, changes) => {
+  ] satisfies readonly (readonly [string, Partial<JoinToken>])[])("can't have %s", (_, changes) => {
     expect(() => encodeToken({ ...token, ...changes })).toThrow(DocumentError)
   })
 
-  it('is not made longer than can be read', () => {
+  it('cannot be encoded longer than the decoder accepts', () => {
     const [issuer] = token.issuers
     if (issuer === undefined) throw new Error('no issuer')
     const addresses = (count: number): readonly string[] => new Array(count).fill('x'.repeat(256))
@@ -84,11 +84,11 @@ describe('a token', () => {
     expect(() => encodeToken(long([16]))).toThrow(/token: /)
   })
 
-  it('expires at its second', () => {
+  it('expires at the exact second', () => {
     expect([NOW - 1, NOW].map((now) => isTokenExpired(token, now))).toEqual([false, true])
   })
 
-  it('is kept by its issuer as a hash', () => {
+  it('is stored by its issuer as a hash', () => {
     const expected = crypto.sha256(
       Uint8Array.from([...new TextEncoder().encode('mycelium/token/1'), ...token.secret]),
     )

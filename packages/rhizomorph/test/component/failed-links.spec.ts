@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { renderFailed } from '../../src/component/cli.ts'
 
-it('a way that has failed is told in one line, whatever its peer is called', () => {
+it('a failed path is reported in one line, whatever the name of its peer', () => {
   const failed = { node: 'QmPeer', purpose: 'endpoint/web\n', name: '10.0.0.7:4002' }
   expect(renderFailed({ ...failed, failures: 7, why: 'connect EHOSTUNREACH\n10.0.0.7' })).toBe(
     'no link over 10.0.0.7:4002 to QmPeer for endpoint/web\\u000a: ' +

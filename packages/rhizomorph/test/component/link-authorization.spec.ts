@@ -44,8 +44,8 @@ function createStanding(members: Members) {
   return { clock, standing, nowSeconds: Math.floor(clock.unixMs() / 1_000) }
 }
 
-describe('who may have links', () => {
-  it('a member that proved itself, until its certificate expires, connected or not', () => {
+describe('link authorization', () => {
+  it('allows an authenticated member until its certificate expires, connected or not', () => {
     const members = new Members()
     const { clock, standing, nowSeconds } = createStanding(members)
     expect(standing.mayLink(peer)).toBe(false)
@@ -55,7 +55,7 @@ describe('who may have links', () => {
     expect(standing.mayLink(peer)).toBe(false)
   })
 
-  it('a member with a renewed certificate', () => {
+  it('allows a member with a renewed certificate', () => {
     const members = new Members()
     const { clock, standing, nowSeconds } = createStanding(members)
     members.connected = [sessionOf(peer, nowSeconds + 60)]
@@ -65,7 +65,7 @@ describe('who may have links', () => {
     expect(standing.mayLink(peer)).toBe(true)
   })
 
-  it('nobody who is revoked, whatever it shows, and this node itself while it is not', () => {
+  it('denies a revoked node despite its certificate, and allows this node until revoked', () => {
     const members = new Members()
     const { standing, nowSeconds } = createStanding(members)
     members.proven(sessionOf(peer, nowSeconds + 60))
@@ -75,14 +75,14 @@ describe('who may have links', () => {
     expect(standing.mayLink(self)).toBe(false)
   })
 
-  it('nobody while this node is a member of no network', () => {
+  it('denies all nodes while this node is not in a network', () => {
     const members = new Members()
     members.hasNetwork = false
     const { standing } = createStanding(members)
     expect(standing.mayLink(self)).toBe(false)
   })
 
-  it('knows a node by the key in its certificate', () => {
+  it('identifies a node by the key in its certificate', () => {
     expect(createStanding(new Members()).standing.nodeOf(keyOf(2))).toBe(peer)
   })
 })

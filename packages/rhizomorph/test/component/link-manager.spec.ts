@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { hostsIn } from '../../src/component/link-manager.ts'
 
-it('hosts of multiaddrs that lead straight to a machine, each once', () => {
+it('extracts the hosts of direct multiaddrs, without duplicates', () => {
   const addresses = [
     '/ip4/192.0.2.1/tcp/7752/p2p/12D3KooW',
     '/ip4/192.0.2.1/tcp/7753',

@@ -61,7 +61,7 @@ function pieceOf(
 }
 
 describe('incoming lane', () => {
-  it('puts fragments together in any order, and delivers messages in theirs', () => {
+  it('reassembles fragments in any order, and delivers messages in sequence', () => {
     const rig = new Rig()
     rig.fragment(1, 10, 15)
     rig.fragment(0, 20, 25)
@@ -75,7 +75,7 @@ describe('incoming lane', () => {
     expect(rig.lane.deliveredBytes).toBe(40)
   })
 
-  it('two links bring pieces of two fragments of one message at once', () => {
+  it('accepts interleaved pieces of two fragments of one message from two links', () => {
     const rig = new Rig()
     const { lane } = rig
     let one = lane.piece(pieceOf(0, 20, 0, 4), undefined)
@@ -89,7 +89,7 @@ describe('incoming lane', () => {
     expect(lane.take()).toEqual(contentOf(0, 20))
   })
 
-  it('drops duplicates: of what is there, of what is delivered, of what another link began', () => {
+  it('drops duplicates of data that is buffered, delivered or arriving on another link', () => {
     const rig = new Rig(40)
     rig.fragment(0, 0, 20)
     rig.fragment(0, 0, 20)
@@ -106,7 +106,7 @@ describe('incoming lane', () => {
     rig.message(1, 20) // The duplicates used no credit.
   })
 
-  it('a fragment that breaks off comes again from its beginning over another link', () => {
+  it('accepts an interrupted fragment again from its start over another link', () => {
     const rig = new Rig()
     rig.lane.piece(pieceOf(0, 20, 0, 9), undefined)
     rig.fragment(0, 10, 20)
@@ -115,7 +115,7 @@ describe('incoming lane', () => {
     expect(rig.takeAll()).toEqual([contentOf(0, 20)])
   })
 
-  it('partial messages count for credit, at the bound and one past it', () => {
+  it('counts partial messages against credit, at the limit and one byte past it', () => {
     const rig = new Rig(60)
     rig.fragment(3, 0, 30)
     rig.fragment(0, 0, 20)
@@ -132,7 +132,7 @@ describe('incoming lane', () => {
     expect(rig.allocatedBytes).toBe(90)
   })
 
-  it(`begins messages up to ${MESSAGES_AHEAD_MAX} beyond the first that is missing`, () => {
+  it(`accepts messages up to ${MESSAGES_AHEAD_MAX} beyond the first missing one`, () => {
     const rig = new Rig()
     rig.fragment(MESSAGES_AHEAD_MAX - 1, 0, 1)
     const beyond = pieceOf(MESSAGES_AHEAD_MAX, 1, 0)
@@ -142,7 +142,7 @@ describe('incoming lane', () => {
     rig.fragment(MESSAGES_AHEAD_MAX, 0, 1)
   })
 
-  it('takes memory for nothing that it refuses', () => {
+  it('allocates no memory for data that it refuses', () => {
     const cursor: Cursor = { piece: pieceOf(0, 20, 0), at: 5 }
     const bad: readonly [RegExp, DataPiece, Cursor?][] = [
       [/byte 5 of 20 came at 0/, pieceOf(0, 20, 5)],
@@ -162,13 +162,13 @@ describe('incoming lane', () => {
     }
   })
 
-  it('a message has one length', () => {
+  it('refuses conflicting lengths for one message', () => {
     const rig = new Rig()
     rig.fragment(0, 0, 20)
     expect(() => rig.lane.piece(pieceOf(0, 21, 10), undefined)).toThrow(/has 21 bytes and 20/)
   })
 
-  it('narrows to what both ends agreed on', () => {
+  it('lowers its limits to the negotiated values', () => {
     const rig = new Rig(100, 100)
     rig.lane.narrow(30, { messageBytesMax: 20, bufferBytesMax: 30 })
     expect(() => rig.lane.piece(pieceOf(0, 21, 0), undefined)).toThrow(/announces 21 of 20/)
@@ -176,7 +176,7 @@ describe('incoming lane', () => {
     expect(() => rig.lane.piece(pieceOf(1, 11, 0), undefined)).toThrow(/without credit/)
   })
 
-  it('property: fragments of three links, cut, doubled and broken off, give the messages', () => {
+  it('property: reassembles split, duplicated and interrupted fragments from three links', () => {
     for (let seed = 1; seed <= 300; seed++) compareWithList(seed)
   })
 })

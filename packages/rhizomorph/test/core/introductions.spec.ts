@@ -16,7 +16,7 @@ function forNode(node: NodeId): Introduction {
 }
 
 describe('introductions', () => {
-  it('a token is good once, for its node only, and others change nothing', () => {
+  it('a token is valid once and only for its node; attempts by others do not consume it', () => {
     const tokens = new Introductions()
     const introduction = forNode(alice)
     expect(tokens.add('one', introduction, 0)).toBe(true)
@@ -27,7 +27,7 @@ describe('introductions', () => {
     expect(tokens.size).toBe(0)
   })
 
-  it('a key is taken once while it is open', () => {
+  it('a key cannot be added again while its token is pending', () => {
     const tokens = new Introductions()
     expect(tokens.add('one', forNode(alice), 0)).toBe(true)
     expect(tokens.add('one', forNode(bob), 0)).toBe(false)
@@ -36,7 +36,7 @@ describe('introductions', () => {
     expect(tokens.add('one', forNode(bob), 0)).toBe(true)
   })
 
-  it('is worth nothing after its time, and makes room', () => {
+  it('an expired token is invalid and frees its slot', () => {
     const tokens = new Introductions()
     tokens.add('one', forNode(alice), 5)
     tokens.add('two', forNode(alice), 6)
@@ -46,7 +46,7 @@ describe('introductions', () => {
     expect(tokens.add('one', forNode(bob), 5 + TOKEN_MS)).toBe(true)
   })
 
-  it(`holds ${TOKENS_PER_NODE_MAX} of one node, and of others still some`, () => {
+  it(`holds ${TOKENS_PER_NODE_MAX} tokens per node, without blocking other nodes`, () => {
     const tokens = new Introductions()
     for (let count = 0; count < TOKENS_PER_NODE_MAX; count++) {
       expect(tokens.add(`${count}`, forNode(alice), 0)).toBe(true)
@@ -58,7 +58,7 @@ describe('introductions', () => {
     expect(tokens.add('later', forNode(alice), TOKEN_MS)).toBe(true)
   })
 
-  it(`holds ${TOKENS_MAX} of all`, () => {
+  it(`holds ${TOKENS_MAX} tokens in total`, () => {
     const tokens = new Introductions()
     const nodeOf = (count: number): NodeId => `node-${count % 64}` as NodeId
     for (let count = 0; count < TOKENS_MAX; count++) {
@@ -69,7 +69,7 @@ describe('introductions', () => {
     expect(tokens.add('more', forNode(bob), 0)).toBe(true)
   })
 
-  it('a node that loses its standing loses its tokens, and only its own', () => {
+  it('a node that loses its authorization loses its tokens; other nodes keep theirs', () => {
     const tokens = new Introductions()
     tokens.add('one', forNode(alice), 0)
     tokens.add('two', forNode(bob), 0)

@@ -10,7 +10,7 @@ function roundTrip(gauge: LinkGauge, bytes: number, sentAt: number, ms: number):
 }
 
 describe('link gauge', () => {
-  it('knows nothing before something has arrived', () => {
+  it('has no estimates before anything has arrived', () => {
     const gauge = new LinkGauge()
     gauge.sent(1_000, 0)
     const { roundTripMs, roundTripLeastMs, bandwidth, loss } = gauge
@@ -22,7 +22,7 @@ describe('link gauge', () => {
     })
   })
 
-  it('smooths the round trip by an eighth and keeps the least', () => {
+  it('smooths the round-trip time with a gain of 1/8 and keeps the minimum', () => {
     const gauge = new LinkGauge()
     gauge.roundTrip(100, 0)
     expect(gauge.roundTripMs).toBe(100)
@@ -34,7 +34,7 @@ describe('link gauge', () => {
     expect(gauge.roundTripLeastMs).toBe(30)
   })
 
-  it('believes a longer route after two windows, not after one', () => {
+  it('raises the minimum round-trip time after two windows, not after one', () => {
     const gauge = new LinkGauge()
     gauge.roundTrip(10, 0)
     gauge.roundTrip(50, WINDOW_MS - 1)
@@ -46,7 +46,7 @@ describe('link gauge', () => {
     expect(gauge.roundTripLeastMs).toBe(50)
   })
 
-  it('measures bytes in a millisecond by all that arrived meanwhile', () => {
+  it('measures bandwidth from all bytes that arrived while a fragment was in flight', () => {
     const gauge = new LinkGauge()
     // Send four in a row over a path of 100 bytes per millisecond with a delay of 10 ms.
     const sent = [0, 1, 2, 3].map(() => gauge.sent(1_000, 0))
@@ -57,7 +57,7 @@ describe('link gauge', () => {
     expect(gauge.bandwidth).toBe(100)
   })
 
-  it('forgets the best after so many others, and does not divide by zero', () => {
+  it('expires the peak bandwidth after a window of samples, and does not divide by zero', () => {
     const gauge = new LinkGauge()
     roundTrip(gauge, 1_000, 0, 0)
     expect(gauge.bandwidth).toBe(100_000) // Zero time counts as 0.01 ms.
@@ -67,7 +67,7 @@ describe('link gauge', () => {
     expect(gauge.bandwidth).toBe(10)
   })
 
-  it('small messages now and then measure no link, unless they show that it is faster', () => {
+  it('ignores bandwidth samples after an idle period, unless they raise the estimate', () => {
     const gauge = new LinkGauge()
     gauge.idle()
     for (let count = 0; count < 2 * SAMPLES; count++) {
@@ -88,7 +88,7 @@ describe('link gauge', () => {
     expect(gauge.bandwidth).toBe(500)
   })
 
-  it('the share that is lost grows and shrinks by a sixty-fourth', () => {
+  it('smooths the loss rate with a gain of 1/64', () => {
     const gauge = new LinkGauge()
     gauge.lost()
     expect(gauge.loss).toBe(1 / 64)

@@ -52,7 +52,7 @@ function turns(
 
 describe('every strategy', () => {
   for (const strategy of STRATEGIES) {
-    it(`${strategy}: takes the only link, and none of none`, () => {
+    it(`${strategy}: picks the only link, and nothing if there are no links`, () => {
       const scheduler = new LinkScheduler(strategy)
       expect(scheduler.choose([], FRAGMENT, always)).toEqual([])
       const only = link(7, { isDegraded: true, loss: 1, flightBytes: 1e6 })
@@ -72,13 +72,13 @@ describe('adaptive', () => {
     expect(scheduler.choose([slow, fast], FRAGMENT, except(1))).toEqual([])
   })
 
-  it('waits for no link whose speed it does not know', () => {
+  it('does not wait for a link of unknown bandwidth', () => {
     const fresh = link(3, { bandwidth: undefined, flightCount: 4, roundTripMs: undefined })
     expect(numbers(scheduler.choose([slow, fresh], FRAGMENT, always))).toEqual([3])
     expect(numbers(scheduler.choose([slow, fresh], FRAGMENT, except(3)))).toEqual([2])
   })
 
-  it('takes the slow one as soon as it is there before the full one has carried all', () => {
+  it('picks the slow link if it would deliver before the full one drains its backlog', () => {
     const nothingBehind = { ...FRAGMENT, waitingBytes: 0 }
     const behind = { ...fast, flightBytes: 119_000 }
     expect(numbers(scheduler.choose([slow, behind], nothingBehind, except(1)))).toEqual([2])
@@ -94,7 +94,7 @@ describe('adaptive', () => {
     expect(numbers(scheduler.choose([slow, ...full], much(190_000), except(1, 3)))).toEqual([2])
   })
 
-  it('holds nothing up for more than 100 ms, however much waits', () => {
+  it('delays nothing for more than 100 ms, whatever the backlog', () => {
     const endless = { ...FRAGMENT, waitingBytes: Infinity }
     const far = { ...slow, roundTripLeastMs: 30 } // It delivers in 100 + 15 ms.
     expect(numbers(scheduler.choose([far, fast], endless, except(1)))).toEqual([2])
@@ -102,7 +102,7 @@ describe('adaptive', () => {
     expect(scheduler.choose([farther, fast], endless, except(1))).toEqual([])
   })
 
-  it('counts what the path does not hold, half a round trip, and a degraded link twice', () => {
+  it('estimates arrival from queueing and half a round trip, penalizing degraded links', () => {
     expect(arrivalMs(link(1), 500)).toBe(5 + 10)
     expect(arrivalMs(link(1, { flightBytes: 4_000 }), 500)).toBe(20 + 5 + 10)
     expect(arrivalMs(link(1, { flightBytes: 4_000, isDegraded: true }), 500)).toBe(2 * 25 + 10)
@@ -112,18 +112,18 @@ describe('adaptive', () => {
     expect(numbers(scheduler.choose([degraded, link(2)], FRAGMENT, always))).toEqual([2])
   })
 
-  it('does not mind a long round trip of late: the queue it came from may be gone', () => {
+  it('ignores a recent long round trip, since the queue that caused it may be gone', () => {
     const waited = link(1, { roundTripMs: 300 })
     const busy = link(2, { flightBytes: 1_000 })
     expect(numbers(scheduler.choose([waited, busy], FRAGMENT, always))).toEqual([1])
   })
 
-  it('of equal links takes the emptier', () => {
+  it('picks the less loaded of two equal links', () => {
     const links = [link(1, { flightBytes: 200 }), link(2, { flightBytes: 100 })]
     expect(numbers(scheduler.choose(links, FRAGMENT, always))).toEqual([2])
   })
 
-  it('gives one fragment in 64 to a link that it passes by as well', () => {
+  it('also copies one fragment in 64 to an idle link that it would skip', () => {
     const fresh = new LinkScheduler('adaptive')
     const rests = { ...slow, number: 3 }
     const took = Array.from({ length: 130 }, () =>
@@ -138,7 +138,7 @@ describe('adaptive', () => {
     }
   })
 
-  it('tries a link of which nothing is known, and spreads over several such', () => {
+  it('tries an unmeasured link, and spreads fragments over several of them', () => {
     const unknown = { bandwidth: undefined, roundTripMs: undefined }
     const fresh = [link(2, unknown), link(3, { ...unknown, flightCount: 1 })]
     expect(numbers(scheduler.choose([link(1), ...fresh], FRAGMENT, always))).toEqual([2])
@@ -148,7 +148,7 @@ describe('adaptive', () => {
 })
 
 describe('weighted round robin', () => {
-  it('is exact over a cycle with odd weights, and never gives one its share in a row', () => {
+  it('is exact over a cycle with uneven weights, and interleaves the links', () => {
     const scheduler = new LinkScheduler('weighted-round-robin')
     const links = [link(1, { weight: 5 }), link(2, { weight: 1 }), link(3, { weight: 1 })]
     const cycle = Array.from({ length: 7 }, () =>
@@ -157,7 +157,7 @@ describe('weighted round robin', () => {
     expect(cycle).toEqual([1, 1, 2, 1, 3, 1, 1]) // This is the order of nginx's smooth round robin.
   })
 
-  it('property: for any whole weights every cycle is exact', () => {
+  it('property: every cycle is exact for any integer weights', () => {
     for (let seed = 1; seed <= 200; seed++) {
       const random = createSeededRandom(seed, 'weights')
       const scheduler = new LinkScheduler('weighted-round-robin')
@@ -172,7 +172,7 @@ describe('weighted round robin', () => {
     }
   })
 
-  it('without weights divides by what is measured, and halves a degraded link', () => {
+  it('derives default weights from measurements, and halves that of a degraded link', () => {
     expect(shareOf(link(1, { bandwidth: 300, roundTripMs: 100, loss: 0.5 }))).toBe(75)
     expect(shareOf(link(1, { bandwidth: undefined, roundTripMs: undefined }))).toBe(1)
     expect(shareOf(link(1, { weight: 3, isDegraded: true }))).toBe(1.5)
@@ -185,7 +185,7 @@ describe('weighted round robin', () => {
     expect([...turns(scheduler, measured, 400).values()]).toEqual([300, 100])
   })
 
-  it('passes over a full link, whose turns do not pile up', () => {
+  it('skips a full link, whose turns do not accumulate', () => {
     const scheduler = new LinkScheduler('weighted-round-robin')
     const links = [link(1, { weight: 1 }), link(2, { weight: 1 }), link(3, { weight: 1 })]
     const took: number[] = []
@@ -196,7 +196,7 @@ describe('weighted round robin', () => {
     expect([...turns(scheduler, links, 30).values()].every((count) => count >= 9)).toBe(true)
   })
 
-  it('forgets what a lost link was owed', () => {
+  it('discards the accumulated share of a lost link', () => {
     const scheduler = new LinkScheduler('weighted-round-robin')
     const links = [link(1, { weight: 3 }), link(2, { weight: 2 })]
     const cycle = (): number[] => {
@@ -214,13 +214,13 @@ describe('least connections', () => {
   const scheduler = new LinkScheduler('least-connections')
   const busy = link(1, { flightCount: 3 })
 
-  it('takes the link with the fewest fragments under way', () => {
+  it('picks the link with the fewest fragments in flight', () => {
     const calm = link(2, { flightCount: 2, bandwidth: 1 })
     expect(numbers(scheduler.choose([busy, calm], FRAGMENT, always))).toEqual([2])
     expect(numbers(scheduler.choose([busy, calm], FRAGMENT, except(2)))).toEqual([1])
   })
 
-  it('counts those of a degraded link twice, and an empty one as one', () => {
+  it('counts fragments on a degraded link twice, and an empty degraded link as one', () => {
     const degraded = { isDegraded: true }
     const half = link(2, { ...degraded, flightCount: 2 })
     expect(numbers(scheduler.choose([busy, half], FRAGMENT, always))).toEqual([1])
@@ -234,12 +234,12 @@ describe('latency', () => {
   const near = link(1, { roundTripMs: 5, flightBytes: 1e6 })
   const far = link(2, { roundTripMs: 9 })
 
-  it('takes the shortest round trip, else the next', () => {
+  it('picks the link with the shortest round trip, or else the next shortest', () => {
     expect(numbers(scheduler.choose([far, near], FRAGMENT, always))).toEqual([1])
     expect(numbers(scheduler.choose([far, near], FRAGMENT, except(1)))).toEqual([2])
   })
 
-  it('counts that of a degraded link twice, and an unknown one as none', () => {
+  it('doubles the round trip of a degraded link, and treats an unknown one as zero', () => {
     const degraded = { ...near, isDegraded: true }
     expect(numbers(scheduler.choose([degraded, far], FRAGMENT, always))).toEqual([2])
     const unknown = link(3, { roundTripMs: undefined })
@@ -250,7 +250,7 @@ describe('latency', () => {
 describe('redundant', () => {
   const scheduler = new LinkScheduler('redundant')
 
-  it('gives the two links over which it would be there first, the first one first', () => {
+  it('picks the two links with the earliest arrival, earliest first', () => {
     const links = [
       link(1, { flightBytes: 6_000 }),
       link(2, { flightBytes: 1_000 }),

@@ -38,13 +38,13 @@ const names = (fragments: readonly Fragment[]): string[] =>
 const delivered = (count: number, consumedBytes = 0) => ({ delivered: count, consumedBytes })
 
 describe('outgoing lane', () => {
-  it('cuts messages at multiples of a fragment, in order', () => {
+  it('splits messages at multiples of the fragment size, in order', () => {
     const lane = laneWith(100, [25, 10, 1])
     expect(names(take(lane))).toEqual(['0/0+10', '0/10+10', '0/20+5', '1/0+10', '2/0+1'])
     expect(lane.next()).toBeUndefined()
   })
 
-  it('counts what was accepted and not handed out', () => {
+  it('counts data that was accepted but not yet sent', () => {
     const lane = laneWith(100, [25, 10])
     expect(lane.unsentBytes).toBe(35)
     const [first] = take(lane, 1)
@@ -57,7 +57,7 @@ describe('outgoing lane', () => {
     expect(lane.unsentBytes).toBe(0)
   })
 
-  it('gives the bytes of a fragment in place, out of any parts', () => {
+  it('returns the bytes of a fragment without copying, across any message parts', () => {
     const whole = Uint8Array.from({ length: 25 }, (_, index) => index)
     const cuts = [0, 3, 3, 12, 21, 25]
     const parts = cuts.slice(1).map((end, index) => whole.subarray(cuts[index], end))
@@ -75,7 +75,7 @@ describe('outgoing lane', () => {
     ).toBe(true)
   })
 
-  it('what is lost goes again, first, in the order of the messages, until it has arrived', () => {
+  it('resends lost fragments first, in message order, until they have arrived', () => {
     const lane = laneWith(100, [30, 20, 10])
     const [a, b, c, d] = take(lane, 4)
     if (a === undefined || b === undefined || c === undefined || d === undefined) throw new Error()
@@ -90,7 +90,7 @@ describe('outgoing lane', () => {
     expect(lane.resentBytes).toBe(20)
   })
 
-  it('is lost as often as it is lost, and rescued once from each link that takes it then', () => {
+  it('resends a fragment after every loss, and speculatively only once per transmission', () => {
     const lane = laneWith(100, [10])
     const [first] = take(lane)
     if (first === undefined) throw new Error('nothing to take')
@@ -111,7 +111,7 @@ describe('outgoing lane', () => {
     expect(take(lane)).toEqual([])
   })
 
-  it('accepts up to the window of what is not delivered, and begins with credit only', () => {
+  it('accepts undelivered data up to the window, and starts a message only with credit', () => {
     const lane = laneOf(50)
     const all = [30, 20, 1].map((bytes) => message(bytes))
     for (const one of all) lane.push(one)
@@ -124,7 +124,7 @@ describe('outgoing lane', () => {
     expect(take(lane)).toHaveLength(1)
   })
 
-  it('a word that is older than another changes nothing: credit does not shrink', () => {
+  it('ignores a stale acknowledgement: credit never shrinks', () => {
     const lane = laneWith(50, [30, 20])
     take(lane)
     lane.acknowledge(delivered(2, 50))
@@ -136,7 +136,7 @@ describe('outgoing lane', () => {
     expect(take(lane)).toHaveLength(5)
   })
 
-  it('takes no word for more than was handed out whole', () => {
+  it('rejects an acknowledgement for more than was completely sent', () => {
     const lane = laneWith(50, [20, 20])
     expect(() => lane.acknowledge(delivered(1))).toThrow(/acknowledges 1 of 0/)
     take(lane, 1)
@@ -146,7 +146,7 @@ describe('outgoing lane', () => {
     expect(() => lane.acknowledge(delivered(2))).toThrow(/acknowledges 2 of 1/)
   })
 
-  it(`begins at most ${MESSAGES_AHEAD_MAX} messages beyond the first that is not delivered`, () => {
+  it(`starts at most ${MESSAGES_AHEAD_MAX} messages beyond the first undelivered one`, () => {
     const lane = laneWith(
       1e6,
       Array.from({ length: MESSAGES_AHEAD_MAX + 2 }, () => 1),
@@ -156,7 +156,7 @@ describe('outgoing lane', () => {
     expect(take(lane).map(({ sequence }) => sequence)).toEqual([MESSAGES_AHEAD_MAX])
   })
 
-  it('gives up what waits, and what is accepted, oldest first', () => {
+  it('hands back waiting and accepted messages, oldest first', () => {
     const lane = laneOf(30)
     const [begun, accepted, waiting] = [message(20), message(10), message(5)]
     for (const one of [begun, accepted, waiting]) {
@@ -170,7 +170,7 @@ describe('outgoing lane', () => {
     expect(lane.takeAccepted()).toEqual([begun, accepted])
   })
 
-  it('property: what goes is what a list of open fragments would give', () => {
+  it('property: sends the same as a reference list of outstanding fragments', () => {
     for (let seed = 1; seed <= 300; seed++) compareWithList(seed)
   })
 })

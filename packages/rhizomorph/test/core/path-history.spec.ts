@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { PathHistory } from '../../src/core/path-history.ts'
 
-it('a path is unreliable until five minutes after the first of three breaks', () => {
+it('a path is unreliable until five minutes after the first of three failures', () => {
   const history = new PathHistory()
   expect(history.unreliableUntil(1)).toBe(-Infinity)
   history.broke(1, 1_000)

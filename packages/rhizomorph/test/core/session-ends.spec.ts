@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest'
 import { bulkState, data, fragments, only, SessionRig, typesOf, zero } from './session-rig.ts'
 
-describe('several links: saying it again over another link', () => {
-  it('credit, over the link that was heard last: the other may be dead', () => {
+describe('several links: session state and shutdown frames', () => {
+  it('credit is sent over the link that received last, since the other may have failed', () => {
     const rig = SessionRig.measured(2)
     for (const link of [2, 1]) {
       rig.now += 1
@@ -14,7 +14,7 @@ describe('several links: saying it again over another link', () => {
     }
   })
 
-  it('everything, over each link with its ping, until the peer knows of an end', () => {
+  it('state and end are repeated with each ping on each link until the end is confirmed', () => {
     const rig = SessionRig.measured(2, { keepAliveMs: 100 })
     rig.step({ type: 'end' })
     rig.all()
@@ -31,7 +31,7 @@ describe('several links: saying it again over another link', () => {
     expect(typesOf(rig.frames())).toEqual(['ping', 'state', 'ping', 'state'])
   })
 
-  it('nothing, with only one link: it loses nothing while it lasts', () => {
+  it('nothing is repeated with only one link, which is lossless while it is up', () => {
     const rig = SessionRig.measured(1, { keepAliveMs: 100 })
     rig.step({ type: 'end' })
     rig.all()
@@ -39,7 +39,7 @@ describe('several links: saying it again over another link', () => {
     expect(rig.poll()).toEqual(['ping'])
   })
 
-  it('an end, when its link is lost or stands still, until the peer knows', () => {
+  it('an end is resent when its link is lost or stalls, until it is acknowledged', () => {
     const rig = SessionRig.measured(3)
     rig.send(10)
     rig.fragments(only(1))
@@ -55,7 +55,7 @@ describe('several links: saying it again over another link', () => {
     expect(typesOf(rig.frames())).not.toContain('end')
   })
 
-  it('a close, and only when everything is delivered', () => {
+  it('a close is sent only when everything is delivered, and resent if its link is lost', () => {
     const rig = SessionRig.measured(2)
     rig.send(10)
     rig.fragments(only(1))
@@ -69,7 +69,7 @@ describe('several links: saying it again over another link', () => {
     expect(rig.frame({ type: 'closed' }, 2)).toMatchObject([{ type: 'over', end: { by: 'local' } }])
   })
 
-  it('an abort goes over all; a close is answered over its link', () => {
+  it('an abort is sent over all links; a close is answered over the link it came on', () => {
     const rig = SessionRig.measured(2)
     rig.step({ type: 'abort' })
     expect(rig.all()).toEqual([
@@ -83,7 +83,7 @@ describe('several links: saying it again over another link', () => {
     expect(closed.all()).toEqual([{ link: 2, frame: { type: 'closed' } }])
   })
 
-  it('the end of the peer waits for messages that other links still bring', () => {
+  it('an end from the peer waits for messages still in flight on other links', () => {
     const rig = SessionRig.measured(2)
     const [first, second] = fragments(0, 20)
     if (first === undefined || second === undefined) throw new Error('two fragments')

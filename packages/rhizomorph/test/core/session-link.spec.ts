@@ -26,7 +26,7 @@ const sequences = (fragments: readonly Fragment[]): number[] =>
   fragments.map(({ sequence }) => sequence)
 
 describe('session link', () => {
-  it('gives back what has come whole, in order, and counts the rest as under way', () => {
+  it('returns fully acknowledged fragments in order, and counts the rest as in flight', () => {
     const link = readyLink()
     send(link, 3, 0)
     expect(sequences(link.arrived(99, 1))).toEqual([])
@@ -38,7 +38,7 @@ describe('session link', () => {
     expect([link.flightBytes, link.flightCount]).toEqual([0, 0])
   })
 
-  it('refuses more than was sent and less than before', () => {
+  it('rejects an acknowledgement above the bytes sent or below the previous one', () => {
     const link = readyLink()
     send(link, 1, 0)
     expect(() => link.arrived(101, 1)).toThrow(SessionViolation)
@@ -47,7 +47,7 @@ describe('session link', () => {
     expect(sequences(link.arrived(100, 2))).toEqual([0])
   })
 
-  it('stands still after 2 x the round trip + 50 ms without progress', () => {
+  it('stalls after 2 x the round trip + 50 ms without progress', () => {
     const link = readyLink()
     expect(link.stallsAt(true)).toBeUndefined()
     send(link, 1, 10)
@@ -62,7 +62,7 @@ describe('session link', () => {
     expect(link.stallsAt(true)).toBeUndefined()
   })
 
-  it('what others took over when it stood still is theirs, whatever becomes of it', () => {
+  it('does not reclaim fragments that other links took over when it stalled', () => {
     const link = readyLink()
     send(link, 3, 0)
     expect(sequences(link.stall())).toEqual([0, 1, 2])
@@ -79,7 +79,7 @@ describe('session link', () => {
     expect(sequences(link.underWay())).toEqual([5])
   })
 
-  it('one byte of progress is progress, and ends a stall; being told again is not', () => {
+  it('treats one byte of progress as the end of a stall, but not a repeated report', () => {
     const link = readyLink()
     link.gauge.roundTrip(30, 0)
     send(link, 2, 10)
@@ -96,7 +96,7 @@ describe('session link', () => {
     expect(link.report().stalls).toBe(1)
   })
 
-  it('the clock starts anew when something is sent after a pause', () => {
+  it('restarts the stall timer when data is sent after an idle period', () => {
     const link = readyLink()
     link.gauge.roundTrip(30, 0)
     send(link, 1, 0)
@@ -106,7 +106,7 @@ describe('session link', () => {
     expect(link.stallsAt(true)).toBe(5_000 + 110)
   })
 
-  it('is given up after three times as long and half a second, unless something is heard', () => {
+  it('fails after 3 x the stall timeout, at least 500 ms, unless something is received', () => {
     const link = readyLink()
     link.gauge.roundTrip(10, 0)
     send(link, 1, 100)
@@ -122,7 +122,7 @@ describe('session link', () => {
     expect(slow.failsAt).toBe(100 + 3 * 850)
   })
 
-  it('holds four fragments until its path is known', () => {
+  it('allows four fragments in flight until its path is measured', () => {
     const link = readyLink()
     send(link, 3, 0)
     expect(link.hasRoom).toBe(true)
@@ -132,7 +132,7 @@ describe('session link', () => {
     expect(link.hasRoom).toBe(true)
   })
 
-  it('its window grows with bandwidth x round trip', () => {
+  it('grows its window with bandwidth x round trip', () => {
     /** Returns how many fragments fit in the window, after `count` arrived together `ms` later. */
     const room = (count: number, ms: number): number => {
       const link = readyLink()
@@ -150,7 +150,7 @@ describe('session link', () => {
     expect(room(20, 100)).toBe(4 + 40)
   })
 
-  it('a degraded link gets half of what its path holds', () => {
+  it('gets half the capacity of its path when degraded', () => {
     const link = readyLink()
     send(link, 20, 0)
     link.arrived(2_000, 50)
@@ -170,7 +170,7 @@ describe('session link', () => {
     expect(link.isDegraded).toBe(false)
   })
 
-  it('is degraded by a round trip above the least + 100 ms, by loss, while it stands still', () => {
+  it('is degraded by a round trip above the minimum + 100 ms, by loss, or by a stall', () => {
     const queued = readyLink()
     queued.gauge.roundTrip(10, 0)
     for (let count = 0; count < 200; count++) queued.gauge.roundTrip(110, 1)
@@ -186,7 +186,7 @@ describe('session link', () => {
     expect(still.isDegraded).toBe(true)
   })
 
-  it('takes nothing before it is ready, nor while it stands still', () => {
+  it('accepts nothing before it is ready or while it is stalled', () => {
     const link = readyLink()
     link.phase = 'greeting'
     expect(link.hasRoom).toBe(false)
@@ -196,7 +196,7 @@ describe('session link', () => {
     expect(link.hasRoom).toBe(false)
   })
 
-  it('reports each whole fragment, and one in part every 10 ms', () => {
+  it('acknowledges each complete fragment, and a partial one every 10 ms', () => {
     const link = readyLink()
     link.received(40, false, 100)
     expect(link.owesState).toBe(true)
@@ -213,7 +213,7 @@ describe('session link', () => {
     expect(link.report().receivedBytes).toBe(100)
   })
 
-  it('late is what went longer ago than the patience, oldest first', () => {
+  it('lists fragments in flight for longer than the timeout as late, oldest first', () => {
     const link = readyLink()
     send(link, 1, 0)
     send(link, 1, 10)

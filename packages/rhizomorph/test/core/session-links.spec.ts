@@ -12,7 +12,7 @@ import {
 } from './session-rig.ts'
 
 describe('several links: opening', () => {
-  it('the first that answers opens the session; the others join it', () => {
+  it('the first link that responds opens the session; the others join it', () => {
     const rig = new SessionRig()
     expect(rig.session.start(0, [{}, {}])).toEqual([
       { type: 'connect', link: 1, path: 0 },
@@ -34,7 +34,7 @@ describe('several links: opening', () => {
 })
 
 describe('several links: losing one', () => {
-  it('beside others does not suspend; what was under way goes over them', () => {
+  it('does not suspend while others remain; fragments in flight move to them', () => {
     const rig = SessionRig.measured(2)
     rig.send(40)
     expect(rig.fragments(only(1))).toEqual(['1 0/0', '1 0/16', '1 0/32'])
@@ -49,7 +49,7 @@ describe('several links: losing one', () => {
     expect(rig.session.counts.resentBytes).toBe(24)
   })
 
-  it('the last one suspends once, and the first that is back resumes', () => {
+  it('losing the last link suspends once, and the first to reconnect resumes', () => {
     const rig = SessionRig.measured(2)
     expect(typesOf(rig.cut(1))).toEqual(['link-down', 'connect'])
     expect(typesOf(rig.cut(2))).toEqual(['link-down', 'suspended', 'connect'])
@@ -62,7 +62,7 @@ describe('several links: losing one', () => {
     expect(rig.greet(3)).toEqual([{ type: 'link-up', link: 3, path: 0 }])
   })
 
-  it('none and nobody listening at any of its ends: the peer is gone, if that is final', () => {
+  it('with isRefusalFinal, ends the session if no link is left and connects are refused', () => {
     const rig = SessionRig.measured(2, { isRefusalFinal: true })
     const refuse = (effects: readonly Effect[]): string[] =>
       effects.flatMap((effect) => {
@@ -74,7 +74,7 @@ describe('several links: losing one', () => {
     expect(refuse(rig.cut(2))).toEqual(['over'])
   })
 
-  it('one whose path has lost three begins degraded, and another way instead does not', () => {
+  it('a link starts degraded after three losses on its path, unless the path is replaced', () => {
     const rig = SessionRig.measured(2)
     const healths = (): unknown => rig.session.links().map(({ path, health }) => [path, health])
     for (const link of [1, 3, 4]) {
@@ -92,7 +92,7 @@ describe('several links: losing one', () => {
     expect(healths()).toContainEqual([0, 'healthy'])
   })
 
-  it('a violation costs only its link', () => {
+  it('a protocol violation closes only its link', () => {
     const rig = SessionRig.measured(2)
     expect(rig.frame(data({ totalBytes: 101 }), 2)).toMatchObject([
       { type: 'disconnect', link: 2, why: expect.stringMatching(/broke the protocol/) as string },
@@ -102,7 +102,7 @@ describe('several links: losing one', () => {
     expect(typesOf(rig.frame(data(), 1))).toEqual(['deliver'])
   })
 
-  it('a silent one is given up alone', () => {
+  it('a silent link is closed without affecting the others', () => {
     const rig = SessionRig.measured(2, { keepAliveMs: 100, silenceMs: 300 })
     for (const now of [120, 220, 250]) expect(rig.tickAt(now)).toEqual([])
     rig.frame({ type: 'ping', token: 1 }, 1)
@@ -115,7 +115,7 @@ describe('several links: losing one', () => {
     expect(rig.session.counts.linksUp).toBe(1)
   })
 
-  it('what another link brought meanwhile is not sent again', () => {
+  it('data that another link has delivered meanwhile is not resent', () => {
     const rig = SessionRig.measured(2)
     rig.send(30)
     rig.fragments(only(1))
@@ -125,8 +125,8 @@ describe('several links: losing one', () => {
   })
 })
 
-describe('several links: standing still', () => {
-  it('moves what is under way to the others, and lets the link rest', () => {
+describe('several links: a stalled link', () => {
+  it('has its fragments in flight moved to the others, and gets no new ones', () => {
     const rig = SessionRig.measured(2)
     rig.send(40)
     expect(rig.fragments(only(1))).toHaveLength(3)
@@ -141,7 +141,7 @@ describe('several links: standing still', () => {
     expect(rig.fragments()).toEqual(['2 1/0'])
   })
 
-  it('moves each fragment once', () => {
+  it('has each fragment moved only once', () => {
     const rig = SessionRig.measured(2)
     rig.send(40)
     rig.fragments(only(1))
@@ -153,7 +153,7 @@ describe('several links: standing still', () => {
     expect(rig.fragments()).toEqual([])
   })
 
-  it('one byte of progress makes it a link again, and none of it goes twice more', () => {
+  it('is usable again after one byte of progress, without further retransmission', () => {
     const rig = SessionRig.measured(2)
     rig.send(40)
     rig.fragments(only(1))
@@ -165,7 +165,7 @@ describe('several links: standing still', () => {
     expect(rig.fragments(only(1))).toEqual(['1 1/0'])
   })
 
-  it('the only link that moves does not stand still: there is nowhere to go', () => {
+  it('is never the last working link, since there is no alternative', () => {
     const rig = SessionRig.measured(2)
     rig.send(40)
     rig.fragments(only(1))
@@ -180,7 +180,7 @@ describe('several links: standing still', () => {
     expect(alone.session.links()[0]).toMatchObject({ stalls: 0 })
   })
 
-  it('the only one: every other way is tried at once, and soon again, until it moves', () => {
+  it('if it is the only link, all other paths are tried at once and again until it moves', () => {
     const rig = SessionRig.measured(1)
     rig.step({ type: 'path-added', path: 1 })
     rig.cut(2)
@@ -197,7 +197,7 @@ describe('several links: standing still', () => {
     expect(rig.session.failedPaths).toEqual([{ path: 1, failures: 3, why: 'cut' }])
   })
 
-  it('is asked when that is seen late, and given up when it does not answer', () => {
+  it('is pinged if the stall is noticed late, and closed if it does not respond', () => {
     const rig = SessionRig.measured(2, { keepAliveMs: 100 })
     rig.tickAt(120)
     expect(rig.poll()).toContain('ping')
@@ -214,7 +214,7 @@ describe('several links: standing still', () => {
     ])
   })
 
-  it('is given up when it stays so and silent', () => {
+  it('is closed if it stays stalled and silent', () => {
     const rig = SessionRig.measured(2)
     rig.send(10)
     rig.fragments(only(1))
@@ -228,7 +228,7 @@ describe('several links: standing still', () => {
     ])
   })
 
-  it('what is of the session is said over one that moves', () => {
+  it('is bypassed for session state, which is sent over a working link', () => {
     const rig = SessionRig.measured(2)
     rig.send(10)
     rig.fragments(only(1))
@@ -241,10 +241,10 @@ describe('several links: standing still', () => {
   })
 })
 
-describe('several links: what is late', () => {
+describe('several links: late fragments', () => {
   for (const strategy of STRATEGIES) {
     if (strategy === 'redundant') continue // It already sends everything over two links.
-    it(`${strategy}: goes over the other one, once`, () => {
+    it(`${strategy}: are resent over the other link, once`, () => {
       const rig = SessionRig.measured(2, { strategy })
       // Link 1 has the shorter round trip, the larger weight, and the first turn.
       rig.now = 21
@@ -260,7 +260,7 @@ describe('several links: what is late', () => {
     })
   }
 
-  it('what is new goes first, and what is on time stays where it is', () => {
+  it('are sent after new fragments, and fragments that are on time are not resent', () => {
     const rig = SessionRig.measured(2)
     rig.send(10)
     rig.fragments(only(1))
@@ -273,7 +273,7 @@ describe('several links: what is late', () => {
 })
 
 describe('several links: paths', () => {
-  it('a path that is added is tried at once; a removed one not again', () => {
+  it('an added path is tried immediately; a removed one is not retried', () => {
     const rig = SessionRig.measured(1)
     expect(rig.step({ type: 'path-added', path: 5, weight: 2 })).toEqual([
       { type: 'connect', link: 2, path: 5 },
@@ -287,7 +287,7 @@ describe('several links: paths', () => {
     expect(typesOf(rig.tickAt(20_000))).not.toContain('connect')
   })
 
-  it('a path that leads elsewhere now is tried at once, beside the link over the former', () => {
+  it('a path whose target changed is tried immediately, alongside its existing link', () => {
     const rig = SessionRig.measured(2)
     const changed = { type: 'path-added', path: 0, weight: 3 } as const
     expect(rig.step(changed)).toEqual([{ type: 'connect', link: 3, path: 0 }])
@@ -307,7 +307,7 @@ describe('several links: paths', () => {
     expect(rig.tickAt(deadline)).toMatchObject([{ type: 'connect', link: 5, path: 0 }])
   })
 
-  it('a second link that is refused costs nothing, and is tried later and later', () => {
+  it('a refused second link does not affect the session, and is retried with backoff', () => {
     const rig = SessionRig.measured(1)
     rig.step({ type: 'path-added', path: 1 })
     for (let link = 2, waitMs = 200; link < 5; link++, waitMs *= 1.5) {
@@ -339,7 +339,7 @@ describe('several links: at the acceptor', () => {
     return rig
   }
 
-  it('another path is one more link; the same path replaces, without a gap', () => {
+  it('a new path adds a link; the same path replaces its link without interruption', () => {
     const rig = acceptor()
     expect(rig.step(attach(2, 1, 1))).toEqual([{ type: 'link-up', link: 2, path: 1 }])
     rig.send(10)
@@ -353,7 +353,7 @@ describe('several links: at the acceptor', () => {
     expect(rig.session.counts.linksUp).toBe(2)
   })
 
-  it('a connection that comes late replaces no newer one of its path', () => {
+  it('a late connection does not replace a newer one on the same path', () => {
     const rig = acceptor()
     for (const attempt of [1, 2]) {
       expect(rig.step(attach(9, 0, attempt))).toEqual([
@@ -363,7 +363,7 @@ describe('several links: at the acceptor', () => {
     expect(typesOf(rig.step(attach(9, 1, 1)))).toEqual(['link-up'])
   })
 
-  it('a link is welcomed with all that came, over whichever link', () => {
+  it('the welcome on a new link acknowledges everything received over any link', () => {
     const rig = acceptor()
     rig.frame(data(), 1)
     rig.step(attach(2, 1, 1))
@@ -374,8 +374,8 @@ describe('several links: at the acceptor', () => {
   })
 })
 
-describe('several links: which takes what', () => {
-  it('redundant: each fragment over two links, the second only while it is needed', () => {
+describe('several links: scheduling', () => {
+  it('redundant: sends each fragment over two links, the copy only while it is needed', () => {
     const rig = SessionRig.measured(3, { strategy: 'redundant' })
     rig.send(10)
     const names = rig.fragments()
@@ -387,7 +387,7 @@ describe('several links: which takes what', () => {
     expect(rig.fragments()).toEqual([])
   })
 
-  it('control goes over the shortest round trip, whatever the strategy', () => {
+  it('control messages use the link with the shortest round trip, whatever the strategy', () => {
     const rig = SessionRig.measured(2, { strategy: 'weighted-round-robin' })
     rig.frame({ type: 'ping', token: 0 }, 2)
     rig.now = 200
@@ -399,7 +399,7 @@ describe('several links: which takes what', () => {
     expect(rig.fragments()).toEqual(['2 0/0', '2 1/0', '2 2/0'])
   })
 
-  it('adaptive: a link that carried only small messages takes its part of many', () => {
+  it('adaptive: a link that carried only small messages gets its share of a large load', () => {
     const rig = SessionRig.measured(2, { strategy: 'adaptive', bufferBytesMax: 16_000 })
     // Control messages use only link 1, because its round trip is shorter.
     rig.now = 24
@@ -420,7 +420,7 @@ describe('several links: which takes what', () => {
     expect(links.filter((link) => link === '2').length).toBeGreaterThan(2)
   })
 
-  it('reports each link, and shares that make one', () => {
+  it('reports each link, with shares that sum to 1', () => {
     const rig = SessionRig.measured(2)
     rig.send(40)
     rig.fragments(only(1))

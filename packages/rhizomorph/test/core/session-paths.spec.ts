@@ -22,7 +22,7 @@ function waits(paths: SessionPaths, count: number, how: typeof alone): number[] 
 }
 
 describe('session paths', () => {
-  it('tries each path at once, and none that has a link', () => {
+  it('tries each path immediately, except those that have a link', () => {
     const paths = pathsOf(3)
     expect(paths.due([], 0)).toEqual([0, 1, 2])
     expect(paths.due([{ path: 1 }], 0)).toEqual([0, 2])
@@ -31,7 +31,7 @@ describe('session paths', () => {
     expect(new SessionPaths(createSeededRandom(1), config).nextAttemptAt([])).toBe(Infinity)
   })
 
-  it('without a link waits twice as long each time, half of it by chance, up to the bound', () => {
+  it('without a link, doubles the retry delay with 50% jitter, up to the limit', () => {
     const wholes = [10, 20, 40, 80, 80, 80]
     const firsts = new Set<number>()
     for (let seed = 1; seed <= 100; seed++) {
@@ -46,7 +46,7 @@ describe('session paths', () => {
     expect([...firsts].sort((a, b) => a - b)).toEqual([5, 6, 7, 8, 9, 10])
   })
 
-  it('beside other links waits half as long again each time, up to a minute', () => {
+  it('while other links are up, multiplies the retry delay by 1.5, up to a minute', () => {
     for (let seed = 1; seed <= 20; seed++) {
       const times = waits(pathsOf(1, seed), 100, beside)
       times.forEach((ms, index) => {
@@ -57,7 +57,7 @@ describe('session paths', () => {
     }
   })
 
-  it('after a link that worked tries at once, and its failures are forgotten', () => {
+  it('retries immediately after losing a working link, and resets the failure count', () => {
     const paths = pathsOf(1)
     waits(paths, 5, alone)
     paths.down(0, worked, 100)
@@ -67,7 +67,7 @@ describe('session paths', () => {
     expect(paths.nextAttemptAt([])).toBeLessThanOrEqual(110)
   })
 
-  it('after one that broke before anything came tries at once, but not again and again', () => {
+  it('immediately retries a link that broke before receiving anything, but only once', () => {
     const paths = pathsOf(1)
     const broken = { ...worked, hasWorked: false }
     paths.down(0, broken, 100)
@@ -76,7 +76,7 @@ describe('session paths', () => {
     expect(paths.nextAttemptAt([])).toBeGreaterThanOrEqual(100 + 750)
   })
 
-  it('when nothing moves tries all, however long they had to wait', () => {
+  it('tries all paths regardless of backoff when no link makes progress', () => {
     const paths = pathsOf(2)
     waits(paths, 20, beside)
     expect(paths.due([{ path: 1 }], 10)).toEqual([])
@@ -84,7 +84,7 @@ describe('session paths', () => {
     expect(paths.due([], 11)).toEqual([0, 1])
   })
 
-  it('tells which have failed, how often in a row, and why the last time', () => {
+  it('reports failed paths, their consecutive failures and the last reason', () => {
     const paths = pathsOf(3)
     waits(paths, 2, beside)
     paths.down(0, { ...beside, why: 'no route' }, 0)
@@ -92,7 +92,7 @@ describe('session paths', () => {
     expect(paths.failed([{ path: 2 }])).toEqual([{ path: 0, failures: 3, why: 'no route' }])
   })
 
-  it('a path that is added again begins anew; one that is removed is not tried', () => {
+  it('resets a path that is added again, and does not try a removed one', () => {
     const paths = pathsOf(2)
     waits(paths, 20, beside)
     expect(paths.due([], 0)).toEqual([1])

@@ -21,7 +21,7 @@ const end = (control: number, bulk: number): ReceivedFrame => ({ type: 'end', co
 const half = { bytes: new Uint8Array(2) }
 
 describe('session', () => {
-  it('breaks the link over everything that the peer must not say', () => {
+  it('closes the link on every protocol violation by the peer', () => {
     const bad: readonly [RegExp, ReceivedFrame[]][] = [
       [/came while 0 is missing/, [data({ sequence: MESSAGES_AHEAD_MAX })]],
       [/byte 2 of 4 came at 0/, [data({ offset: 2, ...half })]],
@@ -58,7 +58,7 @@ describe('session', () => {
     }
   })
 
-  it('a peer may not speak before the greeting, nor take more than it was offered', () => {
+  it('a peer may not send before the greeting, or claim higher limits than offered', () => {
     for (const frame of [data(), { ...welcome, bufferBytesMax: 161 }]) {
       const rig = new SessionRig()
       rig.session.start(0, [{}])
@@ -72,7 +72,7 @@ describe('session', () => {
     expect(typesOf(early.frame(welcome))).toEqual(['disconnect', 'over'])
   })
 
-  it('a peer may send up to its credit, and again what was consumed', () => {
+  it('a peer may send up to its credit, which is replenished as data is consumed', () => {
     const rig = SessionRig.opened()
     const whole = (sequence: number): string[] =>
       typesOf(fragments(sequence, 75).flatMap((frame) => rig.frame(frame)))
@@ -89,7 +89,7 @@ describe('session', () => {
     expect(rig.frame(data({ sequence: 3 }))[0]).toMatchObject({ type: 'disconnect' })
   })
 
-  it('control overtakes inside a bulk message', () => {
+  it('a control message overtakes a partly sent bulk message', () => {
     const rig = SessionRig.opened()
     rig.send(40)
     expect(rig.next()).toMatchObject({ frame: { priority: 'bulk', offset: 0 } })
@@ -101,7 +101,7 @@ describe('session', () => {
     ])
   })
 
-  it('waits for room, then for credit', () => {
+  it('waits for buffer space, then for credit', () => {
     const rig = SessionRig.opened()
     const send = (bytes: number): string[] =>
       typesOf(rig.step({ type: 'send', message: message(bytes) }))
@@ -121,7 +121,7 @@ describe('session', () => {
     expect(rig.poll()).toEqual(['data'])
   })
 
-  it('keeps alive, measures the round trip, and gives a silent link up', () => {
+  it('sends keepalives, measures the round trip, and closes a silent link', () => {
     const rig = SessionRig.opened()
     expect(rig.session.nextDeadline()).toBe(100)
     expect(rig.tickAt(99)).toEqual([])
@@ -139,7 +139,7 @@ describe('session', () => {
     expect(typesOf(rig.tickAt(430))).toEqual(types)
   })
 
-  it('asks before it takes a peer for silent: this process may not have run for long', () => {
+  it('pings before it declares a peer silent, since this process may have been paused', () => {
     const rig = SessionRig.measured(1, { keepAliveMs: 100, silenceMs: 300 })
     expect(rig.tickAt(10_000)).toEqual([])
     expect(rig.poll()).toEqual(['ping'])
@@ -151,7 +151,7 @@ describe('session', () => {
     expect(typesOf(rig.tickAt(20_100))).toContain('disconnect')
   })
 
-  it('tries again at once, then later and later, up to the bound and the grace time', () => {
+  it('reconnects immediately, then with backoff, up to the limit and the grace period', () => {
     const rig = SessionRig.opened()
     rig.frame(data())
     rig.cut()
@@ -174,7 +174,7 @@ describe('session', () => {
     expect(rig.session.nextDeadline()).toBeUndefined()
   })
 
-  it('an attempt without an answer is given up', () => {
+  it('a connection attempt without a response times out', () => {
     const rig = SessionRig.opened()
     rig.cut()
     expect(rig.session.nextDeadline()).toBe(50)
@@ -184,7 +184,7 @@ describe('session', () => {
     ])
   })
 
-  it('a refusal is told: before the opening as such, later as a loss', () => {
+  it('a refusal is reported as a refusal before the session opens, and as a loss after', () => {
     const fresh = new SessionRig()
     fresh.session.start(0, [{}])
     fresh.step({ type: 'connected', link: 1 })
@@ -200,7 +200,7 @@ describe('session', () => {
     ])
   })
 
-  it('a close whose answer is lost is still a close', () => {
+  it('a close whose response is lost still counts as a clean close', () => {
     const rig = SessionRig.opened()
     rig.step({ type: 'close' })
     expect(rig.poll()).toEqual(['close'])
@@ -212,7 +212,7 @@ describe('session', () => {
     ])
   })
 
-  it('after the end everything is refused and nothing more is said', () => {
+  it('after the session ends, all input is refused and nothing more is sent', () => {
     const rig = SessionRig.opened()
     const first = rig.send(5)
     expect(rig.step({ type: 'abort' })).toMatchObject([{ type: 'over', unreleased: [first] }])
@@ -222,7 +222,7 @@ describe('session', () => {
     expect(rig.tickAt(9_999)).toEqual([])
   })
 
-  it('withdraws what waits, not what is accepted', () => {
+  it('withdraws waiting messages, but not accepted ones', () => {
     const rig = SessionRig.opened()
     const [first, second] = [rig.send(150), rig.send(100), rig.send(50)]
     expect(rig.step({ type: 'withdraw', message: first })).toEqual([])
@@ -232,7 +232,7 @@ describe('session', () => {
     expect(rig.session.waitingCount).toBe(1)
   })
 
-  it('random frames never throw, and take no more memory than there was credit for', () => {
+  it('random frames never throw, and allocate no more memory than the credit allows', () => {
     let delivered = 0
     for (let seed = 0; seed < 100; seed++) delivered += bombard(seed)
     expect(delivered).toBeGreaterThan(150)
