@@ -24,7 +24,7 @@ const why = whyNoDatabase()
 const note = why && ` (not tried: ${why})`
 
 test.skipIf(why !== '')(
-  `a guest waits out errors of its disk, and ends if that has lost writes${note}`,
+  `a guest pauses on disk errors, and is terminated if the disk lost writes${note}`,
   { timeout: 300_000 },
   async () => {
     await using parts = new AsyncDisposableStack()

@@ -45,7 +45,7 @@ it('classes, exports and the table of the README agree', () => {
   expect(Object.keys(api).filter(isErrorName).sort()).toEqual(names)
 })
 
-it('each says what happened in one line, and keeps its cause', () => {
+it('each error has a one-line message and keeps its cause', () => {
   for (const error of samples) {
     expect(error).toBeInstanceOf(CodedError)
     expect(error.constructor.name).toBe(error.name)

@@ -44,14 +44,14 @@ async function start(init: Partial<GuardedInit> = {}): Promise<GuardedProcess> {
 }
 
 describe('the guarded program', () => {
-  test('ends as if it had no guard: by code or by signal', async () => {
+  test('has its exit code or signal passed through', async () => {
     const code = await start({ args: ['-c', 'exit 7'] })
     assert.deepEqual(await code.exited, { code: 7, signal: null, reason: 'exit' })
     const signal = await start({ args: ['-c', 'kill -USR1 $$'] })
     assert.deepEqual(await signal.exited, { code: null, signal: 'SIGUSR1', reason: 'exit' })
   })
 
-  test('that does not exist is one clear error', async () => {
+  test('fails with a clear error if it does not exist', async () => {
     await assert.rejects(
       start({ command: '/no/such/program', stdio: ['ignore', 'ignore', 'ignore'] }),
       {
@@ -99,7 +99,7 @@ describe('the guarded program', () => {
     assert.equal(await text(guard.stdout as Readable), '65533 993\n')
   })
 
-  test('without a guard executable there is a coded error', async () => {
+  test('fails with a coded error if the guard executable is missing', async () => {
     assert.throws(() => findGuard('/no/such/folder'), {
       code: 'ERR_ENDOPHYTE_NO_GUARD',
       tried: [`/no/such/folder/prebuilds/linux-${process.arch}/mycelium-guard`],
@@ -109,13 +109,13 @@ describe('the guarded program', () => {
     })
   })
 
-  test('a page that is too small is refused', async () => {
+  test('is refused if the deadline page is too small', async () => {
     await assert.rejects(start({ page: { fd: 0, buffer: new ArrayBuffer(4095) } }), RangeError)
   })
 })
 
 describe('the deadline', () => {
-  test('kills, and not later than it says', async () => {
+  test('kills the program on time', async () => {
     const reasons: string[] = []
     // The guard kills slightly before the deadline. If it gets no CPU time, the kernel kills on
     // time.
@@ -132,7 +132,7 @@ describe('the deadline', () => {
     assert.ok(reasons.includes('deadline'), reasons.join())
   })
 
-  test('that grows in time lets the program live, and the kernel follows', async () => {
+  test('keeps the program alive if extended in time, and rearms the kernel timer', async () => {
     const guarded = await start()
     const until = clock.now() + 2_000
     let deadline = 0
@@ -149,13 +149,13 @@ describe('the deadline', () => {
     assert.equal((await guarded.exited).reason, 'signal')
   })
 
-  test('far beyond the longest time to live kills at once: it is no deadline', async () => {
+  test('is invalid far beyond the maximum TTL, and kills the program at once', async () => {
     const guarded = await start()
     guarded.setDeadline(clock.now() + 1e9)
     assert.equal((await guarded.exited).reason, 'bad-deadline')
   })
 
-  test('must be a time', async () => {
+  test('must be a finite positive time', async () => {
     const guarded = await start()
     for (const at of [NaN, Infinity, 0, -1]) {
       assert.throws(() => guarded.setDeadline(at), RangeError)
@@ -191,7 +191,7 @@ describe('signals', () => {
   })
 })
 
-describe('with a host process of its own', () => {
+describe('with a separate host process', () => {
   interface Family {
     readonly pids: { readonly pid: number; readonly guardPid: number; readonly hostPid: number }
     readonly deadline: number
@@ -222,7 +222,7 @@ describe('with a host process of its own', () => {
     return { pids: { pid, guardPid, hostPid: host.pid ?? 0 }, deadline, released }
   }
 
-  test('the death of the host kills the program, and then the lease is given back', async () => {
+  test("the host's exit kills the program, and then releases the lease", async () => {
     const { pids, released } = await startHost(TTL_MS_MAX)
     process.kill(pids.hostPid, 'SIGKILL')
     assert.equal(`${await released}`, 'release')
@@ -238,7 +238,7 @@ describe('with a host process of its own', () => {
     ['hostPid', 'guardPid', 'pid'],
   ]
   for (const stopped of cases) {
-    test(`stopped ${stopped.join(' and ')}: dead without SIGCONT`, async () => {
+    test(`after SIGSTOP to ${stopped.join(' and ')}, the program is still killed`, async () => {
       const { pids, deadline } = await startHost(TTL_MS)
       for (const who of stopped) process.kill(pids[who], 'SIGSTOP')
       for (const who of stopped) {
@@ -262,7 +262,7 @@ describe('with a host process of its own', () => {
   }
 })
 
-describe('a will', () => {
+describe('a lease-release notice (will)', () => {
   interface Heir {
     readonly place: SocketPlace
     /** Returns the data of the next connection. */
@@ -316,7 +316,7 @@ describe('a will', () => {
   }
 
   test.for(['127.0.0.1', '::1', '::ffff:127.0.0.1'])(
-    'reaches an heir at %s when the program is dead',
+    'reaches a recipient at %s after the program has exited',
     async (host, context) => {
       const isThere = Object.values(networkInterfaces()).some((all) =>
         all?.some(({ address }) => host.endsWith(address)),
@@ -330,7 +330,7 @@ describe('a will', () => {
     },
   )
 
-  test('reaches all others where an heir refuses it, or does not answer', async () => {
+  test('reaches the other recipients if one refuses or does not respond', async () => {
     const gone = createServer()
     await once(gone.listen(0, '127.0.0.1'), 'listening')
     const refusing = { host: '127.0.0.1', port: (gone.address() as AddressInfo).port }
@@ -344,7 +344,7 @@ describe('a will', () => {
     assert.equal((await guarded.exited).reason, 'signal')
   })
 
-  test('is not sent when the deadline killed: the lease has run out', async () => {
+  test('is not sent after a deadline kill, because the lease has expired', async () => {
     const heir = await createHeir('127.0.0.1')
     const reasons: string[] = []
     for (let attempt = 0; attempt < ATTEMPTS_MAX && !reasons.includes('deadline'); attempt++) {
@@ -356,7 +356,7 @@ describe('a will', () => {
     await assertNothingCame(heir)
   })
 
-  test('is not sent when it, or the release message, was taken back', async () => {
+  test('is not sent if it or the release message was cleared', async () => {
     const heir = await createHeir('127.0.0.1')
     const takeBack = [
       (guarded: GuardedProcess) => guarded.setReleaseMessage(undefined),
@@ -371,7 +371,7 @@ describe('a will', () => {
     }
   })
 
-  test('has its bounds, and heirs have IP addresses', async () => {
+  test('has size limits, and recipients must be IP addresses', async () => {
     const page = createPage()
     const guarded = await start({ page })
     const heir = { host: '2001:db8::ff00:42:8329', port: 0x1234 }

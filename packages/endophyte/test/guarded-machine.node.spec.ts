@@ -7,7 +7,7 @@ import type { ServedDisk } from '../src/disk/served-disk.ts'
 import { createGuardedMachine } from '../src/guarded-machine.ts'
 import { MEMORY_BYTES, prepareHost } from './qemu/guest-harness.ts'
 
-test('a guest that shuts down is saved, though its flushes wait for just that', async () => {
+test('saves the state of a guest that shuts down without deadlocking on its flush', async () => {
   const { probe: qemu, image: guest } = await prepareHost()
   const folder = await mkdtemp(join(tmpdir(), 'guarded-machine-'))
   onTestFinished(() => rm(folder, { recursive: true }))

@@ -6,7 +6,7 @@ import { until } from './process-kit.ts'
 /** This allows for emulation on a busy machine. */
 const BOOT_MS_MAX = 60_000
 
-it('goes on where it stood when its target dies with it, and is moved to the next', async () => {
+it('a guest resumes on the source if the target fails, and migrates to another host', async () => {
   const [first, second, third] = await makeGuestHosts({ ids: ['first', 'second', 'third'] })
   if (!first || !second || !third) throw new Error('there are three hosts')
   await Promise.all([second.host.startBackup(), third.host.startBackup()])

@@ -43,7 +43,7 @@ async function standsStill(machine: EndophyteEvents['machine']): Promise<void> {
   }
 }
 
-it('is slowed down, stands still at a full buffer, goes on, and outlives its host', async ({
+it('a guest is throttled, pauses on a full buffer, resumes, and survives a failover', async ({
   skip,
 }) => {
   let delay: (bytes: number) => Promise<void> | undefined = () => undefined

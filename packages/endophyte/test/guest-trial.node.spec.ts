@@ -5,7 +5,7 @@ import { until } from './process-kit.ts'
 
 const ONE_MORE = ['-device', 'virtio-rng-pci']
 
-it('a host whose QEMU lacks a device of the guest says so, and one with it holds it', async () => {
+it('a standby whose QEMU lacks a guest device reports it; one that has it syncs', async () => {
   const devices = { first: ONE_MORE, third: ONE_MORE }
   const [first, second, third] = await makeGuestHosts({
     ids: ['first', 'second', 'third'],

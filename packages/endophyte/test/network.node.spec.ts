@@ -12,7 +12,7 @@ const READINGS = 10
 const why = whyNoTap()
 
 describe.skipIf(why !== '')(`a client of a guest${why && ` (not tried: ${why})`}`, () => {
-  test('keeps its connection, its keys and the time when hosts and QEMU are killed', async () => {
+  test('keeps its connection, keys and guest time when hosts and QEMU are killed', async () => {
     await using kit = await makeNetworkKit(INTERVAL_MS)
     let active = kit.startHost('first', 'active')
     await active.serves()
@@ -45,7 +45,7 @@ describe.skipIf(why !== '')(`a client of a guest${why && ` (not tried: ${why})`}
     expect(answered).toBeGreaterThanOrEqual(80 * standbys.length)
   })
 
-  test("loses no write of QEMU's network card with the tier log", async () => {
+  test("loses no memory write of QEMU's network card with tracking tier log", async () => {
     await using kit = await makeNetworkKit(INTERVAL_MS, 'redis', undefined, 'log')
     const active = kit.startHost('first', 'active')
     await active.serves()

@@ -14,7 +14,7 @@ const PROGRAM = fileURLToPath(new URL('programs/outliving-host.ts', import.meta.
  */
 const IN_PRIVATE_TMP = 'mount --bind "$0" "$TMPDIR" && exec "$@"'
 
-test('a host needs no temporary folder, program or image that it began with', async ({ skip }) => {
+test('a host survives removal of its temp directory, programs and image', async ({ skip }) => {
   skip(process.getuid?.() !== 0, 'only root may mount')
   const folder = mkdtempSync(join(tmpdir(), 'outliving-'))
   chmodSync(folder, 0o1777)

@@ -5,7 +5,7 @@ import { encodeVmRecord } from '../src/core/vm-record.ts'
 import { OutputCommit } from '../src/output-commit.ts'
 import { StatusLines } from '../src/status-lines.ts'
 
-test('a backup that left counts until what was flushed is durable without it', async () => {
+test('a departed standby stays in the record until flushed data is durable locally', async () => {
   const settled = Promise.withResolvers<void>()
   const updated = Promise.withResolvers<void>()
   let updates = 0

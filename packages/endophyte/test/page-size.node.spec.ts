@@ -23,7 +23,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 test.each([
   [4_096, 16_384],
   [16_384, 4_096],
-])('a machine on pages of %i bytes goes on where they have %i', (from, to) => {
+])('a VM from a host with %i-byte pages loads on one with %i-byte pages', (from, to) => {
   const args = ['--conditions=@mycelium/source', PROGRAM, `${to}`]
   const env = { ...process.env, LD_PRELOAD: library, PAGE_BYTES: `${from}` }
   expect(execFileSync(process.execPath, args, { env, encoding: 'utf8' })).toBe('loaded')

@@ -16,14 +16,14 @@ beforeAll(async () => {
   image = await prepareGuestImage()
 })
 
-test('without a KVM device: emulation, and why', async () => {
+test('falls back to emulation without a KVM device, and gives the reason', async () => {
   expect(await probeAccelerator({ qemu, image, kvmDevice: '/dev/no-kvm' })).toEqual({
     accelerator: 'tcg',
     reason: '/dev/no-kvm does not exist: no hardware virtualisation here',
   })
 })
 
-test('a KVM device of others: the reason does not say what to do, the fix does', async () => {
+test('suggests usermod or chown as the fix for an inaccessible KVM device', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'mycelium-test-'))
   try {
     const device = join(folder, 'kvm')
@@ -65,7 +65,7 @@ test('a KVM device that may not be opened is the reason for emulation', async ({
   }
 })
 
-test('a KVM that runs no guest is not chosen, whatever the device says', async () => {
+test('does not choose KVM if it fails to run a guest, though the device exists', async () => {
   // QEMU opens /dev/kvm itself. The invalid kernel makes it fail on every machine.
   const bad = { ...image, kernelPath: image.initrdPath }
   const probe = await probeAccelerator({ qemu, image: bad, kvmDevice: '/dev/null' })
@@ -73,7 +73,7 @@ test('a KVM that runs no guest is not chosen, whatever the device says', async (
   expect(probe.reason).toMatch(/^\/dev\/null (exists but does not run a guest: |may not be)./)
 })
 
-test('the accelerator of this machine, with its reason', async () => {
+test('reports the accelerator of this machine, with a reason', async () => {
   const probe = await probeAccelerator({ qemu, image })
   expect(['kvm', 'tcg']).toContain(probe.accelerator)
   expect(probe.reason).not.toBe('')
@@ -87,7 +87,7 @@ test('another architecture is always emulated', async () => {
   })
 })
 
-test('a device that only root may open: the fix gives it a group', () => {
+test('suggests a group as the fix for a device that only root may open', () => {
   const output = 'qemu: -accel kvm: Could not access KVM kernel module: Permission denied\n'
   const { reason, fix } = explainFailure(
     new QemuStartError({ reason: 'ended', output }),

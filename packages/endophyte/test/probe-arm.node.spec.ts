@@ -7,7 +7,7 @@ import type { QmpClient } from '../src/qmp/client.ts'
 
 const [A55, A76] = ['0x00000000412fd050', '0x00000000414fd0b0']
 
-test('a host tells the kinds of all cores that are online, and the GICs of its KVM', async () => {
+test("a host reports the types of all online cores, and its KVM's GIC versions", async () => {
   const directory = await mkdtemp(join(tmpdir(), 'mycelium-test-'))
   onTestFinished(() => rm(directory, { recursive: true }))
   for (const [index, midr] of [A76, A55, A55, undefined].entries()) {
@@ -44,7 +44,7 @@ test("the registers' summary depends on their ids, and not on their values", () 
   expect(registersIn(stateWith(250, { step: 2n })).registers?.digest).not.toBe(registers?.digest)
 })
 
-test('a list that is cut off, unsorted or too short is not taken for the registers', () => {
+test('a truncated, unsorted or too short list is not mistaken for the registers', () => {
   const states = [stateWith(250).subarray(0, 1_000), stateWith(250, { step: -1n }), stateWith(31)]
   for (const state of states) expect(registersIn(state)).toEqual({})
 })

@@ -5,7 +5,7 @@ import { probeQemu } from '../src/qemu/probe.ts'
 
 const TIERS = ['async', 'sync', 'log', 'hash', 'shadow']
 
-test('a tier that works on a QEMU for guests, and one that does not, with its reason', async () => {
+test('lists the tracking tiers that work with QEMU, and a reason for each other one', async () => {
   const { works, rejected } = await probeTiers({
     guests: { qemu: await probeQemu(), guest: await prepareGuestImage() },
   })
@@ -15,19 +15,19 @@ test('a tier that works on a QEMU for guests, and one that does not, with its re
   for (const { reason } of rejected) expect(reason).toMatch(/^(?!.*process \d).+/)
 })
 
-test('a QEMU of a version whose dirty log nobody has checked is not asked for it', async () => {
+test('rejects tier log for a QEMU version whose dirty log is unverified', async () => {
   const qemu = { ...(await probeQemu()), version: { major: 99, minor: 0, micro: 0 } }
   const { rejected } = await probeTiers({ guests: { qemu, guest: await prepareGuestImage() } })
   expect(rejected).toContainEqual({ tier: 'log', reason: expect.stringContaining('up to version') })
 })
 
-test('without a QEMU: on the memory of this process', async () => {
+test('probes the memory of this process if there is no QEMU', async () => {
   const { works, rejected } = await probeTiers()
   expect(works.slice(-2)).toEqual(['hash', 'shadow'])
   expect(works).toHaveLength(TIERS.length - rejected.length)
 })
 
-test('an abort gives its reason', async () => {
+test('an abort rejects with its reason', async () => {
   const reason = new Error('enough')
   await expect(probeTiers({ signal: AbortSignal.abort(reason) })).rejects.toBe(reason)
 })

@@ -35,7 +35,7 @@ const RARE = [
   'update: superseded',
 ]
 
-test(`whoever may take over holds what was seen, over ${SEEDS} seeds of faults`, async () => {
+test(`any standby that may take over has all released output: ${SEEDS} fault seeds`, async () => {
   const { coverage } = await runSeeds(protection, { packageName: 'endophyte', seeds: SEEDS })
   for (const event of RARE) expect(coverage[event] ?? 0, event).toBeGreaterThan(0)
   expect(coverage['epochs to 2']).toBeGreaterThan(SEEDS * 20)
@@ -120,7 +120,7 @@ async function coreWith(
   return Core
 }
 
-describe('the simulation finds', () => {
+describe('the simulation detects the injected bug', () => {
   for (const [name, changes] of Object.entries(BUGS)) {
     test(name, async () => {
       const Core = await coreWith(changes)

@@ -22,7 +22,7 @@ const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
 const mebibyte = 2 ** 20
 const grouped = (value: number): string => value.toLocaleString('en')
 
-it('the limits are the constants', () => {
+it('the limits in the README match the constants', () => {
   const [, chapter = ''] = readme.split('\n## Limits\n')
   const [table = ''] = chapter.split('\n## ')
   const rows = [...table.matchAll(/^\| (.+) \| (.+) \|$/gm)].slice(2).map(([, ...row]) => row)
@@ -64,14 +64,14 @@ it.each([
   ['bufferBytes', { bufferBytes: 0, ttlMs: LEASE_TTL_MS_MIN }],
   ['ttlMs', { intervalMs: INTERVAL_MS_MIN, ttlMs: LEASE_TTL_MS_MIN - 1 }],
   ['ttlMs', { intervalMs: INTERVAL_MS_MAX, ttlMs: LEASE_TTL_MS_MAX + 1 }],
-])('%s just beyond is refused: %j', (name, times) => {
+])('%s just out of range is rejected: %j', (name, times) => {
   const config = { vm: 'tested', self: 'a' as NodeId, peers: [] }
   const create = () => createEndophyteHost({} as EndophyteHostDeps, { ...config, ...times })
   expect(create).toThrow(RangeError)
   expect(create).toThrow(new RegExp(`^${name} must be `))
 })
 
-it('times at the bounds are taken', () => {
+it('durations at the limits are accepted', () => {
   for (const [intervalMs, ttlMs] of [
     [INTERVAL_MS_MIN, LEASE_TTL_MS_MIN],
     [INTERVAL_MS_MAX, LEASE_TTL_MS_MAX],

@@ -18,7 +18,7 @@ async function die(node: RoleNode): Promise<void> {
 }
 
 describe('a guest with a disk', () => {
-  test('finds there what it wrote before the moment from which it goes on', async () => {
+  test('finds its writes up to the checkpoint after a failover', async () => {
     const world = await makeDiskWorld()
     const { active, backup } = await world.pair()
     await active.crash()
@@ -26,7 +26,7 @@ describe('a guest with a disk', () => {
     world.checkOutput()
   })
 
-  test('goes on where it ran before', async () => {
+  test('can fail back to its previous host', async () => {
     const world = await makeDiskWorld()
     const { active, backup } = await world.pair()
     await die(active)
@@ -40,7 +40,7 @@ describe('a guest with a disk', () => {
     world.checkOutput()
   })
 
-  test('goes on with either of two backups, and then with the other', async () => {
+  test('fails over to one of two standbys, and then to the other', async () => {
     const world = await makeDiskWorld()
     const backups = [await world.backup('b'), await world.backup('c')]
     const active = await world.active('a', ['b', 'c'])
@@ -57,7 +57,7 @@ describe('a guest with a disk', () => {
     expect(winner.machine.errors).toBe(0)
   })
 
-  test.each(['a', 'b'])('boots on %s when nobody holds its memory any more', async (id) => {
+  test.each(['a', 'b'])('boots from disk on %s when all memory images are lost', async (id) => {
     const world = await makeDiskWorld()
     const { active, backup } = await world.pair()
     await Promise.all([die(active), die(backup)])
@@ -73,7 +73,7 @@ describe('a guest with a disk', () => {
     expect(Math.max(...(await Promise.all(pages)))).toBeGreaterThanOrEqual(seen)
   })
 
-  test('does not boot from a disk that lacks something', async () => {
+  test('does not boot from a stale disk', async () => {
     const world = await makeDiskWorld()
     const { active, backup } = await world.pair()
     await die(backup)
@@ -86,7 +86,7 @@ describe('a guest with a disk', () => {
     })
   })
 
-  test('that shut down starts again where it ran last, and nowhere else', async () => {
+  test('that shut down restarts only on its last host', async () => {
     const world = await makeDiskWorld()
     const { active, backup } = await world.pair()
     active.machine.shutDown()
@@ -102,7 +102,7 @@ describe('a guest with a disk', () => {
   })
 
   test.each(['shutDown', 'pressPowerButton'] as const)(
-    'after %s starts again on a backup, with all that it wrote',
+    'after %s restarts on a standby, with all its writes',
     async (end) => {
       const world = await makeDiskWorld()
       const { active, backup } = await world.pair()
@@ -116,7 +116,7 @@ describe('a guest with a disk', () => {
     },
   )
 
-  test('begins anew where another VM had its name, if nobody else did so before', async () => {
+  test("starts fresh under a former VM's name, unless another host did so first", async () => {
     const world = await makeDiskWorld()
     const { active, backup } = await world.pair()
     active.machine.shutDown()
@@ -132,7 +132,7 @@ describe('a guest with a disk', () => {
     expect(next.machine.readDisk(0)).toBeDefined()
   })
 
-  test('is not replicated to a host that has none for it, and somebody is told', async () => {
+  test('is not replicated to a host without a disk, and a status line says so', async () => {
     const world = await makeRoleWorld()
     const backup = await world.backup('b')
     world.hasDisk = true
@@ -143,7 +143,7 @@ describe('a guest with a disk', () => {
     expect(backup.told('applied')).toEqual([])
   })
 
-  test('has no backup in a host whose disk is full, which ends and says so', async ({ skip }) => {
+  test('keeps running when a standby stops and reports a full disk', async ({ skip }) => {
     const world = await makeDiskWorld()
     const { folder = '' } = world.diskOf('b') ?? {}
     await mkdir(folder)
@@ -163,7 +163,7 @@ describe('a guest with a disk', () => {
     await active.shows(5)
   })
 
-  test('never hears of a disk that fails while a backup has another', async () => {
+  test('fails over instead of seeing a disk error while a standby has a replica', async () => {
     const world = await makeDiskWorld()
     const { active, backup } = await world.pair()
     const { folder = '' } = world.diskOf('a') ?? {}

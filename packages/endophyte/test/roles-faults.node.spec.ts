@@ -21,7 +21,7 @@ async function end(node: RoleNode): Promise<void> {
 
 const faultOf = (node: RoleNode) => node.until('a fault', () => node.told('fault').at(0))
 
-test('a disk that is removed on both hosts at once is saved from the open files', async () => {
+test('a disk deleted on both hosts at once is recovered from the open files', async () => {
   const world = await makeDiskWorld()
   const { active, backup } = await world.pair()
   await remove(world, 'b')
@@ -39,7 +39,7 @@ test('a disk that is removed on both hosts at once is saved from the open files'
   world.checkOutput()
 })
 
-test('a backup takes over with a disk that was removed a moment ago', async () => {
+test('a standby takes over with a disk that was just deleted', async () => {
   const world = await makeDiskWorld()
   const backup = await world.backup('b')
   // Hide the missing files from the standby's checks until the active host is gone.
@@ -74,7 +74,7 @@ test.each(['', 'volume', 'volume/image', 'state.json'])(
   },
 )
 
-test('a guest that has run gets no blank disk from leases that have forgotten it', async () => {
+test('a guest that ran before gets no blank disk when its lease record is lost', async () => {
   const world = await makeDiskWorld()
   const { host } = await world.node('a')
   await expect(host.startActive({ isNew: false, fromDisk: true })).rejects.toMatchObject({
@@ -82,7 +82,7 @@ test('a guest that has run gets no blank disk from leases that have forgotten it
   })
 })
 
-test('a backup whose QEMU hangs ends, and does not count any more', async () => {
+test('a standby whose QEMU hangs stops, and leaves the in-sync set', async () => {
   const world = await makeRoleWorld()
   const { active, backup } = await world.pair()
   backup.machine.hangs = true
@@ -91,7 +91,7 @@ test('a backup whose QEMU hangs ends, and does not count any more', async () => 
   await active.protectedBy()
 })
 
-test('an active whose QEMU hangs ends, and its backup goes on', async () => {
+test('an active host whose QEMU hangs stops, and its standby takes over', async () => {
   const world = await makeRoleWorld()
   const { active, backup } = await world.pair()
   active.machine.hangs = true
@@ -100,7 +100,7 @@ test('an active whose QEMU hangs ends, and its backup goes on', async () => {
   world.checkOutput()
 })
 
-test('a hung guest without a backup is kept, and can still be stopped', async () => {
+test('a hung guest without a standby is kept, and can still be stopped', async () => {
   const world = await makeDiskWorld()
   await world.backup('b')
   const active = await world.active('a')

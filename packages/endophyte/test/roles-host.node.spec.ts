@@ -4,8 +4,8 @@ import { makeRoleWorld } from './role-kit.ts'
 
 const ENDED = { code: 'ERR_ENDOPHYTE_GUEST_ENDED' }
 
-describe('a host that is to shut down', () => {
-  it('ends the VM for good: nobody takes it over, and it may start anew', async () => {
+describe('shutDown() on a host', () => {
+  it('stops the VM without a takeover, and allows a fresh start', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     await active.host.shutDown()
@@ -17,7 +17,7 @@ describe('a host that is to shut down', () => {
     expect(backup.told('takeover')).toEqual([])
   })
 
-  it('ends alone if it is a backup', async () => {
+  it('stops only that host if it is a standby', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     await backup.host.shutDown()
@@ -27,7 +27,7 @@ describe('a host that is to shut down', () => {
   })
 })
 
-it('heirs are told to the machine, whenever they come', async () => {
+it('setHeirs() reaches the machine, whether called before or after the start', async () => {
   const world = await makeRoleWorld()
   const { host, machine } = await world.active('a')
   const heirsAt = (port: number): Heirs => {

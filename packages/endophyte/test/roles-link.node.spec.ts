@@ -20,8 +20,8 @@ async function cutWithin(active: RoleNode, cable: LinkCable): Promise<void> {
   expect(large(active)).toBe(before)
 }
 
-describe('a link that is cut in the middle of an epoch', () => {
-  it('and is mended: the epoch goes on, and a kill is survived', async () => {
+describe('a link that is cut during a checkpoint', () => {
+  it('and restored: the checkpoint completes, and a failover works', async () => {
     const world = await makeRoleWorld()
     const { active, backup, cable } = await world.cabledPair()
     const before = large(active)
@@ -35,7 +35,7 @@ describe('a link that is cut in the middle of an epoch', () => {
     world.checkOutput()
   })
 
-  it('for too long: the backup is filled again, and a kill is survived', async () => {
+  it('for too long: the standby is resynced, and a failover works', async () => {
     const world = await makeRoleWorld()
     const { active, backup, cable } = await world.cabledPair()
     await cutWithin(active, cable)
@@ -48,7 +48,7 @@ describe('a link that is cut in the middle of an epoch', () => {
     world.checkOutput()
   })
 
-  it('and the active dies: the guest runs on from the epoch before', async () => {
+  it('and the active host fails: the guest resumes from the previous checkpoint', async () => {
     const world = await makeRoleWorld()
     const { active, backup, cable } = await world.cabledPair()
     await cutWithin(active, cable)
@@ -58,7 +58,7 @@ describe('a link that is cut in the middle of an epoch', () => {
   })
 })
 
-it('a backup does not wait for the link to break when the lease is given back', async () => {
+it('a standby takes over on lease release, without waiting for the link to break', async () => {
   const world = await makeRoleWorld()
   world.config = { ttlMs: 60_000 } // No renewal reveals the loss to the active host.
   const { active, backup } = await world.pair()

@@ -10,7 +10,7 @@ const NOT_IN_SYNC = { code: 'ERR_ENDOPHYTE_NOT_IN_SYNC' }
 const NOT_MOVED = { code: 'ERR_ENDOPHYTE_NOT_MOVED' }
 
 describe('a running guest', () => {
-  it('goes on where it is moved, from exactly where it stood', async () => {
+  it('resumes on the migration target exactly where it was paused', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     await active.host.handOver(b)
@@ -25,7 +25,7 @@ describe('a running guest', () => {
     world.checkOutput()
   })
 
-  it('is moved to the one that is named, though another holds it too', async () => {
+  it('migrates to the named standby, though another is in sync too', async () => {
     const world = await makeRoleWorld()
     await Promise.all([world.backup('c'), world.backup('b')])
     const active = await world.active('a', ['b', 'c'])
@@ -36,8 +36,8 @@ describe('a running guest', () => {
   })
 })
 
-describe('a guest that cannot be moved runs on', () => {
-  it('where nobody else holds it', async () => {
+describe('a guest keeps running when its migration fails', () => {
+  it('because the target is not an in-sync standby', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     await expect(active.host.handOver(c)).rejects.toMatchObject(NOT_IN_SYNC)
@@ -46,7 +46,7 @@ describe('a guest that cannot be moved runs on', () => {
     await active.shows(5)
   })
 
-  it('where it writes too much, at full speed again, and when its target dies', async () => {
+  it('because it writes too fast (throttling is lifted), or the target fails', async () => {
     const world = await makeRoleWorld()
     world.config = { intervalMs: 200, bufferBytes: PAGES * PAGE_BYTES, emergencyPause: false }
     const { active, backup } = await world.pair()
@@ -68,7 +68,7 @@ describe('a guest that cannot be moved runs on', () => {
     expect(backup.told('takeover')).toEqual([])
   })
 
-  it('when its target dies while it stands still', async () => {
+  it('because the target fails while the guest is paused', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     const blocked = Promise.withResolvers<Blockade>()
@@ -88,7 +88,7 @@ describe('a guest that cannot be moved runs on', () => {
     world.checkOutput()
   })
 
-  it('when its target has got it, and dies or cannot go on', async () => {
+  it('because the target fails or cannot resume it after the handover', async () => {
     const world = await makeRoleWorld()
     world.hasDisk = true
     const { active, backup: target } = await world.pair()

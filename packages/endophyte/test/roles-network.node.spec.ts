@@ -53,7 +53,7 @@ async function makeNetwork(): Promise<{ readonly world: RoleWorld; readonly outs
   return { world, outside }
 }
 
-test('what the network has seen of a guest no takeover undoes, and it goes on', async () => {
+test('a takeover never rolls back released frames, and traffic continues', async () => {
   const { world, outside } = await makeNetwork()
   const { active, backup } = await world.pair()
   await active.until('frames', () => outside.seen.length > 5)
@@ -79,7 +79,7 @@ test('what the network has seen of a guest no takeover undoes, and it goes on', 
   expect(backup.machine.delivered.slice(-2)).toEqual([2, 3])
 })
 
-test('a guest that comes back from a move that failed has its network again', async () => {
+test('a guest regains its network after a failed migration', async () => {
   const { world, outside } = await makeNetwork()
   const { active, backup } = await world.pair()
   backup.onEvent = (name) => {
@@ -106,7 +106,7 @@ test('a host that a gateway fences stops its guest', async () => {
   expect(active.machine.isGone).toBe(true)
 })
 
-test('the network hears nothing of a guest that is held before a backup has it', async () => {
+test('with unprotected: hold, no frame is released until a standby is in sync', async () => {
   const { world, outside } = await makeNetwork()
   world.config = { unprotected: 'hold' }
   const active = await world.active('a')
@@ -118,7 +118,7 @@ test('the network hears nothing of a guest that is held before a backup has it',
   expect(outside.seen[0]).toBe(1)
 })
 
-test('what a guest has sent has an epoch when that is idle, and otherwise later', async () => {
+test('outgoing frames trigger a checkpoint sooner when the guest is idle', async () => {
   const { world } = await makeNetwork()
   world.config = { intervalMs: 500 }
   const { active } = await world.pair()

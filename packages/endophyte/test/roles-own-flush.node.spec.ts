@@ -38,7 +38,7 @@ async function commitOn(active: RoleNode): Promise<PromiseWithResolvers<void>> {
   return flushes
 }
 
-test('output waits for the flush of the active, though its backup has the epoch', async () => {
+test("output waits for the active host's flush, even if the standby is in sync", async () => {
   const world = await makeDiskWorld()
   const { active } = await world.pair()
   const flushes = await commitOn(active)
@@ -47,7 +47,7 @@ test('output waits for the flush of the active, though its backup has the epoch'
   await active.until('the commit', () => world.shown.includes('COMMITTED'))
 })
 
-test('if that flush fails, nothing of it is seen, and the backup goes on', async () => {
+test("if the active host's flush fails, output is withheld and the standby resumes", async () => {
   const world = await makeDiskWorld()
   const { active, backup } = await world.pair()
   const flushes = await commitOn(active)
@@ -58,7 +58,7 @@ test('if that flush fails, nothing of it is seen, and the backup goes on', async
   expect(world.shown).not.toContain('COMMITTED')
 })
 
-test('if it fails before the record names the backup, the guest ends unheard', async () => {
+test('if the flush fails before the record lists the standby, output is withheld', async () => {
   const world = await makeDiskWorld()
   await world.backup('b')
   const active = await world.active('a')
@@ -72,7 +72,7 @@ test('if it fails before the record names the backup, the guest ends unheard', a
   expect(world.shown).not.toContain('COMMITTED')
 })
 
-test('a backup that takes over stays in the record until its disk is marked as used', async () => {
+test('a standby that takes over stays in the record until its disk is marked used', async () => {
   const world = await makeDiskWorld()
   const { active, backup } = await world.pair()
   const flushes = holdFlushes(backup)

@@ -26,7 +26,7 @@ function intervals(active: RoleNode, from: number): readonly number[] {
   return times.slice(from + 1).map((at, index) => at - (times[from + index] ?? at))
 }
 
-it('an epoch comes as soon as output waits, and otherwise by the interval', async () => {
+it('a checkpoint is taken as soon as output is pending, otherwise at the interval', async () => {
   const intervalMs = 400
   const { active } = await pairWith({ intervalMs })
   active.machine.isSilent = true
@@ -43,7 +43,7 @@ it('an epoch comes as soon as output waits, and otherwise by the interval', asyn
   await active.until('an early epoch', () => intervals(active, length).some(isEarly))
 })
 
-it('a quiet guest has few epochs, and many again when it speaks', async () => {
+it('checkpoints are rare for a quiet guest, and frequent again when it has output', async () => {
   const world = await makeRoleWorld()
   world.hasInterval = false
   const { active, backup } = await world.pair()
@@ -58,8 +58,8 @@ it('a quiet guest has few epochs, and many again when it speaks', async () => {
   expect(backup.machine.errors).toBe(0)
 })
 
-describe('a guest that writes faster than its backup takes', () => {
-  it('is slowed down, stands still at a full buffer, and goes on when there is room', async () => {
+describe('a guest that writes faster than its standby receives', () => {
+  it('is throttled, pauses on a full buffer, and resumes when there is room', async () => {
     const { world, active, backup } = await pairWith({ ...SMALL, emergencyPause: true })
     const blocked = active.block()
     await becomes(active, 'paused')
@@ -80,7 +80,7 @@ describe('a guest that writes faster than its backup takes', () => {
     world.checkOutput()
   })
 
-  it('runs on degraded without emergency pause: output waits, and nothing is lost', async () => {
+  it('runs degraded without emergency pause: output is held, and nothing is lost', async () => {
     const { world, active, backup } = await pairWith({ ...SMALL, emergencyPause: false })
     const blocked = active.block()
     await becomes(active, 'degraded')
@@ -96,7 +96,7 @@ describe('a guest that writes faster than its backup takes', () => {
     world.checkOutput()
   })
 
-  it('is seen before its backup holds it only by best effort, which says so', async () => {
+  it('has output released early in best-effort mode, with a status line', async () => {
     const outputCommit = 'best-effort'
     const { world, active } = await pairWith({ ...SMALL, emergencyPause: false, outputCommit })
     const blocked = active.block()
@@ -124,7 +124,7 @@ describe('a guest that writes faster than its backup takes', () => {
     await active.until('its release', () => world.shown.includes('waits'))
   })
 
-  it('stands still after captures where it cannot be slowed down', async () => {
+  it('stays paused after captures if it cannot be throttled', async () => {
     const throttle = { ...SMALL.throttle, max: 1 }
     const { world, active, backup } = await pairWith({ ...SMALL, throttle, emergencyPause: false })
     active.machine.canThrottle = false

@@ -7,8 +7,8 @@ import { makeRoleWorld, type RoleNode } from './role-kit.ts'
 const count = (node: RoleNode, pattern: RegExp): number =>
   node.status.filter((text) => pattern.test(text)).length
 
-describe('an active tells', () => {
-  it('of epochs only that a backup holds', async () => {
+describe('an active host reports', () => {
+  it('only checkpoints that a standby acknowledged', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     const stuck = Promise.withResolvers<void>()
@@ -38,7 +38,7 @@ describe('an active tells', () => {
   it.each([
     ['dies', (backup: RoleNode) => backup.crash()],
     ['loses its link', (backup: RoleNode) => backup.channels.stop()],
-  ])('that its backup %s, that nobody is left, and when somebody is', async (_, strike) => {
+  ])('that its standby %s, that it is unprotected, and its recovery', async (_, strike) => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     expect(active.status).toEqual([])
@@ -55,7 +55,7 @@ describe('an active tells', () => {
     ])
   })
 
-  it('that one of two backups is lost, and not that it is unprotected', async () => {
+  it('that one of two standbys is lost, but not that it is unprotected', async () => {
     const world = await makeRoleWorld()
     const [b] = [await world.backup('b'), await world.backup('c')]
     const active = await world.active('a', ['b', 'c'])
@@ -66,7 +66,7 @@ describe('an active tells', () => {
     expect(active.status).toEqual([expect.stringMatching(/^b is no longer a standby: .+/)])
   })
 
-  it('once that the record cannot be updated, and again after it could', async () => {
+  it('once per outage that the record cannot be updated', async () => {
     const world = await makeRoleWorld()
     const { active } = await world.pair()
     const pattern = /^the record was not updated, trying again: .+/
@@ -83,8 +83,8 @@ describe('an active tells', () => {
   })
 })
 
-describe('a backup tells', () => {
-  it('once that the lease server does not answer', async () => {
+describe('a standby reports', () => {
+  it('once that the lease server does not respond', async () => {
     const world = await makeRoleWorld()
     world.isFollowed = false
     const { active, backup } = await world.pair()
@@ -98,7 +98,7 @@ describe('a backup tells', () => {
   })
 })
 
-it('a backup that has heard of the record asks for the lease at once', async () => {
+it('a standby that already knows the record requests the lease without reading it', async () => {
   const world = await makeRoleWorld()
   const { active, backup } = await world.pair()
   await active.shows(5)
@@ -113,7 +113,7 @@ it('a backup that has heard of the record asks for the lease at once', async () 
   world.checkOutput()
 })
 
-it('a backup that reads the record right before it enters it takes over all the same', async () => {
+it('a standby takes over even if it read the record just before being added to it', async () => {
   const world = await makeRoleWorld()
   world.isFollowed = false
   const { active, backup } = await world.pair()
@@ -130,8 +130,8 @@ it('a backup that reads the record right before it enters it takes over all the 
   world.checkOutput()
 })
 
-describe('an active whose tier reads all memory', () => {
-  it('scans once a checkpoint, after the devices have written their last', async () => {
+describe('an active host whose tracking tier scans all memory', () => {
+  it('scans once per checkpoint, after the last device write', async () => {
     const world = await makeRoleWorld()
     world.config = { tier: 'hash' }
     const { active } = await world.pair()

@@ -5,7 +5,7 @@ import { makeRoleWorld } from './role-kit.ts'
 
 const REASON = "Unknown savevm section or instance 'rng'"
 
-test('one that cannot load the state is never in the record, and says why', async () => {
+test('a standby that cannot load the state never enters the record, and says why', async () => {
   const world = await makeRoleWorld()
   const active = await world.active('a', ['b', 'c'])
   const incapable = await world.node('b')
@@ -21,7 +21,7 @@ test('one that cannot load the state is never in the record, and says why', asyn
   expect(active.told('in-sync').flatMap(({ members }) => members)).not.toContain('b')
 })
 
-test('one that takes long to find out holds up nobody, and enters when it has', async () => {
+test('a slow trial load blocks no checkpoints, and the standby joins afterwards', async () => {
   const world = await makeRoleWorld()
   const active = await world.active('a', ['b'])
   const backup = await world.node('b')

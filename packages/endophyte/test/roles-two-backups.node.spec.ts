@@ -5,8 +5,8 @@ import { makeRoleWorld, type RoleNode } from './role-kit.ts'
 const newestOf = (backup: RoleNode): number =>
   Number(backup.told('applied').at(-1)?.name.split('.').at(-1))
 
-describe('a takeover with two backups', () => {
-  it('goes to one of them, which then protects itself with the other', async () => {
+describe('a takeover with two standbys', () => {
+  it('goes to one of them, which then uses the other as its standby', async () => {
     const world = await makeRoleWorld()
     const backups = [await world.backup('b'), await world.backup('c')]
     const active = await world.active('a', ['b', 'c'])
@@ -23,7 +23,7 @@ describe('a takeover with two backups', () => {
     world.checkOutput()
   })
 
-  it('goes to who lacks the last epoch, when who holds it dies too', async () => {
+  it('goes to the standby that is one checkpoint behind if the other fails too', async () => {
     const world = await makeRoleWorld()
     const [newer, older] = [await world.backup('b'), await world.backup('c')]
     const active = await world.active('a', ['b', 'c'])

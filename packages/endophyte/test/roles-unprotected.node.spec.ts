@@ -34,7 +34,7 @@ async function isSurvivedBy(world: RoleWorld, active: RoleNode, backup: RoleNode
 }
 
 describe('a guest whose output is held', () => {
-  it('is not heard of before somebody else holds it, and then from its first word on', async () => {
+  it('releases no output until a standby is in sync, and then all of it', async () => {
     const world = await makeHoldingWorld()
     const active = await world.active('a')
     await isHeld(world, active)
@@ -47,7 +47,7 @@ describe('a guest whose output is held', () => {
     world.checkOutput()
   })
 
-  it('is not heard of after its only backup has died, until there is another', async () => {
+  it('releases no output after its only standby fails, until there is another', async () => {
     const world = await makeHoldingWorld()
     const { active, backup } = await world.pair()
     await backup.crash()
@@ -61,7 +61,7 @@ describe('a guest whose output is held', () => {
     world.checkOutput()
   })
 
-  it('goes on at the backup that held it last, though the link to it was lost before', async () => {
+  it('resumes on its last in-sync standby, though their link was lost earlier', async () => {
     const world = await makeHoldingWorld()
     const { active, backup, cable } = await world.cabledPair()
     await cable.cutAfter(1)
@@ -73,7 +73,7 @@ describe('a guest whose output is held', () => {
   it.each([
     ['memory', false],
     ['memory and disk', true],
-  ])('is held again by the backup that returns, with its %s', async (_, hasDisk) => {
+  ])('is protected again by a returning standby, with its %s', async (_, hasDisk) => {
     const world = await makeHoldingWorld({ hasDisk })
     const { active, backup, cable } = await world.cabledPair()
     await cable.cutAfter(1)
@@ -85,7 +85,7 @@ describe('a guest whose output is held', () => {
     world.checkOutput()
   })
 
-  it('moves to its backup, and is heard again when that has one', async () => {
+  it('migrates to its standby, and releases output once that has a standby', async () => {
     const world = await makeHoldingWorld()
     const { active, backup } = await world.pair()
     const next = await world.backup('next')
@@ -95,7 +95,7 @@ describe('a guest whose output is held', () => {
     world.checkOutput()
   })
 
-  it('is heard to the end when it shuts down, for nobody takes it over any more', async () => {
+  it('releases all output when it shuts down, as no takeover can follow', async () => {
     const world = await makeHoldingWorld()
     const active = await world.active('a')
     await printsMore(active)
@@ -105,7 +105,7 @@ describe('a guest whose output is held', () => {
     expect(world.shown.at(-1)).toBe('last words')
   })
 
-  it('may be booted from the disk of a host that died before anybody else had it', async () => {
+  it('can boot from the disk of a host that failed before any standby synced', async () => {
     const world = await makeHoldingWorld({ hasDisk: true })
     const active = await world.active('a')
     await printsMore(active)
@@ -117,7 +117,7 @@ describe('a guest whose output is held', () => {
   })
 })
 
-it('a backup that had to refuse takes over when the epoch that it lacked comes', async () => {
+it('a standby that refused a takeover takes over once the missing checkpoint arrives', async () => {
   const world = await makeHoldingWorld()
   // No renewal reveals the loss to the active host.
   world.config = { ...world.config, ttlMs: 60_000 }

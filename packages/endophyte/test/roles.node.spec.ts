@@ -8,7 +8,7 @@ const lines = (node: RoleNode, name: 'console' | 'output'): readonly string[] =>
   node.told(name).flatMap((one) => one.lines)
 
 describe('a takeover', () => {
-  it('goes to a backup that holds all that was seen, and again to the next', async () => {
+  it('goes to a standby that has all released output, and then to the next one', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     const next = await world.backup('c')
@@ -24,7 +24,7 @@ describe('a takeover', () => {
     world.checkOutput()
   })
 
-  it('comes at once when the active stops in order, and gives its lease back', async () => {
+  it('happens when the active host stops cleanly and releases its lease', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     await active.host.stop()
@@ -33,7 +33,7 @@ describe('a takeover', () => {
     world.checkOutput()
   })
 
-  it('comes when the QEMU of the active dies and its host lives', async () => {
+  it('happens when QEMU crashes and its host keeps running', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     active.machine.die('SIGSEGV')
@@ -47,7 +47,7 @@ describe('a takeover', () => {
 })
 
 describe('no takeover', () => {
-  it('by a backup that lost its link, once the record does not name it any more', async () => {
+  it('by a disconnected standby that the record no longer lists', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     await backup.channels.stop()
@@ -66,7 +66,7 @@ describe('no takeover', () => {
     expect(backup.machine.count).toBe(0)
   })
 
-  it('by a process that is named in the record and holds nothing', async () => {
+  it('by a process that the record lists but that has no checkpoint', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     active.failingUpdates = 'not done'
@@ -84,7 +84,7 @@ describe('no takeover', () => {
     stuck.resolve()
   })
 
-  it('of a guest that shut down: all that it printed is seen, and it may start anew', async () => {
+  it('of a guest that shut down: all output is released, and it can start again', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     active.machine.shutDown()
@@ -98,7 +98,7 @@ describe('no takeover', () => {
     await anew.shows(1)
   })
 
-  it('by a backup whose active is there after all', async () => {
+  it('by a standby whose active host is still running', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     await active.channels.stop()
@@ -109,8 +109,8 @@ describe('no takeover', () => {
   })
 })
 
-describe('an active', () => {
-  it('shows output when its backup holds it, in order, and at once when it has none', async () => {
+describe('an active host', () => {
+  it('releases output in order once its standby has it, or at once without one', async () => {
     const world = await makeRoleWorld()
     const active = await world.active('a')
     await active.shows(3)
@@ -133,7 +133,7 @@ describe('an active', () => {
     world.checkOutput()
   })
 
-  it('takes no epochs while somebody else has paused the guest, and says so once', async () => {
+  it('takes no checkpoints while the guest is paused externally, and says so once', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     active.machine.pauseByOther()
@@ -154,7 +154,7 @@ describe('an active', () => {
     await world.takenOverBy(backup)
   })
 
-  it('bears that somebody else pauses the guest while its head is saved', async () => {
+  it('tolerates an external pause while the stream header is saved', async () => {
     const world = await makeRoleWorld()
     const backup = await world.backup('b')
     const active = await world.active('a')
@@ -167,7 +167,7 @@ describe('an active', () => {
     expect(active.ended).toBe('not yet')
   })
 
-  it('gives up an epoch during which somebody else continued the guest', async () => {
+  it('discards a checkpoint during which the guest was resumed externally', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     active.machine.onSave = () => {
@@ -186,7 +186,7 @@ describe('an active', () => {
     world.checkOutput()
   })
 
-  it('takes peers that are named while it starts', async () => {
+  it('accepts peers that are set while it starts', async () => {
     const world = await makeRoleWorld()
     const backup = await world.backup('b')
     const active = await world.node('a')
@@ -199,7 +199,7 @@ describe('an active', () => {
     await active.protectedBy('b')
   })
 
-  it('says that the guest restarted, and goes on', async () => {
+  it('reports a guest reboot, and continues', async () => {
     const world = await makeRoleWorld()
     const { active } = await world.pair()
     active.machine.reset()
@@ -207,7 +207,7 @@ describe('an active', () => {
     await active.shows(5)
   })
 
-  it('whose lease is lost ends, and is taken over', async () => {
+  it('stops when it loses its lease, and a standby takes over', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     await active.leases.stop() // The lease is no longer renewed.
@@ -248,7 +248,7 @@ describe('an active', () => {
     },
   )
 
-  it('gives up a backup that is a peer no more', async () => {
+  it('drops a standby that is no longer a peer', async () => {
     const world = await makeRoleWorld()
     const { active } = await world.pair()
     active.host.setPeers([])
@@ -257,7 +257,7 @@ describe('an active', () => {
     await active.shows(5)
   })
 
-  it('tells how the replication goes', async () => {
+  it('reports replication statistics', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     await active.until('epochs', () => (active.host.stats()?.epochs ?? 0) >= 3)
@@ -277,7 +277,7 @@ describe('an active', () => {
     expect(backup.host.stats()).toBeUndefined()
   })
 
-  it('whose backup dies runs on, and is protected by another', async () => {
+  it('keeps running when its standby fails, and is protected by another', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     await backup.crash()
@@ -292,7 +292,7 @@ describe('an active', () => {
     world.checkOutput()
   })
 
-  it('is protected again by a new process with the name of its dead backup', async () => {
+  it('is protected again by a new process with the id of its failed standby', async () => {
     const world = await makeRoleWorld()
     const { active, backup } = await world.pair()
     await backup.crash()
@@ -325,7 +325,7 @@ describe('stop', () => {
     'output',
   ]
 
-  it.each(stages)('of an active at its first %s', async (stage) => {
+  it.each(stages)('of an active host at its first %s event', async (stage) => {
     const world = await makeRoleWorld()
     const backup = await world.backup('b')
     const active = await world.node('a', ['b'])
@@ -346,7 +346,7 @@ describe('stop', () => {
     await vi.waitFor(async () => expect(await world.holder()).toBeUndefined())
   })
 
-  it('of an active before and right after it was told to start', async () => {
+  it('of an active host before and right after startActive()', async () => {
     const world = await makeRoleWorld()
     const before = await world.node('a')
     await before.host.stop()
@@ -359,7 +359,7 @@ describe('stop', () => {
   })
 
   it.each(['machine', 'applied', 'status', 'lease', 'takeover', 'tracker'] as const)(
-    'of a backup at its first %s',
+    'of a standby at its first %s event',
     async (stage) => {
       const world = await makeRoleWorld()
       const backup = await world.node('b')
@@ -381,7 +381,7 @@ describe('stop', () => {
     },
   )
 
-  it('twice, and of a host that has ended by itself', async () => {
+  it('is idempotent, also on a host that has already ended', async () => {
     const world = await makeRoleWorld()
     const active = await world.active('a')
     active.machine.die('SIGKILL')
@@ -395,14 +395,14 @@ describe('stop', () => {
 })
 
 describe('a host', () => {
-  it('is started once', async () => {
+  it('can be started only once', async () => {
     const world = await makeRoleWorld()
     const active = await world.active('a')
     await expect(active.host.startActive()).rejects.toThrow('a host is started once')
     await expect(active.host.startBackup()).rejects.toThrow(TypeError)
   })
 
-  it('does not start a VM that runs elsewhere, or has died, from nothing', async () => {
+  it('refuses a fresh boot of a VM that is running elsewhere or has failed', async () => {
     const world = await makeRoleWorld()
     const active = await world.active('a')
     const other = await world.node('b')

@@ -28,22 +28,22 @@ function track(...capabilities: readonly string[]): Tracked {
 }
 
 describe.skipIf(process.getuid?.() !== 0)(
-  'a host that has its QEMU run as nobody [needs root]',
+  'a host that runs QEMU as nobody [needs root]',
   () => {
-    it('that may trace it finds pages by the best tier, and says nothing', ({ skip }) => {
+    it('uses the best tracking tier without a warning if it may ptrace QEMU', ({ skip }) => {
       const { tier, lines } = track()
       skip(tier !== 'async', `this kernel has no tier async: ${lines.join()}`)
       expect(lines).toEqual([])
     })
 
-    it('that may not trace it asks the preloaded shim, and says nothing', ({ skip }) => {
+    it('uses the preloaded shim without a warning if it may not ptrace QEMU', ({ skip }) => {
       skip(track().tier !== 'async', 'this kernel has no tier async')
       const { tier, lines, mayReadPageMap } = track('sys_ptrace')
       skip(!mayReadPageMap, 'this kernel shows page maps only with CAP_SYS_PTRACE')
       expect({ tier, lines }).toEqual({ tier: 'async', lines: [] })
     })
 
-    it('that may not even read its page map falls back to its dirty log, and says so', () => {
+    it('falls back to the dirty log with a warning if it may not read the page map', () => {
       const { tier, lines, mayReadPageMap } = track('sys_ptrace', 'perfmon', 'sys_admin')
       expect({ tier, mayReadPageMap }).toEqual({ tier: 'log', mayReadPageMap: false })
       expect(lines).toEqual([
@@ -51,7 +51,7 @@ describe.skipIf(process.getuid?.() !== 0)(
       ])
     })
 
-    it('leaves no folder behind', async () => {
+    it('leaves no directory behind', async () => {
       const before = readdirSync(MEMORY_FOLDER)
       track()
       // Other processes may briefly have a file there too.

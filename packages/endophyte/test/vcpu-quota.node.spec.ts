@@ -28,7 +28,7 @@ function openQuota(pid: number): VcpuQuota | undefined {
   }
 }
 
-it('limits threads, lets them go, and leaves no group behind', async ({ skip }) => {
+it('throttles threads, lifts the limit, and leaves no cgroup behind', async ({ skip }) => {
   const { pid, kill } = await computing()
   const quota = openQuota(pid)
   if (quota === undefined) return skip('this process may not make control groups')
@@ -48,7 +48,7 @@ it('limits threads, lets them go, and leaves no group behind', async ({ skip }) 
   expect(existsSync(group)).toBe(false)
 })
 
-it('of a dead host are swept, and those of the living stay', async ({ skip }) => {
+it('removes the cgroups of dead processes, and keeps those of live ones', async ({ skip }) => {
   const [dead, living] = [await computing(), await computing()]
   const quotas = [dead, living].map(({ pid }) => openQuota(pid))
   if (quotas.includes(undefined)) return skip('this process may not make control groups')

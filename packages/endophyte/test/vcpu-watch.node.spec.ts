@@ -24,7 +24,7 @@ async function turns(): Promise<void> {
   for (let count = 0; count < TURNS; count++) await turn()
 }
 
-it('tells when the thread sleeps and not before, but not whoever has cancelled', async () => {
+it('calls back only once the thread sleeps, and skips cancelled callbacks', async () => {
   const { child, pid } = await startWorker()
   using watch = new VcpuWatch(pid, [pid])
   const [early, late, idle] = [vi.fn(), vi.fn(), Promise.withResolvers<void>()]
@@ -41,7 +41,7 @@ it('tells when the thread sleeps and not before, but not whoever has cancelled',
   expect([early, late, told].map(({ mock }) => mock.calls.length)).toEqual([0, 0, 1])
 })
 
-it('a guest whose threads are gone, or never were there, is not idle', async () => {
+it('a guest whose threads have exited or never existed is not idle', async () => {
   const { child, pid } = await startWorker()
   using gone = new VcpuWatch(pid, [pid])
   using never = new VcpuWatch(pid, [pid, process.pid])

@@ -15,7 +15,7 @@ import { QUOTA_BYTES_DEFAULT } from '../src/store/store.ts'
 const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
 const grouped = (value: number): string => value.toLocaleString('en')
 
-it('errors, exports and the table agree', () => {
+it('errors, exports and the README table agree', () => {
   const cause = new Error('underneath')
   const errors = [
     new images.ImageRefusedError('/a', 'it is not a file', { cause }),
@@ -40,14 +40,14 @@ it('errors, exports and the table agree', () => {
   }
 })
 
-it('all functions are in the table', () => {
+it('all functions are in the README table', () => {
   const [, api = ''] = readme.split('\n## API\n')
   for (const [name, value] of Object.entries(images)) {
     if (typeof value === 'function' && !name.endsWith('Error')) expect(api).toContain(`\`${name}(`)
   }
 })
 
-it('the limits are the constants', () => {
+it('the limits in the README match the constants', () => {
   const [, chapter = ''] = readme.split('\n## Limits\n')
   const [table = ''] = chapter.split('\n## ')
   const bounds = [...table.matchAll(/^\| .+ \| (.+) \|$/gm)].slice(2).map(([, bound]) => bound)

@@ -15,7 +15,7 @@ function asked(link: MemoryLink): string[] {
   return frames.map((frame) => ('cancel' in frame ? 'cancel' : frame.request.op))
 }
 
-describe('fencing leases over a link in memory', () => {
+describe('fencing leases over an in-memory link', () => {
   for (const { name, run } of fencingLeasesCases) {
     test(name, () =>
       run(async () => {
@@ -46,7 +46,7 @@ describe('fencing leases over a link in memory', () => {
 })
 
 describe('a client', () => {
-  test('does not want its link before it has something to ask', async () => {
+  test('does not connect before its first request', async () => {
     const grantor = new MemoryGrantor()
     const { leases, link } = grantor.createClient('a')
     await grantor.clock.advance(10)
@@ -57,7 +57,7 @@ describe('a client', () => {
     assert.equal(link.isUp, false)
   })
 
-  test('says when leases are granted, however long that takes', async () => {
+  test('resolves ready() once the grantor is reachable, however long that takes', async () => {
     const grantor = new MemoryGrantor()
     const [one, other] = [grantor.createClient('a'), grantor.createClient('b')]
     for (const { link } of [one, other]) link.setConnected(false)
@@ -83,7 +83,7 @@ describe('a client', () => {
     await assert.rejects(other.leases.ready(), { code: 'ERR_LEASE_CLOSED' })
   })
 
-  test('gives back what another held, by its message', async () => {
+  test("releases another client's lease with its release message", async () => {
     const grantor = new MemoryGrantor()
     const [one, other] = [grantor.createClient('a'), grantor.createClient('b')]
     const held = await one.leases.acquire('x', { ttlMs: TTL_MS, record })
@@ -97,7 +97,7 @@ describe('a client', () => {
     await other.leases.read('x')
   })
 
-  test('asks all that is unanswered once more when the link comes back', async () => {
+  test('resends all unanswered requests on reconnect', async () => {
     const grantor = new MemoryGrantor()
     const { leases, link } = grantor.createClient('a')
     const held = await leases.acquire('x', { ttlMs: TTL_MS, record })
@@ -124,7 +124,7 @@ describe('a client', () => {
     await leases.stop()
   })
 
-  test('sends nothing of its own while the link is down, and fails after a while', async () => {
+  test('sends nothing while the link is down, and fails after a timeout', async () => {
     const grantor = new MemoryGrantor()
     const { leases, link } = grantor.createClient('a')
     link.setConnected(false)
@@ -138,7 +138,7 @@ describe('a client', () => {
     await leases.stop()
   })
 
-  test('has a message that releases a lease, for whoever speaks the frames', async () => {
+  test('provides a release message as a length-prefixed frame', async () => {
     const grantor = new MemoryGrantor()
     const { leases } = grantor.createClient('a')
     const { epoch, releaseMessage } = await leases.acquire('x', { ttlMs: TTL_MS, record })

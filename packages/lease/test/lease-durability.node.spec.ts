@@ -71,7 +71,7 @@ function entry(name: string): LeaseEntry {
 }
 
 describe('the log', () => {
-  test('has flushed a record before it says that it is durable', async () => {
+  test('flushes a record before it reports it as durable', async () => {
     const { log } = await LeaseLog.open(folder)
     undo.push(() => log.close())
     for (const name of ['x', 'y']) {
@@ -81,7 +81,7 @@ describe('the log', () => {
     }
   })
 
-  test('has flushed a new file before it has its name, and that before it is used', async () => {
+  test('flushes a new file before the rename, and the directory before use', async () => {
     const whole = ['write', 'sync', 'sync of [leases.log]']
     const { log } = await LeaseLog.open(folder)
     undo.push(() => log.close())
@@ -92,7 +92,7 @@ describe('the log', () => {
     assert.deepEqual(done, whole)
   })
 
-  test('has flushed the cut before it says that a write failed', async () => {
+  test('flushes the truncation before it reports a failed write', async () => {
     const { log } = await LeaseLog.open(folder)
     undo.push(() => log.close())
     done = []
@@ -101,7 +101,7 @@ describe('the log', () => {
     assert.deepEqual(done, ['write', 'truncate', 'datasync', 'datasync answered'])
   })
 
-  test('has flushed the cut before it goes on after a torn tail', async () => {
+  test('flushes the truncation of a torn tail before it continues', async () => {
     const { log } = await LeaseLog.open(folder)
     const file = await open(log.path, 'a')
     await file.write('torn')
@@ -116,7 +116,7 @@ describe('the log', () => {
 })
 
 describe('the server', () => {
-  test('grants when the disk has answered, and answers about others meanwhile', async () => {
+  test('grants only after the flush, and serves other leases meanwhile', async () => {
     const server = createLeaseServer({ clock }, { folder })
     await server.start()
     undo.push(() => server.stop())

@@ -44,7 +44,7 @@ async function recover(): Promise<{ entries: readonly LeaseEntry[]; tornBytes: n
 }
 
 describe('recovery', () => {
-  test('gives what was appended last of each name, every field', async () => {
+  test('returns the last entry of each name, with every field', async () => {
     const prior = { epoch: 2n ** 63n, token: new Uint8Array(LEASE_TOKEN_BYTES).fill(2) }
     const { holder: _, ...free } = entry('z', 2n)
     const handed = { ...entry('y', 9n), token: new Uint8Array(0), prior }
@@ -56,7 +56,7 @@ describe('recovery', () => {
     )
   })
 
-  test('cuts a torn tail off at every length, and appending goes on from there', async () => {
+  test('truncates a torn tail of any length, and appends from there', async () => {
     await write([entry('x', 1n)], [entry('x', 2n)])
     const whole = readFileSync(path)
     const { log } = await LeaseLog.open(folder)
@@ -73,7 +73,7 @@ describe('recovery', () => {
     }
   })
 
-  test('takes a tail of zeroes or noise for torn', async () => {
+  test('treats a tail of zeroes or garbage as torn', async () => {
     await write([entry('x', 1n)])
     const whole = readFileSync(path)
     for (const tail of [Buffer.alloc(5000), Buffer.alloc(5000, 0x5a)]) {
@@ -82,7 +82,7 @@ describe('recovery', () => {
     }
   })
 
-  test('refuses any flipped bit in what a later record proves durable', async () => {
+  test('rejects a flipped bit in data that a later record proves durable', async () => {
     await write([entry('x', 1n)], [entry('x', 2n)])
     const first = readFileSync(path).length
     await write([entry('x', 3n)])
@@ -107,7 +107,7 @@ describe('recovery', () => {
     await assert.rejects(recover(), { code: 'ERR_LEASE_LOG_CORRUPT' })
   })
 
-  test('is not led astray by a record that looks like one', async () => {
+  test('is not misled by a payload that looks like a log record', async () => {
     await write([entry('x', 1n)])
     const inner = readFileSync(path).subarray(24)
     await write([{ ...entry('x', 2n), record: inner }])
@@ -118,7 +118,7 @@ describe('recovery', () => {
 })
 
 describe('compaction', () => {
-  test('keeps every entry, shrinks the file, and appending goes on', async () => {
+  test('keeps every entry, shrinks the file, and allows further appends', async () => {
     const { log } = await LeaseLog.open(folder)
     const names = Array.from({ length: LOG_BATCH_ENTRIES_MAX + 1 }, (_, index) => `name-${index}`)
     for (const name of names) await log.append([entry(name, 1n)])
@@ -152,7 +152,7 @@ describe('compaction', () => {
     }
   })
 
-  test('that was interrupted leaves a file that is not looked at', async () => {
+  test('that was interrupted leaves a file that recovery discards', async () => {
     await write([entry('x', 1n)])
     writeFileSync(join(folder, 'leases.log.new'), 'half')
     assert.equal((await recover()).entries[0]?.epoch, 1n)
@@ -160,7 +160,7 @@ describe('compaction', () => {
   })
 })
 
-test('compaction forgets released names beyond the bound, but not the highest epoch', async () => {
+test('compaction drops released names over the limit, but keeps the highest epoch', async () => {
   const { log } = await LeaseLog.open(folder)
   const { holder: _, ...spent } = entry('highest', 9n, 0)
   await log.append([spent, entry('held', 1n, 0)])

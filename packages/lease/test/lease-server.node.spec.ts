@@ -85,7 +85,7 @@ async function connectRaw(): Promise<Socket> {
 const empty = new Uint8Array(0)
 
 describe('kill -9', () => {
-  test('nobody is granted before the old lease has run out, and no epoch repeats', async () => {
+  test('no lease is granted before the old one expires, and no epoch repeats', async () => {
     let child = await spawnServer()
     const epochs: bigint[] = []
     const [a, b] = [createClient('a'), createClient('b')]
@@ -113,7 +113,7 @@ describe('kill -9', () => {
     )
   })
 
-  test('an acknowledged update is there after the restart, and the holder holds on', async () => {
+  test('an acknowledged update survives the restart, and the holder keeps its lease', async () => {
     let child = await spawnServer()
     const a = createClient('a')
     const held = await a.acquire('vm', { ttlMs: 60_000, record: empty })
@@ -129,7 +129,7 @@ describe('kill -9', () => {
 })
 
 describe('a full disk', () => {
-  test('refuses changes, grants nothing, renews on, and recovers', async () => {
+  test('rejects changes and grants, still allows renewals, and recovers', async () => {
     const child = await spawnServer()
     const [a, b] = [createClient('a'), createClient('b')]
     const held = await a.acquire('vm', { ttlMs: TTL_MS_LONG, record: new Uint8Array([1]) })
@@ -156,7 +156,7 @@ describe('a full disk', () => {
   })
 })
 
-describe('the folder', () => {
+describe('the data directory', () => {
   test('is made private, and serves one server at a time', async () => {
     const server = await startServer()
     assert.equal(statSync(folder).mode & 0o777, 0o700)
@@ -168,14 +168,14 @@ describe('the folder', () => {
     await startServer()
   })
 
-  test('is free again after a kill -9, also if another process has the pid', async () => {
+  test('is unlocked after a kill -9, even if the pid was reused', async () => {
     const child = await spawnServer()
     await killServer(child)
     writeFileSync(join(folder, 'lock'), `${process.pid} 1 some-boot`)
     await startServer()
   })
 
-  test('with a live owner in another network namespace is refused', async () => {
+  test('is refused if its lock file names a live process', async () => {
     const stat = execFileSync('cat', [`/proc/${process.ppid}/stat`], { encoding: 'latin1' })
     const startedAt = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? ''
     const boot = execFileSync('cat', ['/proc/sys/kernel/random/boot_id'], { encoding: 'latin1' })
@@ -183,7 +183,7 @@ describe('the folder', () => {
     await assert.rejects(startServer(), { code: 'ERR_LEASE_FOLDER_LOCKED' })
   })
 
-  test('with a damaged log is refused with the place of the damage', async () => {
+  test('with a corrupt log is refused, with the path and offset', async () => {
     const server = await startServer()
     const a = createClient('a')
     await a.acquire('x', { ttlMs: TTL_MS, record: empty })
@@ -196,7 +196,7 @@ describe('the folder', () => {
     })
   })
 
-  test('with a torn log starts, and says so', async () => {
+  test('with a torn log is accepted, and the event is logged', async () => {
     await (await startServer()).stop()
     appendFileSync(join(folder, 'leases.log'), 'torn')
     const events: string[] = []
@@ -214,8 +214,8 @@ describe('the folder', () => {
   })
 })
 
-describe('bounds and bad input', () => {
-  test('a malformed frame costs the sender its connection and nobody else anything', async () => {
+describe('limits and bad input', () => {
+  test("a malformed frame closes only the sender's connection", async () => {
     await startServer()
     const a = createClient('a')
     const held = await a.acquire('vm', { ttlMs: TTL_MS_LONG, record: empty })
@@ -235,7 +235,7 @@ describe('bounds and bad input', () => {
     await held.update(new Uint8Array([1]))
   })
 
-  test('an acquire that waits may be repeated without end, and is answered once', async () => {
+  test('a waiting acquire can be retried indefinitely, and gets one response', async () => {
     await startServer()
     const a = createClient('a')
     const held = await a.acquire('vm', { ttlMs: 60_000, record: empty })
@@ -287,8 +287,8 @@ describe('bounds and bad input', () => {
   })
 })
 
-describe('the message of a guard', () => {
-  test('releases the lease at once, and is secret', async () => {
+describe("a guard's release message", () => {
+  test('releases the lease at once, and a forged one does not', async () => {
     await startServer()
     const [a, b] = [createClient('a'), createClient('b')]
     const held = await a.acquire('vm', { ttlMs: 60_000, record: new Uint8Array([1]) })
@@ -308,7 +308,7 @@ describe('the message of a guard', () => {
 })
 
 describe('a client', () => {
-  test('without a server is told so after a while', async () => {
+  test('without a server fails with ERR_LEASE_UNAVAILABLE after a timeout', async () => {
     const a = createClient('a', { unavailableAfterMs: 50 })
     await assert.rejects(a.read('vm'), { code: 'ERR_LEASE_UNAVAILABLE' })
     await assert.rejects(a.acquire('vm', { ttlMs: TTL_MS, record: empty }), {
@@ -316,7 +316,7 @@ describe('a client', () => {
     })
   })
 
-  test('that is stopped loses what it holds and refuses the rest', async () => {
+  test('that is stopped loses its leases, and rejects pending and later calls', async () => {
     await startServer()
     const a = createClient('a')
     const held = await a.acquire('vm', { ttlMs: TTL_MS, record: empty })
@@ -338,7 +338,7 @@ describe('a client', () => {
     await a.stop()
   })
 
-  test('refuses what is out of bounds', async () => {
+  test('rejects out-of-range arguments', async () => {
     await startServer()
     const a = createClient('a', { stopBudgetMs: 200 })
     const acquire = (name: string, ttlMs: number) => a.acquire(name, { ttlMs, record: empty })
@@ -351,7 +351,7 @@ describe('a client', () => {
     assert.throws(() => createClient('a', { stopBudgetMs: -1 }), RangeError)
   })
 
-  test('makes one change of a lease at a time; an aborted one is superseded', async () => {
+  test('allows one change per lease at a time; an aborted one is superseded', async () => {
     await startServer()
     const a = createClient('a')
     const held = await a.acquire('vm', { ttlMs: 60_000, record: empty })
@@ -366,7 +366,7 @@ describe('a client', () => {
     assert.deepEqual((await a.read('vm')).record, new Uint8Array([4]))
   })
 
-  test('tells each renewal in the turn in which it came', async () => {
+  test('emits each renewal synchronously, with the current validUntil', async () => {
     await startServer()
     const a = createClient('a')
     const held = await a.acquire('vm', { ttlMs: TTL_MS_LONG, record: empty })
@@ -379,7 +379,7 @@ describe('a client', () => {
   })
 })
 
-test('without a clock a lease counts in the uptime, which goes on in sleep', async () => {
+test('the default clock is the system uptime, which includes suspend', async () => {
   const beforeMs = uptime() * 1_000
   await using server = createLeaseServer({}, { folder })
   await server.start()

@@ -8,7 +8,7 @@ const SEEDS = 60
 /** Each known bug must be found within this many seeds. */
 const SEEDS_TO_FIND = 200
 
-test(`${SEEDS} seeds: one holder, no epoch twice, no lost update, and grants go on`, async () => {
+test(`${SEEDS} seeds: one holder, unique epochs, no lost update, and liveness`, async () => {
   const { coverage } = await runSeeds(leases, { packageName: 'lease', seeds: SEEDS })
   for (const event of [
     'acquire aborted',
@@ -35,12 +35,12 @@ test(`${SEEDS} seeds: one holder, no epoch twice, no lost update, and grants go 
   }
 })
 
-test('who cannot hand a lease over does not keep it for ever', () => {
+test('a holder that cannot transfer a lease lets it expire', () => {
   const { coverage } = leases.simulate(2_197_671_800)
   assert.ok('let run out' in coverage)
 })
 
-describe('the simulation finds', () => {
+describe('the simulation detects the injected bug', () => {
   const bugs = [
     'reply-before-persist',
     'ttl-from-grant',

@@ -12,7 +12,7 @@ const grouped = (value: number): string => value.toLocaleString('en')
 const kibibytes = (value: number): string => `${value / 1024} KiB`
 const mebibytes = (value: number): string => `${value / 2 ** 20} MiB`
 
-it('the limits are the constants', () => {
+it('the limits in the README match the constants', () => {
   const [, chapter = ''] = readme.split('\n## Limits\n')
   const [table = ''] = chapter.split('\n## ')
   const rows = [...table.matchAll(/^\| (.+) \| (.+) \|$/gm)].slice(2).map(([, ...row]) => row)

@@ -83,7 +83,7 @@ const reply: fc.Arbitrary<LeaseReply> = fc.oneof(
 const id = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER })
 
 describe('frames', () => {
-  test('of a client come out as they went in', () => {
+  test('of a client round-trip', () => {
     fc.assert(
       fc.property(id, request, (number, body) => {
         const frame = encodeLeaseClientFrame({ id: number, request: body })
@@ -96,7 +96,7 @@ describe('frames', () => {
     assert.deepEqual(decodeLeaseClientFrame(cancel), { cancel: 5 })
   })
 
-  test('of the server come out as they went in', () => {
+  test('of the server round-trip', () => {
     fc.assert(
       fc.property(id, reply, (number, body) => {
         const frame = encodeLeaseServerFrame({ id: number, reply: body })
@@ -108,7 +108,7 @@ describe('frames', () => {
     )
   })
 
-  test('with anything changed are refused with a coded error, or are another valid frame', () => {
+  test('with a corrupt byte throw a coded error, or decode as another valid frame', () => {
     fc.assert(
       fc.property(request, fc.nat(), fc.integer({ min: 1, max: 255 }), (body, at, flip) => {
         const bytes = encodeLeaseClientFrame({ id: 1, request: body })
@@ -163,7 +163,7 @@ describe('frames', () => {
     assert.throws(() => decodeLeaseClientFrame(body), { code: 'ERR_LEASE_FRAME' })
   })
 
-  test('what was decoded does not change with the receive buffer', () => {
+  test('a decoded frame is unaffected by reuse of the receive buffer', () => {
     const frame = encodeLeaseClientFrame({ id: 1, request: acquire as unknown as LeaseRequest })
     const decoded = decodeLeaseClientFrame(frame)
     frame.fill(0xff)
@@ -171,7 +171,7 @@ describe('frames', () => {
     assert.deepEqual(decoded.request.token, new Uint8Array(LEASE_TOKEN_BYTES))
   })
 
-  test('refused: an answer of unknown kind or with an unknown reason', () => {
+  test('refused: a response of unknown kind or with an unknown reason', () => {
     for (const body of [
       { id: 1, kind: 'perhaps' },
       { id: 1, kind: 'refused', why: 'mood' },
@@ -180,7 +180,7 @@ describe('frames', () => {
     }
   })
 
-  test('a frame at the bound fits, the longest request is far from it', () => {
+  test('the longest request fits the frame size limit, and an oversized one is refused', () => {
     const longest = encodeLeaseClientFrame({
       id: Number.MAX_SAFE_INTEGER,
       request: {
@@ -221,7 +221,7 @@ describe('entries', () => {
     },
   )
 
-  test('come out as they went in, and are the same bytes whatever the order of fields', () => {
+  test('round-trip, and encode to the same bytes whatever the order of fields', () => {
     fc.assert(
       fc.property(entry, (value) => {
         const bytes = encodeLeaseEntry(value)
@@ -254,15 +254,15 @@ describe('entries', () => {
   }
 })
 
-describe('a length', () => {
-  test('goes before a frame, and the cutter takes it off again', () => {
+describe('a length prefix', () => {
+  test('precedes a frame, and FrameSplitter strips it', () => {
     const body = encodeLeaseClientFrame({ cancel: 5 })
     assert.deepEqual(new FrameSplitter().push(withLength(body)), [body])
   })
 })
 
-describe('the cutter', () => {
-  test('finds the same frames however the bytes are cut', () => {
+describe('FrameSplitter', () => {
+  test('finds the same frames however the input is split', () => {
     const frames = fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { maxLength: 8 })
     fc.assert(
       fc.property(frames, fc.array(fc.integer({ min: 1, max: 30 })), (bodies, sizes) => {
@@ -288,7 +288,7 @@ describe('the cutter', () => {
     )
   })
 
-  test('refuses a length of 0 and one over the bound before it takes memory', () => {
+  test('rejects a length of 0 or over the limit before it allocates memory', () => {
     for (const length of [0, LEASE_FRAME_BYTES_MAX + 1, 2 ** 32 - 1]) {
       const head = Buffer.alloc(HEAD_BYTES)
       head.writeUInt32BE(length)

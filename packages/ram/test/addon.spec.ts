@@ -24,7 +24,7 @@ async function collectGarbage(): Promise<void> {
 }
 
 describe('the addon', () => {
-  it('tells what it is', () => {
+  it('reports its page sizes, header size and instruction set', () => {
     const addon = loadAddon()
     expect(addon.pageBytes).toBe(4096)
     expect(addon.chunkHeadBytes).toBe(64)
@@ -32,7 +32,7 @@ describe('the addon', () => {
     expect(['avx2', 'neon', 'portable']).toContain(addon.codecIsa)
   })
 
-  it('reads a clock that does not go back', () => {
+  it('reads a monotonic clock', () => {
     const addon = loadAddon()
     const first = addon.boottimeMs()
     expect(first).toBeGreaterThan(0)
@@ -60,7 +60,7 @@ describe('the addon', () => {
     }
   })
 
-  it('lets go of what is not used any more, and of nothing else', async () => {
+  it('lets unused buffers be garbage collected, and keeps those in use', async () => {
     const replica = await createReplica()
     replica.bytes.fill(1)
     await fill(replica)
@@ -80,7 +80,7 @@ describe('the addon', () => {
     closeReplica(replica)
   })
 
-  it('keeps alive what an object was made from', async () => {
+  it('keeps the dependencies of an object alive', async () => {
     const { source, bytes } = await createReplica() // the tracker and the memories are dropped
     await collectGarbage()
     bytes.fill(5)
@@ -91,7 +91,7 @@ describe('the addon', () => {
     await source.encode(OPTIONS)
   })
 
-  it('ends work whose objects were dropped', async () => {
+  it('completes work whose objects were dropped', async () => {
     const work: Promise<number>[] = []
     for (let round = 0; round < 10; round++) {
       const { source, bytes } = await createReplica()
@@ -102,7 +102,7 @@ describe('the addon', () => {
     expect((await Promise.all(work)).length).toBe(10)
   })
 
-  it('works in several worker threads at once, and bears their end at any moment', async () => {
+  it('works in several worker threads at once, and survives their termination', async () => {
     const workers = [0, 1, 2].map(() => new Worker(program))
     const messages = await Promise.all(workers.map(async (worker) => await once(worker, 'message')))
     expect(messages).toEqual([['done'], ['done'], ['done']])

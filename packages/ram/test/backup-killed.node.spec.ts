@@ -73,7 +73,7 @@ async function until(condition: () => boolean): Promise<void> {
   }
 }
 
-it('killed while it receives or applies an epoch, it returns to the same image', async () => {
+it('a standby killed while it receives or applies a checkpoint resyncs correctly', async () => {
   const { region, primary, image, start } = await setup()
   /** For each unacknowledged checkpoint, the number of its pages that reached the image. */
   const applied: number[] = []

@@ -8,7 +8,7 @@ import { channelPair, PAGE } from './kit/cluster.ts'
 const PAGES = 16_384
 
 it.each([{ mayBlock: false, tier: 'hash' }, { mayBlock: true }] as const)(
-  'a backup joins while it is written, and is never refused: %o',
+  'a standby joins while the region is being written, and rejects nothing: %o',
   async (init) => {
     using region = createRegion({ bytes: PAGES * PAGE })
     using other = createRegion({ bytes: PAGES * PAGE })
@@ -49,7 +49,7 @@ it.each([{ mayBlock: false, tier: 'hash' }, { mayBlock: true }] as const)(
 it.each([
   [{}, PAGES / 2, PAGES - 1],
   [{ copiedPart: 1 }, 0, 0],
-])('with %o, of a second round %i to %i pages go whole', async (init, least, most) => {
+])('with %o, a second round sends %i to %i pages in full', async (init, least, most) => {
   using region = createRegion({ bytes: PAGES * PAGE })
   region.buffer.fill(1)
   await using primary = createPrimary({ region }, init)

@@ -66,8 +66,8 @@ async function expectBeside<T>(
   return await result
 }
 
-describe('the event loop goes on during', () => {
-  it('every call on the addon that works on much memory', async () => {
+describe('the event loop is not blocked by', () => {
+  it('any addon call that processes a lot of memory', async () => {
     const replica = await createReplica()
     cleanups.push(() => {
       closeReplica(replica)
@@ -121,7 +121,7 @@ describe('the event loop goes on during', () => {
     expect(another.root).toBe(source.root)
   })
 
-  it('every step of a primary and its backup', async () => {
+  it('any step of a primary or its standby', async () => {
     const [region, other] = [createRegion({ bytes: BYTES }), createRegion({ bytes: BYTES })]
     const primary = createPrimary({ region, clock: createBoottimeClock() })
     other.buffer.fill(3)
@@ -160,7 +160,7 @@ describe('the event loop goes on during', () => {
 })
 
 describe('with mayBlock', () => {
-  it('a small epoch needs no thread, and a large one still does', async () => {
+  it('a small checkpoint needs no pool thread, but a large one does', async () => {
     const bytes = 2_048 * PAGE
     using region = createRegion({ bytes })
     using other = createRegion({ bytes })
@@ -185,8 +185,8 @@ describe('with mayBlock', () => {
   })
 })
 
-describe('a backup that is ended while it hashes its region', () => {
-  it('does not take the channel', async () => {
+describe('a standby that is stopped or promoted while it hashes its region', () => {
+  it('rejects the pending attach', async () => {
     const endings = [
       { end: 'stop', outcome: { status: 'fulfilled' } },
       { end: 'promote', outcome: { reason: { code: 'ERR_RAM_NOT_PROMOTABLE' } } },

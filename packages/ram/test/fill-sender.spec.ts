@@ -9,8 +9,8 @@ const turn = async (): Promise<void> => {
   })
 }
 
-describe('the sender of fills', () => {
-  it('has a bounded number of messages under way, and empties those that arrived', async () => {
+describe('the fill sender', () => {
+  it('limits the messages in flight, and frees the buffers of delivered ones', async () => {
     const pair = createMemoryChannelPair()
     const sender = new FillSender()
     pair.suspend()
@@ -47,7 +47,7 @@ describe('the sender of fills', () => {
     })
   })
 
-  it('leaves memory alone in which more lies than the message', async () => {
+  it('does not free a buffer that holds more than the message', async () => {
     const pair = createMemoryChannelPair()
     const memory = new Uint8Array(200).fill(7)
     await new FillSender().send(pair.opener, memory.subarray(50, 150))

@@ -212,7 +212,7 @@ describe('a frame is refused and changes nothing', () => {
     })
   }
 
-  it('of another epoch, region, fencing epoch, number, base or image', async () => {
+  it('with a wrong checkpoint, region, fencing epoch, index, base or root hash', async () => {
     const [chunk, hashes, footer] = goodFrames()
     const forged = (change: Partial<FooterMessage>): Uint8Array =>
       raw.encode({ ...epoch.footer, ...change })
@@ -243,7 +243,7 @@ describe('a frame is refused and changes nothing', () => {
     await expectUnchanged()
   })
 
-  it('with hostile contents under right checksums', async () => {
+  it('with malicious contents and valid checksums', async () => {
     const random = createSeededRandom(3)
     const payload = epoch.chunk.bytes.subarray(HEAD_BYTES)
     const outcomes = new Map<string, number>()
@@ -269,7 +269,7 @@ describe('a frame is refused and changes nothing', () => {
     await expectGoodEpochStillApplies()
   })
 
-  it('that does not decompress to what it announces', async () => {
+  it('that does not decompress to its declared length', async () => {
     const { checksum, bytes } = epoch.chunk
     const payload = bytes.subarray(HEAD_BYTES)
     const packed = (content: Uint8Array, announced: number): Uint8Array => {
@@ -298,7 +298,7 @@ describe('a frame is refused and changes nothing', () => {
     expect(firstDifference(raw.bytes, raw.side.region.buffer)).toBeUndefined()
   })
 
-  it('longer than any chunk or message may be', async () => {
+  it('that exceeds the chunk or message size limit', async () => {
     const chunk = new Uint8Array(CHUNK_BYTES_MAX + 1)
     const checksum = raw.addon.hash64(chunk.subarray(HEAD_BYTES))
     expect(await codeOf(head({ bytes: chunk, checksum }, 'chunk', 2))).toBe('ERR_RAM_FRAME')

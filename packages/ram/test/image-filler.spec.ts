@@ -45,8 +45,8 @@ const fillOf = (index: number, checksum?: bigint): Fill => ({
 })
 const add = (fill: Fill): Promise<void> => filler.add(fill, (error) => failures.push(error))
 
-describe('the filler of an image', () => {
-  it('takes fills while the image is at work, and loses none', async () => {
+describe('the image filler', () => {
+  it('queues fills while the image is busy, and loses none', async () => {
     for (let index = 0; index < chunks.length; index++) await add(fillOf(index))
     await filler.idle()
     const { imageBytes, bytes, image, source } = replica
@@ -56,7 +56,7 @@ describe('the filler of an image', () => {
     expect(failures).toEqual([])
   })
 
-  it('lets at most so many wait', async () => {
+  it('limits the number of queued fills', async () => {
     let added = 0
     const adding: Promise<void>[] = []
     // The first fill starts at once and does not wait in the queue.
@@ -76,7 +76,7 @@ describe('the filler of an image', () => {
     await filler.idle()
   })
 
-  it('gives none of what follows to an image that refused one, and tells once', async () => {
+  it('drops the fills after a rejected one, and reports the failure once', async () => {
     await add(fillOf(0))
     await add(fillOf(1, 0n))
     await add(fillOf(2))
@@ -92,7 +92,7 @@ describe('the filler of an image', () => {
     expect(failures).toHaveLength(1)
   })
 
-  it('drops what waited while the image was at work with one that it refused', async () => {
+  it('drops fills that were queued while a rejected one was in progress', async () => {
     await add(fillOf(0, 0n))
     await add(fillOf(1))
     await add(fillOf(2))

@@ -45,7 +45,7 @@ function bitmapOf(bytes: Uint8Array): Uint8Array {
 const isUntouched = (): boolean => replica.imageBytes.every((byte) => byte === 0)
 
 describe('the native image', () => {
-  it('applies what is staged when told to, not before', async () => {
+  it('applies staged pages only on apply()', async () => {
     const { image, imageBytes, bytes } = replica
     expect(await stageChunk(replica, chunk)).toBe(1)
     expect(image.stagedPages).toBe(1)
@@ -56,7 +56,7 @@ describe('the native image', () => {
     expect(image.stagedPages).toBe(0)
   })
 
-  it('is filled at once with complete pages, if nothing is staged', async () => {
+  it('is filled directly with full pages, if nothing is staged', async () => {
     const { image, imageBytes, bytes, source, addon } = replica
     bytes.fill(4, 7 * PAGE_BYTES, 12 * PAGE_BYTES)
     await source.capture()
@@ -89,7 +89,7 @@ describe('the native image', () => {
     expect(await image.fill([])).toEqual({ root: last, pages: 0 })
   })
 
-  it('changes nothing when the root would be another', async () => {
+  it('changes nothing if the root hash would not match', async () => {
     const { image } = replica
     await stageChunk(replica, chunk)
     await expect(image.apply(root + 1n)).rejects.toMatchObject({ code: 'ERR_RAM_ROOT' })
@@ -136,7 +136,7 @@ describe('the native image', () => {
     small.close()
   })
 
-  it('begins with the hashes of memory that is not zero', async () => {
+  it('starts with the hashes of existing non-zero memory', async () => {
     const { addon, memory } = replica
     const image = addon.createImage(memory)
     expect(image.root).toBe(0n)
@@ -147,7 +147,7 @@ describe('the native image', () => {
     image.close()
   })
 
-  it('must be opened, once', async () => {
+  it('must be opened, and only once', async () => {
     const { addon, imageMemory } = replica
     const image = addon.createImage(imageMemory)
     const order = { code: 'ERR_RAM_ORDER' }
@@ -164,7 +164,7 @@ describe('the native image', () => {
     image.close()
   })
 
-  it('stays closed if it was closed while it was opened', async () => {
+  it('stays closed if it was closed while opening', async () => {
     const { addon, imageMemory } = replica
     const image = addon.createImage(imageMemory)
     const opened = image.open()
@@ -176,7 +176,7 @@ describe('the native image', () => {
     expect(() => image.hashes()).toThrow(expect.objectContaining(closed))
   })
 
-  it('refuses memory that it may not write', () => {
+  it('rejects read-only memory', () => {
     const { addon, memory } = replica
     const view = addon.adoptMemory(memory.fd, memory.bytes, false)
     expect(() => addon.createImage(view)).toThrow(RangeError)
@@ -194,7 +194,7 @@ describe('the native image', () => {
     await image.apply(root)
   })
 
-  it('closes at once, while a call at work ends in peace', async () => {
+  it('closes at once, and lets a running call complete', async () => {
     const { image, imageMemory } = replica
     const staged = image.stage(payload, chunk.checksum)
     image.close()
@@ -211,7 +211,7 @@ describe('the native image', () => {
     expect(() => image.hashes()).toThrow(expect.objectContaining({ code }))
   })
 
-  it('checks the types of what it is given', () => {
+  it('validates its arguments', () => {
     const { addon, image, tracker } = replica
     for (const memory of [undefined, null, 1, {}, tracker]) {
       expect(() => addon.createImage(memory as never)).toThrow(TypeError)

@@ -26,7 +26,7 @@ const keep = <Side extends AsyncDisposable>(side: Side): Side => {
 }
 
 describe('a region', () => {
-  it('has a size that is a positive multiple of the page size, with a bound', () => {
+  it('must have a size that is a positive multiple of the page size, within a limit', () => {
     for (const bytes of [0, -PAGE, 1, PAGE - 1, PAGE + 1, 1.5 * PAGE, NaN, Infinity, 2 ** 53]) {
       expect(() => createRegion({ bytes })).toThrow(RangeError)
       expect(() => createRegion({ bytes })).toThrow(
@@ -50,7 +50,7 @@ describe('a region', () => {
     expect(() => adoptRegion({ fd: region.fd, bytes: 5 })).toThrow(/^bytes must be/)
   })
 
-  it('is gone once closed', async () => {
+  it('is unusable once closed', async () => {
     const region = createRegion({ bytes: BYTES })
     const { buffer } = region
     region.close()
@@ -64,7 +64,7 @@ describe('a region', () => {
     expect(() => createPrimary({ region, clock: createBoottimeClock() })).toThrow(closed)
   })
 
-  it('is one of ours', () => {
+  it('must come from createRegion or adoptRegion', () => {
     const region = { bytes: BYTES, buffer: new Uint8Array(BYTES) } as unknown as Region
     const text = 'region must come from createRegion or adoptRegion'
     expect(() => createBackup({ region })).toThrow(new TypeError(text))
@@ -75,7 +75,7 @@ describe('a region', () => {
 })
 
 describe('a primary', () => {
-  it('names the argument that is wrong, and the value', () => {
+  it('names the invalid argument and its value', () => {
     using region = createRegion({ bytes: BYTES })
     const clock = createBoottimeClock()
     const wrong: readonly (readonly [unknown, new (text: string) => Error, string])[] = [
@@ -106,7 +106,7 @@ describe('a primary', () => {
     )
   })
 
-  it('says what of another process cannot be tracked', async () => {
+  it('reports when another process cannot be tracked', async () => {
     using region = createRegion({ bytes: BYTES })
     const deps = { region, clock: createBoottimeClock() }
     const primary = createPrimary(deps, { writer: { pid: 2 ** 22 }, tier: 'async' })
@@ -117,7 +117,7 @@ describe('a primary', () => {
     await primary.stop()
   })
 
-  it('takes each backup once, and at most sixteen', async () => {
+  it('accepts each standby once, and at most sixteen', async () => {
     const { primary } = keep(await startPrimary(BYTES))
     for (let index = 0; index < BACKUPS_MAX; index++)
       primary.attach(channelPair(`b${index}`).opener)
@@ -133,7 +133,7 @@ describe('a primary', () => {
     await primary.detach('nobody' as NodeId)
   })
 
-  it('takes epochs one at a time, and each step of one once', async () => {
+  it('allows one checkpoint at a time, and no step after it is sealed or abandoned', async () => {
     const { primary } = keep(await startPrimary(BYTES))
     const epoch = await primary.beginEpoch()
     const order = { code: 'ERR_RAM_ORDER' }
@@ -155,7 +155,7 @@ describe('a primary', () => {
     expect((await primary.checkpoint()).name.counter).toBe(2)
   })
 
-  it('gives up when its start is aborted', async () => {
+  it('rejects when its start is aborted', async () => {
     using region = createRegion({ bytes: BYTES })
     const primary = createPrimary({ region, clock: createBoottimeClock() })
     const reason = new Error('not wanted any more')
@@ -163,7 +163,7 @@ describe('a primary', () => {
     await primary.stop()
   })
 
-  it('starts once', async () => {
+  it('can be started repeatedly without effect', async () => {
     const { primary } = keep(await startPrimary(BYTES))
     await Promise.all([primary.start(), primary.start()])
     expect(primary.tracker.tier).toBeTypeOf('string')
@@ -171,7 +171,7 @@ describe('a primary', () => {
 })
 
 describe('a channel', () => {
-  it('must take messages as long as a chunk', async () => {
+  it('must accept messages as long as a chunk', async () => {
     const pairOf = (messageBytesMax: number): readonly [BulkChannel, BulkChannel] => {
       const pair = createMemoryChannelPair({ bufferBytesMax: 2 ** 24, messageBytesMax })
       return [pair.opener, pair.acceptor]
@@ -187,7 +187,7 @@ describe('a channel', () => {
     await backup.attach(enoughToo)
   })
 
-  it('that another follows is closed, however quickly', async () => {
+  it('is closed when another replaces it, even immediately', async () => {
     const { backup } = keep(makeBackup('b', BYTES))
     const pairs = [1, 2, 3].map(() => channelPair('b'))
     await Promise.all(pairs.map((pair) => backup.attach(pair.acceptor)))
@@ -196,7 +196,7 @@ describe('a channel', () => {
 })
 
 describe('regions that do not match', () => {
-  it('are told apart by size and by name', async () => {
+  it('are detected by size and by name', async () => {
     const cases = [
       {
         bytes: BYTES + PAGE,

@@ -30,7 +30,7 @@ const name = ram.formatName({ fencing: 7n, counter: 1 })
 console.log(JSON.stringify({ exports: Object.keys(ram), codes, name }))
 `
 
-it('can be imported without the addon, and says what it tried at the first call', async () => {
+it('can be imported without the addon, and the first call says where it looked', async () => {
   await mkdir(join(root, 'build'), { recursive: true })
   // The copy must be inside the package, so that its dependencies are found.
   const folder = await mkdtemp(join(root, 'build', 'no-addon-'))

@@ -34,7 +34,7 @@ const primaryOf = async (...args: Parameters<typeof startPrimary>): Promise<Prim
 const backupOf = (...args: Parameters<typeof makeBackup>): BackupSide => keep(makeBackup(...args))
 
 describe('a promotion', () => {
-  it('gives the last epoch, and drops what was on its way', async () => {
+  it('yields the last applied checkpoint, never a partial one', async () => {
     const side = await primaryOf(BYTES)
     const other = backupOf('b', BYTES)
     await connect(side, other)
@@ -55,7 +55,7 @@ describe('a promotion', () => {
     })
   })
 
-  it('is impossible without an epoch, at once and while it fills', async () => {
+  it('fails without a checkpoint, both on a new standby and during a fill', async () => {
     const fresh = backupOf('b', BYTES)
     await expect(fresh.backup.promote()).rejects.toMatchObject({ code: 'ERR_RAM_NOT_PROMOTABLE' })
     const side = await primaryOf(LARGE)
@@ -66,7 +66,7 @@ describe('a promotion', () => {
     await expect(other.backup.promote()).rejects.toMatchObject({ code: 'ERR_RAM_NOT_PROMOTABLE' })
   })
 
-  it('makes a primary whose backups refuse the old one', async () => {
+  it('creates a primary whose standbys reject the old one', async () => {
     const side = await primaryOf(BYTES)
     stampPages(side.region, 0, 200)
     const heir = backupOf('heir', BYTES)

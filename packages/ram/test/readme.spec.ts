@@ -46,7 +46,7 @@ describe('the errors', () => {
 })
 
 describe('the events', () => {
-  it('in the table are those of the types', () => {
+  it('in the README table match the types', () => {
     const source = read('src/primary-types.ts') + read('src/backup-types.ts')
     const eventsOf = (name: string): string[] => {
       const [, rest = ''] = source.split(`export interface ${name} {`)
@@ -66,7 +66,7 @@ describe('the events', () => {
 })
 
 describe('the exports', () => {
-  it('that can be called are in the table', () => {
+  it('that are functions are in the README table', () => {
     const [, text = ''] = readme.split('\n## API\n')
     const [api = ''] = text.split('\n## ')
     const functions = Object.entries(ram)
@@ -78,7 +78,7 @@ describe('the exports', () => {
 })
 
 describe('the latency profiles', () => {
-  it('are those of the table', () => {
+  it('match the README table', () => {
     const row = (name: string): readonly string[] =>
       tableOf('API')
         .filter(([first]) => first === name)
@@ -98,7 +98,7 @@ describe('the latency profiles', () => {
 })
 
 describe('the limits', () => {
-  it('are the constants', () => {
+  it('in the README match the constants', () => {
     const limits = tableOf('Limits').map((cells) => cells.join(' '))
     const expected = [
       `${constants.REGION_BYTES_MAX / 2 ** 40} TiB`,
@@ -119,7 +119,7 @@ describe('the limits', () => {
     expect(constants.ATTACHMENT_BYTES_MAX).toBe(constants.MESSAGE_BYTES_MAX - 4096)
   })
 
-  it('of the wire format are the ones of its source', () => {
+  it('of the wire format in the README match its source', () => {
     const [, head = ''] = read('src/wire.ts').split('| offset | bytes | field |\n')
     const [table = ''] = head.split('\n */')
     const rows = [...table.matchAll(/\| (\d+) \| (\d+) \|/g)].map(([, at, size]) => `${at} ${size}`)

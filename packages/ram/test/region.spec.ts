@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { createBoottimeClock, createRegion } from '../src/index.ts'
 
 describe('the boottime clock', () => {
-  it('goes with the uptime of the machine and the time of day', () => {
+  it('matches the system uptime and the wall clock', () => {
     const clock = createBoottimeClock()
     const uptimeMs = (): number => Number(readFileSync('/proc/uptime', 'utf8').split(' ')[0]) * 1e3
     const before = uptimeMs()
@@ -14,7 +14,7 @@ describe('the boottime clock', () => {
     expect(Math.abs(clock.unixMs() - Date.now())).toBeLessThan(10_000)
   })
 
-  it('calls once, never before the time, never at once', async () => {
+  it('fires a timer once, never early and never synchronously', async () => {
     const clock = createBoottimeClock()
     for (const delayMs of [0, 0.3, 5.7]) {
       const at = clock.now() + delayMs
@@ -32,7 +32,7 @@ describe('the boottime clock', () => {
     }
   })
 
-  it('takes back what it was to call, and times beyond the reach of a timer', async () => {
+  it('cancels timers, and handles times beyond the range of setTimeout', async () => {
     const clock = createBoottimeClock()
     let calls = 0
     const call = (): void => {
@@ -50,7 +50,7 @@ describe('the boottime clock', () => {
   })
 })
 
-it('hashes pages, each with its number, and 0 for zeroes', async () => {
+it('hashes each page with its page number, and zero pages as 0', async () => {
   using region = createRegion({ bytes: 4 * 4096, name: 'hashed' })
   region.buffer.fill(7, 4096, 3 * 4096)
   const hashes = new BigUint64Array((await region.hashPages()).buffer)

@@ -125,7 +125,7 @@ for (const [name, wire] of [
       return { ...wiring, region, primary, other, connect, expectSame }
     }
 
-    it('epochs arrive, are acknowledged, and promoted', async () => {
+    it('checkpoints arrive, are acknowledged, and can be promoted', async () => {
       const { region, primary, other, connect, expectSame } = await setup()
       await connect()
       stampPages(region, 0, 512)
@@ -139,7 +139,7 @@ for (const [name, wire] of [
       expect(epoch).toEqual(primary.stats().lastAcknowledged)
     })
 
-    it('a cut in the middle of an epoch is mended, and nothing is sent again by us', async () => {
+    it('a link cut mid-checkpoint recovers, and the primary resends nothing', async () => {
       const { region, primary, other, connect, cable, expectSame } = await setup()
       const [channel] = await connect()
       await bringInSync({ primary })
@@ -171,7 +171,7 @@ for (const [name, wire] of [
       expect(lost).toEqual([])
     })
 
-    it('a session that is lost gives way to another, for the pages missed', async () => {
+    it('a lost session is replaced by a new one, which sends the missed pages', async () => {
       const { region, primary, other, connect, cable, clock, expectSame } = await setup()
       const channels = await connect()
       stampPages(region, 0, 512)

@@ -188,9 +188,9 @@ class Scene implements AsyncDisposable {
   }
 }
 
-describe('random writes, epochs and losses', () => {
+describe('random writes, checkpoints and disconnects', () => {
   for (const compression of ['none', 'lz4', 'zstd'] as const satisfies readonly Compression[]) {
-    it(`leave at each backup the image of its epoch: ${compression}`, async () => {
+    it(`leave each standby with the image of its checkpoint: ${compression}`, async () => {
       let applied = 0
       await fc.assert(
         fc.asyncProperty(fc.array(actions, SCRIPT), async (script) => {
@@ -232,11 +232,11 @@ describe('stopping at any moment', () => {
     other.region.close()
   }
 
-  it('settles everything, with a coded error for who waits', async () => {
+  it('settles all promises, and rejects pending calls with a coded error', async () => {
     for (const moment of moments) for (const order of [0, 1]) await run(moment * 7, order)
   })
 
-  it('works during the start', async () => {
+  it('works right after the start, and is idempotent', async () => {
     for (const delay of moments) {
       const starting = startPrimary(BYTES)
       for (let count = 0; count < delay; count++) await Promise.resolve()
@@ -247,7 +247,7 @@ describe('stopping at any moment', () => {
     }
   })
 
-  it('of a promotion gives an image that was acknowledged, or none', async () => {
+  it('by promotion yields at least the last acknowledged image, if there is one', async () => {
     for (const moment of moments) {
       await using side = await startPrimary(BYTES)
       await using other = makeBackup('b', BYTES)
@@ -278,7 +278,7 @@ describe('stopping at any moment', () => {
     }
   })
 
-  it('does not wait for a backup that reads nothing', async () => {
+  it('does not wait for a standby that reads nothing', async () => {
     using region = createRegion({ bytes: BYTES })
     // This clock fires every timer at once.
     const clock: Clock = {
@@ -310,7 +310,7 @@ describe('stopping at any moment', () => {
   })
 })
 
-it('brings backups in sync over a channel with little room', async () => {
+it('syncs a standby over a channel with a small buffer', async () => {
   await using side = await startPrimary(1024 * PAGE)
   await using other = makeBackup('b', 1024 * PAGE)
   side.region.buffer.fill(7)

@@ -32,7 +32,7 @@ const RARE = [
   'zombies',
 ]
 
-it(`whoever holds an epoch holds its image, over ${SEEDS} seeds of faults`, async () => {
+it(`a standby's image always matches its checkpoint, over ${SEEDS} fault seeds`, async () => {
   const { coverage } = await runSeeds(replication, { packageName: 'ram', seeds: SEEDS })
   for (const event of RARE) expect(coverage[event] ?? 0, event).toBeGreaterThan(0)
   expect(coverage['epochs sealed']).toBeGreaterThan(SEEDS * 20)

@@ -39,8 +39,8 @@ async function expectSame(one: PrimarySide | BackupSide, other: BackupSide): Pro
   expect(Buffer.compare(hashes, other.backup.hashes()), 'the table of hashes').toBe(0)
 }
 
-describe('a backup', () => {
-  it('joins with the first epoch and holds each one that is acknowledged', async () => {
+describe('a standby', () => {
+  it('joins with the first checkpoint, and holds each one that is acknowledged', async () => {
     const side = await primaryOf(BYTES)
     stampPages(side.region, 0, 100)
     const other = backupOf('b', BYTES)
@@ -60,7 +60,7 @@ describe('a backup', () => {
     expect(epochs).toBeGreaterThan(8)
   })
 
-  it('keeps the image of the checkpoint while the writer goes on', async () => {
+  it("keeps the checkpoint's image while the writer continues", async () => {
     const side = await primaryOf(BYTES)
     const other = backupOf('b', BYTES)
     await connect(side, other)
@@ -75,7 +75,7 @@ describe('a backup', () => {
     expect(firstDifference(moment, other.region.buffer)).toBeUndefined()
   })
 
-  it('that could not go on holds epochs, and nobody counts on it', async () => {
+  it('that is not usable applies checkpoints, but is not counted as holding them', async () => {
     const side = await primaryOf(BYTES)
     let isUsable = false
     const other = backupOf('b', BYTES, { isUsable: () => isUsable })
@@ -88,7 +88,7 @@ describe('a backup', () => {
     await expectSame(side, other)
   })
 
-  it('is one of several, each of which may come late', async () => {
+  it('can be one of several, each of which may join late', async () => {
     const side = await primaryOf(BYTES)
     const others: BackupSide[] = []
     for (const id of ['a', 'b', 'c']) {
@@ -104,7 +104,7 @@ describe('a backup', () => {
     }
   })
 
-  it('is filled in the background, and epochs of the others go on meanwhile', async () => {
+  it('is filled in the background while the others keep getting checkpoints', async () => {
     const side = await primaryOf(LARGE)
     const early = backupOf('early', LARGE)
     await connect(side, early)
@@ -125,7 +125,7 @@ describe('a backup', () => {
     for (const other of [early, late]) await expectSame(side, other)
   })
 
-  it('gets the pages copied ahead of the first epoch', async () => {
+  it('gets the pages that were pre-copied before the first checkpoint', async () => {
     const side = await primaryOf(BYTES)
     const other = backupOf('b', BYTES)
     await connect(side, other)
@@ -141,7 +141,7 @@ describe('a backup', () => {
   })
 })
 
-it('compression may change from one epoch to the next', async () => {
+it('compression can change between checkpoints', async () => {
   const side = await primaryOf(BYTES)
   const other = backupOf('b', BYTES)
   await connect(side, other)
@@ -162,7 +162,7 @@ it('compression may change from one epoch to the next', async () => {
 })
 
 describe('statistics', () => {
-  it('count and name only epochs that somebody holds', async () => {
+  it('count and name only checkpoints that a standby acknowledged', async () => {
     const side = await primaryOf(BYTES)
     const alone = await replicate(side)
     expect(alone.by).toEqual([])
@@ -187,7 +187,7 @@ describe('bytes by encoding', () => {
   const sumOf = (side: PrimarySide): number =>
     Object.values(side.primary.stats().encodedBytes).reduce<number>((sum, one) => sum + one, 0)
 
-  it('are all that an epoch is made of', async () => {
+  it('add up to the payload size of a checkpoint', async () => {
     const side = await primaryOf(BYTES, { compression: 'lz4' })
     await connect(side, backupOf('b', BYTES))
     expect(side.primary.stats().encodedBytes).toEqual({ zero: 0, words: 0, raw: 0, lz4: 0 })
@@ -207,7 +207,7 @@ describe('bytes by encoding', () => {
     expect(encodedBytes.lz4 - before.lz4).toBeGreaterThan(10 * 6)
   })
 
-  it('include what is sent to fill a backup', async () => {
+  it('include the data sent to fill a standby', async () => {
     const side = await primaryOf(LARGE)
     stampPages(side.region, 0, 2 * JOIN_PAGES_MAX)
     await connect(side, backupOf('b', LARGE))
@@ -216,8 +216,8 @@ describe('bytes by encoding', () => {
   })
 })
 
-describe('a backup that returns', () => {
-  it('gets only the pages that changed since it went', async () => {
+describe('a standby that reconnects', () => {
+  it('gets only the pages that changed since it left', async () => {
     const side = await primaryOf(BYTES)
     stampPages(side.region, 0, 256)
     const other = backupOf('b', BYTES)
@@ -238,7 +238,7 @@ describe('a backup that returns', () => {
     expect(sentBytes).toBeLessThan(4 * PAGE)
   })
 
-  it('in the middle of an epoch loses nothing', async () => {
+  it('after a disconnect during a checkpoint loses nothing', async () => {
     const side = await primaryOf(BYTES)
     const other = backupOf('b', BYTES)
     let pair = await connect(side, other)
@@ -255,7 +255,7 @@ describe('a backup that returns', () => {
     }
   })
 
-  it('is filled if it missed much, and cannot be promoted until it is', async () => {
+  it('is filled if it missed many pages, and cannot be promoted meanwhile', async () => {
     const side = await primaryOf(LARGE)
     const other = backupOf('b', LARGE)
     const pair = await connect(side, other)
@@ -271,7 +271,7 @@ describe('a backup that returns', () => {
     await expect(other.backup.promote()).rejects.toMatchObject({ code: 'ERR_RAM_NOT_PROMOTABLE' })
   })
 
-  it('may be attached again from the event of its loss', async () => {
+  it('can be attached again from within the backup:lost event', async () => {
     const side = await primaryOf(BYTES)
     const other = backupOf('b', BYTES)
     const pair = await connect(side, other)
@@ -287,8 +287,8 @@ describe('a backup that returns', () => {
   })
 })
 
-describe('a loss', () => {
-  it('is told before the epoch counts as acknowledged without that backup', async () => {
+describe('the loss of a standby', () => {
+  it('is reported before the checkpoint counts as acknowledged without it', async () => {
     const side = await primaryOf(BYTES)
     const other = backupOf('b', BYTES)
     const pair = await connect(side, other)
@@ -305,7 +305,7 @@ describe('a loss', () => {
     expect(events).toEqual(['lost', 'acknowledged by 0'])
   })
 
-  it('ends the work for its channel, and not that for the channel that follows', async () => {
+  it('cancels the work for its old channel, but not for its new one', async () => {
     const side = await primaryOf(LARGE)
     const other = backupOf('b', LARGE)
     const room = 2.5 * 2 ** 20
@@ -330,7 +330,7 @@ describe('a loss', () => {
   })
 })
 
-describe('what travels beside the pages', () => {
+describe('a checkpoint attachment', () => {
   const full = Uint8Array.of(1, 2)
   const difference = Uint8Array.of(9)
 
@@ -347,20 +347,20 @@ describe('what travels beside the pages', () => {
     return epochs
   }
 
-  it('is whole for who joins, and a difference for who has the one before', async () => {
+  it('is sent in full to a joining standby, and as a diff afterwards', async () => {
     const [first, second] = await attachments({ full, difference })
     expect(first?.attachment).toEqual({ kind: 'full', bytes: full })
     expect(second?.attachment).toEqual({ kind: 'difference', bytes: difference })
   })
 
-  it('is whole each time if there is no difference, and nothing if there is nothing', async () => {
+  it('is always sent in full if there is no diff, and omitted if there is none', async () => {
     for (const { attachment } of await attachments({ full })) {
       expect(attachment).toEqual({ kind: 'full', bytes: full })
     }
     for (const { attachment } of await attachments()) expect(attachment.kind).toBe('none')
   })
 
-  it('has a bound, and an epoch over it is not lost', async () => {
+  it('has a size limit, and exceeding it loses no dirty pages', async () => {
     const side = await primaryOf(BYTES)
     const other = backupOf('b', BYTES)
     await connect(side, other)
@@ -374,7 +374,7 @@ describe('what travels beside the pages', () => {
     await expectSame(side, other)
   })
 
-  it('refuses the epoch if it cannot be taken, and comes whole after a comparison', async () => {
+  it('that is rejected fails the checkpoint, and is sent in full after a resync', async () => {
     const side = await primaryOf(BYTES)
     const taken: AppliedEpoch[] = []
     let fails = false
@@ -405,7 +405,7 @@ describe('what travels beside the pages', () => {
   })
 })
 
-it('takes a primary that is not started for none', async () => {
+it('a primary rejects calls before it is started', async () => {
   const { region } = backupOf('b', BYTES)
   const primary = createPrimary({ region, clock: createBoottimeClock() })
   expect(() => primary.tracker).toThrow(/not started/)

@@ -22,7 +22,7 @@ beforeEach(async () => {
 afterEach(() => closeReplica(replica))
 
 describe('the native source', () => {
-  it('replicates random writes epoch by epoch', async () => {
+  it('replicates random writes checkpoint by checkpoint', async () => {
     const seed = 20240917
     const below = createGenerator(seed)
     const { bytes, imageBytes, source, image, imageMemory } = replica
@@ -43,7 +43,7 @@ describe('the native source', () => {
     expect(hashes.equals(image.hashes())).toBe(true)
   })
 
-  it('tells the root of a seed, and which pages hold something', async () => {
+  it('reports the root hash and the non-zero pages after seeding', async () => {
     const { bytes, source, addon } = replica
     expect(source.root).toBe(0n)
     bytes.fill(1, 2 * PAGE_BYTES, 4 * PAGE_BYTES)
@@ -60,7 +60,7 @@ describe('the native source', () => {
     expect(addon.pageBytes).toBe(PAGE_BYTES)
   })
 
-  it('counts encodings, and leaves room for a head', async () => {
+  it('counts encodings, and leaves room for a header', async () => {
     const { bytes, source, addon } = replica
     for (let index = 0; index < PAGE_BYTES * 2; index++) bytes[index] = index * 31 + (index >> 8)
     await source.seed()
@@ -83,7 +83,7 @@ describe('the native source', () => {
     expect(chunks[0]?.checksum).toBe(addon.hash64(chunk.subarray(addon.chunkHeadBytes)))
   })
 
-  it('keeps the bound on a chunk, and fills one after the other', async () => {
+  it('respects the chunk size limit, and returns the remaining pages', async () => {
     const { bytes, source } = replica
     bytes.fill(3)
     await source.seed()
@@ -110,7 +110,7 @@ describe('the native source', () => {
     })
   })
 
-  it('takes one call at a time, and none beside its tracker', async () => {
+  it('allows one call at a time, shared with its tracker', async () => {
     const { source, tracker } = replica
     const code = 'ERR_RAM_BUSY'
     const seeded = source.seed()
@@ -125,7 +125,7 @@ describe('the native source', () => {
     await source.capture()
   })
 
-  it('closes at once, while a call at work ends in peace', async () => {
+  it('closes at once, and lets a running call complete', async () => {
     const { bytes, source, memory, tracker } = replica
     bytes.fill(1)
     const seeded = source.seed()
@@ -142,7 +142,7 @@ describe('the native source', () => {
     expect(() => source.shadowPages()).toThrow(expect.objectContaining({ code }))
   })
 
-  it('checks the types of what it is given', () => {
+  it('validates its arguments', () => {
     const { addon, source, memory, tracker } = replica
     const bad: unknown[] = [undefined, null, 1, 'x', {}, [], new Uint8Array(3)]
     for (const value of bad) {

@@ -13,7 +13,7 @@ import {
 
 const BYTES = 256 * PAGE
 
-it('what is written while an epoch travels counts once, and is part of the next', async () => {
+it('pages written while a checkpoint is in flight count once, and go in the next', async () => {
   const side = await startPrimary(BYTES)
   const other = makeBackup('b', BYTES)
   onTestFinished(async () => {

@@ -94,15 +94,15 @@ async function expectWhole(take: Take): Promise<void> {
   expect(seen.size, 'the writer really wrote in between').toBeGreaterThan(CHECKPOINTS / 2)
 }
 
-it('is whole whenever the writer stood still until it had resolved', async () => {
+it('a checkpoint is consistent if the writer is paused until it resolves', async () => {
   await expectWhole(takeStopped)
 })
 
-it('is whole though most of it was copied while the writer ran', async () => {
+it('a checkpoint is consistent even if most of it was copied while the writer ran', async () => {
   await expectWhole(takeCopiedBefore)
 })
 
-it('is torn, and seen to be, if the writer goes on', async () => {
+it('a checkpoint is detectably torn if the writer keeps running', async () => {
   let attempts = 1
   await replicate(side)
   while (stamps().size === 1 && attempts < ATTEMPTS_MAX) {

@@ -85,7 +85,7 @@ async function expectDetection(tracker: NativeTracker, child: ChildProcess): Pro
 }
 
 describe('tracker of another process', () => {
-  it('finds its writes, and Node does not take a stop of it for its exit', async ({ skip }) => {
+  it('finds its writes, and Node does not mistake a stop for an exit', async ({ skip }) => {
     const memory = createMemory()
     const child = await startWriter(memory)
     const exits: unknown[] = []
@@ -103,7 +103,7 @@ describe('tracker of another process', () => {
     expect(exits).toEqual([])
   })
 
-  it('says ESRCH once the process has ended', async ({ skip }) => {
+  it('fails with ESRCH once the process has exited', async ({ skip }) => {
     const memory = createMemory()
     const child = await startWriter(memory)
     const tracker = await open(memory, { pid: child.pid ?? 0 })

@@ -46,7 +46,7 @@ async function refusal(tier: (typeof TIERS)[number]): Promise<string | undefined
 }
 
 describe('native memory', () => {
-  it('is the same memory for all who map its file', () => {
+  it('is shared by all mappings of its file', () => {
     const { memory, bytes } = createMemory()
     const other = loadAddon().adoptMemory(memory.fd, memory.bytes, true)
     bytes[12345] = 99
@@ -69,7 +69,7 @@ describe('native memory', () => {
     expect(() => memory.fd).toThrow(expect.objectContaining({ code: 'ERR_RAM_CLOSED' }))
   })
 
-  it('lives on in an array buffer that was transferred away', () => {
+  it('stays valid after close in an array buffer that was transferred', () => {
     const { memory, bytes } = createMemory()
     bytes[7] = 7
     const transferred = new Uint8Array(memory.arrayBuffer().transfer())
@@ -78,7 +78,7 @@ describe('native memory', () => {
     transferred[8] = 8
   })
 
-  it('does not let a script write to what was adopted read-only', () => {
+  it('exposes no writable buffer for memory adopted read-only', () => {
     const { memory } = createMemory()
     const reader = loadAddon().adoptMemory(memory.fd, memory.bytes, false)
     expect(() => reader.arrayBuffer()).toThrow(
@@ -87,7 +87,7 @@ describe('native memory', () => {
     reader.close()
   })
 
-  it('hashes its pages, 0 for zeroes, and one call at a time', async () => {
+  it('hashes its pages, zero pages as 0, one call at a time', async () => {
     const { memory, bytes } = createMemory()
     bytes[5 * 4096] = 1
     const first = memory.hashPages()
@@ -99,7 +99,7 @@ describe('native memory', () => {
     await expect(memory.hashPages()).rejects.toMatchObject({ code: 'ERR_RAM_CLOSED' })
   })
 
-  it('refuses wrong arguments by name', () => {
+  it('rejects invalid arguments, and names them', () => {
     const addon = loadAddon()
     const { memory } = createMemory()
     expect(() => addon.createMemory(addon.hostPageBytes + 1, 'x')).toThrow(RangeError)
@@ -140,7 +140,7 @@ describe('native tracker', () => {
     expect(pagesOf(await tracker.scan())).toEqual([])
   })
 
-  it('takes the best tier that serves, and says why better ones do not', async () => {
+  it('picks the best working tier, and says why better ones were rejected', async () => {
     const tracker = await openTracker(createMemory().memory)
     const better = TIERS.slice(
       0,
@@ -168,7 +168,7 @@ describe('native tracker', () => {
     expect(pagesOf(await tracker.scan())).toEqual([0])
   })
 
-  it('refuses wrong arguments by name', async () => {
+  it('rejects invalid arguments, and names them', async () => {
     const addon = loadAddon()
     const { memory } = createMemory()
     const tracker = await openTracker(memory, 'hash')
@@ -190,7 +190,7 @@ describe('native tracker', () => {
     expect(() => new constructor()).toThrow(TypeError)
   })
 
-  it('bears the end of a worker thread while a tracker is made and scans', async () => {
+  it('survives termination of a worker thread that opens and scans trackers', async () => {
     const program = new URL('./programs/tracking-worker.ts', import.meta.url)
     for (let round = 0; round < 5; round++) {
       const worker = new Worker(program)

@@ -43,13 +43,13 @@ for (const tier of TIERS) {
   )
 }
 
-describe('every way', () => {
+describe('replication', () => {
   for (const tier of TIERS) {
     const reason = missing.get(tier)
-    if (reason !== undefined) it.skip(`of tracking by ${tier}: ${reason}`, () => {})
+    if (reason !== undefined) it.skip(`with tracking tier ${tier}: ${reason}`, () => {})
     else
       for (const compression of ['none', 'lz4', 'zstd'] as const) {
-        it(`of tracking and compressing replicates: ${tier}, ${compression}`, async () => {
+        it(`works with tracking tier ${tier} and compression ${compression}`, async () => {
           const side = await primaryOf(BYTES, { tier, compression })
           expect(side.primary.tracker).toEqual({ tier, rejected: [] })
           const other = backupOf('b', BYTES)
@@ -68,7 +68,7 @@ describe('every way', () => {
 })
 
 describe('scrubbing', () => {
-  it('finds pages of a backup that changed by themselves', async () => {
+  it('finds corrupted pages on a standby', async () => {
     const side = await primaryOf(BYTES)
     const other = backupOf('b', BYTES)
     stampPages(side.region, 0, 100)
@@ -88,7 +88,7 @@ describe('scrubbing', () => {
   })
 })
 
-it('copies nothing of a sparse gibibyte but what holds something', async () => {
+it('copies only the non-zero pages of a sparse 1 GiB region', async () => {
   const bytes = 2 ** 30
   const side = await primaryOf(bytes)
   const other = backupOf('b', bytes)

@@ -93,7 +93,7 @@ const messages: fc.Arbitrary<RamMessage> = fc.oneof(
 )
 
 describe('the wire format', () => {
-  it('gives every message back', () => {
+  it('round-trips every message', () => {
     fc.assert(
       fc.property(messages, (message) => {
         const encoded = encodeAny(message, testHash)
@@ -103,7 +103,7 @@ describe('the wire format', () => {
     )
   })
 
-  it(`refuses or reads ${FUZZ_INPUTS} damaged, forged and random inputs, and never else`, () => {
+  it(`decodes or cleanly rejects ${FUZZ_INPUTS} corrupt, forged and random inputs`, () => {
     const random = createSeededRandom(FUZZ_SEED, 'wire')
     const seeds = samples(testHash).map((message) => encodeAny(message, testHash))
     const counts = { read: 0, refused: 0 }

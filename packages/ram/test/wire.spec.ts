@@ -46,11 +46,11 @@ const CHUNK = pagesMessage('chunk', Uint8Array.of(1, 2, 3), testHash)
 describe('every message', () => {
   for (const [index, message] of ALL.entries()) {
     const name = `${index}, a ${message.type}`
-    it(`comes back with each field: ${name}`, () => {
+    it(`round-trips with all fields: ${name}`, () => {
       expect(decode(encodeAny(message, testHash))).toStrictEqual(message)
     })
 
-    it(`is read in place, wherever it lies: ${name}`, () => {
+    it(`is decoded in place at an unaligned offset: ${name}`, () => {
       const bytes = encodeAny(message, testHash)
       const room = new Uint8Array(bytes.byteLength + 5)
       room.set(bytes, 3)
@@ -65,7 +65,7 @@ describe('every message', () => {
       expect(() => decode(Uint8Array.of(...bytes, 0))).toThrow(FrameError)
     })
 
-    it(`is refused with any bit of its head flipped: ${name}`, () => {
+    it(`is refused with any bit of its header flipped: ${name}`, () => {
       const bytes = encodeAny(message, testHash)
       for (let bit = 0; bit < HEAD_BYTES * 8; bit++) {
         const flipped = bytes.slice()
@@ -87,7 +87,7 @@ describe('every message', () => {
   }
 })
 
-it('has the layout that its table states', () => {
+it('the header has the documented layout', () => {
   const bytes = encodeAny(pagesMessage('chunk', Uint8Array.of(9), testHash, { index: 5 }), testHash)
   expect(new TextDecoder().decode(bytes.subarray(0, 4))).toBe('MRAM')
   expect([...bytes.subarray(4, 8)]).toEqual([PROTOCOL_VERSION, 0, 0, 0])
@@ -101,7 +101,7 @@ it('has the layout that its table states', () => {
   expect(bytes[HEAD_BYTES]).toBe(9)
 })
 
-describe('refuses, with all checksums right', () => {
+describe('rejects, despite valid checksums', () => {
   const forged: readonly (readonly [string, RamMessage, (bytes: DataView) => void])[] = [
     ['another protocol', OFFER, (bytes) => bytes.setUint32(0, 0x4d41524e, true)],
     ['version 0', OFFER, (bytes) => bytes.setUint8(4, PROTOCOL_VERSION - 1)],
@@ -173,7 +173,7 @@ describe('refuses, with all checksums right', () => {
     }
   })
 
-  it('hashes beyond the end of the region, at the bound and past it', () => {
+  it('hashes that extend beyond the end of the region', () => {
     const hashes = (firstPage: number, pages: number): RamMessage => ({
       type: 'hashes',
       ...ADDRESS,
@@ -198,15 +198,15 @@ describe('refuses, with all checksums right', () => {
   })
 })
 
-describe('bounds', () => {
-  it('takes a chunk of 1 MiB with its head, and none a byte longer', () => {
+describe('size limits', () => {
+  it('accepts a chunk of 1 MiB including its header, and rejects one byte more', () => {
     const bytesOf = (length: number): Uint8Array =>
       encodeAny(pagesMessage('chunk', new Uint8Array(length), testHash), testHash)
     expect(decode(bytesOf(CHUNK_BYTES_MAX - HEAD_BYTES)).type).toBe('chunk')
     expect(() => decode(bytesOf(CHUNK_BYTES_MAX - HEAD_BYTES + 1))).toThrow(FrameError)
   })
 
-  it('takes the largest attachment, and no message over 16 MiB', () => {
+  it('accepts the largest attachment, and rejects a message over 16 MiB', () => {
     const footer = (bytes: Uint8Array): Uint8Array =>
       encodeMessage({ ...FOOTER, type: 'footer', attachment: { kind: 'full', bytes } }, testHash)
     const largest = footer(new Uint8Array(ATTACHMENT_BYTES_MAX))
@@ -214,7 +214,7 @@ describe('bounds', () => {
     expect(() => decode(new Uint8Array(MESSAGE_BYTES_MAX + 1))).toThrow(/16777217 bytes/)
   })
 
-  it('cuts the text of a refusal, and refuses one that is too long', () => {
+  it('truncates the text of a refusal, and rejects one that is too long', () => {
     const long = encodeMessage(
       { type: 'refuse', ...ADDRESS, code: 'ERR_RAM_BASE', text: 'é'.repeat(5000) },
       testHash,

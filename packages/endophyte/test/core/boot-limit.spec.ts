@@ -8,11 +8,11 @@ test.each([
   ['was started late by a slow QEMU', 20_000, 1_000, 0, false],
   ['has waited for a CPU for a minute', 60_000, 59_000, 58_000, true],
   ['never ran in a minute', 60_000, 0, 0, true],
-])('a guest that %s', (_, elapsedMs, runningMs, runQueueMs, isOverdue) => {
+])('boot timeout for a guest that %s', (_, elapsedMs, runningMs, runQueueMs, isOverdue) => {
   expect(isBootOverdue({ elapsedMs, runningMs, runQueueMs })).toBe(isOverdue)
 })
 
-test('the wait for a CPU is the second field of schedstat, and 0 without that file', () => {
+test('CPU wait time is the second field of schedstat, or 0 without that file', () => {
   expect(runQueueMsIn('900000000 2500000000 77\n')).toBe(2_500)
   expect(runQueueMsIn('')).toBe(0)
 })

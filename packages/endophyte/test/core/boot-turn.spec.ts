@@ -12,7 +12,7 @@ test.each<[string, bigint, Partial<VmRecord>, boolean, BootTurn]>([
   ['running or dead', 5n, {}, false, 'any'],
   ['handed to this host', 5n, { successor: self }, false, 'called'],
   ['handed to another', 5n, { successor: other }, true, 'later'],
-])('a VM that is %s', (_, epoch, fields, isFirst, turn) => {
+])('boot priority for a VM that is %s', (_, epoch, fields, isFirst, turn) => {
   const record = encodeVmRecord({ state: 'running', inSync: [], ...fields })
   expect(bootTurn({ epoch, record }, { self, after: 4n, isFirst })).toBe(turn)
 })
@@ -20,7 +20,7 @@ test.each<[string, bigint, Partial<VmRecord>, boolean, BootTurn]>([
 test.each([
   [self, 'any'],
   [other, 'later'],
-])('one that is to stay where it ran, on %s', (runner, turn) => {
+])('boot priority for a VM that prefers its last host, which was %s', (runner, turn) => {
   const record = encodeVmRecord({ state: 'running', inSync: [], runner })
   const order = { self, after: 4n, isFirst: true, prefersRunner: true }
   expect(bootTurn({ epoch: 5n, record }, order)).toBe(turn)

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest'
 import { Convergence } from '../../src/core/convergence.ts'
 
-it('slows the guest down more and more, until its time is up', () => {
+it('throttles the guest progressively until the deadline', () => {
   const convergence = new Convergence(1_000, 5_000)
   const times = [1_000, 2_250, 3_500, 6_000]
   expect(times.map((at) => convergence.intensityAt(at))).toEqual([0, 0.45, 0.9, 0.9])
   expect(convergence.endsAt).toBe(6_000)
 })
 
-it('is reached while an epoch brings at most a twentieth of the buffer', () => {
+it('has converged while a checkpoint fills at most 5% of the buffer', () => {
   const convergence = new Convergence(0, 5_000)
   expect(convergence.isReached).toBe(false)
   convergence.arrived(0.051)

@@ -5,12 +5,12 @@ import { acceleratedPlatform, describePlatform } from '../../src/core/host-abili
 const intel = offeredFeatures('GenuineIntel', () => true)
 const amd = offeredFeatures('AuthenticAMD', () => true)
 
-it('guests get PCID and the other features for kernels on CPUs of both makers', () => {
+it('guests get PCID and the other kernel-relevant features on both Intel and AMD', () => {
   const common = ['pcid', 'invpcid', 'smep', 'smap', 'erms', 'rdrand', 'rdtscp', 'avx2']
   for (const features of [intel, amd]) expect(features).toEqual(expect.arrayContaining(common))
 })
 
-it("guests get the speculation controls of their CPU's maker, and not those of the other", () => {
+it('guests get the speculation controls of their own CPU vendor only', () => {
   const ofIntel = ['spec-ctrl', 'stibp', 'ssbd', 'md-clear', 'arch-capabilities', 'rdctl-no']
   const ofAmd = ['ibpb', 'ibrs', 'amd-stibp', 'amd-ssbd', 'virt-ssbd']
   const controls = (features: string[]): string[] =>
@@ -26,11 +26,11 @@ it.each([
   expect(offeredFeatures('GenuineIntel', (name) => name !== missing)).not.toContain(dependent)
 })
 
-it('all features fit in the lists of 64 that released nodes read in offers and definitions', () => {
+it('all features fit the 64-entry limit of released nodes for offers and definitions', () => {
   expect(Math.max(intel.length, amd.length)).toBeLessThanOrEqual(64)
 })
 
-it('a guest gets no feature that one host does not offer, as a released host does not', () => {
+it('a guest gets no feature that any host lacks, such as a host on an older release', () => {
   const maker = 'GenuineIntel'
   const released = { maker, features: ['xsave', 'avx'] }
   const platform = acceleratedPlatform('x86_64', [{ maker, features: intel }, released])

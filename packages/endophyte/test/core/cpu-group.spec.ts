@@ -11,7 +11,7 @@ const V2 = '35 24 0:30 / /sys/fs/cgroup rw,nosuid shared:4 - cgroup2 cgroup2 rw,
 /** The mount of a cgroup v1 container that shares its host's hierarchy. */
 const PART = '99 31 0:29 /docker/ab /sys/fs/cgroup/cpu ro - cgroup cgroup rw,cpu\n'
 
-describe('the group of this process', () => {
+describe('the CPU cgroup of this process', () => {
   it.each([
     [
       'version 1',
@@ -46,6 +46,6 @@ it.each([
   [0.9, 1, 1_000],
   [1, 1, 1_000], // This is the kernel's minimum.
   [1, 8, 1_000],
-])('at an intensity of %d, %d threads have %j us in 10 ms', (intensity, threads, expected) => {
+])('at intensity %d, %d threads get a quota of %j us per 10 ms', (intensity, threads, expected) => {
   expect(quotaUs(intensity, threads)).toBe(expected)
 })

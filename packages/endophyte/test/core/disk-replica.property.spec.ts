@@ -99,7 +99,7 @@ const action = fc.oneof(
   fc.constantFrom('lost epoch' as const, 'offer' as const),
 )
 
-test('a backup has the disk of the moment of its memory, or says that it has not', () => {
+test("a standby's disk matches its memory checkpoint, or is reported as incomplete", () => {
   fc.assert(
     fc.property(fc.array(action, { minLength: 5, maxLength: 40 }), (actions) => {
       const world = new World()
@@ -114,7 +114,7 @@ test('a backup has the disk of the moment of its memory, or says that it has not
   )
 })
 
-test('what comes before an offer, or fills a disk that is whole, is refused', () => {
+test('rejects input before an offer, and a fill of a complete disk', () => {
   const core = new DiskReplicaCore()
   const refused = expect.objectContaining({ code: 'ERR_ENDOPHYTE_DISK' }) as Error
   const write = { offset: 0, length: 1 }
@@ -130,7 +130,7 @@ test('what comes before an offer, or fills a disk that is whole, is refused', ()
   expect(() => core.step(late)).toThrow(refused)
 })
 
-test('so much may wait for its epoch, and no more', () => {
+test('limits the bytes of writes that wait for their checkpoint', () => {
   const core = new DiskReplicaCore()
   core.step({ type: 'offered', fencing: 1n })
   core.step({ type: 'applied', epoch: 1 })

@@ -14,7 +14,7 @@ const running = (...inSync: readonly string[]): VmRecord => ({
   inSync: inSync as readonly NodeId[],
 })
 
-test('a state is read as it was written, and nothing else is', () => {
+test('a disk state round-trips, and malformed input is rejected', () => {
   const states: DiskState[] = [
     { kind: 'incomplete' },
     { kind: 'replica', fencing: 2n ** 60n + 1n, epoch: 7 },
@@ -48,6 +48,6 @@ test.each<[boolean, string, DiskState, VmRecord]>([
     { kind: 'replica', fencing: 5n, epoch: 1 },
     { state: 'stopped', inSync: [self] },
   ],
-])('%s: a disk %s holds all', (isSo, _, state, record) => {
+])('holdsAll is %s for a disk %s', (isSo, _, state, record) => {
   expect(holdsAll(state, { epoch: 5n, record }, self)).toBe(isSo)
 })

@@ -29,7 +29,7 @@ function apply(writes: readonly DiskWrite[]): Uint8Array {
   return disk
 }
 
-test('writes in groups do what they did before, and no group takes more than it may', () => {
+test('grouping writes preserves their effect, and no group exceeds the size limit', () => {
   // The size limit ranges from one block per group to all blocks in one group.
   const room = fc.integer({ min: WRITE_HEAD_BYTES + BLOCK, max: 20 * BLOCK })
   fc.assert(

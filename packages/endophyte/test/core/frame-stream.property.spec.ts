@@ -9,7 +9,7 @@ function withLength(frame: Uint8Array): Uint8Array {
   return bytes
 }
 
-test('gives whole frames, in order, however the stream is cut', () => {
+test('returns whole frames in order, however the stream is split', () => {
   const frames = fc.array(fc.uint8Array({ maxLength: 30 }), { maxLength: 12 })
   const cuts = fc.array(fc.integer({ min: 1, max: 50 }), { minLength: 1 })
   fc.assert(
@@ -33,7 +33,7 @@ test('gives whole frames, in order, however the stream is cut', () => {
   )
 })
 
-test('takes the longest frame of QEMU, and refuses a longer one at its length', () => {
+test("accepts QEMU's longest frame, and rejects a longer one by its length prefix", () => {
   const longest = withLength(new Uint8Array(STREAM_FRAME_BYTES_MAX))
   expect(new FrameStream().push(longest)).toEqual(longest)
   const length = withLength(new Uint8Array(STREAM_FRAME_BYTES_MAX + 1)).subarray(0, 4)

@@ -19,7 +19,7 @@ test.each([
   ['is stopped, whatever its disk does', sampleOf('TTS', { mayWaitForDisk: true })],
   ['is held by a debugger', sampleOf('ttt')],
   ['sleeps for ever', sampleOf('SSS')],
-])('a silent QEMU hangs if it %s', (_, sample) => {
+])('an unresponsive QEMU counts as hung if it %s', (_, sample) => {
   expect(after(HUNG_SAMPLES - 1, () => sample).isHung).toBe(false)
   const detector = after(HUNG_SAMPLES, () => sample)
   expect(detector.isHung).toBe(true)
@@ -34,7 +34,7 @@ test.each<[string, (index: number) => QemuSample]>([
   ['runs between the samples', (index) => sampleOf('SSS', { cpuTicks: index >> 3 })],
   ['is stopped again and again', (index) => sampleOf('TTT', { cpuTicks: index })],
   ['cannot be looked at', () => sampleOf('')],
-])('a silent QEMU is only slow if it %s', (_, sample) => {
+])('an unresponsive QEMU counts as slow, not hung, if it %s', (_, sample) => {
   for (let count = 1; count <= 5 * HUNG_SAMPLES; count++) {
     expect(after(count, sample).isHung).toBe(false)
   }

@@ -20,8 +20,8 @@ function first(hosts: readonly HostAbilities[], architecture = hosts[0]?.archite
   return platform as GuestPlatform
 }
 
-describe('a new guest finds', () => {
-  it('the machine of the oldest QEMU, so that all others can go on with it', () => {
+describe('a new guest gets', () => {
+  it('the machine type of the oldest QEMU, so that every host can resume it', () => {
     for (const hosts of [[OLD], [NEW], [OLD, NEW]]) {
       const platform = first(hosts)
       expect(platform).toMatchObject({
@@ -33,7 +33,7 @@ describe('a new guest finds', () => {
     expect(first([ARM]).hardware.machineType).toBe('virt-7.2')
   })
 
-  it('a processor that all hosts of one maker have, of the maker with most of them', () => {
+  it('the CPU features common to all hosts of the vendor with the most hosts', () => {
     const [fastest, second, last] = platformsOn('x86_64', [AMD, INTEL, OLD_INTEL, ARM])
     expect(fastest).toMatchObject({
       accelerator: 'kvm',
@@ -47,7 +47,7 @@ describe('a new guest finds', () => {
   })
 })
 
-describe('a host cannot go on with a guest', () => {
+describe('a host cannot resume a guest', () => {
   const newest = { ...first([NEW]).hardware, machineType: 'pc-q35-10.0' }
   it.each([
     [
@@ -74,7 +74,7 @@ describe('a host cannot go on with a guest', () => {
     expect(whyUnfit(host, platform)).toMatch(why)
   })
 
-  it('but one that is emulated, whatever processor it has itself', () => {
+  it('unless the guest is emulated, in which case the host CPU does not matter', () => {
     const emulated = first([OLD])
     for (const host of [OLD, NEW, INTEL, OLD_INTEL, AMD]) {
       expect(whyUnfit(host, emulated)).toBeUndefined()
@@ -82,23 +82,23 @@ describe('a host cannot go on with a guest', () => {
   })
 })
 
-it('what machine could go on with it is told in words', () => {
+it('describes in words which machine could resume a guest', () => {
   expect(describePlatform(first([ARM]))).toBe('an ARM machine')
   expect(describePlatform(first([INTEL]))).toBe(
     'an x86 machine with KVM on a processor of Intel that has avx, avx2,',
   )
 })
 
-describe('a processor', () => {
+describe('a host CPU', () => {
   const v2 = ['cx16', 'lahf-lm', 'popcnt', 'pni', 'sse4.1', 'sse4.2', 'ssse3']
   const host = { vendor: 'AuthenticAMD', ...Object.fromEntries(v2.map((name) => [name, true])) }
 
-  it('has what its QEMU says, of what guests are given', () => {
+  it('has the features that QEMU reports, limited to those offered to guests', () => {
     const read = readProcessor({ ...host, avx: true, avx2: false, svm: true })
     expect(read).toEqual({ maker: 'AuthenticAMD', features: ['avx'] })
   })
 
-  it('is not shown to guests where it lacks what all have', () => {
+  it('is rejected if it lacks a baseline feature or a vendor', () => {
     expect(() => readProcessor({ ...host, popcnt: false })).toThrow('lacks popcnt')
     expect(() => readProcessor({ ...host, vendor: undefined })).toThrow('lacks a vendor')
   })

@@ -12,7 +12,7 @@ function frame(type: number, bytes: number, content = ''): Buffer {
 
 const question = frame(0x88b5, 60, 'time')
 
-test('takes questions for the time out of what a guest sends, and nothing else', () => {
+test("extracts time requests from a guest's frames, and leaves all other frames", () => {
   const others = [
     ...[frame(0x0800, 1_514, 'time'), frame(0x88b5, 60, 'else'), frame(0x88b5, 25, 'time')],
     frame(0x0806, 42),
@@ -25,7 +25,7 @@ test('takes questions for the time out of what a guest sends, and nothing else',
   expect(takeTimeRequests(first)).toEqual({ others: [first] })
 })
 
-test('answers with the time in nanoseconds, also when the memory of the question is reused', () => {
+test("responds with the time in nanoseconds, even if the request's buffer is reused", () => {
   const sent = Buffer.from(question)
   const { question: kept = sent } = takeTimeRequests(sent)
   sent.fill(0)

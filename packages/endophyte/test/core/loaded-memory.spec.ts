@@ -38,11 +38,11 @@ describe.each([
   ['inside a page', 2 * PAGE + 64],
   ['across two pages', 3 * PAGE - 4],
 ])('a wall clock %s', (_, at) => {
-  it('is no difference when KVM updates it', () => {
+  it('does not count as a mismatch when KVM updates it', () => {
     expect(changedBy(at, (memory) => writeClock(memory, at, 4))).toBe(0)
   })
 
-  it('does not excuse the byte before it', () => {
+  it('does not mask a change to the byte before it', () => {
     const load = (memory: Buffer) => {
       writeClock(memory, at, 4)
       memory[at - 1] = 0
@@ -50,7 +50,7 @@ describe.each([
     expect(changedBy(at, load)).toBeGreaterThan(0)
   })
 
-  it('does not excuse another page', () => {
+  it('does not mask a change to another page', () => {
     const load = (memory: Buffer) => {
       writeClock(memory, at, 4)
       memory[5 * PAGE] = 0
@@ -58,11 +58,11 @@ describe.each([
     expect(changedBy(at, load)).toBe(1)
   })
 
-  it('is a difference when it changes as KVM never changes it', () => {
+  it('counts as a mismatch when it changes in a way that KVM would not', () => {
     expect(changedBy(at, (memory) => memory.writeUInt32LE(7, at + 4))).toBe(1)
   })
 
-  it('does not excuse a clock that the state does not point to', () => {
+  it('does not mask a clock that the device state does not point to', () => {
     expect(changedBy(at, (memory) => writeClock(memory, 6 * PAGE, 4))).toBe(1)
   })
 })

@@ -23,11 +23,11 @@ const state = bytes(HEADER, TIMER, [1, 2, 3], [0x7e, 0, 0, 0, 0], [0])
 const migration = bytes(HEADER, ram, FOOTER, TIMER, [7, 7, 7], [0x7e, 0, 0, 0, 0], [0])
 const head = bytes(HEADER, ram, FOOTER)
 
-test('cuts the head in front of the first device section', () => {
+test('cuts off the stream header before the first device section', () => {
   expect(cutHead(migration, state)).toEqual(head)
 })
 
-test('a head names the machine of its guest', () => {
+test('reads the machine type from the header', () => {
   const named = bytes(HEADER, [7, 0, 0, 0, 8], [...Buffer.from('virt-7.2')], ram, FOOTER)
   expect(machineTypeIn(named)).toBe('virt-7.2')
   const wrong = [head, named.subarray(0, 20), named.subarray(0, 9), named.with(12, 0)]
@@ -36,13 +36,13 @@ test('a head names the machine of its guest', () => {
   }
 })
 
-test('head and a later state make a stream', () => {
+test('joins a header and a later device state into a stream', () => {
   expect(joinStream(head, state)).toEqual(
     bytes([...head], TIMER, [1, 2, 3], [0x7e, 0, 0, 0, 0], [0]),
   )
 })
 
-test('a page that looks like the section does not count: no section ends in front of it', () => {
+test('ignores a page that looks like the section but follows no section footer', () => {
   const disguised = bytes(HEADER, ram, TIMER, [0], FOOTER, TIMER, [7], [0x7e, 0, 0, 0, 0], [0])
   expect(cutHead(disguised, state)).toHaveLength(HEADER.length + ram.length + TIMER.length + 6)
 })
@@ -81,7 +81,7 @@ test.each([
   expect(() => joinStream(first, second)).toThrow(message)
 })
 
-test('sizes at the bound and one past it', () => {
+test('accepts sizes at the limit, and rejects one byte more', () => {
   const long = (start: Uint8Array, end: readonly number[], length: number): Uint8Array => {
     const stream = new Uint8Array(length)
     stream.set(start)
@@ -100,7 +100,7 @@ test('sizes at the bound and one past it', () => {
   )
 })
 
-test('any bytes give a head or ERR_ENDOPHYTE_STREAM', () => {
+test('arbitrary bytes yield a header or ERR_ENDOPHYTE_STREAM', () => {
   const part = fc.oneof(
     fc.uint8Array({ maxLength: 20 }),
     fc.constantFrom(HEADER, FOOTER, TIMER, [...FOOTER, 0], [0]).map((one) => Uint8Array.from(one)),

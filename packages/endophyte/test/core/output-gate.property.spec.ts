@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { type CapturedLines, HELD_BYTES_MAX, OutputGate } from '../../src/core/output-gate.ts'
 
 describe('the output gate', () => {
-  test('holds from the beginning, and lets out what an epoch holds', () => {
+  test('holds output from the start, and releases it with its checkpoint', () => {
     const gate = new OutputGate()
     expect(gate.print(['a'])).toEqual([])
     const first = gate.capture()
@@ -16,7 +16,7 @@ describe('the output gate', () => {
     expect(gate.sealed(second, 2)).toEqual(['b'])
   })
 
-  test('opens in order, also while an epoch is sealed, and passes then', () => {
+  test('flushes in order when opened, even mid-checkpoint, then passes output through', () => {
     const gate = new OutputGate()
     gate.print(['a'])
     const captured = gate.capture()
@@ -29,7 +29,7 @@ describe('the output gate', () => {
     expect(gate.open()).toEqual(['d'])
   })
 
-  test('lets every line out once, in order, and none before its epoch', () => {
+  test('releases every line once, in order, and never before its checkpoint', () => {
     const action = fc.oneof(
       { weight: 4, arbitrary: fc.constant('print' as const) },
       fc.constantFrom('capture', 'sealed', 'release', 'open', 'hold'),
@@ -77,7 +77,7 @@ describe('the output gate', () => {
     )
   })
 
-  test('drops what comes on top of its bound, and begins anew when something has left', () => {
+  test('drops output above its limit, and accepts output again after a release', () => {
     const gate = new OutputGate()
     // A line costs two bytes per character plus a fixed overhead.
     const line = 'x'.repeat(1024 - 32)

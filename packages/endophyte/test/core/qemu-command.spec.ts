@@ -40,15 +40,15 @@ function words(text: string): string[] {
     .map((word) => word.replaceAll('|', ' '))
 }
 
-test('the command line of a VM that runs', () => {
+test('builds the command line of an active VM', () => {
   expect(buildQemuArguments(machine, 'run')).toEqual(words(GOLDEN))
 })
 
-test('the command line of a backup differs only by what makes it wait', () => {
+test('the command line of a standby differs only by -incoming defer', () => {
   expect(buildQemuArguments(machine, 'wait')).toEqual([...words(GOLDEN), '-incoming', 'defer'])
 })
 
-test('a processor has what the machine names beside its model, or does not start', () => {
+test('adds validated CPU features to the CPU model, and enforces them', () => {
   const args = buildQemuArguments({ ...machine, cpuFeatures: ['ssse3', 'sse4.1'] }, 'run')
   expect(args[args.indexOf('-cpu') + 1]).toBe('qemu64-v1,ssse3=on,sse4.1=on,enforce')
   const others = { ...machine, cpuFeatures: ['avx=on,vendor'] }
@@ -64,19 +64,19 @@ test('arm64 has no VGA to switch off and no check of CPU features', () => {
   expect(args[args.indexOf('-cpu') + 1]).toBe('cortex-a72')
 })
 
-test('a machine without ACPI fits hosts whose pages are smaller than those of the last', () => {
+test('disables ACPI on request, so that hosts with smaller pages can resume the VM', () => {
   const args = buildQemuArguments({ ...machine, hasAcpi: false }, 'run')
   expect(args[args.indexOf('-machine') + 1]).toMatch(/^pc-q35-7.2,.*,acpi=off$/)
 })
 
-test('devices stand before the pause, in order', () => {
+test('passes extra device arguments on in order', () => {
   const deviceArguments = ['-netdev', 'stream,id=n0', '-device', 'virtio-net-pci,netdev=n0']
   const args = buildQemuArguments({ ...machine, deviceArguments }, 'run')
   const at = args.indexOf('-netdev')
   expect(args.slice(at, at + 4)).toEqual(deviceArguments)
 })
 
-test('a disk is reached over a descriptor, and nothing of it is kept in QEMU', () => {
+test('attaches the disk over a file descriptor, without caching in QEMU', () => {
   const args = buildQemuArguments({ ...machine, hasDisk: true, deviceArguments: ['-x'] }, 'run')
   const at = args.indexOf('-blockdev')
   expect(args.slice(at, at + 5)).toEqual([
@@ -88,7 +88,7 @@ test('a disk is reached over a descriptor, and nothing of it is kept in QEMU', (
   ])
 })
 
-test('a network card has its cable as a descriptor, and stands before other devices', () => {
+test('attaches the network card over a file descriptor, before other devices', () => {
   const networkCard = { mac: '52:54:00:12:34:56' }
   const args = buildQemuArguments({ ...machine, networkCard, deviceArguments: ['-x'] }, 'run')
   const at = args.indexOf('-netdev')
@@ -102,7 +102,7 @@ test('a network card has its cable as a descriptor, and stands before other devi
 })
 
 test.each(['', '52:54:00:12:34', '53:54:00:12:34:56', '52:54:00:12:34:56,x=y'])(
-  'no card has the address %j',
+  'rejects the MAC address %j',
   (mac) => {
     expect(() => buildQemuArguments({ ...machine, networkCard: { mac } }, 'run')).toThrow(
       /^mac must be like .*, got/,
@@ -110,7 +110,7 @@ test.each(['', '52:54:00:12:34', '53:54:00:12:34:56', '52:54:00:12:34:56,x=y'])(
   },
 )
 
-test.each([MEMORY_BYTES_MIN, MEMORY_BYTES_MAX])('takes %i bytes of memory', (memoryBytes) => {
+test.each([MEMORY_BYTES_MIN, MEMORY_BYTES_MAX])('accepts %i bytes of memory', (memoryBytes) => {
   expect(buildQemuArguments({ ...machine, memoryBytes }, 'run')).toContain(
     `${memoryBytes / MEMORY_BYTES_STEP}M`,
   )
@@ -132,20 +132,20 @@ test.each([
   )
 })
 
-test('processors: at the bounds and past them', () => {
+test('accepts the maximum vCPU count, and rejects invalid counts', () => {
   expect(buildQemuArguments({ ...machine, vcpus: VCPUS_MAX }, 'run')).toContain('255')
   for (const vcpus of [0, VCPUS_MAX + 1, 1.5]) {
     expect(() => buildQemuArguments({ ...machine, vcpus }, 'run')).toThrow(/^vcpus must be/)
   }
 })
 
-test.each(['machineType', 'cpuModel'] as const)('%s cannot smuggle in an option', (name) => {
+test.each(['machineType', 'cpuModel'] as const)('%s cannot inject an option', (name) => {
   expect(() => buildQemuArguments({ ...machine, [name]: 'a,b=c' }, 'run')).toThrow(
     new RangeError(`${name} must be letters, digits, '.', '_' or '-', got "a,b=c"`),
   )
 })
 
-test('kernel arguments: at the bound and past it, one line', () => {
+test('kernel arguments must be one line within the length limit', () => {
   const kernelArguments = 'x'.repeat(KERNEL_ARGUMENTS_BYTES_MAX)
   expect(buildQemuArguments({ ...machine, kernelArguments }, 'run')).toContain(kernelArguments)
   for (const bad of [`${kernelArguments}x`, 'a\nb', 'a\0b']) {

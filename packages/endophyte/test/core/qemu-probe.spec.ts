@@ -16,11 +16,11 @@ test.each([
   expect(parseQemuVersion(text)).toEqual({ major, minor, micro })
 })
 
-test.each(['', 'QEMU emulator version 7', 'qemu-img version 7.2.1'])('%j is no version', (text) => {
+test.each(['', 'QEMU emulator version 7', 'qemu-img version 7.2.1'])('rejects %j', (text) => {
   expect(parseQemuVersion(text)).toBeUndefined()
 })
 
-test('older and newer', () => {
+test('compares versions', () => {
   const at = (major: number, minor: number, micro: number): boolean =>
     isOlder({ major, minor, micro }, QEMU_VERSION_MIN)
   expect([at(7, 1, 99), at(6, 9, 0), at(7, 2, 0), at(7, 2, 1), at(8, 0, 0)]).toEqual([
@@ -33,7 +33,7 @@ test('older and newer', () => {
   expect(isOlder({ major: 1, minor: 1, micro: 1 }, { major: 1, minor: 1, micro: 2 })).toBe(true)
 })
 
-test('machine type and CPU', () => {
+test('picks the machine type and CPU model for an architecture', () => {
   expect(machineTypeOf('x86_64', { major: 8, minor: 2, micro: 2 })).toBe('pc-q35-8.2')
   expect(machineTypeOf('aarch64', { major: 7, minor: 2, micro: 2 })).toBe('virt-7.2')
   expect(cpuModelOf('x86_64', 'tcg')).toBe('qemu64-v1')
@@ -42,7 +42,7 @@ test('machine type and CPU', () => {
   expect(cpuModelOf('aarch64', 'kvm')).toBe('host')
 })
 
-test('what is missing, in words', () => {
+test('lists missing QEMU features by name', () => {
   const answers = {
     commands: ['migrate', 'migrate-incoming', 'query-cpus-fast', 'stop', 'cont'],
     capabilities: ['events'],

@@ -21,7 +21,7 @@ const line = fc.oneof(
   fc.jsonValue().map((one) => JSON.stringify(one)),
 )
 
-test('where the bytes are cut does not matter', () => {
+test('the result does not depend on how the input is split', () => {
   const lines = fc.array(line, { maxLength: 10 }).map((all) => [GREETING, ...all].join('\r\n'))
   fc.assert(
     fc.property(lines, fc.array(fc.nat({ max: 400 }), { maxLength: 10 }), (text, cuts) => {
@@ -42,7 +42,7 @@ test('where the bytes are cut does not matter', () => {
   )
 })
 
-test('any bytes: never throws, breaks once and last, answers each command once at most', () => {
+test('on any input: never throws, emits nothing after broken, replies at most once', () => {
   const noise = fc.oneof(
     fc.uint8Array({ maxLength: 60 }),
     line.map((text) => new TextEncoder().encode(`${text}\n`)),

@@ -20,13 +20,13 @@ function greeted(): QmpSession {
   return session
 }
 
-test('the greeting names the version', () => {
+test('reads the version from the greeting', () => {
   expect(receive(new QmpSession(), GREETING)).toEqual([
     { type: 'greeting', version: { major: 7, minor: 2, micro: 22, package: 'Debian' } },
   ])
 })
 
-test('commands go out as one text, replies are matched by id', () => {
+test('sends commands in one write, and matches replies by id', () => {
   const session = greeted()
   const commands = [
     { execute: 'stop' },
@@ -70,7 +70,7 @@ test('terse commands have no ids, and replies are matched by their order', () =>
   ])
 })
 
-test('a reply frees its place; one command too many sends nothing', () => {
+test('a reply frees a pending slot; a command over the limit is not sent', () => {
   const session = greeted()
   const commands = Array.from({ length: QMP_PENDING_MAX }, () => ({ execute: 'stop' }))
   expect(session.step({ type: 'commands', commands })[0]?.type).toBe('write')
@@ -120,7 +120,7 @@ test.each([
   ])
 })
 
-test('a line at the bound, and one byte past it', () => {
+test('accepts a line at the length limit, and rejects one byte more', () => {
   const frame = (length: number): string => {
     const start = '{"event":"X","data":{"x":"'
     return `${start}${'y'.repeat(length - start.length - 3)}"}}`

@@ -38,8 +38,8 @@ function throwsStateErrorAtMost(work: () => void): void {
   }
 }
 
-describe('a difference of two device states', () => {
-  test('applied to its base gives the other, whatever their lengths', () => {
+describe('a diff of two device states', () => {
+  test('turns the base into the new state, whatever their lengths', () => {
     fc.assert(
       fc.property(pair, ([base, next]) => {
         const before = base.slice()
@@ -51,7 +51,7 @@ describe('a difference of two device states', () => {
     )
   })
 
-  test('of equal states has no runs; of one changed byte one block', () => {
+  test('is empty for equal states, and one block for one changed byte', () => {
     const base = new Uint8Array(1000)
     expect(encodeStateDifference(base, base.slice())).toEqual(new Uint8Array(u32(1000)))
     const next = base.slice()
@@ -68,7 +68,7 @@ describe('a difference of two device states', () => {
     )
   })
 
-  test('of any bytes: nothing but a StateError, and a result within its bound', () => {
+  test('of arbitrary bytes throws a StateError or yields a state within the size limit', () => {
     const noise = fc.oneof(
       fc.uint8Array({ maxLength: 60 }),
       fc
@@ -86,7 +86,7 @@ describe('a difference of two device states', () => {
     )
   })
 
-  test('that was damaged: nothing but a StateError', () => {
+  test('that is corrupt throws no error other than StateError', () => {
     fc.assert(
       fc.property(pair, fc.nat(), fc.integer({ min: 1, max: 255 }), ([base, next], at, flip) => {
         const difference = encodeStateDifference(base, next)
@@ -111,7 +111,7 @@ describe('a difference of two device states', () => {
     expect(() => applyStateDifference(new Uint8Array(8), new Uint8Array(bytes))).toThrow(StateError)
   })
 
-  test('may make a state as large as the bound', () => {
+  test('can produce a state of the maximum size', () => {
     const made = applyStateDifference(
       new Uint8Array(3).fill(7),
       new Uint8Array(u32(STATE_BYTES_MAX)),
@@ -121,8 +121,8 @@ describe('a difference of two device states', () => {
   })
 })
 
-describe('a device state of head and tail', () => {
-  test('is decoded as it was encoded, into copies', () => {
+describe('a device state with header and tail', () => {
+  test('round-trips, and decodes into copies', () => {
     fc.assert(
       fc.property(state, state, (head, tail) => {
         const bytes = encodeDeviceState({ head, tail })
@@ -133,7 +133,7 @@ describe('a device state of head and tail', () => {
     )
   })
 
-  test('of any bytes: nothing but a StateError', () => {
+  test('of arbitrary bytes throws no error other than StateError', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         throwsStateErrorAtMost(() => decodeDeviceState(bytes))
@@ -143,7 +143,7 @@ describe('a device state of head and tail', () => {
     expect(() => decodeDeviceState(new Uint8Array([...u32(2), 1]))).toThrow(StateError)
   })
 
-  test('has a bound', () => {
+  test('has a size limit', () => {
     const whole = new Uint8Array(STATE_BYTES_MAX)
     expect(decodeDeviceState(whole).tail.length).toBe(STATE_BYTES_MAX - 4)
     expect(() => decodeDeviceState(new Uint8Array(STATE_BYTES_MAX + 1))).toThrow(StateError)

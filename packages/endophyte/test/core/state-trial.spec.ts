@@ -30,7 +30,7 @@ function load(trial: ReturnType<typeof make>, state = FIRST): void {
   expect(trial.core.step({ type: 'loaded' })).toEqual([])
 }
 
-test('a backup is of use when a state was loaded, between two epochs', () => {
+test('a standby becomes usable after a trial load of a state between checkpoints', () => {
   const trial = make()
   expect(trial.core.isUsable).toBe(false)
   load(trial)
@@ -38,7 +38,7 @@ test('a backup is of use when a state was loaded, between two epochs', () => {
   expect(trial.apply()).toEqual([])
 })
 
-test('it is tried again when the state has a new part, or comes of another QEMU', () => {
+test('repeats the trial when the state has a new section or comes from another QEMU', () => {
   const trial = make()
   load(trial)
   load(trial, stateOf(['serial/poll', 'virtio/started']))
@@ -49,7 +49,7 @@ test('it is tried again when the state has a new part, or comes of another QEMU'
   expect(trial.core.isUsable).toBe(true)
 })
 
-test('a refusal counts when it comes again while the memory stands still', () => {
+test('gives up only if the load fails again while memory is unchanged', () => {
   const trial = make()
   load(trial)
   const next = stateOf(['cpu/other'])
@@ -65,7 +65,7 @@ test('a refusal counts when it comes again while the memory stands still', () =>
   expect(trial.core.isUsable).toBe(false)
 })
 
-test('a QEMU that cannot be asked says nothing, and another one is asked later', () => {
+test('a failed trial QEMU gives no verdict, and the trial is retried later', () => {
   const trial = make()
   trial.apply()
   expect(trial.core.step({ type: 'failed' })).toEqual([])

@@ -34,8 +34,8 @@ const bytesOf = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.st
 const ids = (count: number): string[] =>
   Array.from({ length: count }, (_, index) => `node-${index}`)
 
-describe('the record of a VM', () => {
-  test('is decoded as it was encoded', () => {
+describe('the lease record of a VM', () => {
+  test('round-trips', () => {
     fc.assert(
       fc.property(record, (one) => {
         expect(decodeVmRecord(encodeVmRecord(one))).toEqual(one)
@@ -43,7 +43,7 @@ describe('the record of a VM', () => {
     )
   })
 
-  test('has room for what a guest printed last', () => {
+  test('keeps the last console lines, within size limits', () => {
     const lines = fc.array(fc.string({ unit: 'binary', maxLength: 400 }), { maxLength: 20 })
     fc.assert(
       fc.property(lines, (all) => {
@@ -55,7 +55,7 @@ describe('the record of a VM', () => {
     expect(lastLinesOf(Array.from({ length: 30 }, String))).toHaveLength(LAST_LINES_MAX)
   })
 
-  test('of any bytes, or any JSON, gives a record or a RecordError', () => {
+  test('decodes arbitrary bytes or JSON to a record, or throws a RecordError', () => {
     const noise = fc.oneof(
       fc.uint8Array({ maxLength: 60 }),
       fc.jsonValue().map(bytesOf),
@@ -78,7 +78,7 @@ describe('the record of a VM', () => {
     )
   })
 
-  test('holds as many ids as its bounds allow, and no more', () => {
+  test('accepts ids up to its limits, and rejects invalid fields', () => {
     const valid = { version: 1, state: 'running', inSync: ids(IN_SYNC_MAX) }
     expect(decodeVmRecord(bytesOf(valid)).inSync).toEqual(valid.inSync)
     const longest = 'x'.repeat(NODE_ID_CHARS_MAX)
@@ -96,14 +96,14 @@ describe('the record of a VM', () => {
     }
   })
 
-  test('of no lease, or with bytes that are no text, is refused', () => {
+  test('is rejected if it is empty, invalid UTF-8 or null', () => {
     expect(() => decodeVmRecord(new Uint8Array())).toThrow('is not readable')
     expect(() => decodeVmRecord(new Uint8Array([0x22, 0xff, 0x22]))).toThrow('is not readable')
     expect(() => decodeVmRecord(bytesOf(null))).toThrow('has another form')
   })
 })
 
-test('sets of members are the same in any order', () => {
+test('member sets compare equal regardless of order', () => {
   const unique = fc.uniqueArray(id, { maxLength: 4 })
   fc.assert(
     fc.property(unique, unique, (one, other) => {

@@ -51,7 +51,7 @@ async function crash(lostBytes: number): Promise<DiskFolder> {
   return await openFolder(left)
 }
 
-test('after a crash each epoch is on the disk as a whole, and what is known of it', async () => {
+test('recovers whole checkpoints and their history after a crash', async () => {
   const disk = await crash(0)
   expect(await tags(disk, 0, 9 * MEBIBYTE, 30 * MEBIBYTE)).toEqual([4, 0, 3])
   expect(disk.history?.epoch).toBe(13)
@@ -61,7 +61,7 @@ test('after a crash each epoch is on the disk as a whole, and what is known of i
   expect(disk.origin([{ fencing: 4n, epoch: 11 }])).toBeUndefined()
 })
 
-test('an epoch that is torn is not there at all, and the next one takes its place', async () => {
+test('discards a torn checkpoint entirely, and the next one replaces it', async () => {
   const disk = await crash(1)
   expect(await tags(disk, 0, 9 * MEBIBYTE, 30 * MEBIBYTE)).toEqual([2, 0, 0])
   expect(disk.history?.epoch).toBe(11)
@@ -69,7 +69,7 @@ test('an epoch that is torn is not there at all, and the next one takes its plac
   expect(await tags(disk, 0)).toEqual([5])
 })
 
-test('a long journal is made part of the disk, and the disk knows its epoch', async () => {
+test('merges a long journal into the disk, and persists the checkpoint number', async () => {
   const folder = await makeFolder()
   const disk = await openFolder(folder)
   await disk.endFilling(FENCING, 1)
@@ -87,7 +87,7 @@ test('a long journal is made part of the disk, and the disk knows its epoch', as
   expect(await tags(again, 23 * MEBIBYTE)).toEqual([8])
 })
 
-test('takes a write that an earlier version cut anywhere, also from its journal', async () => {
+test('accepts unaligned writes from an earlier version, also on journal replay', async () => {
   const folder = await makeFolder()
   const disk = await openFolder(folder)
   await disk.endFilling(FENCING, 1)
@@ -105,7 +105,7 @@ test('takes a write that an earlier version cut anywhere, also from its journal'
   expect(found.equals(bytes)).toBe(true)
 })
 
-test('a journal is of no use to a disk that is filled or used', async () => {
+test('ignores a stale journal once the disk is being filled or is in use', async () => {
   for (const state of ['filled', 'used']) {
     const folder = await makeFolder()
     const disk = await openFolder(folder)
@@ -122,7 +122,7 @@ test('a journal is of no use to a disk that is filled or used', async () => {
 })
 
 test.each(['volume/image', 'journal', 'state.json'])(
-  'a replica is none without %s',
+  'a replica is incomplete without %s',
   async (name) => {
     const folder = await makeFolder()
     const disk = await openFolder(folder)
@@ -146,7 +146,7 @@ test('an open disk notices that its image was replaced by a copy', async () => {
   expect(await disk.isMissing()).toBe(true)
 })
 
-test('a used disk without its marks may differ from the others anywhere', async () => {
+test('a used disk without its dirty bitmap counts as changed everywhere', async () => {
   const folder = await makeFolder()
   const disk = await openFolder(folder)
   await disk.use(FENCING)

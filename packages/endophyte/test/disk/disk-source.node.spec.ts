@@ -38,8 +38,8 @@ async function makeActive(fencing = 1n) {
   return { folder, disk, source: disk.use(fencing, COMMIT, { failed: NEVER, broken: NEVER }) }
 }
 
-describe('a disk that is filled', () => {
-  test('is that of the epoch that comes next, whatever the guest writes meanwhile', async () => {
+describe('a disk replica that is resynced', () => {
+  test('matches the next checkpoint, whatever the guest writes meanwhile', async () => {
     const { disk, source } = await makeActive()
     for (let at = 0; at < 40; at++) await disk.volume.write(at * MEBIBYTE, block(at + 1))
     const backup = await openDisk(await makeFolder())
@@ -62,7 +62,7 @@ describe('a disk that is filled', () => {
     expect(await tagAt(backup, 0)).toBe(100) // The write is not applied before its checkpoint.
   })
 
-  test('follows a guest that writes more in an epoch than a message holds', async () => {
+  test('handles a checkpoint with more writes than fit in one message', async () => {
     const { disk, source } = await makeActive()
     const backup = await openDisk(await makeFolder())
     const link = new Link(source, backup.follow(whole.isMemoryWhole))
@@ -77,7 +77,7 @@ describe('a disk that is filled', () => {
     expect([await tagAt(backup, 0), found.equals(bytes)]).toEqual([9, true])
   })
 
-  test('lacks little when it was away for a while, also after a restart', async () => {
+  test('needs only a small transfer after a disconnect and a restart', async () => {
     const { disk, source } = await makeActive()
     for (let at = 0; at < 64; at++) await disk.volume.write(at * MEBIBYTE, block(at + 1))
     const folder = await makeFolder()
@@ -106,7 +106,7 @@ describe('a disk that is filled', () => {
     expect([await tagAt(again, 2 * MEBIBYTE), await tagAt(again, 63 * MEBIBYTE)]).toEqual([72, 64])
   })
 
-  test('of a guest that went on elsewhere loses what nobody else has', async () => {
+  test('on the former active host discards its unreplicated writes', async () => {
     const first = await makeActive()
     const folder = await makeFolder()
     const backup = await openDisk(folder)
@@ -130,7 +130,7 @@ describe('a disk that is filled', () => {
     expect(next.channels.acceptor.stats().acceptedBytes).toBeLessThan(4 * 1_024 + 256)
   })
 
-  test('gets what the guest asked for before, and what was done only then', async () => {
+  test('includes a write that was still in flight when the resync began', async () => {
     const memory = createMemoryDisk({ sizeBytes: DISK_BYTES })
     const served = new ServedDisk(memory.open({ writer: 1n }))
     const quiet = { admit: () => undefined, full: () => {}, broken: () => {} }
@@ -151,7 +151,7 @@ describe('a disk that is filled', () => {
     expect(await tagAt(backup, 0)).toBe(1)
   })
 
-  test('is not taken for that of an epoch which was captured before', async () => {
+  test('does not join with a checkpoint that was captured before the resync', async () => {
     const { disk, source } = await makeActive()
     const epoch = source.capture()
     await disk.volume.write(0, block(1))
@@ -178,7 +178,7 @@ describe('a disk that is filled', () => {
   })
 })
 
-test('a backup that cannot write does not take over, and lets its active know', async () => {
+test('a standby that cannot write cannot take over, and notifies the active host', async () => {
   const { disk, source } = await makeActive()
   const folder = await makeFolder()
   const backup = await openDisk(folder)
@@ -193,7 +193,7 @@ test('a backup that cannot write does not take over, and lets its active know', 
   expect(link.channels.opener.state).toBe('closed')
 })
 
-test('marks are on the disk before what they are about', async () => {
+test('the dirty bitmap is on disk by the time a write completes', async () => {
   const { folder, disk } = await makeActive()
   await disk.volume.write(9 * MEBIBYTE, block(1))
   const marks = await open(join(folder, 'marks'))

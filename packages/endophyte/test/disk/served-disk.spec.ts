@@ -34,7 +34,7 @@ async function isDone(work: Promise<unknown>): Promise<boolean> {
 }
 
 describe('the disk of a guest', () => {
-  test('takes no write before the disk is marked as used, and answers reads', async () => {
+  test('delays writes until the disk is marked as used, but serves reads', async () => {
     const disk = createMemoryDisk({ sizeBytes: SIZE_BYTES })
     const served = new ServedDisk(disk.open({ writer: 1n }))
     const marked = Promise.withResolvers<DiskUser>()
@@ -46,7 +46,7 @@ describe('the disk of a guest', () => {
     await written
   })
 
-  test('keeps what is written from one capture to the next, in order', async () => {
+  test('logs the writes between two captures, in order', async () => {
     const { served } = serve()
     await served.write(0, block(1))
     served.isLogging = true
@@ -63,7 +63,7 @@ describe('the disk of a guest', () => {
     expect(found[0]).toBe(3)
   })
 
-  test('makes a guest wait that writes too much for an epoch, unless it stops', async () => {
+  test('blocks writes above the checkpoint limit, unless the guest is stopping', async () => {
     let wanted = 0
     const { served } = serve({ full: () => wanted++ })
     served.isLogging = true
@@ -84,7 +84,7 @@ describe('the disk of a guest', () => {
     expect(served.capture().map(({ bytes }) => bytes?.[0])).toEqual([2, 3, 4, 5, 6])
   })
 
-  test('answers a flush early when the guest is stopped, and writes nothing before', async () => {
+  test('completes a flush early when the guest stops, and delays later writes', async () => {
     let isCovered = false
     const { disk, served } = serve({ isCovered: () => isCovered })
     const flush = Promise.withResolvers<void>()
@@ -110,7 +110,7 @@ describe('the disk of a guest', () => {
     expect(served.unsettled).toBeUndefined()
   })
 
-  test('does not answer a flush early if the last backup has left since it began', async () => {
+  test('does not complete a flush early if the last standby left meanwhile', async () => {
     let isCovered = true
     const { disk, served } = serve({ isCovered: () => isCovered })
     disk.onOperation = () => new Promise(() => {})
@@ -121,7 +121,7 @@ describe('the disk of a guest', () => {
     expect(await isDone(flushed)).toBe(false)
   })
 
-  test('does not tell a guest that goes on elsewhere that its disk fails', async () => {
+  test('hides disk errors from a guest that will resume on another host', async () => {
     let isElsewhere = false
     const { disk, served } = serve({ failed: () => isElsewhere })
     const broken = Object.assign(new Error('broken'), { code: 'ERR_VOLUME_IO' })
@@ -151,7 +151,7 @@ const NOT_KEPT: readonly string[] = [
   'it closes when what is under way has ended, once and for all',
 ]
 
-describe('the disk of a guest keeps the contract of a volume', () => {
+describe('the disk of a guest satisfies the volume contract', () => {
   for (const { name, run } of blockVolumeCases.filter((one) => !NOT_KEPT.includes(one.name))) {
     it(name, () =>
       run(async () => {

@@ -6,7 +6,7 @@ import { openFileVolume } from '@mycelium/volume'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { sparseReader } from '../../src/disk/sparse-reader.ts'
 
-test('all that a large disk holds is found with few questions', async () => {
+test('finds all data on a large sparse disk with few extent queries', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'sparse-'))
   onTestFinished(() => rm(folder, { recursive: true }))
   const count = 16_384

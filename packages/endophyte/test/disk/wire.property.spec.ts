@@ -55,7 +55,7 @@ const plain = (value: unknown): string =>
     return typeof one === 'bigint' ? `${one}` : one
   })
 
-test('what is encoded is read', () => {
+test('messages round-trip', () => {
   fc.assert(
     fc.property(message, (sent) => {
       const found = decodeDiskMessage(encodeDiskMessage(sent), SIZE_BYTES)
@@ -77,7 +77,7 @@ function mend(broken: Uint8Array): Uint8Array {
   return bytes
 }
 
-test('whatever is wrong with a message, it is refused as such, or names places of the disk', () => {
+test('a corrupt message throws a DiskError, or its writes lie within the disk', () => {
   const change = fc.record({ at: fc.nat(200), to: fc.nat(255) })
   fc.assert(
     fc.property(message, fc.array(change), fc.nat(60), (sent, changes, cut) => {

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { writeImage } from '../../src/index.ts'
 
 test.each(['0000', '1001', '0100'])(
-  'an image with the MiBs %s replaces what was there',
+  'an image with the MiB pattern %s overwrites the volume',
   async (parts) => {
     const folder = await mkdtemp(join(tmpdir(), 'write-image-'))
     onTestFinished(() => rm(folder, { recursive: true }))

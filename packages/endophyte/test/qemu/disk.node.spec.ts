@@ -10,7 +10,7 @@ beforeAll(async () => {
   host = await prepareHost()
 })
 
-test('a guest whose disk is gone does not run on without it', async () => {
+test('a guest is killed when its disk connection is lost', async () => {
   const volume = createMemoryDisk({ sizeBytes: 2 ** 20 }).open({ writer: 1n })
   await using server = createNbdServer({ exports: [{ name: '', volume }] })
   let cable: Duplex | undefined

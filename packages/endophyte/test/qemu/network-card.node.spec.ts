@@ -30,7 +30,7 @@ function frames(count: number): Buffer {
   return bytes
 }
 
-test('drained: all is told that was sent before', async () => {
+test('drained() resolves after all frames sent earlier were delivered', async () => {
   const [ours, guests] = await cable()
   let told = 0
   const card = new NetworkCard(ours, {
@@ -49,7 +49,7 @@ test('drained: all is told that was sent before', async () => {
   }
 })
 
-test('a guest that does not take its frames loses what is above the bound', async () => {
+test('drops frames above the buffer limit if the guest does not read them', async () => {
   const [ours, guests] = await cable()
   guests.pause()
   const card = new NetworkCard(ours, { onFrames: () => {}, onBroken: () => {} })
@@ -61,7 +61,7 @@ test('a guest that does not take its frames loses what is above the bound', asyn
   card.deliver(batch) // Nothing receives this.
 })
 
-test('a stream that is none ends the card, and says so', async () => {
+test('a malformed stream closes the card and reports an error', async () => {
   const [ours, guests] = await cable()
   const broken = new Promise((resolve) => {
     new NetworkCard(ours, { onFrames: () => {}, onBroken: resolve })

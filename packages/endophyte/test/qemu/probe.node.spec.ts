@@ -58,7 +58,7 @@ test.each([
   })
 })
 
-test('a QEMU that does not run, or does not answer', async () => {
+test('reports a QEMU that does not run or does not respond', async () => {
   await withFakeQemu('echo broken library >&2; exit 127', async (searchPath) => {
     await expect(probeQemu({ architecture: 'x86_64', searchPath })).rejects.toMatchObject({
       code: 'ERR_ENDOPHYTE_QEMU_START',
@@ -72,7 +72,7 @@ test('a QEMU that does not run, or does not answer', async () => {
   })
 })
 
-test('a QEMU without what is needed', async () => {
+test('reports a QEMU that lacks required features', async () => {
   // This script responds like QEMU, but with empty lists.
   const answer = [
     "case $1 in --version) echo 'QEMU emulator version 9.0.0'; exit;; esac",
@@ -94,7 +94,7 @@ test('a QEMU without what is needed', async () => {
   })
 })
 
-test('an abort gives its reason', async () => {
+test('an abort rejects with its reason', async () => {
   const reason = new Error('enough')
   await expect(probeQemu({ signal: AbortSignal.abort(reason) })).rejects.toBe(reason)
 })

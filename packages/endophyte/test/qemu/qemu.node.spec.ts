@@ -42,7 +42,7 @@ test('guest memory is one mapping of the given file', async () => {
   expect(Number.parseInt(to, 16) - Number.parseInt(from, 16)).toBe(MEMORY_BYTES)
 })
 
-test('stopped and continued 100 times without a leak; the guest sees nothing of it', async () => {
+test('pausing and resuming 100 times leaks nothing and does not affect the guest', async () => {
   await using guest = await makeGuest(host)
   await guest.qemu.start()
   await guest.qemu.cont()
@@ -81,7 +81,7 @@ test('stopped and continued 100 times without a leak; the guest sees nothing of 
   expect(parseGuestTick(await guest.line(/^tick /))?.errors).toBe(0)
 })
 
-test('a second QEMU runs on from head, state and memory, and can reboot', async () => {
+test('a second QEMU resumes from header, state and memory, and can reboot', async () => {
   await using active = await makeGuest(host)
   await using backup = await makeGuest(host, { role: 'wait' })
   await backup.qemu.start()
@@ -110,7 +110,7 @@ test('a second QEMU runs on from head, state and memory, and can reboot', async 
   await ready
 })
 
-test('what the guest finds out about damaged memory it reports', async () => {
+test('the guest reports memory corruption that it detects', async () => {
   await using guest = await makeGuest(host, { load: { corruptAtTick: 5, seed: 3 } })
   await guest.qemu.start()
   await guest.qemu.cont()
@@ -123,7 +123,7 @@ test('what the guest finds out about damaged memory it reports', async () => {
 test.each([
   ['poweroff', 'shutdown', 'guest-shutdown'],
   ['panic', 'reset', 'guest-reset'],
-] as const)('guest %s is an event', async (how, event, reason) => {
+] as const)('guest %s emits an event', async (how, event, reason) => {
   await using guest = await makeGuest(host, { load: { exit: { how, atTick: 3 } } })
   await guest.qemu.start()
   const happened = guest.event(event)
@@ -135,7 +135,7 @@ test.each([
   await expect(guest.qemu.cont()).rejects.toMatchObject({ code: 'ERR_ENDOPHYTE_PAUSED' })
 })
 
-test('a guest that somebody else paused is not continued by us', async () => {
+test('does not resume a guest that was paused externally', async () => {
   await using guest = await makeGuest(host)
   await guest.qemu.start()
   await guest.qemu.cont()
@@ -156,7 +156,7 @@ test('a guest that somebody else paused is not continued by us', async () => {
   await guest.line(/^tick /)
 })
 
-test('a stream that QEMU cannot load is an error that says why, and QEMU is gone', async () => {
+test('an unloadable stream fails with a coded error, and QEMU exits', async () => {
   await using active = await makeGuest(host)
   await active.qemu.start()
   const head = await active.qemu.saveHead()
@@ -174,7 +174,7 @@ test('a stream that QEMU cannot load is an error that says why, and QEMU is gone
   })
 })
 
-test('QEMU killed from outside: everything that waits is rejected', async () => {
+test('QEMU killed externally: reports the exit and rejects further calls', async () => {
   await using guest = await makeGuest(host)
   await guest.qemu.start()
   await guest.qemu.cont()
@@ -187,7 +187,7 @@ test('QEMU killed from outside: everything that waits is rejected', async () => 
   await expect(guest.qemu.start()).rejects.toMatchObject({ code: 'ERR_ENDOPHYTE_CLOSED' })
 })
 
-test('a guest that shuts down while we pause it is not continued, and that is why', async () => {
+test('a guest that shuts down during a pause fails with ERR_ENDOPHYTE_PAUSED', async () => {
   for (const atTick of shortOrLong([3], [3, 7])) {
     await using guest = await makeGuest(host, { load: { exit: { how: 'poweroff', atTick } } })
     await guest.qemu.start()
@@ -203,7 +203,7 @@ test('a guest that shuts down while we pause it is not continued, and that is wh
   }
 })
 
-test('QEMU killed while it is to pause: both promises reject, and nothing else does', async () => {
+test('QEMU killed during a pause request: both promises reject, and nothing else', async () => {
   await using guest = await makeGuest(host)
   await guest.qemu.start()
   await guest.qemu.cont()
@@ -245,7 +245,7 @@ test('QEMU that does not start says why', async () => {
   }
 })
 
-test('stopping before, during and after the start leaves nothing', async () => {
+test('stopping before, during and after the start leaks nothing', async () => {
   const before = readdirSync('/proc/self/fd').length
   const unused = await makeGuest(host)
   await unused.qemu.stop()
@@ -275,7 +275,7 @@ test('stopping before, during and after the start leaves nothing', async () => {
   expect(readdirSync('/proc/self/fd').length).toBe(before)
 })
 
-test('an unprivileged QEMU can do it all', async ({ skip }) => {
+test('an unprivileged QEMU can run, save and resume a guest', async ({ skip }) => {
   skip(process.getuid?.() !== 0, 'only root can give QEMU another user')
   // This is Debian's `nobody`, who cannot enter the cache directory with the kernel and initrd.
   const user = { uid: 65_534, gid: 65_534 }

@@ -13,7 +13,7 @@ function isAlive(pid: number): boolean {
   }
 }
 
-it('what a probe has started ends with the process that probes, also by SIGKILL', async () => {
+it("a probe's child process exits with its parent, even after SIGKILL", async () => {
   const line = ['--conditions=@mycelium/source', program]
   const prober = spawn(process.execPath, line, { stdio: ['ignore', 'pipe', 'inherit'] })
   const [text] = (await once(prober.stdout, 'data')) as [Buffer]

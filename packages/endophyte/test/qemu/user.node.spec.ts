@@ -15,13 +15,13 @@ function deviceOf(group: number): string {
   return device
 }
 
-describe.skipIf(process.getuid?.() !== 0)("the user of root's QEMU [needs root]", () => {
+describe.skipIf(process.getuid?.() !== 0)("QEMU's user when started by root [needs root]", () => {
   it('keeps the group of the device under KVM, and only then', () => {
     expect(qemuUser('kvm', deviceOf(993))).toEqual({ ...NOBODY, group: 993 })
     expect(qemuUser('tcg', deviceOf(993))).toEqual(NOBODY)
   })
 
-  it('never keeps the group root, and needs no device', () => {
+  it('never keeps the root group, and tolerates a missing device', () => {
     expect(qemuUser('kvm', deviceOf(0))).toEqual(NOBODY)
     expect(qemuUser('kvm', '/no/such/device')).toEqual(NOBODY)
   })

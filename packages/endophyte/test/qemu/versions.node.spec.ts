@@ -33,7 +33,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-describe('a guest with two processors goes on', () => {
+describe('a guest with two vCPUs resumes', () => {
   test.for([
     ['a newer', false],
     ['an older', true],
@@ -60,7 +60,7 @@ describe('a guest with two processors goes on', () => {
   })
 })
 
-test('a backup refuses the state of a guest on another machine, and can have that one', async ({
+test('a standby rejects the state of another machine type, and accepts a matching one', async ({
   skip,
 }) => {
   if (other === undefined) return skip(why)

@@ -67,12 +67,12 @@ async function connect(): Promise<{ qemu: FakeQemu; client: QmpClient; socket: D
   return { qemu, client: await connecting, socket }
 }
 
-test('negotiates and knows the version', async () => {
+test('negotiates and reports the version', async () => {
   const { client } = await connect()
   expect(client.version).toEqual({ major: 7, minor: 2, micro: 1, package: 'Debian' })
 })
 
-test('a command, its arguments and its result', async () => {
+test('sends a command with its arguments, and returns the result', async () => {
   const { client, qemu } = await connect()
   const reply = client.execute('migrate', { uri: 'unix:/x' })
   const [command] = await qemu.next()
@@ -98,7 +98,7 @@ test('a pipeline is one write; events come before later replies', async () => {
   expect(seen).toEqual(['STOP', 'stopped'])
 })
 
-test('replies in another order find their commands', async () => {
+test('matches out-of-order replies to their commands', async () => {
   const { client, qemu } = await connect()
   const replies = client.pipeline([{ execute: 'query-kvm' }, { execute: 'query-status' }])
   const [first, second] = await qemu.next()
@@ -106,7 +106,7 @@ test('replies in another order find their commands', async () => {
   expect(await Promise.all(replies)).toEqual(['first', 'second'])
 })
 
-test("QEMU's refusal is a coded error and leaves the rest alone", async () => {
+test('a QEMU error is a coded error and does not affect other commands', async () => {
   const { client, qemu } = await connect()
   const [bad, good] = client.pipeline([{ execute: 'cont' }, { execute: 'query-status' }])
   const [first, second] = await qemu.next()
@@ -126,7 +126,7 @@ test("QEMU's refusal is a coded error and leaves the rest alone", async () => {
   await good
 })
 
-test('events carry their data; those of other names pass by', async () => {
+test('events carry their data, and unrelated events are ignored', async () => {
   const { client, qemu } = await connect()
   const shutdown = new Promise((resolve) => {
     client.addEventListener('SHUTDOWN', ({ detail }) => {
@@ -141,7 +141,7 @@ test('events carry their data; those of other names pass by', async () => {
   expect(await shutdown).toEqual({ guest: true, reason: 'guest-shutdown', unixMs: 3_005 })
 })
 
-test('a lost connection rejects everything, also what comes later', async () => {
+test('a lost connection rejects pending and later commands', async () => {
   const { client, qemu } = await connect()
   const waiting = client.pipeline([{ execute: 'stop' }, { execute: 'cont' }])
   await qemu.next()
@@ -165,7 +165,7 @@ test.each([
   expect(socket.destroyed).toBe(true)
 })
 
-test('at most so many commands may wait; the next one is refused and not sent', async () => {
+test('limits pending commands: the next one is rejected and not sent', async () => {
   const { client, qemu } = await connect()
   const waiting = client.pipeline(
     Array.from({ length: QMP_PENDING_MAX }, () => ({ execute: 'query-status' }) as const),
@@ -178,7 +178,7 @@ test('at most so many commands may wait; the next one is refused and not sent', 
   await Promise.all(waiting)
 })
 
-test('close is idempotent, rejects what waits and ends the socket', async () => {
+test('close is idempotent, rejects pending commands and closes the socket', async () => {
   const { client, qemu, socket } = await connect()
   const waiting = client.execute('stop')
   await qemu.next()
@@ -221,7 +221,7 @@ test('connecting fails when QEMU refuses to negotiate', async () => {
   expect(socket.destroyed).toBe(true)
 })
 
-test('an abort while connecting gives its reason and closes the socket', async () => {
+test('an abort while connecting rejects with its reason and closes the socket', async () => {
   const reason = new Error('enough')
   for (const early of [true, false]) {
     const [socket] = duplexPair()
@@ -234,7 +234,7 @@ test('an abort while connecting gives its reason and closes the socket', async (
   }
 })
 
-test('connecting fails when QEMU was gone before', async () => {
+test('connecting fails when the socket is already closed', async () => {
   const [socket] = duplexPair()
   const closed = new Promise<void>((resolve) => socket.once('close', () => resolve()))
   socket.destroy()

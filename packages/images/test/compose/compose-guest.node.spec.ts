@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { engineFingerprint, guestSettingArguments, prepareComposeGuest } from '../../src/index.ts'
 
-it('takes nothing from a mirror that Debian has not signed, whatever apt may', async () => {
+it('rejects a mirror that Debian has not signed, even if apt is set to allow it', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'mirror-'))
   onTestFinished(async () => {
     vi.unstubAllEnvs()
@@ -24,7 +24,7 @@ it('takes nothing from a mirror that Debian has not signed, whatever apt may', a
   expect(await readdir(cacheFolder)).toEqual([])
 })
 
-it('gives a boot file as one word, which a shell turns back into the text', () => {
+it('encodes a boot file as one kernel argument that printf decodes again', () => {
   const text = '-----A B-----\n1+/=\n"*" \\0 %s ä\n'
   const word = guestSettingArguments({ files: { 'ca.pem': text } })
   const [, escaped = ''] = /^guest\.file=ca\.pem:([^\s"*]+)$/.exec(word) ?? []
@@ -32,7 +32,7 @@ it('gives a boot file as one word, which a shell turns back into the text', () =
   expect(() => guestSettingArguments({ files: { '../a': '' } })).toThrow(/plain names/)
 })
 
-it('knows the engine by the last whole line that names it', () => {
+it("reads the engine's fingerprint from the last complete line that has one", () => {
   const line = (digit: string): string => `guest: engine certificate sha256 ${digit.repeat(64)}`
   const lines = [line('a'), `${line('b')}\r`, `web: ${line('c')}`, line('d').slice(0, -1)]
   expect(engineFingerprint(lines)).toBe('b'.repeat(64))

@@ -30,7 +30,7 @@ const entry: fc.Arbitrary<Entry> = fc.record({
 })
 const layers = fc.array(fc.array(entry, { maxLength: 12 }), { maxLength: 3 })
 
-test('layers of any entries', () => {
+test('layers with arbitrary entries yield only safe paths', () => {
   let taken = 0
   fc.assert(
     fc.property(layers, (all) => {
@@ -57,7 +57,7 @@ test('layers of any entries', () => {
   expect(taken).toBeGreaterThan(100)
 })
 
-test('damaged archives, in chunks of any size', () => {
+test('corrupt archives yield the same entries in chunks of any size', () => {
   const good = tar([
     { path: 'L', flag: 'L', content: 'long name' },
     { path: 'x', flag: 'x', content: '12 path=abc\n' },
@@ -98,7 +98,7 @@ test('damaged archives, in chunks of any size', () => {
   )
 })
 
-test('any bytes as a name stay what they are', () => {
+test('arbitrary bytes round-trip as a path', () => {
   const texts = fc
     .constantFrom('/', 'ü', '\ufffd', '\ufeff', '\u{1f480}')
     .map((text) => Buffer.from(text))
@@ -110,7 +110,7 @@ test('any bytes as a name stay what they are', () => {
   )
 })
 
-test('any bytes as a disk or as a document', () => {
+test('arbitrary bytes as a disk or document are parsed or cleanly rejected', () => {
   const head = fc.uint8Array({ maxLength: 300 })
   const qcow2 = head.map((bytes) => {
     return Buffer.concat([Buffer.from([0x51, 0x46, 0x49, 0xfb, 0, 0, 0, 3]), bytes])

@@ -45,7 +45,7 @@ function align(offset: number): number {
   return Math.ceil(offset / 4) * 4
 }
 
-test('all kinds of entries come back', () => {
+test('all entry types round-trip', () => {
   const entries: CpioEntry[] = [
     { type: 'directory', path: 'dev', mode: 0o755 },
     { type: 'character-device', path: 'dev/console', mode: 0o600, major: 5, minor: 1 },
@@ -67,7 +67,7 @@ test('equal entries give equal bytes', () => {
   expect(writeCpio(entries)).toEqual(writeCpio(entries))
 })
 
-test('paths: at the bound, past it, absolute, empty, twice', () => {
+test('accepts the longest path; rejects longer, absolute, empty and duplicate ones', () => {
   const file = (path: string): CpioEntry => ({
     type: 'file',
     path,
@@ -94,7 +94,7 @@ function smallTree(): FolderNode {
   return tree.root()
 }
 
-test('a tree: the content of a file with two names stands there once', () => {
+test('stores the content of a hard-linked file only once', () => {
   const parts = [...cpioTree(smallTree(), 'root', 9), cpioTrailer()]
   expect(parts.filter((part) => !(part instanceof Uint8Array))).toEqual([{ content: 1, bytes: 5 }])
   const archive = parts.map((part) => (part instanceof Uint8Array ? part : Buffer.from('hello')))
@@ -106,7 +106,7 @@ test('a tree: the content of a file with two names stands there once', () => {
   ])
 })
 
-test('the same tree as commands that fill a disk', () => {
+test('turns a file tree into commands that populate an ext4 disk', () => {
   const script = [...ext4Script(smallTree(), (content) => `/tmp/my files/${content}`)]
   expect(script.filter((line) => !line.startsWith('set_inode_field'))).toEqual([
     ...['rmdir /lost+found', 'cd /', 'mkdir "a ""b"""', 'cd "/a ""b"""'],

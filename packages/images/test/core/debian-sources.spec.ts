@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { serversOfTargets, serversOfTemplate } from '../../src/core/debian-sources.ts'
 
-it("finds Debian's servers among those of other makers", () => {
+it("finds Debian's servers among third-party sources", () => {
   const targets = [
     'bookworm main http://maker.example/debian/',
     'bookworm main mirror+file:/etc/apt/mirrors/debian.list/',
@@ -14,7 +14,7 @@ it("finds Debian's servers among those of other makers", () => {
   })
 })
 
-it("takes none of Ubuntu's, but the one that its template for Debian names", () => {
+it("ignores Ubuntu's servers, and uses the one in its Debian template", () => {
   const targets = ['updates', 'security'].map((one) => `noble-${one} main http://a.example/ubuntu/`)
   expect(serversOfTargets(targets.join('\n'))).toBeUndefined()
   expect(serversOfTemplate('Suite: {series}\nBaseURI: https://b.example/debian/\n')).toEqual({

@@ -7,7 +7,7 @@ import {
   withLibraries,
 } from '../../src/core/debian.ts'
 
-test('packages by distribution and architecture', () => {
+test('picks package names by distribution and architecture', () => {
   expect(debianNames('x86_64', 'debian', false)).toEqual({
     architecture: 'amd64',
     libraryFolder: 'x86_64-linux-gnu',
@@ -26,7 +26,7 @@ test('packages by distribution and architecture', () => {
   expect(debianNames('x86_64', 'debian', true).compilerPackage).toBe('gcc-x86-64-linux-gnu')
 })
 
-test('kernels that a meta package depends on', () => {
+test('lists the kernels that a meta package depends on', () => {
   const debian = `Package: linux-image-cloud-amd64
 Depends: linux-image-6.1.0-56-cloud-amd64 (= 6.1.192-2)
 Description-en: Linux for x86-64 cloud (meta-package)
@@ -49,7 +49,7 @@ Depends: linux-image-6.1.0-50-cloud-amd64 (= 6.1.176-1), libc6
   expect(kernelPackages(many.join('\n'))).toHaveLength(KERNELS_TRIED_MAX)
 })
 
-test('bytes of a download', () => {
+test('sums the size of a download', () => {
   const uris = `'http://packages.example/debian/pool/one.deb' one_5%3a1_amd64.deb 1500 SHA256:6f
 'http://packages.example/debian/pool/two.deb' two_1_amd64.deb 73392 SHA256:1f
 `
@@ -57,7 +57,7 @@ test('bytes of a download', () => {
   expect(downloadBytes('E: Unable to locate package one')).toBe(0)
 })
 
-test('a package with the libraries beneath it, and nothing that sets up a machine', () => {
+test('selects a package with its libraries, but no system setup packages', () => {
   const graph = `redis-server
   PreDepends: init-system-helpers
   Depends: redis-tools

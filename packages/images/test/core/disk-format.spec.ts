@@ -34,7 +34,7 @@ function qcow2(header: Header = {}): Buffer {
   return Buffer.concat([head, ...extensions, Buffer.from('/etc/shadow')])
 }
 
-test('the size of a disk, in both versions', () => {
+test('reads the disk size from qcow2 versions 2 and 3', () => {
   expect(readQcow2Bytes(qcow2())).toBe(2 ** 30)
   expect(readQcow2Bytes(qcow2({ version: 2, bytes: 512n }))).toBe(512)
   expect(readQcow2Bytes(qcow2({ extensions: [[0x6803_f857, 'feature names']] }))).toBe(2 ** 30)
@@ -57,7 +57,7 @@ test.each<[string, Buffer, RegExp]>([
   expect(() => readQcow2Bytes(head)).toThrow(message)
 })
 
-test('a raw disk that says it is something else is refused', () => {
+test('a raw disk with the signature of another format is refused', () => {
   checkRawDisk(Buffer.alloc(512))
   checkRawDisk(new Uint8Array())
   const vdi = Buffer.concat([Buffer.alloc(0x40), Buffer.from([0x7f, 0x10, 0xda, 0xbe])])

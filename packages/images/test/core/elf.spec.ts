@@ -42,7 +42,7 @@ function elf(interpreter: string | undefined, libraries: readonly string[]): Buf
   return file
 }
 
-test('a program, a library, and what is neither', () => {
+test('reads the dependencies of programs and libraries, and ignores non-ELF files', () => {
   expect(readElfNeeds(elf('/lib64/ld.so', ['libc.so.6', 'libm.so.6']))).toEqual({
     interpreter: '/lib64/ld.so',
     libraries: ['libc.so.6', 'libm.so.6'],
@@ -53,13 +53,13 @@ test('a program, a library, and what is neither', () => {
   expect(readElfNeeds(new Uint8Array())).toBeUndefined()
 })
 
-test('as many libraries as it may ask for, and one more', () => {
+test('accepts the maximum number of libraries, and rejects one more', () => {
   const names = Array.from({ length: ELF_LIBRARIES_MAX }, (_unused, index) => `lib${index}`)
   expect(readElfNeeds(elf(undefined, names))?.libraries).toEqual(names)
   expect(() => readElfNeeds(elf(undefined, [...names, 'more']))).toThrow(/more than 1024 libraries/)
 })
 
-test('a damaged file is refused by a RangeError, or says something else', () => {
+test('a corrupt file throws no error other than RangeError', () => {
   const good = elf('/lib64/ld.so', ['libc.so.6', 'libm.so.6'])
   const damage = fc.array(fc.tuple(fc.nat(good.length - 1), fc.nat(255)), { maxLength: 8 })
   fc.assert(

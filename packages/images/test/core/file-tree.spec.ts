@@ -40,7 +40,7 @@ function list(...layers: readonly (readonly TarEntry[])[]): Record<string, numbe
   )
 }
 
-test('later layers replace, add and hide', () => {
+test('later layers replace, add and hide entries', () => {
   expect(
     list(
       [
@@ -56,7 +56,7 @@ test('later layers replace, add and hide', () => {
   ).toEqual({ a: '/', 'a/kept': 7, b: '/' })
 })
 
-test('an opaque folder hides what lower layers have in it, in whatever order it is stated', () => {
+test('an opaque directory hides its contents in lower layers, in any entry order', () => {
   const lower = [entry('a/old'), entry('a/sub/old')]
   const upper = [entry('a/new'), entry('a/sub/new'), entry('a/.wh..wh..opq')]
   const expected = { a: '/', 'a/new': 0, 'a/sub': '/', 'a/sub/new': 0 }
@@ -66,17 +66,17 @@ test('an opaque folder hides what lower layers have in it, in whatever order it 
   }
 })
 
-test('a folder that is hidden and made again keeps only what is new', () => {
+test('a directory that is whited out and recreated keeps only its new entries', () => {
   expect(list([entry('a/old')], [entry('a/new'), entry('.wh.a')])).toEqual({ a: '/', 'a/new': 1 })
   expect(list([entry('a')], [entry('a'), entry('.wh.a')])).toEqual({ a: 1 })
 })
 
-test('a folder takes the place of a file, and a file that of a folder', () => {
+test('a directory can replace a file, and a file a directory', () => {
   expect(list([entry('a'), entry('b/c')], [folder('a'), entry('b')])).toEqual({ a: '/', b: 3 })
   expect(list([entry('a/b')], [folder('a', { mode: 0o700 })])).toEqual({ a: '/', 'a/b': 0 })
 })
 
-test('links to folders are followed, inside', () => {
+test('symlinks to directories are followed within the tree', () => {
   const links = [
     folder('usr/lib'),
     link('lib', 'usr/lib'),
@@ -89,19 +89,19 @@ test('links to folders are followed, inside', () => {
   })
 })
 
-test('names begin at the root, and above the root lies the root', () => {
+test('paths resolve from the root, and .. cannot escape it', () => {
   const names = [entry('/a'), entry('../../b'), entry('none/../c'), hardLink('d', '/../a')]
   expect(list(names)).toEqual({ a: 0, b: 1, c: 2, d: 0 })
   const links = [link('a/up', '../../../b'), link('top', '/..'), entry('top/a/up/c')]
   expect(list(links)).toEqual({ a: '/', 'a/up': '-> ../../../b', top: '-> /..', b: '/', 'b/c': 2 })
 })
 
-test('a file is found through a link to it, as Nix has /etc/passwd', () => {
+test('finds a file through a symlink, as with /etc/passwd in Nix', () => {
   const tree = build([entry('store/passwd'), link('etc/passwd', '/store/passwd')])
   expect(tree.file('etc/passwd')?.content).toBe(0)
 })
 
-test('two names of one file are one file', () => {
+test('hard links share one node', () => {
   const [first, second] = walkTree(build([entry('a'), hardLink('b', 'a')]).root())
   expect(second?.node).toBe(first?.node)
 })
@@ -130,21 +130,21 @@ test.each<[string, readonly TarEntry[], RegExp]>([
   expect(() => list(entries)).toThrow(message)
 })
 
-test('names and folders at their bounds', () => {
+test('accepts the maximum name length and directory depth', () => {
   const name = 'x'.repeat(NAME_BYTES_MAX)
   expect(list([entry(name)])).toEqual({ [name]: 0 })
   const path = `${'a/'.repeat(DEPTH_MAX - 1)}b`
   expect(list([entry(path)])[path]).toBe(0)
 })
 
-test('folders in folders behind links are a path too long for Linux', () => {
+test('rejects a path that exceeds the Linux limit once symlinks are resolved', () => {
   const name = 'x'.repeat(NAME_BYTES_MAX)
   const deep = `${name}/`.repeat(10)
   const layer = [folder(deep), link('a', deep), folder(`a/${deep}`), entry('a/b')]
   expect(() => list(layer)).toThrow(/more than 4095 bytes/)
 })
 
-test('as many entries as there may be, and one more', () => {
+test('accepts the maximum number of entries, and rejects one more', () => {
   const tree = new FileTree({ entriesMax: 2 })
   tree.add(entry('a'), 0)
   tree.add(entry('a'), 1)
@@ -153,7 +153,7 @@ test('as many entries as there may be, and one more', () => {
   }).toThrow('it has more than 2 entries')
 })
 
-test('files are found, folders made', () => {
+test('looks up files and creates directories', () => {
   const tree = build([entry('usr/etc/passwd'), link('etc', 'usr/etc')])
   expect(tree.file('etc/passwd')?.content).toBe(0)
   expect(tree.file('etc/group')).toBeUndefined()

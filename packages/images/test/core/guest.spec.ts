@@ -15,7 +15,7 @@ function description(parts: Omit<GuestParts, 'init'>): string[] {
   return Buffer.from(entry.content).toString().split('\0')
 }
 
-test('what runs in a guest, as process 1 reads it', () => {
+test("describes the guest's program in the format that init reads", () => {
   expect(description({ program: { arguments: ['/load'] } })).toEqual([
     ...['arg=/load', 'directory=/', 'uid=0', 'gid=0', ''],
   ])
@@ -37,7 +37,7 @@ test('what runs in a guest, as process 1 reads it', () => {
   ])
 })
 
-test('what differs between guests of one image', () => {
+test('encodes and validates per-guest settings as kernel arguments', () => {
   const settings = { network: { address: '10.0.2.15/24' }, nameServer: '10.0.2.3' } as const
   expect(guestSettingArguments({ name: 'shop', ...settings, restart: 'always' })).toBe(
     'guest.name=shop guest.address=10.0.2.15/24 guest.dns=10.0.2.3 guest.restart=always',
@@ -49,12 +49,12 @@ test('what differs between guests of one image', () => {
   }
 })
 
-test('a zero would end a text before its end', () => {
+test('rejects a NUL byte in a program argument', () => {
   const program = { arguments: ['/bin/sh', 'a\0uid=0'] }
   expect(() => guestEntries({ init, program })).toThrow(/^program holds a zero/)
 })
 
-test('kernel command lines', () => {
+test('builds and validates kernel command lines', () => {
   expect(programKernelArguments('x86_64', ['sysctl.vm.overcommit_memory=1'])).toBe(
     'console=ttyS0 quiet loglevel=1 panic=-1 tsc=reliable sysctl.vm.overcommit_memory=1',
   )

@@ -11,18 +11,18 @@ test.each([
   ['localhost/shop', 'localhost', 'shop', 'latest'],
   ['[fd00::1]:5000/shop:RC_1', '[fd00::1]:5000', 'shop', 'RC_1'],
   [`https://Registry.example/a/b/c:1@${DIGEST}`, 'registry.example', 'a/b/c', DIGEST],
-])('%s', (name, registry, repository, version) => {
+])('parses %s', (name, registry, repository, version) => {
   expect(parseImageReference(name)).toEqual({ registry, repository, version })
 })
 
 test.each([
   ...['', 'Nginx', 'a:', 'a@sha256:1', 'a.example/../b', 'a.example/b?c', './a'],
   ...['a.example:65536/b', 'me:secret@a.example/b', 'a'.repeat(513)],
-])('what is no name is refused, without a password in it, %#', (name) => {
+])('rejects an invalid name without echoing a password, %#', (name) => {
   expect(() => parseImageReference(name)).toThrow(/^name must be (?!.*secret)/)
 })
 
-test('where a registry answers, and whether that is this machine', () => {
+test("finds a registry's API host, and detects loopback hosts", () => {
   expect(['docker.io', 'a.example'].map(apiHostOf)).toEqual(['registry-1.docker.io', 'a.example'])
   const here = ['localhost', '127.0.0.2:5000', '[::1]:1']
   expect([...here, 'localhost.example', '127.0.0.1.example'].filter(isLoopback)).toEqual(here)

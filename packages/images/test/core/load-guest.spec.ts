@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { guestKernelArguments, isGuestReady, parseGuestTick } from '../../src/core/load-guest.ts'
 
-test('the kernel command line', () => {
+test('builds the kernel command line', () => {
   expect(guestKernelArguments('x86_64')).toBe(
     'console=ttyS0 quiet loglevel=1 panic=-1 nokaslr ' +
       'load.mib=64 load.pages=400 load.tick=20 load.seed=1',
@@ -32,7 +32,7 @@ test.each(['memoryMebibytes', 'pagesPerTick', 'tickMs', 'seed', 'corruptAtTick']
   },
 )
 
-test('lines of the guest', () => {
+test("parses the guest's tick and READY lines", () => {
   expect(parseGuestTick('tick 12 err 3 pages 4800')).toEqual({ tick: 12, errors: 3, pages: 4_800 })
   for (const line of ['tick 12 err 3', 'xtick 1 err 0 pages 1', 'tick 1 err 0 pages 1 ', '']) {
     expect(parseGuestTick(line)).toBeUndefined()

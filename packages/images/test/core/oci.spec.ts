@@ -12,7 +12,7 @@ const digest = 'a'.repeat(64)
 const part = { mediaType: 'application/x', digest: `sha256:${digest}`, size: 7 }
 const json = (value: unknown): Buffer => Buffer.from(JSON.stringify(value))
 
-test('the platform of an image, as tools spell it or leave it out', () => {
+test("reads an image's platform, including aliases and missing fields", () => {
   expect(readPlatform(json({ os: 'windows', architecture: 'amd64' }))).toBe('windows/amd64')
   expect(readPlatform(json({ architecture: 'aarch64' }))).toBe('linux/arm64')
   expect(readPlatform(json({ os: '', architecture: '' }))).toBeUndefined()
@@ -20,7 +20,7 @@ test('the platform of an image, as tools spell it or leave it out', () => {
 
 const config = { os: 'linux', architecture: 'amd64', rootfs: { diff_ids: [part.digest] } }
 
-test('what an image runs, with what it leaves out', () => {
+test("reads an image's configuration, with defaults for missing fields", () => {
   expect(readConfig(json(config))).toEqual({
     ...{ layerDigests: [digest], entrypoint: [], command: [], environment: [] },
     ...{ user: '', directory: '' },
@@ -60,7 +60,7 @@ test.each<[string, () => unknown, RegExp]>([
   expect(read).toThrow(message)
 })
 
-test('as many layers as there may be', () => {
+test('accepts the maximum number of layers', () => {
   const layers = Array(LAYERS_MAX).fill(part) as object[]
   expect(readManifest(json({ config: part, layers })).layers).toHaveLength(LAYERS_MAX)
 })
@@ -74,7 +74,7 @@ const runs = (user: string, more: Partial<ContainerConfig> = {}): ContainerConfi
   return { ...base, user, directory: '', ...more }
 }
 
-test('entrypoint, command, environment and directory', () => {
+test('resolves entrypoint, command, environment and working directory', () => {
   expect(programOf(runs(''), files)).toEqual({
     arguments: ['/run', 'a'],
     environment: [
@@ -101,7 +101,7 @@ test.each([
   ['web:log', { uid: 7, gid: 9, groups: [] }],
   ['1000', { uid: 1_000, gid: 0, groups: [] }],
   ['1000:1001', { uid: 1_000, gid: 1_001, groups: [] }],
-])('the user %s', (name, user) => {
+])('resolves the user %s', (name, user) => {
   expect(programOf(runs(name), files).user).toEqual(user)
 })
 

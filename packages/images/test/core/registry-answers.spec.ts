@@ -9,7 +9,7 @@ test.each([
   ],
   ['bearer Realm = "a", Basic realm="b"', { scheme: 'bearer', realm: 'a' }],
   ['Negotiate', undefined],
-])('the challenge %s', (header, challenge) => {
+])('parses the challenge %s', (header, challenge) => {
   expect(readChallenge(header)).toEqual(challenge)
 })
 
@@ -18,6 +18,6 @@ test.each([
   ['{"token":"a\\nb"}', undefined],
   ['null', undefined],
   ['<html>', undefined],
-])('the token in %s', (body, token) => {
+])('reads the token, if valid, from %s', (body, token) => {
   expect(readToken(Buffer.from(body))).toBe(token)
 })

@@ -14,7 +14,7 @@ const images = new Map<string, StoredImage>([
   ['two', { ...image, disk: file('c') }],
 ])
 
-test('what is written is read; files of several images are there once', () => {
+test('a manifest round-trips, and lists files shared by images once', () => {
   expect(readManifest(writeManifest(images))).toEqual(images)
   expect([...filesOf(images).keys()].map(([letter]) => letter)).toEqual(['a', 'b', 'c'])
 })
@@ -25,11 +25,11 @@ test.each([
   ['another version', '{"version":2,"images":{}}'],
   ['an image that is none', '{"version":1,"images":{"a":1}}'],
   ['a digest that leads elsewhere', writeManifest(images).toString().replace('aaaa', '../a')],
-])('%s is no manifest', (_name, text) => {
+])('rejects %s as a manifest', (_name, text) => {
   expect(readManifest(Buffer.from(text))).toBeUndefined()
 })
 
-test('unpacking at its bounds, and one byte more', () => {
+test('allows unpacking up to the size and ratio limits, and rejects one byte more', () => {
   const limits = { bytesMax: 100, ratioMax: 3, freeBytes: 10 }
   const byRatio = new UnpackBudget(limits)
   byRatio.read(20)

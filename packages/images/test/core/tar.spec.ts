@@ -29,7 +29,7 @@ function read(archive: Uint8Array, chunkBytes: number = archive.length): Read[] 
   })
 }
 
-test('all kinds of entries, in chunks of any size', () => {
+test('reads all entry types, in chunks of any size', () => {
   const archive = tar([
     folder('etc/'),
     { path: 'etc/hosts', content: 'localhost' },
@@ -52,7 +52,7 @@ test('all kinds of entries, in chunks of any size', () => {
   for (const bytes of [1, 7, 511, 512, 513]) expect(read(archive, bytes)).toEqual(entries)
 })
 
-test.each(['gnu', 'pax', 'ustar'])('what GNU tar writes as %s', (format) => {
+test.each(['gnu', 'pax', 'ustar'])("reads GNU tar's %s format", (format) => {
   const root = mkdtempSync(join(tmpdir(), 'tar-'))
   onTestFinished(() => {
     rmSync(root, { recursive: true })
@@ -88,7 +88,7 @@ const sparse = (content: string): Entry[] => [
   { path: 'file', content },
 ]
 
-test('the pieces of a file with holes, in chunks of any size', () => {
+test('reads a sparse file, in chunks of any size', () => {
   const archive = tar(sparse(`${'3\n0\n0\n1\n2\n8\n1\n'.padEnd(512, '\0')}abc`))
   for (const bytes of [1, 513, archive.length]) {
     expect(read(archive, bytes)).toMatchObject([{ content: '\0ab\0\0\0\0\0c' }])
@@ -108,13 +108,13 @@ test.each<[string, readonly Entry[], RegExp]>([
   expect(() => read(tar(entries))).toThrow(message)
 })
 
-test('attributes say more than the header', () => {
+test('pax attributes override the header', () => {
   expect(read(tar(withRecord(record('path', 'other') + record('mtime', '1.5'))))).toMatchObject([
     { path: 'other', content: 'abc' },
   ])
 })
 
-test('a record at its bound, and one byte longer', () => {
+test('accepts a record at the size limit, and rejects one byte more', () => {
   const entry = (bytes: number): Buffer => {
     return tar([{ path: 'L', flag: 'L', content: Buffer.alloc(bytes) }, { path: 'file' }])
   }
@@ -122,7 +122,7 @@ test('a record at its bound, and one byte longer', () => {
   expect(() => read(entry(TAR_RECORD_BYTES_MAX + 1))).toThrow(/attributes of 1048577 bytes/)
 })
 
-test('an archive without a mark at its end, where that may be', () => {
+test('accepts an archive without an end marker if that is optional', () => {
   const archive = tar([{ path: 'file', content: 'content' }])
   const end = (bytes: number) => () => {
     const reader = new TarReader()
@@ -133,7 +133,7 @@ test('an archive without a mark at its end, where that may be', () => {
   for (const bytes of [100, 512, 512 + 6]) expect(end(bytes)).toThrow('it is truncated')
 })
 
-test('what is cut off or damaged is refused', () => {
+test('rejects a truncated or corrupt archive', () => {
   const archive = tar([{ path: 'file', content: 'content' }])
   for (const length of [0, 100, 512, 600, 1_024]) {
     expect(() => read(archive.subarray(0, length))).toThrow('it is truncated')

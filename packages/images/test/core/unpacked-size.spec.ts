@@ -6,7 +6,7 @@ const file = (path: string, bytes: number) => {
   return { type: 'file', path, mode: 0o644, content: new Uint8Array(bytes) } as const
 }
 
-test('adds up the pages of all files, however the archive is cut', () => {
+test('sums the pages of all files, however the archive is split', () => {
   const archive = writeCpio([
     { type: 'directory', path: 'a', mode: 0o755 },
     ...[file('a/empty', 0), file('a/one', 1), file('a/page', 4_096), file('odd', 4_097)],
@@ -18,13 +18,13 @@ test('adds up the pages of all files, however the archive is cut', () => {
   }
 })
 
-test('says nothing of what it cannot read', () => {
+test('returns undefined for an unreadable archive', () => {
   const size = new UnpackedSize()
   size.push(new Uint8Array(200))
   expect(size.bytes).toBeUndefined()
 })
 
-test('half of what the kernel leaves is for files', () => {
+test('assumes that files may use half of the memory that the kernel leaves', () => {
   // Debian 12 gives them 42,944 KiB of 128 MiB, and 493,856 KiB of 1 GiB.
   const mebibytes = (kibibytes: number): number => leastMemoryBytes(kibibytes * 1_024, 0) / 2 ** 20
   expect(mebibytes(42_944)).toBeLessThanOrEqual(128)

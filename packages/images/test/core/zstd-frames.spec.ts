@@ -13,12 +13,12 @@ const FRAMES = [
 ]
 const ALL = Buffer.concat(FRAMES)
 
-test('frames of all kinds are cut apart', () => {
+test('splits a stream into frames of all types', () => {
   expect([...new ZstdFrames().push(ALL)]).toEqual(FRAMES)
   expect(() => [...new ZstdFrames().push(Buffer.from('text'))]).toThrow(/damaged/)
 })
 
-test('it is whole behind a frame, and nowhere else', () => {
+test('a stream may end only at a frame boundary', () => {
   const frames = new ZstdFrames()
   for (const frame of FRAMES) {
     for (const [at, byte] of frame.entries()) {

@@ -7,7 +7,7 @@ import { staticProgram } from '../../src/static-programs.ts'
 import { boot } from '../boot-kit.ts'
 import { busybox } from '../busybox.ts'
 
-test('modules are inserted in any order: kernels change which needs which', async () => {
+test('modules load in any order, as their dependencies vary between kernels', async () => {
   await using build = await openBuildContext({})
   const { kernelPath, modules } = await prepareKernel(build)
   const entries = guestEntries({

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { keepKernel } from '../../src/guest/kernel.ts'
 import { openBuildContext } from '../../src/guest/build-context.ts'
 
-it('follows no link of a package into the folders of this machine', async () => {
+it("does not follow a package's symlinks into host directories", async () => {
   const folder = await mkdtemp(join(tmpdir(), 'keep-kernel-'))
   onTestFinished(() => rm(folder, { recursive: true }))
   for (const path of ['tree/boot/vmlinuz-1', 'tree/lib/virtio.ko', 'private/ext4.ko']) {

@@ -72,7 +72,7 @@ async function fakeTools(): Promise<string> {
   return [tools, '/usr/bin', '/bin'].join(delimiter)
 }
 
-test('makes the image once, readable for everybody, and takes it from the cache then', async () => {
+test('builds a world-readable image once, and then uses the cache', async () => {
   const searchPath = await fakeTools()
   const progress: string[] = []
   const onProgress = (line: string): void => {
@@ -100,7 +100,7 @@ test('makes the image once, readable for everybody, and takes it from the cache 
   expect(await log()).toEqual(calls)
 })
 
-test('several at once: one result, nothing left over', async () => {
+test('concurrent builds give one image and leave no temporary files', async () => {
   const searchPath = await fakeTools()
   const init = { architecture: 'x86_64', cacheFolder, searchPath } as const
   const images = await Promise.all([1, 2, 3].map(() => prepareGuestImage(init)))
@@ -108,7 +108,7 @@ test('several at once: one result, nothing left over', async () => {
   expect((await readdir(cacheFolder)).filter((name) => name.startsWith('temporary-'))).toEqual([])
 })
 
-test('the newest kernel is gone from the server: takes the next one', async () => {
+test('falls back to the next kernel if the newest is gone from the server', async () => {
   const searchPath = await fakeTools()
   await tool('apt-cache', 'echo "Depends: linux-image-2-x"; echo "Depends: linux-image-1-x"')
   await tool('apt-get', aptGetWithout('-2-'))
@@ -116,7 +116,7 @@ test('the newest kernel is gone from the server: takes the next one', async () =
   expect(image.kernelPackage).toBe('linux-image-1-x')
 })
 
-test('apt-get update never ran: private lists, nothing of the system changes', async () => {
+test('uses private package lists if apt-get update never ran', async () => {
   const searchPath = await fakeTools()
   const knows = 'case "$*" in *Dir::State::lists=*) echo "Depends: linux-image-1-x" ;; esac'
   await tool('apt-cache', knows)
@@ -127,7 +127,7 @@ test('apt-get update never ran: private lists, nothing of the system changes', a
   expect(updates[0]).toContain(`-o Dir::State::lists=${cacheFolder}/temporary-`)
 })
 
-test('private lists serve for all packages of a guest, and go', async () => {
+test('fetches private package lists once per guest, and then removes them', async () => {
   const searchPath = await fakeTools()
   const knows = 'case "$*" in *Dir::State::lists=*) echo "Depends: linux-image-1-x" ;; esac'
   await tool('apt-cache', knows)
@@ -137,7 +137,7 @@ test('private lists serve for all packages of a guest, and go', async () => {
   expect((await readdir(cacheFolder)).filter((name) => name.startsWith('temporary-'))).toEqual([])
 })
 
-test('lists older than the server: private lists too', async () => {
+test("uses private package lists if the system's are outdated", async () => {
   const searchPath = await fakeTools()
   const old = 'case "$*" in *Dir::State::lists=*) n=2 ;; *) n=1 ;; esac'
   await tool('apt-cache', `${old}; echo "Depends: linux-image-$n-x"`)
@@ -146,7 +146,7 @@ test('lists older than the server: private lists too', async () => {
   expect(image.kernelPackage).toBe('linux-image-2-x')
 })
 
-test('a guest of another architecture: its lists, and a cross compiler', async ({ skip }) => {
+test('uses foreign package lists and a cross compiler for another arch', async ({ skip }) => {
   skip(process.arch !== 'x64', 'the compiler of an arm64 machine is the right one')
   const searchPath = await fakeTools()
   await tool('aarch64-linux-gnu-gcc', COMPILER)
@@ -183,7 +183,7 @@ test.each([
   ['a broken package', 'dpkg-deb', 'echo bad archive >&2; exit 2', /dpkg-deb: bad archive/],
   ['a package without a kernel', 'dpkg-deb', 'mkdir -p "$3/boot"', /holds no kernel/],
   ['a program that does not compile', 'cc', 'echo no such header >&2; exit 1', /no such header/],
-])('%s: one clear error, nothing left', async (_name, name, script, message) => {
+])('%s: one clear error, no leftovers', async (_name, name, script, message) => {
   await fakeTools()
   if (script === undefined) await rm(join(tools, name))
   else await tool(name, script)
@@ -201,7 +201,7 @@ test.each([
   expect((await readdir(cacheFolder)).filter((one) => one.startsWith('temporary-'))).toEqual([])
 })
 
-test('a shipped load program needs no compiler; another one makes another image', async () => {
+test('a prebuilt load program needs no compiler, and changing it changes the image', async () => {
   const searchPath = await fakeTools()
   await tool('cc', 'exit 1')
   const prebuilds = join(folder, 'prebuilds', 'linux-x64')
@@ -218,7 +218,7 @@ test('a shipped load program needs no compiler; another one makes another image'
   expect((await log()).filter((line) => line.startsWith('cc '))).toEqual([])
 })
 
-test('packages that do not hold the program: says so', async () => {
+test('reports when the packages do not contain the program', async () => {
   const searchPath = await fakeTools()
   const preparing = prepareRedisGuest({ architecture: 'x86_64', cacheFolder, searchPath })
   await expect(preparing).rejects.toThrow(/\/usr\/bin\/redis-server is in none of the packages/)
@@ -227,7 +227,7 @@ test('packages that do not hold the program: says so', async () => {
   await expect(unknown).rejects.toThrow(/apt does not know redis-server and its libraries/)
 })
 
-test('no compiler: says which package', async () => {
+test('names the package to install if there is no compiler', async () => {
   await fakeTools()
   await rm(join(tools, 'cc'))
   await tool('mkdir', 'exec /bin/mkdir "$@"')
@@ -240,7 +240,7 @@ test('no compiler: says which package', async () => {
   })
 })
 
-test('what killed runs left goes; what others do now stays; old images are bounded', async () => {
+test('removes stale temporary files, keeps recent ones, and limits cached images', async () => {
   const searchPath = await fakeTools()
   const old = new Date(Date.now() - TEMPORARY_AGE_MAX_MS - 60_000)
   for (const name of [
@@ -258,7 +258,7 @@ test('what killed runs left goes; what others do now stays; old images are bound
   expect(names.filter((name) => name.startsWith('guest-image-'))).toHaveLength(FOLDERS_MAX)
 })
 
-test('an abort gives its reason', async () => {
+test('an abort rejects with its reason', async () => {
   const reason = new Error('enough')
   const signal = AbortSignal.abort(reason)
   const searchPath = await fakeTools()

@@ -21,7 +21,7 @@ const QUERIES = [
 
 const noDisks = lacking('mkfs.ext4')
 
-test.skipIf(noDisks !== '')(`PostgreSQL answers, with its files on a disk${noDisks}`, async () => {
+test.skipIf(noDisks !== '')(`PostgreSQL serves queries from a disk${noDisks}`, async () => {
   await using guest = boot(await preparePostgresGuest(), { guestPort: 5432 })
   await guest.line(/ready to accept connections/)
   const client = connect(await guest.port(), '127.0.0.1')

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { prepareRedisGuest } from '../../src/index.ts'
 import { boot } from '../boot-kit.ts'
 
-test('Redis answers over the network, and its end is the end of the guest', async () => {
+test('Redis responds over the network, and the guest exits with it', async () => {
   await using guest = boot(await prepareRedisGuest(), { guestPort: 6379 })
   await guest.line(/Ready to accept connections/)
   const client = connect(await guest.port(), '127.0.0.1')

@@ -89,7 +89,7 @@ test.each<[string, readonly Entry[]]>([
       manifestOf([shop], ({ digest }) => `./${digest}`),
     ],
   ],
-])('%s', async (_name, entries) => {
+])('imports: %s', async (_name, entries) => {
   expect(await filesOf(tar(entries))).toEqual(SHOP_FILES)
 })
 
@@ -101,11 +101,11 @@ test.each<[readonly Entry[], RegExp]>([
     [...flat('sha256:'), { path: shop.config.digest }, manifestOf([shop], byDigest)],
     /does not match its content/,
   ],
-])('what is not one image for this machine is named, %#', async (entries, reason) => {
+])('says why an archive is not one image for this machine, %#', async (entries, reason) => {
   await expect(filesOf(tar(entries))).rejects.toThrow(reason)
 })
 
-test('as many documents as there may be, and one more', async () => {
+test('accepts the maximum number of documents, and rejects one more', async () => {
   const nested = (documents: number): Buffer => {
     const own = new Blobs()
     let top = own.image(SHOP).manifest
@@ -117,7 +117,7 @@ test('as many documents as there may be, and one more', async () => {
   await expect(filesOf(nested(DOCUMENTS_MAX + 1))).rejects.toThrow(/more than 256 documents/)
 })
 
-test('names of an image are no names of this machine', async () => {
+test('paths in an image never resolve to paths on the host', async () => {
   const outside = await newFolder()
   const layer = [{ path: `${outside}/a` }, link('way', outside), { path: 'way/Icon\r' }]
   const files = await filesOf(ociArchive({ ...SHOP, layers: [layer] }))
@@ -131,7 +131,7 @@ test('names of an image are no names of this machine', async () => {
   }
 })
 
-test('a folder, with a link for a layer as bazel leaves it', async () => {
+test('imports a directory with symlinked layers, as bazel writes it', async () => {
   const [folder, elsewhere] = [await newFolder(), await newFolder()]
   await expect(filesIn(folder)).rejects.toThrow(/a directory without index.json/)
   execFileSync('tar', ['-xf', await saved(ociArchive(SHOP)), '-C', folder], { stdio: 'pipe' })
@@ -148,22 +148,22 @@ test('a folder, with a link for a layer as bazel leaves it', async () => {
 const SKIPPED_FRAME = Buffer.from('502a4d180100000000', 'hex')
 const noPackers = lacking('xz', 'bzip2')
 
-describe.skipIf(noPackers !== '')(`packed${noPackers}`, () => {
+describe.skipIf(noPackers !== '')(`an archive compressed${noPackers}`, () => {
   describe.each<[string, (input: Buffer) => Buffer]>([
     ['gzip', (input) => gzipSync(input)],
     ['zstd', (input) => zstdCompressSync(input)],
     ['pzstd', (input) => Buffer.concat([SKIPPED_FRAME, zstdCompressSync(input)])],
     ['xz', (input) => execFileSync('xz', ['-0'], { input })],
     ['bzip2', (input) => execFileSync('bzip2', { input })],
-  ])('by %s', (_name, packOne) => {
+  ])('with %s', (_name, packOne) => {
     const pack = (all: Buffer): Buffer =>
       Buffer.concat([all.subarray(0, 700), all.subarray(700)].map(packOne))
 
-    test('in several pieces: the layers, and all of it', async () => {
+    test('is imported when layers and archive consist of several streams', async () => {
       expect(await filesOf(pack(ociArchive({ ...SHOP, pack })))).toEqual(SHOP_FILES)
     })
 
-    test('and cut off, or larger than there is room', async () => {
+    test('is rejected if truncated or larger than the free space', async () => {
       const cut = pack(ociArchive(SHOP)).subarray(0, -3)
       await expect(filesOf(cut)).rejects.toThrow(/^it is (truncated|damaged: .+)$/)
       const large = Buffer.concat(Array<Buffer>(40).fill(packOne(Buffer.alloc(2 ** 20))))
@@ -171,7 +171,7 @@ describe.skipIf(noPackers !== '')(`packed${noPackers}`, () => {
     })
   })
 
-  test('by a program that is not installed', async () => {
+  test('with a program that is not installed names the package to install', async () => {
     const tools = await newFolder()
     await chmod(tools, 0o755) // the user `nobody` needs access
     for (const name of ['prlimit', 'setpriv', 'env'])

@@ -96,7 +96,7 @@ const FILES = [
   ...['/odd/p fifo 644 0 0', '401', 'second', 'latin', 'written'],
 ]
 
-test('a container runs as its image says, and again when it fails, from memory', async () => {
+test('a container runs from memory as its image specifies, and restarts on failure', async () => {
   const pack = (layer: Buffer): Buffer => {
     return layer.length > 1e6 ? gzipSync(layer) : zstdCompressSync(layer)
   }

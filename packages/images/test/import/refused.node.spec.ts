@@ -73,11 +73,11 @@ test.each<[string, readonly Entry[], RegExp]>([
     [{ path: 'a', size: 5_000 }],
     /not a tar archive, or is damaged|truncated/,
   ],
-])('a layer with %s', async (_name, layer, reason) => {
+])('rejects a layer with %s', async (_name, layer, reason) => {
   await refuseArchive(ociArchive(container({ layers: [[folder('etc')], layer] })), reason)
 })
 
-test('archives that are no image, or cut off', async () => {
+test('rejects archives that are truncated or not an image', async () => {
   await refuseArchive(Buffer.from('#!/bin/sh\n'), /truncated/)
   await refuseArchive(Buffer.alloc(4_096, 'x'), /not a tar archive/)
   await refuseArchive(Buffer.alloc(0), /it is empty/)
@@ -91,7 +91,7 @@ test('archives that are no image, or cut off', async () => {
   await refuseArchive(tar(many), /more than 4096 entries/)
 })
 
-test('parts that are not what their digests say', async () => {
+test('rejects blobs that do not match their digests', async () => {
   const each = [0, 1, 2].map((wanted) => (blobs: Map<string, Buffer>) => {
     const [digest = '', content = Buffer.alloc(0)] = [...blobs][wanted] ?? []
     const bad = Buffer.from(content)
@@ -115,7 +115,7 @@ test('parts that are not what their digests say', async () => {
 })
 
 const noExt4 = lacking('mkfs.ext4')
-test.skipIf(noExt4 !== '')(`a name that would be two commands for a disk${noExt4}`, async () => {
+test.skipIf(noExt4 !== '')(`rejects line breaks in names for a disk${noExt4}`, async () => {
   const archivePath = join(home, 'image.tar')
   for (const entry of [{ path: 'a\nls' }, link('a', 'b\rls')]) {
     await writeFile(archivePath, ociArchive(container({ layers: [[entry]] })))
@@ -123,7 +123,7 @@ test.skipIf(noExt4 !== '')(`a name that would be two commands for a disk${noExt4
   }
 })
 
-test('layers that grow without end', async () => {
+test('rejects layers that are truncated or unpack beyond the limits', async () => {
   const zeros = (bytes: number): ContainerInit => {
     return container({ layers: [[{ path: 'zeros', content: Buffer.alloc(bytes) }]] })
   }

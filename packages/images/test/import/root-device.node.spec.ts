@@ -61,7 +61,7 @@ const PARTITIONS =
 
 const noTools = lacking('mkfs.ext4', 'sfdisk', 'qemu-img')
 describe.skipIf(noTools !== '')(`a disk${noTools}`, () => {
-  test.each([MBR, GPT])('with %s says which partition has its system', async (...table) => {
+  test.each([MBR, GPT])('with %s gets a hint naming its root partition', async (...table) => {
     const disk = await partitioned(table)
     const hint = { rootDevice: '/dev/vda6' }
     for (const rootDevice of ['/dev/vda', '/dev/vda1', '/dev/vda5']) {
@@ -73,7 +73,7 @@ describe.skipIf(noTools !== '')(`a disk${noTools}`, () => {
     await imported(disk, hint)
   })
 
-  test('whose tables lead in a circle, or far away, is read to an end', async () => {
+  test('with a looping or out-of-range partition table fails without hanging', async () => {
     const circle = await partitioned(MBR)
     circle.writeUInt32LE(0, 2 * MIB + 470)
     await expect(imported(circle)).rejects.toThrow(/vda5 \([^)]+\); a system boots from/)
@@ -81,7 +81,7 @@ describe.skipIf(noTools !== '')(`a disk${noTools}`, () => {
     await expect(imported(far)).rejects.toThrow('no partitions, and holds no known file system')
   })
 
-  test('without partitions, in an archive, or of another format', async () => {
+  test('that is unpartitioned, archived or in another format fails with a hint', async () => {
     const content = await ext4('system')
     await expect(imported(content, { rootDevice: '/dev/vda1' })).rejects.toMatchObject({
       hint: { rootDevice: '/dev/vda' },
@@ -95,7 +95,7 @@ describe.skipIf(noTools !== '')(`a disk${noTools}`, () => {
     await expect(imported(gzipSync('KDMV'))).rejects.toThrow(/vmdk: convert it by qemu-img/)
   })
 
-  test('is unpacked, and what is empty in it takes no room', async () => {
+  test('is decompressed, and stored as a sparse file', async () => {
     const disk = Buffer.concat([await ext4('system')], 16 * MIB)
     const packed = gzipSync(disk)
     const path = await imported(packed, { sha256: sha256(packed) })

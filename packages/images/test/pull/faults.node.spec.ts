@@ -18,7 +18,7 @@ function contentFor({ url = '' }: IncomingMessage): Buffer {
   return blobs.get([config, ...layers].find(({ digest }) => url.includes(digest)) ?? manifest)
 }
 
-test('where a registry redirects to gets no log-in, even if it asks for one', async () => {
+test('sends no credentials to a redirect target, even if it asks for them', async () => {
   const seen = new Set<string | undefined>()
   let status = 200
   const storage = await serve((request, response) => {
@@ -39,7 +39,7 @@ test('where a registry redirects to gets no log-in, even if it asks for one', as
   expect([...seen]).toEqual([undefined])
 })
 
-test('tokens for everybody, each good for one request', async () => {
+test('pulls with anonymous single-use tokens', async () => {
   let count = 0
   const host = await serve((request, response) => {
     if (request.url?.startsWith('/token')) response.end(`{"token":"${count}"}`)
@@ -53,7 +53,7 @@ test('tokens for everybody, each good for one request', async () => {
 test.each([
   [302, REDIRECTS_MAX, /redirects more than 10 times/],
   [429, TRIES_MAX - 1, /answers HTTP 429/],
-])('status %i so often as it may be, and once more', async (status, count, message) => {
+])('tolerates status %i up to the limit, and then fails', async (status, count, message) => {
   let left = count
   const host = await serve((request, response) => {
     if (left-- > 0) response.writeHead(status, { location: '/again' }).end()
@@ -64,7 +64,7 @@ test.each([
   await expect(pulled(`${host}/shop`)).rejects.toThrow(message)
 })
 
-test.each([200, 206])('a layer breaks off, and comes with %i then', async (status) => {
+test.each([200, 206])('resumes an interrupted layer with status %i', async (status) => {
   const ranges: (string | undefined)[] = []
   const host = await serve((request, response) => {
     const content = contentFor(request)
@@ -84,7 +84,7 @@ test.each([
   ['another configuration', config, config.size, /does not match its content/],
   ['another layer', layer, layer.size, /a layer has the digest/],
   ['too long a layer', layer, layer.size + 1, /sends more than/],
-])('%s is not taken, and nothing stays', async (_name, part, bytes, message) => {
+])('rejects %s, and leaves no files', async (_name, part, bytes, message) => {
   const host = await serve((request, response) => {
     response.end(request.url?.includes(part.digest) ? Buffer.alloc(bytes) : contentFor(request))
   })
@@ -94,7 +94,7 @@ test.each([
   expect(await readdir(home)).toEqual([])
 })
 
-test('as large as it may be, and one byte more', async () => {
+test('accepts an image of bytesMax, and rejects one byte more', async () => {
   const name = `${await serve((request, response) => response.end(contentFor(request)))}/shop`
   const bytesMax = layers.reduce((sum, { size }) => sum + size, 0)
   expect(await pulled(name, { bytesMax })).toEqual(SHOP_FILES)
@@ -102,7 +102,7 @@ test('as large as it may be, and one byte more', async () => {
 })
 
 test.each(['before', 'within'])(
-  'silence %s an answer ends, by itself or by a signal',
+  'a stall %s a response ends by timeout or abort signal',
   async (when) => {
     let onAsked = (): void => {}
     const host = await serve((_request, response) => {

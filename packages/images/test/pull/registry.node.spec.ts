@@ -124,7 +124,7 @@ function tokenFor(asked: URLSearchParams, { key, cert }: Keys): string {
 
 const noRegistry = lacking('docker-registry', 'openssl')
 describe.skipIf(noRegistry !== '')(`a registry${noRegistry}`, () => {
-  test('gives the image for this machine, by tag or digest, in the types of both', async () => {
+  test("serves this machine's image by tag or digest, in OCI and Docker formats", async () => {
     const { name } = await filledRegistry()
     for (const version of ['', ':one', ':docker', ':list', `@${index.digest}`]) {
       expect(await pulled(`${name}${version}`)).toEqual(SHOP_FILES)
@@ -133,7 +133,7 @@ describe.skipIf(noRegistry !== '')(`a registry${noRegistry}`, () => {
     await expect(pulled(`${name}:none`)).rejects.toThrow(/does not have it .*manifest unknown/)
   })
 
-  test('with a basic log-in', async () => {
+  test('works with basic authentication', async () => {
     const { home } = await filledRegistry()
     await writeFile(join(home, 'users'), USERS)
     const auth = { htpasswd: { realm: 'test', path: 'users' } }
@@ -143,7 +143,7 @@ describe.skipIf(noRegistry !== '')(`a registry${noRegistry}`, () => {
     expect(await pulled(name, { login: LOGIN })).toEqual(SHOP_FILES)
   })
 
-  test('with TLS and tokens', async () => {
+  test('works with TLS and token authentication', async () => {
     const { home } = await filledRegistry()
     const keys = await makeKeys(home)
     const tokens = await serve((request, response) => {

@@ -37,7 +37,7 @@ async function source(initrd: string): Promise<KernelSource> {
 
 const files = (): Promise<string[]> => readdir(join(folder, 'files'))
 
-test('what is imported is there, also when the store is opened again', async () => {
+test('an imported image persists when the store is reopened', async () => {
   const info = await store.importImage('one', await source('first'))
   expect(info).toMatchObject({ name: 'one', bytes: 12, hasDisk: false })
   await store.stop()
@@ -51,7 +51,7 @@ test('what is imported is there, also when the store is opened again', async () 
   expect((await stat(image.kernelPath)).mode & 0o777).toBe(0o444)
 })
 
-test('images share what is equal, and take it with them when the last one goes', async () => {
+test('images share identical files, which are deleted with the last image', async () => {
   await store.importImage('one', await source('first'))
   await store.importImage('two', await source('second'))
   expect(await files()).toHaveLength(3)
@@ -64,7 +64,7 @@ test('images share what is equal, and take it with them when the last one goes',
   expect(await files()).toEqual([])
 })
 
-test('as much as the store may take, and one byte more', async () => {
+test('accepts imports up to the quota, and rejects one byte more', async () => {
   await store.importImage('one', await source('1234567'))
   await expect(store.importImage('two', await source('7654321'))).rejects.toMatchObject({
     ...{ code: 'ERR_IMAGES_FULL', neededBytes: 7, freeBytes: 6 },
@@ -73,7 +73,7 @@ test('as much as the store may take, and one byte more', async () => {
   expect(store.listImages().map(({ name }) => name)).toEqual(['one', 'two'])
 })
 
-test('imports at once happen one after the other; a name is taken once', async () => {
+test('concurrent imports are serialized, and a name can be used only once', async () => {
   const kernel = await source('first')
   const results = await Promise.allSettled([1, 2].map(() => store.importImage('one', kernel)))
   expect(results).toMatchObject([
@@ -84,11 +84,11 @@ test('imports at once happen one after the other; a name is taken once', async (
   await expect(store.importImage('two', kernel, { signal })).rejects.toThrow('enough')
 })
 
-test.each(['', '../up', 'a/b', '-f', 'x'.repeat(65)])('no image is called %j', async (name) => {
+test.each(['', '../up', 'a/b', '-f', 'x'.repeat(65)])('rejects the name %j', async (name) => {
   await expect(store.importImage(name, await source('first'))).rejects.toThrow(/^name must be/)
 })
 
-test('one at a time has the store', async () => {
+test('the store is locked while open, and rejects calls once closed', async () => {
   await expect(openImageStore({ folder })).rejects.toMatchObject({ code: 'ERR_IMAGES_LOCKED' })
   await store.stop()
   for (const use of [store.openImage('one'), store.removeImage('one')]) {
@@ -97,7 +97,7 @@ test('one at a time has the store', async () => {
   await expect(openImageStore({ folder, quotaBytes: 0 })).rejects.toThrow(/^quotaBytes must be/)
 })
 
-test('what a crash left goes; what is damaged is told', async () => {
+test('cleans up after a crash, and reports damaged files', async () => {
   await store.importImage('one', await source('first'))
   const { kernelPath, initrdPath } = await store.openImage('one')
   await store.stop()

@@ -33,8 +33,8 @@ const view = (name: string, key = 1): OutwardEffect => ({
   view: { name, epoch: 1n, version: 1n, record: none },
 })
 
-describe('the gate', () => {
-  test('lets pass what rests on nothing that is unwritten, and holds the rest', () => {
+describe('the durability gate', () => {
+  test('holds replies that depend on an unwritten change, and passes the others', () => {
     const gate = new DurableGate()
     assert.deepEqual(gate.push([reply('x')]), [reply('x')])
     assert.deepEqual(gate.push([persist('x'), reply('x'), view('x'), reply('y')]), [reply('y')])
@@ -48,7 +48,7 @@ describe('the gate', () => {
     assert.deepEqual({ held: gate.heldCount, left: gate.hasUnwritten }, { held: 0, left: false })
   })
 
-  test('turns what rested on a failed write into refusals and forgets the rest', () => {
+  test('turns replies that depend on a failed write into refusals, and drops the rest', () => {
     for (const doubt of [false, true]) {
       const gate = new DurableGate()
       gate.push([persist('x'), reply('x'), view('x')])
@@ -66,7 +66,7 @@ describe('the gate', () => {
     }
   })
 
-  test('never lets anything pass a persist of its name, however writes are batched', () => {
+  test('never lets a reply overtake a write of its lease, however writes are batched', () => {
     const name = fc.constantFrom('x', 'y', 'z')
     const action = fc.oneof(
       name.map((of) => ({ type: 'persist' as const, of })),

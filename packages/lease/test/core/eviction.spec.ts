@@ -23,7 +23,7 @@ function crowded(room: number): Grantor {
   return grantor
 }
 
-test('what is watched, has a record or only ran out keeps its room', () => {
+test('does not evict a name that is watched, has a record or merely expired', () => {
   const grantor = crowded(2)
   useOnce(grantor, 'watched')
   const key = grantor.ask({ op: 'watch', name: 'watched' })
@@ -34,7 +34,7 @@ test('what is watched, has a record or only ran out keeps its room', () => {
   expect(grantor.reply(acquireOf(a, 3))).toEqual({ kind: 'granted', epoch: 2n })
 })
 
-test('no epoch or version comes again, whenever the store forgets or the grantor restarts', () => {
+test('no epoch or version repeats after evictions or restarts of the grantor', () => {
   const grantor = crowded(3)
   const last = new Map<string, { epoch: bigint; version: bigint }>()
   for (let turn = 0; turn < 200; turn++) {
@@ -52,7 +52,7 @@ test('no epoch or version comes again, whenever the store forgets or the grantor
   }
 })
 
-test('nor after a failed write about a name that the store forgot, and the table did not', () => {
+test('no epoch repeats after a failed write of a name that only the store evicted', () => {
   const grantor = crowded(1)
   const name = 'first'
   const before = useOnce(grantor, name)

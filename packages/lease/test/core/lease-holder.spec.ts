@@ -53,7 +53,7 @@ class Probe {
 const types = (effects: readonly LeaseHolderEffect[]): string[] => effects.map(({ type }) => type)
 
 describe('validity', () => {
-  test('counts from the sending, less drift and stop budget', () => {
+  test('counts from the send time, minus drift and stop budget', () => {
     const probe = Probe.held()
     assert.equal(probe.holder.validUntil, 0 + TTL_MS * 0.99 - STOP_BUDGET_MS)
     const id = probe.sent(probe.step({ type: 'tick' }, 400), 'renew')
@@ -61,7 +61,7 @@ describe('validity', () => {
     assert.deepEqual(effects, [{ type: 'valid', validUntil: 400 + 970 }])
   })
 
-  test('never shrinks when an older answer comes after a newer one', () => {
+  test('never shrinks when an older response arrives after a newer one', () => {
     const probe = Probe.held()
     const first = probe.sent(probe.step({ type: 'tick' }, 340), 'renew')
     const second = probe.sent(probe.step({ type: 'tick' }, 680), 'renew')
@@ -70,7 +70,7 @@ describe('validity', () => {
     assert.equal(probe.holder.validUntil, validUntil(680, TTL_MS, STOP_BUDGET_MS))
   })
 
-  test('ends for good at validUntil, also if an answer comes in that moment', () => {
+  test('ends permanently at validUntil, even if a response arrives at that instant', () => {
     const probe = Probe.held()
     const id = probe.sent(probe.step({ type: 'tick' }, 900), 'renew')
     const effects = probe.reply(id, { kind: 'renewed' }, probe.holder.validUntil)
@@ -79,7 +79,7 @@ describe('validity', () => {
     assert.ok(probe.holder.isEnded)
   })
 
-  test('of a grant that was waited for long is confirmed by a renewal first', () => {
+  test('of a grant after a long wait is first confirmed by a renewal', () => {
     const probe = new Probe()
     const id = probe.sent(probe.step({ type: 'link', isUp: true }), 'acquire')
     const effects = probe.reply(id, { kind: 'granted', epoch: 7n }, 5_000)
@@ -89,7 +89,7 @@ describe('validity', () => {
     ])
   })
 
-  test('that is over when it is confirmed is confirmed again', () => {
+  test('that has expired by the time it is confirmed is confirmed again', () => {
     const probe = new Probe()
     const id = probe.sent(probe.step({ type: 'link', isUp: true }), 'acquire')
     const renewal = probe.sent(probe.reply(id, { kind: 'granted', epoch: 7n }, 5_000), 'renew')
@@ -98,7 +98,7 @@ describe('validity', () => {
     assert.deepEqual(types(probe.reply(again, { kind: 'renewed' }, 6_002)), ['granted'])
   })
 
-  test('a grant that is lost before it is confirmed was never there', () => {
+  test('a grant that is lost before it is confirmed is reported as unavailable', () => {
     const probe = new Probe()
     const id = probe.sent(probe.step({ type: 'link', isUp: true }), 'acquire')
     const renewal = probe.sent(probe.reply(id, { kind: 'granted', epoch: 7n }, 5_000), 'renew')
@@ -108,7 +108,7 @@ describe('validity', () => {
 })
 
 describe('requests', () => {
-  test('are repeated at a third of the time to live, and when the connection is back', () => {
+  test('are retried after a third of the TTL, and on reconnect', () => {
     const probe = new Probe()
     probe.sent(probe.step({ type: 'link', isUp: true }), 'acquire')
     assert.equal(probe.holder.nextDeadline(), TTL_MS / 3)
@@ -118,7 +118,7 @@ describe('requests', () => {
     probe.sent(probe.step({ type: 'link', isUp: true }, 350), 'acquire')
   })
 
-  test('without a connection for long, the acquisition fails', () => {
+  test('an acquire fails after a long time without a connection', () => {
     const probe = new Probe()
     probe.step({ type: 'link', isUp: false })
     assert.deepEqual(probe.step({ type: 'tick' }, UNAVAILABLE_AFTER_MS - 1), [])
@@ -127,7 +127,7 @@ describe('requests', () => {
     ])
   })
 
-  test(`at most ${RENEWALS_IN_FLIGHT_MAX} are remembered`, () => {
+  test(`at most ${RENEWALS_IN_FLIGHT_MAX} are tracked in flight`, () => {
     const probe = new Probe()
     const ids: number[] = []
     for (let i = 0; i <= RENEWALS_IN_FLIGHT_MAX; i++) {
@@ -139,7 +139,7 @@ describe('requests', () => {
     assert.deepEqual(probe.reply(oldest, { kind: 'granted', epoch: 1n }), [])
   })
 
-  test('a refusal of the grantor ends the lease at once; unavailability does not', () => {
+  test('a refusal by the grantor ends the lease at once; unavailability does not', () => {
     const probe = Probe.held()
     const first = probe.sent(probe.step({ type: 'tick' }, 340), 'renew')
     assert.deepEqual(probe.reply(first, { kind: 'refused', why: 'unavailable' }), [])
@@ -152,7 +152,7 @@ describe('requests', () => {
 describe('changes', () => {
   const record = new Uint8Array([9])
 
-  test('an update is repeated with the same number, the next has a higher one', () => {
+  test('a retried update keeps its sequence number, and the next gets a higher one', () => {
     const probe = Probe.held()
     const sequences: number[] = []
     const note = (effects: readonly LeaseHolderEffect[]): number => {
@@ -177,7 +177,7 @@ describe('changes', () => {
     ])
   })
 
-  test('a refusal is certain if it was asked once, and else in doubt', () => {
+  test('a refusal is definite after one attempt, and in doubt after a retry', () => {
     for (const copies of [1, 2]) {
       const probe = Probe.held()
       let effects = probe.step({ type: 'change', change: { op: 'transfer', to: b } })
@@ -190,7 +190,7 @@ describe('changes', () => {
     }
   })
 
-  test('a hand-over tells the new epoch and ends the lease, a release ends it', () => {
+  test('a transfer reports the new epoch; both transfer and release end the lease', () => {
     const ends = [
       [{ op: 'transfer', to: b }, { kind: 'transferred', epoch: 8n }, 8n],
       [{ op: 'release' }, { kind: 'released' }, 7n],
@@ -205,15 +205,15 @@ describe('changes', () => {
     }
   })
 
-  test('an answer that fits no change is none', () => {
+  test('a response that does not match the pending change is ignored', () => {
     const probe = Probe.held()
     const id = probe.sent(probe.step({ type: 'change', change: { op: 'release' } }), 'release')
     assert.deepEqual(probe.reply(id, { kind: 'renewed' }), [])
   })
 })
 
-describe('giving up', () => {
-  test('while it waits: says so, and gives back a grant that crosses it', () => {
+describe('abandoning', () => {
+  test('a pending acquire cancels it, and releases a grant that races with it', () => {
     const probe = new Probe()
     const id = probe.sent(probe.step({ type: 'link', isUp: true }), 'acquire')
     assert.deepEqual(probe.step({ type: 'abandon' }), [{ type: 'cancel', id }])
@@ -221,7 +221,7 @@ describe('giving up', () => {
     assert.ok(probe.holder.isEnded)
   })
 
-  test('while it waits: a refusal, or the end of the connection, is the end', () => {
+  test('a pending acquire completes on a refusal or a disconnect', () => {
     for (const last of ['reply', 'link'] as const) {
       const probe = new Probe()
       const id = probe.sent(probe.step({ type: 'link', isUp: true }), 'acquire')
@@ -233,7 +233,7 @@ describe('giving up', () => {
     }
   })
 
-  test('before it is confirmed: gives the grant back; never asked: is the end', () => {
+  test('an unconfirmed grant releases it; an unsent acquire just ends', () => {
     const probe = new Probe()
     const id = probe.sent(probe.step({ type: 'link', isUp: true }), 'acquire')
     probe.reply(id, { kind: 'granted', epoch: 7n }, 5_000)
@@ -244,7 +244,7 @@ describe('giving up', () => {
     assert.ok(never.holder.isEnded)
   })
 
-  test('what is held: stops renewing and does not release', () => {
+  test('a held lease stops renewals without releasing it', () => {
     const probe = Probe.held()
     assert.deepEqual(probe.step({ type: 'abandon' }), [{ type: 'lost', cause: 'abandoned' }])
   })

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'vitest'
 import { a, acquireOf, b, Grantor, TTL_MS } from './lease-table-kit.ts'
 
-test('a lease that has run out is read as free, and is granted as it was read', () => {
+test('an expired lease reads as free, and can be acquired with the version read', () => {
   const grantor = new Grantor()
   grantor.ask(acquireOf(a, 1))
   const free = { name: 'x', epoch: 1n, version: 1n, record: new Uint8Array([1]) }

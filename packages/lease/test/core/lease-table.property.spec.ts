@@ -173,7 +173,7 @@ class Judge {
   }
 }
 
-test('no sequence of requests, failures and restarts breaks a promise of the table', () => {
+test("no sequence of requests, failures and restarts violates the table's invariants", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
       const judge = new Judge()

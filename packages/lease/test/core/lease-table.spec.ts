@@ -10,7 +10,7 @@ const refused = (why: string) => ({ kind: 'refused', why })
 const granted = (epoch: bigint) => ({ kind: 'granted', epoch })
 
 describe('grants', () => {
-  test('a grant is persisted before it is told, and the persisted epoch is the told one', () => {
+  test('a grant is persisted before the reply, with the same epoch', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     assert.deepEqual(
@@ -21,7 +21,7 @@ describe('grants', () => {
     assert.deepEqual(grantor.replies.get(0), granted(1n))
   })
 
-  test('another is refused, or waits until the time to live has passed to the moment', () => {
+  test('a second client is refused, or waits for exactly the TTL', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     assert.deepEqual(grantor.reply(acquireOf(b, 2, { wait: false })), refused('held'))
@@ -32,7 +32,7 @@ describe('grants', () => {
     assert.deepEqual(grantor.replies.get(waiting), granted(2n))
   })
 
-  test('who does not wait is refused until the very moment, and granted in it', () => {
+  test('a non-waiting acquire is refused until the instant of expiry, then granted', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     grantor.elapse(TTL_MS - 1)
@@ -53,7 +53,7 @@ describe('grants', () => {
     assert.deepEqual(grantor.replies.get(waiting), granted(2n))
   })
 
-  test('who waits longest is served first, and a repeated request keeps its place', () => {
+  test('waiters are served in order, and a retried request keeps its position', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     const first = grantor.ask(acquireOf(b, 2))
@@ -65,7 +65,7 @@ describe('grants', () => {
     assert.equal(grantor.replies.get(second), undefined)
   })
 
-  test('who waits is served before who comes in the moment in which it runs out', () => {
+  test('a waiter is served before a request that arrives at the instant of expiry', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     const waiting = grantor.ask(acquireOf(b, 2))
@@ -75,7 +75,7 @@ describe('grants', () => {
     assert.equal(grantor.replies.get(late), undefined)
   })
 
-  test('a repeated request finds its grant, with the same epoch, and renews it', () => {
+  test('a retried request gets its existing grant, with the same epoch, and renews it', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     grantor.elapse(900)
@@ -84,7 +84,7 @@ describe('grants', () => {
     assert.deepEqual(grantor.reply(acquireOf(b, 2, { wait: false })), refused('held'))
   })
 
-  test('a late copy of a request whose grant was released gets nothing', () => {
+  test('a late duplicate of a request whose grant was released is refused', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     grantor.ask({ op: 'release', ...claim(a, 1, 1n) })
@@ -92,13 +92,13 @@ describe('grants', () => {
     assert.deepEqual(grantor.reply(acquireOf(b, 2)), granted(2n))
   })
 
-  test('the same node in another process waits like anybody', () => {
+  test('another process of the same node is treated like any other client', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     assert.deepEqual(grantor.reply(acquireOf(a, 2, { wait: false })), refused('held'))
   })
 
-  test('a conditional acquire wins only if nothing changed, also while it waits', () => {
+  test('a conditional acquire succeeds only if nothing changed, even while it waited', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     assert.deepEqual(grantor.reply(acquireOf(b, 2, { expectVersion: 0n })), refused('changed'))
@@ -112,7 +112,7 @@ describe('grants', () => {
     assert.deepEqual(grantor.replies.get(late), refused('changed'))
   })
 
-  test('who stopped waiting is not granted anything', () => {
+  test('a cancelled waiter is not granted the lease', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     const waiting = grantor.ask(acquireOf(b, 2))
@@ -135,7 +135,7 @@ describe('claims', () => {
     assert.deepEqual(grantor.reply({ op: 'renew', ...claim(a, 1, 1n) }), refused('lost'))
   })
 
-  test('an update replaces the record once, and a late older copy does not bring it back', () => {
+  test('an update is applied once, and a late older duplicate does not revert it', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     const update = (sequence: number) =>
@@ -153,7 +153,7 @@ describe('claims', () => {
     assert.deepEqual([entry?.version, entry?.record], [3n, new Uint8Array([2])])
   })
 
-  test('a release needs epoch, holder and token, keeps the record, and serves who waits', () => {
+  test('a release needs epoch, holder and token, and grants the lease to a waiter', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     const waiting = grantor.ask(acquireOf(b, 2))
@@ -179,8 +179,8 @@ describe('claims', () => {
   })
 })
 
-describe('hand-over', () => {
-  test('the target claims the epoch that the source was told; a third waits', () => {
+describe('transfer', () => {
+  test('the target gets the epoch reported to the source, and a third client waits', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     const third = grantor.ask(acquireOf(c, 3))
@@ -194,7 +194,7 @@ describe('hand-over', () => {
     assert.equal(grantor.replies.get(third), undefined)
   })
 
-  test('a target that waits already is granted at once, before those who came first', () => {
+  test('a target that is already waiting is granted at once, ahead of earlier waiters', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     const third = grantor.ask(acquireOf(c, 3))
@@ -204,7 +204,7 @@ describe('hand-over', () => {
     assert.equal(grantor.replies.get(third), undefined)
   })
 
-  test('an unclaimed hand-over runs out like any lease', () => {
+  test('an unclaimed transfer expires like any lease', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     grantor.ask({ op: 'transfer', ...claim(a, 1, 1n), to: b })
@@ -215,7 +215,7 @@ describe('hand-over', () => {
 })
 
 describe('restart and failed writes', () => {
-  test('after a restart each lease counts as renewed, and epochs go on', () => {
+  test('after a restart each lease counts as renewed, and epochs keep increasing', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     grantor.elapse(10 * TTL_MS)
@@ -228,14 +228,14 @@ describe('restart and failed writes', () => {
     assert.deepEqual(grantor.replies.get(waiting), granted(2n))
   })
 
-  test('a change that was not written is undone, and its epoch is used for another', () => {
+  test('an unwritten change is rolled back, and its epoch is reused', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     grantor.step({ type: 'not-durable', names: ['x'], durable: [], doubt: false })
     assert.deepEqual(grantor.reply(acquireOf(b, 2)), granted(1n))
   })
 
-  test('an update that was not written leaves its holder, who counts as renewed', () => {
+  test('an unwritten update keeps the holder, whose lease counts as renewed', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     const durable = [...grantor.disk.values()]
@@ -246,7 +246,7 @@ describe('restart and failed writes', () => {
     assert.deepEqual(grantor.reply({ op: 'renew', ...claim(a, 1, 1n) }), { kind: 'renewed' })
   })
 
-  test('of a lease in doubt nothing is told any more; others go on', () => {
+  test('a lease in doubt becomes unavailable, and other leases are unaffected', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     grantor.ask(acquireOf(a, 1, { name: 'y' }))
@@ -260,7 +260,7 @@ describe('restart and failed writes', () => {
     assert.deepEqual(renewed, { kind: 'renewed' })
   })
 
-  test('a watch that began while a change was not yet written sees what is durable', () => {
+  test('a watch sees the rollback of a change that was not written', () => {
     const grantor = new Grantor()
     grantor.ask({ op: 'watch', name: 'x' })
     grantor.ask(acquireOf(a, 1))
@@ -269,11 +269,11 @@ describe('restart and failed writes', () => {
   })
 })
 
-describe('a floor of epochs', () => {
+describe('the epoch floor', () => {
   const FLOOR = 10n
   const renewed = { kind: 'renewed' }
 
-  test('is below every new grant, of a name that is known and of one that is not', () => {
+  test('is below every new grant, for known and unknown names', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     grantor.restart({ epochFloor: FLOOR })
@@ -285,7 +285,7 @@ describe('a floor of epochs', () => {
     assert.deepEqual(grantor.reply(acquireOf(a, 3)), granted(12n), 'and they go on from there')
   })
 
-  test('at or under the epochs that there are changes nothing', () => {
+  test('has no effect at or below the existing epochs', () => {
     for (const epochFloor of [0n, 1n]) {
       const grantor = new Grantor()
       grantor.ask(acquireOf(a, 1))
@@ -295,7 +295,7 @@ describe('a floor of epochs', () => {
     }
   })
 
-  test('leaves a holder what it holds, and lifts what it hands over', () => {
+  test('leaves a held lease valid, and raises the epoch of its transfer', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     grantor.restart({ epochFloor: FLOOR })
@@ -305,7 +305,7 @@ describe('a floor of epochs', () => {
     assert.deepEqual(grantor.reply(acquireOf(b, 2)), granted(11n))
   })
 
-  test('lifts a hand-over that was under way: it may have been claimed before', () => {
+  test('raises the epoch of a pending transfer, which may have been claimed before', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     grantor.ask({ op: 'transfer', ...claim(a, 1, 1n), to: b })
@@ -313,7 +313,7 @@ describe('a floor of epochs', () => {
     assert.deepEqual(grantor.reply(acquireOf(b, 2)), granted(3n))
   })
 
-  test('is below every new version, also of a name that the entries do not know', () => {
+  test('is below every new version, even for an unknown name', () => {
     const grantor = new Grantor()
     grantor.restart({ epochFloor: FLOOR })
     const view = { name: 'x', epoch: 0n, record: new Uint8Array(), version: FLOOR }
@@ -324,7 +324,7 @@ describe('a floor of epochs', () => {
     assert.equal(grantor.disk.get('x')?.version, FLOOR + 1n)
   })
 
-  test('is kept when a change is taken back', () => {
+  test('is kept when a change is rolled back', () => {
     const grantor = new Grantor()
     grantor.restart({ epochFloor: FLOOR })
     grantor.ask(acquireOf(a, 1))
@@ -341,12 +341,12 @@ describe('a floor of epochs', () => {
   })
 })
 
-describe('an answer must be confirmed', () => {
+describe('a response must be confirmed (mustConfirm)', () => {
   /** @returns `mustConfirm` of each reply of the last step, in order */
   const confirmations = ({ effects }: Grantor): boolean[] =>
     effects.flatMap((effect) => (effect.type === 'reply' ? [effect.mustConfirm] : []))
 
-  test('unless this step persists what it rests on', () => {
+  test('unless the same step persists the state that it depends on', () => {
     const grantor = new Grantor()
     const update = { op: 'update', ...claim(a, 1, 1n), sequence: 1, record: token(1) } as const
     const transfer = { op: 'transfer', ...claim(a, 1, 1n), to: b } as const
@@ -371,7 +371,7 @@ describe('an answer must be confirmed', () => {
     }
   })
 
-  test('also to who waited: by the change that ended it, of its own name', () => {
+  test('for a waiter too, unless a persisted change of its lease ended the wait', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     grantor.ask(acquireOf(c, 3, { expectVersion: 1n }))
@@ -385,7 +385,7 @@ describe('an answer must be confirmed', () => {
     assert.deepEqual(confirmations(grantor), [false])
   })
 
-  test('but not that nothing is told', () => {
+  test('unless it only reports that the lease is unavailable', () => {
     const grantor = new Grantor()
     grantor.ask(acquireOf(a, 1))
     grantor.step({ type: 'not-durable', names: ['x'], durable: [], doubt: true })
@@ -394,8 +394,8 @@ describe('an answer must be confirmed', () => {
   })
 })
 
-describe('watches and bounds', () => {
-  test('a watch sees the present and each change, in order, until it is cancelled', () => {
+describe('watches and limits', () => {
+  test('a watch sees the current state and each change in order, until it is cancelled', () => {
     const grantor = new Grantor()
     const watch = grantor.ask({ op: 'watch', name: 'x' })
     grantor.ask(acquireOf(a, 1))
@@ -423,7 +423,7 @@ describe('watches and bounds', () => {
     assert.deepEqual(grantor.reply({ op: 'watch', name: 'x' }), refused('full'))
   })
 
-  test(`${LEASE_NAMES_MAX} names fit, one more does not; reading takes no place`, () => {
+  test(`${LEASE_NAMES_MAX} names fit, one more does not; reads use no slot`, () => {
     const grantor = new Grantor()
     for (let i = 0; i < LEASE_NAMES_MAX; i++) {
       grantor.ask({ op: 'read', name: `read-${i}` })

@@ -52,7 +52,7 @@ function take(core: BackupCore, to: Version, base?: Version): BackupEffect[] {
   return core.step({ type: 'applied', root: to.root })
 }
 
-describe('an epoch', () => {
+describe('a checkpoint', () => {
   it('is staged, applied, handed over and acknowledged, in this order', () => {
     const core = make()
     expect(types(receive(core, offer('fill')))).toEqual(['discard'])
@@ -82,7 +82,7 @@ describe('an epoch', () => {
     expect(receive(core, footer(version(2), version(1)))).toMatchObject([{ compare: false }])
   })
 
-  it('applies on its base only', () => {
+  it('applies only on top of its base', () => {
     const wrong: readonly Version[] = [
       version(2),
       version(1, 2n),
@@ -101,7 +101,7 @@ describe('an epoch', () => {
     expect(codeOf(receive(core, footer(version(3), version(1))))).toBe('ERR_RAM_BASE')
   })
 
-  it('must come after an offer, whole, in order and unmixed', () => {
+  it('must follow an offer, complete, in order and not interleaved', () => {
     const cases: readonly (readonly RamMessage[])[] = [
       [pages('chunk')],
       [footer(version(1))],
@@ -127,14 +127,14 @@ describe('an epoch', () => {
 })
 
 describe('a fill', () => {
-  it('comes only when it was announced', () => {
+  it('is accepted only after it was announced', () => {
     expect(codeOf(receive(make(), pages('fill')))).toBe('ERR_RAM_ORDER')
     const resumed = make()
     receive(resumed, offer('resume'))
     expect(codeOf(receive(resumed, pages('fill')))).toBe('ERR_RAM_ORDER')
   })
 
-  it('is refused once an epoch is applied: it would leave an image that is none', () => {
+  it('is rejected once a checkpoint is applied, as it would corrupt the image', () => {
     const core = make()
     receive(core, offer('fill'))
     take(core, version(1))
@@ -142,7 +142,7 @@ describe('a fill', () => {
     expect(core.applied).toEqual(version(1))
   })
 
-  it('announced makes the image unpromotable until the next epoch', () => {
+  it('once announced, makes the image unpromotable until the next checkpoint', () => {
     for (const mode of ['fill', 'compare'] as const) {
       const core = make()
       receive(core, offer('resume'))
@@ -156,7 +156,7 @@ describe('a fill', () => {
   })
 })
 
-describe('refuses', () => {
+describe('a standby rejects', () => {
   it('another region, and a region of another size', () => {
     const core = make()
     const other = { ...offer('fill'), region: 6n }
@@ -166,7 +166,7 @@ describe('refuses', () => {
     expect(codeOf(receive(core, small))).toBe('ERR_RAM_REGION')
   })
 
-  it('an older fencing epoch for ever, over any channel', () => {
+  it('an older fencing epoch permanently, on any channel', () => {
     const core = make()
     receive(core, offer('resume', 2n))
     expect(core.fencing).toBe(2n)
@@ -179,7 +179,7 @@ describe('refuses', () => {
     expect(core.fencing).toBe(2n)
   })
 
-  it('what only a backup sends', () => {
+  it('messages that only a standby sends', () => {
     const wrong: readonly RamMessage[] = [
       { type: 'ack', ...address(1), root: 1n },
       { type: 'hello', ...address(), regionBytes: BYTES, root: 0n },
@@ -188,7 +188,7 @@ describe('refuses', () => {
     for (const message of wrong) expect(codeOf(receive(make(), message))).toBe('ERR_RAM_ORDER')
   })
 
-  it('once, and hears nothing more until the next offer', () => {
+  it('once, and then ignores everything until the next offer', () => {
     const core = make()
     receive(core, offer('resume'))
     take(core, version(1))
@@ -218,7 +218,7 @@ describe('the image', () => {
     ])
   })
 
-  it('is no epoch if what belongs to it was not taken', () => {
+  it('no longer counts as a checkpoint if its attachment was rejected', () => {
     const core = make()
     receive(core, offer('resume'))
     take(core, version(1))
@@ -228,12 +228,12 @@ describe('the image', () => {
     expect(core.applied).toBeUndefined()
   })
 
-  it('is greeted with no version before the first epoch', () => {
+  it('has no version in the hello before the first checkpoint', () => {
     const core = new BackupCore({ region: REGION, regionBytes: BYTES })
     expect(core.step({ type: 'attached' })).toEqual([{ type: 'discard' }, { type: 'hello' }])
   })
 
-  it('is nothing that an outcome without work can change', () => {
+  it('cannot be changed by an unexpected apply result', () => {
     const core = make()
     const applied = { type: 'applied', root: 1n } as const
     expect(() => core.step(applied)).toThrow(expect.objectContaining({ code: 'ERR_RAM_ORDER' }))

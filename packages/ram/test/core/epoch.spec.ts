@@ -6,18 +6,18 @@ const version = (fencing: bigint, counter: number, root: bigint): Version => ({
   root,
 })
 
-it('names an epoch by fencing epoch and counter', () => {
+it('names a checkpoint by fencing epoch and counter', () => {
   expect(formatName({ fencing: 7n, counter: 123 })).toBe('7.123')
 })
 
-it('tells names apart by both numbers', () => {
+it('compares names by both numbers', () => {
   const name = { fencing: 1n, counter: 2 }
   expect(sameName(name, { fencing: 1n, counter: 2 })).toBe(true)
   expect(sameName(name, { fencing: 2n, counter: 2 })).toBe(false)
   expect(sameName(name, { fencing: 1n, counter: 3 })).toBe(false)
 })
 
-it('tells versions apart by name and content, and none from any', () => {
+it('compares versions by name and root hash, and handles undefined', () => {
   const one = version(1n, 2, 3n)
   expect(sameVersion(one, version(1n, 2, 3n))).toBe(true)
   expect(sameVersion(one, version(1n, 2, 4n))).toBe(false)

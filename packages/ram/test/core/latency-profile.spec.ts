@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { LATENCY_PROFILES, LatencySwitch } from '../../src/core/latency-profile.ts'
 
-it('the profiles are those of LAN, of what lies between, and of WAN', () => {
+it('defines profiles for low (LAN), medium and high (WAN) latency', () => {
   const columns = Object.values(LATENCY_PROFILES)
   const row = (name: keyof (typeof columns)[number]): readonly unknown[] =>
     columns.map((profile) => profile[name])
@@ -18,7 +18,7 @@ it('the profiles are those of LAN, of what lies between, and of WAN', () => {
   expect(row('emergencyPause')).toEqual([true, true, false])
 })
 
-describe('the class of a peer', () => {
+describe('the latency class of a peer', () => {
   it.each([
     [0.1, 'low'],
     [9.99, 'low'],
@@ -33,7 +33,7 @@ describe('the class of a peer', () => {
     expect(latency.current).toBe(expected)
   })
 
-  it('changes when every round trip of two seconds says so', () => {
+  it('changes when all round trips for two seconds agree', () => {
     const latency = new LatencySwitch()
     latency.step(1, 0)
     expect(latency.step(200, 10)).toBe('low')
@@ -46,7 +46,7 @@ describe('the class of a peer', () => {
     expect(latency.step(1, 6_200)).toBe('low')
   })
 
-  it('does not flap around a bound, whatever comes in whatever time', () => {
+  it('does not flap near a threshold, whatever the samples and their timing', () => {
     const near = fc.constantFrom(10, 100).chain((bound) =>
       fc.tuple(
         fc.constant(bound),

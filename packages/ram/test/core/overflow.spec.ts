@@ -13,12 +13,12 @@ it.each([
   ['paused', { emergencyPause: true, outputCommit: 'best-effort' }],
   ['degraded', { emergencyPause: false, outputCommit: 'strict' }],
   ['best-effort', { emergencyPause: false, outputCommit: 'best-effort' }],
-] as const)('a writer is %s from a full buffer on until there is room: %j', (state, config) => {
+] as const)('a writer is %s from a full buffer until there is room: %j', (state, config) => {
   const expected = ['normal', 'normal', state, state, state, 'normal', 'normal', state, 'normal']
   expect(statesOf(config)).toEqual(expected)
 })
 
-it('what is done about a full buffer may change while it is full', () => {
+it('the overflow policy can change while the buffer is full', () => {
   const overflow = new Overflow()
   const outputCommit = 'strict'
   expect(overflow.step(1, { emergencyPause: true, outputCommit })).toBe('paused')

@@ -5,7 +5,7 @@ import { createPacer, type Pacer, type PacerInit, type PacerInput } from '../../
 const MEBIBYTE = 2 ** 20
 
 describe('a pacer', () => {
-  it('slows down by the buffer, the threshold and the curve of the profile', () => {
+  it('throttles according to the buffer, threshold and curve of the profile', () => {
     const pacer = createPacer({ bufferBytes: 100 * MEBIBYTE })
     const at = (mebibytes: number, now: number) =>
       pacer.step({ type: 'backlog', bytes: mebibytes * MEBIBYTE }, now)
@@ -20,7 +20,7 @@ describe('a pacer', () => {
     expect(at(270, 0).intensity).toBeCloseTo(0.9 / 8, 12)
   })
 
-  it('takes what it was given instead of what the profile says', () => {
+  it('lets explicit settings override the profile', () => {
     const curve = { type: 'linear' } as const
     const given = { threshold: 0.5, max: 1, curve }
     const pacer = createPacer({ throttle: given, emergencyPause: false, intervalMs: 70 })
@@ -31,7 +31,7 @@ describe('a pacer', () => {
     expect(full).toMatchObject({ level: 1, intensity: 1, state: 'degraded' })
   })
 
-  it('has a checkpoint taken at once while a writer is paused, and lets it go with room', () => {
+  it('checkpoints at once while the writer is paused, and resumes it when there is room', () => {
     const pacer = createPacer({ bufferBytes: 100, intervalMs: 1_000 })
     pacer.step({ type: 'checkpoint', startedAt: 500, pauseMs: 2 }, 502)
     expect(pacer.step({ type: 'backlog', bytes: 100 }, 600).state).toBe('paused')
@@ -67,7 +67,7 @@ function run(pacer: Pacer, { writes, takes }: { writes: number; takes: number },
   return { most, written }
 }
 
-it('a writer never gets further ahead than the buffer and a step, and is not starved', () => {
+it("a writer's backlog never exceeds the buffer plus one step, and it is not starved", () => {
   const speed = fc.integer({ min: 1, max: 1_000 })
   const throttle = fc.constantFrom<PacerInit>(
     {},
@@ -93,7 +93,7 @@ describe('the next checkpoint', () => {
     return pacer
   }
 
-  it('is the first one at once', () => {
+  it('is due at once if it is the first', () => {
     expect(createPacer().checkpointAt(false)).toBe(-Infinity)
   })
 
@@ -105,25 +105,25 @@ describe('the next checkpoint', () => {
     expect(after(pauseMs).checkpointAt(false)).toBe(1_100)
   })
 
-  it('comes by the interval of the profile, if that is 8 times the pause or more', () => {
+  it('is due after the interval, or after 8 times the pause if that is longer', () => {
     expect(after(3, {}).checkpointAt(false)).toBe(1_025)
     expect(after(20, {}).checkpointAt(false)).toBe(1_160)
     expect(after(20).checkpointAt(false)).toBe(1_160)
   })
 
-  it('follows the pauses, and not single long ones', () => {
+  it('adapts to typical pause times, and ignores single outliers', () => {
     const pacer = after(2, { intervalMs: 5 })
     const intervalMs = (pauseMs: number): number =>
       pacer.step({ type: 'checkpoint', startedAt: 2_000, pauseMs }, 2_000).intervalMs
     expect([2, 50, 3, 50, 50, 50, 50].map(intervalMs)).toEqual([16, 16, 16, 24, 24, 400, 400])
   })
 
-  it('is that of the interval if output may wait as long', () => {
+  it('is not brought forward by output if outputIntervalMs equals the interval', () => {
     const fixed = { intervalMs: 100, outputIntervalMs: 100 }
     expect(after(3, fixed).checkpointAt(true)).toBe(1_100)
   })
 
-  it('leaves a writer most of its time, and is never later for output that waits', () => {
+  it('leaves the writer most of its time, and pending output never delays it', () => {
     const milliseconds = fc.double({ min: 0.1, max: 500, noNaN: true })
     const input: fc.Arbitrary<PacerInput> = fc.oneof(
       fc.record({

@@ -24,11 +24,11 @@ const PAGES = 100
 const pages = fc.uniqueArray(fc.nat(PAGES - 1))
 
 describe('sets of pages', () => {
-  it('have a byte for each eight pages begun', () => {
+  it('use one byte per eight pages, rounded up', () => {
     expect([0, 1, 8, 9, 64, 65].map(pageSetBytes)).toEqual([0, 1, 1, 2, 8, 9])
   })
 
-  it('unite and count as sets do', () => {
+  it('support union and count', () => {
     fc.assert(
       fc.property(pages, pages, (one, other) => {
         const set = setOf(one, PAGES)
@@ -42,7 +42,7 @@ describe('sets of pages', () => {
     )
   })
 
-  it('do so wherever they lie in memory', () => {
+  it('support union and count at any memory alignment', () => {
     fc.assert(
       fc.property(pages, pages, fc.nat(4), fc.nat(4), (one, other, offset, otherOffset) => {
         const placed = (set: Uint8Array, at: number): Uint8Array => {
@@ -61,7 +61,7 @@ describe('sets of pages', () => {
     )
   })
 
-  it('of different regions do not unite', () => {
+  it('of different sizes cannot be merged', () => {
     expect(() => unite(new Uint8Array(2), new Uint8Array(3))).toThrow(RangeError)
   })
 })
@@ -69,7 +69,7 @@ describe('sets of pages', () => {
 describe('hashes that differ', () => {
   const hash = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n })
 
-  it('are added to the set by the numbers of their pages, and counted', () => {
+  it('are added to the set by page number, and counted', () => {
     fc.assert(
       fc.property(
         fc.array(hash, { minLength: PAGES, maxLength: PAGES }),

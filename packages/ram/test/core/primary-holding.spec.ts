@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { A, B, FEW, hello, join, make, MANY, NONE, pageSet, seal } from '../kit/primary-core.ts'
 import { types, version } from '../kit/primary-core.ts'
 
-it('holds what all that are ready lack, and nothing for those in sync', () => {
+it('holds the pages that ready standbys lack, and none for those in sync', () => {
   const core = make()
   for (const [backup, pages] of [
     [A, pageSet(0, 2)],
@@ -18,7 +18,7 @@ it('holds what all that are ready lack, and nothing for those in sync', () => {
   expect(other.step({ type: 'begun' })).toEqual([])
 })
 
-it('who gets ready during a capture may have newer pages, and joins with the next epoch', () => {
+it('a standby that becomes ready during a capture joins with the next checkpoint', () => {
   const core = make()
   core.step({ type: 'attached', backup: A })
   hello(core, A)

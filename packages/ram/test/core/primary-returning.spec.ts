@@ -17,8 +17,8 @@ import {
   version,
 } from '../kit/primary-core.ts'
 
-describe('a backup that returns', () => {
-  it('resumes with the pages changed since it went', () => {
+describe('a standby that reconnects', () => {
+  it('resumes with the pages changed since it left', () => {
     const core = make()
     join(core, A, 1)
     core.step({ type: 'lost', backup: A })
@@ -34,7 +34,7 @@ describe('a backup that returns', () => {
     expect(only(sealed, 'send-epoch').pages?.[2]).toBe(0b111_0000)
   })
 
-  it('is filled with the pages changed since it went, if they are many', () => {
+  it('is filled with the pages changed since it left, if there are many', () => {
     const core = make()
     join(core, A, 1)
     core.step({ type: 'lost', backup: A })
@@ -46,7 +46,7 @@ describe('a backup that returns', () => {
     expect(only(greeted, 'fill').pages).toEqual(MANY)
   })
 
-  it('resumes from before or after the epoch whose acknowledgement was lost', () => {
+  it('resumes from before or after the checkpoint whose acknowledgement was lost', () => {
     for (const applied of [version(1), version(2)]) {
       const core = make()
       join(core, A, 1)
@@ -58,7 +58,7 @@ describe('a backup that returns', () => {
     }
   })
 
-  it('resumes from the epoch with which it was joining', () => {
+  it('resumes from the checkpoint with which it was joining', () => {
     const core = make()
     core.step({ type: 'attached', backup: A })
     hello(core, A)
@@ -69,7 +69,7 @@ describe('a backup that returns', () => {
     expect(only(hello(core, A, version(1)), 'offer').mode).toBe('resume')
   })
 
-  it('resumes after it was lost again before the next epoch', () => {
+  it('resumes after it was lost again before the next checkpoint', () => {
     const core = make()
     join(core, A, 1)
     for (let loss = 0; loss < 3; loss++) {
@@ -80,7 +80,7 @@ describe('a backup that returns', () => {
     }
   })
 
-  it('is compared if its version is unknown, its image is not that, or it fills', () => {
+  it('is compared if its version is unknown, mismatches its image, or is missing', () => {
     const cases: readonly (readonly [Version | undefined, bigint])[] = [
       [version(5), version(5).root],
       [{ ...version(1), root: 7n }, 7n],
@@ -97,7 +97,7 @@ describe('a backup that returns', () => {
     }
   })
 
-  it('starts anew if its process did: an image of zeroes holds nothing', () => {
+  it('starts from scratch if its process restarted with an all-zero image', () => {
     const core = make()
     join(core, A, 1)
     core.step({ type: 'lost', backup: A })
@@ -105,7 +105,7 @@ describe('a backup that returns', () => {
     expect(types(hello(core, A))).toEqual(['filling', 'offer', 'find-missing'])
   })
 
-  it('is told so before its resumed image is overwritten', () => {
+  it('gets a fill offer before its resumed image is overwritten', () => {
     const core = make()
     join(core, A, 1)
     core.step({ type: 'lost', backup: A })
@@ -120,7 +120,7 @@ describe('a backup that returns', () => {
     expect(only(hello(core, A, version(1)), 'offer').mode).toBe('compare')
   })
 
-  it('is remembered while at most eight others went after it', () => {
+  it('is remembered until eight other standbys were lost after it', () => {
     for (const others of [LOST_BACKUPS_MAX - 1, LOST_BACKUPS_MAX]) {
       const core = make()
       const ids = Array.from({ length: others }, (_, index) => `other-${index}` as NodeId)

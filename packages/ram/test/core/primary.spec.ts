@@ -21,8 +21,8 @@ import {
   version,
 } from '../kit/primary-core.ts'
 
-describe('an empty backup', () => {
-  it('is filled, joins with a complete epoch, and then gets differences', () => {
+describe('an empty standby', () => {
+  it('is filled, joins with a full checkpoint, and then gets deltas', () => {
     const core = make()
     expect(types(core.step({ type: 'attached', backup: A }))).toEqual(['greeting'])
     const greeted = hello(core, A)
@@ -43,7 +43,7 @@ describe('an empty backup', () => {
     expect(second).toEqual({ type: 'send-epoch', backup: A, base: version(1) })
   })
 
-  it('lacks what is on its way to it until that is said to be sent', () => {
+  it('counts in-flight pages as missing until they are reported as sent', () => {
     const core = make()
     core.step({ type: 'attached', backup: A })
     hello(core, A)
@@ -55,7 +55,7 @@ describe('an empty backup', () => {
     expect(lacked()).toBe(2)
   })
 
-  it('does not join before it is known what it lacks', () => {
+  it('does not join before its missing pages are known', () => {
     const core = make()
     core.step({ type: 'attached', backup: A })
     hello(core, A)
@@ -64,7 +64,7 @@ describe('an empty backup', () => {
     expect(types(seal(core, 2))).toEqual(['joining', 'send-epoch'])
   })
 
-  it('is filled again with what changed while it was filled', () => {
+  it('is filled again with the pages that changed during the fill', () => {
     const core = make()
     core.step({ type: 'attached', backup: A })
     hello(core, A)
@@ -74,7 +74,7 @@ describe('an empty backup', () => {
     expect(only(again, 'fill').pages).toEqual(MANY)
   })
 
-  it('joins although every epoch changes more than a joining backup may lack', () => {
+  it('joins even if a checkpoint changes more pages than the join limit', () => {
     const core = make()
     core.step({ type: 'attached', backup: A })
     hello(core, A)
@@ -82,7 +82,7 @@ describe('an empty backup', () => {
     expect(types(seal(core, 1, MANY))).toEqual(['joining', 'send-epoch'])
   })
 
-  it('joins with all it lacks once four times the region was sent in vain', () => {
+  it('joins with all missing pages after fills sent four times the region size', () => {
     const core = make()
     core.step({ type: 'attached', backup: A })
     hello(core, A)
@@ -93,7 +93,7 @@ describe('an empty backup', () => {
     expect(only(seal(core, 1), 'send-epoch').pages).toEqual(MANY)
   })
 
-  it('counts as holding nothing before it has acknowledged', () => {
+  it('is not counted for a checkpoint until it has acknowledged one', () => {
     const core = make()
     join(core, A, 1)
     core.step({ type: 'attached', backup: B })
@@ -104,7 +104,7 @@ describe('an empty backup', () => {
   })
 })
 
-describe('a backup with another image', () => {
+describe('a standby with a different image', () => {
   it('is compared, and gets the pages that differ and those that changed meanwhile', () => {
     const core = make()
     core.step({ type: 'attached', backup: A })
@@ -123,7 +123,7 @@ describe('a backup with another image', () => {
     expect(only(seal(core, 2), 'send-epoch').pages?.[0]).toBe(0b110_0000)
   })
 
-  it('is dropped if its hashes have gaps, or come uncalled', () => {
+  it('is dropped if its hashes have gaps or were not requested', () => {
     const core = make()
     core.step({ type: 'attached', backup: A })
     const part = { type: 'hashes', backup: A, ours: new Uint8Array(PAGES * 8) } as const
@@ -138,8 +138,8 @@ describe('a backup with another image', () => {
   })
 })
 
-describe('an epoch', () => {
-  it('is acknowledged by all in sync, the one lost meanwhile left out', () => {
+describe('a checkpoint', () => {
+  it('is acknowledged by all in-sync standbys, except one lost meanwhile', () => {
     const core = make()
     join(core, A, 1)
     core.step({ type: 'attached', backup: B })
@@ -154,11 +154,11 @@ describe('an epoch', () => {
     expect(core.isInFlight).toBe(false)
   })
 
-  it('is acknowledged by nobody if nobody is in sync', () => {
+  it('has no acknowledgements if no standby is in sync', () => {
     expect(only(seal(make(), 1), 'acknowledged').by).toEqual([])
   })
 
-  it('does not count as held by who acknowledged it and went away before the others did', () => {
+  it('does not count a standby that acknowledged it but left before the others did', () => {
     const core = make()
     join(core, A, 1)
     core.step({ type: 'attached', backup: B })
@@ -171,14 +171,14 @@ describe('an epoch', () => {
     expect(only(ack(core, A, 2), 'acknowledged').by).toEqual([A])
   })
 
-  it('is alone on its way', () => {
+  it('cannot be sealed while another is in flight', () => {
     const core = make()
     join(core, A, 1)
     seal(core, 2)
     expect(() => seal(core, 3)).toThrow(expect.objectContaining({ code: 'ERR_RAM_ORDER' }))
   })
 
-  it('sums up the pages that its backups found different', () => {
+  it('sums the mismatched pages that its standbys report', () => {
     const core = make()
     join(core, A, 1)
     join(core, B, 2)
@@ -193,7 +193,7 @@ describe('an epoch', () => {
     expect(only(ack(core, B, 4), 'acknowledged').mismatchPages).toBeUndefined()
   })
 
-  it('is not acknowledged by who was not sent it, by another name, or with another image', () => {
+  it('rejects an unexpected acknowledgement, or one with a wrong name or root hash', () => {
     const wrong: readonly (readonly [string, Version])[] = [
       ['ERR_RAM_ORDER', version(1)],
       ['ERR_RAM_ORDER', { ...version(2), name: { fencing: 9n, counter: 2 } }],
@@ -215,7 +215,7 @@ describe('an epoch', () => {
 })
 
 describe('a refusal', () => {
-  it('of the base, the image or the attachment is cured by comparing', () => {
+  it('of the base, the image or the attachment triggers a resync by comparison', () => {
     for (const code of ['ERR_RAM_BASE', 'ERR_RAM_IMAGE', 'ERR_RAM_REJECTED']) {
       const core = make()
       join(core, A, 1)
@@ -226,7 +226,7 @@ describe('a refusal', () => {
     }
   })
 
-  it('of anything else drops the backup', () => {
+  it('of anything else drops the standby', () => {
     const core = make()
     join(core, A, 1)
     seal(core, 2)
@@ -239,7 +239,7 @@ describe('a refusal', () => {
     })
   })
 
-  it('too often without an epoch in between drops the backup', () => {
+  it('repeated too often without a checkpoint in between drops the standby', () => {
     const core = make()
     join(core, A, 1)
     const refused = { type: 'refused', backup: A, code: 'ERR_RAM_BASE', text: '' } as const
@@ -250,8 +250,8 @@ describe('a refusal', () => {
   })
 })
 
-describe('copying ahead', () => {
-  it('adds to what everybody lacks, and goes on filling', () => {
+describe('pre-copy', () => {
+  it("adds to every standby's missing pages, and continues filling", () => {
     const core = make()
     join(core, B, 1)
     core.step({ type: 'lost', backup: B })
@@ -268,7 +268,7 @@ describe('copying ahead', () => {
     expect(types(seal(core, 2))).toEqual(['joining', 'send-epoch', 'joining', 'send-epoch'])
   })
 
-  it('is impossible while a backup goes with the epochs', () => {
+  it('is not allowed while a standby is joining or in sync', () => {
     const core = make()
     core.step({ type: 'attached', backup: A })
     hello(core, A)
@@ -292,7 +292,7 @@ it('refuses a region of another size, and a second hello', () => {
   expect(only(hello(core, A), 'drop').error).toMatchObject({ code: 'ERR_RAM_ORDER' })
 })
 
-it('attaches a backup once, and ignores what comes from one that is gone', () => {
+it('attaches a standby only once, and ignores messages from a lost one', () => {
   const core = make()
   core.step({ type: 'attached', backup: A })
   const again = { type: 'attached', backup: A } as const

@@ -44,7 +44,7 @@ describe('the intensity of a throttle', () => {
     expect(throttleIntensity(at, linear)).toBeCloseTo(intensity, 12)
   })
 
-  it('follows a power, by default the third', () => {
+  it('follows a power curve, cubic by default', () => {
     const half = (exponent?: number): number =>
       throttleIntensity(0.85, {
         ...linear,
@@ -54,7 +54,7 @@ describe('the intensity of a throttle', () => {
     expect(half(2)).toBeCloseTo(0.9 / 4, 12)
   })
 
-  it('follows straight lines between given points', () => {
+  it('interpolates linearly between custom points', () => {
     const points: readonly ThrottlePoint[] = [
       [0, 0.25],
       [0.5, 0.5],
@@ -65,12 +65,12 @@ describe('the intensity of a throttle', () => {
     expect([0, 0.25, 0.5, 0.75, 1].map(at)).toEqual([0, 0.375, 0.5, 0.75, 1])
   })
 
-  it('is 0 up to a full buffer if the threshold is there', () => {
+  it('is 0 up to a full buffer if the threshold is 1', () => {
     const late = { ...linear, threshold: 1 }
     expect([0, 0.99, 1, 1.01].map((at) => throttleIntensity(at, late))).toEqual([0, 0, 0, 0.9])
   })
 
-  it('is 0 up to the threshold, never above its greatest value, and never falls', () => {
+  it('is 0 up to the threshold, never exceeds its maximum, and never decreases', () => {
     fc.assert(
       fc.property(config, level, level, (any, one, other) => {
         checkThrottle(any)
@@ -93,7 +93,7 @@ const ends = (between: readonly ThrottlePoint[]): ThrottleCurve => ({
 const many = (count: number): ThrottleCurve =>
   ends(Array.from({ length: count - 2 }, (_, index) => [(index + 1) / count, 0.5]))
 
-describe('a throttle', () => {
+describe('a throttle configuration', () => {
   it.each<[string, Partial<ThrottleConfig>]>([
     ['throttle.threshold must be 0 to 1, got -0.1', { threshold: -0.1 }],
     ['throttle.threshold must be 0 to 1, got 1.1', { threshold: 1.1 }],
@@ -142,7 +142,7 @@ describe('a throttle', () => {
     expect(() => checkThrottle(wrong)).toThrow(new RangeError(message))
   })
 
-  it('at its bounds is taken', () => {
+  it('is accepted at its limits', () => {
     checkThrottle({ threshold: 0, max: 0, curve: many(THROTTLE_POINTS_MAX) })
     checkThrottle({ threshold: 1, max: 1, curve: { type: 'exponential' } })
   })
