@@ -1,11 +1,10 @@
 /** Compiles the tests and benchmarks of native/src/core, for this machine or the emulator. */
-import { execFile, execFileSync, spawn } from 'node:child_process'
-import { once } from 'node:events'
+import { execFile } from 'node:child_process'
 import { globSync, mkdirSync, statSync } from 'node:fs'
-import { availableParallelism } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { promisify } from 'node:util'
 import { asOneUnit, CORE_HEADERS, LZ4_SOURCE, OPENSSL_HEADERS } from '../native/sources.ts'
+import { runCompiler } from './compiler.ts'
 import { root } from './system.ts'
 
 const native = join(root, 'native')
@@ -70,12 +69,11 @@ async function buildNative(
     const level = unit.startsWith(join(native, 'test')) ? ['-O0'] : []
     return { object, isFresh, command: compileCommand(parts, object, prefix, [...flags, ...level]) }
   })
-  await inParallel(jobs.filter(({ isFresh }) => !isFresh).map(({ command }) => command))
+  const stale = jobs.filter(({ isFresh }) => !isFresh)
+  await Promise.all(stale.map(({ command }) => runCompiler(...command)))
   const program = join(folder, programName)
   const objects = jobs.map(({ object }) => object)
-  execFileSync(`${prefix}g++`, [...flags, '-pthread', ...objects, ...libraries, '-o', program], {
-    stdio: ['ignore', 2, 2],
-  })
+  await runCompiler(`${prefix}g++`, [...flags, '-pthread', ...objects, ...libraries, '-o', program])
   return program
 }
 
@@ -102,18 +100,4 @@ function compileCommand(
   const strict = ['-std=c++20', '-Wall', '-Wextra', '-Werror']
   const folders = ['-I', join(native, 'src'), ...CORE_HEADERS]
   return [`${prefix}g++`, [...strict, ...folders, ...common]]
-}
-
-/** Runs one compiler per CPU, with its output on standard error. Rejects if one fails. */
-async function inParallel(commands: readonly CompilerCommand[]): Promise<void> {
-  const left = [...commands]
-  const work = async (): Promise<void> => {
-    for (let next = left.shift(); next !== undefined; next = left.shift()) {
-      const [compiler, args] = next
-      const child = spawn(compiler, args, { stdio: ['ignore', 2, 2] })
-      const [code] = (await once(child, 'exit')) as [number | null]
-      if (code !== 0) throw new Error(`${compiler} ${args.join(' ')} ended with ${code}`)
-    }
-  }
-  await Promise.all(Array.from({ length: availableParallelism() }, work))
 }

@@ -6,7 +6,7 @@
  * Only files older than their sources are rebuilt. A new file replaces the old one by rename, so
  * that programs running from the old one continue.
  */
-import { execFileSync, spawnSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import {
   chmodSync,
   cpSync,
@@ -23,6 +23,7 @@ import { createRequire } from 'node:module'
 import { dirname, join, relative, resolve } from 'node:path'
 import { asOneUnit, CORE_HEADERS, LZ4_SOURCE, OPENSSL_HEADERS } from '../../native/sources.ts'
 import { aboveFloor, newestSymbols } from './symbol-versions.ts'
+import { runCompiler } from '../../test-support/compiler.ts'
 import { EXIT_MACHINE_LACKS, missingTools, root } from '../../test-support/system.ts'
 
 interface Target {
@@ -37,7 +38,7 @@ interface Artifact {
   /** Returns the absolute paths of all its source files. */
   readonly sources: (arch: string) => readonly string[]
   /** Makes the file `output`. */
-  readonly build: (target: Target, output: string) => void
+  readonly build: (target: Target, output: string) => Promise<void>
 }
 
 const triples: Readonly<Record<string, string>> = {
@@ -67,8 +68,8 @@ const ARTIFACTS: readonly Artifact[] = [
     file: (arch) => `packages/endophyte/prebuilds/linux-${arch}/mycelium-guard`,
     sources: (arch) => compiledFrom(`guard-${arch}`, 'native/src/guard/*.cc'),
     // The guard is static, so that it neither depends on the host's libraries nor obeys LD_PRELOAD.
-    build: ({ arch, prefix }, output) => {
-      compile(`guard-${arch}`, `${prefix}g++`, 'native/src/guard/*.cc', ['-static'], output)
+    build: async ({ arch, prefix }, output) => {
+      await compile(`guard-${arch}`, `${prefix}g++`, 'native/src/guard/*.cc', ['-static'], output)
     },
   },
   staticProgram('init', 'packages/images', 'guest/{init,clock}.c'),
@@ -78,9 +79,9 @@ const ARTIFACTS: readonly Artifact[] = [
     isProgram: false,
     file: (arch) => `packages/ram/prebuilds/linux-${arch}/uffd_shim.so`,
     sources: (arch) => compiledFrom(`shim-${arch}`, 'native/src/shim/*.c'),
-    build: ({ arch, prefix }, output) => {
+    build: async ({ arch, prefix }, output) => {
       const flags = ['-std=gnu11', '-shared', '-fvisibility=hidden']
-      compile(`shim-${arch}`, `${prefix}gcc`, 'native/src/shim/*.c', flags, output)
+      await compile(`shim-${arch}`, `${prefix}gcc`, 'native/src/shim/*.c', flags, output)
     },
   },
   addon('links', 'packages/rhizomorph', 'native/src/links/*.cc', WITH_OPENSSL),
@@ -93,9 +94,9 @@ function addon(name: string, folder: string, sources: string, more: readonly str
     isProgram: false,
     file: (arch) => `${folder}/prebuilds/linux-${arch}/${name}.node`,
     sources: (arch) => compiledFrom(`${name}-${arch}`, sources),
-    build: ({ arch, prefix }, output) => {
+    build: async ({ arch, prefix }, output) => {
       const flags = ['-shared', '-fvisibility=hidden', ...nodeApiFlags(), ...more]
-      compile(`${name}-${arch}`, `${prefix}g++`, sources, flags, output)
+      await compile(`${name}-${arch}`, `${prefix}g++`, sources, flags, output)
     },
   }
 }
@@ -110,8 +111,8 @@ function staticProgram(name: string, folder: string, sources: string): Artifact 
     isProgram: true,
     file: (arch) => `${folder}/prebuilds/linux-${arch}/mycelium-${name}`,
     sources: (arch) => compiledFrom(`${name}-${arch}`, source),
-    build: ({ arch, prefix }, output) => {
-      compile(`${name}-${arch}`, `${prefix}gcc`, source, ['-std=gnu17', '-static'], output)
+    build: async ({ arch, prefix }, output) => {
+      await compile(`${name}-${arch}`, `${prefix}gcc`, source, ['-std=gnu17', '-static'], output)
     },
   }
 }
@@ -129,44 +130,39 @@ function compiledFrom(name: string, glob: string): string[] {
   return [...own, ...named.filter((file) => file.startsWith(root) && !file.endsWith(':'))]
 }
 
-function compile(
+async function compile(
   name: string,
   compiler: string,
   glob: string,
   flags: readonly string[],
   output: string,
-): void {
+): Promise<void> {
   const sources = globSync(glob, { cwd: root }).map((file) => join(root, file))
   if (sources.length === 0) throw new Error(`${glob} matches nothing`)
   mkdirSync(cache, { recursive: true })
   const units = unitsOf(sources)
   // Each unit gets its own compiler call, because their dependency lists would overwrite each
   // other.
-  const objects = units.map((unit, index) => {
+  const compiled = units.map(async (unit, index) => {
     const object = join(cache, `${name}-${index}.o`)
-    execFileSync(
-      compiler,
-      [
-        ...flags.filter((flag) => flag !== '-static' && flag !== '-shared'),
-        ...hardening,
-        ...warnings,
-        '-I',
-        join(native, 'src'),
-        '-MD',
-        '-MF',
-        join(cache, `${name}-${index}.list`),
-        '-c',
-        ...unit,
-        '-o',
-        object,
-      ],
-      { stdio: ['ignore', 2, 2] },
-    )
+    await runCompiler(compiler, [
+      ...flags.filter((flag) => flag !== '-static' && flag !== '-shared'),
+      ...hardening,
+      ...warnings,
+      '-I',
+      join(native, 'src'),
+      '-MD',
+      '-MF',
+      join(cache, `${name}-${index}.list`),
+      '-c',
+      ...unit,
+      '-o',
+      object,
+    ])
     return object
   })
-  execFileSync(compiler, [...flags, '-s', '-pthread', ...objects, '-o', output], {
-    stdio: ['ignore', 2, 2],
-  })
+  const objects = await Promise.all(compiled)
+  await runCompiler(compiler, [...flags, '-s', '-pthread', ...objects, '-o', output])
   writeFileSync(
     join(cache, `${name}.d`),
     units.map((_, index) => readFileSync(join(cache, `${name}-${index}.list`), 'utf8')).join('\n'),
@@ -225,31 +221,33 @@ function targetOf(arch: string): Target {
   process.exit(EXIT_MACHINE_LACKS)
 }
 
-function prebuild(arch: string): void {
+async function prebuild(arch: string): Promise<void> {
   const stale = ARTIFACTS.filter(
     (artifact) => !isFresh(join(root, artifact.file(arch)), artifact.sources(arch)),
   )
   if (stale.length === 0) return
   const target = targetOf(arch)
-  for (const artifact of stale) {
-    const file = artifact.file(arch)
-    const path = join(root, file)
-    const startedMs = Date.now()
-    mkdirSync(dirname(path), { recursive: true })
-    try {
-      artifact.build(target, `${path}.new`)
-    } catch (error) {
-      // The other artifacts are still built. The exit code reports the failure.
-      console.error(`${file} failed: ${error instanceof Error ? error.message : String(error)}`)
-      process.exitCode = 1
-      continue
-    }
-    chmodSync(`${path}.new`, artifact.isProgram ? 0o755 : 0o644)
-    // The file gets the start time of the build, so that an edit during the build triggers another.
-    utimesSync(`${path}.new`, startedMs / 1e3, startedMs / 1e3)
-    renameSync(`${path}.new`, path)
-    report(file)
+  await Promise.all(stale.map((artifact) => rebuild(artifact, target)))
+}
+
+async function rebuild(artifact: Artifact, target: Target): Promise<void> {
+  const file = artifact.file(target.arch)
+  const path = join(root, file)
+  const startedMs = Date.now()
+  mkdirSync(dirname(path), { recursive: true })
+  try {
+    await artifact.build(target, `${path}.new`)
+  } catch (error) {
+    // The other artifacts are still built. The exit code reports the failure.
+    console.error(`${file} failed: ${error instanceof Error ? error.message : String(error)}`)
+    process.exitCode = 1
+    return
   }
+  chmodSync(`${path}.new`, artifact.isProgram ? 0o755 : 0o644)
+  // The file gets the start time of the build, so that an edit during the build triggers another.
+  utimesSync(`${path}.new`, startedMs / 1e3, startedMs / 1e3)
+  renameSync(`${path}.new`, path)
+  report(file)
 }
 
 /**
@@ -316,7 +314,7 @@ function runLocked(args: readonly string[]): void {
 
 const args = process.argv.slice(2)
 if (process.env['MYCELIUM_PREBUILD'] === 'locked') {
-  for (const arch of args) prebuild(arch === 'host' ? process.arch : arch)
+  for (const arch of args) await prebuild(arch === 'host' ? process.arch : arch)
   copyToBundle()
   copyGuardSources()
 } else runLocked(args)
