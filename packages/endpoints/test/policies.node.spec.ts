@@ -1,4 +1,5 @@
 /** Tests an endpoint's failover policies. */
+import { spawnSync } from 'node:child_process'
 import { createServer } from 'node:http'
 import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
@@ -250,6 +251,19 @@ describe('where an endpoint listens', () => {
       await rm(folder, { recursive: true })
     }
   }
+
+  it('replaces the unix socket that a killed process has left', async () => {
+    await inFolder(async (path) => {
+      const program =
+        'net.createServer().listen(process.argv[1], () => process.kill(process.pid, 9))'
+      spawnSync(process.execPath, ['-e', program, path])
+      expect((await stat(path)).isSocket()).toBe(true)
+      await using world = new World()
+      await world.instance('one', await echo('one'))
+      await world.endpoint({ listen: { path } })
+      expect(await text(connect({ path }).end())).toBe('one')
+    })
+  })
 
   it('a unix socket is private to the user, removed on stop, and can be bound again', async () => {
     await inFolder(async (path) => {

@@ -297,29 +297,24 @@ describe('raw node', () => {
   })
 
   it('a late persisted notice does not cover entries that were replaced and re-added', () => {
-    const node = make({ isAsync: true })
-    const feed = (term: number, list: readonly Entry[]) => {
-      const previous = { term: 1, index: 1 }
-      const rest = { previous, entries: list, commit: 1 }
+    const storage = new MemoryStorage({ snapshot: snapshotAt(1, 1) })
+    const node = new RawNode('a', { random }, { storage, isAsync: true })
+    const feed = (term: number, one: Entry, commit: number) => {
+      const rest = { previous: { term: 1, index: 1 }, entries: [one], commit }
       node.step({ type: 'append', from: 'b', to: 'a', term, ...rest })
       return node.ready()
     }
-    const first = feed(2, [entry(2, 2)])
-    feed(3, [entry(3, 2)])
-    const last = feed(4, [entry(2, 2)])
+    const first = feed(2, entry(2, 2), 1)
+    const second = feed(3, entry(3, 2), 1)
+    const last = feed(4, entry(2, 2), 2)
+    // The notice for the first write arrives when storage already holds the entry of term 3.
+    storage.persist(first)
+    storage.persist(second)
     node.persisted(first.number)
-    // The entry would be read from storage, which may still hold the one of term 3 at that index.
-    node.step({
-      type: 'vote-response',
-      from: 'b',
-      to: 'a',
-      term: 4,
-      isGranted: true,
-      commit: { term: 1, index: 1 },
-    })
-    expect(node.status().lastIndex).toBe(2)
+    expect(node.ready().committed).toEqual([])
+    storage.persist(last)
     node.persisted(last.number)
-    expect(last.entries).toEqual([entry(2, 2)])
+    expect(node.ready().committed).toEqual([entry(2, 2)])
   })
 
   it('does not stand for election while a committed change is not applied', () => {
