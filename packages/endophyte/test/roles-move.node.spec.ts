@@ -53,7 +53,11 @@ describe('a guest keeps running when its migration fails', () => {
     active.machine.isSilent = true
     // Even at full throttling, each checkpoint then fills more than a twentieth of the buffer.
     active.machine.ticksOnResume = 2 * PAGES
-    await active.until('a near backup', () => active.host.stats()?.pacing.profile === 'low')
+    // The first checkpoint from now on may still be small. It has arrived when the next is taken.
+    let checkpoints = 0
+    active.machine.onSave = () => void checkpoints++
+    await active.until('a large checkpoint', () => checkpoints > 1)
+    await active.until('a near standby', () => active.host.stats()?.pacing.profile === 'low')
     await expect(active.host.handOver(b)).rejects.toMatchObject({
       ...NOT_MOVED,
       message: 'the guest writes faster than b can receive: it stays',
