@@ -10,10 +10,10 @@ publicHoistPattern:
   - eslint
   - knip
   - node-linux-*
+  - oxfmt
   - oxlint
   - oxlint-tsgolint
   - pnpm
-  - prettier
   - publint
   - rolldown
   - tsup

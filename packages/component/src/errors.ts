@@ -27,7 +27,12 @@ export class NotReadyError extends KnownError<typeof NotReadyError> {
 
 /** The external events that can stop a program. */
 export type EndCause =
-  'SIGINT' | 'SIGTERM' | 'SIGHUP' | 'output closed' | 'output failed' | 'parent gone'
+  | 'SIGINT'
+  | 'SIGTERM'
+  | 'SIGHUP'
+  | 'output closed'
+  | 'output failed'
+  | 'parent gone'
 
 /** The program was stopped from outside. This is the abort reason of `untilEnd`. */
 export class EndedError extends KnownError<typeof EndedError> {

@@ -24,17 +24,14 @@ async function isReadBehind(lengthsOf: (offerBytes: number) => number[]): Promis
   return group.at(0).pending().length === 1
 }
 
-test.each([0, 1])(
-  'per-turn message and byte limits of a peer, exceeded by %i',
-  async (past) => {
-    expect([
-      await isReadBehind(() => times(TURN_MESSAGES_MAX - 1 + past, () => 1)),
-      await isReadBehind((offerBytes) =>
-        times(4, (at) => CONSENSUS_MESSAGE_BYTES - (at === 0 ? offerBytes - past : 0)),
-      ),
-    ]).toEqual([past === 0, past === 0])
-  },
-)
+test.each([0, 1])('per-turn message and byte limits of a peer, exceeded by %i', async (past) => {
+  expect([
+    await isReadBehind(() => times(TURN_MESSAGES_MAX - 1 + past, () => 1)),
+    await isReadBehind((offerBytes) =>
+      times(4, (at) => CONSENSUS_MESSAGE_BYTES - (at === 0 ? offerBytes - past : 0)),
+    ),
+  ]).toEqual([past === 0, past === 0])
+})
 
 test('a snapshot is written after the configured number of heights', async () => {
   const group = await new Group(1).start()

@@ -27,36 +27,33 @@ function track(...capabilities: readonly string[]): Tracked {
   return JSON.parse(stdout) as Tracked
 }
 
-describe.skipIf(process.getuid?.() !== 0)(
-  'a host that runs QEMU as nobody [needs root]',
-  () => {
-    it('uses the best tracking tier without a warning if it may ptrace QEMU', ({ skip }) => {
-      const { tier, lines } = track()
-      skip(tier !== 'async', `this kernel has no tier async: ${lines.join()}`)
-      expect(lines).toEqual([])
-    })
+describe.skipIf(process.getuid?.() !== 0)('a host that runs QEMU as nobody [needs root]', () => {
+  it('uses the best tracking tier without a warning if it may ptrace QEMU', ({ skip }) => {
+    const { tier, lines } = track()
+    skip(tier !== 'async', `this kernel has no tier async: ${lines.join()}`)
+    expect(lines).toEqual([])
+  })
 
-    it('uses the preloaded shim without a warning if it may not ptrace QEMU', ({ skip }) => {
-      skip(track().tier !== 'async', 'this kernel has no tier async')
-      const { tier, lines, mayReadPageMap } = track('sys_ptrace')
-      skip(!mayReadPageMap, 'this kernel shows page maps only with CAP_SYS_PTRACE')
-      expect({ tier, lines }).toEqual({ tier: 'async', lines: [] })
-    })
+  it('uses the preloaded shim without a warning if it may not ptrace QEMU', ({ skip }) => {
+    skip(track().tier !== 'async', 'this kernel has no tier async')
+    const { tier, lines, mayReadPageMap } = track('sys_ptrace')
+    skip(!mayReadPageMap, 'this kernel shows page maps only with CAP_SYS_PTRACE')
+    expect({ tier, lines }).toEqual({ tier: 'async', lines: [] })
+  })
 
-    it('falls back to the dirty log with a warning if it may not read the page map', () => {
-      const { tier, lines, mayReadPageMap } = track('sys_ptrace', 'perfmon', 'sys_admin')
-      expect({ tier, mayReadPageMap }).toEqual({ tier: 'log', mayReadPageMap: false })
-      expect(lines).toEqual([
-        expect.stringMatching(/^dirty pages are found by tier log, not by async, sync: .*denied$/),
-      ])
-    })
+  it('falls back to the dirty log with a warning if it may not read the page map', () => {
+    const { tier, lines, mayReadPageMap } = track('sys_ptrace', 'perfmon', 'sys_admin')
+    expect({ tier, mayReadPageMap }).toEqual({ tier: 'log', mayReadPageMap: false })
+    expect(lines).toEqual([
+      expect.stringMatching(/^dirty pages are found by tier log, not by async, sync: .*denied$/),
+    ])
+  })
 
-    it('leaves no directory behind', async () => {
-      const before = readdirSync(MEMORY_FOLDER)
-      track()
-      // Other processes may briefly have a file there too.
-      const isLeft = (name: string): boolean => !before.includes(name)
-      await vi.waitUntil(() => !readdirSync(MEMORY_FOLDER).some(isLeft), { timeout: 10_000 })
-    })
-  },
-)
+  it('leaves no directory behind', async () => {
+    const before = readdirSync(MEMORY_FOLDER)
+    track()
+    // Other processes may briefly have a file there too.
+    const isLeft = (name: string): boolean => !before.includes(name)
+    await vi.waitUntil(() => !readdirSync(MEMORY_FOLDER).some(isLeft), { timeout: 10_000 })
+  })
+})

@@ -5,7 +5,8 @@ import { type Instance, STRATEGIES, type Strategy } from './core/instance-table.
 
 /** The listen address of an endpoint. Port 0 picks a free one. A Unix socket gets mode 0600. */
 export type EndpointAddress =
-  { readonly host: string; readonly port: number } | { readonly path: string }
+  | { readonly host: string; readonly port: number }
+  | { readonly path: string }
 
 /**
  * What happens to the streams of a removed instance, and to clients while there is no instance.

@@ -177,8 +177,8 @@ function answer(response: ServerResponse, error: unknown): void {
   if (response.destroyed) return
   if (response.headersSent) {
     // Reset the connection, so that the client cannot mistake the response for complete.
-    if (response.socket === null)
-      response.once('socket', cutOff) // queued behind an earlier response
+    // A response that is queued behind an earlier one has no socket yet.
+    if (response.socket === null) response.once('socket', cutOff)
     else cutOff(response.socket)
     return
   }

@@ -20,7 +20,8 @@ import type { MuxStream } from './mux-stream.ts'
 
 /** Where a service listens on this machine. */
 export type ServiceTarget =
-  { readonly host: string; readonly port: number } | { readonly path: string }
+  | { readonly host: string; readonly port: number }
+  | { readonly path: string }
 
 export interface InstanceServerDeps {
   readonly channels: BulkChannelProvider

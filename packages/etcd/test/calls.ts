@@ -24,10 +24,8 @@ const SERVICES = {
 } as const
 
 export function rpc(method: keyof typeof SERVICES, request: object, name?: string): Call {
-  const shown = JSON.stringify(
-    request,
-    (_, value: { type?: string; data: number[] } | undefined) =>
-      value?.type === 'Buffer' ? Buffer.from(value.data.slice(0, 20)).toString('latin1') : value,
+  const shown = JSON.stringify(request, (_, value: { type?: string; data: number[] } | undefined) =>
+    value?.type === 'Buffer' ? Buffer.from(value.data.slice(0, 20)).toString('latin1') : value,
   )
   return [
     `etcd3 ${method} ${name ?? shown}`,

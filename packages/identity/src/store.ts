@@ -2,7 +2,13 @@ import type { AbortOptions } from '@mycelium/interface'
 
 /** The records that a node stores besides facts. All but `genesis` and `certificate` are secret. */
 export type RecordName =
-  'node-key' | 'network-key' | 'genesis' | 'certificate' | 'isolation-keys' | 'tokens' | 'peers'
+  | 'node-key'
+  | 'network-key'
+  | 'genesis'
+  | 'certificate'
+  | 'isolation-keys'
+  | 'tokens'
+  | 'peers'
 
 export const RECORD_NAMES: readonly RecordName[] = [
   'node-key',

@@ -13,7 +13,13 @@ import { DocumentError } from './errors.ts'
 
 export type CborMap = { readonly [key: string]: CborValue }
 export type CborValue =
-  number | string | boolean | null | Uint8Array | readonly CborValue[] | CborMap
+  | number
+  | string
+  | boolean
+  | null
+  | Uint8Array
+  | readonly CborValue[]
+  | CborMap
 
 /**
  * Returns the canonical encoding of a value.

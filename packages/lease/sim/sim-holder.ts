@@ -43,7 +43,8 @@ export class HolderLife {
   #lastId = 0
   #records = 0
   #pending:
-    { readonly op: 'update' | 'transfer' | 'release'; readonly record: Uint8Array } | undefined
+    | { readonly op: 'update' | 'transfer' | 'release'; readonly record: Uint8Array }
+    | undefined
   readonly #reads = new Map<number, bigint>()
   /** The version that was last read, on which a candidate bases its decision. */
   #seen: bigint | undefined

@@ -21,15 +21,12 @@ describe('numbers', () => {
     [128, [0x80, 1]],
     [2 ** 32, [0x80, 0x80, 0x80, 0x80, 0x10]],
     [Number.MAX_SAFE_INTEGER, [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xf]],
-  ])(
-    'use seven bits per byte, lowest first, as a number and as a bigint: %d',
-    (value, bytes) => {
-      expect(written((writer) => writer.number(value))).toEqual(bytes)
-      expect(written((writer) => writer.bigint(BigInt(value)))).toEqual(bytes)
-      expect(reader(...bytes).number()).toBe(value)
-      expect(reader(...bytes).bigint()).toBe(BigInt(value))
-    },
-  )
+  ])('use seven bits per byte, lowest first, as a number and as a bigint: %d', (value, bytes) => {
+    expect(written((writer) => writer.number(value))).toEqual(bytes)
+    expect(written((writer) => writer.bigint(BigInt(value)))).toEqual(bytes)
+    expect(reader(...bytes).number()).toBe(value)
+    expect(reader(...bytes).bigint()).toBe(BigInt(value))
+  })
 
   it.each([
     [2n ** 49n - 1n, 7],

@@ -137,31 +137,28 @@ describe('a process with a delegated certificate', () => {
     await closed
   })
 
-  it.each(['opens', 'accepts'])(
-    'that %s continues with a renewed certificate',
-    async (how) => {
-      const isOpener = how === 'opens'
-      const own = delegate(isOpener ? one : two)
-      const { near, far } = await start(
-        isOpener ? [own, two.credentials] : [one.credentials, own],
-        60_000,
-      )
-      const accepted = far.accept('')[Symbol.asyncIterator]()
-      const channel = await near.open(two.node, 'vm/7/memory')
-      const { value: other } = await accepted.next()
-      const renewing = isOpener ? near : far
-      clock.jump(30_000)
-      renewing.renew(delegate(isOpener ? one : two))
-      const suspended = new Promise((resolve) => {
-        channel.addEventListener('suspended', resolve)
-      })
-      clock.jump(31_000)
-      await suspended
-      await channel.send(Uint8Array.of(1))
-      const received = await other?.receive().next()
-      expect([...(received?.value?.bytes ?? [])]).toEqual([1])
-    },
-  )
+  it.each(['opens', 'accepts'])('that %s continues with a renewed certificate', async (how) => {
+    const isOpener = how === 'opens'
+    const own = delegate(isOpener ? one : two)
+    const { near, far } = await start(
+      isOpener ? [own, two.credentials] : [one.credentials, own],
+      60_000,
+    )
+    const accepted = far.accept('')[Symbol.asyncIterator]()
+    const channel = await near.open(two.node, 'vm/7/memory')
+    const { value: other } = await accepted.next()
+    const renewing = isOpener ? near : far
+    clock.jump(30_000)
+    renewing.renew(delegate(isOpener ? one : two))
+    const suspended = new Promise((resolve) => {
+      channel.addEventListener('suspended', resolve)
+    })
+    clock.jump(31_000)
+    await suspended
+    await channel.send(Uint8Array.of(1))
+    const received = await other?.receive().next()
+    expect([...(received?.value?.bytes ?? [])]).toEqual([1])
+  })
 
   it('accepts links only for its purpose', async () => {
     const { near, far } = await start([one.credentials, delegate(two)])

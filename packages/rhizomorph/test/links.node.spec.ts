@@ -38,14 +38,11 @@ describe.skipIf(lack !== '')(`links between network namespaces${why}`, () => {
     },
   )
 
-  it.each(['kill', 'spoil'] as const)(
-    'a relay fails (%s): only its link is lost',
-    async (how) => {
-      const report = await breakRelay(how, RELAY)
-      expect(report.linksUp).toBe(1)
-      tell(`relay, ${how}`, report)
-    },
-  )
+  it.each(['kill', 'spoil'] as const)('a relay fails (%s): only its link is lost', async (how) => {
+    const report = await breakRelay(how, RELAY)
+    expect(report.linksUp).toBe(1)
+    tell(`relay, ${how}`, report)
+  })
 
   it('a link added during a transfer carries its share', async () => {
     await using setting = await Setting.create([100, 100])

@@ -93,7 +93,8 @@ describe('non-linearizable histories', () => {
 
 describe('queues, after figure 1 of Herlihy and Wing (1990)', () => {
   type QueueInput =
-    { readonly kind: 'enqueue'; readonly item: string } | { readonly kind: 'dequeue' }
+    | { readonly kind: 'enqueue'; readonly item: string }
+    | { readonly kind: 'dequeue' }
   const queue: SequentialModel<string, QueueInput, string> = {
     initial: '',
     apply: (state, input) => {

@@ -22,7 +22,8 @@ export interface ChangeEntry extends Change {
  * A log entry. A change needs approvals. The other types carry their own proof, encoded in `data`.
  */
 export type Entry =
-  ChangeEntry | { readonly type: 'seal' | 'result' | 'evidence'; readonly data: Uint8Array }
+  | ChangeEntry
+  | { readonly type: 'seal' | 'result' | 'evidence'; readonly data: Uint8Array }
 
 const data = bytes(0, ENTRY_BYTES_MAX)
 

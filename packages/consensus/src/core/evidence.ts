@@ -15,7 +15,8 @@ import { demand, kind, signed, type Kind, type Signed } from './signed.ts'
 
 /** Two signed documents that together prove a Byzantine fault. */
 export type Evidence =
-  { readonly type: 'votes'; readonly pair: readonly [Signed<Vote>, Signed<Vote>] } | ResultEvidence
+  | { readonly type: 'votes'; readonly pair: readonly [Signed<Vote>, Signed<Vote>] }
+  | ResultEvidence
 
 export const EVIDENCE: Kind<Evidence> = kind(
   'evidence',

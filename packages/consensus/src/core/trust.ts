@@ -46,7 +46,13 @@ export const STANDING: Codec<Standing> = struct<Standing>({
 })
 
 export type TrustCause =
-  'founder' | 'admitted' | 'agreed' | 'contradicted' | 'lied' | 'idle' | 'pardoned'
+  | 'founder'
+  | 'admitted'
+  | 'agreed'
+  | 'contradicted'
+  | 'lied'
+  | 'idle'
+  | 'pardoned'
 
 export const dayOf = (time: UnixMs): number => Math.floor(time / DAY_MS)
 

@@ -48,7 +48,8 @@ export interface NodeFacts {
 }
 
 export type Finding<Value> =
-  { readonly value: Value } | { readonly problem: string; readonly fix?: string }
+  | { readonly value: Value }
+  | { readonly problem: string; readonly fix?: string }
 
 export type CheckStatus = 'ok' | 'warn' | 'fail'
 

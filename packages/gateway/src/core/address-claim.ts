@@ -23,7 +23,8 @@ const NOBODY = '0.0.0.0'
 
 /** The state of a claim to an address. `by` is the MAC address of the device that uses it. */
 export type ClaimState =
-  { readonly is: 'probing' | 'held' } | { readonly is: 'taken'; readonly by: string }
+  | { readonly is: 'probing' | 'held' }
+  | { readonly is: 'taken'; readonly by: string }
 
 /** The state machine for one address. Its methods return the frame to send, if any. */
 export class AddressClaim {

@@ -101,7 +101,14 @@ export interface WelcomePart {
 }
 
 export type HandshakeMessage =
-  InitiatorHello | ResponderHello | Proof | Foundations | Claim | Accept | Refused | WelcomePart
+  | InitiatorHello
+  | ResponderHello
+  | Proof
+  | Foundations
+  | Claim
+  | Accept
+  | Refused
+  | WelcomePart
 
 const MODES = ['member', 'join', 'renew'] as const satisfies readonly HandshakeMode[]
 const KINDS = [

@@ -34,7 +34,13 @@ export interface Signer {
  * A `record` is what a member writes into the shared state.
  */
 export type DocumentKind =
-  'genesis' | 'certificate' | 'fact' | 'key-rotation' | 'handshake' | 'audit' | 'record'
+  | 'genesis'
+  | 'certificate'
+  | 'fact'
+  | 'key-rotation'
+  | 'handshake'
+  | 'audit'
+  | 'record'
 
 /** A document with up to 32 signatures, in strictly ascending order of their keys. */
 export interface Envelope {

@@ -14,7 +14,8 @@ import { type Answer, ask, bodyOf, nextUrl, type RequestLimits, PullFailure } fr
  * login` stores for some registries.
  */
 export type RegistryLogin =
-  { readonly user: string; readonly password: string } | { readonly identityToken: string }
+  | { readonly user: string; readonly password: string }
+  | { readonly identityToken: string }
 
 interface RepositoryInit extends RequestLimits {
   readonly login: RegistryLogin | undefined

@@ -1,6 +1,7 @@
 /** What serves a directory. `unknown` is a cluster, a hypervisor or a program with no address. */
 export type FolderServer =
-  { readonly kind: 'local' | 'unknown' } | { readonly kind: 'host'; readonly host: string }
+  | { readonly kind: 'local' | 'unknown' }
+  | { readonly kind: 'host'; readonly host: string }
 
 const OF_ONE_HOST = /^(?:nfs4?|cifs|smb3)$/
 const OF_OTHERS = /^(?:9p|afs|beegfs|ceph|gfs2|gpfs|lustre|ocfs2|vboxsf|virtiofs|fuse(?:\..*)?)$/

@@ -1,6 +1,10 @@
 /** The method of choosing a link for the next fragment. */
 export type Strategy =
-  'adaptive' | 'weighted-round-robin' | 'least-connections' | 'latency' | 'redundant'
+  | 'adaptive'
+  | 'weighted-round-robin'
+  | 'least-connections'
+  | 'latency'
+  | 'redundant'
 
 export const STRATEGIES: readonly Strategy[] = [
   'adaptive',

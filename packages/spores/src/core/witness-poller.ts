@@ -10,7 +10,8 @@ import type { Trouble } from './pair-standing.ts'
 
 /** One access to the witness. `look` reads, `probe` also writes, and `create` creates a record. */
 export type Visit = { readonly at: MonotonicMs } & (
-  { readonly type: 'look' | 'probe' } | { readonly type: 'create'; readonly number: number }
+  | { readonly type: 'look' | 'probe' }
+  | { readonly type: 'create'; readonly number: number }
 )
 
 /** Schedules the accesses to a witness voter's records, and tracks the witness's health. */

@@ -84,20 +84,17 @@ describe('a renewal', () => {
     expect(scene.take()).toEqual([{ to: A, id, reply: { kind: 'renewed' } }])
   })
 
-  it.each([['entry first'], ['round first']])(
-    'also waits for a pending entry: %s',
-    (order) => {
-      const scene = new LeaderLeasesScene()
-      scene.acquire(A, 1)
-      const id = scene.renew(A, 1)
-      const both = [(): unknown => scene.settle(), (): unknown => scene.hear()]
-      const [first, second] = order === 'entry first' ? both : both.toReversed()
-      first?.()
-      expect(scene.take().some((one) => one.id === id)).toBe(false)
-      second?.()
-      expect(scene.take().at(-1)).toEqual({ to: A, id, reply: { kind: 'renewed' } })
-    },
-  )
+  it.each([['entry first'], ['round first']])('also waits for a pending entry: %s', (order) => {
+    const scene = new LeaderLeasesScene()
+    scene.acquire(A, 1)
+    const id = scene.renew(A, 1)
+    const both = [(): unknown => scene.settle(), (): unknown => scene.hear()]
+    const [first, second] = order === 'entry first' ? both : both.toReversed()
+    first?.()
+    expect(scene.take().some((one) => one.id === id)).toBe(false)
+    second?.()
+    expect(scene.take().at(-1)).toEqual({ to: A, id, reply: { kind: 'renewed' } })
+  })
 
   it('extends the lease from the time it was processed', () => {
     const scene = granted()

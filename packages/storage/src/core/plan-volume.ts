@@ -26,7 +26,8 @@ export interface VolumeSituation {
 
 /** A maintenance job. A move to the volume's current nodes brings their replicas up to date. */
 export type Maintenance =
-  { readonly type: 'move'; readonly nodes: readonly NodeId[] } | { readonly type: 'scrub' }
+  | { readonly type: 'move'; readonly nodes: readonly NodeId[] }
+  | { readonly type: 'scrub' }
 
 /** Returns the next job. The result stays the same until the job is done or no longer useful. */
 export function planVolume(

@@ -21,7 +21,15 @@ function recordOf(text: string, copiesMin = 1): VolumeRecord {
 }
 
 type Trait =
-  'nodes' | 'away' | 'removed' | 'overdue' | 'small' | 'closed' | 'barred' | 'unproven' | 'prefer'
+  | 'nodes'
+  | 'away'
+  | 'removed'
+  | 'overdue'
+  | 'small'
+  | 'closed'
+  | 'barred'
+  | 'unproven'
+  | 'prefer'
 type Case = Partial<
   Record<Trait, string> & { copies: number; copiesMin: number; isScrubDue: boolean }
 >
