@@ -23,6 +23,7 @@ import {
   COMMAND_TESTS,
   EARLY,
   FIRST,
+  NICE,
   NORMAL_PRIORITY,
   SEARCH_TESTS,
   SYSTEM_TESTS,
@@ -365,13 +366,13 @@ describe('the order of the checks', () => {
       test: `${vitest}${note("process.argv.find((arg) => arg.startsWith('--project='))")}`,
       quick: `${MEETING}${note("'check'")}say(true, 'quick')`,
     })
-    const [own, patient] = [getPriority(), Math.min(19, getPriority() + 10)]
+    const [own, patient] = [getPriority(), Math.min(19, getPriority() + NICE.withTimeouts)]
     assert.deepEqual(readFileSync(where, 'utf8').trim().split('\n').sort(), [
       `--project=busy-system ${own}`,
       `--project=commands ${own}`,
       `--project=light-commands ${own}`,
-      `--project=long-searches ${patient}`,
-      `--project=searches ${patient}`,
+      `--project=long-searches ${NICE.computing}`,
+      `--project=searches ${NICE.computing}`,
       `--project=unit ${own}`,
       `check ${patient}`,
     ])

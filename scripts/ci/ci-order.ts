@@ -67,3 +67,14 @@ export const AFTER: Readonly<Record<string, string>> = {
   'check:publint': 'check:arm64',
   'check:coverage': 'test:all (light-commands)',
 }
+
+/**
+ * The nice values of the steps. Those that only compute get little more than idle time, so that
+ * they fill the waits of the tests. The other checks have timeouts, and need a steady share.
+ */
+export const NICE = { normal: 0, withTimeouts: 10, computing: 19 } as const
+
+export function niceOfCheck(name: string): number {
+  if (NORMAL_PRIORITY.includes(name)) return NICE.normal
+  return EARLY.includes(name) ? NICE.computing : NICE.withTimeouts
+}

@@ -15,6 +15,8 @@ import {
   COMMAND_TESTS,
   EARLY,
   FIRST,
+  NICE,
+  niceOfCheck,
   NORMAL_PRIORITY,
   SEARCH_TESTS,
   SYSTEM_TESTS,
@@ -32,7 +34,7 @@ type Count = (output: string) => Counts | undefined
 /**
  * The time limit of one command. It is far above the slowest, and only turns a hang into a failure.
  */
-const COMMAND_TIMEOUT_MS = 25 * 60_000
+const COMMAND_TIMEOUT_MS = 40 * 60_000
 
 /**
  * The number of checks that run at once. Most use one CPU, or wait for the disk or for processes.
@@ -77,33 +79,33 @@ interface Command {
   readonly args: readonly string[]
   readonly count: Count
   readonly env?: NodeJS.ProcessEnv
-  /** True if it only gets the CPU time that tests with real processes leave. */
-  readonly isLowPriority: boolean
+  /** Its nice value, from {@link NICE}. */
+  readonly nice: number
 }
 
 /**
  * Lowers the priority of a process's session. Linux shares CPU time between sessions (sched(7)), so
  * `nice` only has an effect within one.
  */
-function lowerSessionPriority(pid: number): void {
+function lowerSessionPriority(pid: number, nice: number): void {
   try {
-    writeFileSync(`/proc/${pid}/autogroup`, '10')
+    writeFileSync(`/proc/${pid}/autogroup`, `${nice}`)
   } catch {
     // The process has exited, or this kernel has no autogroups.
   }
 }
 
-async function run({ name, command, args, count, env, isLowPriority }: Command): Promise<Ran> {
+async function run({ name, command, args, count, env, nice }: Command): Promise<Ran> {
   const startMs = performance.now()
   // The command gets its own process group, so that `underWay` can end all of it.
-  const line = [...(isLowPriority ? ['nice', '-n', '10'] : []), command, ...args]
+  const line = [...(nice > 0 ? ['nice', '-n', `${nice}`] : []), command, ...args]
   const child = spawn(line[0] ?? command, line.slice(1), {
     cwd: root,
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe'],
     env: { ...process.env, ...env },
   })
-  if (isLowPriority && child.pid !== undefined) lowerSessionPriority(child.pid)
+  if (nice > 0 && child.pid !== undefined) lowerSessionPriority(child.pid, nice)
   const end = (): void => {
     if (child.pid !== undefined) process.kill(-child.pid, 'SIGTERM')
   }
@@ -158,7 +160,7 @@ function runTests(tests: Tests): Promise<Ran> {
     ],
     count: () => countVitest(existsSync(file) ? readFileSync(file, 'utf8') : undefined),
     env: { MYCELIUM_CHILD_COVERAGE: join(coverage, 'children'), NO_COLOR: '1' },
-    isLowPriority: SEARCH_TESTS.includes(tests),
+    nice: SEARCH_TESTS.includes(tests) ? NICE.computing : NICE.normal,
   })
 }
 
@@ -168,7 +170,7 @@ function runCheck(name: string, script: string): Promise<Ran> {
     command: process.execPath,
     args: ['--run', name],
     count: script.startsWith('node ') ? countTap : () => undefined,
-    isLowPriority: !NORMAL_PRIORITY.includes(name),
+    nice: niceOfCheck(name),
   })
 }
 
