@@ -5,10 +5,22 @@
  */
 import { join, relative } from 'node:path'
 import { expect } from 'vitest'
+import { UNMEASURED_DAEMONS } from './test-sets.ts'
+
+/**
+ * A module that turns coverage off in daemons and in the host processes of VMs. It is JavaScript,
+ * so that the processes need not load the parser for TypeScript.
+ */
+const STOP_IN_DAEMONS = `import { stopCoverage } from 'node:v8'
+  if (process.argv.includes('up') || process.argv.includes('vm-host')) stopCoverage()`
+const PRELOAD = ` --import="data:text/javascript,${encodeURIComponent(STOP_IN_DAEMONS)}"`
 
 const directory = process.env['MYCELIUM_CHILD_COVERAGE']
-const { testPath = '' } = expect.getState()
-// Each test file has a directory of its own, which shows what that file adds to the coverage.
 if (directory !== undefined) {
-  process.env['NODE_V8_COVERAGE'] = join(directory, relative('packages', testPath))
+  const file = relative('.', expect.getState().testPath ?? '')
+  // Each test file has a directory of its own, which shows what that file adds to the coverage.
+  process.env['NODE_V8_COVERAGE'] = join(directory, file)
+  // A worker runs several files, so the option of the previous one is removed first.
+  const others = (process.env['NODE_OPTIONS'] ?? '').replace(PRELOAD, '')
+  process.env['NODE_OPTIONS'] = UNMEASURED_DAEMONS.includes(file) ? others + PRELOAD : others
 }

@@ -98,3 +98,23 @@ export const EXCLUSIVE_COMMANDS: readonly string[] = listed(
   'node/test/survive-disk.e2e',
   'node/test/volume-drill.e2e',
 )
+
+/**
+ * The e2e tests whose daemons run without coverage, which saves a quarter of their CPU time. Other
+ * tests reach almost all the lines that these daemons run. Commands and drills are still measured.
+ */
+export const UNMEASURED_DAEMONS: readonly string[] = listed(
+  'node/test/byzantine.e2e',
+  'node/test/compose.e2e',
+  'node/test/demo.e2e',
+  'node/test/demo-end.e2e',
+  'node/test/drill-end.e2e',
+  'node/test/etcd-faults.e2e',
+  'node/test/health-drill.e2e',
+  'node/test/late-passt.e2e',
+  'node/test/network.e2e',
+  'node/test/pair.e2e',
+  'node/test/primary.e2e',
+  'node/test/unable-machine.e2e',
+  'node/test/volume-drill.e2e',
+)
