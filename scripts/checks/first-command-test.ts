@@ -2,6 +2,9 @@
  * Runs the README's first command as on a new machine: in a clean clone, with an empty home
  * directory, no cache and no package lists. Installed system packages remain; new-machine.sh tests
  * a bare system. Prints TAP.
+ *
+ * The short form copies this checkout's native files, because CI has just compiled them from a
+ * clean clone too. `MYCELIUM_LONG_TESTS=1` compiles them again.
  */
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
@@ -9,6 +12,7 @@ import { once } from 'node:events'
 import {
   cpSync,
   existsSync,
+  globSync,
   mkdirSync,
   mkdtempSync,
   rmSync,
@@ -19,6 +23,7 @@ import { homedir, tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
+import { IS_LONG_FORM } from '../../test-support/long-form.ts'
 import { root } from '../../test-support/system.ts'
 
 /** The first command of the README. */
@@ -40,6 +45,8 @@ function clone(to: string): void {
     if (existsSync(join(root, file))) cpSync(join(root, file), join(to, file))
     else rmSync(join(to, file), { force: true })
   }
+  const prebuilds = IS_LONG_FORM ? [] : [`packages/!(node)/prebuilds/linux-${process.arch}/*`]
+  for (const file of globSync(prebuilds, { cwd: root })) cpSync(join(root, file), join(to, file))
 }
 
 /** Returns the environment of a user who has just logged in for the first time. */

@@ -1,12 +1,13 @@
 /** Runs programs/kubernetes.ts, the end-to-end test of a Kubernetes cluster. */
 import { makeImage } from '@mycelium/vms'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { it } from 'vitest'
 import { NO_STOCK_PROGRAMS } from '@mycelium/test-support/stock-programs'
 import { missingTools } from '@mycelium/test-support/system'
 import { NOT_CONTAINED, runContained } from './contained-kit.ts'
 
 /** The number of services to test. `npm run kubernetes-services` sets it. */
-const { KUBERNETES_SERVICES: SERVICES = '10' } = process.env
+const { KUBERNETES_SERVICES: SERVICES = shortOrLong('3', '10') } = process.env
 
 const missing = missingTools(
   ['containerd', 'ctr', 'runc', 'busybox', 'nft', 'nbdfuse'],

@@ -10,6 +10,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { CliProcess, createWire, DrillNode, Formation } from '@mycelium/drills/testing'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 
 const [bundle = '', folder = ''] = process.argv.slice(2)
 process.argv[1] = bundle
@@ -133,7 +134,8 @@ const FAULTS: Readonly<Record<string, (node: DrillNode, isOn: boolean) => unknow
   'cut off': (node, isOn) => node.setConnected(!isOn),
   killed: (node, isOn) => (isOn ? node.failMachine() : node.up()),
 }
-for (const [index, [name, inflict]] of Object.entries(FAULTS).entries()) {
+const faults = Object.entries(FAULTS).filter(([name]) => IS_LONG_FORM || name !== 'killed')
+for (const [index, [name, inflict]] of faults.entries()) {
   const node = await holder()
   await inflict(node, true)
   const startedAt = performance.now()
