@@ -8,12 +8,15 @@ import { expect } from 'vitest'
 import { UNMEASURED_DAEMONS } from './test-sets.ts'
 
 /**
- * A module that turns coverage off in daemons and in the host processes of VMs. It is JavaScript,
- * so that the processes need not load the parser for TypeScript.
+ * A module that restarts a daemon in its own process without coverage, which the daemon's children
+ * inherit. `v8.stopCoverage()` would make Node print an error at exit.
  */
-const STOP_IN_DAEMONS = `import { stopCoverage } from 'node:v8'
-  if (process.argv.includes('up') || process.argv.includes('vm-host')) stopCoverage()`
-const PRELOAD = ` --import="data:text/javascript,${encodeURIComponent(STOP_IN_DAEMONS)}"`
+const RESTART_DAEMON = `const { argv, env, execArgv, execPath } = process
+  if (env.NODE_V8_COVERAGE && argv.includes('up')) {
+    const line = [execPath, ...execArgv, ...argv.slice(1)]
+    process.execve(execPath, line, { ...env, NODE_V8_COVERAGE: '' })
+  }`
+const PRELOAD = ` --import="data:text/javascript,${encodeURIComponent(RESTART_DAEMON)}"`
 
 const directory = process.env['MYCELIUM_CHILD_COVERAGE']
 if (directory !== undefined) {
