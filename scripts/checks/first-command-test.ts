@@ -17,6 +17,7 @@ import {
   mkdtempSync,
   rmSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
@@ -46,7 +47,12 @@ function clone(to: string): void {
     else rmSync(join(to, file), { force: true })
   }
   const prebuilds = IS_LONG_FORM ? [] : [`packages/!(node)/prebuilds/linux-${process.arch}/*`]
-  for (const file of globSync(prebuilds, { cwd: root })) cpSync(join(root, file), join(to, file))
+  // The copies must be newer than the C sources that the installation is about to download.
+  const tomorrow = new Date(Date.now() + 86_400_000)
+  for (const file of globSync(prebuilds, { cwd: root })) {
+    cpSync(join(root, file), join(to, file))
+    utimesSync(join(to, file), tomorrow, tomorrow)
+  }
 }
 
 /** Returns the environment of a user who has just logged in for the first time. */
