@@ -383,10 +383,16 @@ importers:
       libp2p:
         specifier: ^3.3.11
         version: 3.3.11
+      multicast-dns:
+        specifier: ^7.2.5
+        version: 7.2.5
     devDependencies:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@types/multicast-dns':
+        specifier: 7.2.4
+        version: 7.2.4
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
@@ -443,6 +449,9 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
+      '@noble/curves':
+        specifier: ^2.4.0
+        version: 2.4.0
       cborg:
         specifier: ^6.1.5
         version: 6.1.5
@@ -471,9 +480,6 @@ importers:
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
-      '@noble/curves':
-        specifier: 2.4.0
-        version: 2.4.0
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
@@ -794,6 +800,9 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
+      '@mycelium/fabric':
+        specifier: workspace:^
+        version: link:../fabric
       '@mycelium/places':
         specifier: workspace:^
         version: link:../places

@@ -126,3 +126,5 @@ export {
   encodeRequests,
   type ReceivedRequest,
 } from './wire.ts'
+export type { Entry, EntryContent, Health, InstanceEntry } from './core/discovery/entry.ts'
+export { readEntry, signEntry } from './discovery/entry-wire.ts'
