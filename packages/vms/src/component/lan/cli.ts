@@ -16,8 +16,11 @@ interface Options extends NodeOptions {
   readonly shared?: boolean
 }
 
-const NO_RANGE = 'No addresses are reserved. Choose some outside the DHCP range of your router:'
-const FIRST_STEP = [NO_RANGE, '  mycelium lan range 192.168.1.240-249']
+const FIRST_STEP = [
+  'No addresses are reserved. Let your router assign them, or choose some outside its DHCP range:',
+  '  mycelium lan range dhcp',
+  '  mycelium lan range 192.168.1.240-249',
+]
 const PUBLISH = 'Give a VM one of them: mycelium lan publish VM -p 80:80'
 
 const DESCRIPTIONS: Readonly<Record<keyof Commands, string>> = {
@@ -56,7 +59,7 @@ export const addLan: AddCommand = (program, act) => {
     addDefaultCommand(lan, 'list'),
     () => ({}),
     ({ range, vms }) => [
-      ...(range === undefined ? FIRST_STEP : [`${range} is reserved for VMs.`]),
+      ...(range === undefined ? FIRST_STEP : [rangeLine(range)]),
       ...(range !== undefined && vms.length === 0 ? [PUBLISH] : vms.flatMap(linesOf)),
     ],
   )
@@ -64,7 +67,7 @@ export const addLan: AddCommand = (program, act) => {
     'house.range',
     lan
       .command('range')
-      .argument('<addresses>', 'address range, such as 192.168.1.240-249, or none'),
+      .argument('<addresses>', 'address range, such as 192.168.1.240-249, or dhcp, or none'),
     (range) => ({ range }),
     rangeLines,
   )
@@ -93,10 +96,15 @@ export const addLan: AddCommand = (program, act) => {
 
 function rangeLines({ range, isHere }: ResultOf<Commands['house.range']>): readonly string[] {
   if (range === undefined) return ['No addresses are reserved any more.']
-  const warning = isHere
-    ? []
-    : ['This machine is not on a LAN that contains this range. At least one gateway must be.']
-  return [`${range} is reserved for VMs.`, ...warning, PUBLISH]
+  const lan = range === 'dhcp' ? 'with private addresses' : 'that contains this range'
+  const warning = `This machine is not on a LAN ${lan}. At least one gateway must be.`
+  return [rangeLine(range), ...(isHere ? [] : [warning]), PUBLISH]
+}
+
+function rangeLine(range: string): string {
+  return range === 'dhcp'
+    ? 'VMs get their addresses from the DHCP server of the LAN.'
+    : `${range} is reserved for VMs.`
 }
 
 function linesOf({ vm, ports, holder, standbys, notes, urls }: Published): readonly string[] {

@@ -13,6 +13,7 @@ import {
   formatRange,
   type LanPlan,
   parseRange,
+  poolsOf,
   type Publication,
   type Refusal,
   restored,
@@ -83,15 +84,19 @@ class LanCommands {
     const vms = await Promise.all(
       sorted.map(async (one) => describePublication(one, await this.#find(plan, one, options))),
     )
-    return { ...(plan.range && { range: formatRange(plan.range) }), vms }
+    const [pool] = poolsOf(plan)
+    return { ...(pool && { range: formatRange(pool) }), vms }
   }
 
   async setRange(
     { range: text }: Input<'house.range'>,
     options: AbortOptions,
   ): Result<'house.range'> {
-    const range = text === 'none' ? undefined : parseRange(text)
-    if (range && 'problem' in range) throw new UsageError(range.problem)
+    const range = text === 'none' ? undefined : text === 'dhcp' ? text : parseRange(text)
+    if (typeof range === 'object' && 'problem' in range) throw new UsageError(range.problem)
+    if (range === 'dhcp' && this.#deps.isTemporary) {
+      throw new UsageError('a dev network asks no DHCP server. To do: start a node without --dev')
+    }
     await this.#change((plan) => withRange(plan, range), options)
     return range
       ? { range: formatRange(range), isHere: linksTo(range).length > 0 }

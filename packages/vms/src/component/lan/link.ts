@@ -3,18 +3,19 @@ import { readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import type { LanLink } from '@mycelium/gateway'
 import { routerIn } from '../../core/free-networks.ts'
-import type { AddressRange } from '../../core/lan/plan.ts'
-import { isHostOf, parseIpv4Interface } from '../../core/ipv4.ts'
+import type { Pool } from '../../core/lan/plan.ts'
+import { linksFor } from '../../core/lan/links.ts'
+import { parseIpv4Interface } from '../../core/ipv4.ts'
 
-/** Returns the interfaces that have a carrier and whose subnet contains the whole range. */
-export function linksTo({ first, last }: AddressRange): readonly LanLink[] {
-  return Object.entries(networkInterfaces()).flatMap(([label, addresses = []]) =>
+/** Returns the interfaces that have a carrier and on which the pool's addresses can be used. */
+export function linksTo(pool: Pool): readonly LanLink[] {
+  const routes = readFileSync('/proc/net/route', 'latin1')
+  const links = Object.entries(networkInterfaces()).flatMap(([label, addresses = []]) =>
     addresses.flatMap(({ cidr, mac }) => {
-      const own = parseIpv4Interface(cidr ?? '')
-      if (!cidr || !own || !isHostOf(own, first) || !isHostOf(own, last)) return []
+      if (!cidr || !parseIpv4Interface(cidr)) return []
       const name = label.replace(/:.*/, '')
-      const router = routerIn(readFileSync('/proc/net/route', 'latin1'), name)
-      return [{ name, mac, address: cidr, router }]
+      return [{ name, mac, address: cidr, router: routerIn(routes, name) }]
     }),
   )
+  return linksFor(pool, links)
 }

@@ -3,6 +3,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import { SporesRecordError } from '@mycelium/spores'
 import {
   jsonCodec,
+  type RecordCodec,
   SignedRecordStore,
   type SignedRecordStoreDeps,
   type StoredRecord,
@@ -10,6 +11,7 @@ import {
 import * as z from 'zod'
 import {
   type LanPlan,
+  poolsOf,
   PORTS_MAX,
   PUBLICATIONS_MAX,
   RANGE_ADDRESSES_MAX,
@@ -36,18 +38,33 @@ const schema = z.object({
     .object({ first: z.uint32(), last: z.uint32() })
     .refine(({ first, last }) => first <= last && last - first < RANGE_ADDRESSES_MAX)
     .exactOptional(),
+  isDhcp: z.literal(true).exactOptional(),
   publications: z
     .array(
       z.object({
         vm: vmName,
         id: z.string(),
         address,
+        isLeased: z.literal(true).exactOptional(),
         isShared: z.boolean(),
         ports: z.array(ports).max(PORT_ROWS_MAX),
       }),
     )
     .max(PUBLICATIONS_MAX),
 })
+
+const plainCodec = jsonCodec<LanPlan>(schema)
+const dhcpCodec = jsonCodec<{ readonly withDhcp: LanPlan }>(z.object({ withDhcp: schema }))
+
+/**
+ * A plan that uses DHCP is nested, so that releases without DHCP report it as being of a later
+ * version. Otherwise they would ignore its new fields, and drop them with their next change.
+ */
+const codec: RecordCodec<LanPlan> = {
+  encode: (plan) =>
+    poolsOf(plan).includes('dhcp') ? dhcpCodec.encode({ withDhcp: plan }) : plainCodec.encode(plan),
+  decode: (content) => plainCodec.decode(content, key) ?? dhcpCodec.decode(content, key)?.withDhcp,
+}
 
 export interface DatedPlan {
   readonly plan: LanPlan
@@ -66,7 +83,7 @@ export class StoredPlan {
 
   constructor(deps: SignedRecordStoreDeps) {
     this.#records = new SignedRecordStore(deps, {
-      codec: jsonCodec<LanPlan>(schema),
+      codec,
       attemptsMax: ATTEMPTS_MAX,
       // The commands of the LAN report an invalid record as `ERR_SPORES_RECORD`.
       onUnreadable: (error) => {
@@ -96,7 +113,7 @@ export class StoredPlan {
       const plan = await change(before)
       if ('problem' in plan) throw new (plan.isTaken ? ConflictError : UsageError)(plan.problem)
       // An empty plan is deleted, which lets the component stop.
-      const isEmpty = plan.range === undefined && plan.publications.length === 0
+      const isEmpty = poolsOf(plan).length === 0 && plan.publications.length === 0
       return { value: isEmpty ? undefined : plan }
     }
     return datedPlanOf(await this.#records.update(key, decide, options))

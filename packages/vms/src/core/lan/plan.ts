@@ -15,20 +15,32 @@ export interface AddressRange {
   readonly last: number
 }
 
+/** Where virtual IPs come from: a static range, or the DHCP server of the LAN. */
+export type Pool = AddressRange | 'dhcp'
+
+const DHCP_SLOT = 'dhcp/'
+/** No VM can have this name. */
+const SHARED_DHCP_SLOT = `${DHCP_SLOT}_shared`
+
 /** The virtual IP and published ports of one VM. */
 export interface Publication {
   readonly vm: string
   /** The VM's id, so that a later VM with the same name is not published. */
   readonly id: string
-  /** Its virtual IP. It is absent if all its ports are loopback ports. */
+  /** Its static virtual IP. It is absent if all its ports are loopback ports, or if `isLeased`. */
   readonly address?: string
+  /** Set if its virtual IP is leased from the DHCP server. */
+  readonly isLeased?: true
   readonly isShared: boolean
   /** The ports. Only loopback ports have an `address`. */
   readonly ports: readonly Ports[]
 }
 
 export interface LanPlan {
+  /** The static range. With `isDhcp`, it remains only for the VMs that have an address in it. */
   readonly range?: AddressRange
+  /** Set if newly published VMs get their address from the DHCP server. */
+  readonly isDhcp?: true
   readonly publications: readonly Publication[]
 }
 
@@ -36,6 +48,28 @@ export interface Refusal {
   readonly problem: string
   /** True if the request conflicts with something that is already in use. */
   readonly isTaken?: boolean
+}
+
+/**
+ * Returns the slot of a VM, which identifies its virtual IP among gateways. That is a static
+ * address itself, or a name such as `dhcp/photos` that stays when a leased address changes.
+ */
+export function slotOf({ vm, address, isLeased, isShared }: Publication): string | undefined {
+  if (!isLeased) return address
+  return isShared ? SHARED_DHCP_SLOT : DHCP_SLOT + vm
+}
+
+/** Returns the pool from which a VM has its virtual IP, if it has one. */
+export function poolOf({ range }: LanPlan, { address, isLeased }: Publication): Pool | undefined {
+  if (isLeased) return 'dhcp'
+  return address === undefined ? undefined : range
+}
+
+/** Returns the pools that are in use. The first one is that of newly published VMs. */
+export function poolsOf({ range, isDhcp, publications }: LanPlan): readonly Pool[] {
+  const ranges = range ? [range] : []
+  if (isDhcp) return ['dhcp', ...ranges]
+  return publications.some(({ isLeased }) => isLeased) ? [...ranges, 'dhcp'] : ranges
 }
 
 /** Parses `192.168.1.240-192.168.1.249`, `192.168.1.240-249`, `192.168.1.240/29` or one address. */
@@ -55,8 +89,8 @@ export function parseRange(text: string): AddressRange | Refusal {
   return { problem: `${text} has more than ${RANGE_ADDRESSES_MAX} addresses` }
 }
 
-export function formatRange({ first, last }: AddressRange): string {
-  return [...new Set([first, last])].map(formatIpv4).join('-')
+export function formatRange(pool: Pool): string {
+  return pool === 'dhcp' ? pool : [...new Set([pool.first, pool.last])].map(formatIpv4).join('-')
 }
 
 function addressesOf(range: AddressRange | undefined): readonly string[] {
@@ -66,14 +100,19 @@ function addressesOf(range: AddressRange | undefined): readonly string[] {
   )
 }
 
-export function withRange(
-  { publications }: LanPlan,
-  range: AddressRange | undefined,
-): LanPlan | Refusal {
+/** Returns the plan with another pool for newly published VMs. No VM's address changes. */
+export function withRange(plan: LanPlan, range: Pool | undefined): LanPlan | Refusal {
+  const { publications } = plan
+  if (range === 'dhcp') {
+    const isRangeUsed = publications.some(({ address }) => address)
+    return { ...(isRangeUsed ? plan : { publications }), isDhcp: true }
+  }
   const all = addressesOf(range)
-  const outside = publications.find(({ address }) => address && !all.includes(address))
+  const outside = publications.find(({ address, isLeased }) =>
+    isLeased ? range === undefined : address && !all.includes(address),
+  )
   if (outside === undefined) return { ...(range && { range }), publications }
-  const { vm, address } = outside
+  const { vm, address = 'an address from DHCP' } = outside
   return { problem: `${vm} has ${address}. To do: mycelium lan unpublish ${vm}`, isTaken: true }
 }
 
@@ -82,13 +121,13 @@ export function without(plan: LanPlan, name: string): LanPlan {
 }
 
 /** A request to publish a VM. Its ports may name an address in the range. */
-export type PublishRequest = Omit<Publication, 'address'>
+export type PublishRequest = Omit<Publication, 'address' | 'isLeased'>
 
 /**
  * Returns the plan with this VM published. The VM keeps its address if it can, and VMs that share
  * an address move together.
  *
- * @param conflicts - the other devices that were found to use an address, by address
+ * @param conflicts - the slots that cannot be used, each with the other device that uses it
  */
 export function withPublication(
   plan: LanPlan,
@@ -103,29 +142,50 @@ export function withPublication(
   const address = wish.ports.every(isLocal) ? undefined : chooseAddress(plan, wish, conflicts)
   if (typeof address === 'object') return address
   const isShared = wish.isShared && address !== undefined
+  const moved = ({ vm, id, ports }: PublishRequest): Publication => ({
+    ...{ vm, id, isShared, ports },
+    ...(address === 'dhcp' ? { isLeased: true } : address && { address }),
+  })
   const ports = wish.ports.map((one): Ports => {
     const { protocol, own, guest, count } = one
     return isLocal(one) ? one : { protocol, own, guest, count }
   })
   const publications = [
-    ...others.map((other) => (isShared && other.isShared ? { ...other, address } : other)),
-    { ...wish, ...(address && { address }), isShared, ports },
+    ...others.map((other) => (isShared && other.isShared ? moved(other) : other)),
+    moved({ ...wish, ports }),
   ]
   return clashIn(publications) ?? { ...plan, publications }
 }
 
+/** Returns a static address, or `dhcp`. A VM keeps the kind of address that it has. */
 function chooseAddress(
-  { range, publications }: LanPlan,
+  plan: LanPlan,
   wish: PublishRequest,
   conflicts: ReadonlyMap<string, string>,
 ): string | Refusal {
-  if (range === undefined) {
-    return {
-      problem:
-        'no addresses are reserved. To do: choose some outside the DHCP range, as in ' +
-        'mycelium lan range 192.168.1.240-249',
-    }
+  const { range, isDhcp, publications } = plan
+  const named = wish.ports.find((one) => !isLocal(one) && one.address)?.address
+  const present =
+    publications.find(({ isShared }) => isShared && wish.isShared) ??
+    publications.find(({ vm }) => vm === wish.vm)
+  const slot = present && slotOf(present)
+  const isLeased = slot === undefined || conflicts.has(slot) ? isDhcp : present?.isLeased
+  if (isLeased && named === undefined) return 'dhcp'
+  if (range) return chooseInRange({ range, publications }, wish, conflicts)
+  const example = 'mycelium lan range 192.168.1.240-249'
+  return {
+    problem: isDhcp
+      ? `the DHCP server chooses addresses. To do: leave out ${named}, or reserve it: ${example}`
+      : 'no addresses are reserved. To do: mycelium lan range dhcp, or choose some outside the ' +
+        `DHCP range, as in ${example}`,
   }
+}
+
+function chooseInRange(
+  { range, publications }: LanPlan & { readonly range: AddressRange },
+  wish: PublishRequest,
+  conflicts: ReadonlyMap<string, string>,
+): string | Refusal {
   const others = publications.filter(({ vm }) => vm !== wish.vm)
   const ownerOf = (address: string): string | undefined =>
     conflicts.get(address) ??
@@ -154,9 +214,10 @@ function chooseAddress(
 
 function clashIn(publications: readonly Publication[]): Refusal | undefined {
   const owners = new Map<string, string>()
-  for (const { vm, address, ports } of publications) {
+  for (const publication of publications) {
+    const { vm, ports } = publication
     for (const port of eachPort(ports)) {
-      const place = endpointOf(port.address ?? address ?? '', port)
+      const place = endpointOf(port.address ?? slotOf(publication) ?? '', port)
       const owner = owners.get(place)
       if (owner === vm) return { problem: `the port ${port.own}/${port.protocol} is named twice` }
       if (owner) return { problem: `${owner} has ${place}: take another port`, isTaken: true }
