@@ -104,6 +104,19 @@ export type {
   ServiceRecord,
 } from './registry.ts'
 export type { HeldLock, LockOptions, LockWork } from './lock.ts'
+export type { SeedContent, SeedState } from './core/discovery/seed-plan.ts'
+export { SeedFiles, type SeedFilesDeps } from './discovery/seed-files.ts'
+export { SeedReader } from './discovery/seed-reader.ts'
+export type {
+  DroppedFile,
+  SeedReaderDeps,
+  SeedReaderInit,
+  SeedReading,
+  SeedSearchOptions,
+} from './discovery/seed-reader.ts'
+export type { SeedFile } from './discovery/seed-wire.ts'
+export { readServiceSeed } from './discovery/service-seed.ts'
+export type { ServiceSeed, ServiceSeedDeps } from './discovery/service-seed.ts'
 export { createSimpleCalls } from './simple-calls.ts'
 export type { PutOptions, SimpleCalls, SimpleCallsDeps } from './simple-calls.ts'
 export { createPrimaryTransports, type TransportSource } from './transports.ts'
