@@ -10,10 +10,13 @@ export class SporesRecordError extends KnownError<typeof SporesRecordError> {
   static readonly kind = { name: 'SporesRecordError', code: 'ERR_SPORES_RECORD' } as const
   /** The key of the record. */
   readonly key: string
+  /** What is wrong with it. */
+  readonly why?: string
 
   constructor(key: string, why: string, options?: ErrorOptions) {
     super(`the record at ${key} is not valid: ${why}`, options)
     this.key = key
+    this.why = why
   }
 }
 

@@ -141,3 +141,12 @@ export {
 } from './wire.ts'
 export type { Entry, EntryContent, Health, InstanceEntry } from './core/discovery/entry.ts'
 export { readEntry, signEntry } from './discovery/entry-wire.ts'
+export type { DropReason, NodeState } from './core/discovery/gossip-model.ts'
+export { Gossip } from './discovery/gossip.ts'
+export type {
+  DropCounts,
+  GossipDeps,
+  GossipEvents,
+  GossipFabric,
+  GossipInit,
+} from './discovery/gossip.ts'

@@ -20,6 +20,9 @@ import { createSystemClock } from '@mycelium/interface/system'
 import { RECORD_BYTES_MAX } from './constants.ts'
 import { SporesRecordError } from './errors.ts'
 
+/** Why a correctly signed record of another network is refused. */
+export const FOREIGN = 'it is of another network'
+
 /** A record's content, writer and time. At one key, a newer record replaces an older one. */
 export interface SignedRecord {
   readonly writer: NodeId
@@ -91,8 +94,7 @@ export function readRecord(
       throw new SporesRecordError(place.key, 'it is not signed by one writer')
     }
     const { network, key, at, content } = body as Readonly<Record<string, unknown>>
-    if (network !== place.network)
-      throw new SporesRecordError(place.key, 'it is of another network')
+    if (network !== place.network) throw new SporesRecordError(place.key, FOREIGN)
     if (key !== place.key) throw new SporesRecordError(place.key, 'it is signed for another key')
     if (!(content instanceof Uint8Array) || typeof at !== 'number' || at < 0) {
       throw new SporesRecordError(place.key, 'it lacks a field')

@@ -82,11 +82,11 @@ function decodeInstance(value: unknown): InstanceEntry | undefined {
   return { service, name, endpoints, health: health as InstanceEntry['health'] }
 }
 
-function listOf(value: unknown): readonly unknown[] {
+export function listOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : []
 }
 
-function isCount(value: unknown): value is number {
+export function isCount(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0
 }
 

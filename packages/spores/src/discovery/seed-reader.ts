@@ -117,7 +117,7 @@ export class SeedReader {
         else failures.push(error)
       }
     }
-    for (let done = 0; done < Math.min(queued.size, NODES_MAX); ) {
+    for (let done = 0; done < Math.min(queued.size, NODES_MAX);) {
       const batch = [...queued].slice(done, Math.min(done + BATCH_COUNT, NODES_MAX))
       done += batch.length
       await Promise.all(batch.flatMap((node) => pathsOf(node).map((path) => visit(node, path))))
