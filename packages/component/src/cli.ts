@@ -16,6 +16,7 @@ export { duration, integer } from './cli/integer.ts'
 export { internalOf } from './cli/internal.ts'
 export { isServedToItsEnd, serveUntilEnd, untilEnd } from './cli/lifetime.ts'
 export { writeNewFile } from './cli/new-file.ts'
+export { nodeGroupOf } from './cli/node-group.ts'
 export {
   addNodeOptions,
   addPlaceOptions,
@@ -26,3 +27,4 @@ export {
 export { RenamedOption } from './cli/renamed-option.ts'
 export { readPassword, readToken, type SecretInit, withPassphrase } from './cli/secret-source.ts'
 export { inOneLine, renderDuration, renderTable } from './cli/table.ts'
+export { printsVerbatim, printVerbatim } from './cli/verbatim.ts'

@@ -1,5 +1,6 @@
 /** Schemas and limits for the inputs and outputs of commands. */
 import * as z from 'zod'
+import { NODE_NAME } from './core/node-names.ts'
 
 /** The node types: two kinds of full node, the light node and the client node. */
 export const NODE_TYPES = [
@@ -10,8 +11,22 @@ export const NODE_TYPES = [
 ] as const
 export type NodeTypeName = (typeof NODE_TYPES)[number]
 
-/** A node id, as `nodes` shows it. */
-export const nodeId = z.string().regex(/^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/, 'is not a node id')
+const NODE_ID = /^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/
+
+/** A node id, as `nodes` shows it. In a command's input, the daemon also takes the node's name. */
+export const nodeId = z.string().regex(NODE_ID, 'is not a node id')
+export const nodeName = z
+  .string()
+  .regex(NODE_NAME, 'must be 1 to 63 of a-z, 0-9 and -, start with a letter and not end with -')
+/** What a user may type for a node. Use it to check an argument before it is sent. */
+export const nodeNameOrId = z
+  .string()
+  .refine((text) => NODE_NAME.test(text) || NODE_ID.test(text), 'is not a node name or id')
+/**
+ * The field `name` of a result's object that describes a `node`. The daemon fills it in. It is
+ * absent if the node has no name.
+ */
+export const nameOfNode = nodeName.optional()
 export const name = z
   .string()
   .min(1, 'must have 1 to 64 characters')
@@ -25,6 +40,7 @@ export const unixSeconds = z.int().min(0)
 export const member = z.lazy(() =>
   z.object({
     node: nodeId,
+    name: nameOfNode,
     /** Absent until the member has connected once since this daemon started. */
     nodeType: z.enum(NODE_TYPES).optional(),
     roles: names.optional(),
@@ -50,6 +66,7 @@ export const base64 = z
   .regex(/^[A-Za-z0-9+/]*={0,2}$/, 'must be base64')
 export const status = z.object({
   node: nodeId,
+  name: nameOfNode,
   version: z.string(),
   network: z.string(),
   networkName: z.string(),
@@ -105,6 +122,7 @@ export const auditEntry = z.lazy(() =>
 export const identity = z.lazy(() =>
   z.object({
     node: nodeId,
+    name: nameOfNode,
     network: z.string().optional(),
     networkName: z.string().optional(),
     nodeType: z.enum(NODE_TYPES).optional(),

@@ -3,9 +3,10 @@
  * send frames: one byte for the kind, four for the length (big-endian), then the content.
  */
 import { once } from 'node:events'
-import { request } from 'node:http'
+import { type IncomingMessage, request } from 'node:http'
 import { connect, type Socket } from 'node:net'
 import { type AskOptions, SILENCE_MS_MAX, unansweredBy } from './client/ask.ts'
+import { askingForNames, publishNames } from './client/learned-names.ts'
 import { type Failure, RemoteError } from './client/remote-error.ts'
 import type { Conversation } from './command-spec.ts'
 import { SilentError, UsageError } from './errors.ts'
@@ -129,7 +130,7 @@ export async function converse(
     }
   }
   try {
-    const frames = await heard(open(socket, command.name))
+    const frames = await heard(open(socket, path, command.name))
     const caller: Caller = {
       send: (message) => frames.send(message),
       beside: (work) =>
@@ -150,9 +151,19 @@ export async function converse(
   }
 }
 
-async function open(socket: Socket, name: string): Promise<FramedSocket> {
+async function open(socket: Socket, socketPath: string, name: string): Promise<FramedSocket> {
   const path = `/v1/commands/${name}`
-  const asked = request({ createConnection: () => socket, method: 'CONNECT', path })
-  const [, , head] = (await once(asked.end(), 'connect')) as [unknown, Socket, Buffer]
+  const asked = request({
+    createConnection: () => socket,
+    method: 'CONNECT',
+    path,
+    ...askingForNames(),
+  })
+  const [response, , head] = (await once(asked.end(), 'connect')) as [
+    IncomingMessage,
+    Socket,
+    Buffer,
+  ]
+  publishNames(socketPath, response)
   return new FramedSocket(socket, head)
 }

@@ -1,4 +1,5 @@
 /** The exports that do no I/O, for use in pure code. */
 export type { EventWords } from './core/event-words.ts'
 export type { Metric } from './core/metric.ts'
+export { namesOfNodes, type NodeNames, resolveNodeName, withNodeNames } from './core/node-names.ts'
 export { decodeText, folded, numberOf, switchOf, unquoted } from './core/typed-text.ts'

@@ -7,6 +7,12 @@ export type { Act, Action, AddCommand, CommandContext } from './cli/context.ts'
 export { isAnswering } from './client/answering.ts'
 export { ask, askCommand, type AskOptions, type HttpAnswer } from './client/ask.ts'
 export { type Client, type ClientInit, clientOf, type Offline } from './client/client.ts'
+export {
+  type LearnedNames,
+  NAMES_HEADER,
+  NAMES_IN_HEADER_MAX,
+  onLearnedNames,
+} from './client/learned-names.ts'
 export { EXIT_CODE_STATUSES, type Failure, RemoteError } from './client/remote-error.ts'
 export { type ClientRequest, onRequest } from './client/requests.ts'
 export type {
@@ -25,8 +31,11 @@ export type {
 export {
   base64,
   name,
+  nameOfNode,
   NODE_TYPES,
   nodeId,
+  nodeName,
+  nodeNameOrId,
   type NodeTypeName,
   nothing,
   unixSeconds,
@@ -55,6 +64,7 @@ export {
 } from './constants.ts'
 export type { EventFields, EventWords } from './core/event-words.ts'
 export type { Metric } from './core/metric.ts'
+export type { NodeNames } from './core/node-names.ts'
 export {
   AlreadyRunningError,
   codeOf,
@@ -101,6 +111,7 @@ export type {
   ComponentStatus,
   Fault,
   Management,
+  Naming,
   RunningComponent,
 } from './running-component.ts'
 export { Secret } from './secret.ts'

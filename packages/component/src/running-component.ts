@@ -1,6 +1,7 @@
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandSpecs, Handlers } from './command-spec.ts'
 import type { Metric } from './core/metric.ts'
+import type { NodeNames } from './core/node-names.ts'
 import type { NodeDescription, Offer } from './node-context.ts'
 import type { Judge } from './trust.ts'
 
@@ -65,6 +66,8 @@ export interface RunningComponent<
   status?(): ComponentStatus
   /** Set only by the component that manages the network's nodes. */
   readonly management?: Management
+  /** Set only by the component that names the network's nodes. */
+  readonly naming?: Naming
   /** Set only by the component that declares `isJudge`. */
   readonly judge?: Judge
 }
@@ -83,6 +86,14 @@ export interface ComponentStatus {
     /** How to fix it. */
     readonly fix: string
   }[]
+}
+
+/** What the node itself needs from the component that names nodes. */
+export interface Naming {
+  /** Returns the names that this node knows. It must not block, and needs no quorum. */
+  names(): NodeNames
+  /** Resolves when this node has a name, or after a short time without one. */
+  untilNamed(): Promise<void>
 }
 
 /** What the node itself needs from the component that manages the shared state. */

@@ -7,6 +7,7 @@ import {
   EXIT_OK,
   EXIT_SIGNAL_BASE,
   firstOf,
+  onLearnedNames,
 } from '@mycelium/component'
 import {
   type Act,
@@ -17,15 +18,18 @@ import {
   type NodeOptions,
   type OutputFormat,
   pathsOf,
+  printsVerbatim,
   seeksNode,
   type Streams,
   untilEnd,
 } from '@mycelium/component/cli'
+import { type NodeNames, withNodeNames } from '@mycelium/component/core'
 import type { Command } from 'commander'
 import { offline } from './run-command.ts'
 import { BUILT_IN } from './composition.ts'
 import { typedForm } from './core/typed-form.ts'
 import { exitCodeOf, oneLine } from './failures.ts'
+import { namedLines } from './named-lines.ts'
 import { createProgram, thirdPartyConfigOptions, parse } from './program.ts'
 import { compositionOf } from './read-config.ts'
 import { withoutTokens } from './redact.ts'
@@ -61,6 +65,9 @@ export async function run(
 ): Promise<number> {
   let exitCode = EXIT_OK
   let givenDataDir: string | undefined
+  /** The names that the node has sent. Output for programs asks for none, and so keeps its ids. */
+  const names = new Map<string, string>()
+  const stderr = { write: (text: string) => streams.stderr.write(withNodeNames(text, names)) }
   const typed = (text: string, dataDir = givenDataDir): string =>
     typedForm(text, program, { caller, dataDir })
   const act: Act =
@@ -69,11 +76,13 @@ export async function run(
       // Commander gives arguments, then options, then the command.
       const [options, command] = given.slice(-2) as [Options, Command]
       let found = options as NodeOptions
-      using waiting = new WaitingNote({
-        socket: () => pathsOf(found).socket,
-        note: (line) => streams.stderr.write(`${typed(line)}\n`),
-      })
-      const context = await createContext(program, endingAtOutput(streams, waiting), typed)
+      const socket = (): string => pathsOf(found).socket
+      using waiting = new WaitingNote({ socket, note: (line) => stderr.write(`${typed(line)}\n`) })
+      const watched = endingAtOutput({ stdout: streams.stdout, stderr }, waiting)
+      // It is not known what a third-party command prints, so that counts as data too.
+      const isData = printsVerbatim(command) || composition !== BUILT_IN
+      const context = await createContext(program, watched, typed, isData ? new Map() : names)
+      using _learning = context.isForPeople ? learnNames(socket, names) : undefined
       // Third-party components were loaded, but their commands could not be added.
       if (unloaded instanceof Error && composition !== BUILT_IN) throw unloaded
       givenDataDir = (options as NodeOptions).dataDir
@@ -101,10 +110,17 @@ export async function run(
     const { aborted, reason } = untilEnd() as { aborted: boolean; reason: unknown }
     // Node's own timers reject with a generic AbortError, whatever the abort reason was.
     const isEnd = aborted && error instanceof Error && error.name === 'AbortError'
-    const { stdout, stderr } = streams
+    const { stdout } = streams
     const reported = isEnd ? reason : firstOf(error)
     return await report(reported, program, composition, { stdout, stderr, typed })
   }
+}
+
+/** Adds the names that the command's node sends to `names`, until the result is disposed of. */
+function learnNames(socket: () => string, names: Map<string, string>): Disposable {
+  return onLearnedNames((learned) => {
+    if (learned.socket === socket()) for (const [node, name] of learned.names) names.set(node, name)
+  })
 }
 
 function endingAtOutput({ stdout, stderr }: Streams, waiting: Disposable): Streams {
@@ -121,19 +137,21 @@ async function createContext(
   program: Command,
   streams: Streams,
   typed: CommandContext['typed'],
+  names: NodeNames,
 ): Promise<CommandContext> {
   const { output: format } = program.opts<GlobalOptions>()
   const render = await rendererOf(format)
-  const print = (line: string): void => {
+  const write = (line: string): void => {
     streams.stdout.write(`${line}\n`)
   }
+  const print = (line: string): void => write(withNodeNames(line, names))
   const hinted = new Set<string>()
   const note = (line: string): void => {
     streams.stderr.write(`${typed(line)}\n`)
   }
   return {
     result: (schema, value, table) => {
-      if (format === 'table') for (const line of table()) print(line)
+      if (format === 'table') for (const line of namedLines(table(), names)) write(line)
       else streams.stdout.write(render({ schema, ...value }))
     },
     signal: untilEnd(),

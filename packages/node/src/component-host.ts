@@ -5,6 +5,7 @@ import {
   type Fault,
   type Judge,
   type Management,
+  type Naming,
   NotReadyError,
   type Offer,
   type Paths,
@@ -48,6 +49,10 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
 
   get management(): Management | undefined {
     return this.#slots.find(({ running }) => running?.management)?.running?.management
+  }
+
+  get naming(): Naming | undefined {
+    return this.#slots.find(({ running }) => running?.naming)?.running?.naming
   }
 
   get judge(): Judge | undefined {

@@ -8,7 +8,7 @@ import { endpointsComponent } from '@mycelium/endpoints/component'
 import { etcdComponent } from '@mycelium/etcd/component'
 import { kubernetesComponent } from '@mycelium/kubernetes/component'
 import { linksComponent } from '@mycelium/rhizomorph/component'
-import { placesComponent, stateComponent } from '@mycelium/spores/component'
+import { namesComponent, placesComponent, stateComponent } from '@mycelium/spores/component'
 import { volumesComponent } from '@mycelium/storage/component'
 import { tasksComponent } from '@mycelium/tasks/component'
 import { vmComponents } from '@mycelium/vms'
@@ -19,6 +19,7 @@ import { vmComponents } from '@mycelium/vms'
 export const COMPONENTS: readonly Component[] = [
   stateComponent,
   placesComponent,
+  namesComponent,
   consensusComponent,
   linksComponent,
   endpointsComponent,

@@ -6,7 +6,7 @@ import {
   type NodeTypeName,
   NotReadyError,
 } from '@mycelium/component'
-import type { Metric } from '@mycelium/component/core'
+import type { Metric, NodeNames } from '@mycelium/component/core'
 import type { Fabric } from '@mycelium/fabric'
 import type { Membership } from '@mycelium/identity'
 import type { Clock, NodeId } from '@mycelium/interface'
@@ -108,6 +108,17 @@ export class DaemonView {
     return network.isDegraded ? 'the certificate has expired' : `member of ${network.name}`
   }
 
+  /** Returns the names of the nodes. There are none while the node is starting. */
+  names(): NodeNames {
+    return this.#node.running?.components.naming?.names() ?? new Map()
+  }
+
+  /** Returns the field `name` of a node that has one. */
+  #nameOf(node: NodeId): { readonly name?: string } {
+    const name = this.names().get(node)
+    return name === undefined ? {} : { name }
+  }
+
   status(): NodeStatus {
     const { parts, fabric, bootstrap, components } = this.#here
     const { node, network } = parts.membership.status()
@@ -121,6 +132,7 @@ export class DaemonView {
     ]
     return {
       node,
+      ...this.#nameOf(node),
       version: this.#node.init.version,
       network: network?.id ?? '',
       networkName: network?.name ?? '',
@@ -167,6 +179,7 @@ export class DaemonView {
       const { points, rank } = components.trust.standingOf(node)
       return {
         node,
+        ...this.#nameOf(node),
         ...(seen && { nodeType: seen.nodeType as NodeTypeName, roles: [...seen.roles] }),
         isSelf,
         isAuthority: authorities.has(node),

@@ -81,6 +81,7 @@ export interface Daemon extends AsyncDisposable {
 export async function startDaemon(deps: DaemonDeps, init: DaemonInit): Promise<Daemon> {
   await using opened = new AsyncDisposableStack()
   const node = new RunningNode(deps, init)
+  deps.logger.nodeNames = () => node.view.names()
   const { socket } = init.paths
   const admin = {
     composition: init.effective.composition,
@@ -88,6 +89,7 @@ export async function startDaemon(deps: DaemonDeps, init: DaemonInit): Promise<D
       execute(node.executor, command, options),
     checks: () => node.view.checks(),
     metrics: () => node.view.metrics(),
+    names: () => node.view.names(),
   }
   const { metricsPort } = init.effective.config
   const server: AdminServer = opened.use(
@@ -159,6 +161,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       parts,
       logger: this.#deps.logger,
       status: () => this.view.status(),
+      names: () => this.view.names(),
       refresh: async () => void (await Promise.all([components.refresh(), disk.refresh()])),
       irreplaceable: () => components.irreplaceable(),
       lostWith: (node, options) => components.lostWith(node, options),
@@ -251,8 +254,10 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       },
       members: () => this.view.members(),
       hasDiskFault: (node) => this.running?.faults.hasDiskFault(node) ?? false,
-      call: async (name, input, options) =>
-        await execute(this.executor, checkedCommand(composition, name, input), options),
+      call: async (name, input, options) => {
+        const command = checkedCommand(composition, name, input, this.view.names())
+        return await execute(this.executor, command, options)
+      },
       trust: host.trust,
       listen: config.listen,
       isRelay: config.relay,
@@ -352,6 +357,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
           },
           handoff: async (signal) => {
             await components.management?.handOff({ signal })
+            await components.naming?.untilNamed()
             return 'managed by the network'
           },
         },

@@ -2,6 +2,7 @@ import { codeOf, type HandlerOptions, type NodeCommands, UsageError } from '@myc
 import { messageOf } from '@mycelium/interface/errors'
 import { NODE, type NodeCommand } from './composition.ts'
 import { type Executor, NODE_HANDLERS } from './handlers.ts'
+import { namedResult } from './named-result.ts'
 
 /**
  * Executes and audits a command. All commands go through this function. Rejects with the handler's
@@ -33,7 +34,7 @@ export async function execute(
       ? NODE_HANDLERS[name as keyof NodeCommands](executor, input as never)
       : executor.call(owner, command, options))
     if (spec.isAudited) audit.append(entry)
-    return result
+    return executor.names ? namedResult(spec.output, result, executor.names()) : result
   } catch (error) {
     const message = messageOf(error)
     const reason = spec.auditedFields ? codeOf(error) : message

@@ -3,6 +3,7 @@ import {
   type Component,
   type InputOf,
   type NodeCommands,
+  type NodeNames,
   type NodeStatus,
   NotReadyError,
   type ResultOf,
@@ -28,6 +29,8 @@ export interface Executor {
   readonly logger: LeveledLogger
   /** Returns the node's status. Only a daemon has this method. */
   status?(): NodeStatus
+  /** Returns the names of the nodes. Only a daemon has this method. */
+  names?(): NodeNames
   /** Lets components refresh their status. */
   refresh?(): Promise<void>
   /** Executes a component's command. */

@@ -17,7 +17,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'rm',
   ],
   'Resources:': ['vm', 'image', 'volume', 'lan', 'endpoint', 'task', 'kubernetes'],
-  'Network:': ['nodes', 'token', 'links', 'witness', 'identity', 'leave', 'revoke'],
+  'Network:': ['nodes', 'node', 'token', 'links', 'witness', 'identity', 'leave', 'revoke'],
   'Shared state:': ['kv', 'members', 'lease', 'etcd'],
   'Governance:': ['propose', 'approve', 'reject', 'decisions', 'trust', 'evidence'],
   'Operations:': [

@@ -1,4 +1,4 @@
-import type { EventWords } from '@mycelium/component/core'
+import { type EventWords, type NodeNames, withNodeNames } from '@mycelium/component/core'
 import type { Logger } from '@mycelium/interface'
 import { eventSentence } from './core/event-sentence.ts'
 
@@ -9,6 +9,8 @@ const SENTENCES_LEVEL_MIN = LOG_LEVELS.indexOf('info')
 
 export interface LeveledLogger extends Logger {
   level: LogLevel
+  /** Returns the names that sentences show instead of node ids. The daemon sets it. */
+  nodeNames?: () => NodeNames
   /** The most recent lines, oldest first: at most {@link LOG_LINES_KEPT}. */
   readonly recent: readonly string[]
 }
@@ -57,7 +59,9 @@ export function createLogger(init: LoggerInit): LeveledLogger {
       if (form !== 'sentences' || LOG_LEVELS.indexOf(logger.level) < SENTENCES_LEVEL_MIN)
         return write(line)
       const sentence = eventSentence(event, shown, words)
-      if (sentence !== undefined) write(`${clockTime(unixMs())}  ${sentence}`)
+      if (sentence === undefined) return
+      const names = logger.nodeNames?.()
+      write(`${clockTime(unixMs())}  ${names ? withNodeNames(sentence, names) : sentence}`)
     },
   }
   return logger

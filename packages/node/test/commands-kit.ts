@@ -2,6 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 // The first dial would load this module within its 4 s limit, which a busy machine can exceed.
 import '@libp2p/tls'
 import { pathsOf } from '@mycelium/component/cli'
@@ -10,6 +11,8 @@ import type { NodeConfig } from '../src/config.ts'
 import { type Daemon, type DaemonDeps, startDaemon } from '../src/daemon.ts'
 import { createLogger } from '../src/logger.ts'
 import { configOf } from '../src/read-config.ts'
+
+const NAMED_MS_MAX = 60_000
 
 export interface Outcome {
   readonly exitCode: number
@@ -41,6 +44,21 @@ export async function must(...args: string[]): Promise<string> {
   const { exitCode, stdout, stderr } = await mycelium(...args)
   if (exitCode !== 0) throw new Error(`mycelium ${args.join(' ')}: ${exitCode}, ${stderr}`)
   return stdout
+}
+
+/**
+ * Waits until each of the nodes knows the names of all of them, so that its output has no ids.
+ * @returns the names
+ */
+export async function untilNamed(...nodes: readonly Pick<Daemon, 'status'>[]): Promise<string[]> {
+  const endMs = performance.now() + NAMED_MS_MAX
+  const knowsAll = ({ status }: Pick<Daemon, 'status'>): boolean =>
+    nodes.every((one) => status.members.some(({ node, name }) => node === one.status.node && name))
+  while (!nodes.every(knowsAll)) {
+    if (performance.now() > endMs) throw new Error('the nodes did not get names')
+    await setTimeout(20)
+  }
+  return nodes.map(({ status }) => status.name ?? '')
 }
 
 /** A temporary directory for test nodes, isolated from this machine's configuration. */

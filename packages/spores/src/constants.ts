@@ -63,6 +63,9 @@ export const SERVICES_PREFIX = 'services/'
 /** The network's settings. */
 export const CONFIG_PREFIX = 'config/'
 
+/** The names of nodes: `config/machines/by-id/<node>` and `config/machines/by-name/<name>`. */
+export const MACHINES_PREFIX = 'config/machines/'
+
 /** The records of what should run where. */
 export const PLACEMENT_PREFIX = 'placement/'
 

@@ -4,6 +4,7 @@ import { connect, type Socket } from 'node:net'
 import type { AbortOptions } from '@mycelium/interface'
 import { CODE_OF_UNCODED } from '../constants.ts'
 import { NoAnswerError, NotReadyError, NotRunningError, SilentError } from '../errors.ts'
+import { askingForNames, publishNames } from './learned-names.ts'
 import { type Failure, RemoteError } from './remote-error.ts'
 
 /** The maximum size of a response. The largest is a Base64 backup of the state with its history. */
@@ -56,8 +57,9 @@ export async function ask(
       // An agent would compile Node's IPv6 address pattern, which adds 5 ms to each command.
       const createConnection = (): Socket => connect({ path: socket })
       const asked = request(
-        { createConnection, method, path, headers, ...(signal && { signal }) },
+        { createConnection, method, path, ...askingForNames(headers), ...(signal && { signal }) },
         (response) => {
+          publishNames(socket, response)
           const chunks: Buffer[] = []
           let bytes = 0
           response.on('data', (chunk: Buffer) => {

@@ -1,5 +1,11 @@
 /** The actions and the output of the consensus commands. */
-import { type ClientInit, EXIT_NOT_READY, EXIT_OK, nodeId, UsageError } from '@mycelium/component'
+import {
+  type ClientInit,
+  EXIT_NOT_READY,
+  EXIT_OK,
+  nodeNameOrId,
+  UsageError,
+} from '@mycelium/component'
 import {
   type CommandContext,
   type NodeOptions,
@@ -24,8 +30,8 @@ const initOf = (options: NodeOptions, { signal }: CommandContext): ClientInit =>
 const dateOf = (unixMs: number): string => `${new Date(unixMs).toISOString().slice(0, 16)}Z`
 
 function nodeIn(text = ''): string {
-  if (nodeId.safeParse(text).success) return text
-  throw new UsageError(`'${text}' is not a node id: mycelium nodes lists the members' ids`)
+  if (nodeNameOrId.safeParse(text).success) return text
+  throw new UsageError(`'${text}' is not a node name or id: mycelium nodes lists them`)
 }
 
 export const propose: Action<{ readonly light?: true }> = async (options, context, command) => {

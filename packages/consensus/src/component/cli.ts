@@ -6,6 +6,7 @@ import {
   addNodeOptions,
   type CommandContext,
   integer,
+  printVerbatim,
 } from '@mycelium/component/cli'
 import type * as actions from './cli-actions.ts'
 import { MEMBERSHIP, POLICIES, ROTATED } from './terms.ts'
@@ -39,7 +40,7 @@ export const addConsensus: AddCommand = (program, act) => {
     decisions
       .command('refound')
       .description('Start a new log after permanent quorum loss; run on every remaining node')
-      .option('--without <nodes...>', 'IDs of the lost full nodes')
+      .option('--without <nodes...>', 'names or IDs of the lost full nodes')
       .option('--yes', 'confirm that they are permanently lost, not just unreachable'),
   )
   onNode(
@@ -47,7 +48,7 @@ export const addConsensus: AddCommand = (program, act) => {
     program
       .command('trust')
       .description("Show a node's trust history, with certificates")
-      .argument('<node>', 'node ID, as shown by mycelium nodes'),
+      .argument('<node>', 'node name or ID, as shown by mycelium nodes'),
   )
   const evidence = program
     .command('evidence')
@@ -58,8 +59,7 @@ export const addConsensus: AddCommand = (program, act) => {
   )
   onNode(
     'exportEvidence',
-    evidence
-      .command('export')
+    printVerbatim(evidence.command('export'))
       .description('Export evidence as text that anyone can verify')
       .argument('<id>', 'evidence ID, as shown by mycelium evidence list')
       .argument('[file]', 'new file to write; omit it or give - for standard output'),
@@ -83,7 +83,7 @@ function addProposals(program: Command, add: (command: Command) => void): void {
     .command('propose')
     .description('Propose a change for the full nodes to vote on')
   const about = (name: string, description: string): Command =>
-    propose.command(name).description(description).argument('<node>', 'node ID')
+    propose.command(name).description(description).argument('<node>', 'node name or ID')
   add(
     propose
       .command('policy')

@@ -3,6 +3,7 @@ import {
   clientOf,
   type CommandSpecs,
   type InputOf,
+  nameOfNode,
   nodeId,
   nothing,
   type ResultOf,
@@ -115,6 +116,7 @@ export const CONSENSUS_COMMANDS = {
     output: z.lazy(() =>
       z.object({
         node: nodeId,
+        name: nameOfNode,
         points: z.int().optional(),
         rank: z.enum(['trusted', 'unproven', 'barred']),
         message: z.string(),

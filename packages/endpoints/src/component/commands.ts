@@ -2,6 +2,7 @@ import {
   type Client,
   clientOf,
   type CommandSpecs,
+  nameOfNode,
   nodeId,
   nothing,
   type ResultOf,
@@ -27,6 +28,7 @@ const endpoint = z.lazy(() =>
     instances: z.array(
       z.object({
         node: nodeId,
+        name: nameOfNode,
         isHealthy: z.boolean(),
         /** Why it is not healthy. */
         why: z.string().optional(),

@@ -1,4 +1,4 @@
-import { type CommandSpecs, nodeId, nothing } from '@mycelium/component'
+import { type CommandSpecs, nameOfNode, nodeId, nothing } from '@mycelium/component'
 import * as z from 'zod'
 
 const client = z.lazy(() =>
@@ -16,7 +16,7 @@ export const ETCD_COMMANDS = {
     input: nothing,
     output: z.lazy(() =>
       z.object({
-        servers: z.array(z.object({ node: nodeId, urls: z.array(z.string()) })),
+        servers: z.array(z.object({ node: nodeId, name: nameOfNode, urls: z.array(z.string()) })),
         revision: z.int(),
         compactRevision: z.int(),
         /** The size of the key space, including its history. */

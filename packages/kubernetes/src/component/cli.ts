@@ -10,6 +10,7 @@ import {
   pathsOf,
   renderTable,
   serveUntilEnd,
+  printVerbatim,
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import { type Commands, KUBERNETES_COMMANDS, type Status } from './commands.ts'
@@ -84,7 +85,7 @@ export const addKubernetes: AddCommand = (program, act) => {
   )
   add(
     'kubernetes.admit',
-    group.command('admit').argument('<node>', 'node ID, as shown by mycelium nodes'),
+    group.command('admit').argument('<node>', 'node name or ID, as shown by mycelium nodes'),
     (_, [node = '']) => ({ node }),
     linesOf,
   )
@@ -99,9 +100,10 @@ export const addKubernetes: AddCommand = (program, act) => {
   )
   add(
     'kubernetes.kubeconfig',
-    group
-      .command('kubeconfig')
-      .option('--server <url>', 'URL at which kubectl reaches this machine'),
+    printVerbatim(group.command('kubeconfig')).option(
+      '--server <url>',
+      'URL at which kubectl reaches this machine',
+    ),
     ({ server }) => ({ server }),
     ({ kubeconfig }) => kubeconfig.trimEnd().split('\n'),
   )

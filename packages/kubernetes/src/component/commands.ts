@@ -1,6 +1,7 @@
 import {
   type CommandSpecs,
   type InputOf,
+  nameOfNode,
   nodeId,
   nothing,
   type ResultOf,
@@ -37,7 +38,7 @@ const status = z.lazy(() =>
       }),
     ),
     /** The members that may become agents, each with an expiry in Unix milliseconds. */
-    admissions: z.array(z.object({ node: nodeId, until: z.number() })),
+    admissions: z.array(z.object({ node: nodeId, name: nameOfNode, until: z.number() })),
     programs: z.array(z.object({ name: z.string(), isRunning: z.boolean(), ends: z.int() })),
     /** The directory of the programs' logs. */
     logs: z.string(),

@@ -10,6 +10,8 @@ const INPUT_MS_MAX = 30_000
 
 export interface ConversationInit {
   readonly head: Uint8Array
+  /** The headers of the response that opens the stream. */
+  readonly headers: Readonly<Record<string, string>>
   runCommand(input: unknown, options: HandlerOptions): Promise<unknown>
   failureOf(error: unknown): object
 }
@@ -19,7 +21,8 @@ export interface ConversationInit {
  * the response goes out.
  */
 export async function serveConversation(socket: Socket, init: ConversationInit): Promise<void> {
-  socket.write('HTTP/1.1 200 OK\r\n\r\n')
+  const headers = Object.entries(init.headers).map(([name, value]) => `${name}: ${value}\r\n`)
+  socket.write(`HTTP/1.1 200 OK\r\n${headers.join('')}\r\n`)
   const frames = new FramedSocket(socket, init.head)
   // The heartbeat also detects a client that has disconnected while its last bytes are unread.
   const pulse = setInterval(() => {

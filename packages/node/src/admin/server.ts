@@ -16,7 +16,7 @@ import {
   PortError,
   UsageError,
 } from '@mycelium/component'
-import type { Metric } from '@mycelium/component/core'
+import type { Metric, NodeNames } from '@mycelium/component/core'
 import { makeFolders } from '@mycelium/disk'
 import type { AbortOptions } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
@@ -25,6 +25,7 @@ import type { NodeCommand } from '../composition.ts'
 import { METRICS_TYPE, renderMetrics } from '../core/metrics.ts'
 import { exitCodeOf, messageWithRemedy } from '../failures.ts'
 import type { Composition } from '../composition.ts'
+import { namesHeaderFor } from './names-header.ts'
 
 /** The maximum size of a request body. The largest body is an identity backup. */
 export const BODY_BYTES_MAX = 1_048_576
@@ -47,6 +48,8 @@ export interface AdminDeps {
   execute(command: NodeCommand, options: HandlerOptions): Promise<unknown>
   checks(): readonly Check[]
   metrics(): readonly Metric[]
+  /** Returns the names of the nodes, which commands take instead of ids. */
+  names?(): NodeNames
 }
 
 export interface AdminInit {
@@ -121,7 +124,8 @@ export async function startAdminServer(deps: AdminDeps, init: AdminInit): Promis
  */
 function takeConversations(server: Server, deps: AdminDeps): ReadonlySet<Socket> {
   const open = new Set<Socket>()
-  server.on('connect', ({ url = '' }: IncomingMessage, socket: Socket, head: Buffer) => {
+  server.on('connect', (request: IncomingMessage, socket: Socket, head: Buffer) => {
+    const { url = '' } = request
     const hasRoom = open.add(socket).size <= CONVERSATIONS_MAX
     socket.on('close', () => open.delete(socket)).on('error', () => {})
     const runCommand = async (input: unknown, options: HandlerOptions): Promise<unknown> => {
@@ -131,10 +135,11 @@ function takeConversations(server: Server, deps: AdminDeps): ReadonlySet<Socket>
         })
       }
       const name = url.replace(COMMAND_PATH, '')
-      return await deps.execute(checkedCommand(deps.composition, name, input), options)
+      const command = checkedCommand(deps.composition, name, input, deps.names?.())
+      return await deps.execute(command, options)
     }
     const failureOf = (error: unknown): object => failure(error, deps)
-    const init = { head, runCommand, failureOf }
+    const init = { head, headers: namesHeaderFor(request, deps.names?.()), runCommand, failureOf }
     import('./conversation.ts')
       .then(({ serveConversation }) =>
         socket.destroyed ? undefined : serveConversation(socket, init),
@@ -218,7 +223,11 @@ async function serve(
     answer = json(status, { error })
   }
   const { status, type, text } = answer
-  response.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(text) })
+  response.writeHead(status, {
+    'content-type': type,
+    'content-length': Buffer.byteLength(text),
+    ...(serving.isLocal && namesHeaderFor(request, serving.names?.())),
+  })
   response.end(text)
 }
 
@@ -284,7 +293,7 @@ function readiness(checks: readonly Check[], isVerbose: boolean): Answer {
 async function runCommand(
   name: string,
   request: IncomingMessage,
-  { execute, composition }: Serving,
+  { execute, composition, names }: Serving,
   options: AbortOptions,
 ): Promise<Answer> {
   if (!composition.commands.has(name)) return json(404, notFound('there is no such command'))
@@ -295,7 +304,8 @@ async function runCommand(
   } catch (cause) {
     throw new UsageError('the body must be JSON', { cause })
   }
-  return json(200, (await execute(checkedCommand(composition, name, given), options)) ?? {})
+  const command = checkedCommand(composition, name, given, names?.())
+  return json(200, (await execute(command, options)) ?? {})
 }
 
 async function readBody(request: IncomingMessage): Promise<string> {

@@ -7,6 +7,7 @@ import {
   type NodeOptions,
   pathsOf,
   renderTable,
+  printVerbatim,
 } from '@mycelium/component/cli'
 import { Option } from 'commander'
 import { runCommand } from '../run-command.ts'
@@ -24,9 +25,9 @@ interface LogOptions extends NodeOptions {
 
 /** Adds `mycelium config show|validate` and `mycelium log`. */
 export const addConfig: AddCommand = (program, act) => {
-  const config = program
-    .command('config')
-    .description("Show and validate this node's configuration")
+  const config = printVerbatim(program.command('config')).description(
+    "Show and validate this node's configuration",
+  )
   addPlaceOptions(
     config
       .command('show')

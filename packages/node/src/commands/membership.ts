@@ -14,11 +14,13 @@ import {
   integer,
   type NodeOptions,
   pathsOf,
+  printVerbatim,
   readToken,
   type SecretInit,
   withPassphrase,
   writeNewFile,
 } from '@mycelium/component/cli'
+import { namesOfNodes, resolveNodeName } from '@mycelium/component/core'
 import { Option } from 'commander'
 import { runCommand } from '../run-command.ts'
 import { warnOfIgnored } from '../read-config.ts'
@@ -100,7 +102,7 @@ const addRevoke: AddCommand = (program, act) => {
     program
       .command('revoke')
       .description('Remove a node from the network')
-      .argument('<node>', 'node ID, as shown by mycelium nodes')
+      .argument('<node>', 'node name or ID, as shown by mycelium nodes')
       .addOption(
         new Option(
           '--reason <reason>',
@@ -112,11 +114,11 @@ const addRevoke: AddCommand = (program, act) => {
   )
   command.action(
     act(async (options: RevokeOptions, context) => {
-      const [node = ''] = command.args
       const { signal } = context
-      const input = { node, reason: options.reason }
       const init = { paths: pathsOf(options), signal }
       const { members } = await runCommand('nodes', {}, init)
+      const node = resolveNodeName(command.args[0] ?? '', namesOfNodes(members))
+      const input = { node, reason: options.reason }
       const losses = await runCommand('revoke', input, init)
       // An unknown node is not an error: this node may never have met it.
       const wasKnown = members.some((member) => member.node === node)
@@ -132,9 +134,9 @@ const addRevoke: AddCommand = (program, act) => {
 }
 
 const addIdentity: AddCommand = (program, act) => {
-  const identity = program
-    .command('identity')
-    .description("Show, rotate, back up and restore this node's identity")
+  const identity = printVerbatim(program.command('identity')).description(
+    "Show, rotate, back up and restore this node's identity",
+  )
   addNodeOptions(identity.command('show').description("Show this node's identity")).action(
     act(async (options: NodeOptions, context) => {
       const { signal } = context
@@ -292,6 +294,7 @@ function renderIdentity(identity: Identity): readonly string[] {
     certificateUntil === undefined ? '' : new Date(certificateUntil * 1_000).toISOString()
   return [
     `node     ${node}${identity.isAuthority ? ', an authority' : ''}`,
+    ...(identity.name === undefined ? [] : [`name     ${identity.name}`]),
     `network  ${networkName ?? ''} (${network})`,
     `type     ${nodeTypeLabel(nodeType)}${roles.length > 0 ? `, ${roles.join(', ')}` : ''}`,
     `expires  ${until} (the certificate is renewed automatically)`,

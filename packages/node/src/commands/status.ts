@@ -109,12 +109,12 @@ async function partsOf(status: NodeStatus, options: NodeOptions): Promise<readon
 }
 
 function renderStatus(status: NodeStatus, parts: readonly StatusPart[]): readonly string[] {
-  const { networkName, network, node, phase, uptimeMs, rssBytes, listening, members } = status
+  const { networkName, network, node, name, phase, uptimeMs, rssBytes, listening, members } = status
   const mebibytes = Math.round(rssBytes / 2 ** 20)
   const connected = members.filter(({ isSelf, state }) => !isSelf && state !== 'away').length
   return [
     `network  ${networkName} (${network})`,
-    `node     ${node}, ${phase}, up ${renderDuration(uptimeMs)}, ${mebibytes} MiB`,
+    `node     ${name ? `${name} (${node})` : node}, ${phase}, up ${renderDuration(uptimeMs)}, ${mebibytes} MiB`,
     `listen   ${listening.join(', ') || 'none'}`,
     `members  ${connected} of ${members.length - 1} others connected`,
     ...parts
@@ -123,7 +123,7 @@ function renderStatus(status: NodeStatus, parts: readonly StatusPart[]): readonl
     `status   ${status.message}`,
     ...renderWarnings(status),
     '',
-    ...renderMembers(members),
+    ...renderMembers(members, { showsIds: false }),
   ]
 }
 
@@ -148,15 +148,22 @@ function renderWarnings({
 async function showNodes(options: NodeOptions, context: CommandContext): Promise<number> {
   const { signal } = context
   const { members } = await runCommand('nodes', {}, { paths: pathsOf(options), signal })
-  context.result('mycelium.nodes/1', { members }, () => renderMembers(members))
+  context.result('mycelium.nodes/1', { members }, () => renderMembers(members, { showsIds: true }))
   return EXIT_OK
 }
 
-function renderMembers(members: readonly MemberStatus[]): readonly string[] {
+function renderMembers(
+  unsorted: readonly MemberStatus[],
+  { showsIds }: { readonly showsIds: boolean },
+): readonly string[] {
+  const labelOf = ({ node, name }: MemberStatus): string => name ?? node
+  const members = unsorted.toSorted((one, other) => (labelOf(one) < labelOf(other) ? -1 : 1))
+  const ifIds = (cell: string): string[] => (showsIds ? [cell] : [])
   const hasTrust = members.some(({ trust, isBarred }) => trust !== undefined || isBarred)
   const ifTrust = (cell: string): string[] => (hasTrust ? [cell] : [])
   const rows = members.map(({ node, nodeType, isSelf, isAuthority, state, rttMs, ...rest }) => [
-    `${node}${isSelf ? ' *' : ''}`,
+    `${rest.name ?? node}${isSelf ? ' *' : ''}`,
+    ...ifIds(node),
     nodeTypeLabel(nodeType),
     isAuthority ? 'yes' : '',
     ...ifTrust(`${rest.trust ?? ''} ${rest.isBarred ? 'barred' : ''}`.trim()),
@@ -165,7 +172,7 @@ function renderMembers(members: readonly MemberStatus[]): readonly string[] {
     rest.message,
   ])
   return renderTable(
-    ['NODE', 'TYPE', 'AUTHORITY', ...ifTrust('TRUST'), 'STATE', 'RTT', 'MESSAGE'],
+    ['NODE', ...ifIds('ID'), 'TYPE', 'AUTHORITY', ...ifTrust('TRUST'), 'STATE', 'RTT', 'MESSAGE'],
     rows,
   )
 }

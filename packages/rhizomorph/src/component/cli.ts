@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises'
-import { EXIT_OK, nodeId } from '@mycelium/component'
+import { EXIT_OK, nodeNameOrId } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
@@ -33,7 +33,7 @@ export const addLinks: AddCommand = (program, act) => {
   const links = program
     .command('links')
     .description('List links to other nodes and their throughput')
-    .argument('[peer]', 'node ID, as shown by mycelium nodes (default: all nodes)')
+    .argument('[peer]', 'node name or ID, as shown by mycelium nodes (default: all nodes)')
   addNodeOptions(links).action(
     act(async (options: NodeOptions, context) => await showLinks(options, context, links.args[0])),
   )
@@ -41,7 +41,7 @@ export const addLinks: AddCommand = (program, act) => {
   const net = bench
     .command('net')
     .description('Measure the links to a node, singly and combined, against plain TCP')
-    .argument('<peer>', 'node ID, as shown by mycelium nodes')
+    .argument('<peer>', 'node name or ID, as shown by mycelium nodes')
     .option('--seconds <number>', 'duration of each measurement', integer(1, 10), 2)
   addNodeOptions(net).action(
     act(async (options: BenchOptions, context) => {
@@ -57,7 +57,7 @@ async function showLinks(
 ): Promise<number> {
   const { signal } = context
   const init = { paths: pathsOf(options), signal }
-  const input = node === undefined ? {} : { node: checkArgument(node, nodeId) }
+  const input = node === undefined ? {} : { node: checkArgument(node, nodeNameOrId) }
   const before = await execute('links.list', input, init)
   const start = performance.now()
   if (before.links.length > 0) await setTimeout(RATE_MS, undefined, { signal })
@@ -116,7 +116,11 @@ async function benchNet(
 ): Promise<number> {
   const silenceMs = RESPONSE_MS + 20 * seconds * 1_000
   const init = { paths: pathsOf(options), signal: context.signal, silenceMs }
-  const { rows } = await execute('bench.net', { node: checkArgument(node, nodeId), seconds }, init)
+  const { rows } = await execute(
+    'bench.net',
+    { node: checkArgument(node, nodeNameOrId), seconds },
+    init,
+  )
   const plain = rows.find(({ kind }) => kind === 'tcp')?.bytesPerSecond
   context.result('mycelium.bench.net/1', { rows }, () =>
     renderTable(

@@ -4,6 +4,7 @@ import {
   clientOf,
   type CommandSpecs,
   type InputOf,
+  nameOfNode,
   nodeId,
   nothing,
   type OptionsOf,
@@ -188,6 +189,7 @@ export const STATE_COMMANDS = {
         members: z.array(
           z.object({
             node: nodeId,
+            name: nameOfNode,
             raftId: z.string(),
             role: z.enum(['leader', 'voter', 'learner']),
             isActive: z.boolean().optional(),

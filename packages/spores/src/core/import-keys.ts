@@ -3,7 +3,13 @@
  * out, because it is signed by the old network's nodes, names them, or admits clients.
  */
 import type { KeyValue } from '@mycelium/interface'
-import { CONFIG_PREFIX, KV_PREFIX, NODES_PREFIX, PLACEMENT_PREFIX } from '../constants.ts'
+import {
+  CONFIG_PREFIX,
+  KV_PREFIX,
+  MACHINES_PREFIX,
+  NODES_PREFIX,
+  PLACEMENT_PREFIX,
+} from '../constants.ts'
 import { compareKeys } from './key-order.ts'
 import { decodeSnapshot, encodeSnapshot } from './primary-snapshot.ts'
 import { PrimaryState } from './primary-state.ts'
@@ -117,7 +123,10 @@ function withEtcdKeys(
 }
 
 function recordsOf(state: PrimaryState): (readonly [what: string, names: string[]])[] {
-  const keys = itemsOf(state, '').map(({ key }) => key)
+  // The names of nodes are not listed, because the nodes themselves are.
+  const keys = itemsOf(state, '')
+    .map(({ key }) => key)
+    .filter((key) => !key.startsWith(MACHINES_PREFIX))
   const prefixOf = (key: string): string | undefined =>
     RECORD_KINDS.find(([prefix]) => key.startsWith(prefix))?.[0]
   return RECORD_KINDS.map(([prefix, what]) => [

@@ -178,6 +178,7 @@ function findingsOf({
 function linesOf(view: VolumeView): readonly string[] {
   const { scrub, belongsTo } = view
   const ago = renderDuration(Math.max(0, Date.now() - (scrub?.at ?? 0)))
+  const [first, ...others] = view.copies.map((copy) => [copy.name ?? copy.node, wordsOf(copy)])
   return renderTable(
     ['volume', belongsTo === undefined ? view.name : `${view.name}, of ${belongsTo}`],
     [
@@ -189,7 +190,7 @@ function linesOf(view: VolumeView): readonly string[] {
       ['data path', view.dataPath],
       ['scrubbed', scrub ? `${ago} ago: ${findingsOf(scrub)}` : 'not yet'],
       ['replicas', `${view.copiesWanted} wanted, ${view.copiesMin} needed for a write`],
-      ...view.copies.map((copy) => ['', `${copy.node}  ${wordsOf(copy)}`]),
+      ...(first ? renderTable(first, others) : []).map((line) => ['', line]),
     ],
   )
 }

@@ -1,4 +1,4 @@
-import { nodeId } from '@mycelium/component'
+import { nodeNameOrId } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
@@ -30,7 +30,7 @@ const DESCRIPTIONS: Readonly<Record<keyof typeof ACTIONS, string>> = {
 }
 
 const nodes = (list: string): string[] =>
-  list === '' ? [] : list.split(',').map((node) => checkArgument(node.trim(), nodeId))
+  list === '' ? [] : list.split(',').map((node) => checkArgument(node.trim(), nodeNameOrId))
 
 /** Adds `mycelium volume`. */
 export const addVolume: AddCommand = (program, act) => {
@@ -69,7 +69,7 @@ export const addVolume: AddCommand = (program, act) => {
   add('accept-loss').option(
     '--from <node>',
     'node whose replica to use (default: the most recent replica)',
-    (node) => checkArgument(node, nodeId),
+    (node) => checkArgument(node, nodeNameOrId),
   )
   add('delete')
   add('mount')

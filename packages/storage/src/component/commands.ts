@@ -1,5 +1,12 @@
 /** The schemas of the daemon's volume commands. */
-import { type Client, clientOf, type CommandSpecs, nodeId, nothing } from '@mycelium/component'
+import {
+  type Client,
+  clientOf,
+  type CommandSpecs,
+  nameOfNode,
+  nodeId,
+  nothing,
+} from '@mycelium/component'
 import * as z from 'zod'
 import { BLOCK_BYTES, COPIES_MAX, TTL_MS, VOLUME_BYTES_MAX } from '../constants.ts'
 
@@ -60,6 +67,7 @@ const view = z.lazy(() =>
     copies: z.array(
       z.object({
         node: nodeId,
+        name: nameOfNode,
         state: z.enum(['in-sync', 'joining', 'stale', 'full', 'failed']),
         isReached: z.boolean(),
         isLeaving: z.boolean(),

@@ -5,6 +5,7 @@ import {
   type CommandSpecs,
   type InputOf,
   name,
+  nameOfNode,
   nodeId,
   nothing,
   type OptionsOf,
@@ -106,6 +107,7 @@ export const vmPorts = z.lazy(() =>
 const unable = z.array(
   z.object({
     node: nodeId,
+    name: nameOfNode,
     /** The reason, as a message for users. */
     why: z.string(),
   }),

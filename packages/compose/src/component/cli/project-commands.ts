@@ -1,4 +1,4 @@
-import { type AddCommand, addNodeOptions, integer } from '@mycelium/component/cli'
+import { type AddCommand, addNodeOptions, integer, printVerbatim } from '@mycelium/component/cli'
 import { type Command, Option } from 'commander'
 import { UPDATED_PARTS } from '../commands.ts'
 import type { ACTIONS, Options } from './project-actions.ts'
@@ -21,6 +21,7 @@ const DESCRIPTIONS = {
 export const addProjectCommands: AddCommand = (program, act) => {
   const add = (word: keyof typeof ACTIONS): Command => {
     const command = program.command(word).description(DESCRIPTIONS[word])
+    if (word === 'logs' || word === 'exec') printVerbatim(command)
     return addNodeOptions(command).action(
       act(async (options: Options, context) => {
         const { ACTIONS } = await import('./project-actions.ts')

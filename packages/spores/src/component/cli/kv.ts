@@ -10,6 +10,7 @@ import {
   pathsOf,
   readBounded,
   writeNewFile,
+  printVerbatim,
 } from '@mycelium/component/cli'
 import { decodeText } from '@mycelium/component/core'
 import { type Command, Option } from 'commander'
@@ -55,7 +56,9 @@ interface RestoreOptions extends NodeOptions {
 
 /** Adds `mycelium kv get|put|del|watch|txn|backup|restore`. */
 export const addKv: AddCommand = (program, act) => {
-  const kv = program.command('kv').description('Read and write keys in the shared state')
+  const kv = printVerbatim(program.command('kv')).description(
+    'Read and write keys in the shared state',
+  )
   kv.hook('preAction', (_, command) => {
     checkArguments(command)
   })

@@ -9,6 +9,7 @@ import {
   pathsOf,
   renderTable,
 } from '@mycelium/component/cli'
+import { namesOfNodes, resolveNodeName } from '@mycelium/component/core'
 import { runCommand } from '../commands.ts'
 
 const CHANGES = {
@@ -32,13 +33,13 @@ export const addMembers: AddCommand = (program, act) => {
     const command = members
       .command(change)
       .description(description)
-      .argument('<node>', 'node ID, as shown by mycelium nodes')
+      .argument('<node>', 'node name or ID, as shown by mycelium nodes')
     addNodeOptions(command).action(
       act(async (options: NodeOptions, context) => {
-        const [node = ''] = command.args
-        const input = { change: change as keyof typeof CHANGES, node }
         const init = { paths: pathsOf(options), signal: context.signal }
         const { members: known } = await clientOf(NODE_COMMANDS)('nodes', {}, init)
+        const node = resolveNodeName(command.args[0] ?? '', namesOfNodes(known))
+        const input = { change: change as keyof typeof CHANGES, node }
         await runCommand('members.change', input, init)
         // An unknown id is accepted, because this node may not have met that node yet.
         const wasKnown = known.some((member) => member.node === node)

@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util'
-import { EXIT_OK, nodeId } from '@mycelium/component'
+import { EXIT_OK, nodeNameOrId } from '@mycelium/component'
 import {
   type Act,
   type AddCommand,
@@ -11,6 +11,7 @@ import {
   type NodeOptions,
   pathsOf,
   renderTable,
+  printVerbatim,
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import {
@@ -65,7 +66,7 @@ export const addVm: AddCommand = (program, act) => {
     .description("Print a VM's committed console output, wherever it runs")
     .argument('<name>', 'VM name')
     .option('--follow', 'keep printing new output, across failovers, until Ctrl-C')
-  addNodeOptions(console).action(
+  addNodeOptions(printVerbatim(console)).action(
     act(async (options: ConsoleOptions, context) => {
       const name = checkArgument(console.args[0] ?? '', vmName)
       return await printConsole(name, options, context)
@@ -148,7 +149,7 @@ function addChanges(vm: Command, act: Act): void {
   addNodeOptions(migrate).action(
     act(async ({ to, ...options }: NodeOptions & { readonly to?: string }, context) => {
       const name = checkArgument(migrate.args[0] ?? '', vmName)
-      const input = { name, ...(to !== undefined && { to: checkArgument(to, nodeId) }) }
+      const input = { name, ...(to !== undefined && { to: checkArgument(to, nodeNameOrId) }) }
       return await change('vm.migrate', input, options, context)
     }),
   )

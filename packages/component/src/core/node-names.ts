@@ -1,0 +1,44 @@
+/** Translates between the ids and the names of nodes. Pure. */
+import { UsageError } from '../errors.ts'
+
+/**
+ * A node's name is a lowercase DNS label (RFC 1123, section 2.1). It starts with a letter, so it is
+ * never the start of an id, which starts with a digit.
+ */
+export const NODE_NAME: RegExp = /^[a-z](?:[a-z0-9-]{0,61}[a-z0-9])?$/
+
+/** Matches an id that stands by itself, and so is no part of a multiaddr, a path or a token. */
+const ID_IN_TEXT = /(?<![\w/.=-])12D3KooW[1-9A-HJ-NP-Za-km-z]{44}(?![\w-])/g
+
+/** The names of nodes, by id. */
+export type NodeNames = ReadonlyMap<string, string>
+
+/**
+ * Replaces each node id in a text with the node's name. An id stays if the node has no name, or if
+ * the text already gives both, as `NAME (ID)`.
+ */
+export function withNodeNames(text: string, names: NodeNames): string {
+  return text.replaceAll(ID_IN_TEXT, (id, at: number) => {
+    const name = names.get(id)
+    return name === undefined || text.endsWith(`${name} (`, at) ? id : name
+  })
+}
+
+/** Returns the names of the nodes in a list such as the result of the command `nodes`. */
+export function namesOfNodes(
+  nodes: readonly { readonly node: string; readonly name?: string | undefined }[],
+): NodeNames {
+  return new Map(nodes.flatMap(({ node, name }) => (name === undefined ? [] : [[node, name]])))
+}
+
+/**
+ * Returns the id of the node with this name. Text that cannot be a name, such as an id, is returned
+ * as it is.
+ *
+ * @throws {UsageError} if no node has the name
+ */
+export function resolveNodeName(text: string, names: NodeNames): string {
+  if (!NODE_NAME.test(text)) return text
+  for (const [node, name] of names) if (name === text) return node
+  throw new UsageError(`no node is named ${text}: mycelium nodes lists the names`)
+}

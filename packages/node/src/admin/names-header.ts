@@ -1,0 +1,13 @@
+import type { IncomingMessage } from 'node:http'
+import { NAMES_HEADER, NAMES_IN_HEADER_MAX } from '@mycelium/component'
+import type { NodeNames } from '@mycelium/component/core'
+
+/** Returns the response header with the names of the nodes, if the request asks for it. */
+export function namesHeaderFor(
+  { headers }: IncomingMessage,
+  names: NodeNames | undefined,
+): Readonly<Record<string, string>> {
+  if (names === undefined || !(NAMES_HEADER in headers)) return {}
+  const entries = [...names].slice(0, NAMES_IN_HEADER_MAX).map((entry) => entry.join('='))
+  return { [NAMES_HEADER]: entries.join(',') }
+}

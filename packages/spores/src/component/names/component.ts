@@ -1,0 +1,15 @@
+import { type Component, defineComponent } from '@mycelium/component'
+import { addNodeSet } from './cli.ts'
+import { NAME_COMMANDS } from './commands.ts'
+import { NAME_SETTINGS } from './settings.ts'
+
+/** The component that gives each node a unique name. */
+export const namesComponent: Component = defineComponent({
+  name: 'names',
+  needs: ['state'],
+  starts: 'always',
+  settings: NAME_SETTINGS,
+  commands: NAME_COMMANDS,
+  cli: addNodeSet,
+  load: async () => (await import('./running.ts')).createNames,
+})

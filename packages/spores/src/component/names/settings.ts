@@ -1,0 +1,18 @@
+import { nodeName, type Settings } from '@mycelium/component'
+import * as z from 'zod'
+
+const shape = {
+  /** The name that this node asks for while it has none. If empty, it is the host name. */
+  nodeName: z
+    .string('must be text')
+    .superRefine((text, context) => {
+      const [issue] = text === '' ? [] : (nodeName.safeParse(text).error?.issues ?? [])
+      if (issue) context.addIssue(issue.message)
+    })
+    .default(''),
+}
+
+export const NAME_SETTINGS: Settings<typeof shape> = {
+  shape,
+  flags: { nodeName: ['--node-name <name>', "this node's first name, instead of the host name"] },
+}

@@ -1,0 +1,142 @@
+/**
+ * The names of nodes in the shared state. A name has two signed records, which change in one
+ * transaction: one under the node's id, and one under the name, which makes it unique. Both are
+ * below `config/`, so only authorities write them.
+ */
+import { ConflictError, nodeId, nodeName, NotReadyError } from '@mycelium/component'
+import type { NodeNames } from '@mycelium/component/core'
+import { createCrypto } from '@mycelium/identity'
+import type { AbortOptions, KeyValue, Mutation } from '@mycelium/interface'
+import * as z from 'zod'
+import { MACHINES_PREFIX } from '../../constants.ts'
+import { freeName } from '../../core/node-name-choice.ts'
+import type { Mirror } from '../../mirror.ts'
+import {
+  jsonCodec,
+  openRecord,
+  SignedRecordStore,
+  type SignedRecordStoreDeps,
+} from '../record-store.ts'
+
+const BY_ID = `${MACHINES_PREFIX}by-id/`
+const BY_NAME = `${MACHINES_PREFIX}by-name/`
+/** How often a change is tried while other nodes get in its way. */
+const ATTEMPTS_MAX = 32
+
+const machine = z.looseObject({ node: nodeId, name: nodeName })
+type Machine = z.output<typeof machine>
+const CODEC = jsonCodec(machine)
+
+/** A key as it was read. A transaction can require that it has not changed since. */
+interface Read {
+  readonly key: string
+  readonly modRevision: bigint
+  readonly value: Machine | undefined
+}
+
+export interface NameStoreDeps extends SignedRecordStoreDeps {
+  readonly isRevoked: (node: string) => boolean
+}
+
+/** Reads and changes the names. Methods also reject as those of `KeyValueState` do. */
+export class NameStore {
+  readonly #deps: NameStoreDeps
+  readonly #records: SignedRecordStore<Machine>
+  readonly #crypto = createCrypto()
+
+  constructor(deps: NameStoreDeps) {
+    this.#deps = deps
+    this.#records = new SignedRecordStore(deps, { codec: CODEC })
+  }
+
+  /** The names that {@link follow} has seen, including those of revoked nodes. */
+  get followed(): NodeNames {
+    return new Map(this.#records.values.map(({ node, name }) => [node, name]))
+  }
+
+  follow(changed: () => void): Mirror {
+    return this.#records.follow({ prefix: BY_ID }, changed)
+  }
+
+  /** Gives a node the name that it wants, with a number if that is taken, unless it has a name. */
+  async claim(node: string, wanted: string, options: AbortOptions): Promise<void> {
+    const taken = new Set<string>()
+    await this.#attempt(async () => {
+      const own = await this.#read(BY_ID + node, options)
+      if (own.value) return true
+      for (const [one, name] of this.followed) if (!this.#deps.isRevoked(one)) taken.add(name)
+      const name = freeName(wanted, taken)
+      const holder = await this.#holderOf(name, options)
+      if (holder.value === undefined) return await this.#put({ node, name }, own, holder, options)
+      taken.add(name)
+      return false
+    })
+  }
+
+  /**
+   * Changes a node's name, and returns the former one. Rejects with `ERR_NODE_CONFLICT` if another
+   * node has the name.
+   */
+  async rename(node: string, name: string, options: AbortOptions): Promise<string | undefined> {
+    let former: string | undefined
+    await this.#attempt(async () => {
+      const own = await this.#read(BY_ID + node, options)
+      former = own.value?.name
+      if (former === name) return true
+      const holder = await this.#holderOf(name, options)
+      if (holder.value) throw new ConflictError(`another node is already named ${name}`)
+      return await this.#put({ ...own.value, node, name }, own, holder, options)
+    })
+    return former
+  }
+
+  /** Deletes a node's records, which frees its name. */
+  async release(node: string, options: AbortOptions): Promise<void> {
+    await this.#attempt(async () => {
+      const own = await this.#read(BY_ID + node, options)
+      if (own.value === undefined) return true
+      return await this.#transact([own], [own.key, BY_NAME + own.value.name].map(deletion), options)
+    })
+  }
+
+  /** Reads the record under a name. If a revoked node has the name, it is released first. */
+  async #holderOf(name: string, options: AbortOptions): Promise<Read> {
+    const holder = await this.#read(BY_NAME + name, options)
+    if (holder.value === undefined || !this.#deps.isRevoked(holder.value.node)) return holder
+    await this.release(holder.value.node, options)
+    return await this.#read(holder.key, options)
+  }
+
+  async #put(value: Machine, own: Read, holder: Read, options: AbortOptions): Promise<boolean> {
+    const content = CODEC.encode(value)
+    const puts = [own, holder].map(({ key }) => this.#records.signedPut(key, content))
+    const freed = own.value ? [deletion(BY_NAME + own.value.name)] : []
+    return await this.#transact([own, holder], [...puts, ...freed], options)
+  }
+
+  async #transact(
+    unchanged: readonly Read[],
+    success: readonly Mutation[],
+    options: AbortOptions,
+  ): Promise<boolean> {
+    const compare = unchanged.map(({ key, modRevision }) => ({ key, modRevision }))
+    return (await this.#deps.state.transact({ compare, success }, options)).succeeded
+  }
+
+  async #read(key: string, options: AbortOptions): Promise<Read> {
+    const { state, network } = this.#deps
+    const open = (stored: KeyValue): Machine =>
+      openRecord(CODEC, { crypto: this.#crypto, network }, stored).value
+    const stored = await state.get(key, options)
+    return { key, modRevision: stored?.modRevision ?? 0n, value: stored && open(stored) }
+  }
+
+  async #attempt(change: () => Promise<boolean>): Promise<void> {
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) if (await change()) return
+    throw new NotReadyError('other nodes keep changing the names', { fix: 'try again' })
+  }
+}
+
+function deletion(key: string): Mutation {
+  return { type: 'delete', range: { key } }
+}
