@@ -28,8 +28,10 @@ import {
   RECORD_TEXT_CHARS_MAX,
   SERVICES_PREFIX,
 } from './constants.ts'
+import type { Health } from './core/discovery/entry.ts'
 import { SporesRecordError } from './errors.ts'
 import { Mirror } from './mirror.ts'
+import { readPrefix } from './read-prefix.ts'
 import { readRecord, signRecord } from './records.ts'
 
 /** What a node announces about itself. */
@@ -52,6 +54,8 @@ export interface ServiceRecord {
   readonly version: string
   /** The instance's capabilities, under names that the service's users agree on. */
   readonly details?: ServiceDetails
+  /** The result of the instance's health probe, if it has one. */
+  readonly health?: Exclude<Health, 'unchecked'>
 }
 
 export type ServiceDetails = Readonly<Record<string, readonly string[]>>
@@ -84,6 +88,8 @@ export interface RegistryInit {
   readonly onNode?: (node: NodeId, record: KnownNode | undefined) => void
 }
 
+type Drop = (key: string, error: unknown) => void
+
 const SERVICE_NAME = /^[a-z0-9][a-z0-9.-]{0,62}$/
 
 /** The records of all nodes and services, kept up to date from {@link KeyValueState}. */
@@ -94,6 +100,7 @@ export class Registry implements AsyncDisposable {
   readonly #services = new Map<string, KnownService>()
   readonly #mirrors: readonly Mirror[]
   #lastAt: UnixMs = 0
+  #droppedCount = 0
 
   constructor(deps: Defaulted<RegistryDeps>, init: RegistryInit) {
     this.#deps = withClock(deps)
@@ -129,6 +136,21 @@ export class Registry implements AsyncDisposable {
     return service === undefined ? all : all.filter((one) => one.service === service)
   }
 
+  /** The number of records that were ignored because they were forged or malformed. */
+  get droppedCount(): number {
+    return this.#droppedCount
+  }
+
+  /**
+   * Reads the instances of one service from a majority. Unlike {@link services}, the result is
+   * never stale. Rejects as {@link KeyValueState.range} does.
+   */
+  async readServices(service: string, options?: AbortOptions): Promise<readonly KnownService[]> {
+    const items = await readPrefix(this.#deps.state, `${SERVICES_PREFIX}${service}/`, options)
+    // The mirror counts the invalid records, once each.
+    return items.flatMap((item) => this.#readInstance(item, () => {}) ?? [])
+  }
+
   /** Publishes this node's record. Rejects as {@link KeyValueState.transact} does. */
   async announce(record: NodeRecord, options?: AbortOptions): Promise<void> {
     const { addresses, nodeType, roles, version, cores, memoryBytes } = record
@@ -145,10 +167,10 @@ export class Registry implements AsyncDisposable {
   async register(
     service: string,
     name: string,
-    { endpoints, version, details }: ServiceRecord,
+    { endpoints, version, details, health }: ServiceRecord,
     options: AbortOptions & { readonly leaseId?: bigint } = {},
   ): Promise<void> {
-    const content = { endpoints, version, ...(details && { details }) }
+    const content = { endpoints, version, ...(details && { details }), ...(health && { health }) }
     await this.#put(serviceKey(service, this.#init.self, name), content, options)
   }
 
@@ -181,19 +203,29 @@ export class Registry implements AsyncDisposable {
 
   #nodeChanged(key: string, current: KeyValue | undefined): void {
     const node = key.slice(NODES_PREFIX.length) as NodeId
-    const known = current && this.#read(current, node, readNode)
+    const known = current && this.#read(current, node, readNode, this.#drop)
     if (known === undefined) this.#nodes.delete(node)
     else this.#nodes.set(node, { node, ...known })
     this.#init.onNode?.(node, this.#nodes.get(node))
   }
 
   #serviceChanged(key: string, current: KeyValue | undefined): void {
-    const [, service = '', node = '', name = '', ...more] = key.split('/')
-    // Ignore keys below an instance's key, whoever signed them.
-    if (more.length > 0) return
-    const known = current && this.#read(current, node as NodeId, readService)
+    const known = current && this.#readInstance(current, this.#drop)
     if (known === undefined) this.#services.delete(key)
-    else this.#services.set(key, { service, node: node as NodeId, name, ...known })
+    else this.#services.set(key, known)
+  }
+
+  #readInstance(item: KeyValue, drop: Drop): KnownService | undefined {
+    const [, service = '', node = '', name = '', ...more] = item.key.split('/')
+    // Ignore keys below an instance's key, whoever signed them.
+    if (more.length > 0) return undefined
+    const known = this.#read(item, node as NodeId, readService, drop)
+    return known && { service, node: node as NodeId, name, ...known }
+  }
+
+  readonly #drop: Drop = (key, error) => {
+    this.#droppedCount++
+    this.#deps.logger.log('warn', 'record ignored', { key, error: String(error) })
   }
 
   /** Verifies and parses a record. Returns `undefined` if it must be treated as absent. */
@@ -201,8 +233,9 @@ export class Registry implements AsyncDisposable {
     { key, value }: KeyValue,
     owner: NodeId,
     parse: (content: CborValue) => T | undefined,
+    drop: Drop,
   ): (T & { readonly at: UnixMs }) | undefined {
-    const { crypto, logger } = this.#deps
+    const { crypto } = this.#deps
     try {
       const place = { network: this.#init.network, key }
       const { writer, at, content } = readRecord(crypto, place, value)
@@ -211,18 +244,22 @@ export class Registry implements AsyncDisposable {
       if (parsed === undefined) throw new SporesRecordError(key, 'its content is malformed')
       return { ...parsed, at }
     } catch (error) {
-      logger.log('warn', 'record ignored', { key, error: String(error) })
+      drop(key, error)
       return undefined
     }
   }
 }
 
 /** @throws {RangeError} if a name is invalid */
-function serviceKey(service: string, node: NodeId, name: string): string {
-  for (const [what, text] of Object.entries({ service, name })) {
+export function checkServiceNames(names: Readonly<Record<string, string>>): void {
+  for (const [what, text] of Object.entries(names)) {
     if (!SERVICE_NAME.test(text))
       throw new RangeError(`${what} must match ${SERVICE_NAME}, got ${text}`)
   }
+}
+
+function serviceKey(service: string, node: NodeId, name: string): string {
+  checkServiceNames({ service, name })
   return `${SERVICES_PREFIX}${service}/${node}/${name}`
 }
 
@@ -234,9 +271,10 @@ function readNode(content: CborValue): NodeRecord | undefined {
 }
 
 function readService(content: CborValue): ServiceRecord | undefined {
-  const { endpoints, version, details } = fieldsOf(content)
+  const { endpoints, version, details, health } = fieldsOf(content)
   if (!isTexts(endpoints) || !isText(version)) return undefined
-  return { endpoints, version, ...(isDetails(details) && { details }) }
+  const isProbed = health === 'passing' || health === 'failing'
+  return { endpoints, version, ...(isDetails(details) && { details }), ...(isProbed && { health }) }
 }
 
 /** Malformed details are dropped, so whoever needs them skips this instance. */

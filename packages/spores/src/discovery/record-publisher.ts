@@ -1,0 +1,90 @@
+/** Keeps a node's service records in the registry equal to the instances that it runs. */
+import type { Logger, NodeId, UnixMs } from '@mycelium/interface'
+import type { KnownService, Registry, ServiceRecord } from '../registry.ts'
+
+export interface OwnRecord extends ServiceRecord {
+  readonly service: string
+  readonly name: string
+}
+
+export interface RecordPublisherDeps {
+  readonly registry: Registry
+  readonly logger: Logger
+  readonly self: NodeId
+}
+
+/** What this process last wrote at a key, and the newest record that the registry showed there. */
+interface Written {
+  readonly text: string
+  seenAt: UnixMs
+}
+
+const WITHDRAWN = 'withdrawn'
+
+/** It writes only changes, one at a time, and skips those that were overtaken while it waited. */
+export class RecordPublisher implements AsyncDisposable {
+  readonly #deps: RecordPublisherDeps
+  readonly #stopped = new AbortController()
+  readonly #written = new Map<string, Written>()
+  #wanted = new Map<string, OwnRecord>()
+  #isPending = false
+  #passes: Promise<void> = Promise.resolve()
+
+  constructor(deps: RecordPublisherDeps) {
+    this.#deps = deps
+  }
+
+  /**
+   * Publishes these records and withdraws the node's others. Resolves when each write has been
+   * tried once, and never rejects. Call it regularly, because the next call retries what failed.
+   */
+  publish(records: readonly OwnRecord[]): Promise<void> {
+    this.#wanted = new Map(records.map((record) => [keyOf(record), record]))
+    if (!this.#isPending) this.#passes = this.#passes.then(() => this.#pass())
+    this.#isPending = true
+    return this.#passes
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopped.abort(new Error('the publisher has stopped'))
+    await this.#passes
+  }
+
+  async #pass(): Promise<void> {
+    this.#isPending = false
+    const { registry, self } = this.#deps
+    const { signal } = this.#stopped
+    const own = registry.services().filter(({ node }) => node === self)
+    const listed = new Map(own.map((record) => [keyOf(record), record]))
+    this.#forgetLost(listed)
+    for (const key of new Set([...listed.keys(), ...this.#written.keys(), ...this.#wanted.keys()])) {
+      const wanted = this.#wanted.get(key)
+      const text = wanted ? JSON.stringify(wanted) : WITHDRAWN
+      if (signal.aborted || this.#written.get(key)?.text === text) continue
+      const [service = '', name = ''] = key.split('/')
+      try {
+        if (wanted) await registry.register(wanted.service, wanted.name, wanted, { signal })
+        else await registry.deregister(service, name, { signal })
+        this.#written.set(key, { text, seenAt: listed.get(key)?.at ?? 0 })
+      } catch (error) {
+        this.#written.delete(key)
+        this.#deps.logger.log('debug', 'service not registered', { key, error: String(error) })
+      }
+    }
+  }
+
+  /** A restore of the shared state can lose a record or bring back an older one. */
+  #forgetLost(listed: ReadonlyMap<string, KnownService>): void {
+    for (const [key, written] of this.#written) {
+      const at = listed.get(key)?.at ?? 0
+      // A withdrawal is remembered only while the mirror still shows the withdrawn record.
+      const isSettled = written.text === WITHDRAWN && (at === 0 || at !== written.seenAt)
+      if (isSettled || at < written.seenAt) this.#written.delete(key)
+      else written.seenAt = at
+    }
+  }
+}
+
+function keyOf({ service, name }: Pick<OwnRecord, 'service' | 'name'>): string {
+  return `${service}/${name}`
+}
