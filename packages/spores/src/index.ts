@@ -1,6 +1,7 @@
 /**
- * The shared state of a network: a replicated key-value store with watches, leases and a write
- * policy. In names, "Primary" means this shared state and "place" means a witness.
+ * Discovery of nodes and services in three tiers: the shared state of a network, which is a
+ * replicated key-value store with watches, leases and a write policy; signed seed files; and
+ * gossip. In names, "Primary" means the shared state and "place" means a witness.
  *
  * @packageDocumentation
  */
@@ -33,6 +34,17 @@ export type {
 } from './witness-types.ts'
 export type { SessionLimits } from './core/sessions.ts'
 export { packBackup, unpackBackup, type BackupHead } from './backup.ts'
+export type { FoundInstance, Presence, Tier } from './core/discovery/authority.ts'
+export type { HealthCheck } from './core/discovery/health-check.ts'
+export { createDiscovery } from './discovery/discovery.ts'
+export type {
+  Discovery,
+  DiscoveryDeps,
+  DiscoveryInit,
+  Service,
+} from './discovery/discovery-types.ts'
+export { findServiceBySeed, type SeededService } from './discovery/find-by-seed.ts'
+export type { LocalInstance, Registration } from './discovery/local-instances.ts'
 export { createPrimaryClient } from './client/primary-client.ts'
 export { createPrimaryLeases } from './client/primary-leases.ts'
 export type {

@@ -1,10 +1,17 @@
 /** Keeps a node's service records in the registry equal to the instances that it runs. */
 import type { Logger, NodeId, UnixMs } from '@mycelium/interface'
+import type { InstanceEntry } from '../core/discovery/entry.ts'
 import type { KnownService, Registry, ServiceRecord } from '../registry.ts'
+import { SerialTask } from './serial-task.ts'
 
 export interface OwnRecord extends ServiceRecord {
   readonly service: string
   readonly name: string
+}
+
+/** Returns the registry's record of an instance. `version` is that of its software. */
+export function ownRecordOf({ health, ...instance }: InstanceEntry, version: string): OwnRecord {
+  return { ...instance, version, ...(health !== 'unchecked' && { health }) }
 }
 
 export interface RecordPublisherDeps {
@@ -27,8 +34,7 @@ export class RecordPublisher implements AsyncDisposable {
   readonly #stopped = new AbortController()
   readonly #written = new Map<string, Written>()
   #wanted = new Map<string, OwnRecord>()
-  #isPending = false
-  #passes: Promise<void> = Promise.resolve()
+  readonly #passes = new SerialTask(() => this.#pass())
 
   constructor(deps: RecordPublisherDeps) {
     this.#deps = deps
@@ -40,18 +46,15 @@ export class RecordPublisher implements AsyncDisposable {
    */
   publish(records: readonly OwnRecord[]): Promise<void> {
     this.#wanted = new Map(records.map((record) => [keyOf(record), record]))
-    if (!this.#isPending) this.#passes = this.#passes.then(() => this.#pass())
-    this.#isPending = true
-    return this.#passes
+    return this.#passes.run()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stopped.abort(new Error('the publisher has stopped'))
-    await this.#passes
+    await this.#passes.idle
   }
 
   async #pass(): Promise<void> {
-    this.#isPending = false
     const { registry, self } = this.#deps
     const { signal } = this.#stopped
     const own = registry.services().filter(({ node }) => node === self)

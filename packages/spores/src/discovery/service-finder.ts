@@ -14,6 +14,7 @@ import type { Entry } from '../core/discovery/entry.ts'
 import { generationOf } from '../group.ts'
 import type { Primary } from '../primary.ts'
 import { checkServiceNames, type Registry } from '../registry.ts'
+import type { SeedReading } from './seed-reader.ts'
 
 /** How long the shared state may take before the other tiers answer without it. */
 const PRIMARY_TIMEOUT_MS = 2_000
@@ -24,33 +25,26 @@ const WATCH_POLL_MS = 100
 /** How often a watch asks the tiers although nothing has changed locally. */
 const WATCH_REFRESH_MS = 10_000
 
-export interface PrimaryTier {
+interface PrimaryTier {
   readonly registry: Registry
   readonly primary: Pick<Primary, 'members'>
 }
 
-export interface LatentTier {
+interface LatentTier {
   /** Returns the verified entries of all known nodes, including this one. */
   entries(): readonly Entry[]
   isAlive(node: NodeId): boolean
 }
 
-export interface SeedTier {
-  /** Reads the verified entries in a service's seed files, each with its file's time. */
-  read(service: string, options: AbortOptions): Promise<readonly SeedSighting[]>
-}
-
-export interface SeedSighting {
-  readonly entry: Entry
-  readonly writtenAt: number
-}
+/** Reads the seed files of a service. */
+type ReadSeeds = (service: string, options: AbortOptions) => Promise<SeedReading>
 
 export interface ServiceFinderDeps {
   readonly clock: Clock
   readonly logger: Logger
   readonly primary?: PrimaryTier | undefined
   readonly latent?: LatentTier | undefined
-  readonly seed?: SeedTier | undefined
+  readonly seed?: ReadSeeds | undefined
   /** Returns whether a node is revoked. Its instances are left out, in whichever tier they are. */
   readonly isRevoked?: ((node: NodeId) => boolean) | undefined
 }
@@ -103,10 +97,9 @@ export class ServiceFinder {
     }
     let instances = this.#merge(service, records)
     if (seed && tiers.length === 0 && !instances.some(({ isHealthy }) => isHealthy)) {
-      await ask({ tier: 'seed', ms: SEED_TIMEOUT_MS }, async (timeout) => {
-        const sightings = await seed.read(service, { signal: timeout })
-        return sightings.map(({ entry, writtenAt }) => recordOf(entry, 'seed', writtenAt))
-      })
+      await ask({ tier: 'seed', ms: SEED_TIMEOUT_MS }, async (timeout) =>
+        seedRecords(await seed(service, { signal: timeout })),
+      )
       instances = this.#merge(service, records)
     }
     return { instances, tiers: latent ? [...tiers, 'latent'] : tiers, failures }
@@ -180,6 +173,14 @@ export class ServiceFinder {
     if (latent === undefined) return 'unknown'
     return latent.isAlive(node) ? 'alive' : 'away'
   }
+}
+
+/** A file shows that its writer ran at that time. It proves nothing of the nodes that it names. */
+export function seedRecords({ files }: SeedReading): readonly TierRecord[] {
+  return files.flatMap(({ own, others, sequence }) => [
+    recordOf(own, 'seed', sequence),
+    ...others.map((one) => recordOf(one, 'seed', one.version)),
+  ])
 }
 
 function recordOf(entry: Entry, tier: EntryRecord['tier'], asOf: number): EntryRecord {
