@@ -60,7 +60,11 @@ export class RecordPublisher implements AsyncDisposable {
     const own = registry.services().filter(({ node }) => node === self)
     const listed = new Map(own.map((record) => [keyOf(record), record]))
     this.#forgetLost(listed)
-    for (const key of new Set([...listed.keys(), ...this.#written.keys(), ...this.#wanted.keys()])) {
+    for (const key of new Set([
+      ...listed.keys(),
+      ...this.#written.keys(),
+      ...this.#wanted.keys(),
+    ])) {
       const wanted = this.#wanted.get(key)
       const text = wanted ? JSON.stringify(wanted) : WITHDRAWN
       if (signal.aborted || this.#written.get(key)?.text === text) continue

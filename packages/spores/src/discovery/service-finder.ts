@@ -154,7 +154,11 @@ export class ServiceFinder {
     ])
     return {
       ...{ tier: 'primary', epoch: generationOf(group) ?? 0, version: Number(revision), asOf },
-      instances: listed.map((one) => ({ ...one, version: one.at, health: one.health ?? 'unchecked' })),
+      instances: listed.map((one) => ({
+        ...one,
+        version: one.at,
+        health: one.health ?? 'unchecked',
+      })),
       nodes: registry.nodes.map(({ node, at, addresses }) => ({ node, version: at, addresses })),
     }
   }

@@ -42,7 +42,9 @@ it('probes over HTTP, and reports only changes', async () => {
   const { instances, changes } = createInstances()
   const health = { ...PATIENT, http: '/healthz', everyMs: 100, failAfter: 2 }
   const endpoints = [`/ip4/127.0.0.1`, `http://${address}/api`]
-  expect(await instances.register('web', { endpoints, health })).toMatchObject({ health: 'passing' })
+  expect(await instances.register('web', { endpoints, health })).toMatchObject({
+    health: 'passing',
+  })
   await vi.waitFor(() => expect(paths.length).toBeGreaterThan(8), WAIT)
   expect(changes).toEqual(['failing', 'passing', 'failing', 'passing'])
   expect(new Set(paths)).toEqual(new Set(['/healthz']))
@@ -59,7 +61,9 @@ it('says why a probe fails', async () => {
   const failureOf = async (health: NonNullable<Registration['health']>) =>
     (await instances.register('web', { health: { ...PATIENT, ...health } })).failure
   expect(await failureOf({ tcp: address })).toBeUndefined()
-  expect(await failureOf({ http: `http://${address}/`, timeoutMs: 100 })).toBe('no answer in 100 ms')
+  expect(await failureOf({ http: `http://${address}/`, timeoutMs: 100 })).toBe(
+    'no answer in 100 ms',
+  )
   server.close()
   expect(await failureOf({ tcp: address })).toContain('ECONNREFUSED')
   expect(await failureOf({ http: `https://${address}/` })).toContain('ECONNREFUSED')
