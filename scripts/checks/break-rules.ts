@@ -2,6 +2,8 @@
  * Breaks each structural rule on purpose in a scratch copy, and expects its tool to report it.
  * Prints TAP. All violations for one tool are applied together, and the tool runs once. Most are in
  * files of their own, so that they do not depend on the current sources.
+ *
+ * The short form leaves out the tools that take long because they read the whole repository.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import {
@@ -15,6 +17,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, delimiter, dirname, join } from 'node:path'
+import { IS_LONG_FORM } from '../../test-support/long-form.ts'
 import { root } from '../../test-support/system.ts'
 
 /** Changes the text of a file. The text is empty if the file does not exist yet. */
@@ -338,8 +341,11 @@ function commandOf(tool: string, broken: readonly string[]): string {
   return isOfFiles ? script.replace(/ [.](?= |$)/, ` ${broken.join(' ')}`) : script
 }
 
+const SLOW_TOOLS = ['check:types', 'check:unused', 'check:publint', 'check:native']
+
 let number = 0
 for (const [tool, list] of Object.entries(breakages)) {
+  if (!IS_LONG_FORM && SLOW_TOOLS.includes(tool)) continue
   const originals = new Map<string, string | undefined>()
   for (const [, file, edit] of list) {
     const path = join(scratch, file)

@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import { startLocalRegistry } from '@mycelium/compose/testing'
 import { type House, SHOP } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { pushArchive } from './push-archive.ts'
 
 const PAGE = /^200 nginx\S* "Welcome to nginx!\\n"\n$/
@@ -43,14 +44,15 @@ export async function runFirstContainer(
   await pushArchive(archivePath, new URL(`http://${own.host}/v2/nginx/`))
   const inLan = { prefix, address: laptop, directory }
   const secure = await startLocalRegistry({ ...inLan, hasTls: true })
-  const plain = await startLocalRegistry(inLan)
 
   process.env['NODE_EXTRA_CA_CERTS'] = secure.certificatePath
   const run = ['run', '--name', SHOP, '--replace', '-p', `${port}:80`]
   console.log(await one.type([...run, `${secure.host}/nginx`]))
   await waitForPage()
+  if (!IS_LONG_FORM) return
 
   // Only a real guest shows that its engine takes new settings while it runs.
+  const plain = await startLocalRegistry(inLan)
   console.log(await other.type([...run, '--memory', '64m', '--plain-http', `${plain.host}/nginx`]))
   await waitForPage()
   // A limit depends on the guest's kernel, which the tests on a native engine do not run.

@@ -15,6 +15,7 @@ import {
   whyNotContained,
 } from '@mycelium/drills/testing'
 import { probeQemu } from '@mycelium/endophyte'
+import { IS_LONG_FORM, shortOrLong } from '@mycelium/test-support/long-form'
 import { VM_TTL_MS } from '@mycelium/vms'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { BUNDLE, NO_CACHE } from './bundle.ts'
@@ -115,19 +116,20 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
     expect({ code, files }).toEqual({ code: 0, files: [] })
   })
 
-  it('--two: survives losing the leader of two machines, whether active or standby', async () => {
-    const args = ['drill', 'failover', '--two', '--seconds', '1', '--kills', '2']
+  it('--two: survives losing the leader of two machines', async () => {
+    const ranVms = shortOrLong([true], [true, false])
+    const args = ['drill', 'failover', '--two', '--seconds', '1', '--kills', `${ranVms.length}`]
     const { code, report, progress, files } = await mycelium<FailoverReport>(args)
     expect(report, progress).toMatchObject({
       failures: [],
       missing: 0,
       connectionSurvived: true,
-      kills: [true, false].map((ranVm) => ({ how: 'plug', ranVm })),
+      kills: ranVms.map((ranVm) => ({ how: 'plug', ranVm })),
     })
     expect({ code, files }).toEqual({ code: 0, files: [] })
   })
 
-  it('--running: uses an existing network, also without root, and deletes its VMs', async () => {
+  it('--running: uses an existing network, and deletes its VMs', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'running-e2e-'))
     chmodSync(folder, 0o711)
     onTestFinished(() => {
@@ -137,8 +139,11 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
     const line = ['--pid', '--fork', '--kill-child', '--mount-proc', process.execPath]
     const child = spawn('unshare', [...line, ...SOURCES, program, BUNDLE, folder])
     const [output, progress] = await Promise.all([text(child.stdout), text(child.stderr)])
-    const lines = output.split('\n').map((one) => JSON.parse(one || 'null') as unknown)
-    const [report, reportWithoutRoot, vms] = lines
+    const lines = output
+      .trimEnd()
+      .split('\n')
+      .map((one) => JSON.parse(one || 'null') as unknown)
+    const [report, reportWithoutRoot] = lines
     expect(report, progress).toMatchObject({
       schema: 'mycelium.drill.failover/1',
       ok: true,
@@ -146,13 +151,14 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
       missing: 0,
       kills: [{ how: 'failover' }, { how: 'move' }],
     })
+    expect(lines.at(-1), progress).toEqual([])
+    if (!IS_LONG_FORM) return
     expect(reportWithoutRoot, progress).toMatchObject({
       ok: true,
       connectionSurvived: true,
       missing: 0,
       kills: [{ how: 'failover' }],
     })
-    expect(vms).toEqual([])
   })
 
   it('a service loses no stream if links or a relay fail, no request if a node does', async () => {

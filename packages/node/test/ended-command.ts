@@ -8,7 +8,7 @@ import { chmodSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { shortOrLong } from '@mycelium/test-support/long-form'
+import { IS_LONG_FORM, shortOrLong } from '@mycelium/test-support/long-form'
 import {
   familyOf,
   foreignNamespaces,
@@ -44,7 +44,7 @@ interface Way {
 }
 
 /** The ways to end a command, by name. */
-export const ways: Readonly<Record<string, Way>> = {
+const ALL_WAYS: Readonly<Record<string, Way>> = {
   'Ctrl-C': { isInTerminal: true, end: ({ child }) => child.stdin?.write(CTRL_C) },
   'Ctrl-C, impatiently': {
     isInTerminal: true,
@@ -60,6 +60,13 @@ export const ways: Readonly<Record<string, Way>> = {
     timeoutMs: NEXT_LINE_TIMEOUT_MS,
   },
 }
+
+const SHORT_WAYS = ['Ctrl-C', 'SIGKILL to npm', 'a closed terminal']
+
+/** The ways that this form of the tests uses, by name. */
+export const ways: Readonly<Record<string, Way>> = Object.fromEntries(
+  Object.entries(ALL_WAYS).filter(([name]) => IS_LONG_FORM || SHORT_WAYS.includes(name)),
+)
 
 /** The ways that are tested on the demo, which has its own containers and is slower to start. */
 const WAYS_OF_DEMO = shortOrLong(['Ctrl-C'], ['Ctrl-C', 'SIGKILL to npm'])

@@ -16,7 +16,7 @@ const missing = missingTools(
 const NOT_TRIED = NOT_CONTAINED || NO_STOCK_PROGRAMS || (missing ? ` (not tried: ${missing})` : '')
 
 it.skipIf(NOT_TRIED)(
-  `Kubernetes survives the power loss of one machine and the partition of one${NOT_TRIED}`,
+  `Kubernetes keeps its pods, volumes and services when a machine fails${NOT_TRIED}`,
   { timeout: 900_000 },
   async ({ signal }) => {
     await makeImage('redis', { signal })

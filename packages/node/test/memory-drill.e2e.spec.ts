@@ -8,6 +8,7 @@ import { text } from 'node:stream/consumers'
 import type { DemoReport } from '@mycelium/drills/testing'
 import { probeQemu, probeTiers } from '@mycelium/endophyte'
 import { parseGuestTick, prepareGuestImage } from '@mycelium/images'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { familyOf, survivors, watchSharedMemory, withEnvironment } from './process-family.ts'
@@ -337,7 +338,9 @@ describe('mycelium drill memory leaves nothing behind', () => {
     ['SIGKILL while it takes over', /^kill 1 of /, ({ child }) => child.kill('SIGKILL'), 'SIGKILL'],
   ]
 
-  it.each(stages)('after %s', async (_, stage, strike, ending) => {
+  const few = stages.filter(([name]) => /^SIGHUP|^SIGTERM|^SIGKILL while it takes/.test(name))
+
+  it.each(shortOrLong(few, stages))('after %s', async (_, stage, strike, ending) => {
     const run = demo(...SMALL, '--kills', '1')
     await run.until(stage)
     const family = familyOf(run.child.pid)

@@ -24,12 +24,13 @@ describe.skipIf(why !== '')(name, { timeout: DRILL_MS_MAX, concurrent: true }, (
     })
   })
 
+  // The simulation finds the same bugs, so only the long form shows that the drill does too.
   const bugs = [
     ['the vote is taken in the folder on which the NAS is not mounted', 'empty'],
     ['a vote that another holds is taken after a time', 'well'],
     ['the bucket replaces records', 'well'],
   ] as const
-  it.for(shortOrLong(bugs.slice(0, 1), [...bugs]))(
+  it.for(shortOrLong([], [...bugs]))(
     'fail the drill if %s',
     async ([bug, place], { expect, signal }) => {
       const report = await drill(['--faults', '4', '--kinds', 'cut', '--place', place], signal, bug)

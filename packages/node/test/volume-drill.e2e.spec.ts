@@ -1,4 +1,5 @@
 import { type VolumeReport, whyNotContained } from '@mycelium/drills/testing'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { describe, it, vi } from 'vitest'
 import { DRILL_MS_MAX, runDrill } from './drill-kit.ts'
 
@@ -25,6 +26,8 @@ describe.skipIf(why !== '')(name, { timeout: DRILL_MS_MAX, concurrent: true }, (
     expect(report.flushes).toBeGreaterThan(0)
   })
 
+  // The simulation finds such bugs too, so only the long form shows that the drill does.
+  if (!IS_LONG_FORM) return
   it('fails if a replica joins without the writes it missed', async ({ expect, signal }) => {
     const report = await drill(
       ['--kills', '1', '--deaths', 'copy-cut'],

@@ -6,6 +6,7 @@ import { readFileSync, watch } from 'node:fs'
 import { promisify } from 'node:util'
 import type { NodeId } from '@mycelium/interface'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { missingTools } from '@mycelium/test-support/system'
 import { A, B, C, ID, MIB, Network } from './storage-kit.ts'
 
@@ -83,10 +84,11 @@ describe.skipIf(missing !== undefined)(`three processes${missing ? ` (${missing}
     await network[Symbol.asyncDispose]()
   })
 
-  test.for([
+  const dataPaths = [
     ['auto', 'typescript'],
     ['typescript', 'auto'],
-  ])(
+  ]
+  test.for(shortOrLong(dataPaths.slice(0, 1), dataPaths))(
     'fio sees no error while replicas are killed and frozen: owner %s, one restarted as %s',
     async ([owner, returning]) => {
       await start('e' as NodeId, owner)

@@ -1,12 +1,14 @@
 /**
  * usage: kubernetes.ts BUNDLE FOLDER [SERVICES], as the first process of a PID namespace
  *
- * Tests a cluster of three machines: one loses power and returns, and another is cut off. It prints
- * its steps and their durations, and fails if a guarantee is violated.
+ * Tests a cluster of three machines, of which one loses power and returns. The long form also cuts
+ * a machine off, reboots one within its lease, and runs a VM. It prints its steps and their
+ * durations, and fails if a guarantee is violated.
  */
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { admitAndRevoke, exposeApi } from '../kubernetes-access.ts'
 import { Cluster, NODE_NAME } from '../kubernetes-cluster.ts'
 import { IMAGE } from '../kubernetes-images.ts'
@@ -185,15 +187,17 @@ await cluster.runAndExit(async () => {
   await uses.reachPods(cluster)
   await uses.applyPolicy(cluster)
   await uses.useServices(cluster, Number(services))
-  await uses.useVm(cluster)
+  if (IS_LONG_FORM) await uses.useVm(cluster)
   await restartDaemon(three)
   await exposeApi(cluster)
   await uses.checkPolicy(cluster)
   const larger = { spec: { resources: { requests: { storage: '128Mi' } } } }
   await kubectl('patch pvc/data-keeper-0 --patch', JSON.stringify(larger))
   await losePower()
-  await cutOff()
-  await returnAtOnce()
+  if (IS_LONG_FORM) {
+    await cutOff()
+    await returnAtOnce()
+  }
   const onThree = 'get pods --field-selector spec.nodeName=three -o jsonpath={..restartCount}'
   assert.equal(await kubectl(onThree), '0', 'the pod of three has outlived all this')
   await admitAndRevoke(cluster)

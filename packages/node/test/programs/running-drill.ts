@@ -1,11 +1,12 @@
 /**
  * Forms a network of three machines, runs `mycelium drill failover --running` on its two gateways
  * as a user would, and prints the results. The second gateway cannot create a network interface, as
- * if it lacked root. Run this in a PID namespace, because the host processes of VMs outlive their
- * parent.
+ * if it lacked root, and only the long form uses it. Run this in a PID namespace, because the host
+ * processes of VMs outlive their parent.
  */
 import { join } from 'node:path'
 import { CliProcess, createWire, DrillNode, Formation } from '@mycelium/drills/testing'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 
 const [, , program = '', folder = ''] = process.argv
 process.argv[1] = program // the program that all nodes run
@@ -37,7 +38,7 @@ try {
   const context = { signal, progress: (line: string) => console.error(line) }
   await new Formation(context, { nodes, slack: 3 }).form()
   await runDrill(2, 2)
-  await runDrill(1, 1)
+  if (IS_LONG_FORM) await runDrill(1, 1)
   const { vms } = (await nodes[2]?.command('vm.list', {})) ?? { vms: [] }
   console.log(JSON.stringify(vms))
 } finally {
