@@ -67,6 +67,22 @@ export const NODE_COMMANDS = {
     input: z.object({ tokenId: hex16 }),
     output: nothing,
   },
+  'code.create': {
+    summary: 'Create a short join code for a machine on the LAN',
+    authority: 'admin',
+    where: 'daemon',
+    isAudited: true,
+    input: z.lazy(() =>
+      z.object({
+        nodeType: z.enum(NODE_TYPES).default('sclerotium-dedicated'),
+        roles: names.default([]),
+      }),
+    ),
+    /** `isDiscoverable` is false if this node listens only on loopback, so mDNS cannot find it. */
+    output: z.lazy(() =>
+      z.object({ code: z.string(), expiresAt: unixSeconds, isDiscoverable: z.boolean() }),
+    ),
+  },
   join: {
     summary: 'Join a network with a token',
     authority: 'admin',

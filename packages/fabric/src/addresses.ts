@@ -1,6 +1,12 @@
 import type { NodeId } from '@mycelium/interface'
 
 const LOOPBACK = /^\/(?:ip4\/127\.|ip6\/::1\/)/
+const LOCALHOST = /^\/dns[46]?\/localhost\//
+
+/** Returns true if there are listen addresses, and no other machine can reach any of them. */
+export function isLoopbackOnly(listen: readonly string[]): boolean {
+  return listen.length > 0 && listen.every((one) => LOOPBACK.test(one) || LOCALHOST.test(one))
+}
 
 /** Appends the peer's ID to each address, so that a dial succeeds only with that peer. */
 export function dialableAddresses(peer: NodeId, addresses: readonly string[]): string[] {

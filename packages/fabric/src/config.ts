@@ -63,6 +63,13 @@ export interface FabricInit {
    */
   readonly mdns?: boolean | MulticastDNSInit
   /**
+   * Discovers the members of one network on the LAN, by a form of mDNS that is silent while they
+   * are connected. `network` is the network's ID, or any text that only its members use. A fabric
+   * that listens only on loopback ignores this option.
+   * @default none
+   */
+  readonly quietMdns?: { readonly network: string }
+  /**
    * Whether to relay connections between members.
    * @default by node type
    */
@@ -93,6 +100,7 @@ export interface FabricConfig {
   readonly peers: readonly KnownPeer[]
   readonly mayConnect: (peer: NodeId) => boolean
   readonly mdns: MulticastDNSInit | undefined
+  readonly quietMdns: FabricInit['quietMdns']
   readonly isRelay: boolean
   readonly services: NonNullable<Libp2pInit['services']>
   readonly reconnect: ReconnectConfig
@@ -137,6 +145,7 @@ export function resolveConfig(init: FabricInit): FabricConfig {
     peers: init.peers ?? [],
     mayConnect: init.mayConnect ?? ((): boolean => true),
     mdns: mdns === false ? undefined : mdns === true ? {} : mdns,
+    quietMdns: init.quietMdns,
     isRelay: init.relay ?? preset.isRelay,
     services: init.services ?? {},
     reconnect: {

@@ -1,5 +1,5 @@
 import type { Libp2p } from '@libp2p/interface'
-import type { AbortOptions, Defaulted } from '@mycelium/interface'
+import type { AbortOptions, Defaulted, NodeId } from '@mycelium/interface'
 import { type FabricConfig, type FabricInit, resolveConfig } from './config.ts'
 import { STOP_TIMEOUT_MS } from './constants.ts'
 import { Deadline } from './deadline.ts'
@@ -20,6 +20,7 @@ export function createFabric(deps: Defaulted<FabricDeps>, init: FabricInit): Fab
 class HostingFabric extends Mesh implements Fabric {
   readonly #config: FabricConfig
   #host: Libp2p | undefined
+  #lan: Disposable | undefined
   #starting: Promise<void> | undefined
   #stopping: Promise<void> | undefined
 
@@ -57,6 +58,18 @@ class HostingFabric extends Mesh implements Fabric {
     const { nodeId, addresses } = this
     this.deps.logger.log('info', 'fabric started', { nodeId, addresses })
     if (this.#stopping === undefined) this.begin()
+    await this.#discoverMembers()
+  }
+
+  async #discoverMembers(): Promise<void> {
+    const { quietMdns, listen } = this.#config
+    if (quietMdns === undefined) return
+    const { discoverMembers } = await import('./lan-members.ts')
+    const found = (peer: NodeId, address: string): void => this.discoveredAt(peer, [address])
+    this.#lan = await discoverMembers(
+      { ...this.deps, fabric: this, found },
+      { ...quietMdns, listen },
+    )
   }
 
   async stop(): Promise<void> {
@@ -71,6 +84,7 @@ class HostingFabric extends Mesh implements Fabric {
     } catch {
       // The caller of `start` has received this error.
     }
+    this.#lan?.[Symbol.dispose]()
     using deadline = new Deadline(this.deps.clock, STOP_TIMEOUT_MS)
     const { promise, resolve } = Promise.withResolvers<void>()
     deadline.signal.addEventListener('abort', () => resolve())

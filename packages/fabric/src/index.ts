@@ -7,6 +7,15 @@ export { createFabric } from './fabric.ts'
 export { fabric } from './service.ts'
 export type { FabricComponents, FabricServiceInit } from './service.ts'
 export { lazyTls } from './lazy-tls.ts'
+export { dialProtocol, type DialProtocolInit } from './dial-protocol.ts'
+export { isLoopbackOnly } from './addresses.ts'
+export { startLanDiscovery } from './lan-discovery.ts'
+export type {
+  LanAnswer,
+  LanDiscovery,
+  LanDiscoveryDeps,
+  LanDiscoveryInit,
+} from './lan-discovery.ts'
 export type { Fabric, FabricDeps, FabricEvents, FabricService, PeerView } from './types.ts'
 export type { FabricInit, KnownPeer } from './config.ts'
 export type { PeerClock } from './peer-clocks.ts'

@@ -287,9 +287,11 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
   }
 
   protected discovered({ id, multiaddrs }: PeerInfo): void {
-    const peer = id.toString() as NodeId
+    this.discoveredAt(id.toString() as NodeId, validAddresses(multiaddrs.map(String)))
+  }
+
+  protected discoveredAt(peer: NodeId, addresses: readonly string[]): void {
     if (peer === this.nodeId || !this.mayConnect(peer)) return
-    const addresses = validAddresses(multiaddrs.map(String))
     this.#dialler.step({ type: 'discover', peer, addresses })
   }
 }

@@ -6,12 +6,12 @@
  * is read from that certificate.
  */
 import type { X509Certificate } from 'node:crypto'
-import { on, once } from 'node:events'
-import { connect, type Socket } from 'node:net'
+import { once } from 'node:events'
 import { connect as secure } from 'node:tls'
 import { publicKeyToProtobuf } from '@libp2p/crypto/keys'
 import { peerIdFromString } from '@libp2p/peer-id'
 import type { NodeId, UnixMs } from '@mycelium/interface'
+import { dialProtocol } from './dial-protocol.ts'
 
 /** The backdating in `generateCertificate` of `@libp2p/tls`. A test checks the value. */
 const BACKDATED_MS = 3_600_000
@@ -33,13 +33,11 @@ export interface TlsTimeInit {
 
 /** Returns a peer's time, to the second. Rejects unless the peer answers at a plain TCP address. */
 export async function readTlsTime(init: TlsTimeInit): Promise<UnixMs> {
-  const { peer, address, signal } = init
+  const { peer, address, protocol, signal } = init
   const [, host, port] = TCP_ADDRESS.exec(address) ?? []
   if (host === undefined) throw new Error(`${address} is not a TCP address`)
-  const socket = connect({ host, port: Number(port) })
-  socket.on('error', () => {}) // a pending wait gets the error; later ones do not matter
+  const socket = await dialProtocol({ host, port: Number(port), protocol, signal })
   try {
-    await select(socket, init)
     // The identity is checked below, and no data is sent.
     const tls = secure({ socket, minVersion: 'TLSv1.3', rejectUnauthorized: false })
     tls.on('error', () => {})
@@ -52,20 +50,6 @@ export async function readTlsTime(init: TlsTimeInit): Promise<UnixMs> {
   } finally {
     socket.destroy()
   }
-}
-
-/** Runs multistream-select. Lines are length-prefixed, and a peer that agrees echoes them. */
-async function select(socket: Socket, { protocol, signal }: TlsTimeInit): Promise<void> {
-  const lines = ['/multistream/1.0.0\n', `${protocol}\n`]
-  const offer = lines.map((line) => String.fromCharCode(line.length) + line).join('')
-  socket.write(offer)
-  let answer = ''
-  for await (const [chunk] of on(socket, 'data', { signal, close: ['close'] })) {
-    answer += String(chunk)
-    if (answer === offer) return
-    if (!offer.startsWith(answer)) break
-  }
-  throw new Error(`the peer does not support ${protocol}`)
 }
 
 /** Checks libp2p's certificate extension: the node's key, then its signature of the TLS key. */

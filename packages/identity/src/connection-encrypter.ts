@@ -222,7 +222,7 @@ function ed25519KeyOf(peer: PeerId): Uint8Array {
 }
 
 /** Returns the remote host. Only transport connections have one; other streams give `unknown`. */
-function addressOf(connection: MessageStream): string {
+export function addressOf(connection: MessageStream): string {
   const { remoteAddr } = connection as { remoteAddr?: { toString(): string } }
   if (remoteAddr === undefined) return 'unknown'
   return hostOf(remoteAddr.toString())

@@ -263,3 +263,24 @@ export const FOUNDATION_FACTS_MAX = 64
 
 /** The maximum size of those facts in one frame. */
 export const FOUNDATION_FRAME_BYTES: number = 15 * 1024
+
+/** The public characters at the start of a join code, by which the joiner finds its issuer. */
+export const CODE_TAG_CHARS = 4
+
+/** The secret characters of a join code: 40 bits, which can only be guessed online. */
+export const CODE_SECRET_CHARS = 8
+
+/** The lifetime of a join code. */
+export const CODE_TTL_MS = 3_600_000
+
+/** How long an expired code is remembered, so that a late joiner learns why it is refused. */
+export const CODE_MEMORY_MS: number = 24 * 3_600_000
+
+/** The number of wrong tries that end a code. */
+export const CODE_TRIES_MAX = 5
+
+/** The maximum number of codes that an issuer remembers, and so of open codes. */
+export const CODES_MAX = 64
+
+/** The size of a CPace session identifier. */
+export const CODE_SESSION_BYTES = 16

@@ -1,5 +1,5 @@
 import { KnownError } from '@mycelium/interface/errors'
-import type { NetworkId, RefusalReason } from './core/model.ts'
+import type { CodeRefusal, NetworkId, RefusalReason } from './core/model.ts'
 
 /** A document is malformed: truncated, not canonical CBOR, a field is missing or out of bounds. */
 export class DocumentError extends KnownError<typeof DocumentError> {
@@ -114,4 +114,19 @@ export class JoinError extends KnownError<typeof JoinError> {
 /** A peer violated the membership protocol, or did not fulfil a request. */
 export class ExchangeError extends KnownError<typeof ExchangeError> {
   static readonly kind = { name: 'ExchangeError', code: 'ERR_IDENTITY_EXCHANGE' } as const
+}
+
+/** A join code could not be created, or did not yield a token. */
+export class JoinCodeError extends KnownError<typeof JoinCodeError> {
+  static readonly kind = { name: 'JoinCodeError', code: 'ERR_IDENTITY_JOIN_CODE' } as const
+  /**
+   * The issuer's refusal, `unproven` if the other side does not know the code, or `unavailable` if
+   * no code can be created.
+   */
+  readonly reason: CodeRefusal | 'unproven' | 'unavailable'
+
+  constructor(message: string, reason: JoinCodeError['reason'], options?: ErrorOptions) {
+    super(message, options)
+    this.reason = reason
+  }
 }

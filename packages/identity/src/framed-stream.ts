@@ -27,11 +27,20 @@ export async function exchange<T>(
   body: (framed: FramedStream) => Promise<T>,
 ): Promise<T> {
   const framed = new StreamFrames(stream)
+  return await withinExchangeTime(clock, stream, () => body(framed))
+}
+
+/** Runs `body`, then closes the stream. It aborts the stream if `body` fails or is too slow. */
+export async function withinExchangeTime<T>(
+  clock: Clock,
+  stream: MessageStream,
+  body: () => Promise<T>,
+): Promise<T> {
   const cancel = clock.schedule(clock.now() + EXCHANGE_TIMEOUT_MS, () =>
     stream.abort(new ExchangeError('the exchange took too long')),
   )
   try {
-    const result = await body(framed)
+    const result = await body()
     await stream.close()
     return result
   } catch (error) {
@@ -46,21 +55,17 @@ export async function exchange<T>(
 
 class StreamFrames implements FramedStream {
   readonly #stream: MessageStream
-  readonly #reader = createFrameReader()
-  readonly #chunks: AsyncIterator<
-    Uint8Array | { readonly byteLength: number; subarray(): Uint8Array }
-  >
-  #bytes = 0
+  readonly #frames: FrameSource
 
   constructor(stream: MessageStream) {
     this.#stream = stream
-    this.#chunks = stream[Symbol.asyncIterator]()
+    this.#frames = new FrameSource(stream)
   }
 
   async read<Kind extends ServiceMessage['kind']>(
     ...kinds: readonly Kind[]
   ): Promise<Extract<ServiceMessage, { kind: Kind }>> {
-    const message = decodeServiceMessage(await this.#frame())
+    const message = decodeServiceMessage(await this.#frames.next())
     if ((kinds as readonly string[]).includes(message.kind)) {
       return message as Extract<ServiceMessage, { kind: Kind }>
     }
@@ -72,8 +77,23 @@ class StreamFrames implements FramedStream {
     if (this.#stream.send(addFrameHeader(encodeServiceMessage(message)))) return
     await this.#stream.onDrain()
   }
+}
 
-  async #frame(): Promise<Uint8Array> {
+/** The bytes that a socket or a libp2p stream receives. */
+export type Chunks = AsyncIterable<{ readonly byteLength: number; subarray(): Uint8Array }>
+
+/** Reads the frames of one exchange, up to its limit of bytes. Reads must not overlap. */
+export class FrameSource {
+  readonly #reader = createFrameReader()
+  readonly #chunks: ReturnType<Chunks[typeof Symbol.asyncIterator]>
+  #bytes = 0
+
+  constructor(chunks: Chunks) {
+    this.#chunks = chunks[Symbol.asyncIterator]()
+  }
+
+  /** @throws {ExchangeError} `ERR_IDENTITY_EXCHANGE` */
+  async next(): Promise<Uint8Array> {
     for (;;) {
       const frame = this.#reader.next()
       if (frame === 'malformed') throw new ExchangeError('a frame that is too long, or empty')

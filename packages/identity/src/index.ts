@@ -6,6 +6,7 @@
  */
 export type {
   Certificate,
+  CodeRefusal,
   Crypto,
   DocumentKind,
   Envelope,
@@ -55,11 +56,17 @@ export { type Act, type Mandate, permitOf } from './core/quorum-policy.ts'
 export type { Mandate as QuorumPolicy } from './core/quorum-policy.ts'
 export type { Mandated } from './mandated.ts'
 export { decodeToken, encodeToken } from './core/token.ts'
+export { parseJoinCode, type JoinCode } from './core/join-code.ts'
+export { JOIN_CODE_PROTOCOL, redeemJoinCode, type CodeChannel } from './code-exchange.ts'
+export type { Chunks } from './framed-stream.ts'
+export { createCodeIssuer } from './code-issuer.ts'
+export type { CodeIssuer, CodeIssuerDeps, CreateCodeInit, CreatedCode } from './code-issuer.ts'
 export { createCrypto, createSigner } from './crypto.ts'
 export {
   DocumentError,
   ExchangeError,
   HandshakeRefusedError,
+  JoinCodeError,
   JoinError,
   MemberAlreadyError,
   NodeIdError,

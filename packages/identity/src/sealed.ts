@@ -43,8 +43,7 @@ export function sealForNode(
   const own = privateKeyOf(randomBytes(KEY_BYTES))
   const head = Buffer.concat([Buffer.of(VERSION), rawPublicKeyOf(own)])
   const key = keyOf(own, receiver, [head, receiver, Buffer.from(to.purpose)])
-  const cipher = createCipheriv(CIPHER, key, NONCE, { authTagLength: TAG_BYTES })
-  return Buffer.concat([head, cipher.update(secret), cipher.final(), cipher.getAuthTag()])
+  return Buffer.concat([head, encryptOnce(key, secret)])
 }
 
 /**
@@ -62,12 +61,23 @@ export function openSealed(
   const [head, rest] = [sealed.subarray(0, HEADER_BYTES), sealed.subarray(HEADER_BYTES)]
   try {
     const key = keyOf(own, head.subarray(1), [head, rawPublicKeyOf(own), Buffer.from(by.purpose)])
-    const cipher = createDecipheriv(CIPHER, key, NONCE, { authTagLength: TAG_BYTES })
-    cipher.setAuthTag(rest.subarray(-TAG_BYTES))
-    return Buffer.concat([cipher.update(rest.subarray(0, -TAG_BYTES)), cipher.final()])
+    return decryptOnce(key, rest)
   } catch (cause) {
     throw new DocumentError('the secret is damaged, or for another node or purpose', { cause })
   }
+}
+
+/** Encrypts and authenticates a message. The 32-byte key must never encrypt another one. */
+export function encryptOnce(key: Uint8Array, message: Uint8Array): Uint8Array {
+  const cipher = createCipheriv(CIPHER, key, NONCE, { authTagLength: TAG_BYTES })
+  return Buffer.concat([cipher.update(message), cipher.final(), cipher.getAuthTag()])
+}
+
+/** Decrypts the result of {@link encryptOnce}. Throws if it is damaged or the key is wrong. */
+export function decryptOnce(key: Uint8Array, sealed: Uint8Array): Uint8Array {
+  const cipher = createDecipheriv(CIPHER, key, NONCE, { authTagLength: TAG_BYTES })
+  cipher.setAuthTag(sealed.subarray(-TAG_BYTES))
+  return Buffer.concat([cipher.update(sealed.subarray(0, -TAG_BYTES)), cipher.final()])
 }
 
 function keyOf(privateKey: KeyObject, other: Uint8Array, bound: readonly Uint8Array[]): Buffer {

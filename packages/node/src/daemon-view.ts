@@ -17,6 +17,7 @@ import { differenceOf, isOff } from './core/warnings.ts'
 import type { DiskWatch } from './disk-watch.ts'
 import { messageWithRemedy } from './failures.ts'
 import type { FaultExchange } from './fault-exchange.ts'
+import type { JoinCodes } from './join-codes.ts'
 import type { NodeParts } from './node-parts.ts'
 import type { PeerExchange } from './peer-exchange.ts'
 import type { WarningWatch } from './warning-watch.ts'
@@ -31,6 +32,7 @@ export interface Running {
   readonly warnings: WarningWatch
   readonly disk: DiskWatch
   readonly faults: FaultExchange
+  readonly codes: JoinCodes
 }
 
 /** The node state that {@link DaemonView} reads. */

@@ -39,6 +39,7 @@ import { DiskWatch } from './disk-watch.ts'
 import { execute } from './execute.ts'
 import { FaultExchange } from './fault-exchange.ts'
 import type { Executor } from './handlers.ts'
+import { JoinCodes } from './join-codes.ts'
 import type { LeveledLogger } from './logger.ts'
 import { type NodeParts, offlineContextOf, openNodeParts } from './node-parts.ts'
 import { PeerExchange } from './peer-exchange.ts'
@@ -156,7 +157,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
   }
 
   get executor(): Executor {
-    const { parts, fabric, components, disk } = this.#here
+    const { parts, fabric, components, disk, codes } = this.#here
     return {
       parts,
       logger: this.#deps.logger,
@@ -166,6 +167,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       irreplaceable: () => components.irreplaceable(),
       lostWith: (node, options) => components.lostWith(node, options),
       isRevoked: () => this.isRevoked,
+      createCode: (init) => codes.create(init, fabric),
       tokenAddresses: () => fabric.addresses,
       call: async (owner, command, options) => {
         // An offline command needs exclusive access to the data directory.
@@ -195,7 +197,8 @@ class RunningNode implements AsyncDisposable, ViewedNode {
         fix: 'mycelium init --name NAME to create one, or mycelium join --token-file FILE',
       })
     }
-    const fabric = this.#ends.use(this.#makeFabric(parts))
+    const codes = this.#ends.use(new JoinCodes({ clock, logger, parts }))
+    const fabric = this.#ends.use(this.#makeFabric(parts, codes))
     const exchange = this.#ends.use(await this.#makeExchange(parts, fabric))
     const components = this.#ends.use(this.#makeComponents(parts, fabric))
     await components.prepare(paths)
@@ -205,7 +208,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     const own = (): readonly Fault[] => ownFaults(disk, components)
     const transport = fabric.transport('faults')
     const faults = this.#ends.use(new FaultExchange({ clock, logger, transport, own }))
-    this.running = { parts, exchange, bootstrap, warnings, fabric, components, disk, faults }
+    this.running = { parts, exchange, bootstrap, warnings, fabric, components, disk, faults, codes }
     this.#listen(this.running)
     bootstrap.start()
     await bootstrap.untilFirstOutcome()
@@ -215,7 +218,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     await this.#ends.disposeAsync()
   }
 
-  #makeFabric({ membership }: NodeParts): Fabric {
+  #makeFabric({ membership }: NodeParts, codes: JoinCodes): Fabric {
     const { config } = this.init.effective
     const { network } = membership.status()
     const random = createSystemRandom()
@@ -224,11 +227,11 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       {
         privateKey: privateKeyFromRaw(membership.nodePrivateKey()),
         ...(network && { nodeType: network.certificate.nodeType }),
-        connectionEncrypters: [membership.secure(lazyTls())],
+        connectionEncrypters: [membership.secure(lazyTls()), codes.encrypter],
         services: { membership: membership.service },
         listen: config.listen,
         announce: config.announce,
-        mdns: config.mdns,
+        ...(config.mdns && network && { quietMdns: { network: network.id } }),
         ...(config.relay && { relay: true }),
       },
     )

@@ -9,7 +9,7 @@ import {
   type ResultOf,
   UsageError,
 } from '@mycelium/component'
-import { packIdentity, readAudit, type TokenInfo } from '@mycelium/identity'
+import { type CreateCodeInit, packIdentity, readAudit, type TokenInfo } from '@mycelium/identity'
 import { diskRefusalOf } from '@mycelium/disk'
 import { createSystemRandom, IdentityWriteError, NotMemberError } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
@@ -43,6 +43,8 @@ export interface Executor {
   join?(token: string): Promise<void>
   /** True if other members report that this node was revoked. Only a daemon has this method. */
   isRevoked?(): boolean
+  /** Creates a short join code. Only a daemon has this method. */
+  createCode?(init: CreateCodeInit): Promise<ResultOf<NodeCommands['code.create']>>
   /** Returns the default multiaddrs for new tokens. */
   tokenAddresses(): readonly string[]
 }
@@ -81,9 +83,7 @@ export const NODE_HANDLERS: NodeHandlers = {
   'token.create': async (executor, { ttlSeconds, nodeType, roles, addresses: named }) => {
     const { membership } = executor.parts
     if (membership.status().network === undefined) throw new NotMemberError()
-    if (executor.isRevoked?.() === true) {
-      throw new NotReadyError('the membership of this node was revoked, so it cannot admit nodes')
-    }
+    refuseIfRevoked(executor)
     const addresses = named.length > 0 ? named : executor.tokenAddresses()
     if (addresses.length === 0) {
       throw new UsageError(
@@ -94,6 +94,12 @@ export const NODE_HANDLERS: NodeHandlers = {
     const created = await membership.createToken({ ttlMs, nodeType, roles, addresses })
     const { text: token, id: tokenId, expiresAt } = created
     return { token, tokenId, expiresAt }
+  },
+  'code.create': async (executor, input) => {
+    if (!executor.createCode)
+      throw new NotReadyError('no daemon is running', { fix: 'mycelium up' })
+    refuseIfRevoked(executor)
+    return await executor.createCode(input)
   },
   'token.list': async ({ parts }) => ({ tokens: parts.membership.tokens().map(tokenOf) }),
   'token.revoke': async ({ parts }, { tokenId }) => {
@@ -174,6 +180,11 @@ export const NODE_HANDLERS: NodeHandlers = {
   },
   'log.show': async ({ logger }, { last }) => ({ lines: logger.recent.slice(-last) }),
   'config.show': async ({ parts }) => ({ values: valuesOf(parts.effective) }),
+}
+
+function refuseIfRevoked(executor: Executor): void {
+  if (executor.isRevoked?.() !== true) return
+  throw new NotReadyError('the membership of this node was revoked, so it cannot admit nodes')
 }
 
 /** Throws if the network may lose data when this node gives up its identity. */

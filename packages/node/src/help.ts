@@ -17,7 +17,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'rm',
   ],
   'Resources:': ['vm', 'image', 'volume', 'lan', 'endpoint', 'task', 'kubernetes'],
-  'Network:': ['nodes', 'node', 'token', 'links', 'witness', 'identity', 'leave', 'revoke'],
+  'Network:': ['nodes', 'node', 'token', 'code', 'links', 'witness', 'identity', 'leave', 'revoke'],
   'Shared state:': ['kv', 'members', 'lease', 'etcd'],
   'Governance:': ['propose', 'approve', 'reject', 'decisions', 'trust', 'evidence'],
   'Operations:': [
@@ -47,6 +47,7 @@ const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   init: [['Create a network named garden', 'init --name garden']],
   join: [
+    ['Join with a code that "code create" printed on the same LAN', 'join 7QK4-FXM2-91TD'],
     ['Join with a token that "token create" printed on a member', 'join --token-file token.txt'],
   ],
   up: [

@@ -53,6 +53,10 @@ export const NODE_WORDS: Words = {
     'the audit log is put aside': ({ why, aside }) =>
       `${why}. It was moved to ${aside}, and a new log was started`,
     'configuration ignored': ({ why }) => why,
+    'wrong join code': ({ tag, address, triesLeft }) =>
+      `${address} tried a wrong join code for ${tag}-...; tries left: ${triesLeft}`,
+    'join code locked': ({ tag, address }) =>
+      `too many wrong tries, the last from ${address}, have ended the join code ${tag}-...`,
     'node stops': () => 'this node is stopping',
     'peer up': ({ peer }) => `${peer} is connected`,
     'peer down': ({ peer }) => `${peer} has disconnected`,

@@ -158,7 +158,11 @@ class ReconnectCore implements Reconnect {
     const discovered = [...new Set(addresses)].slice(0, this.#config.addressesMax)
     const target = this.#targets.get(peer)
     if (target !== undefined) {
+      const isNews = discovered.some(
+        (address) => !target.discovered.includes(address) && !target.addresses.includes(address),
+      )
       target.discovered = discovered
+      if (isNews) target.dueAt = Math.min(target.dueAt, now + this.#delayMs(target, 0))
       return
     }
     if (this.#count(false) >= this.#config.discoveredMax && !this.#evictDiscovered()) return

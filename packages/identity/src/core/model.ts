@@ -188,3 +188,6 @@ export interface TrustSource {
   historyOf(node: NodeId): number | undefined
   consensusOf(node: NodeId): number | undefined
 }
+
+/** The reasons for which the issuer of a join code refuses to deliver its token. */
+export type CodeRefusal = 'unknown' | 'wrong' | 'locked' | 'expired' | 'used' | 'failed'

@@ -34,6 +34,7 @@ interface InitOptions extends NodeOptions {
 
 interface JoinOptions extends NodeOptions {
   readonly tokenFile?: string
+  readonly at?: string
 }
 
 interface RevokeOptions extends NodeOptions {
@@ -43,6 +44,9 @@ interface RevokeOptions extends NodeOptions {
 interface BackupOptions extends NodeOptions {
   readonly passphraseFile?: string
 }
+
+/** A longer argument of `join` is taken for a token. A code with spaces has half as many. */
+const TYPED_CODE_CHARS_MAX = 32
 
 const FORCE = 'continue even if a volume loses its only replica or key'
 
@@ -69,24 +73,7 @@ export const addMembership: AddCommand = (program, act) => {
         1,
       ),
   ).action(act(init))
-  const join = addPlaceOptions(
-    program
-      .command('join')
-      .description('Join a network with a token')
-      .option('--token-file <file>', 'read the token from this file; - for standard input')
-      .argument('[token]', 'not accepted, because other users can read it; use --token-file'),
-  )
-  join.action(
-    act(async (options: JoinOptions, context) => {
-      if (join.args.length > 0) {
-        throw new UsageError(
-          'a token must not be an argument, because other users of this machine can read it: use ' +
-            '--token-file FILE, or --token-file - for standard input',
-        )
-      }
-      return await joinNetwork(options, context)
-    }),
-  )
+  addJoin(program, act)
   addNodeOptions(
     program
       .command('leave')
@@ -95,6 +82,32 @@ export const addMembership: AddCommand = (program, act) => {
   ).action(act(leave))
   addRevoke(program, act)
   addIdentity(program, act)
+}
+
+const addJoin: AddCommand = (program, act) => {
+  const join = addPlaceOptions(
+    program
+      .command('join')
+      .description('Join a network with a short code or a token')
+      .option('--token-file <file>', 'read the token from this file; - for standard input')
+      .option('--at <host>', 'HOST or HOST:PORT of the node that made the code, instead of mDNS')
+      .argument('[code]', 'short join code; a token is only accepted from --token-file')
+      // A code may be typed with spaces.
+      .allowExcessArguments(),
+  )
+  join.action(
+    act(async (options: JoinOptions, context) => {
+      const code = join.args.join(' ')
+      if (code.length > TYPED_CODE_CHARS_MAX || code.includes('myc1_')) {
+        throw new UsageError(
+          'a token must not be an argument, because other users of this machine can read it: use ' +
+            '--token-file FILE, or --token-file - for standard input',
+        )
+      }
+      if (join.args.length === 0) return await joinNetwork(options, context)
+      return show(await joinByCode(code, options, context), context)
+    }),
+  )
 }
 
 const addRevoke: AddCommand = (program, act) => {
@@ -240,7 +253,20 @@ async function init(options: InitOptions, context: CommandContext): Promise<numb
   return show(await runCommand('init', input, { paths: pathsOf(options), signal }), context)
 }
 
+async function joinByCode(
+  code: string,
+  options: JoinOptions,
+  context: CommandContext,
+): Promise<Identity> {
+  if (options.tokenFile !== undefined) throw new UsageError('give a code or --token-file, not both')
+  await warnOfIgnored(options, context)
+  const init = { paths: pathsOf(options), signal: context.signal }
+  const { tokenForCode } = await import('../redeem-code.ts')
+  return await runCommand('join', { token: await tokenForCode(code, options.at, init) }, init)
+}
+
 async function joinNetwork(options: JoinOptions, context: CommandContext): Promise<number> {
+  if (options.at !== undefined) throw new UsageError('--at is for a join code, and none is given')
   const { signal } = context
   await warnOfIgnored(options, context)
   const token = await readToken(

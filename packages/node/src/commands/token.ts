@@ -15,16 +15,21 @@ import { nodeTypeLabel, nodeTypeOption } from './node-type-option.ts'
 export const TTL_SECONDS_MAX = 2_592_000
 const HOUR_SECONDS = 3_600
 
-interface CreateOptions extends NodeOptions {
-  readonly ttl: number
+interface CodeOptions extends NodeOptions {
   readonly type: NodeTypeName
   readonly role: string[]
+}
+
+interface CreateOptions extends CodeOptions {
+  readonly ttl: number
   readonly address: string[]
 }
 
 const collect = (text: string, before: string[]): string[] => [...before, text]
 
-/** Adds `mycelium token create|list|revoke`. */
+const ROLE_HELP = 'grant this role to the joining node (repeatable)'
+
+/** Adds `mycelium token create|list|revoke` and `mycelium code create`. */
 export const addToken: AddCommand = (program, act) => {
   const token = program.command('token').description('Manage join tokens')
   addNodeOptions(
@@ -38,7 +43,7 @@ export const addToken: AddCommand = (program, act) => {
         HOUR_SECONDS,
       )
       .addOption(nodeTypeOption('type of the joining node'))
-      .option('--role <role>', 'grant this role to the joining node (repeatable)', collect, [])
+      .option('--role <role>', ROLE_HELP, collect, [])
       .option(
         '--address <multiaddr>',
         'address at which to reach this node, instead of its listen addresses (repeatable)',
@@ -64,6 +69,28 @@ export const addToken: AddCommand = (program, act) => {
       return EXIT_OK
     }),
   )
+  addNodeOptions(
+    program
+      .command('code')
+      .description('Manage short join codes')
+      .command('create')
+      .description('Create and print a short join code for a machine on the LAN')
+      .addOption(nodeTypeOption('type of the joining node'))
+      .option('--role <role>', ROLE_HELP, collect, []),
+  ).action(act(createCode))
+}
+
+async function createCode(options: CodeOptions, context: CommandContext): Promise<number> {
+  const { signal } = context
+  const input = { nodeType: options.type, roles: options.role }
+  const result = await runCommand('code.create', input, { paths: pathsOf(options), signal })
+  context.result('mycelium.code.create/1', result, () => [result.code])
+  if (result.isDiscoverable) {
+    context.hint(`On the new machine, within an hour: sudo mycelium join ${result.code}`)
+  } else {
+    context.note('This node listens only on loopback, so join needs --at with its address.')
+  }
+  return EXIT_OK
 }
 
 /** Creates a token and prints nothing else on standard output, so that it can be redirected. */
