@@ -140,7 +140,7 @@ Napi::Value OpenTap(const Napi::CallbackInfo& info) {
   return Open<Tap>(info, parameters);
 }
 
-// openCard({ name, mac }, deliver)
+// openCard({ name, mac, isDhcp }, deliver)
 Napi::Value OpenCard(const Napi::CallbackInfo& info) {
   const auto init = ReadInit(info);
   CardInit parameters{.name = ReadString(init, "name"), .mac = {}};
@@ -149,6 +149,7 @@ Napi::Value OpenCard(const Napi::CallbackInfo& info) {
     throw Napi::TypeError::New(info.Env(), "mac must be 6 bytes");
   }
   std::copy_n(mac.As<Napi::Uint8Array>().Data(), parameters.mac.size(), parameters.mac.begin());
+  parameters.is_dhcp = init.Get("isDhcp").ToBoolean();
   return Open<Card>(info, parameters);
 }
 

@@ -32,6 +32,11 @@ constexpr int kQueueBytes = 4 * 1024 * 1024;
 constexpr uint32_t kTypeAt = 12;
 constexpr size_t kArpSenderAt = 28;
 constexpr size_t kIpTargetAt = 30;
+constexpr uint32_t kIpProtocolAt = 23;
+// This offset holds if the IP header has no options.
+constexpr uint32_t kUdpTargetAt = 36;
+constexpr uint32_t kDhcpClientPort = 68;
+constexpr auto kIsTaggedAt = static_cast<uint32_t>(SKF_AD_OFF + SKF_AD_VLAN_TAG_PRESENT);
 
 template <typename Value>
 void Set(int socket, int level, int option, const Value& value) {
@@ -41,9 +46,8 @@ void Set(int socket, int level, int option, const Value& value) {
 // Accepts only untagged ARP frames and those for `mac`. All other traffic stays in the kernel.
 void Filter(int socket, const Mac& mac) {
   const auto pair = [&mac](size_t at) { return static_cast<uint32_t>(mac[at] << 8 | mac[at + 1]); };
-  const auto extra = [](int what) { return static_cast<uint32_t>(SKF_AD_OFF + what); };
   sock_filter code[] = {
-      BPF_STMT(BPF_LD | BPF_W | BPF_ABS, extra(SKF_AD_VLAN_TAG_PRESENT)),
+      BPF_STMT(BPF_LD | BPF_W | BPF_ABS, kIsTaggedAt),
       BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 0, 0, 7),
       BPF_STMT(BPF_LD | BPF_H | BPF_ABS, kTypeAt),
       BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ETH_P_ARP, 4, 0),
@@ -51,6 +55,23 @@ void Filter(int socket, const Mac& mac) {
       BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, pair(0) << 16 | pair(2), 0, 3),
       BPF_STMT(BPF_LD | BPF_H | BPF_ABS, 4),
       BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, pair(4), 0, 1),
+      BPF_STMT(BPF_RET | BPF_K, kFrameBytesMax),
+      BPF_STMT(BPF_RET | BPF_K, 0),
+  };
+  Set(socket, SOL_SOCKET, SO_ATTACH_FILTER, sock_fprog{.len = std::size(code), .filter = code});
+}
+
+// Accepts only untagged UDP for DHCP clients.
+void FilterDhcp(int socket) {
+  sock_filter code[] = {
+      BPF_STMT(BPF_LD | BPF_W | BPF_ABS, kIsTaggedAt),
+      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 0, 0, 7),
+      BPF_STMT(BPF_LD | BPF_H | BPF_ABS, kTypeAt),
+      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ETH_P_IP, 0, 5),
+      BPF_STMT(BPF_LD | BPF_B | BPF_ABS, kIpProtocolAt),
+      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, IPPROTO_UDP, 0, 3),
+      BPF_STMT(BPF_LD | BPF_H | BPF_ABS, kUdpTargetAt),
+      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, kDhcpClientPort, 0, 1),
       BPF_STMT(BPF_RET | BPF_K, kFrameBytesMax),
       BPF_STMT(BPF_RET | BPF_K, 0),
   };
@@ -92,7 +113,11 @@ Card::Card(const CardInit& init)
   }
   std::memcpy(machine_mac_.data(), request.ifr_hwaddr.sa_data, ETH_ALEN);
 
-  Filter(cable_.get(), init.mac);
+  if (init.is_dhcp) {
+    FilterDhcp(cable_.get());
+  } else {
+    Filter(cable_.get(), init.mac);
+  }
   Set(cable_.get(), SOL_PACKET, PACKET_VNET_HDR, 1);
   for (const int queue : {SO_RCVBUFFORCE, SO_SNDBUFFORCE}) {
     // This fails in a user namespace, where the default size is used.

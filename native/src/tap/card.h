@@ -18,6 +18,9 @@ struct CardInit {
   // The name of the existing interface.
   std::string name;
   Mac mac;
+  // If true, it receives only UDP for port 68, whatever the destination MAC address, since DHCP
+  // servers broadcast some of their replies.
+  bool is_dhcp = false;
 };
 
 // Receives ARP and the frames that other machines or this one send to its MAC address. It

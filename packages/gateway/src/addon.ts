@@ -17,10 +17,10 @@ export interface TapAddon {
   /**
    * Opens a second, virtual network card on the link of the interface `name`. It works like
    * `openTap`, but each delivered frame begins with a `virtio_net_hdr`, and `send` takes one frame
-   * without a length prefix.
+   * without a length prefix. With `isDhcp`, it receives only what DHCP servers send to clients.
    */
   openCard(
-    init: { readonly name: string; readonly mac: Uint8Array },
+    init: { readonly name: string; readonly mac: Uint8Array; readonly isDhcp?: boolean },
     deliver: (frames: Uint8Array | undefined, error?: Error) => void,
   ): NativeTap
 }

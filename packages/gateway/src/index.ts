@@ -34,6 +34,13 @@ export type { HouseLink } from './core/neighbours.ts'
 export type { PublishedPort } from './core/nat.ts'
 export { type Door, type DoorInit, whyNoDoor } from './virtual-ip.ts'
 export { type DoorSegment, withDoors } from './virtual-ip-segment.ts'
+export { DHCP_UNANSWERED_MS, type DhcpLease, endOfDhcpLease } from './core/dhcp-client.ts'
+export {
+  type DhcpVirtualIp,
+  type DhcpVirtualIpDeps,
+  type DhcpVirtualIpInit,
+  openDhcpVirtualIp,
+} from './dhcp-virtual-ip.ts'
 export { PASST_GID, VMS_MAX } from './constants.ts'
 export { type NameServiceInit, withNames } from './name-service.ts'
 export { type StandInSegment, withStandIn } from './proxy-arp.ts'

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import type { Clock, FencingLease } from '@mycelium/interface'
 import { loadAddon, type NativeTap } from './addon.ts'
 import { AddressClaim, type ClaimState } from './core/address-claim.ts'
+import { DHCP_CLIENT_PORT, DHCP_SERVER_PORT } from './core/dhcp-message.ts'
 import { isGroup, parseMac, readArp } from './core/ethernet.ts'
 import { FRAME_BYTES_MAX } from './constants.ts'
 import { batchOf, framesIn } from './core/frame-batch.ts'
@@ -150,7 +151,9 @@ export class CardVirtualIp implements Door {
     if (!isUnicast(address) || isGroup(mac)) return undefined
     this.#put(this.#neighbours.learn(address, mac, now))
     const { toGuest, answer } = this.#deps.nat.fromLan(packet)
-    if (answer) this.send(address, answer)
+    // A DHCP reply is for the client of this address, so its port is not unreachable.
+    const isDhcp = packet.from.port === DHCP_SERVER_PORT && packet.to.port === DHCP_CLIENT_PORT
+    if (answer && !isDhcp) this.send(address, answer)
     return toGuest
   }
 }

@@ -188,7 +188,7 @@ function notesOf(
 function noAddressNote({ range }: Lan): string {
   const steps =
     range === undefined
-      ? 'reserve LAN addresses and deploy again: mycelium lan range 192.168.1.240-249'
+      ? 'let the router assign addresses, and deploy again: mycelium lan range dhcp'
       : 'deploy it again.'
   return `For the whole LAN to reach it, ${steps}`
 }

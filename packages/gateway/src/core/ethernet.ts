@@ -50,7 +50,7 @@ export function arpFrame(
   return Uint8Array.from([0, 0, 0, frame.length, ...frame])
 }
 
-function formatMac(mac: Uint8Array): string {
+export function formatMac(mac: Uint8Array): string {
   return Array.from(mac, (byte) => byte.toString(16).padStart(2, '0')).join(':')
 }
 

@@ -74,7 +74,8 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const named = await findVm(context, name, call)
   const vm = isGuestOf(record, named) ? named : undefined
   const settings = { ...(vm ? settingsOf(vm, record) : defaults), ...wishes }
-  const ports = surveyPorts(input, record, await context.call('house.list', {}, call))
+  const lan = await context.call('house.list', {}, call)
+  const ports = surveyPorts(input, record, lan)
   if (!vm) call.waitFor(`hosts to be chosen for ${name}`)
   const { hosts, lacks, noWayOut, warnings, hashPauseMs } = vm
     ? { ...vm, hashPauseMs: undefined, lacks: unchangeable(settingsOf(vm, record), input) }
@@ -82,6 +83,8 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   if (named !== vm) lacks.push(`there is a VM ${name} already: give the project another --name`)
   if (record.stage === 'removing') lacks.push(halfRemoved(record))
   const changes = vm ? changesOf(vm, settings, ports) : []
+  if (lan.range === 'dhcp' && ports.host === undefined)
+    changes.push('address: from the DHCP server of the LAN')
   return { ...ports, record, vm, settings, hosts, lacks, noWayOut, changes, warnings, hashPauseMs }
 }
 

@@ -1,11 +1,19 @@
 /** Builds the status of a published VM. */
+import { endOfDhcpLease } from '@mycelium/gateway'
 import type { NodeId } from '@mycelium/interface'
 import { endpointOf, type Publication } from '../../core/lan/plan.ts'
 import { formatPorts, isLocal, urlOf } from '../../core/lan/ports.ts'
 import type { Published } from './commands.ts'
-import type { VirtualIpStatus } from './gateway-state.ts'
+import type { DhcpStatus, VirtualIpStatus } from './gateway-state.ts'
+
+/** What to do if no DHCP server answers. */
+export const DHCP_REMEDY =
+  'check the router, or reserve a static range and deploy or publish again: ' +
+  'mycelium lan range 192.168.1.240-249'
 
 export interface Found {
+  /** The DHCP state, whose lease is absent if it has ended. It is known even without a holder. */
+  readonly dhcp?: DhcpStatus | undefined
   readonly holder?: NodeId | undefined
   readonly status?: VirtualIpStatus | undefined
   /** The gateways that could hold its virtual IP. */
@@ -17,9 +25,11 @@ export interface Found {
 }
 
 export function describePublication(publication: Publication, found: Found): Published {
-  const { vm, ports } = publication
+  const { vm, ports, isLeased } = publication
   const { holder, status, able, names } = found
   const address = status?.address
+  const virtualIp = publication.address ?? found.dhcp?.lease?.address
+  const host = status?.whyPorts ? names[0] : virtualIp
   const hosts = address === undefined ? [] : [address, names[0]]
   const notes = notesOf(publication, found)
   const urls = ports
@@ -32,8 +42,8 @@ export function describePublication(publication: Publication, found: Found): Pub
   return {
     vm,
     ...(address !== undefined && { address, holder }),
-    ...(publication.address && { host: status?.whyPorts ? names[0] : publication.address }),
-    names: publication.address === undefined ? [] : [...names],
+    ...(host && { host }),
+    names: publication.address === undefined && !isLeased ? [] : [...names],
     ports: ports.map(formatPorts),
     urls,
     standbys: able.filter((node) => node !== holder),
@@ -42,14 +52,16 @@ export function describePublication(publication: Publication, found: Found): Pub
 }
 
 function notesOf(
-  { vm, address, ports }: Publication,
-  { status, isStopped, localProblem }: Found,
+  { vm, address: fixed, isLeased, ports }: Publication,
+  { status, dhcp, isStopped, localProblem }: Found,
 ): string[] {
+  const address = fixed ?? dhcp?.lease?.address ?? (isLeased && 'an address from DHCP')
   const { stranger, whyPorts, problems = [] } = status ?? {}
   const notes = [
     isStopped && `it is stopped: mycelium vm start ${vm}`,
     stranger && `${stranger} has ${address}: publish ${vm} again, and it gets another address`,
     address && !stranger && !status?.address && `no gateway holds ${address} now`,
+    dhcp?.unansweredOn && !whyPorts && unansweredNote(dhcp),
     whyPorts && `that gateway cannot hold ${address}, as ${whyPorts}: it forwards its own ports`,
     whyPorts &&
       'so use the name; connections end with that daemon, and the guest sees no client address',
@@ -58,4 +70,11 @@ function notesOf(
     localProblem,
   ]
   return notes.filter((note) => typeof note === 'string')
+}
+
+function unansweredNote({ lease, unansweredOn }: DhcpStatus): string {
+  const silence = `no DHCP server answers on ${unansweredOn}`
+  if (lease === undefined) return `${silence}. To do: ${DHCP_REMEDY}`
+  if (lease.seconds === undefined) return `${silence}; ${lease.address} stays valid`
+  return `${silence}; ${lease.address} is valid until ${new Date(endOfDhcpLease(lease)).toISOString()}`
 }

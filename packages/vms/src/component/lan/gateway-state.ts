@@ -3,9 +3,30 @@ import type { Directory, Offer } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { jsonCodec, type RecordCodec } from '@mycelium/spores/component'
 import * as z from 'zod'
-import { type AddressRange, formatRange } from '../../core/lan/plan.ts'
+import { formatRange, type Pool } from '../../core/lan/plan.ts'
 
 const SERVICE = 'mycelium-house'
+/** A bound on times that keeps the end of any lease within what a `Date` can show. */
+const UNIX_MS_MAX = 2 ** 52
+
+const dhcp = z.object({
+  /** The newest DHCP lease, which may have ended. */
+  lease: z
+    .object({
+      address: z.ipv4(),
+      server: z.ipv4(),
+      serverMac: z.string().regex(/^[\da-f][02468ace](?::[\da-f]{2}){5}$/),
+      startedAt: z.int().min(0).max(UNIX_MS_MAX),
+      seconds: z.uint32().optional(),
+      renewSeconds: z.number().positive(),
+      rebindSeconds: z.number().positive(),
+    })
+    .optional(),
+  /** The holder's interface, if no DHCP server answers there. */
+  unansweredOn: z.string().optional(),
+})
+
+export type DhcpStatus = z.output<typeof dhcp>
 
 /** The lease record of a virtual IP. */
 const status = z.object({
@@ -19,14 +40,16 @@ const status = z.object({
   whyPorts: z.string().optional(),
   /** For each affected VM, its first port that is not open and the reason. */
   problems: z.array(z.tuple([z.string(), z.string()])),
+  /** Present if the address comes from DHCP. */
+  dhcp: dhcp.optional(),
 })
 
 export type VirtualIpStatus = z.output<typeof status>
 
 export const statusCodec: RecordCodec<VirtualIpStatus> = jsonCodec(status)
 
-export function leaseNameOf(held: string): string {
-  return `house/${held}`
+export function leaseNameOf(slot: string): string {
+  return `house/${slot}`
 }
 
 /**
@@ -37,26 +60,27 @@ export type Ability = 'address' | 'ports' | 'none'
 
 /**
  * Builds a gateway's LAN offer.
- * @param cutOff - the virtual IPs whose VMs it cannot reach
+ * @param abilities - what it provides for each pool
+ * @param cutOff - the slots whose VMs it cannot reach
  */
-export function offerOf(range: AddressRange, ability: Ability, cutOff: readonly string[]): Offer {
-  const details = { range: [formatRange(range)], gives: [ability] }
+export function offerOf(abilities: ReadonlyMap<Pool, Ability>, cutOff: readonly string[]): Offer {
+  const details = { range: [...abilities.keys()].map(formatRange), gives: [...abilities.values()] }
   return { service: SERVICE, details: { ...details, ...(cutOff.length > 0 && { cutOff }) } }
 }
 
-/** Returns the virtual IPs whose VMs a gateway reports as unreachable. */
+/** Returns the slots whose VMs a gateway reports as unreachable. */
 export function cutOffAt(directory: Directory, gateway: NodeId): readonly string[] {
   return directory.offersOf(SERVICE).find(({ node }) => node === gateway)?.details?.['cutOff'] ?? []
 }
 
-/** Returns the reachable gateways that advertise this ability for this range. */
+/** Returns the reachable gateways that advertise this ability for this pool. */
 export function gatewaysWith(
   directory: Directory,
-  range: AddressRange,
+  pool: Pool,
   ability: Ability,
 ): readonly NodeId[] {
-  return directory
-    .offersOf(SERVICE)
-    .filter(({ isReached, details }) => isReached && details?.['range']?.[0] === formatRange(range))
-    .flatMap(({ node, details }) => (details?.['gives']?.[0] === ability ? [node] : []))
+  return directory.offersOf(SERVICE).flatMap(({ node, isReached, details }) => {
+    const index = details?.['range']?.indexOf(formatRange(pool)) ?? -1
+    return isReached && details?.['gives']?.[index] === ability ? [node] : []
+  })
 }

@@ -6,6 +6,7 @@ import {
   type ResultOf,
   UsageError,
 } from '@mycelium/component'
+import { DHCP_UNANSWERED_MS, endOfDhcpLease } from '@mycelium/gateway'
 import type { AbortOptions } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { VMS_PREFIX } from '../../constants.ts'
@@ -13,10 +14,13 @@ import {
   formatRange,
   type LanPlan,
   parseRange,
+  type Pool,
+  poolOf,
   poolsOf,
   type Publication,
   type Refusal,
   restored,
+  slotOf,
   type PublishRequest,
   without,
   withPublication,
@@ -26,7 +30,7 @@ import { parsePorts } from '../../core/lan/ports.ts'
 import { isSameNetwork, parseIpv4Interface } from '../../core/ipv4.ts'
 import { checkPrivate, type VmDefinition } from '../definition.ts'
 import type { HOUSE_COMMANDS, Published } from './commands.ts'
-import { describePublication, type Found } from './describe.ts'
+import { describePublication, DHCP_REMEDY, type Found } from './describe.ts'
 import { type LanDeps, namesIn, type Publisher } from './publisher.ts'
 import { POLL_INTERVAL_MS } from './virtual-ip-lease.ts'
 import { linksTo } from './link.ts'
@@ -142,8 +146,12 @@ class LanCommands {
     signal: AbortSignal,
   ): Promise<Published> {
     const until = this.#deps.clock.now() + PUBLISH_MS_MAX
-    const before = publicationOf((await this.#stored.read({ signal })).plan, wish.vm)
+    const { plan: earlier } = await this.#stored.read({ signal })
+    const before = publicationOf(earlier, wish.vm)
     const conflicts = new Map<string, string>()
+    // A VM to which DHCP gives no address moves to the static range, if that is the setting now.
+    if (before?.isLeased && !(await this.#find(earlier, before, { signal })).dhcp?.lease)
+      conflicts.set(slotOf(before) ?? '', 'no device')
     const change = (plan: LanPlan): LanPlan | Refusal =>
       (wish.isShared ? this.#whyNotShared(plan, definition) : undefined) ??
       withPublication(plan, wish, conflicts)
@@ -182,7 +190,9 @@ class LanCommands {
     { until, signal }: { readonly until: number; readonly signal: AbortSignal },
   ): Promise<Found> {
     const { clock, directory, vms } = this.#deps
-    const { vm, address } = publication
+    const { vm } = publication
+    const pool = poolOf(plan, publication)
+    const patientUntil = clock.now() + DHCP_UNANSWERED_MS
     for (; clock.now() < until; await pause(POLL_INTERVAL_MS, signal, clock)) {
       signal.throwIfAborted()
       const publisher = this.#deps.publisher()
@@ -191,42 +201,43 @@ class LanCommands {
         if (codeOf(error) !== 'ERR_LEASE_UNAVAILABLE') throw error
       })
       if (!found) continue
-      if (address === undefined || plan.range === undefined) return found
+      if (pool === undefined) return found
       const { status } = found
       if (status && status.planAt >= at && (status.address ?? status.stranger)) return found
-      const outside = gatewaysWith(directory, plan.range, 'none')
-      if (vms.definitions.get(vm)?.gateways.every((node) => outside.includes(node))) {
-        throw new NotReadyError(
-          `no gateway of ${vm} is on a LAN that contains all of ${formatRange(plan.range)}`,
-          {
-            fix: 'reserve addresses of their LAN; `ip address` on a gateway shows its subnet',
-          },
-        )
+      const { lease, unansweredOn } = found.dhcp ?? {}
+      if (unansweredOn && !lease && clock.now() >= patientUntil) {
+        const message = `no DHCP server on ${unansweredOn} of its gateway gives ${vm} an address`
+        throw new NotReadyError(message, { fix: DHCP_REMEDY })
       }
+      const outside = gatewaysWith(directory, pool, 'none')
+      if (vms.definitions.get(vm)?.gateways.every((node) => outside.includes(node)))
+        throw notOnLan(vm, pool)
     }
     throw new NotReadyError(`no gateway has taken an address for ${vm}`, {
       fix: 'check that one of its gateways runs this version: mycelium nodes',
     })
   }
 
-  async #find(
-    { range }: LanPlan,
-    { vm, address }: Publication,
-    options: AbortOptions,
-  ): Promise<Found> {
-    const { leases, directory, vms } = this.#deps
+  async #find(plan: LanPlan, publication: Publication, options: AbortOptions): Promise<Found> {
+    const { clock, leases, directory, vms } = this.#deps
+    const { vm } = publication
     const { gateways = [], isStopped = false } = vms.definitions.get(vm) ?? {}
     const known = {
       names: namesIn(this.#deps, vm),
       isStopped,
       localProblem: this.#deps.publisher()?.problems.get(vm),
     }
-    if (address === undefined || range === undefined) return { ...known, able: [] }
-    const lease = leaseNameOf(address)
+    const [slot, pool] = [slotOf(publication), poolOf(plan, publication)]
+    if (slot === undefined || pool === undefined) return { ...known, able: [] }
+    const lease = leaseNameOf(slot)
     const { holder, record } = await leases.read(lease, options)
-    const status = holder && statusCodec.decode(record, lease)
-    const able = gatewaysWith(directory, range, status?.whyPorts ? 'ports' : 'address')
-    return { ...known, holder, status, able: able.filter((node) => gateways.includes(node)) }
+    const stored = statusCodec.decode(record, lease)
+    const status = holder && stored
+    const leased = stored?.dhcp?.lease
+    const hasEnded = leased && endOfDhcpLease(leased) <= clock.unixMs()
+    const dhcp = hasEnded ? { ...stored.dhcp, lease: undefined } : stored?.dhcp
+    const able = gatewaysWith(directory, pool, status?.whyPorts ? 'ports' : 'address')
+    return { ...known, holder, status, dhcp, able: able.filter((node) => gateways.includes(node)) }
   }
 
   async #change(
@@ -255,6 +266,14 @@ class LanCommands {
     )
     return { ...plan, publications: plan.publications.filter((_, index) => lives[index]) }
   }
+}
+
+function notOnLan(vm: string, pool: Pool): NotReadyError {
+  const lan =
+    pool === 'dhcp' ? 'with private addresses' : `that contains all of ${formatRange(pool)}`
+  return new NotReadyError(`no gateway of ${vm} is on a LAN ${lan}`, {
+    fix: 'reserve addresses of their LAN; `ip address` on a gateway shows its subnet',
+  })
 }
 
 function publicationOf({ publications }: LanPlan, name: string): Publication | undefined {

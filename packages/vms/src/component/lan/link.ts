@@ -9,7 +9,7 @@ import { parseIpv4Interface } from '../../core/ipv4.ts'
 
 /** Returns the interfaces that have a carrier and on which the pool's addresses can be used. */
 export function linksTo(pool: Pool): readonly LanLink[] {
-  const routes = readFileSync('/proc/net/route', 'latin1')
+  const routes = process.platform === 'linux' ? readFileSync('/proc/net/route', 'latin1') : ''
   const links = Object.entries(networkInterfaces()).flatMap(([label, addresses = []]) =>
     addresses.flatMap(({ cidr, mac }) => {
       if (!cidr || !parseIpv4Interface(cidr)) return []

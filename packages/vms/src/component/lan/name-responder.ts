@@ -22,8 +22,6 @@ interface Deps {
 interface Init {
   /** This machine's address on the LAN, such as `192.168.1.20/24`. */
   readonly own: string
-  /** The address to which the names resolve. */
-  readonly address: string
 }
 
 /**
@@ -36,6 +34,8 @@ export class NameResponder implements Disposable {
   readonly #socket = createSocket({ type: 'udp4', reuseAddr: true })
   /** For each name, when it was last announced and how many announcements are still due. */
   #names = new Map<string, { toldAt: MonotonicMs; owed: number }>()
+  /** The address to which the names resolve. */
+  #address = ''
   #isReady = false
   /** A message that says why the responder does not work, if it does not. */
   problem: string | undefined
@@ -63,11 +63,16 @@ export class NameResponder implements Disposable {
     })
   }
 
-  /** Replaces the names and sends the announcements that are due. Call it a few times a second. */
-  answerFor(names: readonly string[]): void {
-    const before = this.#names
+  /**
+   * Replaces the names and sends the announcements that are due. Call it a few times a second.
+   * @param address - what the names resolve to. Without it, they do not resolve.
+   */
+  answerFor(names: readonly string[], address: string | undefined): void {
+    const before = address === this.#address ? this.#names : undefined
+    const unannounced = { toldAt: -Infinity, owed: ANNOUNCEMENTS }
+    this.#address = address ?? ''
     this.#names = new Map(
-      names.map((name) => [name, before.get(name) ?? { toldAt: -Infinity, owed: ANNOUNCEMENTS }]),
+      (address ? names : []).map((name) => [name, before?.get(name) ?? { ...unannounced }]),
     )
     this.#announce()
   }
@@ -81,7 +86,7 @@ export class NameResponder implements Disposable {
     for (const [name, { toldAt, owed }] of this.#names) {
       if (!this.#isReady || owed === 0 || now - toldAt < REPEAT_MS_MIN) continue
       this.#names.set(name, { toldAt: now, owed: owed - 1 })
-      this.#send(announcementOf(name, this.#init.address), { address: GROUP, port: PORT })
+      this.#send(announcementOf(name, this.#address), { address: GROUP, port: PORT })
     }
   }
 
@@ -92,8 +97,7 @@ export class NameResponder implements Disposable {
     for (const question of questions) {
       const known = this.#names.get(question.name.toLowerCase())
       if (known === undefined) continue
-      if (from.port !== PORT)
-        return this.#send(plainAnswerOf(id, question, this.#init.address), from)
+      if (from.port !== PORT) return this.#send(plainAnswerOf(id, question, this.#address), from)
       known.owed ||= 1
     }
     this.#announce()

@@ -1,11 +1,18 @@
-import { type NodeContext, type Offer, ReconcileLoop } from '@mycelium/component'
+import { type Fault, type NodeContext, type Offer, ReconcileLoop } from '@mycelium/component'
 import { type LanLink, type OpenPort, type PublishedPort, whyNoVirtualIp } from '@mycelium/gateway'
 import type { MonotonicMs } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { VM_TTL_MS } from '../commands.ts'
 import { CutOff } from '../../core/lan/cut-off.ts'
 import { namesOf } from '../../core/lan/mdns.ts'
-import type { AddressRange, Publication } from '../../core/lan/plan.ts'
+import {
+  dhcpNameOf,
+  type Pool,
+  poolOf,
+  poolsOf,
+  type Publication,
+  slotOf,
+} from '../../core/lan/plan.ts'
 import { eachPort, isLocal } from '../../core/lan/ports.ts'
 import { hostOf, type VmDefinition } from '../definition.ts'
 import type { ServiceGateway } from '../gateway/service-gateway.ts'
@@ -17,7 +24,8 @@ import {
   POLL_INTERVAL_MS,
 } from './virtual-ip-lease.ts'
 import { linksTo } from './link.ts'
-import { cutOffAt, gatewaysWith, offerOf } from './gateway-state.ts'
+import { DHCP_REMEDY } from './describe.ts'
+import { type Ability, cutOffAt, gatewaysWith, offerOf } from './gateway-state.ts'
 import { type Relay, Relays } from './relays.ts'
 import type { DatedPlan } from './store.ts'
 
@@ -34,10 +42,16 @@ interface Served extends Publication {
 
 /** The best of the LAN interfaces, and why it cannot carry a virtual IP, if it cannot. */
 interface Tried {
-  readonly key: string
+  readonly links: readonly LanLink[]
   readonly at: MonotonicMs
   readonly link?: LanLink
   readonly why?: string | undefined
+}
+
+/** A virtual IP for whose lease this gateway competes. */
+interface Contest {
+  readonly init: VirtualIpLeaseInit
+  readonly duty: Duty
 }
 
 /** Returns the mDNS names of a VM in this network. */
@@ -58,8 +72,11 @@ export class Publisher implements AsyncDisposable {
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
   readonly #cutOff = new CutOff()
+  /** The addresses from DHCP that this gateway holds or has held, by slot. */
+  readonly #leased = new Map<string, string>()
+  readonly #tried: { range?: Tried; dhcp?: Tried } = {}
+  #served: readonly Served[] = []
   #published = ''
-  #tried: Tried | undefined
   wanted: DatedPlan | undefined
   /** The write time of the plan that is in effect here. */
   planAt = 0
@@ -82,6 +99,15 @@ export class Publisher implements AsyncDisposable {
     return this.#local.problems
   }
 
+  /** One fault for all addresses for which no DHCP server answers, if there are any. */
+  get faults(): readonly Fault[] {
+    const silent = [...this.#addressLeases.values()].filter(({ dhcp }) => dhcp?.unansweredOn)
+    if (silent.length === 0) return []
+    const names = silent.map(({ slot }) => dhcpNameOf(slot)).join(', ')
+    const message = `no DHCP server answers for ${names}`
+    return [{ name: 'dhcp-unanswered', message, fix: DHCP_REMEDY }]
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stopped.abort(new Error('the node stops'))
     await this.#running
@@ -89,9 +115,10 @@ export class Publisher implements AsyncDisposable {
     await this.#hold([])
   }
 
-  async #reconcile({ plan: { range, publications }, at }: DatedPlan): Promise<void> {
+  async #reconcile(wanted: DatedPlan): Promise<void> {
+    const { plan, at } = wanted
     const { definitions } = this.#deps.vms
-    const all = publications.flatMap((one): Served[] => {
+    const all = plan.publications.flatMap((one): Served[] => {
       const definition = definitions.get(one.vm)
       return definition?.id === one.id ? [{ ...one, definition }] : []
     })
@@ -99,14 +126,15 @@ export class Publisher implements AsyncDisposable {
     const here = all.filter(({ vm }) => this.#gateway.serves(vm))
     await this.#local.set(here.flatMap((one) => this.#relaysOf(one)))
     this.offers = []
-    await this.#hold(range ? this.#duties(range, all, at) : [])
+    await this.#hold(this.#duties(wanted, all))
     this.planAt = at
   }
 
   #publish(all: readonly Served[], at: number): void {
     const key = [at, ...all.map(({ id }) => id)].join()
     if (key === this.#published) return
-    this.#gateway.virtualIps.publish(all.flatMap(publishedPortsOf))
+    this.#served = all
+    this.#translate()
     // Loopback ports are open to the sockets of their relays alone. The gateway's address would
     // not do: pods and containers that this machine masquerades have it too.
     const openOf = ({ ports }: Served): OpenPort[] =>
@@ -135,86 +163,108 @@ export class Publisher implements AsyncDisposable {
   }
 
   /** Returns the virtual IPs for whose leases this gateway competes. It also updates `offers`. */
-  #duties(
-    range: AddressRange,
-    all: readonly Served[],
-    planAt: number,
-  ): (readonly [VirtualIpLeaseInit, Duty])[] {
-    const { clock, directory, membership } = this.#deps
-    const links = linksTo(range).filter(({ address }) => address !== this.#gateway.address)
-    const { link, why: whyPorts, at } = this.#try(links)
-    const ability = whyPorts === undefined ? 'address' : 'ports'
+  #duties({ plan, at }: DatedPlan, all: readonly Served[]): Contest[] {
     const unreached = all.filter(
       ({ vm, definition }) =>
         !definition.isStopped && this.#gateway.serves(vm) && !this.#gateway.reaches(vm),
     )
     const cutOff = this.#cutOff.note(
-      unreached.flatMap(({ address }) => address ?? []),
-      clock.now(),
+      unreached.flatMap((one) => slotOf(one) ?? []),
+      this.#deps.clock.now(),
     )
-    this.offers = [offerOf(range, link ? ability : 'none', cutOff)]
-    const equals = gatewaysWith(directory, range, ability).filter((one) => one !== membership.node)
+    const pools = new Map(poolsOf(plan).map((pool) => [pool, this.#try(pool)]))
+    const abilities = new Map([...pools].map(([pool, tried]) => [pool, abilityOf(tried)]))
+    this.offers = pools.size > 0 ? [offerOf(abilities, cutOff)] : []
+    return [...pools].flatMap(([pool, tried]) => {
+      const vms = all.filter((one) => poolOf(plan, one) === pool)
+      return this.#dutiesIn(pool, tried, vms, at)
+    })
+  }
+
+  #dutiesIn(pool: Pool, tried: Tried, all: readonly Served[], planAt: number): Contest[] {
+    const { clock, directory, membership } = this.#deps
+    const { links, link, why: whyPorts, at } = tried
     if (!link || (whyPorts && clock.now() < at + DEFER_MS)) return []
-    const better = whyPorts ? gatewaysWith(directory, range, 'address') : []
-    return [...Map.groupBy(all, ({ address }) => address)].flatMap(([address, vms]) => {
+    const equals = gatewaysWith(directory, pool, abilityOf(tried))
+    const better = whyPorts ? gatewaysWith(directory, pool, 'address') : []
+    return [...Map.groupBy(all, slotOf)].flatMap(([slot, vms]): Contest[] => {
       // One served VM is enough, so that a gateway keeps a shared address while it is being added
       // to another VM's gateways.
-      if (address === undefined || !vms.some(({ vm }) => this.#gateway.serves(vm))) return []
+      if (slot === undefined || !vms.some(({ vm }) => this.#gateway.serves(vm))) return []
       if (vms.some(({ definition }) => better.some((node) => definition.gateways.includes(node))))
         return []
-      const others = equals.filter((node) =>
-        vms.every((one) => one.definition.gateways.includes(node)),
-      )
-      if (
-        this.#cutOff.yields(
-          address,
-          others.map((node) => cutOffAt(directory, node)),
-        )
-      )
-        return []
-      const isOwn = links.some((one) => hostOf(one.address) === address)
+      const others = equals
+        .filter((node) => node !== membership.node)
+        .filter((node) => vms.every((one) => one.definition.gateways.includes(node)))
+        .map((node) => cutOffAt(directory, node))
+      if (this.#cutOff.yields(slot, others)) return []
+      const isOwn = links.some((one) => hostOf(one.address) === slot)
       const names = new Map(vms.map(({ vm }) => [vm, namesIn(this.#deps, vm)]))
       const relays = whyPorts ? vms.flatMap((one) => this.#relaysOf(one, hostOf(link.address))) : []
-      return [
-        [
-          { address, link, whyPorts, isOwn },
-          { planAt, names, relays },
-        ] as const,
-      ]
+      return [{ init: { slot, link, whyPorts, isOwn }, duty: { planAt, names, relays } }]
     })
   }
 
   /** Chooses the best interface, since a machine may be on the LAN by both Ethernet and Wi-Fi. */
-  #try(links: readonly LanLink[]): Tried {
-    const key = JSON.stringify(links)
-    if (this.#tried?.key === key) return this.#tried
+  #try(pool: Pool): Tried {
+    const links = linksTo(pool).filter(({ address }) => address !== this.#gateway.address)
+    const kind = pool === 'dhcp' ? pool : 'range'
+    const before = this.#tried[kind]
+    if (before && JSON.stringify(before.links) === JSON.stringify(links)) return before
     const all = links.map((link) => ({ link, why: whyNoVirtualIp(link) }))
     const best = all.find(({ why }) => why === undefined) ?? all[0]
-    this.#tried = { key, at: this.#deps.clock.now(), ...best }
-    return this.#tried
+    return (this.#tried[kind] = { links, at: this.#deps.clock.now(), ...best })
   }
 
-  async #hold(duties: readonly (readonly [VirtualIpLeaseInit, Duty])[]): Promise<void> {
-    const wanted = new Map(duties.map((one) => [JSON.stringify(one[0]), one]))
+  async #hold(contests: readonly Contest[]): Promise<void> {
+    const wanted = new Map(contests.map((one) => [JSON.stringify(one.init), one]))
     const gone = [...this.#addressLeases].filter(([key]) => !wanted.has(key))
     for (const [key] of gone) this.#addressLeases.delete(key)
-    await Promise.all(gone.map(([, addressLease]) => addressLease.stop()))
-    const ttlMs = (): number => Math.max(VM_TTL_MS, this.#deps.vms.pair?.leaseTtlMs ?? 0)
-    for (const [key, [init, duty]] of wanted) {
-      const addressLease =
-        this.#addressLeases.get(key) ??
-        new VirtualIpLease(
-          { ...this.#deps, virtualIps: this.#gateway.virtualIps, ttlMs },
-          init,
-          duty,
-        )
-      addressLease.duty = duty
+    const slots = new Set(this.#served.map(slotOf))
+    await Promise.all(
+      gone.map(([, one]) => one.stop(slots.has(one.slot) ? 'handed over' : 'unpublished')),
+    )
+    for (const slot of this.#leased.keys()) if (!slots.has(slot)) this.#leased.delete(slot)
+    for (const [key, contest] of wanted) {
+      const addressLease = this.#addressLeases.get(key) ?? this.#compete(contest)
+      addressLease.duty = contest.duty
       this.#addressLeases.set(key, addressLease)
     }
   }
+
+  #compete({ init, duty }: Contest): VirtualIpLease {
+    const ttlMs = (): number => Math.max(VM_TTL_MS, this.#deps.vms.pair?.leaseTtlMs ?? 0)
+    const assigned = (address: string): void => {
+      // The server may have given away the address of a lease that has ended.
+      for (const [slot, other] of this.#leased) if (other === address) this.#leased.delete(slot)
+      this.#leased.set(init.slot, address)
+      this.#translate()
+    }
+    const { virtualIps } = this.#gateway
+    return new VirtualIpLease({ ...this.#deps, virtualIps, ttlMs, assigned }, init, duty)
+  }
+
+  /** Sets the NAT rules. */
+  #translate(): void {
+    const ports = this.#served.flatMap((one, index) => {
+      // Without a rule, this gateway would forward the guest's replies untranslated. An address
+      // that is not known here is therefore replaced by one that no gateway can hold.
+      const leased = this.#leased.get(slotOf(one) ?? '') ?? `0.0.0.${index}`
+      return publishedPortsOf(one, one.isLeased ? leased : one.address)
+    })
+    this.#gateway.virtualIps.publish(ports)
+  }
 }
 
-function publishedPortsOf({ address, ports, definition: { network } }: Served): PublishedPort[] {
+function abilityOf({ link, why }: Tried): Ability {
+  if (link === undefined) return 'none'
+  return why === undefined ? 'address' : 'ports'
+}
+
+function publishedPortsOf(
+  { ports, definition: { network } }: Served,
+  address: string | undefined,
+): PublishedPort[] {
   if (address === undefined || network === undefined) return []
   return eachPort(ports.filter((one) => !isLocal(one))).map(({ protocol, own, guest }) => {
     return { protocol, address, port: own, guest: { ...network, port: guest } }

@@ -21,6 +21,7 @@ export function createLan(deps: LanDeps): RunningComponent<typeof HOUSE_COMMANDS
       stop.signal.addEventListener('abort', forget)
     },
     handlers: lanHandlers({ ...deps, stored, stopped: stop.signal, publisher: () => publisher }),
+    faults: () => publisher?.faults ?? [],
     offers: () => publisher?.offers ?? [],
     [Symbol.asyncDispose]: async () => {
       stop.abort(new NotReadyError('the node stops'))

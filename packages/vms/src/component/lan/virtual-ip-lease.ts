@@ -1,10 +1,13 @@
 import { hash } from 'node:crypto'
-import type { VirtualIp, VirtualIpSegment, LanLink } from '@mycelium/gateway'
-import type { Clock, FencingLease, FencingLeases, Logger } from '@mycelium/interface'
+import { codeOf } from '@mycelium/component'
+import type { DhcpVirtualIp, LanLink, VirtualIp } from '@mycelium/gateway'
+import type { FencingLease, Logger } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
+import { dhcpNameOf } from '../../core/lan/plan.ts'
 import { hostOf } from '../definition.ts'
+import { DhcpSlot, type DhcpSlotDeps } from './dhcp-slot.ts'
 import { NameResponder } from './name-responder.ts'
-import { leaseNameOf, type VirtualIpStatus, statusCodec } from './gateway-state.ts'
+import { type DhcpStatus, leaseNameOf, type VirtualIpStatus, statusCodec } from './gateway-state.ts'
 import { type Relay, Relays } from './relays.ts'
 
 export const POLL_INTERVAL_MS = 250
@@ -14,18 +17,16 @@ const RELEASE_MS_MAX = 1_000
 /** The most problems that fit into a lease record. */
 const PROBLEMS_MAX = 24
 
-export interface VirtualIpLeaseDeps {
-  readonly clock: Clock
+export interface VirtualIpLeaseDeps extends DhcpSlotDeps {
   readonly logger: Logger
-  readonly leases: FencingLeases
-  readonly virtualIps: Pick<VirtualIpSegment, 'open'>
   /** The network's id. */
   readonly network: string
   ttlMs(): number
 }
 
 export interface VirtualIpLeaseInit {
-  readonly address: string
+  /** A static address, or the name of one that comes from DHCP. */
+  readonly slot: string
   readonly link: LanLink
   /** Why this gateway forwards its own ports instead of holding the virtual IP. */
   readonly whyPorts: string | undefined
@@ -51,30 +52,48 @@ export class VirtualIpLease {
   readonly #deps: VirtualIpLeaseDeps
   readonly #init: VirtualIpLeaseInit
   readonly #stopped = new AbortController()
+  readonly #dhcp: DhcpSlot | undefined
   readonly #running: Promise<void>
+  #isUnpublished = false
   duty: Duty
 
   constructor(deps: VirtualIpLeaseDeps, init: VirtualIpLeaseInit, duty: Duty) {
     this.#deps = deps
     this.#init = init
     this.duty = duty
+    this.#dhcp = dhcpNameOf(init.slot) ? new DhcpSlot(deps, init.link) : undefined
     this.#running = this.#run()
   }
 
-  /** Releases the lease, so that the next gateway need not wait. Never rejects. */
-  async stop(): Promise<void> {
+  get slot(): string {
+    return this.#init.slot
+  }
+
+  /** What is known of the DHCP lease, if the address comes from DHCP. */
+  get dhcp(): DhcpStatus | undefined {
+    return this.#dhcp?.status
+  }
+
+  /**
+   * Releases the lease, so that the next gateway need not wait. Never rejects.
+   * @param why - `unpublished` also returns a leased address to the DHCP server
+   */
+  async stop(why: 'unpublished' | 'handed over'): Promise<void> {
+    this.#isUnpublished = why === 'unpublished'
     this.#stopped.abort(new Error('this gateway no longer wants the virtual IP'))
     await this.#running
   }
 
   async #run(): Promise<void> {
     const { clock, logger } = this.#deps
-    const { address } = this.#init
+    const { slot: address } = this.#init
     const { signal } = this.#stopped
     while (!signal.aborted) {
       try {
         await this.#holdOnce(signal)
       } catch (error) {
+        // The holder has written a newer DHCP lease, or has released the address.
+        if (codeOf(error) === 'ERR_LEASE_CHANGED') continue
         logger.log('debug', 'lease of a virtual IP failed', { address, error: String(error) })
       }
       await pause(RETRY_MS, signal, clock)
@@ -83,33 +102,33 @@ export class VirtualIpLease {
 
   async #holdOnce(signal: AbortSignal): Promise<void> {
     const { leases, logger } = this.#deps
-    const { address } = this.#init
-    const init = { ttlMs: this.#deps.ttlMs(), record: new Uint8Array() }
-    await using lease = await leases.acquire(leaseNameOf(address), init, { signal })
+    const { slot: address } = this.#init
+    const [name, ttlMs, record] = [leaseNameOf(address), this.#deps.ttlMs(), new Uint8Array()]
+    await using lease = await (this.#dhcp?.acquire(name, ttlMs, signal) ??
+      leases.acquire(name, { ttlMs, record }, { signal }))
     await this.#serve(lease, AbortSignal.any([signal, lease.lost])).catch((error: unknown) => {
       logger.log('warn', 'a virtual IP cannot be held', { address, error: String(error) })
     })
-    await lease.release({ signal: AbortSignal.timeout(RELEASE_MS_MAX) })
+    const options = { signal: AbortSignal.timeout(RELEASE_MS_MAX) }
+    // A later publication under the same name must not use the released DHCP lease.
+    if (this.#dhcp && this.#isUnpublished) await lease.update(record, options)
+    await lease.release(options)
   }
 
   async #serve(lease: FencingLease, signal: AbortSignal): Promise<void> {
-    const { clock, logger, virtualIps, network } = this.#deps
-    const { link, whyPorts, isOwn } = this.#init
-    const address = whyPorts === undefined ? this.#init.address : hostOf(link.address)
+    const { clock, logger } = this.#deps
+    const { link, whyPorts } = this.#init
     const mayAct = (): boolean => !signal.aborted && clock.now() < lease.validUntil
     using relays = new Relays(clock)
-    using responder = new NameResponder({ clock, logger, mayAct }, { own: link.address, address })
-    const hasVirtualIp = whyPorts === undefined && !isOwn
-    const virtualIp = hasVirtualIp
-      ? virtualIps.open({ link, address, mac: macIn(network, address), lease })
-      : undefined
+    using responder = new NameResponder({ clock, logger, mayAct }, { own: link.address })
+    const virtualIp = this.#open(lease)
     try {
       let told: VirtualIpStatus | undefined
       while (!signal.aborted && virtualIp?.isClosed !== true) {
         const { planAt, names, relays: wanted } = this.duty
         await relays.set(wanted)
-        const where = this.#where(virtualIp, address)
-        responder.answerFor(where.address === undefined ? [] : [...names.values()].flat())
+        const where = this.#where(virtualIp)
+        responder.answerFor([...names.values()].flat(), where.address)
         const { problem } = responder
         const unnamed = problem
           ? [...names.keys()].map((vm): [string, string] => [vm, problem])
@@ -117,25 +136,39 @@ export class VirtualIpLease {
         const problems = [...relays.problems, ...unnamed].slice(0, PROBLEMS_MAX)
         told = await this.#tell(
           lease,
-          { now: { planAt, ...where, whyPorts, problems }, told },
+          { now: { planAt, ...where, whyPorts, problems, dhcp: this.#dhcp?.refresh() }, told },
           signal,
         )
+        if (this.#dhcp?.hasHadItsTurn) return
         await pause(POLL_INTERVAL_MS, signal, clock)
       }
     } finally {
+      if (this.#isUnpublished && virtualIp && 'release' in virtualIp) virtualIp.release()
       virtualIp?.close()
     }
   }
 
+  #open(lease: FencingLease): VirtualIp | DhcpVirtualIp | undefined {
+    const { virtualIps, network } = this.#deps
+    const { slot, link, whyPorts, isOwn } = this.#init
+    if (whyPorts !== undefined || isOwn) return undefined
+    const [mac, hostName = ''] = [macIn(network, slot), dhcpNameOf(slot)]
+    return (
+      this.#dhcp?.open({ mac, hostName, lease }) ??
+      virtualIps.open({ link, address: slot, mac, lease })
+    )
+  }
+
   #where(
-    virtualIp: VirtualIp | undefined,
-    address: string,
+    virtualIp: VirtualIp | DhcpVirtualIp | undefined,
   ): Pick<VirtualIpStatus, 'address' | 'stranger'> {
+    const { slot, link, whyPorts } = this.#init
     if (virtualIp === undefined)
-      return this.#init.whyPorts ? { address } : { stranger: 'a gateway' }
+      return whyPorts ? { address: hostOf(link.address) } : { stranger: 'a gateway' }
+    if ('release' in virtualIp) return { address: virtualIp.address }
     const { state } = virtualIp
     if (state.is === 'taken') return { stranger: `the device ${state.by}` }
-    return state.is === 'held' ? { address } : {}
+    return state.is === 'held' ? { address: slot } : {}
   }
 
   /**
@@ -157,9 +190,10 @@ export class VirtualIpLease {
       logger.log('debug', 'status of a virtual IP not recorded', { error: String(error) })
       return undefined
     }
-    if (address && !told?.address) logger.log('info', 'address is held here', { address })
+    if (address && address !== told?.address)
+      logger.log('info', 'address is held here', { address })
     if (by && !told?.stranger)
-      logger.log('warn', 'address is taken', { address: this.#init.address, by })
+      logger.log('warn', 'address is taken', { address: this.#init.slot, by })
     return now
   }
 }
@@ -168,6 +202,6 @@ export class VirtualIpLease {
  * Derives a locally administered MAC address. It depends on the network's id, so that another
  * Mycelium network on the same LAN is detected as a conflict.
  */
-function macIn(network: string, address: string): string {
-  return `02${hash('sha256', `${network} ${address}`).slice(0, 10).replaceAll(/../g, ':$&')}`
+function macIn(network: string, slot: string): string {
+  return `02${hash('sha256', `${network} ${slot}`).slice(0, 10).replaceAll(/../g, ':$&')}`
 }

@@ -59,6 +59,12 @@ export function slotOf({ vm, address, isLeased, isShared }: Publication): string
   return isShared ? SHARED_DHCP_SLOT : DHCP_SLOT + vm
 }
 
+/** Returns the host name of a slot for the DHCP server, or undefined for a static address. */
+export function dhcpNameOf(slot: string): string | undefined {
+  if (slot === SHARED_DHCP_SLOT) return 'mycelium-shared'
+  return slot.startsWith(DHCP_SLOT) ? slot.slice(DHCP_SLOT.length) : undefined
+}
+
 /** Returns the pool from which a VM has its virtual IP, if it has one. */
 export function poolOf({ range }: LanPlan, { address, isLeased }: Publication): Pool | undefined {
   if (isLeased) return 'dhcp'

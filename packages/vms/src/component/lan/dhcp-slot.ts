@@ -1,0 +1,84 @@
+import {
+  DHCP_UNANSWERED_MS,
+  type DhcpVirtualIp,
+  type DhcpVirtualIpDeps,
+  type DhcpVirtualIpInit,
+  type LanLink,
+  openDhcpVirtualIp,
+} from '@mycelium/gateway'
+import type { FencingLease, FencingLeases, MonotonicMs } from '@mycelium/interface'
+import { parseIpv4 } from '@mycelium/interface/ipv4'
+import { pause } from '@mycelium/interface/system'
+import { isOnLink } from '../../core/lan/links.ts'
+import { type DhcpStatus, statusCodec } from './gateway-state.ts'
+
+/** How long a gateway in another subnet leaves a leased address to the gateways of its LAN. */
+const DEFER_MS = 5_000
+/** How long a holder asks in vain for an address. Then a gateway with a better link may try. */
+const TURN_MS = DHCP_UNANSWERED_MS + 12_000
+
+export interface DhcpSlotDeps extends DhcpVirtualIpDeps {
+  readonly leases: FencingLeases
+}
+
+/**
+ * The DHCP part of one gateway's competition for a virtual IP. The DHCP lease is kept in the record
+ * of the fencing lease, where only the holder can change it and each holder passes it on.
+ */
+export class DhcpSlot {
+  readonly #deps: DhcpSlotDeps
+  readonly #link: LanLink
+  #virtualIp: DhcpVirtualIp | undefined
+  /** When this holder last had an address, or began to ask for one. */
+  #servedAt: MonotonicMs = 0
+  /** What the record contains or, on the holder, should contain. */
+  status: DhcpStatus = {}
+
+  constructor(deps: DhcpSlotDeps, link: LanLink) {
+    this.#deps = deps
+    this.#link = link
+  }
+
+  /** True if this holder has been without an address for so long that it should step down. */
+  get hasHadItsTurn(): boolean {
+    const isLong = this.#deps.clock.now() >= this.#servedAt + TURN_MS
+    return isLong && this.#virtualIp?.isUnanswered === true
+  }
+
+  /**
+   * Acquires the fencing lease together with the DHCP lease in its record. Rejects with
+   * `ERR_LEASE_CHANGED` if the record changes meanwhile, and otherwise like `leases.acquire`.
+   */
+  async acquire(name: string, ttlMs: number, signal: AbortSignal): Promise<FencingLease> {
+    const { clock, leases } = this.#deps
+    const view = await leases.read(name, { signal })
+    this.status = statusCodec.decode(view.record, name)?.dhcp ?? {}
+    this.#virtualIp = undefined
+    const { address } = this.status.lease ?? {}
+    const isElsewhere = address !== undefined && !isOnLink(this.#link, parseIpv4(address))
+    if (isElsewhere) await pause(DEFER_MS, signal, clock)
+    const record = statusCodec.encode({ planAt: 0, problems: [], dhcp: this.status })
+    const init = { ttlMs, record, expectVersion: view.version, wait: !isElsewhere }
+    return await leases.acquire(name, init, { signal })
+  }
+
+  /** Opens the virtual IP with the DHCP lease that `acquire` has found. */
+  open(init: Pick<DhcpVirtualIpInit, 'mac' | 'hostName' | 'lease'>): DhcpVirtualIp {
+    const known = this.status.lease
+    this.#servedAt = this.#deps.clock.now()
+    this.#virtualIp = openDhcpVirtualIp(this.#deps, { ...init, link: this.#link, known })
+    return this.#virtualIp
+  }
+
+  /** Brings {@link status} up to date with the open virtual IP, and returns it. */
+  refresh(): DhcpStatus {
+    if (this.#virtualIp === undefined) return this.status
+    const { address, dhcpLease: lease } = this.#virtualIp
+    if (address !== undefined) this.#servedAt = this.#deps.clock.now()
+    // The silence that an earlier holder has found lasts until there is an address.
+    const isStillSilent = address === undefined && this.status.unansweredOn !== undefined
+    const isSilent = this.#virtualIp.isUnanswered || isStillSilent
+    this.status = { lease, ...(isSilent && { unansweredOn: this.#link.name }) }
+    return this.status
+  }
+}
