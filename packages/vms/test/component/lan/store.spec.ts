@@ -42,3 +42,19 @@ it('rejects a refused change, and a record without a valid signature', async () 
   await state.transact({ compare: [], success: [put] })
   await expect(stored.read({})).rejects.toMatchObject({ code: 'ERR_SPORES_RECORD' })
 })
+
+it('stores a plan with DHCP in a form that releases without DHCP cannot misread', async () => {
+  const { state, stored } = createKit()
+  const leased = { vm: 'a', id: 'a', isLeased: true, isShared: false, ports: [] } as const
+  for (const plan of [
+    { ...EMPTY, isDhcp: true } as const,
+    { ...RANGED, publications: [leased] },
+    RANGED,
+  ]) {
+    await stored.change(async () => plan, {})
+    expect((await stored.read({})).plan).toEqual(plan)
+    // Those releases require `publications` at the top level.
+    const text = Buffer.from((await state.get(LAN_KEY))!.value).toString()
+    expect(text.includes('{"withDhcp":{')).toBe(plan !== RANGED)
+  }
+})

@@ -1,11 +1,15 @@
 import { expect, it } from 'vitest'
 import {
   type AddressRange,
+  dhcpNameOf,
   formatRange,
   type LanPlan,
   parseRange,
+  type Pool,
+  poolsOf,
   PUBLICATIONS_MAX,
   restored,
+  slotOf,
   without,
   withPublication,
   withRange,
@@ -90,4 +94,43 @@ it("a VM's publication is restored, unless another VM has its address now", () =
   const plan = planOf(['a 10.0.0.2:1:1 127.0.0.1:1:1'])
   expect(restored(without(plan, 'a'), plan.publications[0])).toEqual(plan)
   expect(endsOf(restored(planOf(['b 10.0.0.2:2:2']), plan.publications[0]))).toBe('b2')
+})
+
+const changed = (plan: LanPlan, pool: Pool): LanPlan => withRange(plan, pool) as LanPlan
+const slotsOf = ({ publications }: LanPlan): unknown[] => publications.map(slotOf)
+const DHCP = changed(EMPTY, 'dhcp')
+
+it('gives each VM a DHCP slot of its own, or the shared one', () => {
+  const plan = planOf(['a 80', 'b 80', 's1 80', 's2 81', 'c 127.0.0.1:80:80'], DHCP)
+  expect(poolsOf(plan)).toEqual(['dhcp'])
+  expect(slotsOf(plan)).toEqual(['dhcp/a', 'dhcp/b', 'dhcp/_shared', 'dhcp/_shared', undefined])
+  expect(['dhcp/a', 'dhcp/_shared', '10.0.0.1'].map(dhcpNameOf)).toEqual([
+    'a',
+    'mycelium-shared',
+    undefined,
+  ])
+  expect(() => planOf(['s3 80'], plan)).toThrow('s1 has')
+  expect(() => planOf(['d 10.0.0.1:80:80'], plan)).toThrow('the DHCP server chooses addresses')
+  expect(restored(without(plan, 'b'), plan.publications[1]).publications).toContainEqual(
+    plan.publications[1],
+  )
+})
+
+it('changes no address when the setting changes between a range and DHCP', () => {
+  const mixed = planOf(['a 81', 'b 80'], changed(planOf(['a 80']), 'dhcp'))
+  expect(slotsOf(mixed)).toEqual(['10.0.0.1', 'dhcp/b'])
+  expect(poolsOf(mixed)).toEqual(['dhcp', EMPTY.range])
+  const back = planOf(['b 81', 'c 80'], changed(mixed, EMPTY.range!))
+  expect(slotsOf(back)).toEqual(['10.0.0.1', 'dhcp/b', '10.0.0.2'])
+  expect(poolsOf(back)).toEqual([EMPTY.range, 'dhcp'])
+  expect(withRange(planOf(['a 80'], DHCP), undefined)).toMatchObject({
+    problem: 'a has an address from DHCP. To do: mycelium lan unpublish a',
+  })
+})
+
+it('moves a VM whose address cannot be used to the pool of the present setting', () => {
+  const toRange = changed(planOf(['s1 80', 's2 81'], DHCP), EMPTY.range!)
+  expect(slotsOf(planOf(['s1 80'], toRange, 'dhcp/_shared'))).toEqual(['10.0.0.1', '10.0.0.1'])
+  const toDhcp = changed(planOf(['a 80']), 'dhcp')
+  expect(slotsOf(planOf(['a 80'], toDhcp, '10.0.0.1'))).toEqual(['dhcp/a'])
 })

@@ -1,0 +1,36 @@
+import { expect, it } from 'vitest'
+import { describePublication } from '../../../src/component/lan/describe.ts'
+import type { DhcpStatus } from '../../../src/component/lan/gateway-state.ts'
+
+const ports = [{ protocol: 'tcp', own: 80, guest: 80, count: 1 }] as const
+const lease = {
+  ...{ address: '192.0.2.9', server: '192.0.2.1', serverMac: '02:00:00:00:00:01' },
+  ...{ startedAt: 0, seconds: 3_600, renewSeconds: 1_800, rebindSeconds: 3_150 },
+}
+
+function described(dhcp: DhcpStatus) {
+  const status = { planAt: 1, problems: [], address: dhcp.lease?.address }
+  const names = ['a.net.local', 'a-net.local'] as const
+  return describePublication(
+    { vm: 'a', id: 'a', isLeased: true, isShared: false, ports },
+    { status, dhcp, names, able: [], isStopped: false, localProblem: undefined },
+  )
+}
+
+it('shows the leased address', () => {
+  expect(described({ lease })).toMatchObject({
+    host: '192.0.2.9',
+    urls: ['http://192.0.2.9', 'http://a.net.local'],
+    notes: [],
+  })
+})
+
+it('says what a silent DHCP server means', () => {
+  const unansweredOn = 'eth0'
+  expect(described({ lease, unansweredOn }).notes).toEqual([
+    'no DHCP server answers on eth0; 192.0.2.9 is valid until 1970-01-01T01:00:00.000Z',
+  ])
+  const { host, urls, notes } = described({ unansweredOn })
+  expect([host, urls]).toEqual([undefined, []])
+  expect(notes.at(-1)).toMatch(/no DHCP server answers on eth0.*lan range 192/)
+})
