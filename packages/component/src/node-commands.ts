@@ -92,6 +92,17 @@ export const NODE_COMMANDS = {
     input: z.lazy(() => z.object({ token: z.string().max(4_096) })),
     output: identity,
   },
+  rejoin: {
+    summary: 'Readmit this node after a long absence, keeping its ID and data',
+    authority: 'admin',
+    where: 'either',
+    isAudited: true,
+    waitsFor: 'a member of the network to answer',
+    // The node dials each address in the token, up to three times.
+    silenceMs: 240_000,
+    input: z.lazy(() => z.object({ token: z.string().max(4_096) })),
+    output: identity,
+  },
   status: {
     summary: 'Show node and network status',
     authority: 'read',

@@ -120,7 +120,8 @@ export type { SecurityMonitor, SecurityMonitorDeps } from './security-monitor.ts
 export type { IdentityStore, RecordName } from './store.ts'
 export { formatAuditHead, parseAuditHead, readAudit, verifyAudit } from './verify-audit.ts'
 export type { AuditVerdict, VerifyAuditInit } from './verify-audit.ts'
-export { createMembership, mandatedOf } from './membership.ts'
+export { createMembership, mandatedOf, recoveryOf } from './membership.ts'
+export type { Recovery } from './recovery.ts'
 export type {
   CreatedToken,
   CreateNetworkInit,

@@ -7,6 +7,8 @@ import type { JoinInit } from './membership-types.ts'
 export interface Joining {
   readonly token: JoinToken
   refused?: RefusalReason
+  /** Set once a node that was a member already has stored its new admission. */
+  isAdmitted?: boolean
   /** The error with which storing the admission failed. The dial itself does not report it. */
   storeError?: Error
 }
@@ -32,11 +34,16 @@ const JOIN_REASONS: Partial<Record<RefusalReason, string>> = {
  */
 export function readToken(
   text: string,
-  { network, now }: { readonly network: NetworkId | undefined; readonly now: UnixSeconds },
+  init: {
+    readonly network: NetworkId | undefined
+    readonly now: UnixSeconds
+    readonly isRejoin?: boolean
+  },
 ): JoinToken {
+  const { network, now, isRejoin = false } = init
   const token = decodeToken(text)
-  if (network !== undefined) {
-    if (network === token.network) throw new MemberAlreadyError(network)
+  if (network === token.network && !isRejoin) throw new MemberAlreadyError(network)
+  if (network !== undefined && network !== token.network) {
     throw new TokenForeignError(
       `the token is for ${token.network}, this node is a member of ${network}: leave it first`,
     )

@@ -22,6 +22,7 @@ import { NotMemberError, ThresholdError } from './errors.ts'
 import { unixSecondsOf } from './handshake-run.ts'
 import type { HandshakeCallbacks } from './handshake-run.ts'
 import type { Joining } from './joining.ts'
+import type { KeyUpdate } from './key-update.ts'
 import type { ServiceHost } from './membership-service.ts'
 import type { MembershipEvents, MembershipInit, MemberSession } from './membership-types.ts'
 import type { MemberRecords, NetworkRecords } from './network-records.ts'
@@ -100,7 +101,9 @@ export class MemberHost implements HandshakeHost, ServiceHost {
     const { records } = this.#deps
     const init = this.#handshakeInit(publicKey, startedAt)
     const { member } = records
-    if (member !== undefined) {
+    const { joining } = this
+    const isIssuer = joining?.token.issuers.some(({ node }) => node === nodeIdOf(publicKey))
+    if (member !== undefined && (isIssuer !== true || joining?.isAdmitted)) {
       const isExpired = this.#unix() > member.own.notAfter
       // A peer must agree. If only our clock is behind, the certificate is good and a new one is
       // not.
@@ -112,8 +115,6 @@ export class MemberHost implements HandshakeHost, ServiceHost {
         membership: member,
       })
     }
-    const { joining } = this
-    const isIssuer = joining?.token.issuers.some(({ node }) => node === nodeIdOf(publicKey))
     if (joining === undefined || isIssuer !== true) throw new NotMemberError()
     return createInitiator(this.#handshakeDeps(), { ...init, mode: 'join', token: joining.token })
   }
@@ -183,9 +184,11 @@ export class MemberHost implements HandshakeHost, ServiceHost {
 
   refused({ publicKey, address, reason, isInbound, isByPeer }: Refusal): void {
     const { audit, emit, logger } = this.#deps
-    const node = publicKey === undefined ? {} : { node: nodeIdOf(publicKey) }
+    const node: { node?: NodeId } = publicKey === undefined ? {} : { node: nodeIdOf(publicKey) }
     const isEarly = !isInbound && reason === 'certificate-not-yet-valid'
-    if ((isByPeer || isEarly) && this.joining !== undefined) this.joining.refused = reason
+    // A node that rejoins also dials other members, which refuse it until it is admitted.
+    const isOfIssuer = this.joining?.token.issuers.some((one) => one.node === node.node)
+    if ((isByPeer || isEarly) && this.joining && isOfIssuer) this.joining.refused = reason
     if (isByPeer && isEarly && publicKey !== undefined && this.#objectors.size < OBJECTORS_MAX) {
       this.#objectors.add(nodeIdOf(publicKey))
     }
@@ -235,6 +238,12 @@ export class MemberHost implements HandshakeHost, ServiceHost {
     // Apply first, so that a revocation does not wait for the disk. Peers resend it after a crash.
     this.kept(fresh, from)
     await records.appendFacts(fresh)
+  }
+
+  /** Stores verified keys, and then the facts that name them, so that no valid key is lacking. */
+  async takeKeys({ isolationKeys, facts }: KeyUpdate): Promise<void> {
+    for (const key of isolationKeys.toReversed()) await this.#deps.records.addIsolationKey(key)
+    await this.takeFacts(facts)
   }
 
   #learned(envelopes: readonly Uint8Array[], from: NodeId | undefined): void {
@@ -318,8 +327,9 @@ export class MemberHost implements HandshakeHost, ServiceHost {
     network,
   }: Welcome & { checked: Certificate }): Promise<void> {
     const { records, emit, audit } = this.#deps
-    if (network === undefined) {
-      await records.setCertificate(certificate)
+    if (network === undefined || records.member !== undefined) {
+      if (network === undefined) await records.setCertificate(certificate)
+      else await this.#deps.serial.run(() => this.#storeRejoin(certificate, network))
       emit('certificate:renewed', { certificate: checked })
       return
     }
@@ -328,6 +338,19 @@ export class MemberHost implements HandshakeHost, ServiceHost {
     const { nodeType } = checked
     audit?.append({ event: 'member:joined', node: this.node, detail: { nodeType } })
     emit('member:admitted', { node: this.node, nodeType })
+  }
+
+  /** Adds a welcome to a member's records. Its own facts stay, because their numbers are used. */
+  async #storeRejoin(
+    certificate: Uint8Array,
+    network: NonNullable<Welcome['network']>,
+  ): Promise<void> {
+    const { records, audit } = this.#deps
+    await this.takeKeys(network)
+    await records.setPeers(network.peers)
+    await records.setCertificate(certificate)
+    if (this.joining !== undefined) this.joining.isAdmitted = true
+    audit?.append({ event: 'member:rejoined', node: this.node })
   }
 
   async #coSign(

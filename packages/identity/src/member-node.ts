@@ -53,6 +53,7 @@ import type {
 } from './membership-types.ts'
 import type { MemberRecords, NetworkRecords } from './network-records.ts'
 import { networkStatusOf } from './network-status.ts'
+import { MemberRecovery, type Recovery } from './recovery.ts'
 import { Sessions } from './sessions.ts'
 import { areEqual } from './wire.ts'
 
@@ -151,6 +152,15 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
       authority: this.#authority,
       serial: this.#serial,
       kept: (envelopes) => this.#host.kept(envelopes),
+    })
+  }
+
+  get recovery(): Recovery {
+    return new MemberRecovery({
+      ...this.#deps,
+      host: this.#host,
+      serial: this.#serial,
+      isConnected: (node) => this.#service?.connected().some((one) => one.node === node) === true,
     })
   }
 

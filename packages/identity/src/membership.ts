@@ -4,6 +4,7 @@ import type { Mandated } from './mandated.ts'
 import { MemberNode } from './member-node.ts'
 import type { Membership, MembershipDeps, MembershipInit } from './membership-types.ts'
 import { NetworkRecords } from './network-records.ts'
+import type { Recovery } from './recovery.ts'
 
 /** Loads a node's identity from the store, or creates one. */
 export async function createMembership(
@@ -23,6 +24,15 @@ export async function createMembership(
  * @throws {NotMemberError} `ERR_IDENTITY_NOT_MEMBER`
  */
 export function mandatedOf(membership: Membership): Mandated {
-  if (membership instanceof MemberNode) return membership.mandated
+  return nodeOf(membership).mandated
+}
+
+/** Returns the ways back into the network for a member that was off for a long time. */
+export function recoveryOf(membership: Membership): Recovery {
+  return nodeOf(membership).recovery
+}
+
+function nodeOf(membership: Membership): MemberNode {
+  if (membership instanceof MemberNode) return membership
   throw new TypeError('membership: must be one that createMembership has made')
 }

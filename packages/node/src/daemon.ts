@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
+import { multiaddr } from '@multiformats/multiaddr'
 import {
   AlreadyRunningError,
   type Component,
@@ -24,6 +25,7 @@ import {
   lazyTls,
   measureCapabilities,
 } from '@mycelium/fabric'
+import { recoveryOf } from '@mycelium/identity'
 import type { Clock, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { type AdminServer, startAdminServer } from './admin/server.ts'
@@ -168,6 +170,10 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       lostWith: (node, options) => components.lostWith(node, options),
       isRevoked: () => this.isRevoked,
       createCode: (init) => codes.create(init, fabric),
+      rejoin: (token) =>
+        recoveryOf(parts.membership).rejoin(token, {
+          dial: (address, options) => fabric.libp2p.dial(multiaddr(address), options),
+        }),
       tokenAddresses: () => fabric.addresses,
       call: async (owner, command, options) => {
         // An offline command needs exclusive access to the data directory.
@@ -382,6 +388,9 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       bootstrap.met()
     })
     membership.addEventListener('certificate:renewed', () => fabric.hurry())
+    membership.addEventListener('fact', ({ detail: { kind } }) => {
+      if (kind === 'isolation-rotated') fabric.hurry()
+    })
     announce()
     this.#ends.defer(() => {
       cancel()

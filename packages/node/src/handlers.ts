@@ -41,6 +41,8 @@ export interface Executor {
   lostWith?(node: NodeId, options: AbortOptions): Promise<readonly string[]>
   /** Joins a network with a token. It is absent where joining is not possible, as in a daemon. */
   join?(token: string): Promise<void>
+  /** Readmits this member with a token. */
+  rejoin?(token: string): Promise<void>
   /** True if other members report that this node was revoked. Only a daemon has this method. */
   isRevoked?(): boolean
   /** Creates a short join code. Only a daemon has this method. */
@@ -78,6 +80,11 @@ export const NODE_HANDLERS: NodeHandlers = {
   join: async (executor, { token }) => {
     if (!executor.join) throw new NotReadyError('a running node is a member already')
     await executor.join(token)
+    return identityOf(executor)
+  },
+  rejoin: async (executor, { token }) => {
+    if (!executor.rejoin || !executor.parts.membership.status().network) throw new NotMemberError()
+    await executor.rejoin(token)
     return identityOf(executor)
   },
   'token.create': async (executor, { ttlSeconds, nodeType, roles, addresses: named }) => {

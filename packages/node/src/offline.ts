@@ -17,6 +17,8 @@ import {
   AuditDamagedError,
   createFileStore,
   IdentityWriteError,
+  type JoinInit,
+  recoveryOf,
   unpackIdentity,
 } from '@mycelium/identity'
 import type { AbortOptions, Logger } from '@mycelium/interface'
@@ -103,6 +105,7 @@ async function executeOn(
       return (await Promise.all(asked)).flat()
     },
     join: (token) => joinNetwork(parts, token, signal && { signal }),
+    rejoin: (token) => joinNetwork(parts, token, { ...(signal && { signal }), isRejoin: true }),
     tokenAddresses: () => init.effective.config.announce,
   }
   return await execute(executor, command, signal && { signal })
@@ -131,7 +134,7 @@ async function restore(
 async function joinNetwork(
   { membership }: NodeParts,
   token: string,
-  options: AbortOptions = {},
+  { isRejoin = false, ...options }: AbortOptions & { readonly isRejoin?: boolean } = {},
 ): Promise<void> {
   const deps = { clock: createSystemClock(), random: createSystemRandom() }
   await using fabric = createFabric(deps, {
@@ -142,7 +145,7 @@ async function joinNetwork(
   })
   await fabric.start(options)
   let mayRedial = true
-  const joined = membership.join(token, {
+  const init: JoinInit = {
     ...options,
     dial: async (address, { signal }) => {
       const dial = (): Promise<unknown> =>
@@ -154,7 +157,10 @@ async function joinNetwork(
         return dial()
       })
     },
-  })
+  }
+  const joined = isRejoin
+    ? recoveryOf(membership).rejoin(token, init)
+    : membership.join(token, init)
   await joined.catch(async (error: unknown) => {
     throw await withClockSkew(error, { fabric, token, ...options })
   })

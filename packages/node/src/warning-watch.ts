@@ -1,6 +1,7 @@
 import type { Fabric, TwinsFound } from '@mycelium/fabric'
-import type { Membership } from '@mycelium/identity'
+import { type Membership, recoveryOf } from '@mycelium/identity'
 import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
+import { Lockout } from './core/lockout.ts'
 import { certificateWarning, clockWarning, twinsWarning, type Warning } from './core/warnings.ts'
 
 /**
@@ -23,11 +24,24 @@ export class WarningWatch {
   readonly #deps: WarningWatchDeps
   /** The duplicate identity warnings, at most one per member. */
   readonly #twins = new Map<NodeId, { readonly warning: Warning; readonly until: MonotonicMs }>()
+  readonly #lockout = new Lockout()
   #logged: ReadonlySet<string> = new Set()
 
   constructor(deps: WarningWatchDeps) {
     this.#deps = deps
     deps.fabric.addEventListener('twins', ({ detail }) => this.#found(detail))
+    deps.membership.addEventListener('member:refused', ({ detail: { reason, isByPeer } }) => {
+      if (isByPeer) this.#lockout.refused(reason, deps.clock.now())
+    })
+  }
+
+  /** Set if the other members will not admit this node again without a new token. */
+  get lockout(): Warning | undefined {
+    const { clock, fabric, membership } = this.#deps
+    const own = membership.status().network?.certificate
+    if (fabric.peers.length > 0) this.#lockout.connected(clock.now())
+    const isPastRenewal = recoveryOf(membership).isPastRenewal()
+    return own && this.#lockout.warning({ ...own, isPastRenewal }, clock.now())
   }
 
   /** The clock or certificate time problem that may keep members from connecting, if any. */
@@ -41,7 +55,7 @@ export class WarningWatch {
   get all(): Warning[] {
     const now = this.#deps.clock.now()
     const twins = [...this.#twins.values()].filter(({ until }) => now < until)
-    const all = [...twins.map(({ warning }) => warning), this.timeWarning]
+    const all = [...twins.map(({ warning }) => warning), this.timeWarning ?? this.lockout]
     return all.filter((warning) => warning !== undefined)
   }
 

@@ -1,18 +1,33 @@
+import { RENEWAL_GRACE_S } from '../constants.ts'
 import { areEqual } from '../wire.ts'
 import { isRenewableEarly, renewalDueAt, validityOf } from './certificate.ts'
 import type { Certificate, UnixSeconds } from './model.ts'
 import type { NetworkState } from './network-state.ts'
 
+interface Member {
+  readonly own: Certificate
+  readonly state: NetworkState
+}
+
 /** Returns true if a member's certificate should be renewed, because it is old or not yet valid. */
 export function isRenewalDue(
-  { own, state }: { readonly own: Certificate; readonly state: NetworkState },
+  { own, state }: Member,
   now: UnixSeconds,
 ): boolean {
   if (validityOf(own, now) !== 'not-yet-valid') return now >= renewalDueAt(own)
   if (state.isCertificateRevoked(own.serial)) return false
   // If the clock is wrong, a node that signs alone can issue another certificate once it is set.
-  const signsAlone =
+  return signsAlone({ own, state }) || isRenewableEarly(own, now)
+}
+
+/** Returns true if a member needs a join token, because its certificate expired too long ago. */
+export function isPastRenewal(member: Member, now: UnixSeconds): boolean {
+  return now > member.own.notAfter + RENEWAL_GRACE_S && !signsAlone(member)
+}
+
+function signsAlone({ own, state }: Member): boolean {
+  return (
     state.genesis.quorum.authorityThreshold === 1 &&
     state.authorities.some((key) => areEqual(key, own.subject))
-  return signsAlone || isRenewableEarly(own, now)
+  )
 }

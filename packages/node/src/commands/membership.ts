@@ -25,6 +25,7 @@ import { Option } from 'commander'
 import { runCommand } from '../run-command.ts'
 import { warnOfIgnored } from '../read-config.ts'
 import { nodeTypeLabel, nodeTypeOption } from './node-type-option.ts'
+import { addRejoin } from './rejoin.ts'
 
 interface InitOptions extends NodeOptions {
   readonly name: string
@@ -80,6 +81,7 @@ export const addMembership: AddCommand = (program, act) => {
       .description('Remove this node from the network')
       .option('--force', FORCE),
   ).action(act(leave))
+  addRejoin(program, act)
   addRevoke(program, act)
   addIdentity(program, act)
 }

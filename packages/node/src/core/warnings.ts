@@ -1,7 +1,7 @@
 /** A problem that an operator must fix, such as clock skew or a duplicate identity. */
 
 export interface Warning {
-  readonly name: 'clock' | 'certificate' | 'identity'
+  readonly name: 'clock' | 'certificate' | 'identity' | 'membership'
   readonly message: string
   /** What to do. */
   readonly fix: string

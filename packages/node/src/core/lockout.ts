@@ -1,0 +1,62 @@
+/** Detects that a node has been off for so long that only `mycelium rejoin` can readmit it. */
+import type { MonotonicMs } from '@mycelium/interface'
+import type { Warning } from './warnings.ts'
+
+/** How long a refusal must stand. It leaves time to fetch the new keys from a witness. */
+const REFUSED_MS_MIN = 15_000
+/** How long a refusal is remembered. Members are dialled at least twice a minute. */
+const REFUSAL_MEMORY_MS = 120_000
+/** A node that had a connection this recently has not missed a rotation, but its peer may have. */
+const RECENTLY_CONNECTED_MS = 600_000
+
+/** The values of `token create --type`. A token of another type would change the node's rights. */
+const TOKEN_TYPES: Readonly<Record<string, string>> = {
+  'sclerotium-dedicated': 'full',
+  rhizomorph: 'light',
+  hypha: 'client',
+}
+
+export interface OwnCertificate {
+  readonly nodeType: string
+  readonly roles: readonly string[]
+  readonly isPastRenewal: boolean
+}
+
+export class Lockout {
+  #connectedAt = -Infinity
+  #refused: { readonly since: MonotonicMs; readonly last: MonotonicMs } | undefined
+
+  /** Reports that a member is connected. */
+  connected(now: MonotonicMs): void {
+    this.#connectedAt = now
+    this.#refused = undefined
+  }
+
+  /** Reports that a peer refused this node. */
+  refused(reason: string, now: MonotonicMs): void {
+    if (reason !== 'wrong-network' && reason !== 'stale-key-chain') return
+    this.#refused = { since: this.#refusedSince(now) ?? now, last: now }
+  }
+
+  warning(own: OwnCertificate, now: MonotonicMs): Warning | undefined {
+    if (now - this.#connectedAt < RECENTLY_CONNECTED_MS) return undefined
+    const type = TOKEN_TYPES[own.nodeType] ?? own.nodeType
+    const token = ['mycelium token create --type', type, ...own.roles.map((one) => `--role ${one}`)]
+    const fix = `run mycelium rejoin --token-file FILE here, with the output of ${token.join(' ')}`
+    if (own.isPastRenewal) {
+      const message = 'the certificate of this node expired more than 30 days ago'
+      return { name: 'membership', message, fix: `${fix} on a full node` }
+    }
+    if (now - (this.#refusedSince(now) ?? now) < REFUSED_MS_MIN) return undefined
+    return {
+      name: 'membership',
+      message: 'other members refuse the keys of this node',
+      fix: `if it was off during a key rotation, ${fix} on a full node that stayed on`,
+    }
+  }
+
+  #refusedSince(now: MonotonicMs): MonotonicMs | undefined {
+    const refused = this.#refused
+    return refused && now - refused.last <= REFUSAL_MEMORY_MS ? refused.since : undefined
+  }
+}
