@@ -68,7 +68,8 @@ export class DaemonView {
     if (!running || isRevoked) return checks
     const { fabric, warnings } = running
     const isCutOff = fabric.peers.length === 0 && checks.some(({ ok }) => !ok)
-    const cause = warnings.yielded ?? (isCutOff ? (warnings.timeWarning ?? warnings.lockout) : undefined)
+    const cause =
+      warnings.yielded ?? (isCutOff ? (warnings.timeWarning ?? warnings.lockout) : undefined)
     return cause ? [{ name: cause.name, ok: false, message: cause.message }, ...checks] : checks
   }
 

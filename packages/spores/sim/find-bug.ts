@@ -22,6 +22,7 @@ import { parseArgs } from 'node:util'
 import type { Simulation } from '@mycelium/simulator'
 import { KNOWN_BUGS, type KnownBug } from './known-bugs.ts'
 import { PAIR_BUGS } from './pair/known-bugs.ts'
+import { SEED_BUGS } from './seeds/known-bugs.ts'
 
 const own = join(import.meta.dirname, '..')
 
@@ -97,7 +98,7 @@ if (import.meta.main) {
     allowPositionals: true,
     options: { seeds: { type: 'string', default: '120' } },
   })
-  for (const bug of [...KNOWN_BUGS, ...PAIR_BUGS]) {
+  for (const bug of [...KNOWN_BUGS, ...PAIR_BUGS, ...SEED_BUGS]) {
     if (positionals.length > 0 && !positionals.some((words) => bug.name.includes(words))) continue
     const { seed, words } = await findBug(bug, { seeds: Number(values.seeds) })
     console.log(`${bug.name}: ${seed === undefined ? 'NOT FOUND' : `seed ${seed}: ${words}`}`)

@@ -118,6 +118,9 @@ export type {
 export type { HeldLock, LockOptions, LockWork } from './lock.ts'
 export type { SeedContent, SeedState } from './core/discovery/seed-plan.ts'
 export { SeedFiles, type SeedFilesDeps } from './discovery/seed-files.ts'
+export { KeyFiles, type KeyFilesDeps } from './discovery/key-files.ts'
+export { SeedLoop } from './discovery/seed-loop.ts'
+export type { SeedGossip, SeedLoopDeps, SeedStatus } from './discovery/seed-loop.ts'
 export { SeedReader } from './discovery/seed-reader.ts'
 export type {
   DroppedFile,

@@ -3,12 +3,13 @@ import { describe, expect, it } from 'vitest'
 import { findBug } from '../sim/find-bug.ts'
 import { KNOWN_BUGS } from '../sim/known-bugs.ts'
 import { PAIR_BUGS } from '../sim/pair/known-bugs.ts'
+import { SEED_BUGS } from '../sim/seeds/known-bugs.ts'
 
 /** The number of seeds to try when the recorded seed no longer finds a bug. */
 const SEEDS = 60
 
 describe(`within ${SEEDS} seeds the simulation finds`, () => {
-  for (const bug of [...KNOWN_BUGS, ...PAIR_BUGS]) {
+  for (const bug of [...KNOWN_BUGS, ...PAIR_BUGS, ...SEED_BUGS]) {
     it(bug.name, async () => {
       const atOnce = await findBug(bug, { firstSeed: bug.seed, seeds: 1 })
       const found = atOnce.seed ?? (await findBug(bug, { seeds: SEEDS })).seed

@@ -10,10 +10,7 @@ interface Member {
 }
 
 /** Returns true if a member's certificate should be renewed, because it is old or not yet valid. */
-export function isRenewalDue(
-  { own, state }: Member,
-  now: UnixSeconds,
-): boolean {
+export function isRenewalDue({ own, state }: Member, now: UnixSeconds): boolean {
   if (validityOf(own, now) !== 'not-yet-valid') return now >= renewalDueAt(own)
   if (state.isCertificateRevoked(own.serial)) return false
   // If the clock is wrong, a node that signs alone can issue another certificate once it is set.
