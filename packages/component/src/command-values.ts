@@ -48,6 +48,11 @@ export const member = z.lazy(() =>
     isAuthority: z.boolean(),
     /** `degraded` means that the member's certificate has expired but it is still connected. */
     state: z.enum(['connected', 'degraded', 'away']),
+    /**
+     * What the gossip says of a member to which this node has no link. In a large network, one that
+     * is `alive` counts as `connected`, because its link is opened on demand.
+     */
+    gossip: z.enum(['alive', 'away', 'offline']).optional(),
     rttMs: z.number().optional(),
     /** How far the member's clock is ahead of this node's, if known. */
     clockAheadMs: z.number().optional(),

@@ -88,6 +88,7 @@ export type {
   Directory,
   KnownOffer,
   Links,
+  MeshControl,
   NodeContext,
   NodeDescription,
   Offer,
@@ -109,6 +110,8 @@ export { firstOf, type RemedyOf, withRemedy } from './remedy.ts'
 export type {
   Check,
   ComponentStatus,
+  DiscoveredNode,
+  Discovery,
   Fault,
   Management,
   Naming,

@@ -33,12 +33,15 @@ export interface NodeContext extends OfflineContext {
   readonly signer: Signer
   /** The 32-byte Ed25519 seed of this node's key, for the certificates of processes and links. */
   readonly seed: Uint8Array
+  /** In a large network, its `peers` include the live members that get a link on demand. */
   readonly fabric: Pick<Fabric, 'nodeId' | 'addresses' | 'peers' | 'roundTripMs' | 'learn'>
   /**
    * Returns a named transport between members. A name yields the same one across component
    * restarts.
    */
   readonly transport: Fabric['transport']
+  /** What the component that provides `discovery` needs to choose this node's links. */
+  readonly mesh?: MeshControl
   /** Returns the members as `mycelium nodes` lists them. */
   readonly members: () => readonly MemberStatus[]
   /** Returns whether a member, including this one, reports a fault of its data disk. */
@@ -54,6 +57,14 @@ export interface NodeContext extends OfflineContext {
   /** True if nothing should outlive this daemon, as in a dev network. */
   readonly isTemporary: boolean
   readonly version: string
+}
+
+/** Steers which members this node keeps links to. */
+export interface MeshControl extends Pick<Fabric, 'limitLinks'> {
+  /** Returns the members that components and the configuration want a lasting link to. */
+  partners(): readonly NodeId[]
+  /** Returns true if this node votes on the shared state. */
+  isVoter(): boolean
 }
 
 /** The context that `needs: ['links']` adds. */

@@ -61,6 +61,8 @@ export interface RunningComponent<
    * Returns the services that other nodes find in their {@link Directory}. Called twice a second.
    */
   offers?(): readonly Offer[]
+  /** Returns the members that need a link even in a large network and while nothing is sent. */
+  partners?(): readonly NodeId[]
   /** Refreshes rarely polled information before the `status` command. It gets at most 2 s. */
   refresh?(): Promise<void>
   status?(): ComponentStatus
@@ -68,6 +70,8 @@ export interface RunningComponent<
   readonly management?: Management
   /** Set only by the component that names the network's nodes. */
   readonly naming?: Naming
+  /** Set only by the component that knows where the members are. */
+  readonly discovery?: Discovery
   /** Set only by the component that declares `isJudge`. */
   readonly judge?: Judge
 }
@@ -96,10 +100,30 @@ export interface Naming {
   untilNamed(): Promise<void>
 }
 
+/** What the node itself needs from the component that knows where the members are. */
+export interface Discovery {
+  /** Announces this node's description, if it has changed. */
+  announce(description: NodeDescription): void
+  /** Returns the other members that this node has heard of. */
+  nodes(): readonly DiscoveredNode[]
+}
+
+export interface DiscoveredNode {
+  readonly node: NodeId
+  readonly addresses: readonly string[]
+  /**
+   * `away`: no member reaches it. `offline`: it has been away for 5 minutes. Absent if only its
+   * addresses are known.
+   */
+  readonly state?: 'alive' | 'away' | 'offline'
+}
+
 /** What the node itself needs from the component that manages the shared state. */
 export interface Management {
   /** Returns whether this node can operate without reaching any other. */
   isSelfSufficient(): boolean
+  /** Returns whether this node is a voter. */
+  isVoter?(): boolean
   /** Returns why this node has stopped taking part, and how to fix that. */
   failure(): string | undefined
   /** Resolves when the network responds to this node. */

@@ -105,6 +105,12 @@ export class ConnectionTable {
     this.#step({ type: 'drop', peer })
   }
 
+  /** Closes the peer's active connection gracefully. */
+  close(peer: NodeId): void {
+    const name = this.#links.used(peer)
+    if (name !== undefined) void this.#close(name)
+  }
+
   /** Cuts the tracked connections and ignores new ones. All peers are down when it returns. */
   stop(): void {
     this.#cancelTimer()

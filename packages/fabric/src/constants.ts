@@ -121,3 +121,9 @@ export const SERVICE_STREAMS_MAX = 8
 
 /** The protocol ID of `@libp2p/tls`, copied to avoid loading it. A test checks that they match. */
 export const TLS_PROTOCOL = '/tls/1.0.0'
+
+/** While links are limited, one that has carried no message for this long is closed. */
+export const IDLE_LINK_MS = 30_000
+
+/** How often links are checked for being idle. */
+export const IDLE_POLL_INTERVAL_MS = 5_000

@@ -15,6 +15,7 @@ export interface DiallerDeps {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
+  readonly isWanted: (peer: NodeId) => boolean
   /** Makes a connection or rejects. The connection table learns of it from libp2p. */
   readonly dial: (peer: NodeId, addresses: readonly string[], signal: AbortSignal) => Promise<void>
 }
@@ -35,6 +36,10 @@ export class Dialler {
 
   get known(): Reconnect['known'] {
     return this.#core.known
+  }
+
+  canDial(peer: NodeId): boolean {
+    return this.#isRunning && this.#core.canDial(peer)
   }
 
   start(): void {

@@ -18,6 +18,7 @@ export type {
 } from './lan-discovery.ts'
 export type { Fabric, FabricDeps, FabricEvents, FabricService, PeerView } from './types.ts'
 export type { FabricInit, KnownPeer } from './config.ts'
+export type { LinkLimit } from './core/link-demand.ts'
 export type { PeerClock } from './peer-clocks.ts'
 export type { TwinsFound } from './duplicate-identity.ts'
 export type { FabricTransport } from './transport.ts'

@@ -10,15 +10,19 @@ import { ConnectionTable } from './connection-table.ts'
 import {
   DIAL_TIMEOUT_MS,
   DROPPED_MAX,
+  IDLE_LINK_MS,
+  IDLE_POLL_INTERVAL_MS,
   INCARNATION_BYTES,
   SERVICE_STREAMS_MAX,
   STREAMS_INBOUND_MAX,
   TLS_PROTOCOL,
   TRANSPORTS_MAX,
 } from './constants.ts'
+import { LinkDemand, type LinkLimit } from './core/link-demand.ts'
 import type { Incarnation } from './core/links.ts'
 import { Deadline } from './deadline.ts'
 import { Dialler } from './dialler.ts'
+import { mayClose } from './idle-links.ts'
 import { handleProven, type MeshHost } from './mesh-host.ts'
 import { type PeerClock, PeerClocks } from './peer-clocks.ts'
 import { answerHeartbeats, HEARTBEAT } from './ping.ts'
@@ -41,6 +45,9 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
   readonly #clocks: PeerClocks
   readonly #transports = new Map<string, ProtocolTransport>()
   readonly #dropped = new Set<NodeId>()
+  readonly #demand = new LinkDemand(IDLE_LINK_MS)
+  #cancelIdlePoll: (() => void) | undefined
+  #isRunning = false
   #host: MeshHost | undefined
 
   constructor(deps: Defaulted<FabricDeps>, config: MeshConfig) {
@@ -75,7 +82,11 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
       },
     )
     this.#dialler = new Dialler(
-      { ...this.deps, dial: (...dial) => this.#dial(...dial) },
+      {
+        ...this.deps,
+        dial: (...dial) => this.#dial(...dial),
+        isWanted: (peer) => this.#demand.isWanted(peer),
+      },
       config.reconnect,
     )
     for (const { peer, addresses } of config.peers) this.learn(peer, addresses)
@@ -105,6 +116,10 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
         ...(roundTripMs !== undefined && { roundTripMs }),
       }
     })
+  }
+
+  get onDemand(): readonly KnownPeer[] {
+    return this.#demand.isLimited ? this.known.filter(({ peer }) => this.#isOnDemand(peer)) : []
   }
 
   get clocks(): readonly PeerClock[] {
@@ -137,6 +152,8 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     this.#table.resume()
     this.#clocks.resume()
     this.#dialler.start()
+    this.#isRunning = true
+    this.#pollIdleLater()
   }
 
   /** Stops dialling. When it returns, all peers are down and no timer is left. */
@@ -144,6 +161,10 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     this.#dialler.stop()
     this.#table.stop()
     this.#clocks.stop()
+    this.#isRunning = false
+    this.#cancelIdlePoll?.()
+    this.#cancelIdlePoll = undefined
+    for (const peer of this.#demand.awaited) this.#notOpened(peer)
   }
 
   transport(name: string, init: TransportInit = {}): FabricTransport {
@@ -158,6 +179,8 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
       peers: () => this.#table.peers,
       used: (peer: NodeId) => this.#table.used(peer),
       isOfTwin: (connection: Connection) => this.#table.isOfTwin(connection),
+      onUse: (peer: NodeId) => this.#demand.used(peer, this.deps.clock.now()),
+      demand: (peer: NodeId) => this.#open(peer),
     }
     const transport = new ProtocolTransport(deps, protocols, lanes)
     this.#transports.set(name, transport)
@@ -175,7 +198,14 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     this.#dialler.step({ type: 'learn', peer, addresses })
   }
 
+  limitLinks(limit: LinkLimit | undefined): void {
+    this.#demand.limit(limit)
+    if (this.#isRunning) this.#dialler.step({ type: 'tick' })
+    this.#pollIdleLater()
+  }
+
   forget(peer: NodeId): void {
+    this.#notOpened(peer)
     this.#dialler.step({ type: 'forget', peer })
     this.#clocks.forget(peer)
   }
@@ -211,7 +241,41 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     return !this.#twins.hasYielded && !this.#dropped.has(peer) && this.#config.mayConnect(peer)
   }
 
+  #isOnDemand(peer: NodeId): boolean {
+    return this.#demand.isOnDemand(peer) && !this.#table.used(peer) && this.#dialler.canDial(peer)
+  }
+
+  /** Opens a link on demand. Returns false if the peer is not worth a dial. */
+  #open(peer: NodeId): boolean {
+    if (!this.#isOnDemand(peer)) return false
+    if (this.#demand.awaited.has(peer)) return true
+    this.#demand.wait(peer)
+    this.#dialler.step({ type: 'demand', peer })
+    return true
+  }
+
+  #notOpened(peer: NodeId): void {
+    if (this.#table.used(peer) !== undefined) return
+    this.#demand.failed(peer)
+    for (const transport of this.#transports.values()) transport.notOpened(peer)
+  }
+
+  #pollIdleLater(): void {
+    const { clock } = this.deps
+    if (!this.#isRunning || !this.#demand.isLimited) return
+    this.#cancelIdlePoll ??= clock.schedule(clock.now() + IDLE_POLL_INTERVAL_MS, () => {
+      this.#cancelIdlePoll = undefined
+      this.#demand.prune()
+      for (const peer of this.#table.peers) {
+        const connection = this.#demand.isIdle(peer, clock.now()) && this.#table.used(peer)
+        if (connection && mayClose(connection, this.addresses)) this.#table.close(peer)
+      }
+      this.#pollIdleLater()
+    })
+  }
+
   #up(peer: NodeId): void {
+    this.#demand.up(peer, this.deps.clock.now())
     this.#dialler.step({ type: 'up', peer })
     this.#clocks.forget(peer)
     this.deps.logger.log('info', 'peer up', { peer })
@@ -220,6 +284,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
   }
 
   #down(peer: NodeId): void {
+    this.#demand.down(peer, this.deps.clock.now())
     this.#dialler.step({ type: 'down', peer })
     this.#clocks.forget(peer)
     this.deps.logger.log('info', 'peer down', { peer })
@@ -271,6 +336,8 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
       const isMissed = !this.#table.used(peer) && this.known.some((one) => one.peer === peer)
       if (isMissed) void this.#clocks.dialFailed({ peer, addresses }, error)
       throw error
+    } finally {
+      this.#notOpened(peer)
     }
   }
 

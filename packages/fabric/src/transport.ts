@@ -36,6 +36,10 @@ export interface TransportDeps {
   readonly peers: () => readonly NodeId[]
   readonly used: (peer: NodeId) => Connection | undefined
   readonly isOfTwin: (connection: Connection) => boolean
+  /** Called for each message to or from a connected peer. */
+  readonly onUse: (peer: NodeId) => void
+  /** Starts to open a link to a peer that has none. Returns false if none will be opened. */
+  readonly demand: (peer: NodeId) => boolean
 }
 
 /** The transport of one protocol over a fabric's connections. */
@@ -47,6 +51,8 @@ export class ProtocolTransport
   readonly #deps: TransportDeps
   readonly #config: LaneConfig
   readonly #lanes = new Map<NodeId, Lane>()
+  /** The lanes whose messages wait for a link that is being opened on demand. */
+  readonly #waiting = new Map<NodeId, Lane>()
   #handler: Handler | undefined
 
   constructor(deps: TransportDeps, protocols: readonly string[], config: LaneConfig) {
@@ -54,7 +60,7 @@ export class ProtocolTransport
     this.#deps = deps
     this.#config = config
     this.protocols = protocols
-    for (const peer of deps.peers()) this.#addLane(peer)
+    for (const peer of deps.peers()) this.#lanes.set(peer, this.#newLane(peer))
   }
 
   get self(): NodeId {
@@ -75,13 +81,13 @@ export class ProtocolTransport
 
   send(to: NodeId, message: Bytes): boolean {
     const frame = encodeFrame('message', undefined, this.#checked(message))
-    return this.#isUp(to) && this.#lanes.get(to)?.send(frame) === true
+    return this.#laneTo(to)?.send(frame) === true
   }
 
   async request(to: NodeId, message: Bytes, { signal }: AbortOptions = {}): Promise<Uint8Array> {
     const parts = this.#checked(message)
     signal?.throwIfAborted()
-    const lane = this.#isUp(to) ? this.#lanes.get(to) : undefined
+    const lane = this.#laneTo(to)
     if (lane === undefined) throw new TransportUnreachableError(to, 'not connected')
     const { requests } = lane
     const { id, answer } = requests.ask()
@@ -121,8 +127,18 @@ export class ProtocolTransport
 
   /** Called by the fabric when the peer's first connection opens. */
   up(peer: NodeId): void {
-    this.#addLane(peer)
+    const waiting = this.#waiting.get(peer)
+    this.#waiting.delete(peer)
+    this.#lanes.set(peer, waiting ?? this.#newLane(peer))
+    waiting?.move()
     this.emit('peer:up', { peer })
+  }
+
+  /** Called by the fabric when a link that was demanded will not open. */
+  notOpened(peer: NodeId): void {
+    const waiting = this.#waiting.get(peer)
+    this.#waiting.delete(peer)
+    waiting?.close()
   }
 
   /** Called by the fabric when the peer's active connection changes. */
@@ -150,6 +166,7 @@ export class ProtocolTransport
           for (const frame of reader.push(chunk)) {
             // Check before each frame, because a listener may have dropped the peer.
             if (!this.#isUp(peer)) throw new Error('the peer is down')
+            this.#deps.onUse(peer)
             this.#lanes.get(peer)?.receive(frame, connection)
           }
         }
@@ -167,7 +184,18 @@ export class ProtocolTransport
     if (!this.#isUp(peer)) stream.abort(new Error('the peer is down'))
   }
 
-  #addLane(peer: NodeId): void {
+  #laneTo(peer: NodeId): Lane | undefined {
+    if (this.#isUp(peer)) {
+      this.#deps.onUse(peer)
+      return this.#lanes.get(peer)
+    }
+    if (!this.#deps.demand(peer)) return undefined
+    const lane = this.#waiting.get(peer) ?? this.#newLane(peer)
+    this.#waiting.set(peer, lane)
+    return lane
+  }
+
+  #newLane(peer: NodeId): Lane {
     const { clock, random } = this.#deps
     const deps = {
       peer,
@@ -180,7 +208,7 @@ export class ProtocolTransport
         this.emit('message', { from: peer, message })
       },
     }
-    this.#lanes.set(peer, new Lane(deps, this.#config))
+    return new Lane(deps, this.#config)
   }
 
   async #open(connection: Connection): Promise<Stream> {

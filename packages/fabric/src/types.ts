@@ -9,6 +9,7 @@ import type {
   TypedEvents,
 } from '@mycelium/interface'
 import type { KnownPeer } from './config.ts'
+import type { LinkLimit } from './core/link-demand.ts'
 import type { PeerClock } from './peer-clocks.ts'
 import type { TransportInit } from './transport-config.ts'
 import type { FabricTransport } from './transport.ts'
@@ -50,6 +51,8 @@ export interface Fabric extends TypedEvents<FabricEvents>, Startable {
   readonly peers: readonly PeerView[]
   /** Known peers, which are dialled until they are connected, or forgotten. */
   readonly known: readonly KnownPeer[]
+  /** The peers that have no link because of {@link limitLinks}, and get one when it is needed. */
+  readonly onDemand?: readonly KnownPeer[]
   /** The clock offsets of connected peers, and of reachable known peers whose handshakes fail. */
   readonly clocks: readonly PeerClock[]
   /** The libp2p host. @throws {TypeError} not started */
@@ -69,6 +72,12 @@ export interface Fabric extends TypedEvents<FabricEvents>, Startable {
    * @throws {RangeError} there are more than 16 addresses
    */
   learn(peer: NodeId, addresses: readonly string[]): void
+  /**
+   * Dials only the peers that the limit names, or all known peers again if it is `undefined`. A
+   * message to another live peer waits while a link is opened, and such a link is closed after 30 s
+   * without a message. Links that peers open are always accepted.
+   */
+  limitLinks?(limit: LinkLimit | undefined): void
   /** Stops dialling the peer. An existing connection stays open. */
   forget(peer: NodeId): void
   /**

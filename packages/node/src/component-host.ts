@@ -2,6 +2,7 @@ import {
   type Check,
   type Component,
   type ComponentStatus,
+  type Discovery,
   type Fault,
   type Judge,
   type Management,
@@ -53,6 +54,10 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
 
   get naming(): Naming | undefined {
     return this.#slots.find(({ running }) => running?.naming)?.running?.naming
+  }
+
+  get discovery(): Discovery | undefined {
+    return this.#slots.find(({ running }) => running?.discovery)?.running?.discovery
   }
 
   get judge(): Judge | undefined {
@@ -188,6 +193,12 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
       .filter(({ running }) => running?.lostWith !== undefined)
       .map((slot) => this.#use(slot, async (one) => (await one.lostWith?.(node, options)) ?? []))
     return (await Promise.all(asked)).flat()
+  }
+
+  partners(): readonly NodeId[] {
+    return this.#slots.flatMap(
+      (slot) => this.#callHook(slot, 'partners', (one) => one.partners?.()) ?? [],
+    )
   }
 
   statuses(): readonly ComponentStatus[] {

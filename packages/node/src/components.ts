@@ -8,7 +8,12 @@ import { endpointsComponent } from '@mycelium/endpoints/component'
 import { etcdComponent } from '@mycelium/etcd/component'
 import { kubernetesComponent } from '@mycelium/kubernetes/component'
 import { linksComponent } from '@mycelium/rhizomorph/component'
-import { namesComponent, placesComponent, stateComponent } from '@mycelium/spores/component'
+import {
+  gossipComponent,
+  namesComponent,
+  placesComponent,
+  stateComponent,
+} from '@mycelium/spores/component'
 import { volumesComponent } from '@mycelium/storage/component'
 import { tasksComponent } from '@mycelium/tasks/component'
 import { vmComponents } from '@mycelium/vms'
@@ -17,6 +22,7 @@ import { vmComponents } from '@mycelium/vms'
  * The built-in components, each after its dependencies. No other file in this package names one.
  */
 export const COMPONENTS: readonly Component[] = [
+  gossipComponent,
   stateComponent,
   placesComponent,
   namesComponent,

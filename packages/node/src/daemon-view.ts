@@ -7,7 +7,7 @@ import {
   NotReadyError,
 } from '@mycelium/component'
 import type { Metric, NodeNames } from '@mycelium/component/core'
-import type { Fabric } from '@mycelium/fabric'
+import type { Fabric, PeerView } from '@mycelium/fabric'
 import type { Membership } from '@mycelium/identity'
 import type { Clock, NodeId } from '@mycelium/interface'
 import type { BootstrapRunner } from './bootstrap-runner.ts'
@@ -19,14 +19,12 @@ import { messageWithRemedy } from './failures.ts'
 import type { FaultExchange } from './fault-exchange.ts'
 import type { JoinCodes } from './join-codes.ts'
 import type { NodeParts } from './node-parts.ts'
-import type { PeerExchange } from './peer-exchange.ts'
 import type { WarningWatch } from './warning-watch.ts'
 
 /** The parts of a running node. */
 export interface Running {
   readonly parts: NodeParts
   readonly fabric: Fabric
-  readonly exchange: PeerExchange
   readonly components: ComponentHost
   readonly bootstrap: BootstrapRunner
   readonly warnings: WarningWatch
@@ -155,18 +153,20 @@ export class DaemonView {
   }
 
   members(): MemberStatus[] {
-    const { parts, fabric, exchange, components } = this.#here
+    const { parts, fabric, components } = this.#here
     const records = new Map(components.management?.nodes().map((one) => [one.node, one]))
     const { node: self, network, members } = parts.membership.status()
     const authorities = new Set(network?.authorities)
     const sessions = new Map(members.map((session) => [session.node, session]))
     const peers = new Map(fabric.peers.map((peer) => [peer.peer, peer]))
     const clocks = new Map(fabric.clocks.map(({ peer, aheadMs }) => [peer, aheadMs]))
+    const discovered = new Map(components.discovery?.nodes().map((one) => [one.node, one]))
+    const onDemand = new Set(fabric.onDemand?.map(({ peer }) => peer))
     const known = new Set<NodeId>([
       self,
       ...clocks.keys(),
       ...sessions.keys(),
-      ...exchange.announcements.map(({ node }) => node),
+      ...discovered.keys(),
       ...records.keys(),
     ])
     return [...known].sort().map((node) => {
@@ -175,7 +175,9 @@ export class DaemonView {
       const seen = isSelf ? network?.certificate : (this.#node.seen.get(node) ?? record)
       const peer = peers.get(node)
       const isDegraded = isSelf ? network?.isDegraded : sessions.get(node)?.isDegraded
-      const isConnected = isSelf || peer !== undefined
+      const { addresses = [], state: said } = discovered.get(node) ?? {}
+      const gossip = peer === undefined ? said : undefined
+      const isConnected = isSelf || peer !== undefined || onDemand.has(node)
       const isWell = isDegraded !== true
       const state = !isConnected ? 'away' : isWell ? 'connected' : 'degraded'
       const clockAheadMs = clocks.get(node)
@@ -187,13 +189,13 @@ export class DaemonView {
         isSelf,
         isAuthority: authorities.has(node),
         state,
+        ...(gossip && { gossip }),
         ...(peer?.roundTripMs !== undefined && { rttMs: peer.roundTripMs }),
         ...(clockAheadMs !== undefined && { clockAheadMs }),
         ...(points !== undefined && { trust: points }),
         ...(rank === 'barred' && { isBarred: true }),
-        addresses: isSelf ? [...fabric.addresses] : [...exchange.addressesOf(node)],
-        message:
-          connectionInWords(state, peer?.isRelayed === true, isSelf) + clockNoteOf(clockAheadMs),
+        addresses: isSelf ? [...fabric.addresses] : [...addresses],
+        message: connectionInWords(state, peer, isSelf) + clockNoteOf(clockAheadMs),
       }
     })
   }
@@ -257,12 +259,13 @@ function diskCheckOf({ kind, fault }: DiskWatch): Check {
 
 function connectionInWords(
   state: MemberStatus['state'],
-  isRelayed: boolean,
+  peer: PeerView | undefined,
   isSelf: boolean,
 ): string {
   if (isSelf) return state === 'degraded' ? 'certificate expired' : 'this node'
   if (state === 'away') return 'not connected'
-  const how = isRelayed ? 'through a relay' : 'directly'
+  if (peer === undefined) return 'connects on demand'
+  const how = peer.isRelayed ? 'through a relay' : 'directly'
   return state === 'degraded' ? `certificate expired, connected ${how}` : `connected ${how}`
 }
 

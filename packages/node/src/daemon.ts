@@ -14,8 +14,6 @@ import {
   type NodeTypeName,
   NotReadyError,
   type Paths,
-  readStateFile,
-  writeStateFile,
 } from '@mycelium/component'
 import {
   createFabric,
@@ -43,8 +41,8 @@ import { FaultExchange } from './fault-exchange.ts'
 import type { Executor } from './handlers.ts'
 import { JoinCodes } from './join-codes.ts'
 import type { LeveledLogger } from './logger.ts'
+import { configuredPeers, fabricOfComponents } from './mesh-access.ts'
 import { type NodeParts, offlineContextOf, openNodeParts } from './node-parts.ts'
-import { PeerExchange } from './peer-exchange.ts'
 import { scoresBy } from './trust.ts'
 import { WarningWatch } from './warning-watch.ts'
 
@@ -205,16 +203,17 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     }
     const codes = this.#ends.use(new JoinCodes({ clock, logger, parts }))
     const fabric = this.#ends.use(this.#makeFabric(parts, codes))
-    const exchange = this.#ends.use(await this.#makeExchange(parts, fabric))
     const components = this.#ends.use(this.#makeComponents(parts, fabric))
     await components.prepare(paths)
+    // The configured addresses come last, so that they replace stored ones.
+    for (const { peer, addresses } of configuredPeers(effective)) fabric.learn(peer, addresses)
     const bootstrap = this.#ends.use(await this.#makeBootstrap(parts, fabric, components))
     const warnings = new WarningWatch({ clock, logger, fabric, membership })
     const disk = this.#ends.use(new DiskWatch(paths.dataFolder))
     const own = (): readonly Fault[] => ownFaults(disk, components)
     const transport = fabric.transport('faults')
     const faults = this.#ends.use(new FaultExchange({ clock, logger, transport, own }))
-    this.running = { parts, exchange, bootstrap, warnings, fabric, components, disk, faults, codes }
+    this.running = { parts, bootstrap, warnings, fabric, components, disk, faults, codes }
     this.#listen(this.running)
     bootstrap.start()
     await bootstrap.untilFirstOutcome()
@@ -254,7 +253,12 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       ...deps,
       signer: parts.signer,
       seed: parts.seed,
-      fabric,
+      fabric: fabricOfComponents(fabric),
+      mesh: {
+        limitLinks: (limit) => fabric.limitLinks?.(limit),
+        partners: () => [...configuredPeers(effective).map(({ peer }) => peer), ...host.partners()],
+        isVoter: () => host.management?.isVoter?.() ?? false,
+      },
       transport: (name, init) => {
         const key = `${component.name} ${name}`
         const transport = transports.get(key) ?? fabric.transport(name, init)
@@ -275,57 +279,6 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     })
     const host = new ComponentHost({ ...deps, contextOf, config }, composition.components)
     return host
-  }
-
-  async #makeExchange({ membership, audit }: NodeParts, fabric: Fabric): Promise<PeerExchange> {
-    const path = join(this.init.paths.dataFolder, 'peers.cbor')
-    let writing: Promise<void> = Promise.resolve()
-    let isDue = false
-    const keep = (bytes: Uint8Array): void => {
-      latest = bytes
-      if (isDue) return
-      isDue = true
-      writing = writing
-        .then(async () => {
-          isDue = false
-          await writeStateFile(path, latest)
-        })
-        .catch((error: unknown) => {
-          // The file is only a hint for the next start.
-          this.#deps.logger.log('warn', 'failed to save peer addresses', { error })
-        })
-    }
-    let latest: Uint8Array = new Uint8Array()
-    const exchange = new PeerExchange(
-      {
-        clock: this.clock,
-        transport: fabric.transport('peers'),
-        learn: (node, addresses) => {
-          fabric.learn(node, addresses)
-        },
-        keep,
-        refused: (node, why) => {
-          audit.append({ event: 'peers:refused', node, reason: why })
-        },
-      },
-      membership.node,
-      await readStateFile(path),
-    )
-    this.#ends.defer(() => writing)
-    for (const { node, addresses } of membership.peers()) fabric.learn(node as NodeId, addresses)
-    this.#learnConfigured(fabric)
-    return exchange
-  }
-
-  /** Passes the configured peers to the fabric. Their multiaddrs end with `/p2p/<id>`. */
-  #learnConfigured(fabric: Fabric): void {
-    for (const address of this.init.effective.config.peers) {
-      const id = /\/p2p\/([^/]+)$/.exec(address)?.[1]
-      if (id === undefined) {
-        throw new NotReadyError(`the peer ${address} does not end with /p2p/<its id>`)
-      }
-      fabric.learn(id as NodeId, [address])
-    }
   }
 
   async #makeBootstrap(
@@ -374,19 +327,15 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     )
   }
 
-  #listen({ parts, fabric, exchange, bootstrap, warnings }: Running): void {
+  #listen({ parts, fabric, bootstrap, warnings }: Running): void {
     const { membership } = parts
     const announce = (): void => {
-      exchange.announce(fabric.addresses)
       this.#announce()
       warnings.logNew()
       cancel = this.clock.schedule(this.clock.now() + ADDRESSES_MS, announce)
     }
     let cancel = (): void => {}
-    fabric.addEventListener('peer:up', () => {
-      exchange.announce(fabric.addresses)
-      bootstrap.met()
-    })
+    fabric.addEventListener('peer:up', () => bootstrap.met())
     membership.addEventListener('certificate:renewed', () => fabric.hurry())
     membership.addEventListener('fact', ({ detail: { kind } }) => {
       if (kind === 'isolation-rotated') fabric.hurry()
@@ -400,7 +349,6 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     })
     membership.addEventListener('member:revoked', ({ detail: { node, reason } }) => {
       if (node === undefined) return
-      exchange.forget(node)
       // A leaving node is waiting for the response. The membership disconnects it afterwards.
       if (node !== membership.node && reason !== 'left') fabric.drop(node, 'revoked')
     })
@@ -417,12 +365,14 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     const { parts, fabric, components } = this.running ?? {}
     const certificate = parts?.membership.status().network?.certificate
     if (certificate === undefined || this.#capabilities === undefined) return
-    components?.management?.announce({
+    const description = {
       addresses: fabric?.addresses ?? [],
       nodeType: certificate.nodeType,
       roles: certificate.roles,
       version: this.init.version,
       ...this.#capabilities,
-    })
+    }
+    components?.management?.announce(description)
+    components?.discovery?.announce(description)
   }
 }

@@ -9,7 +9,12 @@ import {
   STOP_MS_MAX,
   WAITING_BYTES_MAX,
 } from '@mycelium/drills/testing'
-import { BACKUP_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from '@mycelium/spores/component'
+import {
+  BACKUP_BYTES_MAX,
+  KEY_BYTES_MAX,
+  VALUE_BYTES_MAX,
+  PEERS_MAX,
+} from '@mycelium/spores/component'
 import { CONSOLE_BYTES_MAX, CONSOLE_LINES_MAX, FIRST_VM } from '@mycelium/vms/testing'
 import { expect, it } from 'vitest'
 import { BODY_BYTES_MAX } from '../src/admin/server.ts'
@@ -18,7 +23,6 @@ import { TTL_SECONDS_MAX } from '../src/commands/token.ts'
 import { BUILT_IN } from '../src/composition.ts'
 import { resolveConfig } from '../src/config.ts'
 import { FAILURES_MAX, RETRY_MS_MAX } from '../src/core/bootstrap.ts'
-import { PEERS_MAX } from '../src/core/peer-book.ts'
 import { exitCodeOf } from '../src/failures.ts'
 import { WAITING_LOG_BYTES_MAX } from '../src/line-sink.ts'
 import { LOG_LINES_KEPT } from '../src/logger.ts'

@@ -33,6 +33,8 @@ export type ReconnectInput =
   | { readonly type: 'dialled'; readonly peer: NodeId }
   /** The network has changed, so every peer is retried soon. */
   | { readonly type: 'hurry' }
+  /** A message waits for this peer, so it is dialled at once. */
+  | { readonly type: 'demand'; readonly peer: NodeId }
   | { readonly type: 'tick' }
 
 export type ReconnectEffect =
@@ -45,6 +47,8 @@ export type ReconnectEffect =
 export interface Reconnect {
   /** The known peers and their addresses, sorted by ID. Discovered peers are excluded. */
   readonly known: readonly { readonly peer: NodeId; readonly addresses: readonly string[] }[]
+  /** Returns true if the peer is known and has an address. */
+  canDial(peer: NodeId): boolean
   step(input: ReconnectInput, now: MonotonicMs): ReconnectEffect[]
   nextDeadline(): MonotonicMs | undefined
 }
@@ -58,22 +62,27 @@ interface Target {
   dueAt: MonotonicMs
 }
 
-export function createReconnect(
-  { random }: { readonly random: Random },
-  config: ReconnectConfig,
-): Reconnect {
-  return new ReconnectCore(random, config)
+export interface ReconnectDeps {
+  readonly random: Random
+  /** Returns false for a peer that needs no link now. Input `tick` when a result has changed. */
+  readonly isWanted?: (peer: NodeId) => boolean
+}
+
+export function createReconnect(deps: ReconnectDeps, config: ReconnectConfig): Reconnect {
+  return new ReconnectCore(deps, config)
 }
 
 class ReconnectCore implements Reconnect {
   readonly #random: Random
+  readonly #isLinkWanted: (peer: NodeId) => boolean
   readonly #config: ReconnectConfig
   readonly #targets = new Map<NodeId, Target>()
   readonly #dialling = new Set<NodeId>()
   readonly #upSince = new Map<NodeId, MonotonicMs>()
 
-  constructor(random: Random, config: ReconnectConfig) {
+  constructor({ random, isWanted = () => true }: ReconnectDeps, config: ReconnectConfig) {
     this.#random = random
+    this.#isLinkWanted = isWanted
     this.#config = config
   }
 
@@ -82,6 +91,10 @@ class ReconnectCore implements Reconnect {
       .filter(({ isKnown }) => isKnown)
       .map(({ peer, addresses }) => ({ peer, addresses }))
       .sort((a, b) => compare(a.peer, b.peer))
+  }
+
+  canDial(peer: NodeId): boolean {
+    return (this.#targets.get(peer)?.addresses.length ?? 0) > 0
   }
 
   step(input: ReconnectInput, now: MonotonicMs): ReconnectEffect[] {
@@ -111,6 +124,11 @@ class ReconnectCore implements Reconnect {
           target.dueAt = Math.min(target.dueAt, now + this.#delayMs(target, 0))
         }
         break
+      case 'demand': {
+        const target = this.#targets.get(input.peer)
+        if (target !== undefined) Object.assign(target, { dueAt: now, failures: 0 })
+        break
+      }
       case 'tick':
         break
     }
@@ -226,7 +244,7 @@ class ReconnectCore implements Reconnect {
   #isWanted(target: Target): boolean {
     const { peer, addresses, discovered } = target
     if (this.#upSince.has(peer) || this.#dialling.has(peer)) return false
-    return addresses.length > 0 || discovered.length > 0
+    return (addresses.length > 0 || discovered.length > 0) && this.#isLinkWanted(peer)
   }
 
   /** Dials due peers, fewest failures first, so that permanently lost peers do not delay others. */

@@ -152,6 +152,11 @@ async function showNodes(options: NodeOptions, context: CommandContext): Promise
   return EXIT_OK
 }
 
+function stateLabel(state: MemberStatus['state'], gossip: MemberStatus['gossip']): string {
+  if (state === 'away') return gossip === 'offline' ? gossip : 'unreachable'
+  return gossip === 'alive' ? gossip : state
+}
+
 function renderMembers(
   unsorted: readonly MemberStatus[],
   { showsIds }: { readonly showsIds: boolean },
@@ -167,7 +172,7 @@ function renderMembers(
     nodeTypeLabel(nodeType),
     isAuthority ? 'yes' : '',
     ...ifTrust(`${rest.trust ?? ''} ${rest.isBarred ? 'barred' : ''}`.trim()),
-    state === 'away' ? 'unreachable' : state,
+    stateLabel(state, rest.gossip),
     rttMs === undefined ? '' : `${rttMs.toFixed(1)} ms`,
     rest.message,
   ])

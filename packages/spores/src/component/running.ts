@@ -58,6 +58,12 @@ export function createState(
     },
     management: {
       isSelfSufficient: () => primary.status().isLeader,
+      isVoter: () => {
+        const { members = [] } = primary.status().view ?? {}
+        return members.some(
+          ({ node, role }) => node === context.membership.node && role !== 'learner',
+        )
+      },
       failure: () => {
         const { error } = primary.status()
         return error && describeFailure(error)

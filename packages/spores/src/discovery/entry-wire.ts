@@ -34,7 +34,8 @@ export function signEntry(
 ): Entry {
   const { epoch, addresses, nodeType, cores, memoryBytes } = content
   const services = content.services.map((one) => [one.service, one.name, one.endpoints, one.health])
-  const encoded = encodeCanonical([epoch, addresses, nodeType, cores, memoryBytes, services])
+  const fields = [epoch, addresses, nodeType, cores, memoryBytes, services]
+  const encoded = encodeCanonical(content.isHub === true ? [...fields, true] : fields)
   const bytes = signRecord(signer, { network, key: KEY }, { at: version, content: encoded })
   if (bytes.length > ENTRY_BYTES_MAX) {
     throw new RangeError(`an entry must have at most ${ENTRY_BYTES_MAX} bytes, got ${bytes.length}`)
@@ -66,13 +67,21 @@ function decodeContent(bytes: Uint8Array): EntryContent | undefined {
   } catch {
     return undefined // invalid CBOR is refused like a wrong shape
   }
-  const [epoch, addresses, nodeType, cores, memoryBytes, instances] = listOf(fields)
+  const [epoch, addresses, nodeType, cores, memoryBytes, instances, isHub] = listOf(fields)
   if (!isCount(epoch) || !isCount(cores) || !isCount(memoryBytes)) return undefined
   if (!isTexts(addresses) || typeof nodeType !== 'string') return undefined
   if (!Array.isArray(instances)) return undefined
   const services = listOf(instances).map(decodeInstance)
   if (!services.every((one) => one !== undefined)) return undefined
-  return { epoch, addresses, nodeType, cores, memoryBytes, services }
+  return {
+    epoch,
+    addresses,
+    nodeType,
+    cores,
+    memoryBytes,
+    services,
+    ...(isHub === true && { isHub }),
+  }
 }
 
 function decodeInstance(value: unknown): InstanceEntry | undefined {

@@ -26,6 +26,8 @@ export interface EntryContent {
   readonly cores: number
   readonly memoryBytes: number
   readonly services: readonly InstanceEntry[]
+  /** True if all nodes should keep a link to this one, as to a voter. */
+  readonly isHub?: boolean
 }
 
 /** An entry whose signature has been verified. */

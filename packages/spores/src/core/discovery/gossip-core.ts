@@ -65,6 +65,7 @@ export class GossipCore {
   #content: EntryContent
   #own: Entry
   #neighbours: readonly NodeId[] = []
+  #hubs: readonly NodeId[] = []
   #areNeighboursStale = true
   #ticks: number
   #unlinkedTicks = 0
@@ -213,7 +214,7 @@ export class GossipCore {
     const { node } = entry
     const [old, oldState] = [this.#book.get(node), this.stateOf(node)]
     this.#states.update(this.#book.set(entry, claim, since), old === undefined, this.#time.now)
-    if (old?.claim !== claim) this.#areNeighboursStale = true
+    if (old?.claim !== claim || old.entry.isHub !== entry.isHub) this.#areNeighboursStale = true
     if (claim === 'unconfirmed') this.#rumours.delete(node)
     else this.#rumours.set(node, new Set())
     if (old?.entry !== entry || oldState !== this.stateOf(node)) {
@@ -352,11 +353,16 @@ export class GossipCore {
         this.#areNeighboursStale = true
         continue
       }
-      const others = action === 'ping' ? [] : [...this.#links].filter((peer) => peer !== node)
-      for (const peer of [node, ...this.#sample(others, FAN_OUT)]) {
+      for (const peer of new Set([node, ...(action === 'ping' ? [] : this.#helpers())])) {
         this.#send(peer, { type: 'ping', origin: this.#deps.self, target: node })
       }
     }
+  }
+
+  /** Chooses peers to forward a ping. One is a hub, which is sure to have a link to the target. */
+  #helpers(): readonly NodeId[] {
+    const hubs = this.#hubs.filter((hub) => this.#links.has(hub))
+    return [...this.#sample(hubs, 1), ...this.#sample([...this.#links], FAN_OUT - 1)]
   }
 
   /** A node without any link knows nothing about the others, but has no reason to accuse them. */
@@ -377,11 +383,12 @@ export class GossipCore {
     this.#areNeighboursStale = false
     const found = neighboursOf(this.#deps.self, this.#book.rows())
     this.#neighbours = [...new Set([...found.successors, ...found.predecessors])]
+    this.#hubs = found.hubs
     this.#detector.watch(found.successors)
     // A node that reaches few others dials all, because its neighbours may be gone for good.
     const isPartial =
       this.#book.size > this.#meshNodesMax && found.aliveCount > this.#meshNodesMax / 2
-    const keep = isPartial ? [...this.#neighbours, ...found.retried] : undefined
+    const keep = isPartial ? [...this.#neighbours, ...found.hubs, ...found.retried] : undefined
     this.#effects.push({ type: 'links', keep })
   }
 }

@@ -11,6 +11,8 @@ import { hashOf, mix } from './hash.ts'
 export const RINGS = 4
 /** The maximum number of unreachable nodes that one node dials in a partial mesh. */
 const RETRIED_MAX = 4
+/** The maximum number of hubs that a node links to. A group has at most 7 voters. */
+const HUBS_MAX = 8
 
 export interface Neighbours {
   /** The next live node on each ring. This node watches them for failure. */
@@ -19,6 +21,8 @@ export interface Neighbours {
   readonly predecessors: readonly NodeId[]
   /** The unreachable nodes before the successor on the first ring. Dialling them heals a split. */
   readonly retried: readonly NodeId[]
+  /** The live nodes that ask for a link from everyone. */
+  readonly hubs: readonly NodeId[]
   /** The number of live nodes, including this one. */
   readonly aliveCount: number
 }
@@ -49,6 +53,12 @@ export function neighboursOf(self: NodeId, rows: Iterable<Row>): Neighbours {
     .sort((one, other) => distance(one, 0) - distance(other, 0))
     .slice(0, RETRIED_MAX)
     .map(({ entry }) => entry.node)
-  const aliveCount = alive.length + 1
-  return { successors: [...successors], predecessors: [...predecessors], retried, aliveCount }
+  const hubs = alive.filter(({ entry }) => entry.isHub === true).map(({ entry }) => entry.node)
+  return {
+    successors: [...successors],
+    predecessors: [...predecessors],
+    retried,
+    hubs: hubs.sort().slice(0, HUBS_MAX),
+    aliveCount: alive.length + 1,
+  }
 }

@@ -1,0 +1,36 @@
+import { join } from 'node:path'
+import type { NodeContext, RunningComponent } from '@mycelium/component'
+import type { Gossip } from '../../discovery/gossip.ts'
+import { metricsOf, statusOf } from './describe.ts'
+import { GossipReconciler } from './reconciler.ts'
+import type { GossipConfig } from './settings.ts'
+import { AddressStore } from './store.ts'
+
+/** The context that `needs: ['gossip']` adds. */
+export interface WithGossip {
+  readonly gossip: Gossip
+}
+
+export async function createGossip(
+  context: NodeContext,
+  config: GossipConfig,
+): Promise<RunningComponent> {
+  const store = await AddressStore.open(context, join(context.paths.dataFolder, 'peers.cbor'))
+  const reconciler = new GossipReconciler(context, store, config)
+  const { gossip } = reconciler
+  return {
+    handlers: {},
+    provides: { gossip } satisfies WithGossip,
+    start: () => reconciler.start(),
+    discovery: {
+      announce: ({ cores, memoryBytes }) => gossip.announce({ cores, memoryBytes }),
+      nodes: () => reconciler.nodes,
+    },
+    status: () => statusOf(gossip),
+    metrics: () => metricsOf(gossip),
+    [Symbol.asyncDispose]: async () => {
+      reconciler[Symbol.dispose]()
+      await store[Symbol.asyncDispose]()
+    },
+  }
+}
