@@ -60,6 +60,8 @@ export const member = z.lazy(() =>
     trust: z.int().optional(),
     /** True if the member gets no work and no new data. */
     isBarred: z.boolean().optional(),
+    /** For a light node that a command or its thresholds have promoted or demoted. */
+    promotion: z.object({ isPromoted: z.boolean(), reason: z.string() }).optional(),
     addresses: z.array(z.string()),
     message: z.string(),
   }),

@@ -94,6 +94,7 @@ export type {
   Offer,
   OfflineContext,
   SharedState,
+  Workload,
 } from './node-context.ts'
 export { makeOwnFolder, sweepOwnFolders, SWEPT_MAX } from './own-folder.ts'
 export {
@@ -106,7 +107,7 @@ export {
 } from './paths.ts'
 export { PortError } from './port-error.ts'
 export { ReconcileLoop, type ReconcileLoopDeps, type ReconcileLoopInit } from './reconcile-loop.ts'
-export { firstOf, type RemedyOf, withRemedy } from './remedy.ts'
+export { firstOf, NEEDS_FULL_NODE, type RemedyOf, withRemedy } from './remedy.ts'
 export type {
   Check,
   ComponentStatus,
@@ -114,7 +115,9 @@ export type {
   Discovery,
   Fault,
   Management,
+  MemberPromotion,
   Naming,
+  Promotions,
   RunningComponent,
 } from './running-component.ts'
 export { Secret } from './secret.ts'

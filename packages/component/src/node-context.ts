@@ -46,6 +46,8 @@ export interface NodeContext extends OfflineContext {
   readonly members: () => readonly MemberStatus[]
   /** Returns whether a member, including this one, reports a fault of its data disk. */
   readonly hasDiskFault?: (node: NodeId) => boolean
+  /** The work of this node, across all components. */
+  readonly workload?: Workload
   /** Runs a command of this node as if it came over the socket, with validation and auditing. */
   readonly call: (name: string, input: object, options: AbortOptions) => Promise<unknown>
   /** Which nodes may get work and data, and what the network has decided. */
@@ -65,6 +67,16 @@ export interface MeshControl extends Pick<Fabric, 'limitLinks'> {
   partners(): readonly NodeId[]
   /** Returns true if this node votes on the shared state. */
   isVoter(): boolean
+}
+
+/** Whether a node takes work, and what work it has. */
+export interface Workload {
+  /** Returns false on a demoted light node. A component then offers nothing new. */
+  takesWork(): boolean
+  /** Returns the `work` of all running components. */
+  work(): readonly string[]
+  /** Returns the `fullNodeWork` of all running components. */
+  fullNodeWork(): readonly string[]
 }
 
 /** The context that `needs: ['links']` adds. */

@@ -37,3 +37,7 @@ export function withRemedy(thrown: unknown, remedyOf?: RemedyOf): string {
 export function firstOf(thrown: unknown): unknown {
   return thrown instanceof Error && 'suppressed' in thrown ? firstOf(thrown.suppressed) : thrown
 }
+
+/** The advice for a command that a light node or a client node may not run. */
+export const NEEDS_FULL_NODE =
+  'run this on a full node, or make this node one: on a full node, mycelium node type NODE full'

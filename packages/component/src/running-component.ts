@@ -50,6 +50,10 @@ export interface RunningComponent<
    * `revoke` and `leave` report it, but never refuse because of it.
    */
   lostWith?(node: NodeId, options: AbortOptions): Promise<readonly string[]>
+  /** Lists what it runs or stores for the network on this node, such as `the VM web`. */
+  work?(): readonly string[]
+  /** Lists what stops or is lost if this full node becomes a light node, worded like `work`. */
+  fullNodeWork?(): readonly string[]
   checks?(): readonly Check[]
   /**
    * Returns the faults that `status` shows on every member. It is called once a second and must not
@@ -74,6 +78,22 @@ export interface RunningComponent<
   readonly discovery?: Discovery
   /** Set only by the component that declares `isJudge`. */
   readonly judge?: Judge
+  /** Set only by the component that promotes and demotes light nodes. */
+  readonly promotions?: Promotions
+}
+
+/** Whether a light node takes new work, and why. */
+export interface MemberPromotion {
+  readonly isPromoted: boolean
+  /** The words that follow "promoted" or "demoted", such as `by command`. */
+  readonly reason: string
+}
+
+/** What the node itself needs from the component that promotes and demotes light nodes. */
+export interface Promotions {
+  takesWork(): boolean
+  /** Returns the promotions that a command or thresholds have decided, by node. */
+  all(): ReadonlyMap<NodeId, MemberPromotion | undefined>
 }
 
 export interface ComponentStatus {

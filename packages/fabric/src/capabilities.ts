@@ -132,7 +132,7 @@ async function numberIn(path: string): Promise<number | undefined> {
 }
 
 /** Reads a file, or returns an empty string if it cannot, for example without cgroups. */
-async function textOf(path: string): Promise<string> {
+export async function textOf(path: string): Promise<string> {
   try {
     return await readFile(path, 'utf8')
   } catch {

@@ -25,6 +25,24 @@ export type { FabricTransport } from './transport.ts'
 export type { TransportInit } from './transport-config.ts'
 export { measureCapabilities, parseCapabilities } from './capabilities.ts'
 export type { CapabilityRecord, MeasureInit } from './capabilities.ts'
+export { measureConditions } from './conditions.ts'
+export type { MeasureConditionsInit } from './conditions.ts'
+export {
+  DEFAULT_PROMOTION,
+  describeLack,
+  hasThresholds,
+  lacksOf,
+  stepPromotion,
+} from './core/promotion.ts'
+export type {
+  Lack,
+  NodeConditions,
+  PromotionInit,
+  PromotionInput,
+  PromotionState,
+  PromotionStep,
+  PromotionThresholds,
+} from './core/promotion.ts'
 export { NODE_PRESETS } from './node-type.ts'
 export type { NodePreset } from './node-type.ts'
 export { createSystemClock, createSystemRandom } from '@mycelium/interface/system'

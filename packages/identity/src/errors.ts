@@ -86,6 +86,11 @@ export class UndecidedError extends KnownError<typeof UndecidedError> {
   }
 }
 
+/** The type of a member cannot be changed as requested. The message says why. */
+export class NodeTypeError extends KnownError<typeof NodeTypeError> {
+  static readonly kind = { name: 'NodeTypeError', code: 'ERR_IDENTITY_NODE_TYPE' } as const
+}
+
 /** Too few authorities signed, because they are unreachable or they declined. */
 export class ThresholdError extends KnownError<typeof ThresholdError> {
   static readonly kind = { name: 'ThresholdError', code: 'ERR_IDENTITY_THRESHOLD' } as const

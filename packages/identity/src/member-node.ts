@@ -4,6 +4,7 @@ import { TypedTarget } from '@mycelium/interface/events'
 import { Serial } from '@mycelium/interface/serial'
 import { Admission } from './admission.ts'
 import { Authority } from './authority.ts'
+import { announceLeave, askForCertificate } from './authority-requests.ts'
 import { gatherSignatures } from './co-signing.ts'
 import { createConnectionEncrypter } from './connection-encrypter.ts'
 import type { EncrypterComponents } from './connection-encrypter.ts'
@@ -11,6 +12,7 @@ import { COMPATIBILITY_VERSION, KEY_BYTES, RENEWAL_RETRY_MS } from './constants.
 import { signedBytes } from './core/envelope.ts'
 import { nodeIdOf, publicKeyOf } from './core/ids.ts'
 import type {
+  Certificate,
   Crypto,
   KeyRotation,
   NetworkId,
@@ -35,7 +37,6 @@ import { unixSecondsOf } from './handshake-run.ts'
 import { fetchIsolationKeys } from './isolation-keys.ts'
 import { dialIssuers, readToken } from './joining.ts'
 import type { Joining } from './joining.ts'
-import { createMandated, type Mandated } from './mandated.ts'
 import { describeSession, MemberHost } from './member-host.ts'
 import { Libp2pMembershipService } from './membership-service.ts'
 import type { MembershipComponents, MembershipService } from './membership-service.ts'
@@ -53,6 +54,7 @@ import type {
 } from './membership-types.ts'
 import type { MemberRecords, NetworkRecords } from './network-records.ts'
 import { networkStatusOf } from './network-status.ts'
+import type { NodeTypesDeps } from './node-types.ts'
 import { MemberRecovery, type Recovery } from './recovery.ts'
 import { Sessions } from './sessions.ts'
 import { areEqual } from './wire.ts'
@@ -146,13 +148,17 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     return this.#records.signer.publicKey
   }
 
-  get mandated(): Mandated {
-    return createMandated({
+  /** The parts on which `mandatedOf` and `nodeTypesOf` build. */
+  get parts(): NodeTypesDeps {
+    return {
+      clock: this.#deps.clock,
+      sessions: this.#sessions,
+      present: (certificate) => this.#present(certificate),
       records: this.#records,
       authority: this.#authority,
       serial: this.#serial,
       kept: (envelopes) => this.#host.kept(envelopes),
-    })
+    }
   }
 
   get recovery(): Recovery {
@@ -315,30 +321,32 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
 
   async renew(): Promise<void> {
     const { own, state } = this.#member()
-    const envelope = (await this.#certifySelf()) ?? (await this.#askForCertificate())
+    const envelope =
+      (await this.#certifySelf()) ??
+      (await askForCertificate(this.#service, state, { kind: 'renew' }))
     if (envelope === undefined) throw new ThresholdError(0, state.genesis.quorum.authorityThreshold)
     const now = unixSecondsOf(this.#deps.clock)
     const verdict = state.checkCertificate(envelope, own.subject, now)
     if ('refused' in verdict) throw new ThresholdError(0, state.genesis.quorum.authorityThreshold)
+    // An authority has changed this node's type meanwhile, which also gave it a new certificate.
+    if (verdict.certificate.nodeType !== this.#member().own.nodeType) return
     await this.#records.setCertificate(envelope)
     // Allow the next renewal at once, because the clock may be corrected at any moment.
     if (!isRenewalDue(this.#member(), now)) this.#renewAt = 0
+    void this.#present(verdict.certificate)
+  }
+
+  #present(certificate: Certificate): Promise<void> | undefined {
     this.#deps.audit?.append({ event: 'certificate:renewed', node: this.node })
     this.#service?.proveAgain()
-    const { certificate } = verdict
     this.emit('certificate:renewed', { certificate })
+    return this.#service?.settled()
   }
 
   async leave(): Promise<boolean> {
     const { own, state } = this.#member()
     const others = state.authorities.filter((key) => !areEqual(key, own.subject))
-    let isHeard = false
-    for (const { node } of this.#connectedAuthorities()) {
-      isHeard ||= await this.#service!.request(node, { kind: 'leave' }, 'end').then(
-        () => true,
-        () => false,
-      )
-    }
+    const isHeard = await announceLeave(this.#service, state)
     if (!isHeard && !state.mandate && this.#authority.isAuthority && others.length > 0) {
       await this.revoke({ serial: own.serial }, 'left')
     }
@@ -375,29 +383,10 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     const { network } = state
     const body = nodeRotationBody({ network, oldKey: own.subject, newKey: key })
     const signature = next.sign(signedBytes('handshake', body))
-    for (const { node } of this.#connectedAuthorities()) {
-      const answer = await this.#service
-        ?.request(node, { kind: 'rotate-node', key, signature }, 'certificate')
-        .catch(() => undefined)
-      if (answer !== undefined) return answer.envelope
-    }
-    if (!this.#authority.isAuthority) return undefined
+    const request = { kind: 'rotate-node', key, signature } as const
+    const issued = await askForCertificate(this.#service, state, request)
+    if (issued !== undefined || !this.#authority.isAuthority) return issued
     return this.#serial.run(() => this.#authority.replaceNode(own, key))
-  }
-
-  async #askForCertificate(): Promise<Uint8Array | undefined> {
-    for (const { node } of this.#connectedAuthorities()) {
-      const answer = await this.#service
-        ?.request(node, { kind: 'renew' }, 'certificate')
-        .catch(() => undefined)
-      if (answer !== undefined) return answer.envelope
-    }
-    return undefined
-  }
-
-  #connectedAuthorities(): readonly { readonly node: NodeId }[] {
-    const authorities = this.#member().state.authorities.map(nodeIdOf)
-    return (this.#service?.connected() ?? []).filter(({ node }) => authorities.includes(node))
   }
 
   #sweep(): void {

@@ -1,9 +1,10 @@
 import { createSystemClock, createSystemRandom } from '@mycelium/interface/system'
 import { createCrypto } from './crypto.ts'
-import type { Mandated } from './mandated.ts'
+import { createMandated, type Mandated } from './mandated.ts'
 import { MemberNode } from './member-node.ts'
 import type { Membership, MembershipDeps, MembershipInit } from './membership-types.ts'
 import { NetworkRecords } from './network-records.ts'
+import { createNodeTypes, type NodeTypes } from './node-types.ts'
 import type { Recovery } from './recovery.ts'
 
 /** Loads a node's identity from the store, or creates one. */
@@ -24,7 +25,12 @@ export async function createMembership(
  * @throws {NotMemberError} `ERR_IDENTITY_NOT_MEMBER`
  */
 export function mandatedOf(membership: Membership): Mandated {
-  return nodeOf(membership).mandated
+  return createMandated(nodeOf(membership).parts)
+}
+
+/** Returns the operations that make a member a full node, or a full node a light one. */
+export function nodeTypesOf(membership: Membership): NodeTypes {
+  return createNodeTypes(nodeOf(membership).parts)
 }
 
 /** Returns the ways back into the network for a member that was off for a long time. */

@@ -10,9 +10,11 @@ import {
   NotReadyError,
   type Offer,
   type Paths,
+  type Promotions,
   type RunningComponent,
   type Trust,
   withRemedy,
+  type Workload,
 } from '@mycelium/component'
 import type { Metric } from '@mycelium/component/core'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
@@ -33,6 +35,11 @@ const POLL_INTERVAL_MS = 500
 /** Runs the components of a daemon. It starts them on demand and stops them when they are idle. */
 export class ComponentHost implements AsyncDisposable, JudgeSource {
   readonly trust: Trust = trustBy(this)
+  readonly workload: Workload = {
+    takesWork: () => this.promotions?.takesWork() ?? true,
+    work: () => this.#listAll('work'),
+    fullNodeWork: () => this.#listAll('fullNodeWork'),
+  }
   readonly #deps: SlotDeps
   readonly #slots: ComponentSlot[] = []
   /** Resolves when the node listens. Commands wait for it. */
@@ -58,6 +65,10 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
 
   get discovery(): Discovery | undefined {
     return this.#slots.find(({ running }) => running?.discovery)?.running?.discovery
+  }
+
+  get promotions(): Promotions | undefined {
+    return this.#slots.find(({ running }) => running?.promotions)?.running?.promotions
   }
 
   get judge(): Judge | undefined {
@@ -217,6 +228,12 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
     this.#begun.resolve()
     this.#cancel()
     for (const slot of this.#slots.toReversed()) await slot.end()
+  }
+
+  #listAll(hook: 'work' | 'fullNodeWork'): readonly string[] {
+    return this.#slots
+      .filter(({ phase }) => phase === 'on')
+      .flatMap((slot) => this.#callHook(slot, hook, (one) => one[hook]?.()) ?? [])
   }
 
   #watchRecords(): void {

@@ -11,6 +11,7 @@ import { linksComponent } from '@mycelium/rhizomorph/component'
 import {
   gossipComponent,
   namesComponent,
+  nodeTypesComponent,
   placesComponent,
   stateComponent,
 } from '@mycelium/spores/component'
@@ -26,6 +27,7 @@ export const COMPONENTS: readonly Component[] = [
   stateComponent,
   placesComponent,
   namesComponent,
+  nodeTypesComponent,
   consensusComponent,
   linksComponent,
   endpointsComponent,

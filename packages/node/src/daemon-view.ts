@@ -162,6 +162,7 @@ export class DaemonView {
     const clocks = new Map(fabric.clocks.map(({ peer, aheadMs }) => [peer, aheadMs]))
     const discovered = new Map(components.discovery?.nodes().map((one) => [one.node, one]))
     const onDemand = new Set(fabric.onDemand?.map(({ peer }) => peer))
+    const promotions = components.promotions?.all()
     const known = new Set<NodeId>([
       self,
       ...clocks.keys(),
@@ -182,6 +183,7 @@ export class DaemonView {
       const state = !isConnected ? 'away' : isWell ? 'connected' : 'degraded'
       const clockAheadMs = clocks.get(node)
       const { points, rank } = components.trust.standingOf(node)
+      const promotion = seen?.nodeType === 'rhizomorph' && promotions?.get(node)
       return {
         node,
         ...this.#nameOf(node),
@@ -194,6 +196,7 @@ export class DaemonView {
         ...(clockAheadMs !== undefined && { clockAheadMs }),
         ...(points !== undefined && { trust: points }),
         ...(rank === 'barred' && { isBarred: true }),
+        ...(promotion && { promotion }),
         addresses: isSelf ? [...fabric.addresses] : [...addresses],
         message: connectionInWords(state, peer, isSelf) + clockNoteOf(clockAheadMs),
       }

@@ -272,6 +272,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
         return await execute(this.executor, command, options)
       },
       trust: host.trust,
+      workload: host.workload,
       listen: config.listen,
       isRelay: config.relay,
       isTemporary,

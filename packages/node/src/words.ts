@@ -1,6 +1,13 @@
 /** The exit codes, fixes and terminal sentences for the node's own errors and events. */
 import { basename, dirname, join } from 'node:path'
-import { codeOf, EXIT_CONFLICT, EXIT_NOT_READY, EXIT_USAGE, type Words } from '@mycelium/component'
+import {
+  codeOf,
+  EXIT_CONFLICT,
+  EXIT_NOT_READY,
+  EXIT_USAGE,
+  NEEDS_FULL_NODE,
+  type Words,
+} from '@mycelium/component'
 
 export const NODE_WORDS: Words = {
   exitCodes: {
@@ -41,6 +48,8 @@ export const NODE_WORDS: Words = {
         return path && remedyOfIdentity(path)
       case 'ERR_IDENTITY_AUDIT_DAMAGED':
         return path && remedyOfAudit(dirname(path))
+      case 'ERR_IDENTITY_NOT_AUTHORITY':
+        return NEEDS_FULL_NODE
       default:
         return undefined
     }

@@ -63,7 +63,7 @@ describe('kv backup', () => {
       [
         'of a node that keeps no state',
         () => ['kv', 'backup', nodes.path('none'), ...nodes.at('hypha')],
-        'this node is not a replica of the shared state',
+        /^this node is not a replica of the shared state\. To do: .* node type NODE full /,
       ],
     ]),
     ...table(EXIT_NOT_READY, 'ERR_NODE_NOT_RUNNING', [
@@ -238,7 +238,7 @@ describe('kv restore', () => {
           await must('join', ...nodes.at('hypha-down'), ...nodes.tokenFrom(token))
           return ['kv', 'restore', nodes.path('backup'), '--yes', ...nodes.at('hypha-down')]
         },
-        'this node is not a replica of the shared state',
+        /^this node is not a replica of the shared state\. To do: .* node type NODE full /,
       ],
       [
         'from disk, on a node that never kept it',
@@ -246,7 +246,7 @@ describe('kv restore', () => {
           await must('join', ...nodes.at('joined'), ...nodes.tokenFrom(await nodes.token('up')))
           return ['kv', 'restore', '--from-disk', '--yes', ...nodes.at('joined')]
         },
-        'this node is not a replica of the shared state',
+        /^this node is not a replica of the shared state\. To do: .* node type NODE full /,
       ],
     ]),
   ])
@@ -325,7 +325,7 @@ describe('members and leases', () => {
       [
         'remove by who is no authority',
         async () => ['members', 'remove', await self(), ...nodes.at('hypha')],
-        'refused: only authorities change members',
+        /^refused: only authorities change members\. To do: .* node type NODE full$/,
       ],
     ]),
     ...table(EXIT_NOT_READY, 'ERR_NODE_NOT_RUNNING', [

@@ -59,12 +59,12 @@ describe('a node that is not running, or lacks permission', () => {
       [
         'token create of no authority',
         () => ['token', 'create', ...at('hypha')],
-        'this node is not an authority of its network',
+        /^this node is not an authority of its network\. To do: .* node type NODE full$/,
       ],
       [
         'revoke of no authority',
         () => ['revoke', STRANGER, ...at('hypha')],
-        'this node is not an authority of its network',
+        /^this node is not an authority of its network\. To do: .* node type NODE full$/,
       ],
     ]),
   ])

@@ -9,7 +9,6 @@ import {
   KeyValueUnavailableError,
   type Logger,
   type NodeId,
-  type Startable,
 } from '@mycelium/interface'
 import { createUptimeClock, withClockAndRandom, withTimeout } from '@mycelium/interface/system'
 import {
@@ -22,6 +21,7 @@ import {
 } from '@mycelium/raft'
 import { reasonOf } from './client/failures.ts'
 import { GroupClient } from './client/primary-client.ts'
+import type { LocalServer } from './client/ports.ts'
 import { createPrimaryLeases, type PrimaryLeases } from './client/primary-leases.ts'
 import { NOTHING } from './client/watch-poller.ts'
 import {
@@ -42,54 +42,18 @@ import { type KeySpace, KeySpaces } from './key-spaces.ts'
 import { LeaseLoop } from './lease-loop.ts'
 import type { PrimaryDeps, PrimaryInit } from './primary-init.ts'
 import { type PrimaryStatus, statusOf } from './primary-status.ts'
+import type { Primary, WithFolder, WithKeySpaces } from './primary-types.ts'
 import { createSimpleCalls, type SimpleCalls } from './simple-calls.ts'
 import { type Marks, openMarks } from './witness/marks.ts'
 import { decodeAnswers, decodeRequests, encodeAnswers, encodeRequests } from './wire.ts'
 
-/** One node's handle on the shared state (the "Primary Spore"). */
-export interface Primary extends Startable {
-  readonly state: KeyValueState
-  readonly leases: PrimaryLeases
-  /**
-   * Resolves when `state` and `leases` respond. Unlike their own calls, it waits without a timeout
-   * until this node is connected and a majority has a leader. Rejects with `signal.reason`, or with
-   * `ERR_KV_CLOSED` or `ERR_LEASE_CLOSED` when the node is stopped.
-   */
-  ready(options?: AbortOptions): Promise<void>
-  status(): PrimaryStatus
-  /**
-   * Has both machines test the witness now, to update `status`. Otherwise an unreachable witness is
-   * noticed within 20 s, and a full or copied one within an hour. Resolves within 2.5 s.
-   */
-  checkPlace?(): Promise<void>
-  /** Returns the members as the leader sees them. Rejects with `ERR_KV_UNAVAILABLE`. */
-  members(options?: AbortOptions): Promise<MembersView>
-  /**
-   * Records an operator's membership change, which the leader applies as soon as it can.
-   *
-   * @throws {PrimaryRefusedError} `ERR_SPORES_REFUSED` if it is invalid or not allowed
-   */
-  changeMembers(change: MembersChange, options?: AbortOptions): Promise<void>
-  /**
-   * Captures everything that was acknowledged before this call, for {@link packBackup}. It works
-   * only on a replica, and rejects with `ERR_KV_UNAVAILABLE` without a quorum.
-   */
-  capture(): Promise<Iterable<Uint8Array>>
-}
-
-export interface WithKeySpaces {
-  /**
-   * Returns a key space, which its first change creates.
-   * @param name - 1 to 64 bytes
-   */
-  keySpace(name: string): KeySpace
-}
+export type { Primary, WithFolder, WithKeySpaces }
 
 /** Creates this node's handle on the shared state. Call `start` before using it. */
 export function createPrimary(
   deps: Defaulted<Omit<PrimaryDeps, 'logger'>> & { readonly logger?: Logger },
   init: PrimaryInit = {},
-): Primary & SimpleCalls & WithKeySpaces {
+): Primary & SimpleCalls & WithKeySpaces & WithFolder {
   const { logger = { log: (): void => {} } } = deps
   const primary = new NodePrimary(withClockAndRandom({ ...deps, logger }, createUptimeClock), init)
   return Object.assign(primary, createSimpleCalls(primary))
@@ -105,6 +69,7 @@ class NodePrimary implements Primary {
   readonly #loop: LeaseLoop = new LeaseLoop()
   readonly #startedAt: number
   readonly #stopped = new AbortController()
+  #folder: string | undefined
   #replica: Replica | undefined
   #log: DiskLog | undefined
   #marks: (Marks & AsyncDisposable) | undefined
@@ -127,7 +92,9 @@ class NodePrimary implements Primary {
     this.#init = init
     this.#startedAt = clock.now()
     const nodes = (): readonly NodeId[] => this.#nodes()
-    const keeps = init.folder !== undefined
+    this.#folder = init.folder
+    const server: LocalServer = { ask: (requests, { signal }) => this.#ask(requests, signal) }
+    const local = (): LocalServer | undefined => (this.#folder === undefined ? undefined : server)
     this.#client = new GroupClient(
       {
         clock,
@@ -135,7 +102,9 @@ class NodePrimary implements Primary {
         logger,
         transport: transports.primary,
         nodes,
-        ...(keeps && { local: { ask: (requests, { signal }) => this.#ask(requests, signal) } }),
+        get local() {
+          return local()
+        },
       },
       {},
     )
@@ -151,7 +120,7 @@ class NodePrimary implements Primary {
       random,
       transport: transports.leases,
       leaders: this.#client.leaders,
-      ...(keeps && { loop: this.#loop }),
+      loop: this.#loop,
     })
   }
 
@@ -169,12 +138,8 @@ class NodePrimary implements Primary {
 
   async start({ signal }: AbortOptions = {}): Promise<void> {
     signal?.throwIfAborted()
-    const { folder } = this.#init
-    if (folder !== undefined) {
-      await makeFolders(folder)
-      if (this.#deps.third !== undefined) this.#marks = await openMarks(this.#deps, folder)
-      await this.#openNewest(folder)
-    }
+    const folder = this.#folder
+    if (folder !== undefined) await this.#openFolder(folder)
     const { primary } = this.#deps.transports
     const bytesMax = Math.min(primary.messageBytesMax, MESSAGE_BYTES_MAX)
     this.#unhandle = primary.handle(async (from, message, options) => {
@@ -210,6 +175,25 @@ class NodePrimary implements Primary {
   }
 
   // ---- the replica
+
+  setFolder(folder: string | undefined): void {
+    if (folder === this.#folder || this.#stopped.signal.aborted) return
+    this.#folder = folder
+    this.#working = this.#working
+      .then(async () => {
+        await this.#close()
+        if (folder === undefined) return
+        await this.#openFolder(folder)
+        this.#reconcile(folder)
+      })
+      .catch((error: Error) => this.#fail(error))
+  }
+
+  async #openFolder(folder: string): Promise<void> {
+    await makeFolders(folder)
+    if (this.#deps.third !== undefined) this.#marks ??= await openMarks(this.#deps, folder)
+    await this.#openNewest(folder)
+  }
 
   async #openNewest(folder: string): Promise<void> {
     const group = await findGroup(folder)
@@ -309,7 +293,7 @@ class NodePrimary implements Primary {
 
   /** Repeatedly searches for a group, or offers this replica to its own group. */
   #reconcile(folder: string): void {
-    if (this.#isOver) return
+    if (this.#isOver || folder !== this.#folder) return
     const step = this.#working.then(() => this.#step(folder))
     this.#working = step.catch((error: unknown) => {
       const { logger } = this.#deps
@@ -423,7 +407,7 @@ class NodePrimary implements Primary {
 
   status(): PrimaryStatus {
     const replica = this.#replica
-    if (this.#init.folder === undefined) {
+    if (this.#folder === undefined) {
       return {
         phase: 'client',
         isLeader: false,

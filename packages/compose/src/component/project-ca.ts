@@ -1,6 +1,6 @@
 /** The CA that a project's guest trusts. Only full nodes can decrypt its key. */
 import { createPrivateKey, generateKeyPairSync, randomBytes } from 'node:crypto'
-import { type NodeContext, NotReadyError } from '@mycelium/component'
+import { NEEDS_FULL_NODE, type NodeContext, NotReadyError } from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import { buildCertificate } from '@mycelium/identity/x509'
 import { keyHolders, openSharedKey, type SharedKey, shareKey } from '@mycelium/spores/component'
@@ -19,7 +19,7 @@ type Deps = Pick<NodeContext, 'membership' | 'seed' | 'clock'>
 export function checkFullNode({ membership }: Deps): void {
   if (membership.status().network?.isAuthority) return
   throw new NotReadyError('only full nodes may change or inspect projects', {
-    fix: 'run this on a full node; mycelium nodes lists them',
+    fix: NEEDS_FULL_NODE,
   })
 }
 

@@ -63,6 +63,7 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
       summary = await summarize(context, stopped.signal)
     },
     status: () => ({ fields: summary === '' ? {} : { projects: summary } }),
+    fullNodeWork: () => keysOnlyHere(context),
     irreplaceable: async () => keysOnlyHere(context),
     [Symbol.asyncDispose]: async () => {
       stopped.abort(new NotReadyError('the node is stopping'))

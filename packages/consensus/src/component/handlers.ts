@@ -1,5 +1,11 @@
 /** The daemon's handlers for the consensus commands. */
-import { ConflictError, type Handlers, NotReadyError, UsageError } from '@mycelium/component'
+import {
+  ConflictError,
+  type Handlers,
+  NEEDS_FULL_NODE,
+  NotReadyError,
+  UsageError,
+} from '@mycelium/component'
 import { createCrypto, createSigner, publicKeyOf, mandatedOf } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { MEMBERS_MAX } from '../constants.ts'
@@ -97,9 +103,7 @@ const proposalsIn = (manager: LogManager): ProposalStatus[] =>
 
 function checkFull({ state, context }: LogManager): void {
   if (fullNodesIn(state).includes(context.membership.node)) return
-  throw new UsageError(
-    'only full nodes decide: run this on a node that mycelium nodes lists as an authority',
-  )
+  throw new UsageError(`only full nodes decide. To do: ${NEEDS_FULL_NODE}`)
 }
 
 async function propose(

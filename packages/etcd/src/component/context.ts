@@ -1,4 +1,4 @@
-import type { NodeContext } from '@mycelium/component'
+import { NEEDS_FULL_NODE, type NodeContext } from '@mycelium/component'
 import { KeyValueDeniedError } from '@mycelium/interface'
 import type { WithKeySpaces } from '@mycelium/spores'
 import { keepsState, type PrimaryState } from '@mycelium/spores/component'
@@ -17,5 +17,7 @@ export const SPACES = {
 export function checkFullNode({ membership }: NodeContext): void {
   const type = membership.status().network?.certificate.nodeType
   if (type !== undefined && keepsState(type)) return
-  throw new KeyValueDeniedError(`the etcd API needs a full node, and this one is of type ${type}`)
+  throw new KeyValueDeniedError(
+    `the etcd API needs a full node, and this one is of type ${type}. To do: ${NEEDS_FULL_NODE}`,
+  )
 }

@@ -21,6 +21,10 @@ export function createEtcd(
     handlers: etcdHandlers(context, clients, server),
     provides: { kubernetesStore } satisfies EtcdOfNode,
     isBusy: () => server !== undefined || kubernetesStore.isServed,
+    fullNodeWork: () => [
+      ...(server ? ['the etcd API (etcdListen)'] : []),
+      ...(kubernetesStore.isServed ? ['a Kubernetes server'] : []),
+    ],
     checks: () => (server ? [server.check()] : []),
     offers: () => server?.offers() ?? [],
     [Symbol.asyncDispose]: async () => {

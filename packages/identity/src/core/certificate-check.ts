@@ -1,7 +1,12 @@
 /** What a certificate is checked against. */
 import { DocumentError } from '../errors.ts'
 import { areEqual } from '../wire.ts'
-import { decodeCertificate, validityOf } from './certificate.ts'
+import {
+  decodeCertificate,
+  fullCertificatesSerial,
+  isSclerotium,
+  validityOf,
+} from './certificate.ts'
 import { decodeEnvelope, verifyEnvelope } from './envelope.ts'
 import { allowsMember } from './quorum-policy.ts'
 import type { Certificate, Crypto, RefusalReason, UnixSeconds } from './model.ts'
@@ -47,6 +52,8 @@ function refusalOf(
 ): RefusalReason | undefined {
   const { serial, subject, epoch } = certificate
   if (state.isCertificateRevoked(serial) || state.isNodeRevoked(subject)) return 'revoked'
+  const isFull = isSclerotium(certificate.nodeType)
+  if (isFull && state.isCertificateRevoked(fullCertificatesSerial(subject))) return 'revoked'
   if (!allowsMember(state, certificate)) return 'distrusted'
   // The signers know of rotations that this member does not. Under a mandate this is accepted:
   // rotations arrive as decisions, which only the holders of such certificates can deliver.

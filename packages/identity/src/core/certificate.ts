@@ -27,6 +27,14 @@ export const NODE_TYPES: readonly NodeType[] = [
 /** Returns true for a full node. Each becomes an authority, so no one machine is indispensable. */
 export const isSclerotium = (nodeType: NodeType): boolean => nodeType.startsWith('sclerotium')
 
+/**
+ * Returns the serial whose revocation revokes all of a node's certificates as a full node. Revoking
+ * their own serials would miss some, since a node has several and an authority signs its own. Real
+ * serials are random, so none equals the start of a key.
+ */
+export const fullCertificatesSerial = (subject: Uint8Array): Uint8Array =>
+  subject.slice(0, SERIAL_BYTES)
+
 /** A role or capability: letters, digits and `._:/-`, so that it never needs quoting. */
 const LABEL = /^[A-Za-z0-9._:/-]+$/
 

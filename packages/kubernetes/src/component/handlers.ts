@@ -1,5 +1,5 @@
 /** The commands of Kubernetes in the daemon. */
-import { ConflictError, type Handlers, NotReadyError } from '@mycelium/component'
+import { ConflictError, type Handlers, NEEDS_FULL_NODE, NotReadyError } from '@mycelium/component'
 import { renderYaml } from '@mycelium/component/yaml'
 import { Serial } from '@mycelium/interface/serial'
 import { refusalToLeave } from '../core/roster.ts'
@@ -71,7 +71,8 @@ class KubernetesCommands {
   }
 
   async #admit(node: string, signal: AbortSignal): Promise<void> {
-    if (!this.#isFullNode()) throw new ConflictError('only a full node can admit agents')
+    if (!this.#isFullNode())
+      throw new ConflictError(`only a full node can admit agents. To do: ${NEEDS_FULL_NODE}`)
     await this.#local.peers.admit(node, signal)
   }
 
@@ -80,7 +81,7 @@ class KubernetesCommands {
     const { membership, kubernetesStore } = this.#context
     const { node } = membership
     if (isErasing && !this.#isFullNode())
-      throw new ConflictError('only a full node can erase the cluster')
+      throw new ConflictError(`only a full node can erase the cluster. To do: ${NEEDS_FULL_NODE}`)
     const roster = await this.#local.roster.read({ signal })
     const refusal = roster && refusalToLeave(roster, node, isErasing)
     if (refusal !== undefined) throw new ConflictError(refusal)

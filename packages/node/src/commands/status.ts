@@ -13,6 +13,7 @@ import {
   addNodeOptions,
   type CommandContext,
   findNode,
+  inOneLine,
   integer,
   type NodeOptions,
   pathsOf,
@@ -174,10 +175,15 @@ function renderMembers(
     ...ifTrust(`${rest.trust ?? ''} ${rest.isBarred ? 'barred' : ''}`.trim()),
     stateLabel(state, rest.gossip),
     rttMs === undefined ? '' : `${rttMs.toFixed(1)} ms`,
-    rest.message,
+    rest.message + promotionNoteOf(rest),
   ])
   return renderTable(
     ['NODE', ...ifIds('ID'), 'TYPE', 'AUTHORITY', ...ifTrust('TRUST'), 'STATE', 'RTT', 'MESSAGE'],
     rows,
   )
+}
+
+function promotionNoteOf({ promotion }: Pick<MemberStatus, 'promotion'>): string {
+  if (promotion === undefined) return ''
+  return `, ${promotion.isPromoted ? 'promoted' : 'demoted'} ${inOneLine(promotion.reason)}`
 }

@@ -41,7 +41,7 @@ export interface PrimaryClientDeps {
   readonly transport: PrimaryTransport
   /** Returns the known nodes to try, likely leaders first. It is called for each leader search. */
   readonly nodes: () => readonly NodeId[]
-  readonly local?: LocalServer
+  readonly local?: LocalServer | undefined
 }
 
 export interface PrimaryClientInit {

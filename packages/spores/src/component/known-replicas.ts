@@ -19,6 +19,9 @@ export class KnownReplicas {
     membership.addEventListener('member:proven', ({ detail: { node, nodeType } }) => {
       this.#take(node, nodeType)
     })
+    membership.addEventListener('certificate:renewed', ({ detail: { certificate } }) => {
+      this.#take(membership.node, certificate.nodeType)
+    })
     membership.addEventListener('member:revoked', ({ detail: { node } }) => {
       if (node !== undefined) this.#nodes.delete(node)
     })

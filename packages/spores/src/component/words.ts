@@ -4,6 +4,7 @@ import {
   EXIT_CONFLICT,
   EXIT_NOT_READY,
   EXIT_USAGE,
+  NEEDS_FULL_NODE,
   type RemedyOf,
   type Words,
 } from '@mycelium/component'
@@ -19,6 +20,12 @@ export const remedyOfState: RemedyOf = (error) => {
         'a majority, stop one of them and run kv restore --from-disk there, or stop this node ' +
         'and run mycelium kv restore FILE'
       )
+    case 'ERR_KV_DENIED':
+    case 'ERR_SPORES_REFUSED':
+      // The leader sends its reason as text, and these codes have other causes too.
+      return error.message.includes('only authorities') ? NEEDS_FULL_NODE : undefined
+    case 'ERR_SPORES_NOT_KEEPER':
+      return 'run this on a voter or learner; mycelium node type NODE full makes a node one'
     case 'ERR_KV_FULL':
       return FREE_STATE
     case 'ERR_LEASE_UNAVAILABLE':

@@ -1,6 +1,12 @@
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { ConflictError, NotReadyError, type ResultOf, UsageError } from '@mycelium/component'
+import {
+  ConflictError,
+  NEEDS_FULL_NODE,
+  NotReadyError,
+  type ResultOf,
+  UsageError,
+} from '@mycelium/component'
 import type { AbortOptions, Clock, Logger, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { chooseFit, COPIES_DEFAULT } from '../core/placement.ts'
@@ -382,7 +388,7 @@ export class Handlers implements Volumes {
 
   #asAuthority(options: AbortOptions | undefined): AbortSignal {
     if (this.#deps.members.authorities.includes(this.#deps.self)) return this.#signal(options)
-    throw new NotReadyError('only full nodes change volumes', { fix: 'run this on a full node' })
+    throw new NotReadyError('only full nodes change volumes', { fix: NEEDS_FULL_NODE })
   }
 
   #signal({ signal }: AbortOptions = {}): AbortSignal {

@@ -19,7 +19,10 @@ const SERVICE = 'mycelium-volumes'
  */
 const SCORES = { trusted: 1, unproven: 0.9, barred: 0 } as const
 
-type MembersDeps = Pick<NodeContext, 'membership' | 'members' | 'fabric' | 'folder' | 'trust'> &
+type MembersDeps = Pick<
+  NodeContext,
+  'membership' | 'members' | 'fabric' | 'folder' | 'trust' | 'workload'
+> &
   Pick<SharedState, 'directory'> & { readonly rpc: PeerRpc }
 
 /** The network's nodes as volumes see them: their permissions, reachability and free space. */
@@ -47,10 +50,10 @@ export class Members {
   }
 
   get offer(): Offer {
-    const { zone, volumeCopies } = this.#config
+    const { zone } = this.#config
     return {
       service: SERVICE,
-      details: { ...(zone !== '' && { zone: [zone] }), copies: [String(volumeCopies)] },
+      details: { ...(zone !== '' && { zone: [zone] }), copies: [String(this.#takesCopies)] },
     }
   }
 
@@ -130,7 +133,11 @@ export class Members {
       freeBytes: bavail * bsize,
       load,
       zone: this.#config.zone,
-      takesCopies: this.#config.volumeCopies,
+      takesCopies: this.#takesCopies,
     }
+  }
+
+  get #takesCopies(): boolean {
+    return this.#config.volumeCopies && (this.#deps.workload?.takesWork() ?? true)
   }
 }

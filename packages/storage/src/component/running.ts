@@ -136,6 +136,10 @@ export function createVolumes(
       lazy.isWanted ? await lazy.use(({ handlers }) => handlers.irreplaceable({})) : [],
     lostWith: async (node, options) =>
       lazy.isWanted ? await lazy.use(({ handlers }) => handlers.lostWith(node, options)) : [],
+    work: () =>
+      (lazy.manager?.views ?? [])
+        .filter(({ copies }) => copies.some(({ node }) => node === context.membership.node))
+        .map(({ name }) => `a replica of the volume ${name}`),
     faults: () => lazy.faults,
     refresh: async () => await lazy.manager?.refresh(),
     isBusy: () => lazy.manager?.isBusy ?? false,

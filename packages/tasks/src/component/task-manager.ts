@@ -74,7 +74,8 @@ export class TaskManager implements AsyncDisposable {
   }
 
   offers(): readonly Offer[] {
-    return this.#threads > 0 ? [{ service: TASKS_SERVICE, details: { verifies: [VERIFIES] } }] : []
+    if (this.#threads === 0 || this.deps.workload?.takesWork() === false) return []
+    return [{ service: TASKS_SERVICE, details: { verifies: [VERIFIES] } }]
   }
 
   /** Returns a verifier that tolerates this many faulty workers. It is started at first use. */

@@ -29,7 +29,7 @@ const ENABLE_KVM =
 /** The image name shown in progress messages while the probe's guest is downloaded. */
 const TEST_GUEST = 'a test guest'
 
-type HostingDeps = Pick<NodeContext, 'clock' | 'logger'>
+type HostingDeps = Pick<NodeContext, 'clock' | 'logger' | 'workload'>
 
 /** What a component gets with `needs: ['hosting']`. */
 export interface HostingOfNode {
@@ -92,7 +92,9 @@ export class Hosting implements AsyncDisposable {
     if (this.abilities === undefined) return []
     const reasons = { ...this.refusals.details, ...this.failures.details }
     const details = { ...detailsOf(this.abilities), ...reasons, ...detailsOfReports(this.files) }
-    return [{ service: VMS_SERVICE, details }]
+    // A demoted node keeps its offer, which the VMs that it still hosts depend on.
+    const isDemoted = this.#deps.workload?.takesWork() === false
+    return [{ service: VMS_SERVICE, details: { ...details, ...(isDemoted && { demoted: [] }) } }]
   }
 
   get status(): ComponentStatus {

@@ -92,7 +92,12 @@ export class Placement {
         holders: await this.#readHolders(),
       },
     )
-    return hosts.map((host) => ({ ...host, rank: trust.standingOf(host.node).rank }))
+    const demoted = offersOf(VMS_SERVICE).filter(({ details }) => details?.['demoted'])
+    return hosts.map((host) => ({
+      ...host,
+      rank: trust.standingOf(host.node).rank,
+      ...(demoted.some(({ node }) => node === host.node) && { isDemoted: true }),
+    }))
   }
 
   /** Returns true if all reachable hosts and gateways read definitions of this version. */

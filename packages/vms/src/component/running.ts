@@ -78,6 +78,10 @@ export function createVms(
     },
     provides: { vms, connectVm },
     isBusy: () => vms.hasWork || config.gateway !== '',
+    work: () =>
+      vms.definitions.all
+        .filter(({ hosts }) => hosts.includes(context.membership.node))
+        .map(({ name }) => `the VM ${name}`),
     faults: () => vms.health.faults,
     offers: () => (vms.gateway ? [vms.gateway.offer] : []),
     metrics: () => vmMetrics(vms.hostStates),

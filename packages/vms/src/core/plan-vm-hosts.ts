@@ -18,6 +18,8 @@ export interface HostCandidate {
    * @default 'trusted'
    */
   readonly rank?: 'trusted' | 'unproven' | 'barred'
+  /** True for a demoted light node. It keeps the VMs that it hosts. */
+  readonly isDemoted?: boolean
   /** The round trip to the planning node in ms, if it has been measured. */
   readonly rttMs?: number
   /** Why it cannot take over the guest. It is absent if it can. */
@@ -46,7 +48,7 @@ export interface VmHostsPlan extends GuestSize {
  * Returns the nodes that should host a VM. Current hosts stay unless they are lost or unfit.
  * Missing hosts are chosen from the fit nodes with enough memory, preferring in this order: fewer
  * anti-affinity conflicts, not a gateway, fewer VMs, trusted over unproven, and a shorter round
- * trip. Barred nodes get no new VM.
+ * trip. Barred and demoted nodes get no new VM.
  *
  * Surplus hosts are dropped from the end, but never the active one. A lost host stays if there is
  * no replacement, since it may return.
@@ -59,7 +61,7 @@ export function planVmHosts(plan: VmHostsPlan): readonly NodeId[] {
   const mayBe = (role: HostRole) => (candidate: HostCandidate) => hasRoom(candidate, plan, role)
   const able = candidates
     .filter(({ node }) => !hosts.includes(node) && !lost.has(node) && !unfit.has(node))
-    .filter(({ rank }) => rank !== 'barred')
+    .filter(({ rank, isDemoted }) => rank !== 'barred' && !isDemoted)
     .filter(mayBe('backup'))
     .toSorted(
       (one, other) =>
@@ -84,8 +86,10 @@ export function planVmHosts(plan: VmHostsPlan): readonly NodeId[] {
 }
 
 /** Returns why a node cannot become a new host of the VM, apart from memory. */
-export function whyNotNew({ node, unfit, rank }: HostCandidate): string | undefined {
-  return unfit ?? (rank === 'barred' ? `it is barred: see mycelium trust ${node}` : undefined)
+export function whyNotNew({ node, unfit, rank, isDemoted }: HostCandidate): string | undefined {
+  if (unfit !== undefined) return unfit
+  if (rank === 'barred') return `it is barred: see mycelium trust ${node}`
+  return isDemoted ? `it is demoted: see mycelium node promote ${node}` : undefined
 }
 
 /** Returns true unless the node is known to lack the memory for a guest. */

@@ -43,6 +43,12 @@ describe('hosts of a new VM', () => {
     expect(planned({ hosts: 'c', active: 'c', candidates })).toBe('cb')
   })
 
+  it('are never demoted nodes, which keep the VMs that they have', () => {
+    const candidates = [candidate('a', { isDemoted: true }), candidate('b'), candidate('c')]
+    expect(planned({ backups: 2, candidates })).toBe('bc')
+    expect(planned({ hosts: 'ba', active: 'b', candidates })).toBe('ba')
+  })
+
   it('are ranked by fewest VMs, then by latency, then by name', () => {
     const candidates = [
       candidate('a', { vms: 1 }),

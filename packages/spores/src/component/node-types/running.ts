@@ -1,0 +1,72 @@
+import type { MemberPromotion, NodeContext, RunningComponent } from '@mycelium/component'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { PrimaryState } from '../running.ts'
+import type { NODE_TYPE_COMMANDS } from './commands.ts'
+import type { PeerRpc } from './peer-rpc.ts'
+import { PromotionReconciler } from './reconciler.ts'
+import type { PromotionConfig } from './settings.ts'
+
+/** The service under which a light node publishes a promotion that is not the default. */
+const SERVICE = 'mycelium-promotion'
+/** A message holds one certificate, or a short list of work. */
+const TRANSPORT = { messageBytesMax: 65_536, handlersMax: 4 }
+
+/** Creates the component. The code for commands and requests is loaded when the first arrives. */
+export async function createNodeTypes(
+  context: NodeContext & PrimaryState,
+  config: PromotionConfig,
+): Promise<RunningComponent<typeof NODE_TYPE_COMMANDS>> {
+  const self = context.membership.node
+  const promotion = new PromotionReconciler(context, config)
+  await promotion.open()
+  const transport = context.transport('node-types', TRANSPORT)
+  const rpc = async (): Promise<PeerRpc> =>
+    new (await import('./peer-rpc.ts')).PeerRpc(context, transport, promotion)
+  const endHandler = transport.handle(async (from, bytes) => (await rpc()).answer(from, bytes))
+  const promote =
+    (type: 'promote' | 'demote' | 'auto') =>
+    async ({ node = self }: { readonly node?: string | undefined }, options: AbortOptions) => {
+      if (node === self) return { node, promotion: await promotion.command(type) }
+      const { promoteOther } = await import('./handlers.ts')
+      const deps = { ...context, rpc: await rpc() }
+      return { node, promotion: await promoteOther(deps, { node: node as NodeId, type }, options) }
+    }
+  const own = (): MemberPromotion | undefined => {
+    const { isPromoted, by, reason } = promotion.summary
+    return by !== 'default' && promotion.isLight ? { isPromoted, reason } : undefined
+  }
+  return {
+    start: ({ signal }) => promotion.start(signal),
+    handlers: {
+      'node.promote': promote('promote'),
+      'node.demote': promote('demote'),
+      'node.auto': promote('auto'),
+      'node.type': async (input, options) => {
+        const { changeType } = await import('./handlers.ts')
+        await changeType({ ...context, rpc: await rpc() }, input, options)
+        return { node: input.node, nodeType: input.nodeType }
+      },
+    },
+    offers: () => {
+      const { isPromoted, reason } = own() ?? {}
+      if (reason === undefined) return []
+      return [{ service: SERVICE, details: { promoted: [String(isPromoted)], reason: [reason] } }]
+    },
+    promotions: {
+      takesWork: () => promotion.takesWork,
+      all: () => new Map([...publishedIn(context), [self, own()]]),
+    },
+    status: () => ({ fields: promotion.isLight ? { promotion: promotion.view } : {} }),
+    [Symbol.asyncDispose]: async () => {
+      endHandler()
+      await promotion[Symbol.asyncDispose]()
+    },
+  }
+}
+
+function publishedIn({ directory }: PrimaryState): (readonly [NodeId, MemberPromotion])[] {
+  return directory.offersOf(SERVICE).map(({ node, details = {} }) => {
+    const { promoted: [promoted] = [], reason: [reason = ''] = [] } = details
+    return [node, { isPromoted: promoted !== 'false', reason }]
+  })
+}
