@@ -1,4 +1,4 @@
-import { type CommandSpec, NODE_COMMANDS } from '@mycelium/component'
+import { type CommandSpec, NODE_COMMANDS, nodeId } from '@mycelium/component'
 import * as z from 'zod'
 import type { Composition } from './composition.ts'
 import { METRICS_TYPE } from './core/metrics.ts'
@@ -67,6 +67,18 @@ const ERROR_SCHEMA = {
   },
 }
 
+/** Notes on each node id of an input that a name is accepted too. */
+function describeNodeId({
+  zodSchema,
+  jsonSchema,
+}: {
+  readonly zodSchema: unknown
+  readonly jsonSchema: { description?: string }
+}): void {
+  if (zodSchema !== nodeId) return
+  jsonSchema.description = "A node id, which matches the pattern. The node's name is accepted too."
+}
+
 function operationOf(name: string, { summary, authority, input, output }: CommandSpec): object {
   const json = (schema: object): object => ({ content: { 'application/json': { schema } } })
   const error = json({ $ref: '#/components/schemas/Error' })
@@ -74,7 +86,10 @@ function operationOf(name: string, { summary, authority, input, output }: Comman
     operationId: name,
     summary,
     tags: [authority],
-    requestBody: { required: true, ...json(z.toJSONSchema(input, { io: 'input' })) },
+    requestBody: {
+      required: true,
+      ...json(z.toJSONSchema(input, { io: 'input', override: describeNodeId })),
+    },
     responses: {
       200: { description: 'The command succeeded', ...json(z.toJSONSchema(output)) },
       400: { description: 'The request is invalid', ...error },

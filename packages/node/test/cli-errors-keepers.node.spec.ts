@@ -295,7 +295,7 @@ describe('members and leases', () => {
         [`${change} of two`, () => members(change, STRANGER, 'x'), /^too many arguments for '/],
         [
           `${change} of no id`,
-          () => members(change, 'x'),
+          () => members(change, '12D3'),
           'members.change: node: is not a node id',
         ],
       ),

@@ -43,7 +43,12 @@ describe('a node that is not running, or lacks permission', () => {
         () => ['token', 'create', ...at('down')],
         /^the token would have no address: start this node \(mycelium up\), or give --address$/,
       ],
-      ['revoke of no id', () => ['revoke', 'frog', ...at('up')], 'revoke: node: is not a node id'],
+      ['revoke of no id', () => ['revoke', '12D3', ...at('up')], 'revoke: node: is not a node id'],
+      [
+        'revoke of an unknown name',
+        () => ['revoke', 'frog', ...at('up')],
+        'no node is named frog: mycelium nodes lists the names',
+      ],
       [
         'token revoke of no id',
         () => ['token', 'revoke', 'frog', ...at('up')],
@@ -78,9 +83,10 @@ describe('a node that is not running, or lacks permission', () => {
   it('revoke of a member confirms the removal', async () => {
     const node = await nodes.idOf('hypha')
     // A node knows only the members that it has met, and this one has just started.
-    const hasMet = async (): Promise<boolean> => (await must('nodes', ...at('up'))).includes(node)
-    await vi.waitUntil(hasMet, { timeout: 60_000 })
-    expect(await must('revoke', node, ...at('up'))).toBe(`${node} is no longer a member\n`)
+    const row = new RegExp(`^([a-z]\\S*) +${node} `, 'm')
+    const nameInList = async () => row.exec(await must('nodes', ...at('up')))?.[1]
+    const name = await vi.waitUntil(nameInList, { timeout: 60_000 })
+    expect(await must('revoke', node, ...at('up'))).toBe(`${name} is no longer a member\n`)
   })
 })
 

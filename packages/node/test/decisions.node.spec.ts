@@ -51,7 +51,7 @@ it('creates no consensus log for queries or invalid proposals', async () => {
   await refuses('a', 'propose policy membership quorum', 'it takes 4 full nodes, not 2')
   await refuses('a', `propose admit ${garden.ids['b']}`, 'a token is enough')
   await refuses('b', 'propose rotate network-key', 'the node that ran init')
-  await refuses('a', 'trust nobody', 'is not a node id')
+  await refuses('a', 'trust 12D3', 'is not a node name or id')
   expect(existsSync(garden.path('a/components/consensus'))).toBe(false)
 })
 

@@ -2,7 +2,7 @@
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it, vi } from 'vitest'
-import { must, mycelium, Place } from './commands-kit.ts'
+import { must, mycelium, Place, untilNamed } from './commands-kit.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 100 }
 
@@ -20,6 +20,7 @@ it.each([
     await must('join', '--token-file', place.put('token', token), ...at('second'))
     const second = await place.start('second', { vms: false })
     await vi.waitUntil(() => first.status.isReady && second.status.isReady, PATIENCE)
+    await untilNamed(first, second)
     await must('kv', 'put', 'key', 'value', ...at('second'))
     const folder = join(place.path('first'), name)
     // The log prepares its next segment in the background, and fails if its folder goes meanwhile.
@@ -34,7 +35,7 @@ it.each([
     expect(first.status).toMatchObject({ isReady: false, message: expect.stringContaining(cause) })
     const { stdout } = await mycelium('status', ...at('second'))
     expect(stdout).toMatch(
-      new RegExp(`^warning  ${first.status.node}: ${cause}.*\\n +-> .*${fix}`, 'm'),
+      new RegExp(`^warning  ${first.status.name}: ${cause}.*\\n +-> .*${fix}`, 'm'),
     )
     // The state is still in memory, and can be saved.
     await must('kv', 'backup', place.path('backup'), ...at('first'))

@@ -40,10 +40,11 @@ export async function admitAndRevoke(cluster: Cluster): Promise<void> {
   const [{ outsider }, [one, two]] = [cluster, cluster.machines]
   const { id } = outsider.node
   const enable = ['kubernetes', 'enable', '--binaries', outsider.binaries]
-  const admit = ['kubernetes', 'admit', id]
-  await assert.rejects(outsider.node.type(enable), new RegExp(`kubernetes admit ${id}`))
+  const { name = id } = await outsider.node.command('status', {})
+  const admit = ['kubernetes', 'admit', name]
+  await assert.rejects(outsider.node.type(enable), new RegExp(`kubernetes admit ${name}\\b`))
   await assert.rejects(outsider.node.type(admit), /only a full node can admit/)
-  assert.match(await two.node.type(admit), new RegExp(`admitted until .*: ${id}`))
+  assert.match(await two.node.type(admit), new RegExp(`admitted until .*: ${name}\\b`))
   await outsider.node.type(enable)
   await cluster.until('an admitted rhizomorph is a Node', async () => {
     await cluster.kubectl('wait --for=condition=Ready node/outsider')

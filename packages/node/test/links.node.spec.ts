@@ -129,8 +129,8 @@ describe('links between nodes', { timeout: MS_MAX }, () => {
     const stranger = `${self.slice(0, -1)}${self.endsWith('1') ? '2' : '1'}`
     const unknown = /12D3\w+ is not a known member: see mycelium --data-dir \S+ nodes$/
     const cases = [
-      [['bench', 'net', 'somebody'], 2, /^mycelium: "somebody" is not a node id$/],
-      [['links', 'somebody'], 2, /^mycelium: "somebody" is not a node id$/],
+      [['bench', 'net', 'somebody'], 2, /^mycelium: no node is named somebody: /],
+      [['links', 'Some Body'], 2, /^mycelium: "Some Body" is not a node name or id$/],
       [['links', stranger], 2, unknown],
       [['bench', 'net', stranger], 2, unknown],
       [['bench', 'net', self, '--seconds', '11'], 2, /whole number from 1 to 10/],
@@ -298,7 +298,7 @@ describe('endpoints', { timeout: MS_MAX }, () => {
     await expect(get(address)).resolves.toMatchObject({ status: 502 })
     expect((await find()).instances).toMatchObject([{ isHealthy: false }])
     expect(await must('endpoint', ...at('first'))).toMatch(
-      / 0 of 1 healthy\s[^]*dead at 12D3\w+ is not healthy: its service accepts no connections\n/,
+      / 0 of 1 healthy\s[^]*dead at [\w-]+ is not healthy: its service accepts no connections\n/,
     )
   })
 

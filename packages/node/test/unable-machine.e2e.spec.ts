@@ -46,7 +46,15 @@ it(
     }
     const up = async (node: string): Promise<void> => {
       const env = { ...process.env, PATH: `${place.path(`${node}-bin`)}:${process.env['PATH']}` }
-      const args = [BUNDLE, 'up', ...at(node), '--listen', '/ip4/127.0.0.1/tcp/0']
+      const args = [
+        BUNDLE,
+        'up',
+        ...at(node),
+        '--node-name',
+        node,
+        '--listen',
+        '/ip4/127.0.0.1/tcp/0',
+      ]
       const daemon = spawn(process.execPath, args, { env, stdio: 'ignore' })
       const exited = once(daemon, 'exit')
       onTestFinished(async () => {
@@ -95,7 +103,7 @@ it(
       exitCode: 0,
       stdout: expect.stringContaining('every page is equal') as string,
     })
-    expect((await verify('two')).stderr).toContain(`cache runs on ${first}`)
+    expect((await verify('two')).stderr).toContain('cache runs on one')
     const standby = await must('vm', 'show', 'cache', '-o', 'json', ...at('two'))
     damageMemory((JSON.parse(standby) as CommandResult<'vm.show'>).here?.qemuPid)
     const damaged = await verify('one')

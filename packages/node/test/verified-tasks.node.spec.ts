@@ -20,9 +20,10 @@ const RUN = `task run ${module} --input ${garden.put('input', 'yes')} --timeout 
 async function add(name: string, config: string, type?: string): Promise<void> {
   await eventually(() => garden.enter(name, 'ann', type))
   garden.put('etc/config.yaml', config)
-  await garden.start(name)
+  await garden.start(name, { nodeName: name })
   garden.put('etc/config.yaml', '')
   await eventually(() => garden.do(name, 'status --wait'))
+  await garden.shows(['ann'], 'nodes', new RegExp(`^${name} `, 'm'))
 }
 
 /** Waits until the error of an unverifiable task reports the expected workers and exclusions. */
@@ -50,11 +51,11 @@ it('a Byzantine worker is excluded; four full nodes revoke its trust', { timeout
     stdout: `${btoa('yes')}\n`,
     stderr:
       `Verified: 2 nodes computed the same result.\n` +
-      `${ids['eve']} is Byzantine. This node excludes it for two days.\n`,
+      'eve is Byzantine. This node excludes it for two days.\n',
   })
   await ann[Symbol.asyncDispose]()
   await garden.start('ann')
-  await untilWorkers('ann', `it has 2.*excluded as Byzantine: ${ids['eve']}`)
+  await untilWorkers('ann', 'it has 2.*excluded as Byzantine: eve')
 
   await add('dan', `components: ['${LIAR}']`)
   await untilWorkers('ann', 'it has 3')
@@ -64,7 +65,7 @@ it('a Byzantine worker is excluded; four full nodes revoke its trust', { timeout
     verified: { agreeing, liars: [ids['dan']], isFinal: true },
   })
   // Another member has not used the Byzantine node, and learns of it from the decision.
-  await untilWorkers('bob', `.*excluded as Byzantine: ${ids['dan']}`)
+  await untilWorkers('bob', '.*excluded as Byzantine: dan')
 
   expect(await garden.ask('ann', RUN)).not.toHaveProperty('verified')
   await garden.propose(['ann', 'bob', 'cat'], 'policy tasks.liars 1')

@@ -7,7 +7,7 @@ import { pathsOf } from '@mycelium/component/cli'
 import { VOLUME_COMMANDS, type VolumeView } from '@mycelium/storage/component'
 import { expect, vi } from 'vitest'
 import type { Daemon } from '../src/daemon.ts'
-import { must, mycelium, type Outcome, type Place } from './commands-kit.ts'
+import { must, mycelium, type Outcome, type Place, untilNamed } from './commands-kit.ts'
 
 /** The timeout for one wait. Waits take seconds, and several times longer on a busy machine. */
 export const PATIENCE = { timeout: 90_000, interval: 200 }
@@ -45,9 +45,14 @@ export class Machine {
 
   async start(): Promise<void> {
     const settings = { vms: false, volumeReplaceSeconds: 2, volumeSlowMs: 500 }
-    this.#daemon = await this.#place.start(this.#name, { ...settings, ...this.settings })
+    this.#daemon = await this.#place.start(this.#name, {
+      ...settings,
+      nodeName: this.#name,
+      ...this.settings,
+    })
     const status = await must('status', '--wait', '--timeout', '90', '-o', 'json', ...this.at)
     this.node = (JSON.parse(status) as NodeStatus).node
+    await untilNamed(this.#daemon)
   }
 
   async stop(): Promise<void> {

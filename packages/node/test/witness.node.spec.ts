@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import type { Daemon } from '../src/daemon.ts'
 import { createLogger } from '../src/logger.ts'
 import { TestStore } from './bucket-kit.ts'
-import { mycelium, Place } from './commands-kit.ts'
+import { mycelium, Place, untilNamed } from './commands-kit.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 100 }
 /** A marker that both halves of every credential contain. */
@@ -37,7 +37,7 @@ async function start(name: string): Promise<void> {
   const write = (line: string): void => void (said += line)
   const logger = createLogger({ level: 'trace', form: 'json', write, unixMs: Date.now })
   const peers = [...daemons.values()].flatMap(({ status }) => status.listening)
-  daemons.set(name, await home.start(name, { peers }, { logger }))
+  daemons.set(name, await home.start(name, { peers, nodeName: name }, { logger }))
 }
 
 async function stop(name: string): Promise<void> {
@@ -70,6 +70,7 @@ beforeAll(async () => {
   await store.start()
   await must('a', 'init', '--name', 'garden')
   await start('a')
+  await untilNamed(...daemons.values())
 })
 
 afterAll(async () => {
@@ -80,16 +81,17 @@ afterAll(async () => {
 it('reports when a member machine serves the witness itself', async () => {
   const added = await must('a', 'place', 'add', store.urlOf('garden'), ...login())
   expect(added).toContain('one machine raced against itself to create 50 files')
-  expect(added).toContain(`served by ${daemons.get('a')?.status.node} itself`)
+  expect(added).toContain('served by a itself')
   expect(added).toContain('keep it out of backups')
   await untilStatus('a', /^witness +s3:.*so only the other may fail$/m)
 })
 
 it('a node that joins later gets the credentials, and the witness gets its vote', async () => {
   await admit('b')
+  await untilNamed(...daemons.values())
   for (const name of ['a', 'b']) await untilStatus(name, WELL)
   await untilStatus('b', 'has the vote, served by the computer that both nodes run on')
-  expect(await must('b', 'place')).toMatch(/^\w{16} +s3:\S+ +yes +sealed +12D3\w+ 12D3/m)
+  expect(await must('b', 'place')).toMatch(/^\w{16} +s3:\S+ +yes +sealed +(a b|b a)\b/m)
 })
 
 it('refuses an unsuitable witness with a one-line error', async () => {

@@ -1,8 +1,10 @@
 /** The actions and the output of the consensus commands. */
 import {
   type ClientInit,
+  clientOf,
   EXIT_NOT_READY,
   EXIT_OK,
+  NODE_COMMANDS,
   nodeNameOrId,
   UsageError,
 } from '@mycelium/component'
@@ -14,6 +16,7 @@ import {
   renderTable,
   writeNewFile,
 } from '@mycelium/component/cli'
+import { namesOfNodes, withNodeNames } from '@mycelium/component/core'
 import { execute, type CommandInput, type CommandResult, type ProposalStatus } from './commands.ts'
 import { ROTATED, shortOf } from './terms.ts'
 
@@ -22,6 +25,8 @@ type Action<Options = object> = (
   context: CommandContext,
   command: { readonly args: readonly string[]; name(): string },
 ) => Promise<number>
+
+type Namer = (what: string) => string
 
 const initOf = (options: NodeOptions, { signal }: CommandContext): ClientInit => ({
   paths: pathsOf(options),
@@ -34,10 +39,24 @@ function nodeIn(text = ''): string {
   throw new UsageError(`'${text}' is not a node name or id: mycelium nodes lists them`)
 }
 
+/**
+ * Returns a function that writes the nodes in a proposal as `NAME (ID)`. Names are not decided by a
+ * quorum, so whoever approves a proposal must see the id.
+ */
+async function namerOf(options: NodeOptions, context: CommandContext): Promise<Namer> {
+  if (!context.isForPeople) return (what) => what
+  const { members } = await clientOf(NODE_COMMANDS)('nodes', {}, initOf(options, context))
+  const both = [...namesOfNodes(members)].map(
+    ([node, name]) => [node, `${name} (${node})`] as const,
+  )
+  return (what) => withNodeNames(what, new Map(both))
+}
+
 export const propose: Action<{ readonly light?: true }> = async (options, context, command) => {
   const change = changeIn(command.name(), command.args, !options.light)
+  const named = await namerOf(options, context)
   const result = await execute('propose', { change }, initOf(options, context))
-  context.result('mycelium.proposal/1', result, () => linesOf(result, context))
+  context.result('mycelium.proposal/1', result, () => linesOf(result, named, context))
   return EXIT_OK
 }
 
@@ -56,13 +75,15 @@ function changeIn(
 
 export const vote: Action = async (options, context, command) => {
   const name = command.name() === 'approve' ? 'approve' : 'reject'
+  const named = await namerOf(options, context)
   const result = await execute(name, { id: command.args[0] ?? '' }, initOf(options, context))
-  context.result('mycelium.proposal/1', result, () => linesOf(result, context))
+  context.result('mycelium.proposal/1', result, () => linesOf(result, named, context))
   return EXIT_OK
 }
 
 function linesOf(
   { proposal, status }: CommandResult<'propose'>,
+  named: Namer,
   context: CommandContext,
 ): readonly string[] {
   const { id, what, state, approvedBy = [] } = proposal
@@ -71,7 +92,7 @@ function linesOf(
       ? `on other full nodes: mycelium approve ${shortOf(id)}`
       : context.typed('it has enough approvals; see when it is decided: mycelium decisions list')
   return [
-    `${what}: ${stateOf(proposal, status.quorum)}`,
+    `${named(what)}: ${stateOf(proposal, status.quorum)}`,
     status.message,
     ...(state === 'pending' ? [next] : []),
   ]
@@ -86,6 +107,7 @@ function stateOf(proposal: ProposalStatus, quorum: number): string {
 }
 
 export const listDecisions: Action<{ readonly last: number }> = async (options, context) => {
+  const named = await namerOf(options, context)
   const result = await execute('decisions.list', { last: options.last }, initOf(options, context))
   const { status, message, policies, proposals } = result
   const rows = proposals.map((one) => [
@@ -93,7 +115,7 @@ export const listDecisions: Action<{ readonly last: number }> = async (options, 
     dateOf(one.at),
     one.by,
     stateOf(one, status?.quorum ?? 0),
-    one.objection ? `${one.what} (cannot be approved: ${one.objection})` : one.what,
+    named(one.what) + (one.objection ? ` (cannot be approved: ${one.objection})` : ''),
   ])
   const next = status?.waiting
     ? 'answer: mycelium approve ID, or mycelium reject ID'

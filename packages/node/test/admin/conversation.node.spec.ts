@@ -5,18 +5,29 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { askCommand, ConflictError, type HandlerOptions } from '@mycelium/component'
+import { askCommand, ConflictError, type HandlerOptions, onLearnedNames } from '@mycelium/component'
 import { converse, type ConverseOptions, FRAME_BYTES_MAX } from '@mycelium/component/conversation'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { CONVERSATIONS_MAX, startAdminServer } from '../../src/admin/server.ts'
 import { BUILT_IN } from '../../src/composition.ts'
+
+/** More names than fit into the 16 KiB of headers that Node accepts by default. */
+const NAMES = new Map(
+  Array.from({ length: 1_000 }, (_, at) => [`${at}`.padEnd(52, 'x'), `pi-${at}`]),
+)
 
 async function serve(handler: (options: Required<HandlerOptions>) => Promise<unknown>) {
   const folder = mkdtempSync(join(tmpdir(), 'admin-'))
   const socket = join(folder, 'socket')
   const execute = async (_: unknown, { conversation, signal }: HandlerOptions): Promise<unknown> =>
     conversation && signal && (await handler({ conversation, signal }))
-  const deps = { execute, composition: BUILT_IN, checks: () => [], metrics: () => [] }
+  const deps = {
+    execute,
+    composition: BUILT_IN,
+    checks: () => [],
+    metrics: () => [],
+    names: () => NAMES,
+  }
   const server = await startAdminServer(deps, { socket, version: '1' })
   onTestFinished(async () => {
     await server[Symbol.asyncDispose]()
@@ -38,6 +49,14 @@ it('carries messages and bytes both ways, then the result', async () => {
   expect(await talk({ onMessage: (one, { send }) => send(one as object) })).toEqual({
     isSame: true,
   })
+})
+
+it('sends the names of the nodes before the first message, if the caller listens', async () => {
+  const { talk } = await serve(({ conversation }) => conversation.send({}))
+  const events: unknown[] = []
+  using _listening = onLearnedNames(({ names }) => events.push(new Map(names)))
+  await talk({ onMessage: () => void events.push('message') })
+  expect(events).toEqual([NAMES, 'message'])
 })
 
 it('reports a failure to a caller that is still sending, and validates the input', async () => {
