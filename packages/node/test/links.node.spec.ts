@@ -11,7 +11,7 @@ import type { CommandResult } from '@mycelium/drills/testing'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import type { NodeConfig } from '../src/config.ts'
 import type { Daemon } from '../src/daemon.ts'
-import { must, mycelium, Place } from './commands-kit.ts'
+import { must, mycelium, Place, untilNamed } from './commands-kit.ts'
 
 const bin = fileURLToPath(new URL('../src/bin.ts', import.meta.url))
 
@@ -100,9 +100,10 @@ beforeAll(async () => {
         ? { linksFrom: ['203.0.113.9'] }
         : { taskThreads: 1, taskCapabilities: ['sums@2'] }
     const own = name === 'second' ? await behindFirewall() : {}
-    daemons.set(name, await place.start(name, { ...tasks, ...own }))
+    daemons.set(name, await place.start(name, { ...tasks, ...own, nodeName: name }))
     await must('status', '--wait', ...at(name))
   }
+  await untilNamed(...daemons.values())
 }, MS_MAX)
 
 afterAll(async () => {
@@ -173,7 +174,7 @@ describe('tasks', { timeout: MS_MAX }, () => {
     expect(unable.stderr).toMatch(/is connected, .*--requires with taskCapabilities/)
     const result = place.path('result')
     const line = await must(...run, '--result', result)
-    expect(line).toBe(`4 bytes by ${printed.worker} in ${result}\n`)
+    expect(line).toBe(`4 bytes by second in ${result}\n`)
     expect(readFileSync(result).readInt32LE()).toBe(258)
   })
 
