@@ -77,7 +77,7 @@ it(
   'promotes it by its thresholds, to work and not to authority',
   { timeout: TEST_MS_MAX },
   async () => {
-    await start('light', { promoteCores: 1, promoteHoldSeconds: 1, taskThreads: 1 })
+    await start('light', { promoteCores: 1, promoteHoldSeconds: 1 })
     await eventually(() => expect(seenBy('first', 'light')?.promotion?.isPromoted).toBe(true))
     await said('first', 'volume create data --size 1M --copies 2')
     expect(await copiesOf('data')).toEqual([ids.first, ids.light].sort())
