@@ -1,6 +1,8 @@
 /** Promotes, demotes and changes the nodes of one network. Each test builds on the one before. */
-import { EXIT_CONFLICT, EXIT_NOT_READY, type NodeStatus } from '@mycelium/component'
-import type { CommandResult } from '@mycelium/drills/testing'
+import { clientOf, EXIT_CONFLICT, EXIT_NOT_READY, type NodeStatus } from '@mycelium/component'
+import { pathsOf } from '@mycelium/component/cli'
+import { STATE_COMMANDS } from '@mycelium/spores/component'
+import { VOLUME_COMMANDS } from '@mycelium/storage/component'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import type { Daemon } from '../src/daemon.ts'
 import { must, mycelium, type Outcome, Place } from './commands-kit.ts'
@@ -15,16 +17,13 @@ const daemons = new Map<Name, Daemon>()
 const ids = { first: '', second: '', light: '', client: '' }
 
 const at = (name: Name): string[] => ['--data-dir', place.path(name)]
+const via = (name: Name) => ({ paths: pathsOf({ dataDir: place.path(name) }) })
 const on = (name: Name, line: string): Promise<Outcome> => mycelium(...line.split(' '), ...at(name))
 const said = (name: Name, line: string): Promise<string> => must(...line.split(' '), ...at(name))
 const statusOf = (name: Name): NodeStatus => daemons.get(name)!.status
 const seenBy = (name: Name, other: Name) =>
   statusOf(name).members.find(({ node }) => node === ids[other])
 const eventually = (check: () => unknown): Promise<unknown> => vi.waitFor(check, PATIENCE)
-
-async function ask<Result>(name: Name, line: string): Promise<Result> {
-  return JSON.parse(await said(name, `${line} -o json`)) as Result
-}
 
 async function start(name: Name, settings: object = {}): Promise<void> {
   await daemons.get(name)?.[Symbol.asyncDispose]()
@@ -40,12 +39,12 @@ async function join(name: Name, type: string, settings?: object): Promise<void> 
 }
 
 async function replicas(): Promise<Record<string, string>> {
-  const { members } = await ask<CommandResult<'members.list'>>('second', 'members list')
+  const { members } = await clientOf(STATE_COMMANDS)('members.list', {}, via('second'))
   return Object.fromEntries(members.map(({ node, role }) => [node, role]))
 }
 
-async function copiesOf(volume: string): Promise<string[]> {
-  const { copies } = await ask<CommandResult<'volume.show'>>('first', `volume show ${volume}`)
+async function copiesOf(name: string): Promise<string[]> {
+  const { copies } = await clientOf(VOLUME_COMMANDS)('volume.show', { name }, via('first'))
   return copies.map(({ node }) => node).sort()
 }
 
@@ -64,7 +63,8 @@ it(
   async () => {
     const lack = /demoted by its thresholds: cores \d+, needs 60000/
     expect(await said('light', 'status')).toMatch(lack)
-    await eventually(async () => expect(await said('first', 'nodes')).toMatch(lack))
+    await eventually(() => expect(seenBy('first', 'light')?.promotion).toBeDefined())
+    expect(await said('first', 'nodes')).toMatch(lack)
     expect(await on('first', `node promote ${ids.light}`)).toMatchObject({
       exitCode: EXIT_NOT_READY,
       stderr: expect.stringMatching(/cannot be promoted: cores \d+, needs 60000/) as string,
@@ -116,7 +116,7 @@ it('makes it a full node and a voter without a restart', { timeout: TEST_MS_MAX 
   await eventually(() => expect(seenBy('first', 'light')?.state).toBe('connected'))
   await said('first', `node type ${ids.light} full`)
   await eventually(async () => expect((await replicas())[ids.light]).toBe('voter'))
-  await eventually(() => said('light', 'token create'))
+  await eventually(() => expect(seenBy('light', 'light')?.isAuthority).toBe(true))
 })
 
 it(
@@ -127,7 +127,6 @@ it(
     for (const other of ['first', 'second', 'light'] as const) {
       await eventually(() => expect(seenBy('client', other)?.state).toBe('connected'))
     }
-    await said('client', 'kv put greeting hello')
     await daemons.get('first')?.[Symbol.asyncDispose]()
     await eventually(() => said('client', 'kv put greeting again'))
     await eventually(async () => {

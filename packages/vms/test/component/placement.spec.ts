@@ -4,6 +4,7 @@ import type { HostAbilities } from '@mycelium/endophyte'
 import { hostArchitecture } from '@mycelium/images'
 import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock } from '@mycelium/simulator'
+import type { ServiceDetails } from '@mycelium/spores'
 import { expect, it } from 'vitest'
 import { detailsOf } from '../../src/component/abilities.ts'
 import { type CommandInput, VM_COMMANDS } from '../../src/component/commands.ts'
@@ -20,6 +21,7 @@ const own = { architecture: hostArchitecture(), machineTypes: ['pc-q35-7.2', 'vi
 function nodesOf(
   ranks: Record<string, Standing['rank']>,
   abilities: HostAbilities = own,
+  more: ServiceDetails = {},
 ): VmManager {
   const placement = new Placement({
     clock: createVirtualClock(),
@@ -27,7 +29,8 @@ function nodesOf(
     fabric: { nodeId: 'self', roundTripMs: () => 1 },
     directory: { node: () => undefined },
     listLeases: () => ({ leases: [] }),
-    offersOf: () => Object.keys(ranks).map((node) => ({ node, details: detailsOf(abilities) })),
+    offersOf: () =>
+      Object.keys(ranks).map((node) => ({ node, details: { ...detailsOf(abilities), ...more } })),
     gateways: () => [],
     definitions: () => [],
     activeOf: () => undefined,
@@ -89,4 +92,10 @@ it('a plan reports the pause that hashing would cause, in either survive mode', 
   const warnings = [expect.stringContaining('up to 50 ms')]
   expect(await plan('memory')).toMatchObject({ hashPauseMs: 50, warnings })
   expect(await plan('disk')).toMatchObject({ hashPauseMs: 50 })
+})
+
+it('a node that advertises its demotion keeps its VMs, but no VM can migrate to it', async () => {
+  const vms = nodesOf({ a: 'trusted', b: 'trusted' }, x86, { demoted: [] })
+  expect(await vms.placement.plan(someVm())).toEqual(['a', 'b'])
+  await expect(vmMigrate(vms, { name: 'db', to: 'a' }, {})).rejects.toThrow('it is demoted')
 })
