@@ -96,7 +96,7 @@ export type {
 } from './core/spaces/model.ts'
 export { isInSpaceRange } from './core/spaces/space.ts'
 export type { PrimaryDeps, PrimaryInit } from './primary-init.ts'
-export type { Primary, WithFolder, WithKeySpaces } from './primary.ts'
+export type { Primary, WithKeySpaces } from './primary.ts'
 export type { PrimaryStatus } from './primary-status.ts'
 export {
   putRecord,

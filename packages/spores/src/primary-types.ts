@@ -30,10 +30,16 @@ export interface Primary extends Startable {
    */
   changeMembers(change: MembersChange, options?: AbortOptions): Promise<void>
   /**
-   * Captures everything that was acknowledged before this call, for {@link packBackup}. It works
+   * Captures everything that was acknowledged before this call, for `packBackup`. It works
    * only on a replica, and rejects with `ERR_KV_UNAVAILABLE` without a quorum.
    */
   capture(): Promise<Iterable<Uint8Array>>
+  /**
+   * Makes a started client a replica in this directory, or with `undefined` a replica a client.
+   * It works in the background, and `status` shows the outcome. Remove a replica from its group
+   * first. Its files stay.
+   */
+  setFolder?(folder: string | undefined): void
 }
 
 export interface WithKeySpaces {
@@ -42,13 +48,4 @@ export interface WithKeySpaces {
    * @param name - 1 to 64 bytes
    */
   keySpace(name: string): KeySpace
-}
-
-export interface WithFolder {
-  /**
-   * Makes a started client a replica in this directory, or with `undefined` a replica a client.
-   * It works in the background, and `status` shows the outcome. Remove a replica from its group
-   * first. Its files stay.
-   */
-  setFolder(folder: string | undefined): void
 }

@@ -21,7 +21,6 @@ import {
 } from '@mycelium/raft'
 import { reasonOf } from './client/failures.ts'
 import { GroupClient } from './client/primary-client.ts'
-import type { LocalServer } from './client/ports.ts'
 import { createPrimaryLeases, type PrimaryLeases } from './client/primary-leases.ts'
 import { NOTHING } from './client/watch-poller.ts'
 import {
@@ -42,18 +41,18 @@ import { type KeySpace, KeySpaces } from './key-spaces.ts'
 import { LeaseLoop } from './lease-loop.ts'
 import type { PrimaryDeps, PrimaryInit } from './primary-init.ts'
 import { type PrimaryStatus, statusOf } from './primary-status.ts'
-import type { Primary, WithFolder, WithKeySpaces } from './primary-types.ts'
+import type { Primary, WithKeySpaces } from './primary-types.ts'
 import { createSimpleCalls, type SimpleCalls } from './simple-calls.ts'
 import { type Marks, openMarks } from './witness/marks.ts'
 import { decodeAnswers, decodeRequests, encodeAnswers, encodeRequests } from './wire.ts'
 
-export type { Primary, WithFolder, WithKeySpaces }
+export type { Primary, WithKeySpaces }
 
 /** Creates this node's handle on the shared state. Call `start` before using it. */
 export function createPrimary(
   deps: Defaulted<Omit<PrimaryDeps, 'logger'>> & { readonly logger?: Logger },
   init: PrimaryInit = {},
-): Primary & SimpleCalls & WithKeySpaces & WithFolder {
+): Primary & SimpleCalls & WithKeySpaces {
   const { logger = { log: (): void => {} } } = deps
   const primary = new NodePrimary(withClockAndRandom({ ...deps, logger }, createUptimeClock), init)
   return Object.assign(primary, createSimpleCalls(primary))
@@ -93,8 +92,6 @@ class NodePrimary implements Primary {
     this.#startedAt = clock.now()
     const nodes = (): readonly NodeId[] => this.#nodes()
     this.#folder = init.folder
-    const server: LocalServer = { ask: (requests, { signal }) => this.#ask(requests, signal) }
-    const local = (): LocalServer | undefined => (this.#folder === undefined ? undefined : server)
     this.#client = new GroupClient(
       {
         clock,
@@ -102,9 +99,8 @@ class NodePrimary implements Primary {
         logger,
         transport: transports.primary,
         nodes,
-        get local() {
-          return local()
-        },
+        local: { ask: (requests, { signal }) => this.#ask(requests, signal) },
+        usesLocal: () => this.#folder !== undefined,
       },
       {},
     )

@@ -153,7 +153,8 @@ export class GroupCaller implements LeaderSource {
 
   /** This node's id, if it can be a replica. */
   get self(): NodeId | undefined {
-    return this.#deps.local === undefined ? undefined : this.#deps.transport.self
+    const { local, usesLocal, transport } = this.#deps
+    return local === undefined || usesLocal?.() === false ? undefined : transport.self
   }
 
   get leader(): NodeId | undefined {

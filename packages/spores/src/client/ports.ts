@@ -41,7 +41,12 @@ export interface PrimaryClientDeps {
   readonly transport: PrimaryTransport
   /** Returns the known nodes to try, likely leaders first. It is called for each leader search. */
   readonly nodes: () => readonly NodeId[]
-  readonly local?: LocalServer | undefined
+  readonly local?: LocalServer
+  /**
+   * Returns whether `local` is in use, on a node that can start or stop being a replica.
+   * @default true
+   */
+  readonly usesLocal?: () => boolean
 }
 
 export interface PrimaryClientInit {

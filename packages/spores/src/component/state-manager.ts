@@ -5,7 +5,7 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { NODES_PREFIX, SERVICES_PREFIX } from '../constants.ts'
 import { FactsMirror } from '../facts-mirror.ts'
 import { Mirror } from '../mirror.ts'
-import { createPrimary, type Primary, type WithFolder, type WithKeySpaces } from '../primary.ts'
+import { createPrimary, type Primary, type WithKeySpaces } from '../primary.ts'
 import { type NodeRecord, Registry } from '../registry.ts'
 import { createPrimaryTransports } from '../transports.ts'
 import { createWritePolicy } from '../write-policy.ts'
@@ -18,7 +18,7 @@ import type { StateConfig } from './settings.ts'
 
 /** Runs the shared state in a daemon, with the node registry and the mirror of identity facts. */
 export class StateManager implements AsyncDisposable {
-  readonly primary: Primary & WithKeySpaces & WithFolder
+  readonly primary: Primary & WithKeySpaces
   readonly network: NetworkId
   readonly leaseDoor: LeaseDoor
   readonly keptPlaces: KeptPlaces
@@ -78,7 +78,7 @@ export class StateManager implements AsyncDisposable {
     this.#ends.use(this.primary)
     membership.addEventListener('certificate:renewed', ({ detail: { certificate } }) => {
       const folder = primaryFolder(this.#deps.paths.dataFolder)
-      this.primary.setFolder(keepsState(certificate.nodeType) ? folder : undefined)
+      this.primary.setFolder?.(keepsState(certificate.nodeType) ? folder : undefined)
     })
     const { state } = this.primary
     const crypto = createCrypto()
