@@ -115,6 +115,7 @@ export const UNMEASURED_DAEMONS: readonly string[] = listed(
   'node/test/network.e2e',
   'node/test/pair.e2e',
   'node/test/primary.e2e',
+  'node/test/tutorial.e2e',
   'node/test/unable-machine.e2e',
   'node/test/volume-drill.e2e',
 )

@@ -1,9 +1,9 @@
 /**
- * Tests `mycelium install --systemd` under a real systemd, and prints TAP. It boots an emulated
- * Debian 12 without a network, in which `fixtures/systemd-session.sh` acts as the administrator.
- * The VM inside that machine is emulated twice, so the test takes minutes and CI does not run it.
+ * Tests the node under a real systemd, and prints TAP. For each part it boots an emulated Debian 12
+ * without a network, in which a script of `fixtures/` acts as the administrator. Each part takes
+ * minutes, so CI does not run them.
  *
- *     sudo npm run systemd-guest
+ *     sudo npm run systemd-guest [-- PART]
  */
 import { spawn } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -11,6 +11,11 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { EXIT_MACHINE_LACKS, root, runTool } from '../../test-support/system.ts'
 
+/** The session of each part: the first start of two machines, and a node that runs a VM. */
+const PARTS: Readonly<Record<string, string>> = {
+  setup: 'systemd-setup.sh',
+  vm: 'systemd-session.sh',
+}
 /** The time limit of the guest. It only serves to end a hang. */
 const GUEST_TIMEOUT_MS = 60 * 60_000
 const PACKAGES = 'systemd-sysv,udev,dbus,linux-image-cloud-amd64,qemu-system-x86,iproute2'
@@ -35,13 +40,25 @@ if (process.getuid?.() !== 0 || process.arch !== 'x64') {
   console.error('needs root on x86-64; try: sudo npm run systemd-guest')
   process.exit(EXIT_MACHINE_LACKS)
 }
-if (!existsSync(debian)) installDebian()
-makeDisk()
-if (!(await boot())) {
-  console.log(`Bail out! what the kernel and systemd said: ${consoleLog}`)
-  process.exitCode = 1
+const [wanted] = process.argv.slice(2)
+const parts = Object.entries(PARTS).filter(([name]) => wanted === undefined || name === wanted)
+if (parts.length === 0) {
+  console.error(`usage: sudo npm run systemd-guest [-- ${Object.keys(PARTS).join(' | ')}]`)
+  process.exit(2)
 }
-rmSync(disk)
+if (!existsSync(debian)) installDebian()
+for (const [index, [name, session]] of parts.entries()) {
+  console.log(`# Subtest: ${name}`)
+  makeDisk(session)
+  const isWhole = await boot()
+  rmSync(disk)
+  if (!isWhole) {
+    console.log(`Bail out! what the kernel and systemd said: ${consoleLog}`)
+    process.exit(1)
+  }
+  console.log(`ok ${index + 1} - ${name}`)
+}
+console.log(`1..${parts.length}`)
 
 function installDebian(): void {
   console.log('# installing Debian 12 with systemd and QEMU')
@@ -52,14 +69,16 @@ function installDebian(): void {
   renameSync(making, debian)
 }
 
-function makeDisk(): void {
+function makeDisk(session: string): void {
   const folder = join(debian, 'opt/session')
   mkdirSync(folder, { recursive: true })
   runTool('pnpm', ['pack', '--out', join(folder, 'mycelium.tgz')], join(root, 'packages/node'))
   runTool('as', ['-o', join(folder, 'counter'), 'scripts/manual/fixtures/counter.s'])
   runTool('objcopy', ['-O', 'binary', '-j', '.text', join(folder, 'counter')])
   copyFileSync(process.execPath, join(folder, 'node'))
-  copyFileSync(join(root, 'scripts/manual/fixtures/systemd-session.sh'), join(folder, 'session.sh'))
+  const fixtures = join(root, 'scripts/manual/fixtures')
+  copyFileSync(join(fixtures, session), join(folder, 'session.sh'))
+  copyFileSync(join(fixtures, 'systemd-steps.sh'), join(folder, 'steps.sh'))
   writeFileSync(join(debian, 'etc/systemd/system/session.service'), SESSION)
   rmSync(disk, { force: true })
   runTool('mkfs.ext4', ['-q', '-d', debian, disk, '4G'])
@@ -87,7 +106,7 @@ async function boot(): Promise<boolean> {
   )
   let isWhole = false
   for await (const line of createInterface({ input: guest.stdout })) {
-    console.log(line)
+    console.log(`    ${line}`)
     isWhole ||= /^1\.\.\d+$/.test(line)
   }
   return isWhole

@@ -24,6 +24,7 @@ export {
   pathsOf,
   seeksNode,
 } from './cli/node-options.ts'
+export { confirm, prompt } from './cli/prompt.ts'
 export { RenamedOption } from './cli/renamed-option.ts'
 export { readPassword, readToken, type SecretInit, withPassphrase } from './cli/secret-source.ts'
 export { inOneLine, renderDuration, renderTable } from './cli/table.ts'

@@ -64,6 +64,8 @@ export interface Component<
   readonly idleMetrics?: readonly Metric[]
   readonly status?: StatusPart
   readonly words?: Words
+  /** What `up` offers to switch on in a new network. */
+  readonly offer?: SetupOffer
   /** Prepares its part of `up --dev`. */
   dev?(init: DevInit<Shape>): Promise<DevPart>
   /**
@@ -114,6 +116,25 @@ export interface StatusPart {
   readonly fields: z.ZodRawShape
   /** Returns the rows shown to people. A label is one word of at most 8 letters. */
   lines(status: object): readonly (readonly [label: string, text: string])[]
+  /** Returns what it adds to the closing lines of a node's first start, if anything. */
+  advice?(status: object): Advice | undefined
+}
+
+/** A statement about the network, and the commands that follow from it. */
+export interface Advice {
+  readonly line: string
+  readonly steps: readonly (readonly [command: string, what: string])[]
+}
+
+/** A feature that is off until the creator of a network agrees to it. */
+export interface SetupOffer {
+  /** One lower-case word. The flags `--NAME` and `--no-NAME` of `up` answer the question. */
+  readonly name: string
+  /** The help text of `--NAME`. */
+  readonly description: string
+  readonly question: string
+  /** Switches the feature on in the running node. Resolves to a sentence that says so. */
+  accept(init: { readonly paths: Paths; readonly signal: AbortSignal }): Promise<string>
 }
 
 /** How a component's errors and events are presented to people. */

@@ -2,4 +2,4 @@
 export type { EventWords } from './core/event-words.ts'
 export type { Metric } from './core/metric.ts'
 export { namesOfNodes, type NodeNames, resolveNodeName, withNodeNames } from './core/node-names.ts'
-export { decodeText, folded, numberOf, switchOf, unquoted } from './core/typed-text.ts'
+export { decodeText, folded, numberOf, shellWord, switchOf, unquoted } from './core/typed-text.ts'

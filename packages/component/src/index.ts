@@ -43,11 +43,13 @@ export {
 export { diskFault, type DiskFaultKind, isDiskFault } from './disk-faults.ts'
 export { examine, type Examined } from './complaint.ts'
 export {
+  type Advice,
   type Component,
   type CreateComponent,
   defineComponent,
   type DevInit,
   type DevPart,
+  type SetupOffer,
   type OfflinePart,
   type StatusPart,
   type SupportInit,

@@ -1,11 +1,14 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Paths, UsageError } from '@mycelium/component'
+import { type Paths, UsageError, writeStateFile } from '@mycelium/component'
 import { decodeText } from '@mycelium/component/core'
 import type { ConfigSource } from './config.ts'
 
 /** The maximum number of files in `config.d`. */
 const FILES_MAX = 64
+
+/** The file in the data directory with this node's own defaults. */
+const DEFAULTS_FILE = 'defaults.json'
 
 /** True if a file name looks like that of a configuration file. */
 const isLikely = (name: string): boolean =>
@@ -36,6 +39,30 @@ export async function readConfigFolder(folder: string): Promise<readonly ConfigS
     sources.push({ name: path, values: parseYaml(path, text) })
   }
   return sources
+}
+
+/**
+ * Stores defaults that apply to this node only, since several nodes may share the configuration
+ * directory. Every other source of configuration overrides them.
+ */
+export async function writeNodeDefaults(
+  { dataFolder }: Paths,
+  values: Readonly<Record<string, unknown>>,
+): Promise<void> {
+  await writeStateFile(join(dataFolder, DEFAULTS_FILE), `${JSON.stringify(values)}\n`)
+}
+
+/** Reads the node's own defaults. Rejects with `ERR_NODE_USAGE` if the file is damaged. */
+export async function readNodeDefaults({ dataFolder }: Paths): Promise<readonly ConfigSource[]> {
+  const path = join(dataFolder, DEFAULTS_FILE)
+  // Opening the node reports a data directory that cannot be read.
+  const text = await readFile(path, 'utf8').catch(() => undefined)
+  if (text === undefined) return []
+  try {
+    return [{ name: path, values: JSON.parse(text) }]
+  } catch (cause) {
+    throw new UsageError(`${path} is damaged. To do: delete it`, { cause })
+  }
 }
 
 /** Returns a warning for each file that looks like configuration but is not read. */

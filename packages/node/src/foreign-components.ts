@@ -23,6 +23,14 @@ const DECLARATION = z.strictObject({
   loadOffline: callback,
   isWantedAtStart: callback,
   dev: callback,
+  offer: z
+    .object({
+      name: z.string().regex(/^[a-z]+$/, 'must be one lower-case word'),
+      description: z.string(),
+      question: z.string(),
+      accept: callback.unwrap(),
+    })
+    .optional(),
   idleMetrics: z.array(anObject).optional(),
   status: z.object({ fields: z.record(z.string(), schema), lines: callback.unwrap() }).optional(),
   words: anObject.optional(),

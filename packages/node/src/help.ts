@@ -62,6 +62,7 @@ const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['Join with a token that "token create" printed on a member', 'join --token-file token.txt'],
   ],
   up: [
+    ['Create a network and install the service, without questions', 'up --create --dhcp --systemd'],
     ['Run this node as a gateway to the VMs', 'up --gateway 10.77.0.1/24'],
     ['Try a temporary one-node network', 'up --dev'],
   ],

@@ -3,7 +3,7 @@ import type { Paths } from '@mycelium/component'
 import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
 import { COMPONENTS } from './components.ts'
 import { BUILT_IN, Composition } from './composition.ts'
-import { ignoredFiles, readConfigFolder } from './config-files.ts'
+import { ignoredFiles, readConfigFolder, readNodeDefaults } from './config-files.ts'
 import {
   componentsIn,
   type ConfigSource,
@@ -13,7 +13,10 @@ import {
   resolveConfig,
 } from './config.ts'
 
-/** Merges files, the environment and flags, in that order. An error names the invalid source. */
+/**
+ * Merges the node's own defaults, files, the environment and flags, in that order. An error names
+ * the invalid source.
+ */
 export async function configOf(
   paths: Paths,
   flags: readonly ConfigSource[] = [],
@@ -21,7 +24,8 @@ export async function configOf(
   const files = await readConfigFolder(paths.configFolder)
   const composition = await compose(paths, files)
   const variables = environmentSources(process.env, composition)
-  return resolveConfig([...files, ...variables, ...flags], composition)
+  const defaults = await readNodeDefaults(paths)
+  return resolveConfig([...defaults, ...files, ...variables, ...flags], composition)
 }
 
 /**

@@ -34,3 +34,10 @@ it('a unit runs as the owner of the data directory', async () => {
   expect(stdout).toContain(`\nUser=${uid}\n`)
   expect(stderr).not.toContain('no member')
 })
+
+it('prints the drop-in for a writable directory, but never for the root', async () => {
+  expect(await must(...PRINT, '--writable', '/srv/nas/')).toBe(
+    '[Service]\nReadWritePaths=-/srv/nas\n',
+  )
+  expect(await mycelium(...PRINT, '--writable', '/srv/..')).toMatchObject({ exitCode: 2 })
+})

@@ -104,7 +104,7 @@ it('refuses an unsuitable witness with a one-line error', async () => {
   await refuses(1, 'it let two writers create', 'add', store.urlOf('careless'), ...login())
   await refuses(3, 'responded with 403', 'add', url, ...login(`wrong-${SECRET}:${SECRET}`))
   await refuses(3, 'responded with 403', 'add', url, '--anonymous')
-  await refuses(3, 'there is no such directory', 'add', home.path('missing'))
+  await refuses(3, 'no such directory. To do: mount the share', 'add', home.path('missing'))
   await refuses(2, 'must not contain credentials', 'add', url.replace('//', `//me:${SECRET}@`))
   await refuses(2, 'HTTP is read-only', 'add', url.replace(/.*=/, ''))
   await refuses(2, 'give --login-file', 'add', url)

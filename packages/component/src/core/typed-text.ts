@@ -53,3 +53,8 @@ export function tokensIn(text: string): readonly string[] {
     .matchAll(/(?<![\w-])myc1_[\w-]*(?:\s+(?!myc1_)[\w-]+(?![\w:=-]))*/g)
   return [...found].map(([token]) => token)
 }
+
+/** Quotes a string as one shell word, for a command that the user is to type. */
+export function shellWord(word: string): string {
+  return /^[\w./:@%+,=-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`
+}

@@ -18,3 +18,10 @@ export function projectLines({
   const details = [...(first ? renderTable(first, more) : []), ...urls, ...notes]
   return [`${name} is ${state}: ${message}`, ...details.map((line) => `  ${line}`)].map(inOneLine)
 }
+
+/** Formats a deployed project. For a new one that can fail over, it suggests the drill. */
+export function deployedLines(project: ProjectView, isNew: boolean): string[] {
+  const isTestable = isNew && project.vm?.isProtected === true
+  const next = `next: mycelium drill failover ${project.name}  # test that it survives a failure`
+  return [...projectLines(project), ...(isTestable ? [next] : [])]
+}

@@ -1,9 +1,6 @@
-import { mkdir, realpath, rename, stat, writeFile } from 'node:fs/promises'
-import { dirname } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { resolve } from 'node:path'
 import {
   EXIT_OK,
-  NotReadyError,
   type Paths,
   resolvePaths,
   socketIn,
@@ -18,15 +15,12 @@ import {
   type NodeOptions,
   pathsOf,
 } from '@mycelium/component/cli'
-import { isTemporaryPath, renderUnit, type UnitInit } from '../core/systemd-unit.ts'
-import { configOf } from '../read-config.ts'
-
-const UNIT_PATH = '/etc/systemd/system/mycelium.service'
-const PROGRAM = [process.execPath, fileURLToPath(new URL('bin.js', import.meta.url))]
+import { isTemporaryPath } from '../core/systemd-unit.ts'
 
 interface InstallOptions extends NodeOptions {
   readonly systemd?: true
   readonly print?: true
+  readonly writable?: string
 }
 
 /** Adds `mycelium install --systemd`. */
@@ -36,24 +30,52 @@ export const addInstall: AddCommand = (program, act) => {
       .command('install')
       .description('Install the node as a service that starts at boot')
       .option('--systemd', 'install a systemd unit')
-      .option('--print', 'print the unit instead of writing it'),
+      .option('--print', 'print the unit instead of writing it')
+      .option('--writable <dir>', 'let the installed unit write to this directory, and restart it'),
   ).action(act(install))
 }
 
 async function install(options: InstallOptions, context: CommandContext): Promise<number> {
   if (options.systemd !== true)
     throw new UsageError('install needs --systemd: only systemd is supported')
+  if (options.writable !== undefined) return await allow(options.writable, options, context)
+  const { PROGRAM, UNIT_PATH, unitOf, writeUnitFile } = await import('../systemd.ts')
   const paths = await pathsOfService(options)
-  const unit = renderUnit(await describeUnit(paths))
-  for (const warning of await warningsFor(paths)) context.note(warning)
+  const unit = await unitOf(paths)
+  for (const warning of await warningsFor(paths, PROGRAM)) context.note(warning)
   if (options.print === true) {
     context.print(unit.trimEnd())
     return EXIT_OK
   }
-  await write(UNIT_PATH, unit)
+  await writeUnitFile(UNIT_PATH, unit)
   const next = 'systemctl daemon-reload && systemctl enable --now mycelium'
   context.result('mycelium.install/1', { unit: UNIT_PATH, next }, () => [
     `Wrote ${UNIT_PATH}. To start it: ${next}`,
+  ])
+  return EXIT_OK
+}
+
+/** Adds a drop-in to the unit, so that the permission outlasts a new installation of the unit. */
+async function allow(
+  given: string,
+  { print }: InstallOptions,
+  context: CommandContext,
+): Promise<number> {
+  const directory = resolve(given)
+  if (given === '' || directory === '/')
+    throw new UsageError('--writable must name a directory below /')
+  const { dropInOf, reloadUnit, writeUnitFile } = await import('../systemd.ts')
+  const { path, text } = await dropInOf(directory)
+  if (print === true) {
+    context.print(text.trimEnd())
+    return EXIT_OK
+  }
+  await writeUnitFile(path, text)
+  await reloadUnit()
+  const next = 'mycelium status --wait'
+  context.result('mycelium.install/1', { unit: path, next }, () => [
+    `Wrote ${path}: the service may write to ${directory}.`,
+    context.typed(`If it was running, it restarts now. To wait for it: ${next}`),
   ])
   return EXIT_OK
 }
@@ -67,38 +89,12 @@ async function pathsOfService(options: NodeOptions): Promise<Paths> {
   return resolvePaths({ ...options, isRoot: true, environment: process.env })
 }
 
-/**
- * Describes a unit that runs this program. Paths are explicit, because a unit has neither the
- * environment nor the home directory of the user who installs it.
- */
-async function describeUnit(paths: Paths): Promise<UnitInit> {
-  const { dataFolder, configFolder, socket } = paths
-  const system = systemPaths()
-  const command = [
-    ...PROGRAM,
-    'up',
-    ...(socket === system.socket ? [] : ['--data-dir', dataFolder]),
-    ...(configFolder === system.configFolder ? [] : ['--config-dir', configFolder]),
-  ]
-  const named = [...PROGRAM, dataFolder, configFolder, ...(await configuredPaths(paths))]
-  const real = await Promise.all(named.map((path) => realpath(path).catch(() => path)))
-  const { uid } = await stat(dataFolder).catch(() => ({ uid: 0 }))
-  return { command, dataFolder, needs: [...named, ...real], uid }
-}
-
-/**
- * Returns the paths named in the configuration. If that cannot be read there are none, and the
- * daemon reports the error when it starts.
- */
-async function configuredPaths(paths: Paths): Promise<readonly string[]> {
-  const effective = await configOf(paths).catch(() => undefined)
-  if (effective === undefined) return []
-  return effective.composition.settings.flatMap((one) => one.pathsIn?.(effective.config) ?? [])
-}
-
 /** Returns warnings about problems that would only appear once the unit is started. */
-async function warningsFor({ dataFolder, socket }: Paths): Promise<readonly string[]> {
-  const warnings = [...PROGRAM, dataFolder]
+async function warningsFor(
+  { dataFolder, socket }: Paths,
+  program: readonly string[],
+): Promise<readonly string[]> {
+  const warnings = [...program, dataFolder]
     .filter(isTemporaryPath)
     .map((path) => `${path} is in a temporary place: the unit cannot start once it is removed`)
   if (!(await hasMember(dataFolder))) {
@@ -111,16 +107,4 @@ async function warningsFor({ dataFolder, socket }: Paths): Promise<readonly stri
     warnings.push(`to reach this unit, commands need --data-dir ${dataFolder}`)
   }
   return warnings
-}
-
-async function write(path: string, text: string): Promise<void> {
-  try {
-    await mkdir(dirname(path), { recursive: true })
-    await writeFile(`${path}.new`, text, { mode: 0o644 })
-    await rename(`${path}.new`, path)
-  } catch (cause) {
-    const { code, message } = cause as NodeJS.ErrnoException
-    if (code !== 'EACCES' && code !== 'EROFS') throw cause
-    throw new NotReadyError(message, { cause, fix: `add: --print | sudo tee ${path}` })
-  }
 }

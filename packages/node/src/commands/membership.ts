@@ -26,6 +26,7 @@ import { runCommand } from '../run-command.ts'
 import { warnOfIgnored } from '../read-config.ts'
 import { nodeTypeLabel, nodeTypeOption } from './node-type-option.ts'
 import { addRejoin } from './rejoin.ts'
+import { addSystemdAnswers } from './up.ts'
 
 interface InitOptions extends NodeOptions {
   readonly name: string
@@ -36,6 +37,7 @@ interface InitOptions extends NodeOptions {
 interface JoinOptions extends NodeOptions {
   readonly tokenFile?: string
   readonly at?: string
+  readonly systemd?: boolean
 }
 
 interface RevokeOptions extends NodeOptions {
@@ -97,6 +99,7 @@ const addJoin: AddCommand = (program, act) => {
       // A code may be typed with spaces.
       .allowExcessArguments(),
   )
+  addSystemdAnswers(join)
   join.action(
     act(async (options: JoinOptions, context) => {
       const code = join.args.join(' ')
@@ -107,7 +110,14 @@ const addJoin: AddCommand = (program, act) => {
         )
       }
       if (join.args.length === 0) return await joinNetwork(options, context)
-      return show(await joinByCode(code, options, context), context)
+      const { joinAndStart } = await import('./setup.ts')
+      const redeem = async (): Promise<number> =>
+        show(await joinByCode(code, options, context), context)
+      return await joinAndStart(
+        { paths: pathsOf(options), systemd: options.systemd },
+        redeem,
+        context,
+      )
     }),
   )
 }
@@ -269,6 +279,9 @@ async function joinByCode(
 
 async function joinNetwork(options: JoinOptions, context: CommandContext): Promise<number> {
   if (options.at !== undefined) throw new UsageError('--at is for a join code, and none is given')
+  if (options.systemd === true) {
+    throw new UsageError('--systemd is for a join code: after a token, run mycelium up --systemd')
+  }
   const { signal } = context
   await warnOfIgnored(options, context)
   const token = await readToken(

@@ -4,20 +4,19 @@ import {
   type AddCommand,
   addPlaceOptions,
   type CommandContext,
+  hasMember,
   type NodeOptions,
   pathsOf,
   serveUntilEnd,
 } from '@mycelium/component/cli'
-import { Option } from 'commander'
+import { type Command, Option } from 'commander'
 import type { Composition } from '../composition.ts'
-import type { ConfigSource } from '../config.ts'
 import { upLines } from '../core/up-lines.ts'
-import type { Daemon, DaemonInit } from '../daemon.ts'
-import { createLineSink } from '../line-sink.ts'
-import { createLogger } from '../logger.ts'
-import { checkConfig, configOf, ignoredConfig } from '../read-config.ts'
+import type { Daemon } from '../daemon.ts'
+import { checkConfig, configOf } from '../read-config.ts'
 import { version } from '../version.ts'
-import type { DevNetwork } from './dev-network.ts'
+import { runNode } from './run-node.ts'
+import type { UpInit } from './setup.ts'
 
 /** How long `up` waits for the node to be ready before it reports that it is not. */
 const READY_MS_MAX = 5_000
@@ -25,12 +24,15 @@ const POLL_INTERVAL_MS = 50
 
 interface UpOptions extends NodeOptions {
   readonly dev?: true
-  /** The flags that set a configuration key. */
+  readonly create?: true
+  readonly name?: string
+  readonly systemd?: boolean
+  /** The flags that set a configuration key or answer an offer. */
   readonly [flag: string]: unknown
 }
 
 /** Adds `mycelium up`, with a flag for each setting that declares one. */
-export function upOf({ settings }: Composition): AddCommand {
+export function upOf({ settings, components }: Composition): AddCommand {
   return (program, act) => {
     const command = program.command('up').description('Run the node until Ctrl-C or SIGTERM')
     const flags = settings.flatMap(flagsOf)
@@ -39,17 +41,46 @@ export function upOf({ settings }: Composition): AddCommand {
       '--dev',
       'run a one-node network that is deleted on exit, unless --data-dir is given',
     )
+    const offers = components.flatMap(({ offer }) => offer ?? [])
+    addSetupOption(command, '--create', 'create a network if this node is in none')
+    addSetupOption(command, '--name <name>', 'name of a network that is created')
+    for (const { name, description } of offers) addAnswers(command, name, description)
+    addSystemdAnswers(command)
     addPlaceOptions(command).action(
       act(async (options: UpOptions, context) => {
-        const given = flags.flatMap(([key, option]) => {
-          const attribute = option.attributeName()
-          if (command.getOptionValueSource(attribute) !== 'cli') return []
-          return { name: `--${option.name()}`, values: { [key]: options[attribute] } }
+        const given = flags.filter(
+          ([, option]) => command.getOptionValueSource(option.attributeName()) === 'cli',
+        )
+        const sources = given.map(([key, option]) => {
+          return { name: `--${option.name()}`, values: { [key]: options[option.attributeName()] } }
         })
-        return await up(options, given, context)
+        const args = given.flatMap(([, option]) => argsOf(option, options[option.attributeName()]))
+        const answers = offers.map(
+          (offer) => [offer, options[offer.name] as boolean | undefined] as const,
+        )
+        return await up(options, { flags: { sources, args }, offers: answers }, context)
       }),
     )
   }
+}
+
+/** Adds `--systemd` and `--no-systemd`, which `join` has too. */
+export function addSystemdAnswers(command: Command): void {
+  addAnswers(command, 'systemd', 'run the node as a systemd service, and return once it is ready')
+}
+
+function addAnswers(command: Command, name: string, description: string): void {
+  addSetupOption(command, `--${name}`, description)
+  addSetupOption(command, `--no-${name}`, 'decline that without being asked')
+}
+
+function addSetupOption(command: Command, flags: string, description: string): void {
+  command.addOption(new Option(flags, description).conflicts('dev'))
+}
+
+/** Returns the arguments that give an option this value. */
+function argsOf({ long = '', required }: Option, value: unknown): string[] {
+  return required ? [value].flat().map((one) => `${long}=${String(one)}`) : [long]
 }
 
 /** Returns the options for a component's settings. The option of a list is repeatable. */
@@ -66,9 +97,10 @@ function flagsOf({ shape, flags = {} }: Settings): (readonly [key: string, Optio
 
 async function up(
   options: UpOptions,
-  flags: readonly ConfigSource[],
+  given: Required<Pick<UpInit, 'flags' | 'offers'>>,
   context: CommandContext,
 ): Promise<number> {
+  const flags = given.flags.sources
   // A dev network must end when its terminal closes.
   serveUntilEnd({ isDetached: options.dev !== true })
   // Imported lazily, so that other commands do not load its dependencies.
@@ -78,43 +110,23 @@ async function up(
   const effective = await configOf(paths, [...(dev ? [dev.source] : []), ...flags])
   await checkConfig(effective)
   await dev?.found(paths)
+  const { systemd, name, create = false } = options
+  const isAsked = systemd === true || given.offers.some(([, answer]) => answer === true)
+  const isMember = await hasMember(paths.dataFolder)
+  if (dev === undefined && (isAsked || !isMember)) {
+    const { setUp } = await import('./setup.ts')
+    const exitCode = await setUp({ ...given, paths, systemd, name, create }, context)
+    if (exitCode !== undefined) return exitCode
+  }
   const isTemporary = dev !== undefined && options.dataDir === undefined
-  await run({ paths, effective, version: version(), isTemporary }, dev, context)
-  return EXIT_OK
-}
-
-/**
- * Runs the daemon until the signal aborts. The log goes to standard error: as sentences on a
- * terminal, otherwise as JSON.
- */
-async function run(
-  init: DaemonInit,
-  dev: DevNetwork | undefined,
-  context: CommandContext,
-): Promise<void> {
   const { signal, isLive, progress, hint, typed } = context
-  const logger = createLogger({
-    level: init.effective.config.logLevel,
-    form: process.stderr.isTTY ? 'sentences' : 'json',
-    words: init.effective.composition.words,
-    write: createLineSink(process.stderr, (count) => {
-      logger.log('warn', 'log lines were dropped because the reader is too slow', { count })
-    }),
-    unixMs: Date.now,
-  })
-  for (const why of await ignoredConfig(init.paths))
-    logger.log('warn', 'configuration ignored', { why })
-  const { startDaemon } = await import('../daemon.ts')
-  await using daemon = await startDaemon({ logger }, init)
-  if (isLive || process.stderr.isTTY) {
+  await runNode({ paths, effective, version: version(), isTemporary }, context, async (daemon) => {
+    if (!isLive && !process.stderr.isTTY) return
     await untilReady(daemon, signal)
     const lines = dev ? await dev.lines() : upLines(daemon.status, typed)
     for (const line of lines) (isLive ? progress : hint)(line)
-  }
-  await untilAborted(signal)
-  if (process.stderr.isTTY) process.stderr.write('\n') // ends the line with the terminal's ^C
-  const { reason } = signal as { readonly reason: unknown }
-  logger.log('info', 'node stops', { socket: daemon.socket, reason })
+  })
+  return EXIT_OK
 }
 
 /** Waits until the node is ready, for at most {@link READY_MS_MAX}. */
@@ -123,13 +135,4 @@ async function untilReady(daemon: Daemon, signal: AbortSignal): Promise<void> {
   while (!signal.aborted && !daemon.status.isReady && performance.now() < endMs) {
     await setTimeout(POLL_INTERVAL_MS)
   }
-}
-
-async function untilAborted(signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return
-  await new Promise<void>((resolve) => {
-    signal.addEventListener('abort', () => {
-      resolve()
-    })
-  })
 }

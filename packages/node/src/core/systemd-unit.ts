@@ -34,6 +34,9 @@ export function isTemporaryPath(path: string): boolean {
  * The sandbox is as strict as the fabric, guests and their networking allow. `ProtectClock` is not
  * set, because some versions of systemd then also hide /dev/kvm and /dev/net/tun. The CPU
  * controller is delegated, because cgroups limit the CPU time of guests.
+ *
+ * `/mnt` is writable for witnesses, which another machine may add at any time. The unit names no
+ * share below it, so a NAS that is off does not delay the start, and later mounts propagate.
  */
 export function renderUnit({ command, dataFolder, needs, uid }: UnitInit): string {
   const isNeeded = (pattern: RegExp): boolean =>
@@ -58,6 +61,7 @@ CacheDirectory=mycelium
 CacheDirectoryMode=0700
 Environment=XDG_CACHE_HOME=/var/cache
 ReadWritePaths=${quoted(dataFolder)}
+ReadWritePaths=-/mnt
 UMask=0077
 NoNewPrivileges=yes
 ${isNeeded(TEMPORARY) ? 'ReadWritePaths=/tmp /var/tmp' : 'PrivateTmp=yes'}
@@ -74,6 +78,28 @@ LimitNOFILE=65536
 [Install]
 WantedBy=multi-user.target
 `
+}
+
+/** True if the text of a unit runs the node of this data directory. */
+export function isUnitOf(unit: string, dataFolder: string): boolean {
+  return unit.includes(`\nReadWritePaths=${quoted(dataFolder)}\n`)
+}
+
+/**
+ * Renders a drop-in that lets the daemon write to one more directory, which may be absent at the
+ * start. `ReadWritePaths` cannot reach into a hidden directory, so that becomes read-only instead.
+ *
+ * @param real - the directory with symlinks resolved
+ */
+export function renderWritable(directory: string, real: string): string {
+  const isIn = (pattern: RegExp): boolean => pattern.test(directory) || pattern.test(real)
+  return [
+    '[Service]',
+    `ReadWritePaths=${quoted(`-${directory}`)}`,
+    ...(isIn(HOMES) ? ['ProtectHome=read-only'] : []),
+    ...(isIn(TEMPORARY) ? ['PrivateTmp=no', 'ReadWritePaths=/tmp /var/tmp'] : []),
+    '',
+  ].join('\n')
 }
 
 /** Quotes a string as one word of a unit file, and escapes `%` specifiers. */

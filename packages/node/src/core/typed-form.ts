@@ -1,4 +1,5 @@
 /** Rewrites the commands suggested in output so that the user can type them as shown. */
+import { shellWord } from '@mycelium/component/core'
 import { isNamed, type NamedCommand } from './option-order.ts'
 
 /** A program or one of its commands. Commander's `Command` satisfies this type. */
@@ -10,7 +11,7 @@ export interface TypedCommand extends NamedCommand {
 /** The package name of this project's checkout, where the command is an npm script. */
 const WORKSPACE = 'mycelium-workspace'
 
-/** Returns the command that invokes this program, based on npm's environment variables. */
+/** Returns the command that invokes this program, based on the variables of npm and sudo. */
 export function calledAs(environment: Readonly<Record<string, string | undefined>>): string {
   const {
     npm_command: command,
@@ -18,10 +19,13 @@ export function calledAs(environment: Readonly<Record<string, string | undefined
     npm_package_name: name,
     npm_config_package: source,
   } = environment
+  // Under `sudo -s` the command of sudo is the shell, and the user types no sudo.
+  const isSudo = /^\S*\/mycelium(?: |$)/.test(environment['SUDO_COMMAND'] ?? '')
+  if (isSudo && environment['USER'] === 'root') return 'sudo mycelium'
   if (command === undefined) return 'mycelium'
   const isNpx = script === 'npx'
   if (script === 'mycelium' || (name === WORKSPACE && !isNpx)) return 'npm run mycelium --'
-  return isNpx && source ? `npx --package ${quoted(source)} mycelium` : 'npx mycelium'
+  return isNpx && source ? `npx --package ${shellWord(source)} mycelium` : 'npx mycelium'
 }
 
 /**
@@ -44,12 +48,7 @@ export function typedForm(
     if (command === program && words !== ' --help') return all
     const hasDataDir = command.options.some(({ long }) => long === '--data-dir')
     const dataDirOption =
-      hasDataDir && dataDir !== undefined ? ` --data-dir ${quoted(dataDir)}` : ''
+      hasDataDir && dataDir !== undefined ? ` --data-dir ${shellWord(dataDir)}` : ''
     return `${caller}${dataDirOption}${words}`
   })
-}
-
-/** Quotes a string as one shell word. */
-function quoted(word: string): string {
-  return /^[\w./:@%+,=-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`
 }

@@ -1,4 +1,5 @@
 /** The status from which `mycelium up` builds its startup message for a terminal. */
+import { shellWord } from '@mycelium/component/core'
 
 export interface UpView {
   readonly networkName: string
@@ -34,6 +35,57 @@ export function upLines(
     `${networkName} is up, on this machine only: it cannot tolerate a failure yet.`,
     ...steps([...(isAuthority ? JOIN : []), SHOW_STATUS], typed),
   ]
+}
+
+export interface SetupView extends UpView {
+  readonly origin: 'created' | 'joined' | 'member'
+  readonly isService: boolean
+  readonly dataFolder: string
+  /** What the accepted offers have switched on. */
+  readonly facts: readonly string[]
+  readonly advice: readonly { readonly line: string; readonly steps: readonly Step[] }[]
+  /** The join code for the second machine. */
+  readonly code?: string | undefined
+}
+
+/** Returns the closing lines of a node's first start: what is true now, and what to type next. */
+export function setupLines(view: SetupView, typed: Typed): readonly string[] {
+  const { networkName, isReady, members, isService, code } = view
+  const away = members.filter(({ isSelf, state }) => !isSelf && state === 'away').length
+  const count =
+    members.length === 1
+      ? '1 machine. Nothing survives its failure yet'
+      : `${members.length} machines${away > 0 ? `, ${away} unreachable` : ''}`
+  const head = view.origin === 'joined' ? `joined ${networkName}` : `${networkName} is up`
+  const advice = isReady ? view.advice : []
+  const next = advice.flatMap((one) => one.steps)
+  if (code !== undefined) {
+    next.unshift([`mycelium join ${code}`, 'run this on the next machine, within an hour'])
+  }
+  const [heading = '', ...commands] = steps(next.length > 0 ? next : [SHOW_STATUS], typed)
+  return [
+    isReady ? `${head}: ${count}.` : `${networkName} is not ready yet: ${view.message}`,
+    isService
+      ? 'The node runs as the service mycelium, and starts at boot.'
+      : 'The node runs until Ctrl-C. To start it again: mycelium up',
+    ...view.facts,
+    ...advice.map(({ line }) => line),
+    ...(view.origin === 'created' ? [undoLine(view)] : []),
+  ]
+    .map((line) => typed(line))
+    .concat(isService || code !== undefined ? 'next:' : heading, commands)
+}
+
+/** Says how to get rid of a network that was created by mistake. It deletes nothing. */
+export function undoLine({
+  dataFolder,
+  isService,
+}: Pick<SetupView, 'dataFolder' | 'isService'>): string {
+  const stop = isService
+    ? 'run as root: systemctl disable --now mycelium &&'
+    : 'stop the node and run:'
+  const move = `mv ${shellWord(dataFolder)} ${shellWord(`${dataFolder}.old`)}`
+  return `If this machine was meant to join another network, ${stop} ${move}`
 }
 
 export interface DevView {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { renderUnit } from '../../src/core/systemd-unit.ts'
+import { isUnitOf, renderUnit, renderWritable } from '../../src/core/systemd-unit.ts'
 
 const init = {
   command: ['/usr/bin/node', '/opt/my "apps"/100% $HOME/bin.js', 'up'],
@@ -61,6 +61,25 @@ describe('the systemd unit', () => {
     const own = renderUnit({ ...init, uid: 1_000 })
     expect(own).toMatch(/^User=1000$/m)
     expect(own).not.toMatch(/^(State|Runtime)Directory=/m)
+  })
+
+  it('can write only to its data and to mounted shares, which may be missing', () => {
+    expect(unit.match(/(?<=^ReadWritePaths=).*/gm)).toEqual(['/var/lib/mycelium', '-/mnt'])
+    expect(unit).toMatch(/^ProtectSystem=strict$/m)
+  })
+
+  it('is recognised by its data directory', () => {
+    expect(isUnitOf(unit, '/var/lib/mycelium')).toBe(true)
+    expect(isUnitOf(unit, '/var/lib')).toBe(false)
+  })
+
+  it.each([
+    ['/srv/nas', '/srv/nas', 'ReadWritePaths=-/srv/nas'],
+    ['/a b\n%', '/a', 'ReadWritePaths="-/a b\\n%%"'],
+    ['/nas', '/home/pi/nas', 'ReadWritePaths=-/nas\nProtectHome=read-only'],
+    ['/tmp/a', '/tmp/a', 'ReadWritePaths=-/tmp/a\nPrivateTmp=no\nReadWritePaths=/tmp /var/tmp'],
+  ])('gets a drop-in that makes %j writable', (directory, real, lines) => {
+    expect(renderWritable(directory, real)).toBe(`[Service]\n${lines}\n`)
   })
 
   it('allows the packet sockets that LAN addresses need', () => {

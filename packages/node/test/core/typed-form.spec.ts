@@ -47,3 +47,11 @@ describe('commands in a text', () => {
     )
   })
 })
+
+it.each([
+  ['/usr/local/bin/mycelium up', 'root', 'sudo mycelium'],
+  ['/usr/local/bin/mycelium up', 'pi', 'mycelium'],
+  ['/bin/bash', 'root', 'mycelium'],
+])('under sudo %s as %s, the user types %s', (SUDO_COMMAND, USER, caller) => {
+  expect(calledAs({ SUDO_COMMAND, USER })).toBe(caller)
+})

@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { devLines, upLines, type UpView } from '../../src/core/up-lines.ts'
+import {
+  devLines,
+  setupLines,
+  type SetupView,
+  upLines,
+  type UpView,
+} from '../../src/core/up-lines.ts'
 
 const typed = (text: string): string => text.replace('mycelium', 'myc')
 const member = (state: string, isSelf = false) => ({ isSelf, isAuthority: true, state })
@@ -62,5 +68,46 @@ describe('the startup message of a dev network', () => {
   it('omits the comments when the commands are long', () => {
     const named = (text: string): string => text.replace('mycelium', `mycelium ${'x'.repeat(60)}`)
     expect(devLines({ parts }, named).join()).not.toContain('#')
+  })
+})
+
+describe('the closing lines of a first start', () => {
+  const view: SetupView = {
+    ...{ networkName: 'garden', isReady: true, message: 'no leader', dataFolder: '/my data' },
+    ...{ origin: 'created', isService: true, facts: [], advice: [] },
+    members: [member('connected', true)],
+  }
+  const advice = [{ line: 'It needs a vote.', steps: [['mycelium witness', 'add one']] }] as const
+
+  it('give the code, and say how to undo a network that was created by mistake', () => {
+    expect(setupLines({ ...view, facts: ['DHCP is on.'], code: 'AB-CD' }, (text) => text)).toEqual([
+      'garden is up: 1 machine. Nothing survives its failure yet.',
+      'The node runs as the service mycelium, and starts at boot.',
+      'DHCP is on.',
+      'If this machine was meant to join another network, run as root: ' +
+        "systemctl disable --now mycelium && mv '/my data' '/my data.old'",
+      'next:',
+      '  mycelium join AB-CD  # run this on the next machine, within an hour',
+    ])
+  })
+
+  it('count the machines after a join, and pass on the advice of components', () => {
+    const members = [...view.members, member('connected'), member('away')]
+    const joined = { ...view, origin: 'joined', isService: false, members, advice } as const
+    expect(setupLines(joined, typed)).toEqual([
+      'joined garden: 3 machines, 1 unreachable.',
+      'The node runs until Ctrl-C. To start it again: myc up',
+      'It needs a vote.',
+      'in another terminal:',
+      '  myc witness  # add one',
+    ])
+  })
+
+  it('give no advice while the node is not ready', () => {
+    const lines = setupLines({ ...view, isReady: false, advice }, typed)
+    expect([lines[0], lines.at(-1)]).toEqual([
+      'garden is not ready yet: no leader',
+      '  myc status  # show the status',
+    ])
   })
 })

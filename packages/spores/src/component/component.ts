@@ -1,4 +1,5 @@
 import { type Component, defineComponent } from '@mycelium/component'
+import { adviceOf } from './advice.ts'
 import { addKv } from './cli/kv.ts'
 import { addMembers } from './cli/members.ts'
 import { primaryStatus, STATE_COMMANDS, type StateStatus } from './commands.ts'
@@ -20,6 +21,7 @@ export const stateComponent: Component = defineComponent({
     lines: ({ primary }: StateStatus) => [
       ['state', `${primary.message}${primary.isLeader ? '; this node is the leader' : ''}`],
     ],
+    advice: ({ primary }: StateStatus) => adviceOf(primary),
   },
   words: STATE_WORDS,
   dev: () =>

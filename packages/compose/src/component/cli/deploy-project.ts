@@ -1,8 +1,7 @@
 /** The flow that `deploy` and `run` share: read, plan, confirm, deploy. */
 import { availableParallelism } from 'node:os'
-import { createInterface } from 'node:readline'
 import { ConflictError, EXIT_FAILED, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
-import { checkArgument, type CommandContext, pathsOf } from '@mycelium/component/cli'
+import { checkArgument, type CommandContext, confirm, pathsOf } from '@mycelium/component/cli'
 import { decodeYaml } from '@mycelium/component/yaml'
 import { vmName } from '@mycelium/vms/cli'
 import { findingLine } from '../../core/read/outline.ts'
@@ -17,7 +16,7 @@ import type { ReadProjectInit } from '../../read/read-init.ts'
 import { type ReadProject, readProject } from '../../read/read-project.ts'
 import { deployProject, planProject } from '../client.ts'
 import type { ProjectSettings } from '../commands.ts'
-import { projectLines } from '../project-lines.ts'
+import { deployedLines } from '../project-lines.ts'
 import { planOnHosts } from './plan-on-hosts.ts'
 import { makeCopiesFolder } from './deploy-copies.ts'
 import { choiceLines, counted, rows, summaryLines, summaryOf, warningLine } from './deploy-lines.ts'
@@ -90,14 +89,15 @@ export async function planAndDeploy(
         `To do: give --replace, or another --name`,
     )
   }
-  if (consent === 'ask' && (isNew || changes.length > 0) && !(await confirm(context))) {
+  const isAsked = consent === 'ask' && (isNew || changes.length > 0)
+  if (isAsked && !(await confirm('Continue?', context))) {
     context.print('Nothing was done.')
     return EXIT_FAILED
   }
   const done = await deployProject(deployment, call)
   const outcome = isNew ? 'created' : done.changes.length > 0 ? 'changed' : 'unchanged'
   context.result(DEPLOY_SCHEMA, { outcome, ...done, warnings }, () =>
-    projectLines(done.project).map((line) => context.typed(line)),
+    deployedLines(done.project, isNew === true).map((line) => context.typed(line)),
   )
   return done.project.state === 'degraded' ? EXIT_FAILED : EXIT_OK
 }
@@ -188,13 +188,4 @@ function checkSize(
         : []),
     ]
   })
-}
-
-async function confirm({ signal }: CommandContext): Promise<boolean> {
-  process.stderr.write('Continue? [Y/n] ')
-  const answers = createInterface({ input: process.stdin, terminal: false, signal })
-  const answer = await answers[Symbol.asyncIterator]().next()
-  answers.close()
-  signal.throwIfAborted()
-  return !answer.done && /^(?:y|yes|)$/i.test(answer.value.trim())
 }

@@ -1,4 +1,12 @@
-import { EXIT_OK, type ResultOf, UsageError } from '@mycelium/component'
+import { setTimeout } from 'node:timers/promises'
+import {
+  clientOf,
+  EXIT_OK,
+  NODE_COMMANDS,
+  type NodeStatus,
+  type ResultOf,
+  UsageError,
+} from '@mycelium/component'
 import {
   type AddCommand,
   addDefaultCommand,
@@ -11,7 +19,15 @@ import {
 } from '@mycelium/component/cli'
 import type { PlaceLogin } from '@mycelium/places'
 import { Option } from 'commander'
+import { adviceOf } from '../advice.ts'
+import type { StateStatus } from '../commands.ts'
 import { runCommand, type PLACE_COMMANDS, type WitnessView } from './commands.ts'
+
+/** How long `witness add` waits for the witness to get its vote, which takes a few seconds. */
+const VOTE_MS_MAX = 20_000
+const POLL_INTERVAL_MS = 250
+/** The limits of a pair that pass while a new witness is being set up. */
+const TRANSIENT: readonly string[] = ['forming', 'unable', 'catching-up']
 
 interface AddOptions extends NodeOptions {
   readonly loginFile?: string
@@ -67,8 +83,34 @@ async function add(text: string, options: AddOptions, context: CommandContext): 
     { url, ...login },
     { paths: pathsOf(options), signal },
   )
-  context.result('mycelium.place.add/1', result, () => describeAdded(result))
+  const isAwaited = context.isForPeople && result.keepersCount === 2
+  // The witness is added, even if the status is not available.
+  const unknown = [context.typed('mycelium status shows which machine may fail now')]
+  const outlook = isAwaited
+    ? ((await describeOutlook(options, context).catch(() => {})) ?? unknown)
+    : []
+  context.result('mycelium.place.add/1', result, () => [...describeAdded(result), ...outlook])
   return EXIT_OK
+}
+
+/** Waits until the witness has its vote, and says which machine may fail and what to do next. */
+async function describeOutlook(
+  options: NodeOptions,
+  { signal, typed }: CommandContext,
+): Promise<readonly string[] | undefined> {
+  const endMs = performance.now() + VOTE_MS_MAX
+  for (;;) {
+    const status = await clientOf(NODE_COMMANDS)('status', {}, { paths: pathsOf(options), signal })
+    const { primary } = status as NodeStatus & StateStatus
+    const { pair } = primary
+    const isForming = pair === undefined || TRANSIENT.includes(pair.limit?.why ?? '')
+    if (!isForming || performance.now() >= endMs) {
+      const { line, steps = [] } = (pair && adviceOf(primary)) ?? {}
+      if (line === undefined) return undefined
+      return [line, ...steps.map(([command, what]) => `next: ${typed(command)}  # ${what}`)]
+    }
+    await setTimeout(POLL_INTERVAL_MS, undefined, { signal })
+  }
 }
 
 async function readLogin(file: string | undefined, signal: AbortSignal): Promise<PlaceLogin> {
@@ -89,9 +131,9 @@ function describeAdded(added: ResultOf<(typeof PLACE_COMMANDS)['place.add']>): r
     ...describeServer(place),
     ...(isPlain ? ['without TLS the password is sent unencrypted: prefer davs://'] : []),
     'keep it out of backups, snapshots and clean-up rules: rolling it back can lose writes',
-    keepersCount === 2
-      ? 'mycelium status shows which machine may fail now'
-      : `it votes only while the shared state has 2 replicas; it has ${keepersCount}`,
+    ...(keepersCount === 2
+      ? []
+      : [`it votes only while the shared state has 2 replicas; it has ${keepersCount}`]),
   ]
 }
 

@@ -7,6 +7,7 @@ import { codeOf, type NodeContext, NotReadyError } from '@mycelium/component'
 import type { AbortOptions, MessageTransport, NodeId, Place } from '@mycelium/interface'
 import { type OpenedPlace, openPlace, provePlace } from '@mycelium/places'
 import * as z from 'zod'
+import { accessFix } from './access-fix.ts'
 import { RACE_CALL_MS, RACE_MS_MAX, RACES_MAX } from './constants.ts'
 import { openLogin, type PlaceRecord } from './store.ts'
 
@@ -31,13 +32,16 @@ type RaceRequest = z.output<typeof request>
 type Answer = z.output<typeof answer>
 
 const OPENED: Answer = { hasSubfolders: true }
-const FOR_UNITS =
-  'mount it for writing; under systemd also: systemctl edit mycelium, add [Service] and ' +
-  'ReadWritePaths=DIRECTORY, and restart it'
 
 const encode = (value: RaceRequest | Answer): Uint8Array => Buffer.from(JSON.stringify(value))
 const decode = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString())
 const base64Of = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
+
+interface OpenRace {
+  readonly url: string
+  readonly place: OpenedPlace
+  readonly cancel: () => void
+}
 
 type Deps = Pick<NodeContext, 'clock' | 'seed' | 'membership'>
 
@@ -45,7 +49,7 @@ type Deps = Pick<NodeContext, 'clock' | 'seed' | 'membership'>
 export class Races implements AsyncDisposable {
   readonly #deps: Deps
   readonly #transport: MessageTransport
-  readonly #open = new Map<string, { readonly place: OpenedPlace; readonly cancel: () => void }>()
+  readonly #open = new Map<string, OpenRace>()
 
   constructor(deps: Deps, transport: MessageTransport) {
     this.#deps = deps
@@ -84,12 +88,16 @@ export class Races implements AsyncDisposable {
     if (!this.#deps.membership.status().network?.authorities.includes(from)) {
       return encode({ error: 'only authorities add witnesses' })
     }
+    let url: string | undefined
     try {
-      return encode(await this.#execute(request.parse(decode(bytes))))
+      const asked = request.parse(decode(bytes))
+      url = this.#open.get(asked.race)?.url
+      return encode(await this.#execute(asked))
     } catch (error) {
       const { message, cause } = error as Error
-      const fix = codeOf(cause) === 'EROFS' ? `. To do: ${FOR_UNITS}` : ''
-      return encode({ error: message + fix })
+      const isUnit = process.env['SYSTEMD_EXEC_PID'] === String(process.pid)
+      const fix = url && accessFix({ url, code: codeOf(cause), isUnit })
+      return encode({ error: fix ? `${message}. To do: ${fix}` : message })
     }
   }
 
@@ -143,7 +151,7 @@ export class Races implements AsyncDisposable {
       throw new Error(`${RACES_MAX} other witnesses are being tested`)
     const place = openPlace(what.url, { login: openLogin(what, seed), timeoutMs: RACE_CALL_MS })
     const cancel = clock.schedule(clock.now() + RACE_MS_MAX, () => void this.#close(race))
-    this.#open.set(race, { place, cancel })
+    this.#open.set(race, { url: what.url, place, cancel })
     return OPENED
   }
 

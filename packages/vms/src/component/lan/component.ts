@@ -1,4 +1,4 @@
-import { type Component, defineComponent } from '@mycelium/component'
+import { clientOf, type Component, defineComponent } from '@mycelium/component'
 import { addLan } from './cli.ts'
 import { HOUSE_COMMANDS, LAN_KEY } from './commands.ts'
 
@@ -9,6 +9,15 @@ export const lan: Component = defineComponent({
   records: LAN_KEY,
   commands: HOUSE_COMMANDS,
   cli: addLan,
+  offer: {
+    name: 'dhcp',
+    description: "get the addresses of published projects from the LAN's DHCP server",
+    question: "Give each deployed project its own address from the LAN's DHCP server?",
+    accept: async (init) => {
+      await clientOf(HOUSE_COMMANDS)('house.range', { range: 'dhcp' }, init)
+      return "Projects that publish ports get their addresses from the LAN's DHCP server."
+    },
+  },
   words: {
     sentences: {
       'address is held here': ({ address }) =>

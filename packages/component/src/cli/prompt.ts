@@ -1,0 +1,27 @@
+/** Asks the user questions at a terminal. */
+import { createInterface } from 'node:readline'
+import type { CommandContext } from './context.ts'
+
+type Asker = Pick<CommandContext, 'signal'>
+
+/**
+ * Prints a question to standard error and reads one line. Resolves to undefined at the end of the
+ * input. Rejects with the signal's reason, as after Ctrl-C.
+ */
+export async function prompt(question: string, { signal }: Asker): Promise<string | undefined> {
+  process.stderr.write(`${question} `)
+  const answers = createInterface({ input: process.stdin, terminal: false, signal })
+  const isOver = process.stdin.readableEnded || signal.aborted
+  const answer = isOver ? undefined : await answers[Symbol.asyncIterator]().next()
+  answers.close()
+  if (answer?.done === false) return answer.value.trim()
+  process.stderr.write('\n')
+  signal.throwIfAborted()
+  return undefined
+}
+
+/** Asks a question that Enter affirms. Anything other than a clear yes counts as no. */
+export async function confirm(question: string, asker: Asker): Promise<boolean> {
+  const answer = await prompt(`${question} [Y/n]`, asker)
+  return answer !== undefined && /^(?:y|yes|)$/i.test(answer)
+}

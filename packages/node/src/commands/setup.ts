@@ -1,0 +1,265 @@
+/**
+ * The first start of a node, which `up` and `join` with a code share. All questions come before the
+ * first change, so Ctrl-C at any of them leaves the machine as it was.
+ */
+import { readFileSync } from 'node:fs'
+import { setTimeout } from 'node:timers/promises'
+import {
+  AlreadyRunningError,
+  codeOf,
+  EXIT_NOT_READY,
+  EXIT_OK,
+  isAnswering,
+  type NodeStatus,
+  NotReadyError,
+  type SetupOffer,
+  type Paths,
+  UsageError,
+} from '@mycelium/component'
+import { type CommandContext, confirm, hasMember, prompt } from '@mycelium/component/cli'
+import { messageOf } from '@mycelium/interface/errors'
+import { writeNodeDefaults } from '../config-files.ts'
+import { type ConfigSource, environmentSources } from '../config.ts'
+import { answerOf, creates, isForeground, obstacleOf, type Situation } from '../core/setup-plan.ts'
+import { setupLines, undoLine } from '../core/up-lines.ts'
+import { exitCodeOf } from '../failures.ts'
+import { compositionOf, configOf } from '../read-config.ts'
+import { runCommand } from '../run-command.ts'
+import {
+  examineMachine,
+  startUnit,
+  UNIT_PATH,
+  unitOf,
+  unitState,
+  withdrawUnit,
+} from '../systemd.ts'
+import { version } from '../version.ts'
+import { runNode } from './run-node.ts'
+
+const NETWORK_NAME_DEFAULT = 'garden'
+/** How long a node gets to become ready. A slow machine needs many seconds to start one. */
+const READY_MS_MAX = 120_000
+const POLL_INTERVAL_MS = 250
+
+/** What the command line says about the first start. */
+export interface SetupInit {
+  readonly paths: Paths
+  /** The answer to the offer of the systemd unit. */
+  readonly systemd?: boolean | undefined
+  /** The flags that set configuration keys: parsed, and as the unit repeats them. */
+  readonly flags?: { readonly sources: readonly ConfigSource[]; readonly args: readonly string[] }
+}
+
+export interface UpInit extends SetupInit {
+  readonly create: boolean
+  readonly name: string | undefined
+  /** The offers of the components, each with the answer on the command line. */
+  readonly offers: readonly (readonly [SetupOffer, boolean | undefined])[]
+}
+
+interface Start extends SetupInit {
+  readonly origin: 'created' | 'joined' | 'member'
+  readonly isService: boolean
+  readonly accepted: readonly SetupOffer[]
+}
+
+/**
+ * Runs `up` for a node without a network, or with an accepted offer. Resolves to the exit code once
+ * the service runs or the node in the foreground has stopped, or to undefined if the node has no
+ * network and may not create one.
+ */
+export async function setUp(init: UpInit, context: CommandContext): Promise<number | undefined> {
+  const { paths } = init
+  const situation = await situationOf(paths, context)
+  const isNew = creates(situation, init.create)
+  if (!isNew && !situation.isMember) return undefined
+  const mustAsk = isNew && !init.create
+  if (mustAsk) {
+    context.note(`This machine is in no network yet: ${paths.dataFolder} has no member.`)
+    context.note('To add it to an existing one, press Ctrl-C and run: mycelium join CODE')
+  }
+  const name = init.name ?? (mustAsk ? await askName(context) : NETWORK_NAME_DEFAULT)
+  const accepted: SetupOffer[] = []
+  for (const [offer, flag] of init.offers) {
+    const answer = answerOf(flag, situation)
+    if (answer === 'ask' ? await confirm(offer.question, context) : answer) accepted.push(offer)
+  }
+  const isService = await offerService(init, situation, context)
+  if (isNew) {
+    await runCommand('init', { name }, { paths, signal: context.signal })
+    await writeNodeDefaults(paths, { mdns: true })
+  }
+  return await start(
+    { ...init, origin: isNew ? 'created' : 'member', isService, accepted },
+    context,
+  )
+}
+
+/**
+ * Joins by calling `join`, and starts the node: as a service, or else in the foreground of a
+ * terminal. Resolves to the exit code.
+ */
+export async function joinAndStart(
+  init: SetupInit,
+  join: () => Promise<unknown>,
+  context: CommandContext,
+): Promise<number> {
+  const { paths } = init
+  const situation = await situationOf(paths, context)
+  const isService = await offerService(init, situation, context)
+  await join().catch(async (error: unknown) => {
+    if (situation.isMember) await explainUndo(paths, context)
+    throw error
+  })
+  await writeNodeDefaults(paths, { mdns: true })
+  if (isService || situation.isAttended) {
+    return await start({ ...init, origin: 'joined', isService, accepted: [] }, context)
+  }
+  if (context.isForPeople) context.progress('The node does not run yet. To start it: mycelium up')
+  return EXIT_OK
+}
+
+/** Tells the user who typed `up` instead of `join` how to go on. */
+async function explainUndo(paths: Paths, { signal, note }: CommandContext): Promise<void> {
+  const nodes = await runCommand('nodes', {}, { paths, signal }).catch(() => undefined)
+  if (nodes !== undefined && nodes.members.length > 1) return
+  const { hasSystemd, hasOtherUnit } = await examineMachine(paths)
+  const isService = hasSystemd && !hasOtherUnit && (await unitState()).isActive
+  note(undoLine({ dataFolder: paths.dataFolder, isService }))
+}
+
+async function situationOf(paths: Paths, { isLive }: CommandContext): Promise<Situation> {
+  // `up &` has a terminal too. Without job control it even stays in the foreground process group,
+  // but then the shell redirects its input.
+  const hasTerminal = isLive && process.stdin.isTTY && process.stderr.isTTY
+  return {
+    isMember: await hasMember(paths.dataFolder),
+    isAttended: hasTerminal && isForeground(readFileSync('/proc/self/stat', 'utf8')),
+    isUnit: process.env['SYSTEMD_EXEC_PID'] === String(process.pid),
+  }
+}
+
+async function askName(context: CommandContext): Promise<string> {
+  const answer = await prompt(`Name of the new network [${NETWORK_NAME_DEFAULT}]:`, context)
+  // This question is the only chance to refuse, so a refusal must not become the name.
+  if (answer === undefined || /^no?$/i.test(answer)) throw new UsageError('no network was created')
+  return answer || NETWORK_NAME_DEFAULT
+}
+
+/** Returns whether to install the unit. Rejects if `--systemd` demands what is impossible. */
+async function offerService(
+  { paths, systemd }: SetupInit,
+  situation: Situation,
+  context: CommandContext,
+): Promise<boolean> {
+  const answer = answerOf(systemd, situation)
+  if (answer === false) return false
+  const obstacle = obstacleOf(await examineMachine(paths))
+  if (obstacle === undefined) {
+    const question = 'Run the node as a systemd service that starts at boot?'
+    return answer === true || (await confirm(question, context))
+  }
+  if (answer === true) throw new NotReadyError(`--systemd: ${obstacle}`)
+  context.note(`The node will run in this terminal, because ${obstacle}.`)
+  return false
+}
+
+async function start(init: Start, context: CommandContext): Promise<number> {
+  const { paths, flags } = init
+  if (init.isService) return await report(init, await startService(init, context), context)
+  const effective = await configOf(paths, flags?.sources)
+  await runNode({ paths, effective, version: version() }, context, async () => {
+    try {
+      await report(init, await untilReady(init, context), context)
+    } catch (error) {
+      // The node keeps running, whatever becomes of its report.
+      if (!context.signal.aborted) context.note(`warning: ${messageOf(error)}`)
+    }
+  })
+  return EXIT_OK
+}
+
+/** Installs and starts the unit. A unit that fails is disabled again, so that it does not loop. */
+async function startService(init: Start, context: CommandContext): Promise<NodeStatus> {
+  const { paths, flags, accepted } = init
+  if ((await isAnswering(paths.socket)) && !(await unitState()).isActive) {
+    throw new AlreadyRunningError(paths.socket)
+  }
+  for (const { name } of environmentSources(process.env, await compositionOf(paths))) {
+    context.note(`warning: the service does not get ${name}: set it in ${paths.configFolder}`)
+  }
+  const args = flags?.args ?? []
+  const sinceUnixMs = Date.now()
+  await startUnit(await unitOf(paths, args))
+  context.note(`Installed ${UNIT_PATH}. Waiting for the node.`)
+  return await untilReady(init, context, async () => {
+    const { isActive, hasRestarted } = await unitState()
+    if (isActive && !hasRestarted) return
+    const why = (await withdrawUnit(sinceUnixMs)) ?? 'see journalctl -u mycelium'
+    const again = ['mycelium up --systemd', ...accepted.map(({ name }) => `--${name}`), ...args]
+    throw new NotReadyError(`the service did not start, and is disabled again: ${why}`, {
+      fix: `correct that, and run ${again.join(' ')}`,
+    })
+  })
+}
+
+/**
+ * Polls until the node is ready and, if it has just joined, sees another member. At the deadline it
+ * returns the last status or throws the last error.
+ *
+ * @param check - rejects if waiting is futile
+ */
+async function untilReady(
+  { paths, origin }: Start,
+  { signal }: CommandContext,
+  check?: () => Promise<void>,
+): Promise<NodeStatus> {
+  const endMs = performance.now() + READY_MS_MAX
+  for (;;) {
+    const isLast = performance.now() >= endMs
+    try {
+      const status = await runCommand('status', {}, { paths, signal })
+      const isAlone = status.members.every(({ isSelf, state }) => isSelf || state === 'away')
+      if (isLast || (status.isReady && !(origin === 'joined' && isAlone))) return status
+    } catch (error) {
+      signal.throwIfAborted()
+      await check?.()
+      if (isLast || (exitCodeOf(error) !== EXIT_NOT_READY && codeOf(error) !== 'ECONNRESET')) {
+        throw error
+      }
+    }
+    await setTimeout(POLL_INTERVAL_MS, undefined, { signal })
+  }
+}
+
+/** Carries out the accepted offers, and prints what is true now and what to type next. */
+async function report(init: Start, status: NodeStatus, context: CommandContext): Promise<number> {
+  const { paths, origin, isService } = init
+  const call = { paths, signal: context.signal }
+  const facts: string[] = []
+  for (const offer of init.accepted) facts.push(await offer.accept(call))
+  const { components } = await compositionOf(paths)
+  const advice = components.flatMap((component) => component.status?.advice?.(status) ?? [])
+  const isAlone = status.isReady && status.members.length === 1 && status.members[0]?.isAuthority
+  const created = isAlone ? await runCommand('code.create', {}, call) : undefined
+  if (created?.isDiscoverable === false) {
+    facts.push('This node listens only on loopback, so join needs --at with its address.')
+  }
+  const { code, expiresAt } = created ?? {}
+  const view = { ...status, origin, isService, facts, advice, code, dataFolder: paths.dataFolder }
+  const { networkName, node, isReady } = status
+  // `join` has printed its own result.
+  if (context.isForPeople || origin !== 'joined') {
+    const result = {
+      networkName,
+      node,
+      isReady,
+      isService,
+      isCreated: origin === 'created',
+      code,
+      expiresAt,
+    }
+    context.result('mycelium.up/1', result, () => setupLines(view, context.typed))
+  }
+  return isReady ? EXIT_OK : EXIT_NOT_READY
+}

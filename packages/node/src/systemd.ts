@@ -1,0 +1,125 @@
+/** Installs and controls the node's systemd unit. */
+import { execFile } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { mkdir, readFile, realpath, rename, stat, writeFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { NotReadyError, type Paths, systemPaths } from '@mycelium/component'
+import type { Machine } from './core/setup-plan.ts'
+import { isUnitOf, renderUnit, renderWritable } from './core/systemd-unit.ts'
+import { configOf } from './read-config.ts'
+
+const UNIT = 'mycelium.service'
+export const UNIT_PATH: string = `/etc/systemd/system/${UNIT}`
+export const PROGRAM: readonly string[] = [
+  process.execPath,
+  fileURLToPath(new URL('bin.js', import.meta.url)),
+]
+
+/** Collects what decides whether the node can be installed as a service. */
+export async function examineMachine({ dataFolder }: Paths): Promise<Machine> {
+  const unit = await readFile(UNIT_PATH, 'utf8').catch(() => undefined)
+  return {
+    hasSystemd: existsSync('/run/systemd/system'), // the test of sd_booted(3)
+    isRoot: process.geteuid?.() === 0,
+    program: PROGRAM,
+    dataFolder,
+    hasOtherUnit: unit !== undefined && !isUnitOf(unit, dataFolder),
+  }
+}
+
+/**
+ * Returns a unit that runs this program. Paths are explicit, because a unit has neither the
+ * environment nor the home directory of the user who installs it.
+ *
+ * @param args - further arguments of `up`
+ */
+export async function unitOf(paths: Paths, args: readonly string[] = []): Promise<string> {
+  const { dataFolder, configFolder, socket } = paths
+  const system = systemPaths()
+  const command = [
+    ...PROGRAM,
+    'up',
+    ...(socket === system.socket ? [] : ['--data-dir', dataFolder]),
+    ...(configFolder === system.configFolder ? [] : ['--config-dir', configFolder]),
+    ...args,
+  ]
+  const named = [...PROGRAM, dataFolder, configFolder, ...(await configuredPaths(paths))]
+  const real = await Promise.all(named.map((path) => realpath(path).catch(() => path)))
+  const { uid } = await stat(dataFolder).catch(() => ({ uid: 0 }))
+  return renderUnit({ command, dataFolder, needs: [...named, ...real], uid })
+}
+
+/**
+ * Returns the paths named in the configuration. If that cannot be read there are none, and the
+ * daemon reports the error when it starts.
+ */
+async function configuredPaths(paths: Paths): Promise<readonly string[]> {
+  const effective = await configOf(paths).catch(() => undefined)
+  if (effective === undefined) return []
+  return effective.composition.settings.flatMap((one) => one.pathsIn?.(effective.config) ?? [])
+}
+
+/** Returns the drop-in that makes a directory writable. Each directory has its own file. */
+export async function dropInOf(directory: string): Promise<{ path: string; text: string }> {
+  const id = createHash('sha256').update(directory).digest('hex').slice(0, 8)
+  const real = await realpath(directory).catch(() => directory)
+  return { path: `${UNIT_PATH}.d/writable-${id}.conf`, text: renderWritable(directory, real) }
+}
+
+/** Replaces a unit file. Rejects with `ERR_NODE_NOT_READY` if this user may not. */
+export async function writeUnitFile(path: string, text: string): Promise<void> {
+  try {
+    await mkdir(dirname(path), { recursive: true })
+    await writeFile(`${path}.new`, text, { mode: 0o644, flush: true })
+    await rename(`${path}.new`, path)
+  } catch (cause) {
+    const { code, message } = cause as NodeJS.ErrnoException
+    if (code !== 'EACCES' && code !== 'EROFS') throw cause
+    throw new NotReadyError(message, { cause, fix: `add: --print | sudo tee ${path}` })
+  }
+}
+
+/** Makes systemd read its files again, and restarts the unit if it runs. */
+export async function reloadUnit(): Promise<void> {
+  await systemctl('daemon-reload')
+  await systemctl('try-restart', UNIT)
+}
+
+/** Installs the unit, and starts it now and at each boot. */
+export async function startUnit(unit: string): Promise<void> {
+  await writeUnitFile(UNIT_PATH, unit)
+  await systemctl('daemon-reload')
+  await systemctl('enable', UNIT)
+  // A failure shows in the unit's state, and the journal has a better reason than systemctl.
+  await systemctl('restart', UNIT).catch(() => {})
+}
+
+/** Returns whether the unit's daemon runs, and has not been restarted after a failure. */
+export async function unitState(): Promise<{ isActive: boolean; hasRestarted: boolean }> {
+  const state = await systemctl('show', '--property=ActiveState,NRestarts', UNIT)
+  return {
+    isActive: /^ActiveState=active$/m.test(state),
+    hasRestarted: /^NRestarts=[1-9]/m.test(state),
+  }
+}
+
+/** Stops and disables a unit that fails, and returns the daemon's last error message. */
+export async function withdrawUnit(sinceUnixMs: number): Promise<string | undefined> {
+  await systemctl('disable', '--now', UNIT)
+  const since = `--since=@${Math.floor(sinceUnixMs / 1_000)}`
+  const args = [`--unit=${UNIT}`, since, '--lines=50', '--output=cat']
+  const { stdout } = await promisify(execFile)('journalctl', args).catch(() => ({ stdout: '' }))
+  return [...stdout.matchAll(/^mycelium: (.*)$/gm)].at(-1)?.[1]
+}
+
+async function systemctl(...args: readonly string[]): Promise<string> {
+  try {
+    return (await promisify(execFile)('systemctl', args)).stdout
+  } catch (cause) {
+    const { stderr, message } = cause as Error & { readonly stderr?: string }
+    throw new NotReadyError(`systemctl ${args.join(' ')}: ${stderr || message}`, { cause })
+  }
+}

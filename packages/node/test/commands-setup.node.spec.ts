@@ -1,0 +1,85 @@
+/** Tests what `up` asks and creates on a machine without a network. Nodes use only loopback. */
+import { existsSync } from 'node:fs'
+import { EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { BUNDLE } from './bundle.ts'
+import { must, mycelium, Place } from './commands-kit.ts'
+import { Terminal } from './terminal.ts'
+
+let place: Place
+/** The data directory is a temporary one, so no test can install a unit. */
+const at = (): string[] => ['--data-dir', place.path('node')]
+const up = (...args: string[]): string =>
+  [process.execPath, BUNDLE, 'up', '--listen /ip4/127.0.0.1/tcp/0', ...at(), ...args].join(' ')
+
+beforeEach(() => {
+  place = new Place()
+})
+
+afterEach(async () => {
+  await place[Symbol.asyncDispose]()
+})
+
+it('creates the network that a person names, and never asks a member again', async () => {
+  await using first = new Terminal(`exec ${up()}`)
+  await first.until(/Name of the new network \[garden\]: $/)
+  first.type('home\n')
+  await first.until(/DHCP server\? \[Y\/n\] $/)
+  first.type('n\n')
+  const [, code = ''] = await first.until(/ join ([\dA-Z-]{14})\s/)
+  expect(first.shown).toMatch(/will run in this terminal, because .*home is up: 1 machine/s)
+  expect(await must('lan', '-o', 'json', ...at())).not.toContain('dhcp')
+  expect(await must('config', 'show', ...at())).toMatch(/^mdns +true +\S+defaults.json$/m)
+  // The user who typed `up` on the wrong machine learns how to go on.
+  expect((await mycelium('join', code, ...at())).stderr).toMatch(/stop the node and run: mv /)
+  first.type('\u0003')
+  expect(await first.exited).toBe(0)
+
+  place.put('etc/config.yaml', 'mdns: false')
+  await using second = new Terminal(`exec ${up()}`)
+  await second.until(/home is up, on this machine only/)
+  expect(await must('config', 'show', ...at())).toMatch(/^mdns +false /m)
+})
+
+it.each([
+  ['Ctrl-C at the first question', ['\u0003'], 130],
+  ['Ctrl-C at a later question', ['\n', '\u0003'], 130],
+  ['a refusal', ['no\n'], EXIT_USAGE],
+])('%s leaves nothing behind', async (_, [first = '', second], exitCode) => {
+  await using terminal = new Terminal(`exec ${up()}`)
+  await terminal.until(/\[garden\]: $/)
+  terminal.type(first)
+  if (second !== undefined) {
+    await terminal.until(/\[Y\/n\] $/)
+    terminal.type(second)
+  }
+  expect(await terminal.exited).toBe(exitCode)
+  expect(existsSync(place.path('node'))).toBe(false)
+})
+
+it.each([
+  ['in the background', () => `set -m; ${up()} & wait $!`],
+  ['as a unit, even with --create', () => `SYSTEMD_EXEC_PID=$$ exec ${up('--create')}`],
+])('creates nothing %s', async (_, line) => {
+  await using terminal = new Terminal(line())
+  await terminal.until(/member of no network|\[garden\]|\[Y\/n\]/)
+  expect(terminal.shown).toContain('member of no network')
+  expect(await terminal.exited).toBe(EXIT_NOT_READY)
+})
+
+it('a script answers with flags, and gets the code as JSON', async () => {
+  await using terminal = new Terminal(`exec ${up('--create --name lab --dhcp -o json')}`)
+  const [line] = await terminal.until(/^\{"schema".*\}$/m)
+  expect(JSON.parse(line)).toMatchObject({
+    ...{ schema: 'mycelium.up/1', networkName: 'lab', isCreated: true, isService: false },
+    code: expect.stringMatching(/^[\dA-Z-]{14}$/) as string,
+  })
+  expect(await must('lan', '-o', 'json', ...at())).toContain('dhcp')
+})
+
+it('refuses an impossible --systemd before it creates anything', async () => {
+  await using terminal = new Terminal(`exec ${up('--create --no-dhcp --systemd')}`)
+  expect(await terminal.exited).toBe(EXIT_NOT_READY)
+  expect(terminal.shown).toMatch(/^mycelium: --systemd: /)
+  expect(existsSync(place.path('node'))).toBe(false)
+})

@@ -1,0 +1,29 @@
+import type { Advice } from '@mycelium/component'
+import type { StateStatus } from './commands.ts'
+
+/** Says which failures the network tolerates, and what to do next. One machine gets no advice. */
+export function adviceOf({
+  voters,
+  learners,
+  pair,
+  message,
+}: StateStatus['primary']): Advice | undefined {
+  if (voters + learners < 2) return undefined
+  if (pair === undefined && voters + learners === 2) {
+    return {
+      line: 'To survive the failure of either machine, the network needs a third vote.',
+      steps: [
+        ['mycelium witness add /mnt/nas/garden', 'a directory that both machines have mounted'],
+      ],
+    }
+  }
+  const isLimited = pair !== undefined && pair.mayDie.length < 2
+  return {
+    line: `The network has ${message}.`,
+    steps: [
+      isLimited
+        ? ['mycelium status', 'shows which machine may fail']
+        : ['mycelium deploy', 'in a directory with a compose.yaml'],
+    ],
+  }
+}

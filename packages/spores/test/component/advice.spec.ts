@@ -1,0 +1,13 @@
+import { expect, it } from 'vitest'
+import { adviceOf } from '../../src/component/advice.ts'
+
+it.each([
+  [{ voters: 1, learners: 0 }, undefined],
+  [{ voters: 1, learners: 1 }, 'mycelium witness add /mnt/nas/garden'],
+  [{ voters: 2, learners: 0, pair: { mayDie: ['a'] } }, 'mycelium status'],
+  [{ voters: 2, learners: 0, pair: { mayDie: ['a', 'b'] } }, 'mycelium deploy'],
+  [{ voters: 3, learners: 0 }, 'mycelium deploy'],
+])('the next step for %j is %s', (state, command) => {
+  const advice = adviceOf({ phase: 'member', isLeader: true, message: '', ...state })
+  expect(advice?.steps[0]?.[0]).toBe(command)
+})
