@@ -941,6 +941,9 @@ importers:
       '@mycelium/cni':
         specifier: workspace:^
         version: link:../cni
+      '@mycelium/lease':
+        specifier: workspace:^
+        version: link:../lease
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator

@@ -155,6 +155,16 @@ describe('ports', () => {
     expect((await kit.deploy(source)).changes).toEqual([])
   })
 
+  it('are planned with an address from DHCP until the project has one', async () => {
+    const kit = new ProjectsKit()
+    kit.house.range = 'dhcp'
+    const source = withPorts({})
+    expect((await kit.plan(source)).changes).toEqual(['address: from the DHCP server of the LAN'])
+    expect((await kit.plan(withPorts({ address: '127.0.0.1' }))).changes).toEqual([])
+    await kit.deploy(source)
+    expect((await kit.plan(source)).changes).toEqual([])
+  })
+
   it('are closed when the file no longer lists any', async () => {
     const kit = await deployed(withPorts({}))
     expect((await kit.deploy(withPorts())).changes).toEqual(['ports: none'])

@@ -25,7 +25,7 @@ const PUBLISH = 'Give a VM one of them: mycelium lan publish VM -p 80:80'
 
 const DESCRIPTIONS: Readonly<Record<keyof Commands, string>> = {
   'house.list': 'List the LAN address range and the published VMs',
-  'house.range': 'Reserve a range of LAN addresses for VMs',
+  'house.range': 'Reserve a range of LAN addresses for VMs, or use DHCP',
   'house.publish': 'Publish exactly these ports of a VM on the LAN',
   'house.unpublish': "Close a VM's published ports and release its virtual IP",
 }
