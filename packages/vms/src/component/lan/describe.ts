@@ -76,5 +76,6 @@ function unansweredNote({ lease, unansweredOn }: DhcpStatus): string {
   const silence = `no DHCP server answers on ${unansweredOn}`
   if (lease === undefined) return `${silence}. To do: ${DHCP_REMEDY}`
   if (lease.seconds === undefined) return `${silence}; ${lease.address} stays valid`
-  return `${silence}; ${lease.address} is valid until ${new Date(endOfDhcpLease(lease)).toISOString()}`
+  const end = new Date(endOfDhcpLease(lease)).toISOString()
+  return `${silence}; ${lease.address} is valid until ${end}`
 }
