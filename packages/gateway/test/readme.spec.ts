@@ -11,6 +11,7 @@ import {
   UNDERWAY_BYTES_MAX,
   VMS_MAX,
 } from '../src/constants.ts'
+import { LEASE_SECONDS_MIN } from '../src/core/dhcp-client.ts'
 import { ORIGINS_MAX } from '../src/core/gateway-port.ts'
 import * as errors from '../src/errors.ts'
 import * as api from '../src/index.ts'
@@ -32,6 +33,7 @@ it('the limits in the README match the constants', () => {
     'the same; the oldest is evicted',
     `${UNDERWAY_BYTES_MAX / mebibyte} MiB; the excess is dropped`,
     `${AGREEMENT_MS_MAX} ms, then the guest runs without them`,
+    `at least ${LEASE_SECONDS_MIN} s, in the subnet of \`link\`; others are ignored`,
     `${QUESTIONS_MAX}; more are dropped`,
     `${ORIGINS_MAX}, then what was held before them is dropped`,
   ])

@@ -13,7 +13,7 @@ import { addressOf, isUnicast, networkOf } from './packet.ts'
 /** The lease time that means "for ever" (RFC 2131, 3.3). */
 const INFINITE_SECONDS = 0xffff_ffff
 /** Shorter leases are ignored and earlier renewals delayed, because callers store each lease. */
-const LEASE_SECONDS_MIN = 10
+export const LEASE_SECONDS_MIN = 10
 const RENEW_SECONDS_MIN = 3
 /**
  * Retransmissions double their delay from 4 s to 64 s, give or take 1 s (RFC 2131, 4.1). Renewals
