@@ -390,6 +390,9 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       '@types/multicast-dns':
         specifier: 7.2.4
         version: 7.2.4

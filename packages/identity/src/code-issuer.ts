@@ -188,5 +188,5 @@ class Issuer implements CodeIssuer {
 }
 
 function unavailable(why: string): JoinCodeError {
-  return new JoinCodeError(`there is no join code, because ${why}: use a token`, 'unavailable')
+  return new JoinCodeError(`cannot create a join code: ${why}. Use a token`, 'unavailable')
 }

@@ -1,5 +1,6 @@
 /** Tests a network in which a mandate limits what a single authority can change. */
 import { expect, onTestFinished, test } from 'vitest'
+import { createCodeIssuer } from '../src/code-issuer.ts'
 import { mandatedOf } from '../src/membership.ts'
 import { dial, isConnected, startNode, type TestNode, until } from './kit/libp2p-node.ts'
 
@@ -31,6 +32,8 @@ test('under a quorum policy, an authority acting alone changes nothing for other
   for (const { membership } of [honest, victim])
     await mandatedOf(membership).obey({ members, permits })
   await expect(honest.membership.rotateNodeKey()).rejects.toThrow('by a decision')
+  const codes = createCodeIssuer({ membership: honest.membership })
+  expect(() => codes.create()).toThrow('a quorum decides')
 
   await join(stranger, liar)
   await expect(dial(stranger, honest)).rejects.toThrow()

@@ -1,5 +1,6 @@
 /** Tests joining, renewal and revocation between real libp2p nodes. */
 import { afterEach, describe, expect, test } from 'vitest'
+import { createCodeIssuer } from '../src/code-issuer.ts'
 import type { NetworkId } from '../src/core/model.ts'
 import { JoinError } from '../src/errors.ts'
 import type { CreateTokenInit } from '../src/membership-types.ts'
@@ -188,6 +189,8 @@ describe('a network of two founders and a threshold of two', () => {
     await join(two, one)
     await join(three, one)
     expect(one.membership.status().network?.authorities).toHaveLength(3)
+    const codes = createCodeIssuer({ membership: one.membership })
+    expect(() => codes.create()).toThrow('needs several signatures')
     await two.destroy()
     await three.destroy()
     await until([one], () => membersOf(one).length === 0)

@@ -234,6 +234,22 @@ describe('a discovered peer', () => {
     expect(dialled.toSorted()).toEqual([b, c])
   })
 
+  it('is dialled soon at a new address, but not for a repeated one', () => {
+    const core = create()
+    learn(core, [a])
+    const failAt = (now: number): void => {
+      core.step({ type: 'tick' }, now)
+      core.step({ type: 'dialled', peer: a }, now)
+    }
+    for (let round = 1; round <= 10; round++) failAt(round * 100_000)
+    discover(core, a, 1_000_000)
+    expect(core.nextDeadline()).toBeLessThanOrEqual(1_000_000 + CONFIG.delayMsMin)
+    failAt(1_100_000)
+    const deadline = core.nextDeadline()
+    discover(core, a, 1_100_000)
+    expect(core.nextDeadline()).toBe(deadline)
+  })
+
   it('adds to the addresses of a known peer without replacing any', () => {
     const core = create()
     learn(core, [a])

@@ -1,7 +1,7 @@
 /** Helpers that create fabrics on loopback and wait for their connections. */
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import type { PrivateKey } from '@libp2p/interface'
-import type { Clock, NodeId } from '@mycelium/interface'
+import type { Clock, Logger, NodeId } from '@mycelium/interface'
 import {
   createFabric,
   createSystemClock,
@@ -60,10 +60,11 @@ export async function newKey(): Promise<PrivateKey> {
 export async function newFabric(
   init: Partial<FabricInit> = {},
   clock: Clock = createSystemClock(),
+  logger: Logger = { log: () => {} },
 ): Promise<Fabric> {
   const privateKey = init.privateKey ?? (await newKey())
   const random = createSystemRandom()
-  return createFabric({ clock, random }, { listen: LOOPBACK, ...init, privateKey })
+  return createFabric({ clock, random, logger }, { listen: LOOPBACK, ...init, privateKey })
 }
 
 /** Gives each node the addresses of all nodes. */
