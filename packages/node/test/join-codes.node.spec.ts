@@ -111,6 +111,11 @@ it('impostors get one guess each, up to a limit, and do not hide the issuer', as
   expect(token).toMatch(/^myc1_/)
   // The code has one token, so handing it out twice cannot admit two nodes.
   expect(await redeemAtAny(code, [issuer], signal)).toBe(token)
+  // A typing error costs one try, even if the issuer answers at two addresses.
+  const wrong = { ...code, secret: mistyped(code.secret) }
+  const both = [issuer, { ...issuer, host: 'localhost' }]
+  await expect(redeemAtAny(wrong, both, signal)).rejects.toThrow('4 tries are left')
+  await expect(redeemAtAny(wrong, both, signal)).rejects.toThrow('3 tries are left')
   await expect(redeemAtAny(code, [], signal)).rejects.toThrow(/no machine .*token create/)
 })
 

@@ -58,6 +58,8 @@ interface Target {
   isKnown: boolean
   addresses: readonly string[]
   discovered: readonly string[]
+  /** True if a new address was discovered since the last dial began. */
+  hasMoved: boolean
   failures: number
   dueAt: MonotonicMs
 }
@@ -180,7 +182,9 @@ class ReconnectCore implements Reconnect {
         (address) => !target.discovered.includes(address) && !target.addresses.includes(address),
       )
       target.discovered = discovered
-      if (isNews) target.dueAt = Math.min(target.dueAt, now + this.#delayMs(target, 0))
+      if (!isNews) return
+      target.hasMoved = true
+      target.dueAt = Math.min(target.dueAt, now + this.#delayMs(target, 0))
       return
     }
     if (this.#count(false) >= this.#config.discoveredMax && !this.#evictDiscovered()) return
@@ -209,7 +213,7 @@ class ReconnectCore implements Reconnect {
     what: Pick<Target, 'isKnown' | 'addresses' | 'discovered'>,
     now: MonotonicMs,
   ): void {
-    const target = { peer, ...what, failures: 0, dueAt: now }
+    const target = { peer, ...what, hasMoved: false, failures: 0, dueAt: now }
     // Even the first dial has jitter, so that nodes that start together do not dial together.
     target.dueAt = now + this.#delayMs(target, 0)
     this.#targets.set(peer, target)
@@ -232,7 +236,7 @@ class ReconnectCore implements Reconnect {
     const target = this.#targets.get(peer)
     if (target === undefined || this.#upSince.has(peer)) return
     target.failures++
-    target.dueAt = now + this.#delayMs(target, target.failures)
+    target.dueAt = now + this.#delayMs(target, target.hasMoved ? 0 : target.failures)
   }
 
   #delayMs({ isKnown }: Pick<Target, 'isKnown'>, failures: number): number {
@@ -261,14 +265,21 @@ class ReconnectCore implements Reconnect {
       const { peer } = target
       this.#dialling.add(peer)
       effects.push({ type: 'dial', peer, addresses: this.#addressesOf(target) })
+      target.hasMoved = false
     }
   }
 
-  /** Rotates the addresses on each attempt, because the first one may use up the dial's timeout. */
-  #addressesOf({ addresses, discovered, failures }: Target): string[] {
-    const all = [...new Set([...addresses, ...discovered])].slice(0, this.#config.addressesMax)
+  /**
+   * Rotates the addresses on each attempt, because the first one may use up the dial's timeout. A
+   * newly discovered address goes before them once.
+   */
+  #addressesOf({ addresses, discovered, failures, hasMoved }: Target): string[] {
+    const { addressesMax } = this.#config
+    const all = [...new Set([...addresses, ...discovered])].slice(0, addressesMax)
     const first = failures % all.length
-    return [...all.slice(first), ...all.slice(0, first)]
+    const fresh = hasMoved ? discovered.filter((one) => !addresses.includes(one)).slice(0, 1) : []
+    const ordered = new Set([...fresh, ...all.slice(first), ...all.slice(0, first)])
+    return [...ordered].slice(0, addressesMax)
   }
 }
 

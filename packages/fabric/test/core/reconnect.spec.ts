@@ -244,6 +244,12 @@ describe('a discovered peer', () => {
     for (let round = 1; round <= 10; round++) failAt(round * 100_000)
     discover(core, a, 1_000_000)
     expect(core.nextDeadline()).toBeLessThanOrEqual(1_000_000 + CONFIG.delayMsMin)
+    // It moves again while it is being dialled, and then returns.
+    core.step({ type: 'tick' }, 1_001_000)
+    core.step({ type: 'discover', peer: a, addresses: ['elsewhere'] }, 1_001_000)
+    core.step({ type: 'dialled', peer: a }, 1_002_000)
+    expect(core.nextDeadline()).toBeLessThanOrEqual(1_002_000 + CONFIG.delayMsMin)
+    discover(core, a, 1_002_000)
     failAt(1_100_000)
     const deadline = core.nextDeadline()
     discover(core, a, 1_100_000)
@@ -256,7 +262,7 @@ describe('a discovered peer', () => {
     discover(core, a)
     expect(core.known).toEqual([{ peer: a, addresses: ['at a'] }])
     expect(untilDial(core).effects).toEqual([
-      { type: 'dial', peer: a, addresses: ['at a', 'near a'] },
+      { type: 'dial', peer: a, addresses: ['near a', 'at a'] },
     ])
   })
 })

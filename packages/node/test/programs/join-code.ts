@@ -24,25 +24,20 @@ function start({ prefix, address }: Place, line: string): CliProcess {
 const mycelium = (place: Place, line: string): Promise<string> => start(place, line).result(signal)
 
 await mycelium(one, 'init --name garden')
-// A code is found although the setting `mdns` is off.
-const issuer = start(one, 'up')
+const daemons = [start(one, 'up --mdns')]
 await mycelium(one, 'status --wait')
 const code = (await mycelium(one, 'code create')).trim()
-// The issuer answers in both of its subnets, but a typing error must cost only one try.
-const mistyped = code.slice(0, -1) + (code.endsWith('7') ? '8' : '7')
-await assert.rejects(mycelium(two, `join ${mistyped}`), /4 tries are left/)
 assert.match(await mycelium(two, `join ${code}`), /garden/)
-await issuer.stop()
 
 for (const [index, { prefix }] of [one, two].entries()) {
   const [program = '', ...args] = [...prefix, 'ip', '-batch', '-']
   const input = `address flush dev eth0\naddress add 192.168.1.${index + 1}/24 dev eth0\n`
   execFileSync(program, args, { input })
 }
-const daemons = [one, two].map((place) => start(place, 'up --mdns'))
+daemons.push(start(two, 'up --mdns'))
 // The second node is ready only when it has met the first.
-await mycelium(two, 'status --wait')
-assert.equal((await mycelium(two, 'nodes -o json')).match(/"connected"/g)?.length, 2)
+const status = await mycelium(two, 'status --wait --timeout 200 -o json')
+assert.equal(status.match(/"state": ?"connected"/g)?.length, 2, status)
 // A daemon that is killed reports no coverage.
 await Promise.all(daemons.map((daemon) => daemon.stop()))
 // Exiting ends the PID namespace, and with it every process that was started.
