@@ -1,0 +1,48 @@
+/** Compares a state that is about to be restored with what the replicas wrote in seed files. */
+import type { OfflineContext } from '@mycelium/component'
+import { NotMemberError, publicKeyOf } from '@mycelium/identity'
+import type { NodeId } from '@mycelium/interface'
+import { PrimaryState } from '../../core/primary-state.ts'
+import { SeedReader } from '../../discovery/seed-reader.ts'
+import { generationOf } from '../../group.ts'
+import type { CommandResult } from '../commands.ts'
+import { KeptPlaces } from '../witness/cached-witnesses.ts'
+
+/** The length of the seed, which is the first half of a libp2p private key. */
+const SEED_BYTES = 32
+
+type NewerState = CommandResult<'kv.compare'>['newer'][number]
+
+/** Returns the replicas that had a later group or revision. Unreachable witnesses are skipped. */
+export async function findNewerStates(
+  { membership, paths }: OfflineContext,
+  captured: Uint8Array,
+): Promise<NewerState[]> {
+  const { network } = membership.status()
+  if (network === undefined) throw new NotMemberError()
+  const own = new PrimaryState()
+  own.restore(captured)
+  const seed = membership.nodePrivateKey().subarray(0, SEED_BYTES)
+  const logger = { log: () => {} }
+  await using places = new KeptPlaces({ membership, paths, seed, logger, network: network.id })
+  await places.open()
+  const isRevoked = (node: NodeId): boolean =>
+    membership.state?.isNodeRevoked(publicKeyOf(node)) === true
+  const readings = await Promise.allSettled(
+    places.usable.map(({ place }) =>
+      new SeedReader({ place }, { network: network.id, isRevoked }).read(network.authorities),
+    ),
+  )
+  const files = readings.flatMap((one) => (one.status === 'fulfilled' ? one.value.files : []))
+  const newer = new Map<NodeId, NewerState>()
+  for (const file of files.toSorted((one, other) => one.sequence - other.sequence)) {
+    const { state, sequence: writtenAt } = file
+    if (state === undefined) continue
+    const ahead = (generationOf(state.group) ?? -1) - own.generation
+    if (ahead > 0 || (ahead === 0 && BigInt(state.revision) > own.revision)) {
+      const { group, revision } = state
+      newer.set(file.own.node, { node: file.own.node, group, revision, writtenAt })
+    }
+  }
+  return [...newer.values()]
+}

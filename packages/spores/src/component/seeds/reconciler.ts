@@ -1,0 +1,102 @@
+import type { ComponentStatus, NodeContext } from '@mycelium/component'
+import { publicKeyOf, recoveryOf } from '@mycelium/identity'
+import type { NodeId, Place } from '@mycelium/interface'
+import type { SeedState } from '../../core/discovery/seed-plan.ts'
+import { KeyFiles } from '../../discovery/key-files.ts'
+import { SeedFiles } from '../../discovery/seed-files.ts'
+import { SeedLoop } from '../../discovery/seed-loop.ts'
+import type { WithGossip } from '../gossip/running.ts'
+import type { PrimaryState } from '../running.ts'
+import type { SeedView } from './component.ts'
+
+export type SeedContext = NodeContext & PrimaryState & WithGossip
+
+/** Runs one {@link SeedLoop} for each witness that this node can open. It needs no majority. */
+export class SeedReconciler implements AsyncDisposable {
+  readonly #context: SeedContext
+  readonly #loops = new Map<Place, SeedLoop>()
+
+  constructor(context: SeedContext) {
+    this.#context = context
+  }
+
+  /** Starts and stops loops to match the witness cache. Calls must not overlap. */
+  reconcile(): Promise<void> {
+    return this.#use(this.#context.keptPlaces.all.flatMap(({ place }) => place ?? []))
+  }
+
+  status(): ComponentStatus {
+    const all = this.#context.keptPlaces.all.map(({ record: { url: witness }, place }) => {
+      const lack = place === undefined && { failure: 'this node has no credentials for it' }
+      const status = place && this.#loops.get(place)?.status
+      return { witness, droppedCount: 0, dropped: [], ...status, ...lack }
+    })
+    const seeds = all.map(({ dropped: _, ...view }): SeedView => view)
+    const warnings = all.flatMap(({ witness, dropped }) =>
+      dropped.slice(0, 1).map(({ why }) => ({
+        name: 'seeds',
+        message: `a file at ${witness} is ignored: ${why}`,
+        fix: 'check who can write to that witness, and the clocks of the members',
+      })),
+    )
+    return { fields: seeds.length > 0 ? { seeds } : {}, warnings }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#use([])
+  }
+
+  async #use(places: readonly Place[]): Promise<void> {
+    for (const [place, loop] of this.#loops) {
+      if (places.includes(place)) continue
+      this.#loops.delete(place)
+      await loop[Symbol.asyncDispose]()
+    }
+    for (const place of places) {
+      if (!this.#loops.has(place)) this.#loops.set(place, this.#createLoop(place))
+    }
+  }
+
+  #createLoop(place: Place): SeedLoop {
+    const { clock, logger, signer, gossip, network, membership } = this.#context
+    const deps = { place, clock, signer }
+    const init = { network, isRevoked: (node: NodeId) => this.#isRevoked(node) }
+    const recovery = recoveryOf(membership)
+    return new SeedLoop({
+      ...{ clock, logger, gossip },
+      files: new SeedFiles(deps, init),
+      keys: new KeyFiles({ ...deps, recovery, recipients: () => this.#recipients() }, init),
+      missing: () => this.#missing(),
+      state: () => this.#state(),
+    })
+  }
+
+  /** Includes the authorities, which a node still knows after a year without gossip. */
+  #missing(): NodeId[] {
+    const { membership, members } = this.#context
+    const states = new Map(members().map(({ node, state }) => [node as NodeId, state]))
+    const known = [...states.keys(), ...(membership.status().network?.authorities ?? [])]
+    return known.filter((node) => (states.get(node) ?? 'away') === 'away' && !this.#isRevoked(node))
+  }
+
+  /**
+   * Returns the authorities and the nodes with a registry record, which only a node that has proved
+   * its membership can write. Gossip is no proof, because any member can introduce any key there.
+   */
+  #recipients(): NodeId[] {
+    const { membership, members, directory } = this.#context
+    const { network } = membership.status()
+    if (network?.isAuthority !== true) return []
+    const nodes = members().map(({ node }) => node as NodeId)
+    return [...new Set([...network.authorities, ...nodes.filter((node) => directory.node(node))])]
+  }
+
+  #state(): SeedState | undefined {
+    const { view } = this.#context.primary.status()
+    return view && { group: view.group, revision: String(view.revision) }
+  }
+
+  #isRevoked(node: NodeId): boolean {
+    return this.#context.membership.state?.isNodeRevoked(publicKeyOf(node)) === true
+  }
+}
