@@ -175,6 +175,20 @@ export const STATE_COMMANDS = {
       }),
     ),
   },
+  'kv.compare': {
+    summary: 'List the replicas whose seed files show a newer state than a restore would keep',
+    authority: 'read',
+    where: 'offline',
+    /** The input is that of `kv.restore`. */
+    input: z.lazy(() => z.object({ backup: z.string().optional() })),
+    output: z.lazy(() =>
+      z.object({
+        newer: z.array(
+          z.object({ node: z.string(), group: z.string(), revision: digits, writtenAt: z.int() }),
+        ),
+      }),
+    ),
+  },
   'members.list': {
     summary: 'List the voters and learners of the shared state',
     authority: 'read',

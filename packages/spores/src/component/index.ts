@@ -25,6 +25,7 @@ export {
   type SignedRecordStoreInit,
   type StoredRecord,
 } from './record-store.ts'
+export { seedsComponent } from './seeds/component.ts'
 export type { PrimaryState } from './running.ts'
 export {
   keyHolders,

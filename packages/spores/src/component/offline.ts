@@ -12,11 +12,26 @@ import type { STATE_COMMANDS } from './commands.ts'
 
 /** The part of the state component that runs without a daemon. */
 export const OFFLINE_STATE: OfflinePart<typeof STATE_COMMANDS> = {
-  handlers: (context) => ({ 'kv.restore': (input) => kvRestore(context, input) }),
+  handlers: (context) => ({
+    'kv.restore': (input) => kvRestore(context, input),
+    'kv.compare': (input) => kvCompare(context, input),
+  }),
   // Bootstraps the Raft group. This is the only time that a node creates one unasked.
   found: async ({ random, membership, paths }) => {
     await foundGroup({ random }, { folder: primaryFolder(paths.dataFolder), self: membership.node })
   },
+}
+
+async function kvCompare(
+  context: OfflineContext,
+  { backup }: CommandInput<'kv.compare'>,
+): Promise<CommandResult<'kv.compare'>> {
+  const { state } =
+    backup === undefined
+      ? { state: await readOwnState(primaryFolder(context.paths.dataFolder)) }
+      : unpackBackup(Buffer.from(backup, 'base64'))
+  const { findNewerStates } = await import('./seeds/newer-states.ts')
+  return { newer: await findNewerStates(context, state) }
 }
 
 /** Starts a new group on this node, from a backup or from its own replica. */

@@ -155,23 +155,38 @@ async function restoreState(
   if ((file === undefined) === (options.fromDisk === undefined)) {
     throw new UsageError('give either the file of a backup or --from-disk')
   }
+  const readInput = async (): Promise<CommandOptions<'kv.restore'>> => {
+    const what = { what: 'the backup', bytesMax: BACKUP_BYTES_MAX }
+    const backup = file && (await readBounded({ file, ...what })).toString('base64')
+    return backup === undefined ? {} : { backup }
+  }
+  const init = { paths: pathsOf(options), signal: context.signal, offline: context.offline }
   if (!options.yes) {
+    // The comparison only adds to the refusal. The restore itself reports what made it fail.
+    const { newer } = await readInput()
+      .then((input) => runCommand('kv.compare', input, init))
+      .catch(() => ({ newer: [] }))
     throw new UsageError(
-      'a restore replaces the shared state on all nodes, and discards newer writes. Use it only ' +
-        'if most voters are permanently lost and will stay off; if so, give --yes',
+      'a restore replaces the shared state on all nodes, and discards newer writes. ' +
+        newer.map(describeNewer).join('') +
+        'Use it only if most voters are permanently lost and will stay off; if so, give --yes',
     )
   }
-  const what = { what: 'the backup', bytesMax: BACKUP_BYTES_MAX }
-  const backup = file && (await readBounded({ file, ...what })).toString('base64')
-  const input = backup === undefined ? {} : { backup }
-  const init = { paths: pathsOf(options), signal: context.signal, offline: context.offline }
-  const result = await runCommand('kv.restore', input, init)
+  const result = await runCommand('kv.restore', await readInput(), init)
   context.result('mycelium.kv.restore/1', result, () => [
     ...importLines(result),
     `restored the shared state as of revision ${result.revision}, as group ${result.group}: ` +
       context.typed('start this node (mycelium up); the others join when they connect'),
   ])
   return EXIT_OK
+}
+
+function describeNewer(state: CommandResult<'kv.compare'>['newer'][number]): string {
+  const { node, group, revision, writtenAt } = state
+  return (
+    `${node} had a newer state at ${new Date(writtenAt).toISOString()}: ` +
+    `revision ${revision} of group ${group}. `
+  )
 }
 
 function importLines({ imported }: CommandResult<'kv.restore'>): string[] {

@@ -1,17 +1,20 @@
 import { join } from 'node:path'
 import { type NodeContext, readStateFile, writeStateFile } from '@mycelium/component'
 import type { NetworkId } from '@mycelium/identity'
+import { TypedTarget } from '@mycelium/interface/events'
 import type { NamedPlace } from '../../witness-types.ts'
 import type { KnownPlace } from './known-witness.ts'
 import type { StoredPlace } from './store.ts'
 
-type Deps = NodeContext & { readonly network: NetworkId }
+type Deps = Pick<NodeContext, 'paths' | 'logger' | 'seed' | 'membership'> & {
+  readonly network: NetworkId
+}
 
 /**
  * The network's opened witnesses, with their records cached on this node's disk. A machine that
  * starts alone needs its witness before it can read the state. Calls must not overlap.
  */
-export class KeptPlaces implements AsyncDisposable {
+export class KeptPlaces extends TypedTarget<{ change: undefined }> implements AsyncDisposable {
   /** All configured witnesses, the preferred one first. */
   all: readonly KnownPlace[] = []
   /** The witnesses that this node can use, including removed ones that still vote. */
@@ -22,6 +25,7 @@ export class KeptPlaces implements AsyncDisposable {
   #written = '[]'
 
   constructor(deps: Deps) {
+    super()
     this.#deps = deps
     this.#file = join(deps.paths.dataFolder, 'places.json')
   }
@@ -83,6 +87,7 @@ export class KeptPlaces implements AsyncDisposable {
       // If both nodes serve it, they share a computer, and it survives the failure of either node.
       return place ? { id, place, isRemoved, ...(servedBy && !other && { servedBy }) } : []
     })
+    this.emit('change', undefined)
     for (const { place } of before) {
       if (!all.some((one) => one.place === place)) await place?.[Symbol.asyncDispose]()
     }

@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest'
+import { Lockout } from '../../src/core/lockout.ts'
+
+const OWN = { nodeType: 'rhizomorph', roles: ['edge'], isPastRenewal: false }
+
+it('names a token of the same type and roles once a refusal has stood for 15 s', () => {
+  const lockout = new Lockout()
+  lockout.refused('timeout', 0)
+  lockout.refused('wrong-network', 1_000)
+  expect(lockout.warning(OWN, 15_999)).toBeUndefined()
+  expect(lockout.warning(OWN, 16_000)?.fix).toMatch(/rejoin.*create --type light --role edge/)
+  expect(lockout.warning(OWN, 122_000)).toBeUndefined()
+})
+
+it('does not blame a node that was connected a moment ago', () => {
+  const lockout = new Lockout()
+  lockout.connected(0)
+  lockout.refused('wrong-network', 1_000)
+  expect(lockout.warning(OWN, 60_000)).toBeUndefined()
+})
