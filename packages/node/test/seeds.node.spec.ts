@@ -82,6 +82,7 @@ afterAll(() => home[Symbol.asyncDispose]())
 
 it('rotated keys are written for members, but not for revoked or departed ones', TEST, async () => {
   await must('leave', ...at('e'))
+  await must('kv', 'put', 'after', 'the departure', ...at('a'))
   await stop('b', 'c', 'd', 'e')
   await rotate()
   await must('revoke', ids.get('d') ?? '', '--reason', 'compromised', ...at('a'))
@@ -89,6 +90,7 @@ it('rotated keys are written for members, but not for revoked or departed ones',
     /"rotation": "(.*)"/.exec(textOf(keyFile(name)))?.[1]
   const isDone = (): boolean => rotation('b') !== undefined && rotation('b') === rotation('c')
   await vi.waitUntil(() => isDone() && rotation('d') === undefined, PATIENCE)
+  expect(rotation('e')).toBeUndefined()
 })
 
 it('rejoin readmits a stopped node under its old id', TEST, async () => {

@@ -14,12 +14,15 @@ const MINUTE_MS = 60_000
 const RECOVERY_MS = 11 * MINUTE_MS
 const FAULTS_COUNT = 6
 
+/** The situations that random faults rarely produce. Each run begins with one. */
+const OPENINGS = [powerCut, splitAndLoseFiles, missRotations]
+
 export async function simulate(seed: number): Promise<SimulationResult> {
   const world = createWorld({ seed })
   const { clock, coverage, trace } = world
   const network = new SeedNetwork(world, 2 + world.random.below(4))
   await clock.advance(10_000)
-  await powerCut(network)
+  await OPENINGS[seed % OPENINGS.length]?.(network)
   for (let count = 0; count < FAULTS_COUNT; count++) {
     await injectFault(network)
     await clock.advance(world.random.below(40_000))
@@ -43,6 +46,28 @@ async function powerCut(network: SeedNetwork): Promise<void> {
     node.start({ isMoved: true })
   }
   await network.expectWhole(3 * MINUTE_MS, 'after a power cut')
+}
+
+/** Two groups move apart, and the witness loses their new files before anyone has read them. */
+async function splitAndLoseFiles(network: SeedNetwork): Promise<void> {
+  const { clock, random } = network.world
+  network.moveGroups(() => random.below(2))
+  await clock.advance(8_000)
+  network.files.clear()
+  await network.expectWhole(MINUTE_MS, 'after the loss of their files')
+}
+
+/** One node after another stops before a rotation, and they return in the opposite order. */
+async function missRotations(network: SeedNetwork): Promise<void> {
+  const { clock } = network.world
+  const absent = network.members.slice(1)
+  for (const node of absent) {
+    await node.stop()
+    network.rotate()
+    await clock.advance(8_000)
+  }
+  for (const node of absent.toReversed()) node.start()
+  await network.expectWhole(MINUTE_MS, 'after missed rotations')
 }
 
 async function injectFault(network: SeedNetwork): Promise<void> {

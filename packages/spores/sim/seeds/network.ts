@@ -138,10 +138,15 @@ export class SeedNetwork {
     this.world = world
     this.place = createMemoryPlace({
       files: this.files,
-      around: async (_call, perform) => {
+      around: async ({ path }, perform) => {
         this.callsCount++
         if (!this.isWitnessUp) throw new PlaceUnavailableError('memory:', 'it is off')
-        return perform()
+        const before = this.#rotationAt(path)
+        const result = perform()
+        if (this.files.has(path) && this.#rotationAt(path) < before) {
+          this.violations.push('a key file was replaced by an older one')
+        }
+        return result
       },
     })
     this.nodes = Array.from({ length: count }, () => new SeedNode(this))
@@ -193,6 +198,14 @@ export class SeedNetwork {
     if (this.members.length <= 2 || heirs.length === 0) return
     this.revoked.add(node.id)
     await node.stop()
+  }
+
+  /** Returns the rotation in a key file, or 0 if there is none that a member wrote. */
+  #rotationAt(path: string): number {
+    const bytes = this.files.get(path)
+    if (bytes === undefined) return 0
+    const file = JSON.parse(Buffer.from(bytes).toString()) as { node: NodeId; rotation?: string }
+    return this.revoked.has(file.node) ? 0 : Number(file.rotation ?? 0)
   }
 
   expectWhole(withinMs: number, when: string): Promise<void> {

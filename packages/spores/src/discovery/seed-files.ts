@@ -9,6 +9,7 @@ import {
 } from '../core/discovery/seed-plan.ts'
 import { SeedReader, type SeedReaderDeps, type SeedReaderInit } from './seed-reader.ts'
 import { encodeSeedFile } from './seed-wire.ts'
+import { SEQUENCE_AHEAD_MS_MAX } from './signed-json.ts'
 
 /** The maximum number of service files that a node maintains. The longest unused ones go first. */
 const SERVICES_MAX = 64
@@ -52,7 +53,10 @@ export class SeedFiles extends SeedReader {
   async publish(content: SeedContent, options?: AbortOptions): Promise<void> {
     const { place, signer } = this.#deps
     const network = this.#network
-    const sequence = Math.max(Math.floor(this.#clock.unixMs()), this.#sequence + 1)
+    const now = Math.floor(this.#clock.unixMs())
+    // A sequence from a clock that was far ahead must not outlast the clock's correction.
+    const next = this.#sequence + 1
+    const sequence = next > now + SEQUENCE_AHEAD_MS_MAX ? now : Math.max(now, next)
     this.#sequence = sequence
     this.#services = this.#servicesWith(content)
     for (const [path, file] of planSeedFiles(content, this.#services)) {

@@ -1,3 +1,5 @@
+import { access } from 'node:fs/promises'
+import { join } from 'node:path'
 import { examine, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
 import {
   type AddCommand,
@@ -25,6 +27,7 @@ import {
   PREFIX_RULE,
   textOf,
 } from './key-text.ts'
+import { WITNESS_CACHE_FILE } from '../witness/constants.ts'
 import { addGet } from './kv-get.ts'
 
 /** The maximum size of a value. With its framing it must fit into one admin socket request. */
@@ -163,8 +166,8 @@ async function restoreState(
   const init = { paths: pathsOf(options), signal: context.signal, offline: context.offline }
   if (!options.yes) {
     // The comparison only adds to the refusal. The restore itself reports what made it fail.
-    const { newer } = await readInput()
-      .then((input) => runCommand('kv.compare', input, init))
+    const { newer } = await access(join(init.paths.dataFolder, WITNESS_CACHE_FILE))
+      .then(async () => await runCommand('kv.compare', await readInput(), init))
       .catch(() => ({ newer: [] }))
     throw new UsageError(
       'a restore replaces the shared state on all nodes, and discards newer writes. ' +

@@ -3,6 +3,7 @@ import { type NodeContext, readStateFile, writeStateFile } from '@mycelium/compo
 import type { NetworkId } from '@mycelium/identity'
 import { TypedTarget } from '@mycelium/interface/events'
 import type { NamedPlace } from '../../witness-types.ts'
+import { WITNESS_CACHE_FILE } from './constants.ts'
 import type { KnownPlace } from './known-witness.ts'
 import type { StoredPlace } from './store.ts'
 
@@ -27,7 +28,7 @@ export class KeptPlaces extends TypedTarget<{ change: undefined }> implements As
   constructor(deps: Deps) {
     super()
     this.#deps = deps
-    this.#file = join(deps.paths.dataFolder, 'places.json')
+    this.#file = join(deps.paths.dataFolder, WITNESS_CACHE_FILE)
   }
 
   /** Loads the cache. Never rejects, because an unreadable cache is refilled from the state. */

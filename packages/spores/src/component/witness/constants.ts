@@ -1,5 +1,7 @@
 /** The prefix of witness records, which only authorities write. The witness id follows. */
 export const WITNESSES_PREFIX = 'config/places/'
+/** The file in the data directory that caches the witness records. */
+export const WITNESS_CACHE_FILE = 'places.json'
 /** The maximum number of witnesses. It equals the number that the replica considers. */
 export const WITNESSES_MAX = 16
 /**
