@@ -13,6 +13,7 @@ import {
   namesComponent,
   nodeTypesComponent,
   placesComponent,
+  seedsComponent,
   stateComponent,
 } from '@mycelium/spores/component'
 import { volumesComponent } from '@mycelium/storage/component'
@@ -26,6 +27,7 @@ export const COMPONENTS: readonly Component[] = [
   gossipComponent,
   stateComponent,
   placesComponent,
+  seedsComponent,
   namesComponent,
   nodeTypesComponent,
   consensusComponent,

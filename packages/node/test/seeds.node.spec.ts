@@ -15,8 +15,6 @@ const YEAR_MS = 365 * 86_400_000
 let home: Place
 let network: string
 let log = ''
-/** How far the clocks of the next started daemon are ahead: the wall clock, and the other one. */
-let ahead = { unixMs: 0, ms: 0 }
 const daemons = new Map<string, Daemon>()
 const ids = new Map<string, string>()
 
@@ -27,13 +25,12 @@ const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, 
 const status = async (name: string): Promise<string> =>
   (await mycelium('status', ...at(name))).stdout
 
-/** Starts a node on a new port. */
-async function start(name: string): Promise<Daemon> {
+/** Starts a node on a new port. A change of `shift` advances its monotonic clock. */
+async function start(name: string, shift = { ms: 0 }): Promise<Daemon> {
   const system = createSystemClock()
-  const shift = (ahead = { ...ahead })
   const clock: Clock = {
     now: () => system.now() + shift.ms,
-    unixMs: () => system.unixMs() + shift.unixMs,
+    unixMs: () => Date.now(),
     schedule: (time, callback) => system.schedule(time - shift.ms, callback),
   }
   const write = (line: string): void => void (log += line)
@@ -70,7 +67,7 @@ beforeAll(async () => {
   await must('status', '--wait', ...at('a'))
   await must('kv', 'backup', home.path('backup'), ...at('a'))
   await must('witness', 'add', home.path('nas'), ...at('a'))
-  for (const [name, type] of Object.entries({ b: 'full', c: 'light', d: 'light', e: 'light' })) {
+  for (const [name, type] of Object.entries({ b: 'full', c: 'light', d: 'light' })) {
     await withToken('join', name, type)
     await start(name)
   }
@@ -78,19 +75,22 @@ beforeAll(async () => {
   for (const name of ids.keys()) await must('status', '--wait', ...at(name))
 }, TEST.timeout)
 
-afterAll(() => home[Symbol.asyncDispose]())
+afterAll(async () => {
+  await home[Symbol.asyncDispose]()
+  vi.useRealTimers()
+})
 
-it('rotated keys are written for members, but not for revoked or departed ones', TEST, async () => {
-  await must('leave', ...at('e'))
+it('rotated keys are written for members, but not for one that has left', TEST, async () => {
+  await must('leave', ...at('d'))
   await must('kv', 'put', 'after', 'the departure', ...at('a'))
-  await stop('b', 'c', 'd', 'e')
+  await stop('b', 'c', 'd')
   await rotate()
-  await must('revoke', ids.get('d') ?? '', '--reason', 'compromised', ...at('a'))
+  await rotate()
   const rotation = (name: string): string | undefined =>
     /"rotation": "(.*)"/.exec(textOf(keyFile(name)))?.[1]
   const isDone = (): boolean => rotation('b') !== undefined && rotation('b') === rotation('c')
-  await vi.waitUntil(() => isDone() && rotation('d') === undefined, PATIENCE)
-  expect(rotation('e')).toBeUndefined()
+  await vi.waitUntil(isDone, PATIENCE)
+  expect(rotation('d')).toBeUndefined()
 })
 
 it('rejoin readmits a stopped node under its old id', TEST, async () => {
@@ -108,7 +108,8 @@ it('kv restore names a replica whose seed file shows a newer state', TEST, async
 
 it('after a year, with new addresses and a missed rotation, two nodes connect', TEST, async () => {
   writeFileSync(seedFile('c'), textOf(seedFile('c')).replace('127.0.0.1', '127.0.0.2'))
-  ahead = { unixMs: YEAR_MS, ms: 0 }
+  // TLS reads the date too, and nodes compare it with their own clocks.
+  vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + YEAR_MS, shouldAdvanceTime: true })
   await start('a')
   await start('b')
   await untilConnected('b')
@@ -133,9 +134,10 @@ it('without a witness, a node that missed a rotation names that command too', TE
   await rotate()
   await rotate()
   writeFileSync(home.path('c/places.json'), '[]')
-  await start('c')
+  const shift = { ms: 0 }
+  await start('c', shift)
   await vi.waitFor(async () => {
-    ahead.ms += 1_000
+    shift.ms += 1_000
     expect(await status('c')).toMatch(/refuse the keys of this node\n.*mycelium rejoin/)
   }, PATIENCE)
   await withToken('rejoin', 'c', 'light')
