@@ -35,7 +35,7 @@ async function start(name: string, shift = { ms: 0 }): Promise<Daemon> {
   }
   const write = (line: string): void => void (log += line)
   const logger = createLogger({ level: 'info', form: 'json', write, unixMs: Date.now })
-  const daemon = await home.start(name, {}, { clock, logger })
+  const daemon = await home.start(name, { vms: false }, { clock, logger })
   daemons.set(name, daemon)
   ids.set(name, daemon.status.node)
   return daemon
@@ -56,6 +56,18 @@ async function untilConnected(name: string): Promise<void> {
   await vi.waitUntil(() => stateOfA() === 'connected', PATIENCE)
 }
 
+/** Waits for a warning, and returns the status as a person sees it. */
+async function untilWarning(name: string, words: string, poll = (): unknown => 0): Promise<string> {
+  await vi.waitUntil(() => {
+    poll()
+    return daemons.get(name)?.status.warnings?.some(({ message }) => message.includes(words))
+  }, PATIENCE)
+  return await status(name)
+}
+
+const untilReady = (name: string): Promise<unknown> =>
+  vi.waitUntil(() => daemons.get(name)?.status.isReady, PATIENCE)
+
 const rotate = (): Promise<string> =>
   must('identity', 'rotate', '--what', 'isolation-key', ...at('a'))
 
@@ -64,7 +76,7 @@ beforeAll(async () => {
   mkdirSync(home.path('nas'))
   await must('init', '--name', 'garden', ...at('a'))
   network = (await start('a')).status.network
-  await must('status', '--wait', ...at('a'))
+  await untilReady('a')
   await must('kv', 'backup', home.path('backup'), ...at('a'))
   await must('witness', 'add', home.path('nas'), ...at('a'))
   for (const [name, type] of Object.entries({ b: 'full', c: 'light', d: 'light' })) {
@@ -72,7 +84,7 @@ beforeAll(async () => {
     await start(name)
   }
   await vi.waitUntil(() => [...ids.keys()].every((name) => existsSync(seedFile(name))), PATIENCE)
-  for (const name of ids.keys()) await must('status', '--wait', ...at(name))
+  for (const name of ids.keys()) await untilReady(name)
 }, TEST.timeout)
 
 afterAll(async () => {
@@ -114,9 +126,7 @@ it('after a year, with new addresses and a missed rotation, two nodes connect', 
   await start('b')
   await untilConnected('b')
   expect(log).toContain('a rotated key was fetched from a witness')
-  await vi.waitFor(async () => {
-    expect(await status('a')).toMatch(/^seeds .*invalid: \d+$[^]*its signature is wrong/m)
-  }, PATIENCE)
+  expect(await untilWarning('a', 'its signature is wrong')).toMatch(/^seeds .*invalid: \d+$/m)
 })
 
 it('after a year, a light node names the command that readmits it', TEST, async () => {
@@ -136,11 +146,9 @@ it('without a witness, a node that missed a rotation names that command too', TE
   writeFileSync(home.path('c/places.json'), '[]')
   const shift = { ms: 0 }
   await start('c', shift)
-  await vi.waitFor(async () => {
-    shift.ms += 1_000
-    expect(await status('c')).toMatch(/refuse the keys of this node\n.*mycelium rejoin/)
-  }, PATIENCE)
+  const said = await untilWarning('c', 'refuse the keys', () => (shift.ms += 1_000))
+  expect(said).toMatch(/refuse the keys of this node\n.*mycelium rejoin/)
   await withToken('rejoin', 'c', 'light')
   await untilConnected('c')
-  await must('status', '--wait', ...at('c'))
+  await untilReady('c')
 })
