@@ -93,7 +93,7 @@ export const NODE_COMMANDS = {
     output: identity,
   },
   rejoin: {
-    summary: 'Readmit this node after a long absence, keeping its ID and data',
+    summary: 'Readmit this node, keeping its ID and data',
     authority: 'admin',
     where: 'either',
     isAudited: true,

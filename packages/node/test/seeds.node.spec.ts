@@ -114,8 +114,7 @@ it('kv restore names a replica whose seed file shows a newer state', TEST, async
   await stop('a')
   const { stderr } = await mycelium('kv', 'restore', home.path('backup'), ...at('a'))
   expect(stderr).toMatch(/had a newer state at .* revision \d+ of group 0\..*--yes/)
-  const own = await mycelium('kv', 'restore', '--from-disk', ...at('a'))
-  expect(own.stderr).toMatch(/discards newer writes. Use it only/)
+  expect(await must('kv', 'compare', ...at('a'))).toMatch(/^seed files read: [1-9].* state: 0$/m)
 })
 
 it('after a year, with new addresses and a missed rotation, two nodes connect', TEST, async () => {

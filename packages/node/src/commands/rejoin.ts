@@ -18,7 +18,7 @@ export const addRejoin: AddCommand = (program, act) => {
   addNodeOptions(
     program
       .command('rejoin')
-      .description('Readmit this node after a long absence, keeping its ID and data')
+      .description('Readmit this node, keeping its ID and data')
       .option('--token-file <file>', 'read the token from this file; - for standard input'),
   ).action(
     act(async (options: RejoinOptions, context) => {

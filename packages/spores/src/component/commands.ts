@@ -176,13 +176,15 @@ export const STATE_COMMANDS = {
     ),
   },
   'kv.compare': {
-    summary: 'List the replicas whose seed files show a newer state than a restore would keep',
+    summary: 'Show which replicas had a newer state than a restore would keep',
     authority: 'read',
     where: 'offline',
     /** The input is that of `kv.restore`. */
     input: z.lazy(() => z.object({ backup: z.string().optional() })),
     output: z.lazy(() =>
       z.object({
+        /** The number of valid seed files that were read. Unreachable witnesses are skipped. */
+        fileCount: z.int(),
         newer: z.array(
           z.object({ node: z.string(), group: z.string(), revision: digits, writtenAt: z.int() }),
         ),

@@ -31,7 +31,7 @@ async function kvCompare(
       ? { state: await readOwnState(primaryFolder(context.paths.dataFolder)) }
       : unpackBackup(Buffer.from(backup, 'base64'))
   const { findNewerStates } = await import('./seeds/newer-states.ts')
-  return { newer: await findNewerStates(context, state) }
+  return await findNewerStates(context, state)
 }
 
 /** Starts a new group on this node, from a backup or from its own replica. */

@@ -57,7 +57,7 @@ interface RestoreOptions extends NodeOptions {
   readonly yes?: true
 }
 
-/** Adds `mycelium kv get|put|del|watch|txn|backup|restore`. */
+/** Adds `mycelium kv get|put|del|watch|txn|backup|restore|compare`. */
 export const addKv: AddCommand = (program, act) => {
   const kv = printVerbatim(program.command('kv')).description(
     'Read and write keys in the shared state',
@@ -147,6 +147,31 @@ const addBackup: AddCommand = (kv, act) => {
   addPlaceOptions(restore).action(
     act((options: RestoreOptions, context) => restoreState(restore, options, context)),
   )
+  addCompare(kv, act)
+}
+
+const addCompare: AddCommand = (kv, act) => {
+  const compare = kv
+    .command('compare')
+    .description('Show which replicas had a newer state than a restore would keep')
+    .argument('[file]', "file written by mycelium kv backup; by default, this node's own replica")
+  addPlaceOptions(compare).action(
+    act(async (options: NodeOptions, context) => {
+      const init = { paths: pathsOf(options), signal: context.signal, offline: context.offline }
+      const result = await runCommand('kv.compare', await readBackup(compare.args[0]), init)
+      context.result('mycelium.kv.compare/1', result, () => [
+        ...result.newer.map(describeNewer),
+        `seed files read: ${result.fileCount}; replicas with a newer state: ${result.newer.length}`,
+      ])
+      return EXIT_OK
+    }),
+  )
+}
+
+async function readBackup(file: string | undefined): Promise<CommandOptions<'kv.restore'>> {
+  const what = { what: 'the backup', bytesMax: BACKUP_BYTES_MAX }
+  const backup = file && (await readBounded({ file, ...what })).toString('base64')
+  return backup === undefined ? {} : { backup }
 }
 
 async function restoreState(
@@ -158,24 +183,19 @@ async function restoreState(
   if ((file === undefined) === (options.fromDisk === undefined)) {
     throw new UsageError('give either the file of a backup or --from-disk')
   }
-  const readInput = async (): Promise<CommandOptions<'kv.restore'>> => {
-    const what = { what: 'the backup', bytesMax: BACKUP_BYTES_MAX }
-    const backup = file && (await readBounded({ file, ...what })).toString('base64')
-    return backup === undefined ? {} : { backup }
-  }
   const init = { paths: pathsOf(options), signal: context.signal, offline: context.offline }
   if (!options.yes) {
     // The comparison only adds to the refusal. The restore itself reports what made it fail.
     const { newer } = await access(join(init.paths.dataFolder, WITNESS_CACHE_FILE))
-      .then(async () => await runCommand('kv.compare', await readInput(), init))
+      .then(async () => await runCommand('kv.compare', await readBackup(file), init))
       .catch(() => ({ newer: [] }))
     throw new UsageError(
       'a restore replaces the shared state on all nodes, and discards newer writes. ' +
-        newer.map(describeNewer).join('') +
+        newer.map((one) => `${describeNewer(one)}. `).join('') +
         'Use it only if most voters are permanently lost and will stay off; if so, give --yes',
     )
   }
-  const result = await runCommand('kv.restore', await readInput(), init)
+  const result = await runCommand('kv.restore', await readBackup(file), init)
   context.result('mycelium.kv.restore/1', result, () => [
     ...importLines(result),
     `restored the shared state as of revision ${result.revision}, as group ${result.group}: ` +
@@ -188,7 +208,7 @@ function describeNewer(state: CommandResult<'kv.compare'>['newer'][number]): str
   const { node, group, revision, writtenAt } = state
   return (
     `${node} had a newer state at ${new Date(writtenAt).toISOString()}: ` +
-    `revision ${revision} of group ${group}. `
+    `revision ${revision} of group ${group}`
   )
 }
 

@@ -17,7 +17,7 @@ type NewerState = CommandResult<'kv.compare'>['newer'][number]
 export async function findNewerStates(
   { membership, paths }: OfflineContext,
   captured: Uint8Array,
-): Promise<NewerState[]> {
+): Promise<CommandResult<'kv.compare'>> {
   const { network } = membership.status()
   if (network === undefined) throw new NotMemberError()
   const own = new PrimaryState()
@@ -44,5 +44,5 @@ export async function findNewerStates(
       newer.set(file.own.node, { node: file.own.node, group, revision, writtenAt })
     }
   }
-  return [...newer.values()]
+  return { fileCount: files.length, newer: [...newer.values()] }
 }
