@@ -120,6 +120,8 @@ export interface KnownOffer extends Offer {
   readonly endpoints: readonly string[]
   /** True if the offering node is this one or is connected. */
   readonly isReached: boolean
+  /** The result of the offer's health probe, if it has one. */
+  readonly health?: 'passing' | 'failing'
 }
 
 /** This node's view of the announced nodes and their services. */

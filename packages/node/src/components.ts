@@ -14,6 +14,7 @@ import {
   nodeTypesComponent,
   placesComponent,
   seedsComponent,
+  servicesComponent,
   stateComponent,
 } from '@mycelium/spores/component'
 import { volumesComponent } from '@mycelium/storage/component'
@@ -32,6 +33,7 @@ export const COMPONENTS: readonly Component[] = [
   nodeTypesComponent,
   consensusComponent,
   linksComponent,
+  servicesComponent,
   endpointsComponent,
   tasksComponent,
   volumesComponent,

@@ -16,7 +16,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'update',
     'rm',
   ],
-  'Resources:': ['vm', 'image', 'volume', 'lan', 'endpoint', 'task', 'kubernetes'],
+  'Resources:': ['vm', 'image', 'volume', 'lan', 'service', 'endpoint', 'task', 'kubernetes'],
   'Network:': [
     'nodes',
     'node',

@@ -231,7 +231,7 @@ it('the docs list every configuration key with its default', () => {
 /** Matches the command groups that the list of commands needing a daemon names as a whole. */
 const GROUPS = new RegExp(
   '^(bench|decisions|endpoint|etcd|house|kubernetes|links|' +
-    'log|kv|members|node|place|vm|volume|image|lease)[.].*',
+    'log|kv|members|node|place|service|vm|volume|image|lease)[.].*',
 )
 
 const TYPED: Readonly<Record<string, string>> = {

@@ -1,3 +1,4 @@
+import type { NodeId } from '@mycelium/interface'
 import type { InstanceView } from '../core/instance-table.ts'
 import type { CommandResult } from './commands.ts'
 import type { Opened } from './endpoint-manager.ts'
@@ -6,6 +7,7 @@ import { formatTarget } from './service-target.ts'
 /** Describes the open endpoints and the health of their instances. */
 export function describeEndpoints(
   opened: ReadonlyMap<string, Opened>,
+  isFailing: (service: string, node: NodeId) => boolean,
 ): CommandResult<'endpoint.list'> {
   const endpoints = [...opened].map(([id, { endpoint, init }]) => {
     const { connectionCount, waitingCount, instances } = endpoint.stats()
@@ -18,7 +20,7 @@ export function describeEndpoints(
       waiting: waitingCount,
       instances: instances.map((instance) => {
         const { node, activeCount: streams } = instance
-        const why = problemOf(instance)
+        const why = isFailing(init.service, node) ? 'its health probe fails' : problemOf(instance)
         return { node, isHealthy: why === undefined, ...(why !== undefined && { why }), streams }
       }),
     }

@@ -7,7 +7,7 @@ import {
   type SharedState,
   UsageError,
 } from '@mycelium/component'
-import type { AbortOptions } from '@mycelium/interface'
+import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { Instance } from '../core/instance-table.ts'
 import type { EndpointInit } from '../endpoint-config.ts'
 import { createEndpoint, type Endpoint } from '../endpoint.ts'
@@ -79,9 +79,18 @@ export class EndpointManager implements AsyncDisposable {
     return [...this.#targets.keys()].map((service) => ({ service }))
   }
 
+  /** Returns whether the health probe of a node's instance fails. */
+  isFailing(service: string, node: NodeId): boolean {
+    const offers = this.#deps.directory.offersOf(service)
+    return offers.some((one) => one.node === node && one.health === 'failing')
+  }
+
   #instancesOf(service: string): Instance[] {
     const { fabric, directory } = this.#deps
-    const nodes = new Map(directory.offersOf(service).map((one) => [one.node, one.isReached]))
+    const offers = directory.offersOf(service)
+    const nodes = new Map(
+      offers.map((one) => [one.node, one.isReached && one.health !== 'failing']),
+    )
     return [...nodes].map(([node, isHealthy]) => {
       const rttMs = fabric.roundTripMs(node)
       return { node, isHealthy, ...(rttMs !== undefined && { rttMs }) }

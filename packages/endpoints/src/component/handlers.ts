@@ -18,7 +18,8 @@ export function endpointHandlers(manager: EndpointManager): Handlers<typeof ENDP
         input.policy === 'immediate' ? { type: input.policy } : { type: input.policy, timeoutMs }
       return await manager.open({ service, listen, protocol, strategy, policy }, options)
     },
-    'endpoint.list': () => describeEndpoints(manager.endpoints),
+    'endpoint.list': () =>
+      describeEndpoints(manager.endpoints, (service, node) => manager.isFailing(service, node)),
     'endpoint.close': async ({ id }) => {
       await manager.close(id)
       return {}

@@ -27,6 +27,8 @@ export {
 } from './record-store.ts'
 export { seedsComponent } from './seeds/component.ts'
 export type { PrimaryState } from './running.ts'
+export { SERVICE_COMMANDS } from './services/commands.ts'
+export { servicesComponent } from './services/component.ts'
 export {
   keyHolders,
   openSharedKey,

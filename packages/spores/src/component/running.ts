@@ -1,6 +1,7 @@
 import type { NodeContext, RunningComponent, SharedState } from '@mycelium/component'
 import type { NetworkId } from '@mycelium/identity'
 import type { Primary, WithKeySpaces } from '../primary.ts'
+import type { Registry } from '../registry.ts'
 import type { CommandResult } from './commands.ts'
 import { checkOf, primaryStatusOf } from './describe.ts'
 import { leaseList, stateHandlers } from './handlers.ts'
@@ -26,6 +27,13 @@ export interface PrimaryState extends SharedState {
   readonly askState: <Result>(ask: () => Promise<Result>) => Promise<Result>
 }
 
+/** What `needs: ['state']` adds for the services component. */
+export interface WithRegistry {
+  readonly serviceDirectory: Pick<ServiceDirectory, 'offered' | 'register'>
+  /** Returns the registry, or undefined until the shared state has started. */
+  readonly registry: () => Registry | undefined
+}
+
 export function createState(
   context: NodeContext,
   config: StateConfig,
@@ -43,11 +51,13 @@ export function createState(
       keySpace: (name) => primary.keySpace(name),
       primary,
       network,
+      serviceDirectory: directory,
+      registry: () => part.registry,
       leaseDoor,
       keptPlaces: part.keptPlaces,
       listLeases: () => leaseList(part),
       askState: (ask) => askState(primary, ask),
-    } satisfies PrimaryState & WithKeySpaces,
+    } satisfies PrimaryState & WithKeySpaces & WithRegistry,
     checks: () => [checkOf(primary.status())],
     faults: () => faultsOf(primary.status(), context.membership.node),
     refresh: async () => await primary.checkPlace?.(),

@@ -6,10 +6,13 @@ import type {
   Offer,
 } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
+import type { InstanceEntry } from '../core/discovery/entry.ts'
+import { DEFAULT_INSTANCE } from '../discovery/local-instances.ts'
+import { type OwnRecord, ownRecordOf, RecordPublisher } from '../discovery/record-publisher.ts'
 import type { Registry } from '../registry.ts'
 
-/** The instance name of every service, since a node runs one instance of each. */
-const INSTANCE_NAME = 'default'
+/** The detail that marks an instance that is only registered, and that no component serves. */
+const DIRECT = 'mycelium-direct'
 
 export interface DirectoryDeps extends Pick<NodeContext, 'logger' | 'fabric' | 'version'> {
   /** Returns the registry, or undefined until the shared state has started. */
@@ -21,10 +24,9 @@ export interface DirectoryDeps extends Pick<NodeContext, 'logger' | 'fabric' | '
  */
 export class ServiceDirectory implements Directory, AsyncDisposable {
   readonly #deps: DirectoryDeps
-  readonly #stopped = new AbortController()
-  /** What was last published, by service and instance. */
-  readonly #said = new Map<string, string>()
-  #registering: Promise<void> = Promise.resolve()
+  #publisher: RecordPublisher | undefined
+  #offered: readonly Offer[] | undefined
+  #registered: readonly InstanceEntry[] = []
 
   constructor(deps: DirectoryDeps) {
     this.#deps = deps
@@ -38,41 +40,48 @@ export class ServiceDirectory implements Directory, AsyncDisposable {
     const { fabric, registry } = this.#deps
     const reached = new Set([fabric.nodeId, ...fabric.peers.map(({ peer }) => peer)])
     const known = registry()?.services(service) ?? []
-    return known.map((offer) => ({ ...offer, isReached: reached.has(offer.node) }))
+    return known
+      .filter(({ details }) => details?.[DIRECT] === undefined)
+      .map((offer) => ({ ...offer, isReached: reached.has(offer.node) }))
   }
 
-  /** Publishes this node's services in the registry. The next call retries what failed. */
+  /** The services that this node's components last offered. */
+  get offered(): readonly Offer[] {
+    return this.#offered ?? []
+  }
+
+  /** Publishes the services of this node's components. The next call retries what failed. */
   offer(offers: readonly Offer[]): void {
-    const registry = this.#deps.registry()
-    if (registry === undefined) return
-    const { signal } = this.#stopped
-    const { version } = this.#deps
-    const own = registry.services().filter(({ node }) => node === this.#deps.fabric.nodeId)
-    const offered = new Map(offers.map((offer) => [offer.service, offer]))
-    for (const { service, name } of own) {
-      if (offered.has(service)) continue
-      const withdraw = async () => await registry.deregister(service, name, { signal })
-      this.#say(`${service}/${name}`, 'gone', withdraw)
-    }
-    for (const { service, endpoints = [], details } of offered.values()) {
-      const record = { endpoints, version, ...(details && { details }) }
-      this.#say(`${service}/${INSTANCE_NAME}`, JSON.stringify(record), () =>
-        registry.register(service, INSTANCE_NAME, record, { signal }),
-      )
-    }
+    this.#offered = offers
+    void this.#publish()
   }
 
-  #say(key: string, what: string, say: () => Promise<void>): void {
-    if (this.#said.get(key) === what) return
-    this.#said.set(key, what)
-    this.#registering = this.#registering.then(say).catch((error: unknown) => {
-      if (this.#said.get(key) === what) this.#said.delete(key)
-      this.#deps.logger.log('debug', 'service not registered', { key, error: String(error) })
-    })
+  /** Sets the registered instances. Resolves when the registry has been tried. */
+  async register(instances: readonly InstanceEntry[]): Promise<void> {
+    this.#registered = instances
+    await this.#publish()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#stopped.abort(new Error('the node stops'))
-    await this.#registering
+    await this.#publisher?.[Symbol.asyncDispose]()
+  }
+
+  async #publish(): Promise<void> {
+    const { logger, fabric, version } = this.#deps
+    const registry = this.#deps.registry()
+    // Publishing before the first offers are known would withdraw those of the last run.
+    if (registry === undefined || this.#offered === undefined) return
+    const offered = this.#offered.map(({ service, endpoints = [], details }): OwnRecord => {
+      return { service, name: DEFAULT_INSTANCE, endpoints, version, ...(details && { details }) }
+    })
+    // A registration replaces the offer of the same name, and so adds its probe to it.
+    const registered = this.#registered.map((instance): OwnRecord => {
+      const offer = offered.find(
+        (one) => one.service === instance.service && one.name === instance.name,
+      )
+      return { ...(offer ?? { details: { [DIRECT]: [] } }), ...ownRecordOf(instance, version) }
+    })
+    this.#publisher ??= new RecordPublisher({ registry, logger, self: fabric.nodeId })
+    await this.#publisher.publish([...offered, ...registered])
   }
 }

@@ -4,24 +4,20 @@ import type { AbortOptions, Clock, Logger, NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { pause, withClock } from '@mycelium/interface/system'
 import type { FoundInstance, Tier } from '../core/discovery/authority.ts'
-import type { Entry } from '../core/discovery/entry.ts'
 import { servicePath } from '../core/discovery/seed-plan.ts'
 import { generationOf } from '../group.ts'
 import { checkServiceNames, Registry } from '../registry.ts'
 import type { Discovery, DiscoveryDeps, DiscoveryInit, Service } from './discovery-types.ts'
-import { signEntry } from './entry-wire.ts'
 import { Gossip } from './gossip.ts'
 import { DEFAULT_INSTANCE, LocalInstances } from './local-instances.ts'
-import { ownRecordOf, RecordPublisher } from './record-publisher.ts'
+import { ownRecordOf, RecordPublisher, untilPublished } from './record-publisher.ts'
 import { SeedFiles } from './seed-files.ts'
 import { SeedTier } from './seed-tier.ts'
-import { SerialTask } from './serial-task.ts'
 import { ServiceFinder } from './service-finder.ts'
+import { SilentBook } from './silent-book.ts'
 
 /** How often changed addresses are announced and failed writes are retried. */
 const PUBLISH_INTERVAL_MS = 1_000
-/** How long a caller waits for the tiers to store a change. */
-const PUBLISH_WAIT_MS = 2_000
 
 /**
  * Starts this node's part in discovery. Call it once for a node, because it owns the node's entry
@@ -51,15 +47,12 @@ class NodeDiscovery implements Discovery {
   readonly #registry: Registry | undefined
   readonly #records: RecordPublisher | undefined
   readonly #seeds: SeedTier | undefined
-  readonly #seedWrites: SerialTask
-  /** This node's entry, if there is no gossip to sign it. */
-  #entry: Entry | undefined
+  readonly #book: Gossip | SilentBook
   #stopping: Promise<void> | undefined
 
   constructor(deps: Deps, init: DiscoveryInit) {
     const { clock, logger, signer, fabric, primary, place, isRevoked = () => false } = deps
     const { network, seedNodes = [] } = init
-    const { signal } = this.#stopped
     const self = nodeIdOf(signer.publicKey)
     this.#deps = deps
     this.#init = init
@@ -70,13 +63,13 @@ class NodeDiscovery implements Discovery {
       primary &&
       this.#ends.use(new Registry({ ...deps, crypto, state: primary.state }, { self, network }))
     const files = place && new SeedFiles({ clock, place, signer }, { network, isRevoked })
-    const own = (): Entry => gossip?.own ?? this.#signedEntry()
-    const seeds = files && new SeedTier({ clock, logger, files, gossip, own, seedNodes })
+    this.#book = gossip ?? new SilentBook(deps, network)
+    const seeds =
+      files && this.#ends.use(new SeedTier({ clock, logger, files, gossip: this.#book, seedNodes }))
     this.gossip = gossip
     this.#registry = registry
     this.#records = registry && this.#ends.use(new RecordPublisher({ registry, logger, self }))
     this.#seeds = seeds
-    this.#seedWrites = new SerialTask(async () => await seeds?.reconcile({ signal }))
     this.#instances = new LocalInstances({ clock, logger, changed: () => void this.#publish() })
     this.#finder = new ServiceFinder({
       ...{ clock, logger, isRevoked },
@@ -139,7 +132,6 @@ class NodeDiscovery implements Discovery {
     await this.#instances[Symbol.asyncDispose]()
     if (hadInstances) await this.#publishAndWait()
     this.#stopped.abort(new Error('discovery has stopped'))
-    await this.#seedWrites.idle
     await this.#ends.disposeAsync()
   }
 
@@ -173,40 +165,22 @@ class NodeDiscovery implements Discovery {
   }
 
   async #publishAndWait(): Promise<void> {
-    const done = new AbortController()
-    void this.#publish().then(() => done.abort())
-    await pause(PUBLISH_WAIT_MS, done.signal, this.#deps.clock)
+    const published = Promise.all([this.#publish(), this.#seeds?.flush()])
+    await untilPublished(published, this.#deps.clock)
   }
 
-  /** Hands the current state to each tier, which writes only what has changed. */
+  /** Updates this node's entry and records, which are written only if they have changed. */
   async #publish(): Promise<void> {
     if (this.#stopped.signal.aborted) return
+    const { fabric, primary, logger } = this.#deps
+    const epoch = generationOf(primary?.status().group ?? '') ?? 0
     const services = this.#instances.entries
     try {
-      this.gossip?.announce({ epoch: this.#epoch(), addresses: this.#deps.fabric?.addresses ?? [] })
-      this.gossip?.announce({ services })
+      this.gossip?.announce({ addresses: fabric?.addresses ?? [] })
+      this.#book.announce({ epoch, services })
     } catch (error) {
-      this.#deps.logger.log('warn', 'the entry cannot be announced', { error: String(error) })
+      logger.log('warn', 'the entry cannot be announced', { error: String(error) })
     }
-    const records = services.map((one) => ownRecordOf(one, ''))
-    await Promise.all([this.#records?.publish(records), this.#seedWrites.run()])
-  }
-
-  #epoch(): number {
-    return generationOf(this.#deps.primary?.status().group ?? '') ?? 0
-  }
-
-  /** Returns this node's entry, and signs it again if it has changed. */
-  #signedEntry(): Entry {
-    const { clock, signer } = this.#deps
-    const [epoch, services] = [this.#epoch(), this.#instances.entries]
-    const last = this.#entry
-    if (last?.epoch === epoch && JSON.stringify(last.services) === JSON.stringify(services)) {
-      return last
-    }
-    const version = Math.max(Math.floor(clock.unixMs()), (last?.version ?? 0) + 1)
-    const content = { epoch, services, addresses: [], nodeType: '', cores: 0, memoryBytes: 0 }
-    this.#entry = signEntry(signer, this.#init.network, version, content)
-    return this.#entry
+    await this.#records?.publish(services.map((one) => ownRecordOf(one, '')))
   }
 }

@@ -1,8 +1,9 @@
 /** Keeps a node's service records in the registry equal to the instances that it runs. */
-import type { Logger, NodeId, UnixMs } from '@mycelium/interface'
+import type { Clock, Logger, NodeId, UnixMs } from '@mycelium/interface'
+import { Serial } from '@mycelium/interface/serial'
+import { pause } from '@mycelium/interface/system'
 import type { InstanceEntry } from '../core/discovery/entry.ts'
 import type { KnownService, Registry, ServiceRecord } from '../registry.ts'
-import { SerialTask } from './serial-task.ts'
 
 export interface OwnRecord extends ServiceRecord {
   readonly service: string
@@ -27,6 +28,15 @@ interface Written {
 }
 
 const WITHDRAWN = 'withdrawn'
+/** How long a caller waits for the tiers to store a change. */
+const PUBLISH_WAIT_MS = 2_000
+
+/** Waits for a publication, but only briefly, since it is retried if a tier is unavailable. */
+export async function untilPublished(published: Promise<unknown>, clock: Clock): Promise<void> {
+  const done = new AbortController()
+  void published.then(() => done.abort())
+  await pause(PUBLISH_WAIT_MS, done.signal, clock)
+}
 
 /** It writes only changes, one at a time, and skips those that were overtaken while it waited. */
 export class RecordPublisher implements AsyncDisposable {
@@ -34,7 +44,9 @@ export class RecordPublisher implements AsyncDisposable {
   readonly #stopped = new AbortController()
   readonly #written = new Map<string, Written>()
   #wanted = new Map<string, OwnRecord>()
-  readonly #passes = new SerialTask(() => this.#pass())
+  readonly #serial = new Serial()
+  /** The pass that has not started yet. Calls share it, so that an outage queues only one. */
+  #next: Promise<void> | undefined
 
   constructor(deps: RecordPublisherDeps) {
     this.#deps = deps
@@ -46,15 +58,17 @@ export class RecordPublisher implements AsyncDisposable {
    */
   publish(records: readonly OwnRecord[]): Promise<void> {
     this.#wanted = new Map(records.map((record) => [keyOf(record), record]))
-    return this.#passes.run()
+    this.#next ??= this.#serial.run(() => this.#pass())
+    return this.#next
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stopped.abort(new Error('the publisher has stopped'))
-    await this.#passes.idle
+    await this.#serial.run(() => {})
   }
 
   async #pass(): Promise<void> {
+    this.#next = undefined
     const { registry, self } = this.#deps
     const { signal } = this.#stopped
     const own = registry.services().filter(({ node }) => node === self)

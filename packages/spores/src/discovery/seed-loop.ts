@@ -73,6 +73,18 @@ export class SeedLoop implements AsyncDisposable {
     return { ...this.#written, droppedCount: this.#droppedCount, dropped: this.#dropped }
   }
 
+  /** Writes a change without the usual delay. Resolves when the attempt has ended. */
+  async flush(): Promise<void> {
+    await Promise.all(this.#running)
+    if (this.#stopped.signal.aborted) return
+    this.#cancel()
+    this.#poll()
+    for (const effect of this.#schedule.step({ type: 'hurry' }, this.#deps.clock.now())) {
+      this.#start(effect)
+    }
+    await Promise.all(this.#running)
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stopped.abort(new Error('the seed loop stops'))
     this.#cancel()

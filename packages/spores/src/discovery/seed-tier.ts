@@ -1,99 +1,73 @@
 /** The Seed tier of {@link createDiscovery}: it keeps a node's seed files, and reads the others. */
-import type { AbortOptions, Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
-import type { Entry } from '../core/discovery/entry.ts'
+import type { AbortOptions, Clock, Logger, NodeId } from '@mycelium/interface'
 import { offers } from '../core/discovery/seed-plan.ts'
-import type { Gossip } from './gossip.ts'
 import type { SeedFiles } from './seed-files.ts'
+import { type SeedGossip, SeedLoop } from './seed-loop.ts'
 import type { SeedReading } from './seed-reader.ts'
-
-/** Unchanged files are rewritten at this age, which shows readers that the node still runs. */
-const REWRITE_MS = 86_400_000
-/** The delay after a failure, and the first delay between the searches of a node that is alone. */
-const RETRY_MS = 10_000
-/** The delay between searches doubles up to this. */
-const SEARCH_MS_MAX = 600_000
 
 export interface SeedTierDeps {
   readonly clock: Clock
   readonly logger: Logger
   readonly files: SeedFiles
-  readonly gossip: Gossip | undefined
-  /** Returns this node's current entry. */
-  readonly own: () => Entry
+  readonly gossip: SeedGossip
   readonly seedNodes: readonly NodeId[]
 }
 
-export class SeedTier {
-  /** The number of files that failed verification. */
-  droppedCount = 0
+/** It runs from its construction until it is disposed of. */
+export class SeedTier implements AsyncDisposable {
   readonly #deps: SeedTierDeps
-  /** The entries of the last search, or `undefined` before the first. */
-  #found: readonly Entry[] | undefined
-  #search = { at: -Infinity, delayMs: RETRY_MS }
-  #written = { fingerprint: '', at: -Infinity }
-  #retryAt: MonotonicMs = -Infinity
+  readonly #stopped = new AbortController()
+  readonly #started: Promise<void>
+  #loop: SeedLoop | undefined
+  #droppedCount = 0
 
   constructor(deps: SeedTierDeps) {
     this.#deps = deps
+    this.#started = this.#start()
+  }
+
+  /** How many times a file has failed verification. */
+  get droppedCount(): number {
+    return this.#droppedCount + (this.#loop?.status.droppedCount ?? 0)
   }
 
   /** Reads the files of a service. Rejects with the error of the place. */
   async read(service: string, options: AbortOptions): Promise<SeedReading> {
-    const { files, own, seedNodes } = this.#deps
-    const known = this.#others().filter((one) => offers(one, service))
-    const nodes = [own().node, ...seedNodes, ...known.map(({ node }) => node)]
+    const { files, gossip, seedNodes } = this.#deps
+    const known = [gossip.own, ...gossip.entries.filter((one) => offers(one, service))]
+    const nodes = [...known.map(({ node }) => node), ...seedNodes]
     return this.#counted(await files.readService(service, nodes, options))
   }
 
-  /** Does what is due. Calls must not overlap. It never rejects. */
-  async reconcile(options: AbortOptions): Promise<void> {
-    const { clock, logger } = this.#deps
-    if (clock.now() < this.#retryAt) return
+  /** Writes a change without the usual delay. It never rejects. */
+  async flush(): Promise<void> {
+    await this.#started
+    await this.#loop?.flush()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopped.abort(new Error('the seed tier has stopped'))
+    await this.#started
+    await this.#loop?.[Symbol.asyncDispose]()
+  }
+
+  /** Reads before the first write, which replaces the file that names the peers of the last run. */
+  async #start(): Promise<void> {
+    const { files, gossip, seedNodes, logger } = this.#deps
+    const { signal } = this.#stopped
+    const self = gossip.own.node
     try {
-      // The search comes first, because a write replaces the file that names the former peers.
-      await this.#searchIfAlone(options)
-      await this.#writeIfChanged(options)
+      const { entries } = this.#counted(await files.read([self, ...seedNodes], { signal }))
+      for (const { node, bytes } of entries) if (node !== self) gossip.merge(bytes, 'seed')
     } catch (error) {
-      this.#retryAt = clock.now() + RETRY_MS
-      if (options.signal?.aborted) return
-      logger.log('warn', 'seed files are unavailable', { error: String(error) })
+      logger.log('debug', 'the seed files cannot be read', { why: String(error) })
     }
-  }
-
-  async #searchIfAlone(options: AbortOptions): Promise<void> {
-    const { clock, files, gossip, own, seedNodes } = this.#deps
-    const others = this.#others().map(({ node }) => node)
-    if (this.#found && others.some((node) => gossip?.stateOf(node) === 'alive')) {
-      this.#search = { at: clock.now() + RETRY_MS, delayMs: RETRY_MS }
-    }
-    const { at, delayMs } = this.#search
-    if (clock.now() < at) return
-    const reading = await files.read([own().node, ...seedNodes, ...others], options)
-    this.#found = this.#counted(reading).entries
-    this.#search = { at: clock.now() + delayMs, delayMs: Math.min(2 * delayMs, SEARCH_MS_MAX) }
-    for (const { bytes } of this.#found) gossip?.merge(bytes, 'seed files')
-  }
-
-  async #writeIfChanged(options: AbortOptions): Promise<void> {
-    const { clock, files, own } = this.#deps
-    const content = { own: own(), others: this.#others() }
-    const fingerprint = files.fingerprint(content)
-    const written = this.#written
-    if (fingerprint === written.fingerprint && clock.now() < written.at + REWRITE_MS) return
-    // After a failure, some files may already have the new content.
-    this.#written = { fingerprint: '', at: -Infinity }
-    await files.publish(content, options)
-    this.#written = { fingerprint, at: clock.now() }
-  }
-
-  #others(): readonly Entry[] {
-    const { gossip, own } = this.#deps
-    const self = own().node
-    return (gossip?.entries ?? this.#found ?? []).filter(({ node }) => node !== self)
+    const missing = (): readonly NodeId[] => seedNodes.filter((node) => node !== self)
+    if (!signal.aborted) this.#loop = new SeedLoop({ ...this.#deps, missing })
   }
 
   #counted(reading: SeedReading): SeedReading {
-    this.droppedCount += reading.dropped.length
+    this.#droppedCount += reading.dropped.length
     return reading
   }
 }

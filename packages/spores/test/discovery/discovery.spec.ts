@@ -130,7 +130,7 @@ it('catches up with tiers that were down, and then writes nothing', async () => 
   await expect(settled(one.web.find())).rejects.toThrow('no answer in 2000 ms')
   group.connect(0)
   scene.isPlaceDown = false
-  await clock.advance(11_000)
+  await clock.advance(21_000)
   const state = group.states[1] as KeyValueState
   const read = async () => [await settled(state.range({ prefix: '' })), scene.writesCount]
   const before = await read()
@@ -149,7 +149,7 @@ it('a client finds all instances from one seed file, until their nodes stop', as
   const { clock, openPlace, settled, start } = createScene()
   const [one, two] = [start(0), start(1)]
   await settled(Promise.all([one.web.register(), two.web.register()]))
-  await clock.advance(2_000)
+  await clock.advance(7_000)
   const find = async () =>
     (await findServiceBySeed({ clock, openPlace }, `memory:/${one.web.seedPath}`)).instances
   const instance = { source: 'seed', presence: 'unknown', isHealthy: true }

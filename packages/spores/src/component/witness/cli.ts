@@ -113,7 +113,11 @@ async function describeOutlook(
   }
 }
 
-async function readLogin(file: string | undefined, signal: AbortSignal): Promise<PlaceLogin> {
+/** Reads credentials from a file, or asks for them. */
+export async function readLogin(
+  file: string | undefined,
+  signal: AbortSignal,
+): Promise<PlaceLogin> {
   const init = { what: 'login (USER:PASSWORD)', flag: '--login-file', file }
   const text = (await readPassword(init, { signal })).reveal()
   const [, user, password] = /^(.+?)(?::|\r?\n)(.+)$/.exec(text) ?? []

@@ -13,6 +13,8 @@ const PAUSE_MS_MAX = 600_000
 export type SeedInput =
   /** The current situation. `fingerprint` changes when the files must be rewritten. */
   | { readonly type: 'poll'; readonly fingerprint: string; readonly unreachable: readonly NodeId[] }
+  /** A caller waits for the files, so a change that was polled is written without the delay. */
+  | { readonly type: 'hurry' }
   | { readonly type: 'written'; readonly isOk: boolean }
   /** A read has ended. `isOwnLost` is true if it found this node's own file missing or outdated. */
   | { readonly type: 'read'; readonly isOwnLost: boolean }
@@ -39,6 +41,9 @@ export class SeedSchedule {
     switch (input.type) {
       case 'poll':
         this.#observe(input.fingerprint, input.unreachable, now)
+        return this.#due(now)
+      case 'hurry':
+        if (this.#writeAt <= now + WRITE_DELAY_MS) this.#writeAt = now
         return this.#due(now)
       case 'written':
         this.#written(input.isOk, now)

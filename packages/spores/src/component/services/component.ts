@@ -1,0 +1,33 @@
+import { type Component, defineComponent } from '@mycelium/component'
+import * as z from 'zod'
+import { addService } from './cli.ts'
+import { SERVICE_COMMANDS } from './commands.ts'
+import { SERVICES_SETTINGS } from './settings.ts'
+
+const fields = {
+  /** This node's service instances, if it has any. */
+  services: z.lazy(() => z.object({ instances: z.int(), failing: z.int() })).optional(),
+  /** How many forged or malformed records of the registry were dropped, if any. */
+  droppedRegistryRecords: z.int().optional(),
+}
+
+/** The component that registers, probes and finds the instances of services. */
+export const servicesComponent: Component = defineComponent({
+  name: 'services',
+  needs: ['gossip', 'state'],
+  starts: 'always',
+  settings: SERVICES_SETTINGS,
+  commands: SERVICE_COMMANDS,
+  cli: addService,
+  status: {
+    fields,
+    lines: ({ services, droppedRegistryRecords: count }: z.output<z.ZodObject<typeof fields>>) => {
+      const lines: [string, string][] = []
+      if (services)
+        lines.push(['services', `${services.instances} here, ${services.failing} failing`])
+      if (count) lines.push(['registry', `dropped records: ${count} tampered; the log names them`])
+      return lines
+    },
+  },
+  load: async () => (await import('./running.ts')).createServices,
+})

@@ -1,0 +1,63 @@
+import type { ComponentStatus, Metric } from '@mycelium/component'
+import type { InstanceEntry } from '../../core/discovery/entry.ts'
+import { servicePath } from '../../core/discovery/seed-plan.ts'
+import type { OwnInstance } from './commands.ts'
+import type { ServicesContext } from './context.ts'
+import type { ServicesReconciler } from './reconciler.ts'
+
+/** Describes one instance of this node. */
+export function describeInstance(
+  { keptPlaces, network, membership }: ServicesContext,
+  { local, omitted }: ServicesReconciler,
+  { service, name, endpoints, health }: InstanceEntry,
+): OwnInstance {
+  const isSame = (one: InstanceEntry): boolean => one.service === service && one.name === name
+  const registered = local.list().find(isSame)
+  const path = `/${network}/${servicePath(service, membership.node)}`
+  const witnesses = omitted.some(isSame) ? [] : keptPlaces.all
+  return {
+    ...{ service, instance: name, endpoints: [...endpoints], health },
+    ...(registered?.failure !== undefined && { failure: registered.failure }),
+    isRegistered: registered !== undefined,
+    // The path comes before the query of an S3 URL.
+    seedUrls: witnesses.map(({ record }) => record.url.replace(/\/?(?=\?|$)/, path)),
+  }
+}
+
+export function statusOf(
+  context: ServicesContext,
+  { instances, omitted }: ServicesReconciler,
+  problems: ReadonlyMap<string, string>,
+): ComponentStatus {
+  const failing = instances.filter(({ health }) => health === 'failing').length
+  const dropped = context.registry()?.droppedCount ?? 0
+  const warnings = [...problems].map(([what, why]) => ({
+    name: 'service-not-restored',
+    message: `${what} is not in effect: ${why}`,
+    fix: 'register it again with mycelium service register',
+  }))
+  if (omitted.length > 0) {
+    const names = omitted.map(({ service }) => service).join(', ')
+    warnings.push({
+      name: 'services-not-gossiped',
+      message: `these services do not fit into gossip and seed files, and need a quorum: ${names}`,
+      fix: 'shorten the names and endpoints of services, or move some to another node',
+    })
+  }
+  const fields = {
+    ...(instances.length > 0 && { services: { instances: instances.length, failing } }),
+    ...(dropped > 0 && { droppedRegistryRecords: dropped }),
+  }
+  return { fields, warnings }
+}
+
+export function metricsOf(context: ServicesContext): readonly Metric[] {
+  return [
+    {
+      name: 'mycelium_registry_dropped_records',
+      type: 'counter',
+      help: 'Forged or malformed records of nodes and services in the shared state.',
+      values: [{ value: context.registry()?.droppedCount ?? 0 }],
+    },
+  ]
+}
