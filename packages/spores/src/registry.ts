@@ -54,8 +54,6 @@ export interface ServiceRecord {
   readonly version: string
   /** The instance's capabilities, under names that the service's users agree on. */
   readonly details?: ServiceDetails
-  /** The result of the instance's health probe, if it has one. */
-  readonly health?: Exclude<Health, 'unchecked'>
 }
 
 export type ServiceDetails = Readonly<Record<string, readonly string[]>>
@@ -71,6 +69,8 @@ export interface KnownService extends ServiceRecord {
   readonly node: NodeId
   readonly name: string
   readonly at: UnixMs
+  /** The result of the instance's health probe, if it has one. */
+  readonly health?: Exclude<Health, 'unchecked'>
 }
 
 export interface RegistryDeps {
@@ -167,7 +167,15 @@ export class Registry implements AsyncDisposable {
   async register(
     service: string,
     name: string,
-    { endpoints, version, details, health }: ServiceRecord,
+    { endpoints, version, details }: ServiceRecord,
+    options: AbortOptions & { readonly leaseId?: bigint } = {},
+  ): Promise<void> {
+    await this.publish({ service, name, endpoints, version, ...(details && { details }) }, options)
+  }
+
+  /** Like {@link register}, but the record may also have the result of a health probe. */
+  async publish(
+    { service, name, endpoints, version, details, health }: Omit<KnownService, 'node' | 'at'>,
     options: AbortOptions & { readonly leaseId?: bigint } = {},
   ): Promise<void> {
     const content = { endpoints, version, ...(details && { details }), ...(health && { health }) }
@@ -270,7 +278,9 @@ function readNode(content: CborValue): NodeRecord | undefined {
   return { addresses, nodeType, roles, version, cores, memoryBytes }
 }
 
-function readService(content: CborValue): ServiceRecord | undefined {
+function readService(
+  content: CborValue,
+): (ServiceRecord & Pick<KnownService, 'health'>) | undefined {
   const { endpoints, version, details, health } = fieldsOf(content)
   if (!isTexts(endpoints) || !isText(version)) return undefined
   const isProbed = health === 'passing' || health === 'failing'

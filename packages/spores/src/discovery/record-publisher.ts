@@ -3,12 +3,9 @@ import type { Clock, Logger, NodeId, UnixMs } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
 import { pause } from '@mycelium/interface/system'
 import type { InstanceEntry } from '../core/discovery/entry.ts'
-import type { KnownService, Registry, ServiceRecord } from '../registry.ts'
+import type { KnownService, Registry } from '../registry.ts'
 
-export interface OwnRecord extends ServiceRecord {
-  readonly service: string
-  readonly name: string
-}
+export type OwnRecord = Omit<KnownService, 'node' | 'at'>
 
 /** Returns the registry's record of an instance. `version` is that of its software. */
 export function ownRecordOf({ health, ...instance }: InstanceEntry, version: string): OwnRecord {
@@ -84,7 +81,7 @@ export class RecordPublisher implements AsyncDisposable {
       if (signal.aborted || this.#written.get(key)?.text === text) continue
       const [service = '', name = ''] = key.split('/')
       try {
-        if (wanted) await registry.register(wanted.service, wanted.name, wanted, { signal })
+        if (wanted) await registry.publish(wanted, { signal })
         else await registry.deregister(service, name, { signal })
         this.#written.set(key, { text, seenAt: listed.get(key)?.at ?? 0 })
       } catch (error) {
