@@ -14,6 +14,7 @@ import { ownRecordOf, RecordPublisher, untilPublished } from './record-publisher
 import { SeedFiles } from './seed-files.ts'
 import { SeedTier } from './seed-tier.ts'
 import { ServiceFinder } from './service-finder.ts'
+import { announceServices } from './services-budget.ts'
 import { SilentBook } from './silent-book.ts'
 
 /** How often changed addresses are announced and failed writes are retried. */
@@ -48,6 +49,7 @@ class NodeDiscovery implements Discovery {
   readonly #records: RecordPublisher | undefined
   readonly #seeds: SeedTier | undefined
   readonly #book: Gossip | SilentBook
+  #omittedCount = 0
   #stopping: Promise<void> | undefined
 
   constructor(deps: Deps, init: DiscoveryInit) {
@@ -173,14 +175,14 @@ class NodeDiscovery implements Discovery {
   async #publish(): Promise<void> {
     if (this.#stopped.signal.aborted) return
     const { fabric, primary, logger } = this.#deps
-    const epoch = generationOf(primary?.status().group ?? '') ?? 0
+    const { group = '', view } = primary?.status() ?? {}
+    const isHub = view?.members.some((one) => one.node === this.#self && one.role !== 'learner')
+    this.gossip?.announce({ addresses: fabric?.addresses ?? [], isHub: isHub === true })
+    this.#book.announce({ epoch: generationOf(group) ?? 0 })
     const services = this.#instances.entries
-    try {
-      this.gossip?.announce({ addresses: fabric?.addresses ?? [] })
-      this.#book.announce({ epoch, services })
-    } catch (error) {
-      logger.log('warn', 'the entry cannot be announced', { error: String(error) })
-    }
+    const { length: count } = announceServices(this.#book, services)
+    if (count > this.#omittedCount) logger.log('warn', 'instances do not fit the entry', { count })
+    this.#omittedCount = count
     await this.#records?.publish(services.map((one) => ownRecordOf(one, '')))
   }
 }

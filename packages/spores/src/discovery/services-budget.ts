@@ -1,6 +1,6 @@
 /** The part of a node's entry that its service instances may fill. */
 import { encodeCanonical } from '@mycelium/identity'
-import type { InstanceEntry } from '../core/discovery/entry.ts'
+import type { EntryContent, InstanceEntry } from '../core/discovery/entry.ts'
 
 /**
  * The maximum size of the instances in an entry: half of it. The signature and the node's addresses
@@ -14,16 +14,27 @@ export function servicesBytes(instances: readonly InstanceEntry[]): number {
     .length
 }
 
-/** Splits instances into those that fit into an entry, preferring the first, and the others. */
-export function fitServices(instances: readonly InstanceEntry[]): {
-  readonly fitting: readonly InstanceEntry[]
-  readonly omitted: readonly InstanceEntry[]
-} {
-  const fitting: InstanceEntry[] = []
-  const omitted: InstanceEntry[] = []
+/**
+ * Announces as many instances as fit into the node's entry, preferring the first. Unusually long
+ * addresses can leave less room than {@link SERVICES_BYTES_MAX}.
+ *
+ * @returns the instances that are left out
+ */
+export function announceServices(
+  book: { announce(change: Pick<EntryContent, 'services'>): void },
+  instances: readonly InstanceEntry[],
+): readonly InstanceEntry[] {
+  const services: InstanceEntry[] = []
   for (const one of instances) {
-    if (servicesBytes([...fitting, one]) <= SERVICES_BYTES_MAX) fitting.push(one)
-    else omitted.push(one)
+    if (servicesBytes([...services, one]) <= SERVICES_BYTES_MAX) services.push(one)
   }
-  return { fitting, omitted }
+  for (;;) {
+    try {
+      book.announce({ services })
+      return instances.filter((one) => !services.includes(one))
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error
+      if (services.pop() === undefined) return instances
+    }
+  }
 }

@@ -23,8 +23,9 @@ export class SilentBook implements SeedGossip {
   }
 
   /** Signs a new entry if it differs. */
-  announce({ epoch, services }: Pick<EntryContent, 'epoch' | 'services'>): void {
+  announce(change: Partial<Pick<EntryContent, 'epoch' | 'services'>>): void {
     const { own } = this
+    const { epoch, services } = { ...own, ...change }
     if (JSON.stringify([epoch, services]) === JSON.stringify([own.epoch, own.services])) return
     this.own = this.#sign({ epoch, services }, own.version)
   }

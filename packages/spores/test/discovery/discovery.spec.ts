@@ -180,6 +180,16 @@ it('drops and counts tampered records, and leaves out revoked nodes', async () =
   expect(await settled(two.web.find())).toEqual([])
 })
 
+it('gossips the instances that fit beside long addresses', async () => {
+  const { links, settled, start } = createScene()
+  const addresses = [...'abcd'].map((letter) => `/dns/${letter.repeat(100)}`)
+  const transport = () => links.transports[0] as MessageTransport
+  const { web } = start(0, [], { fabric: { addresses, learn: () => {}, transport } })
+  await settled(web.register({ name: 'a', endpoints: ['a'.repeat(200)] }))
+  await settled(web.register({ name: 'b', endpoints: ['b'.repeat(200)] }))
+  expect(await settled(web.find())).toMatchObject([{ name: 'a', addresses }])
+})
+
 it('refuses misuse', async () => {
   const { settled, start } = createScene()
   expect(() => start(0, [])).toThrow('at least one of fabric, primary and place')

@@ -2,7 +2,7 @@
 import { ReconcileLoop } from '@mycelium/component'
 import type { InstanceEntry } from '../../core/discovery/entry.ts'
 import { DEFAULT_INSTANCE, LocalInstances } from '../../discovery/local-instances.ts'
-import { fitServices } from '../../discovery/services-budget.ts'
+import { announceServices } from '../../discovery/services-budget.ts'
 import { generationOf } from '../../group.ts'
 import { RESERVED_PREFIX, type ServicesContext } from './context.ts'
 
@@ -47,22 +47,13 @@ export class ServicesReconciler {
   }
 
   #announce(): void {
-    const { gossip, primary, logger } = this.#context
+    const { gossip, primary } = this.#context
     const epoch = generationOf(primary.status().group ?? '')
     if (epoch !== undefined && epoch !== gossip.own.epoch) gossip.announce({ epoch })
     const { instances } = this
     const text = JSON.stringify(instances)
     if (text === this.#announced) return
     this.#announced = text
-    const { fitting, omitted } = fitServices(instances)
-    try {
-      gossip.announce({ services: fitting })
-      this.omitted = omitted
-    } catch (error) {
-      // Long addresses leave too little room. The former instances must not stay in the entry.
-      gossip.announce({ services: [] })
-      this.omitted = instances
-      logger.log('warn', 'the services do not fit into the entry', { error: String(error) })
-    }
+    this.omitted = announceServices(gossip, instances)
   }
 }
