@@ -20,6 +20,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import type { Simulation } from '@mycelium/simulator'
+import { GOSSIP_BUGS } from './gossip/known-bugs.ts'
 import { KNOWN_BUGS, type KnownBug } from './known-bugs.ts'
 import { PAIR_BUGS } from './pair/known-bugs.ts'
 import { SEED_BUGS } from './seeds/known-bugs.ts'
@@ -98,7 +99,7 @@ if (import.meta.main) {
     allowPositionals: true,
     options: { seeds: { type: 'string', default: '120' } },
   })
-  for (const bug of [...KNOWN_BUGS, ...PAIR_BUGS, ...SEED_BUGS]) {
+  for (const bug of [...KNOWN_BUGS, ...PAIR_BUGS, ...GOSSIP_BUGS, ...SEED_BUGS]) {
     if (positionals.length > 0 && !positionals.some((words) => bug.name.includes(words))) continue
     const { seed, words } = await findBug(bug, { seeds: Number(values.seeds) })
     console.log(`${bug.name}: ${seed === undefined ? 'NOT FOUND' : `seed ${seed}: ${words}`}`)

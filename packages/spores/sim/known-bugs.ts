@@ -17,7 +17,7 @@ export interface KnownBug {
    * The simulation that finds the bug.
    * @default 'primary'
    */
-  readonly simulation?: 'primary' | 'pair' | 'seeds'
+  readonly simulation?: 'primary' | 'pair' | 'gossip' | 'gossip-scale' | 'seeds'
 }
 
 const SERVER = 'spores/src/core/primary-server.ts'

@@ -1,6 +1,7 @@
 /** Checks that the simulations find each known bug. */
 import { describe, expect, it } from 'vitest'
 import { findBug } from '../sim/find-bug.ts'
+import { GOSSIP_BUGS } from '../sim/gossip/known-bugs.ts'
 import { KNOWN_BUGS } from '../sim/known-bugs.ts'
 import { PAIR_BUGS } from '../sim/pair/known-bugs.ts'
 import { SEED_BUGS } from '../sim/seeds/known-bugs.ts'
@@ -9,7 +10,7 @@ import { SEED_BUGS } from '../sim/seeds/known-bugs.ts'
 const SEEDS = 60
 
 describe(`within ${SEEDS} seeds the simulation finds`, () => {
-  for (const bug of [...KNOWN_BUGS, ...PAIR_BUGS, ...SEED_BUGS]) {
+  for (const bug of [...KNOWN_BUGS, ...PAIR_BUGS, ...GOSSIP_BUGS, ...SEED_BUGS]) {
     it(bug.name, async () => {
       const atOnce = await findBug(bug, { firstSeed: bug.seed, seeds: 1 })
       const found = atOnce.seed ?? (await findBug(bug, { seeds: SEEDS })).seed
