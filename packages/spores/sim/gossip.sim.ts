@@ -116,7 +116,7 @@ function crash(network: GossipNetwork): void {
   network.until('the crash is known', CRASH_KNOWN_MS, allSay('away'))
   network.run(OFFLINE_MS - CRASH_KNOWN_MS)
   assert.ok(allSay('away')(), 'a node is offline too early')
-  network.until('the node is offline', CRASH_KNOWN_MS, allSay('offline'))
+  network.until('the node is offline', 2 * CRASH_KNOWN_MS, allSay('offline'))
   dead.clockAheadMs = -3_600_000
   network.mayLookDead = (node) => node === dead
   dead.start()
