@@ -1,6 +1,6 @@
 import type { NodeId } from '@mycelium/interface'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { IDLE_POLL_INTERVAL_MS } from '../src/constants.ts'
+import { IDLE_LINK_MS, IDLE_POLL_INTERVAL_MS } from '../src/constants.ts'
 import type { Fabric } from '../src/index.ts'
 import { ElasticClock, isUp, newFabric, whenever } from './kit/hosts.ts'
 
@@ -25,7 +25,8 @@ async function setUp() {
   for (const peer of [kept, other]) node.learn(peer.nodeId, peer.addresses)
   await whenever(all, () => isUp(node, kept.nodeId))
   const onDemand = (): readonly NodeId[] => node.onDemand?.map(({ peer }) => peer) ?? []
-  const ask = () => transport.request(other.nodeId, Uint8Array.of(7), { signal: AbortSignal.timeout(60_000) })
+  const ask = () =>
+    transport.request(other.nodeId, Uint8Array.of(7), { signal: AbortSignal.timeout(60_000) })
   return { clock, node, kept, other, transport, dead, onDemand, ask }
 }
 
@@ -34,12 +35,16 @@ it('a request opens a link, which closes when it is idle, unlike one that is kep
   expect(onDemand()).toEqual([other.nodeId])
   expect([...(await ask())]).toEqual([7])
   expect(onDemand()).toEqual([])
+  // A heartbeat in flight would time out when the clock leaps.
+  const isMeasured = () => node.peers.every(({ roundTripMs }) => roundTripMs !== undefined)
+  await vi.waitUntil(isMeasured, { timeout: 60_000 })
+  clock.elapse(IDLE_LINK_MS)
   await vi.waitUntil(
     () => {
       clock.elapse(IDLE_POLL_INTERVAL_MS)
       return !isUp(node, other.nodeId)
     },
-    { timeout: 60_000 },
+    { timeout: 60_000, interval: 1_000 },
   )
   expect(onDemand()).toEqual([other.nodeId])
   expect(isUp(node, kept.nodeId)).toBe(true)

@@ -100,7 +100,8 @@ async function load(ms: number): Promise<void> {
 }
 
 async function idleCpuOf(agents: readonly Agent[]): Promise<number> {
-  const total = (): number => agents.reduce((sum, { child }) => sum + cpuSecondsOf(child.pid ?? 0), 0)
+  const total = (): number =>
+    agents.reduce((sum, { child }) => sum + cpuSecondsOf(child.pid ?? 0), 0)
   const before = total()
   await delay(IDLE_MS)
   return (1e6 * (total() - before)) / agents.length / IDLE_MS
@@ -111,6 +112,8 @@ async function fail(agents: readonly Agent[], signal: NodeJS.Signals): Promise<n
   const [victim, others] = [agents.at(-1), agents.slice(0, -1)]
   const failedAt = performance.now()
   victim?.child.kill(signal)
-  await until(`all notice ${signal}`, () => others.every(({ alive }) => !alive.has(victim?.name ?? '')))
+  await until(`all notice ${signal}`, () =>
+    others.every(({ alive }) => !alive.has(victim?.name ?? '')),
+  )
   return (performance.now() - failedAt) / 1_000
 }

@@ -25,12 +25,15 @@ it('a daemon trades addresses with a node of an older release, and counts bad re
   const effective = await configOf(paths, [])
   await using parts = await openNodeParts({ logger: { log: () => {} } }, { paths, effective })
   const { membership } = parts
-  await using old = createFabric({}, {
-    privateKey: privateKeyFromRaw(membership.nodePrivateKey()),
-    connectionEncrypters: [membership.secure(lazyTls())],
-    services: { membership: membership.service },
-    listen: [],
-  })
+  await using old = createFabric(
+    {},
+    {
+      privateKey: privateKeyFromRaw(membership.nodePrivateKey()),
+      connectionEncrypters: [membership.secure(lazyTls())],
+      services: { membership: membership.service },
+      listen: [],
+    },
+  )
   const [peers, gossip] = [old.transport('peers'), old.transport('gossip')]
   const told: unknown[] = []
   peers.addEventListener('message', ({ detail }) => {
@@ -49,8 +52,12 @@ it('a daemon trades addresses with a node of an older release, and counts bad re
   peers.send(self, encodeCanonical([{ node: third, version: 1, addresses: [] }]))
   gossip.send(self, Uint8Array.of(0xff))
   await vi.waitFor(async () => {
-    expect(told).toContainEqual(expect.objectContaining({ node: self, addresses: daemon.status.listening }))
-    expect(daemon.status.members).toContainEqual(expect.objectContaining({ node: third, state: 'away' }))
+    expect(told).toContainEqual(
+      expect.objectContaining({ node: self, addresses: daemon.status.listening }),
+    )
+    expect(daemon.status.members).toContainEqual(
+      expect.objectContaining({ node: third, state: 'away' }),
+    )
     expect(readFileSync(place.path('new/peers.cbor'), 'latin1')).toContain(third)
     const { stdout } = await mycelium('status', ...at('new'))
     expect(stdout).toMatch(/^gossip +dropped records from \S+: 1 tampered$/m)

@@ -84,7 +84,8 @@ function lose(network: GossipNetwork): void {
 function forge(network: GossipNetwork): void {
   const [sender, victim] = network.nodes as [SimNode, SimNode]
   const { own } = sender.core
-  const entryOf = (node: string, version: number): Entry => network.sign(node as NodeId, version, own)
+  const entryOf = (node: string, version: number): Entry =>
+    network.sign(node as NodeId, version, own)
   network.revoked.add('revoked' as NodeId)
   const reports = [
     { node: 'tampered' as NodeId, version: own.version, bytes: Uint8Array.of(1) },

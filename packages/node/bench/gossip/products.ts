@@ -29,7 +29,7 @@ export function mycelium(folder: string, meshNodes: number): Product {
   return {
     prepare: async (index) => {
       if (index === 0) {
-        await writeStateFile(join(folder, 'config.yaml'), `meshNodes: ${meshNodes}\nvms: 'off'\n`)
+        await writeStateFile(join(folder, 'config.yaml'), `meshNodes: ${meshNodes}\nvms: false\n`)
         await command('init', '--name', 'bench', ...at(0))
       } else {
         const type = index < FULL_NODES ? 'full' : 'light'
@@ -57,7 +57,11 @@ export async function serf(count: number): Promise<Product> {
   return {
     prepare: (index) => {
       const name = `node${index}`
-      const own = [`-node=${name}`, `-bind=${address(index)}`, `-rpc-addr=${address(count + index)}`]
+      const own = [
+        `-node=${name}`,
+        `-bind=${address(index)}`,
+        `-rpc-addr=${address(count + index)}`,
+      ]
       const joins = index === 0 ? [] : [`-join=${address(0)}`]
       return Promise.resolve({ name, command: ['serf', 'agent', ...own, ...joins] })
     },

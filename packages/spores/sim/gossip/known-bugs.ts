@@ -19,8 +19,17 @@ const BUGS: readonly Bug[] = [
   ['the label of a report is believed', ' || entry.version !== report.version', ''],
   ['a version far ahead is accepted', 'if (this.#isAhead(entry))', 'if (false)'],
   ['a revoked node is accepted', ' && this.#deps.isMember(entry.node)', ''],
-  ['a seed file vouches for a node', "(entry, 'unconfirmed', isAbsent", "(entry, 'alive', isAbsent"],
-  ['only a broken link is suspicious', 'quiet = before + 1', 'quiet = before && before + 1', `${FOLDER}/failure-detector.ts`],
+  [
+    'a seed file vouches for a node',
+    "(entry, 'unconfirmed', isAbsent",
+    "(entry, 'alive', isAbsent",
+  ],
+  [
+    'only a broken link is suspicious',
+    'quiet = before + 1',
+    'quiet = before && before + 1',
+    `${FOLDER}/failure-detector.ts`,
+  ],
   [
     'a claim does not beat the entry of its version',
     "['unconfirmed', 'alive', 'away']",

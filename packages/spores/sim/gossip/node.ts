@@ -167,12 +167,14 @@ export class SimNode {
     if (now < this.#dialAt) return
     this.#dialAt = now + DIAL_EVERY_MS
     for (const [peer, usedAt] of this.links) {
-      if (now - usedAt >= IDLE_LINK_MS && !this.#wants(peer) && !peer.#wants(this)) this.unlink(peer)
+      if (now - usedAt >= IDLE_LINK_MS && !this.#wants(peer) && !peer.#wants(this))
+        this.unlink(peer)
     }
     let dials = 0
     for (const id of this.keep ?? this.known) {
       const peer = this.#network.node(id)
-      if (peer === undefined || this.links.has(peer) || now < (this.#redialAt.get(id) ?? 0)) continue
+      if (peer === undefined || this.links.has(peer) || now < (this.#redialAt.get(id) ?? 0))
+        continue
       if (dials++ >= DIALS_MAX) return
       if (this.#network.reaches(this, peer)) this.#link(peer)
       else this.#redialAt.set(id, now + this.#network.world.random.below(REDIAL_MS_MAX))

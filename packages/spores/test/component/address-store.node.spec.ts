@@ -5,7 +5,11 @@ import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { PEERS_MAX } from '../../src/component/gossip/settings.ts'
-import { AddressStore, EARLY_WRITES_MAX, WRITE_INTERVAL_MS } from '../../src/component/gossip/store.ts'
+import {
+  AddressStore,
+  EARLY_WRITES_MAX,
+  WRITE_INTERVAL_MS,
+} from '../../src/component/gossip/store.ts'
 
 async function setUp() {
   const folder = mkdtempSync(join(tmpdir(), 'address-store-'))

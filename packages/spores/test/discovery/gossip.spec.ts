@@ -22,7 +22,8 @@ function setUp(count: number, meshNodesMax = 32) {
     const seen = { learned: new Map<NodeId, readonly string[]>(), limits: [] as unknown[] }
     const fabric: GossipFabric = {
       learn: (peer, addresses) => void seen.learned.set(peer, addresses),
-      limitLinks: (limit) => void seen.limits.push(limit?.keep.filter((peer) => limit.isAlive(peer))),
+      limitLinks: (limit) =>
+        void seen.limits.push(limit?.keep.filter((peer) => limit.isAlive(peer))),
     }
     const isMember = (node: NodeId): boolean => !revoked.has(node)
     const deps = { clock, random, signer, transport, fabric, isMember }
@@ -66,7 +67,10 @@ it('a node that is cut off is away, then offline, and alive again when it return
 })
 
 it('links are limited only above the size of a full mesh', async () => {
-  for (const [meshNodesMax, kept] of [[3, undefined], [2, 2]] as const) {
+  for (const [meshNodesMax, kept] of [
+    [3, undefined],
+    [2, 2],
+  ] as const) {
     const { clock, nodes } = setUp(3, meshNodesMax)
     await clock.advance(3_000)
     expect((nodes[0].limits.at(-1) as NodeId[] | undefined)?.length).toBe(kept)
@@ -86,7 +90,8 @@ it('tampered, foreign and future records are dropped and counted by sender', asy
   ]
   sender.transport.send(id, encodeGossip({ type: 'reports', reports }))
   const malformed = [['hashes', [1]], ['reports', [[1]]], ['parts', [], 1], ['ping'], 7]
-  for (const one of [...malformed, ['of a later version']]) sender.transport.send(id, encodeCanonical(one))
+  for (const one of [...malformed, ['of a later version']])
+    sender.transport.send(id, encodeCanonical(one))
   sender.transport.send(id, Uint8Array.of(0xff))
   await clock.advance(1_000)
   expect(gossip.entryOf(good.node)).toBeUndefined()
@@ -117,7 +122,12 @@ it('addresses that do not fit are left out, and services that do not fit are ref
   gossip.announce({ addresses })
   const { own } = gossip
   expect(own.addresses).toEqual(addresses.slice(0, 8))
-  const instance = { service: 's', name: 'n', endpoints: ['e'.repeat(500)], health: 'passing' } as const
+  const instance = {
+    service: 's',
+    name: 'n',
+    endpoints: ['e'.repeat(500)],
+    health: 'passing',
+  } as const
   expect(() => gossip.announce({ services: [instance] })).toThrow(RangeError)
   expect(gossip.own).toBe(own)
 })

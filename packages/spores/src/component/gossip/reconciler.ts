@@ -2,7 +2,7 @@
 import type { DiscoveredNode, NodeContext } from '@mycelium/component'
 import { publicKeyIn } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
-import { AHEAD_MS_MAX } from '../../core/discovery/gossip-model.ts'
+import { AHEAD_MS_MAX, type NodeState } from '../../core/discovery/gossip-model.ts'
 import { Gossip, type GossipFabric } from '../../discovery/gossip.ts'
 import { addressesIn, joinAddresses, type NodeAddresses } from './address-wire.ts'
 import { OlderPeers } from './peer-rpc.ts'
@@ -22,6 +22,7 @@ export class GossipReconciler implements Disposable {
   readonly #store: AddressStore
   readonly #older: OlderPeers
   readonly #stopped = new AbortController()
+  readonly #logged = new Map<NodeId, NodeState>()
   #limit: LinkLimit
   #cancel = (): void => {}
 
@@ -122,9 +123,18 @@ export class GossipReconciler implements Disposable {
 
   #changed(node: NodeId): void {
     const entry = this.gossip.entryOf(node)
-    if (entry === undefined || this.gossip.stateOf(node) !== 'alive') return
+    const state = this.gossip.stateOf(node)
+    if (entry !== this.gossip.own) this.#log(node, state)
+    if (entry === undefined || state !== 'alive') return
     const one = addressesIn(entry)
     if (entry === this.gossip.own || this.#store.set(one)) this.#older.tell(one)
+  }
+
+  #log(node: NodeId, state: NodeState | undefined): void {
+    if (state === undefined) return void this.#logged.delete(node)
+    if (state === this.#logged.get(node)) return
+    this.#logged.set(node, state)
+    this.#context.logger.log('info', `member ${state}`, { node })
   }
 
   /** Takes unsigned addresses from a node of an older release. They never replace signed ones. */

@@ -42,7 +42,9 @@ function bookAfter(reports: readonly Report[]): unknown {
 }
 
 it('the book depends neither on the order of reports nor on repetitions', () => {
-  const report = fc.tuple(fc.nat(3), fc.nat(3), fc.nat(1), fc.boolean()).map((one) => reportOf(...one))
+  const report = fc
+    .tuple(fc.nat(3), fc.nat(3), fc.nat(1), fc.boolean())
+    .map((one) => reportOf(...one))
   const orders = fc.array(report).chain((reports) => {
     const twice = [...reports, ...reports]
     return fc.tuple(fc.constant(reports), fc.shuffledSubarray(twice, { minLength: twice.length }))
@@ -53,7 +55,9 @@ it('the book depends neither on the order of reports nor on repetitions', () => 
 })
 
 it('a full book makes room for a live node only by forgetting an unreachable one', () => {
-  const full = Array.from({ length: ENTRIES_MAX - 1 }, (_, node) => reportOf(node, 1, 0, node === 7))
+  const full = Array.from({ length: ENTRIES_MAX - 1 }, (_, node) =>
+    reportOf(node, 1, 0, node === 7),
+  )
   const [first, second] = [reportOf(ENTRIES_MAX, 1), reportOf(ENTRIES_MAX + 1, 1)]
   const core = coreAfter([...full, first, second])
   expect(core.entries).toHaveLength(ENTRIES_MAX)
