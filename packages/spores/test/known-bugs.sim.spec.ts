@@ -1,4 +1,5 @@
 /** Checks that the simulations find each known bug. */
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, expect, it } from 'vitest'
 import { findBug } from '../sim/find-bug.ts'
 import { GOSSIP_BUGS } from '../sim/gossip/known-bugs.ts'
@@ -8,9 +9,10 @@ import { SEED_BUGS } from '../sim/seeds/known-bugs.ts'
 
 /** The number of seeds to try when the recorded seed no longer finds a bug. */
 const SEEDS = 60
+const GOSSIP_SAMPLE = shortOrLong(GOSSIP_BUGS.slice(0, 5), GOSSIP_BUGS)
 
 describe(`within ${SEEDS} seeds the simulation finds`, () => {
-  for (const bug of [...KNOWN_BUGS, ...PAIR_BUGS, ...GOSSIP_BUGS, ...SEED_BUGS]) {
+  for (const bug of [...KNOWN_BUGS, ...PAIR_BUGS, ...GOSSIP_SAMPLE, ...SEED_BUGS]) {
     it(bug.name, async () => {
       const atOnce = await findBug(bug, { firstSeed: bug.seed, seeds: 1 })
       const found = atOnce.seed ?? (await findBug(bug, { seeds: SEEDS })).seed

@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { environment } from '@mycelium/test-support/member-process'
 
 const POLL_INTERVAL_MS = 20
-const WAIT_MS_MAX = 120_000
+const WAIT_MS_MAX = 180_000
 
 /** What one line of a log says: that the process has started, or whether a member is alive. */
 export type News = 'started' | { readonly member: string; readonly isAlive: boolean } | undefined

@@ -7,7 +7,7 @@ const CORE = `${FOLDER}/gossip-core.ts`
 type Bug = readonly [name: string, right: string, wrong: string, file?: string]
 
 const BUGS: readonly Bug[] = [
-  ['a large network keeps the full mesh', 'const keep = isPartial ?', 'const keep = false ?'],
+  ['a large network keeps the full mesh', 'const keep = this.#isPartial', 'const keep = false'],
   ['a stalled node makes up its ticks', 'this.#tickAt = now + TICK_MS', 'this.#tickAt += TICK_MS'],
   [
     'a node does not refute a claim',

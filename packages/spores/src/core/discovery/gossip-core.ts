@@ -67,6 +67,7 @@ export class GossipCore {
   #neighbours: readonly NodeId[] = []
   #hubs: readonly NodeId[] = []
   #areNeighboursStale = true
+  #isPartial = false
   #ticks: number
   #unlinkedTicks = 0
   #tickAt: MonotonicMs
@@ -135,6 +136,9 @@ export class GossipCore {
         if (time.now >= this.#tickAt) this.#tick()
         break
     }
+    // A node that has just been sent a large book must not dial all of it until the next tick.
+    const isLarge = this.#book.size > this.#meshNodesMax
+    if (isLarge && !this.#isPartial && this.#areNeighboursStale) this.#chooseNeighbours()
     if (this.#rumours.size > 0 && time.now >= this.#roundAt) this.#round()
     return this.#effects
   }
@@ -386,9 +390,9 @@ export class GossipCore {
     this.#hubs = found.hubs
     this.#detector.watch(found.successors)
     // A node that reaches few others dials all, because its neighbours may be gone for good.
-    const isPartial =
+    this.#isPartial =
       this.#book.size > this.#meshNodesMax && found.aliveCount > this.#meshNodesMax / 2
-    const keep = isPartial ? [...this.#neighbours, ...found.hubs, ...found.retried] : undefined
+    const keep = this.#isPartial ? [...this.#neighbours, ...found.hubs, ...found.retried] : undefined
     this.#effects.push({ type: 'links', keep })
   }
 }
