@@ -12,7 +12,7 @@ import { must, mycelium, Place } from './commands-kit.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 50 }
 
-it('a daemon trades addresses with a node of an older release, and counts bad records', async () => {
+it('a daemon trades addresses with an older release, and counts bad records', async () => {
   await using place = new Place()
   const at = (name: string): string[] => ['--data-dir', place.path(name)]
   await must('init', '--name', 'garden', ...at('new'))

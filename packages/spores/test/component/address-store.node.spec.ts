@@ -24,7 +24,7 @@ async function setUp() {
   return { clock, store, open, set, untilStored }
 }
 
-it('a small network is written at once at first, then once in 10 minutes and at the end', async () => {
+it('a small network is written early, then once in 10 minutes and at the end', async () => {
   const { clock, store, open, set, untilStored } = await setUp()
   for (let port = 0; port <= EARLY_WRITES_MAX; port++) {
     set(0, port)

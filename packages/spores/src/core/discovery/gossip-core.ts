@@ -392,7 +392,9 @@ export class GossipCore {
     // A node that reaches few others dials all, because its neighbours may be gone for good.
     this.#isPartial =
       this.#book.size > this.#meshNodesMax && found.aliveCount > this.#meshNodesMax / 2
-    const keep = this.#isPartial ? [...this.#neighbours, ...found.hubs, ...found.retried] : undefined
+    const keep = this.#isPartial
+      ? [...this.#neighbours, ...found.hubs, ...found.retried]
+      : undefined
     this.#effects.push({ type: 'links', keep })
   }
 }

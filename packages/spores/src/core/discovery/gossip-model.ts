@@ -2,7 +2,7 @@
 import type { MonotonicMs, NodeId, UnixMs } from '@mycelium/interface'
 import type { Entry, EntryContent } from './entry.ts'
 
-/** The maximum number of entries in the book. It matches the number of peers that a fabric knows. */
+/** The maximum number of entries in the book. A fabric knows as many peers. */
 export const ENTRIES_MAX = 2_048
 /** An entry is forgotten when its version is this old. */
 export const ENTRY_LIFE_MS: number = 7 * 86_400_000
