@@ -111,11 +111,12 @@ async function partsOf(status: NodeStatus, options: NodeOptions): Promise<readon
 
 function renderStatus(status: NodeStatus, parts: readonly StatusPart[]): readonly string[] {
   const { networkName, network, node, name, phase, uptimeMs, rssBytes, listening, members } = status
+  const self = name === undefined ? node : `${name} (${node})`
   const mebibytes = Math.round(rssBytes / 2 ** 20)
   const connected = members.filter(({ isSelf, state }) => !isSelf && state !== 'away').length
   return [
     `network  ${networkName} (${network})`,
-    `node     ${name ? `${name} (${node})` : node}, ${phase}, up ${renderDuration(uptimeMs)}, ${mebibytes} MiB`,
+    `node     ${self}, ${phase}, up ${renderDuration(uptimeMs)}, ${mebibytes} MiB`,
     `listen   ${listening.join(', ') || 'none'}`,
     `members  ${connected} of ${members.length - 1} others connected`,
     ...parts
