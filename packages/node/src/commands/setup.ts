@@ -247,12 +247,13 @@ async function report(init: Start, status: NodeStatus, context: CommandContext):
   }
   const { code, expiresAt } = created ?? {}
   const view = { ...status, origin, isService, facts, advice, code, dataFolder: paths.dataFolder }
-  const { networkName, node, isReady } = status
+  const { networkName, node, name, isReady } = status
   // `join` has printed its own result.
   if (context.isForPeople || origin !== 'joined') {
     const result = {
       networkName,
       node,
+      name,
       isReady,
       isService,
       isCreated: origin === 'created',

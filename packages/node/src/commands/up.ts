@@ -9,6 +9,7 @@ import {
   pathsOf,
   serveUntilEnd,
 } from '@mycelium/component/cli'
+import { namesOfNodes, withNodeNames } from '@mycelium/component/core'
 import { type Command, Option } from 'commander'
 import type { Composition } from '../composition.ts'
 import { upLines } from '../core/up-lines.ts'
@@ -124,7 +125,8 @@ async function up(
     if (!isLive && !process.stderr.isTTY) return
     await untilReady(daemon, signal)
     const lines = dev ? await dev.lines() : upLines(daemon.status, typed)
-    for (const line of lines) (isLive ? progress : hint)(line)
+    const names = namesOfNodes(daemon.status.members)
+    for (const line of lines) (isLive ? progress : hint)(withNodeNames(line, names))
   })
   return EXIT_OK
 }
