@@ -40,7 +40,7 @@ export function sealKeyUpdate(member: MemberRecords, node: string, now: UnixSeco
   return sealForNode(bytes, { node, purpose: purposeOf(member) })
 }
 
-/** @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: it is damaged, or for another node or network */
+/** @throws {DocumentError} `ERR_IDENTITY_DOCUMENT`: it is damaged, or for another node */
 export function openKeyUpdate(
   member: MemberRecords,
   { sealed, seed }: { readonly sealed: Uint8Array; readonly seed: Uint8Array },

@@ -158,7 +158,7 @@ export class SeedNetwork {
     return this.nodes.filter(({ id }) => !this.revoked.has(id))
   }
 
-  /** Connects running nodes that share a key if one knows the other's address, until none is left. */
+  /** Connects running nodes that share a key if one knows the other's address. */
   connect(): void {
     const running = this.members.filter(({ isUp }) => isUp)
     for (const node of this.nodes) node.group = new Set([node])

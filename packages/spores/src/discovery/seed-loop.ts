@@ -50,7 +50,7 @@ export interface SeedStatus {
 
 /**
  * Keeps this node's seed files at one witness current, and reads those of unreachable members. It
- * runs from its construction until it is disposed of. A witness that hangs delays only its own loop.
+ * runs from its construction until it is disposed of. A hung witness delays only its own loop.
  */
 export class SeedLoop implements AsyncDisposable {
   readonly #deps: SeedLoopDeps & { readonly clock: Clock }

@@ -45,7 +45,7 @@ it('one URL leads to all instances, also if no file has room for them all', asyn
   expect(await find(first)).toHaveLength(all.length)
 })
 
-it('a stranger is not found, and neither is a node that restarted without the service', async () => {
+it('finds neither a stranger nor a node that restarted without the service', async () => {
   const { publish, find } = createWitness()
   const [ann, bob, stranger] = [1, 2, 3].map((one) => entryOf(one, {})) as [Entry, Entry, Entry]
   await publish(1, ann, [bob])
