@@ -30,7 +30,7 @@ export const RESPONDERS_MAX = 3
 /** The number of addresses of its issuer that a token may have. */
 const TOKEN_ADDRESSES_MAX = 16
 const DEFAULT_PORT = 7_752
-const USE_TOKEN = 'run mycelium token create on a member, and mycelium join --token-file FILE here'
+const USE_TOKEN = 'use a long token from "token create" with mycelium join --token-file FILE'
 
 type Endpoint = Pick<LanAnswer, 'host' | 'port'>
 
