@@ -65,7 +65,7 @@ export async function redeemAtAny(
 ): Promise<string> {
   const tried = new Set<string>()
   const refusing = new Set<string>()
-  let failure: unknown
+  let failure: Error | undefined
   for await (const answer of answers) {
     const key = `${answer.host}:${answer.port}`
     // An issuer with two addresses would count one typing error twice.
@@ -76,7 +76,7 @@ export async function redeemAtAny(
     } catch (error) {
       signal.throwIfAborted()
       if (error instanceof JoinCodeError) refusing.add(answer.peer)
-      if (!(failure instanceof JoinCodeError)) failure = error
+      if (!(failure instanceof JoinCodeError)) failure = error as Error
     }
     if (tried.size >= RESPONDERS_MAX) break
   }
