@@ -1,5 +1,4 @@
 /** Asks the user questions at a terminal. */
-import { createInterface } from 'node:readline'
 import type { CommandContext } from './context.ts'
 
 type Asker = Pick<CommandContext, 'signal'>
@@ -9,6 +8,8 @@ type Asker = Pick<CommandContext, 'signal'>
  * input. Rejects with the signal's reason, as after Ctrl-C.
  */
 export async function prompt(question: string, { signal }: Asker): Promise<string | undefined> {
+  // Every command loads this file, and few of them ask.
+  const { createInterface } = await import('node:readline')
   process.stderr.write(`${question} `)
   const answers = createInterface({ input: process.stdin, terminal: false, signal })
   const isOver = process.stdin.readableEnded || signal.aborted
