@@ -73,8 +73,8 @@ function formed(world: World, count: number): GossipNetwork {
   const network = new GossipNetwork(world, { count, meshNodesMax: 32, hubsCount: 5 })
   for (const node of network.nodes) node.start()
   const reports = network.nodes.map(({ core }) => core.own)
-  for (const { core, id, time } of network.nodes) {
-    core.step({ type: 'message', from: id, message: { type: 'reports', reports } }, time)
+  for (const node of network.nodes) {
+    node.step({ type: 'message', from: node.id, message: { type: 'reports', reports } })
   }
   network.run(5_000)
   return network
