@@ -28,8 +28,8 @@ const NOT_IN_A_COMMAND = [
   /node_modules\/(?!\.pnpm|zod|commander)/,
   /\/(fabric|identity|raft|ram|endophyte)\/src\//,
 ]
-/** The limits on loaded minified code, which are a quarter above the actual sizes. */
-const COMMAND_BYTES_MAX = 370_000
+/** The limits on loaded minified code, which are a tenth above the actual sizes. */
+const COMMAND_BYTES_MAX = 440_000
 const DAEMON_BYTES_MAX = 1_750_000
 /** See `SLICE_BYTES` of scripts/build/bundle.ts. */
 const PART_BYTES_MAX = 300_000

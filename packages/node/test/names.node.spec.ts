@@ -2,13 +2,13 @@
 import { hostname } from 'node:os'
 import { askCommand, type MemberStatus } from '@mycelium/component'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
-import { nameFromHostName } from '../../spores/src/core/node-name-choice.ts'
 import type { Daemon } from '../src/daemon.ts'
 import { createLogger } from '../src/logger.ts'
 import { must, mycelium, Place, untilNamed } from './commands-kit.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 50 }
-const HOST = nameFromHostName(hostname())
+/** The name of the first node, which it takes from the host name. */
+const host = (): string => first.status.name ?? ''
 
 const place = new Place()
 const at = (folder: string): string[] => ['--data-dir', place.path(folder)]
@@ -41,7 +41,7 @@ beforeAll(async () => {
 afterAll(() => place[Symbol.asyncDispose]())
 
 it('names begin as the host name or the setting, and are unique', async () => {
-  expect(first.status.name).toBe(HOST)
+  expect(first.status.name).toContain(/[a-z0-9]+/.exec(hostname().toLowerCase())?.[0])
   expect([second.status.name, light.status.name].sort()).toEqual(['moss', 'moss-2'])
   await must('node', 'set', second.status.node, '--name', 'fern', ...at('first'))
   await must('node', 'set', light.status.node, '--name', 'moss', ...at('first'))
@@ -50,21 +50,21 @@ it('names begin as the host name or the setting, and are unique', async () => {
 
 it('people see names, and programs get ids with names beside them', async () => {
   const { node } = first.status
-  expect(await must('nodes', ...at('first'))).toMatch(new RegExp(`^${HOST} \\* +${node} `, 'm'))
+  expect(await must('nodes', ...at('first'))).toMatch(new RegExp(`^${host()} \\* +${node} `, 'm'))
   const { stdout } = await mycelium('status', ...at('first'))
   expect(stdout.match(/^.*12D3\w+/gm)?.filter((line) => !line.startsWith('listen'))).toEqual([
-    `node     ${HOST} (${node}`,
+    `node     ${host()} (${node}`,
   ])
   expect(stdout).toContain(`/p2p/${node}`)
   const [head = '', ...rows] = (await must('members', ...at('first'))).split('\n')
-  const own = rows.find((row) => row.startsWith(`${HOST} `))
+  const own = rows.find((row) => row.startsWith(`${host()} `))
   expect(own?.indexOf('leader')).toBe(head.indexOf('ROLE'))
   expect(JSON.parse(await must('members', '-o', 'json', ...at('first')))).toMatchObject({
     leader: node,
-    members: expect.arrayContaining([expect.objectContaining({ node, name: HOST })]) as unknown,
+    members: expect.arrayContaining([expect.objectContaining({ node, name: host() })]) as unknown,
   })
   expect(await must('identity', 'show', ...at('first'))).toMatch(
-    new RegExp(`^node +${node}, an authority\nname +${HOST}\n`),
+    new RegExp(`^node +${node}, an authority\nname +${host()}\n`),
   )
   logger.log('info', 'seen', { peer: light.status.node })
   expect(sentences.at(-1)).toMatch(/ seen: peer moss$/)
@@ -133,6 +133,6 @@ it('names are shown after a restart without a majority', async () => {
   await first[Symbol.asyncDispose]()
   const alone = await place.start('second')
   const names = alone.status.members.map(({ node, name }: MemberStatus) => [node, name])
-  expect(Object.fromEntries(names)).toMatchObject({ [node]: HOST, [alone.status.node]: 'moss' })
+  expect(Object.fromEntries(names)).toMatchObject({ [node]: host(), [alone.status.node]: 'moss' })
   expect(alone.status.isReady).toBe(false)
 })

@@ -5,7 +5,7 @@
 import type { MonotonicMs, Random } from '@mycelium/interface'
 
 /** The first delay between queries of a node that has found nobody (RFC 6762, section 5.2). */
-export const ASK_DELAY_MS_MIN = 1_000
+const ASK_DELAY_MS_MIN = 1_000
 /** The longest such delay. A member that starts or moves asks by itself, so it can be long. */
 export const ASK_DELAY_MS_MAX = 300_000
 /** The delay between queries of a connected node. They reunite groups that lost each other. */

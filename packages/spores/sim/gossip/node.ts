@@ -1,7 +1,8 @@
 /** One simulated node: the real gossip core, and a model of the fabric and process around it. */
 import assert from 'node:assert/strict'
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
-import type { EntryContent } from '../../src/core/discovery/entry.ts'
+import type { World } from '@mycelium/simulator'
+import type { Entry, EntryContent } from '../../src/core/discovery/entry.ts'
 import { GossipCore } from '../../src/core/discovery/gossip-core.ts'
 import type {
   GossipEffect,
@@ -9,7 +10,21 @@ import type {
   GossipMessage,
   GossipTime,
 } from '../../src/core/discovery/gossip-model.ts'
-import type { GossipNetwork } from './network.ts'
+
+/** What a node uses of the simulated network. */
+interface Surroundings {
+  readonly skippedMs: number
+  readonly world: World
+  readonly meshNodesMax: number
+  readonly revoked: ReadonlySet<NodeId>
+  node(id: NodeId): SimNode | undefined
+  sign(node: NodeId, version: number, content: EntryContent): Entry
+  verify(bytes: Uint8Array): Entry | 'tampered'
+  reaches(one: SimNode, other: SimNode): boolean
+  mayLookDead(node: SimNode, to: SimNode): boolean
+  send(from: SimNode, to: SimNode, message: GossipMessage): void
+  breakSilentLinks(afterMs?: number): void
+}
 
 const DIAL_EVERY_MS = 500
 const DIALS_MAX = 16
@@ -29,7 +44,7 @@ export class SimNode {
   isRunning = false
   clockAheadMs = 0
   keep: readonly NodeId[] | undefined
-  readonly #network: GossipNetwork
+  readonly #network: Surroundings
   readonly #redialAt = new Map<NodeId, MonotonicMs>()
   #content: EntryContent
   /** The inputs that wait while the process is paused. */
@@ -37,7 +52,7 @@ export class SimNode {
   #timer: { readonly at: MonotonicMs; readonly cancel: () => void } | undefined
   #dialAt: MonotonicMs = 0
 
-  constructor(network: GossipNetwork, id: NodeId, isHub: boolean) {
+  constructor(network: Surroundings, id: NodeId, isHub: boolean) {
     this.#network = network
     this.id = id
     this.isHub = isHub

@@ -7,7 +7,7 @@ import { SeedFiles } from '../../discovery/seed-files.ts'
 import { SeedLoop } from '../../discovery/seed-loop.ts'
 import type { WithGossip } from '../gossip/running.ts'
 import type { PrimaryState } from '../running.ts'
-import type { SeedView } from './component.ts'
+import type { SeedView } from './describe.ts'
 
 export type SeedContext = NodeContext & PrimaryState & WithGossip
 
