@@ -5,8 +5,8 @@
  * boot. It prints its steps, and fails if a guarantee is violated.
  *
  * The short form saves emulated work: its guest has one CPU and few health checks, and the steps
- * after the failovers run without a standby. The long form also cuts the standby off, and runs the
- * test cases for Compose's keys in the guest.
+ * after the failovers run without a standby. The long form also cuts the standby off, runs the test
+ * cases for Compose's keys in the guest, and `drill failover`, which tutorial.ts runs too.
  */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
@@ -100,11 +100,12 @@ for (const path of [
   assert(!readOrNothing(path).includes(password), `${path} has the password`)
 }
 
-assert.match(
-  await mycelium(other, 'drill', 'failover', SHOP),
-  /ok: a client waited .*, its connection survived.*\nResponding as before: http:.*redis:/,
-)
-if (!IS_LONG_FORM) await house.deployShop(one, 2, ['--standbys', '0'])
+if (IS_LONG_FORM) {
+  assert.match(
+    await mycelium(other, 'drill', 'failover', SHOP),
+    /ok: a client waited .*, its connection survived.*\nResponding as before: http:.*redis:/,
+  )
+} else await house.deployShop(one, 2, ['--standbys', '0'])
 await mycelium(one, 'stop', SHOP, 'web')
 assert.deepEqual(await conditions(), { db: 'healthy', web: 'stopped' })
 
