@@ -301,6 +301,12 @@ class IntroducedChannels implements NodeChannels {
     options: NodeOpenOptions = {},
   ): Promise<LinkedChannel> {
     const { random, trust, clock } = this.#deps
+    // A member proves itself when it connects, which in a large network takes a request.
+    if (!trust.mayLink(remote)) {
+      await this.#ask(remote, { op: 'where' }, options).catch(() =>
+        options.signal?.throwIfAborted(),
+      )
+    }
     if (!trust.mayLink(remote)) throw new BulkRefusedError(remote, purpose, 'it is not a member')
     const session = random.bytes(SESSION_ID_BYTES)
     const answer = await this.#introduce(remote, purpose, session, options)
