@@ -82,6 +82,7 @@ export function createVms(
       vms.definitions.all
         .filter(({ hosts }) => hosts.includes(context.membership.node))
         .map(({ name }) => `the VM ${name}`),
+    partners: () => vms.partners,
     faults: () => vms.health.faults,
     offers: () => (vms.gateway ? [vms.gateway.offer] : []),
     metrics: () => vmMetrics(vms.hostStates),

@@ -287,6 +287,12 @@ export class VmManager implements AsyncDisposable {
     return members.filter(({ role }) => role !== 'learner').map(({ node }) => node)
   }
 
+  /** The hosts and gateways of this node's VMs, with which its host processes have channels. */
+  get partners(): readonly NodeId[] {
+    const hosted = this.#definitions?.all.filter(({ hosts }) => hosts.includes(this.#self)) ?? []
+    return hosted.flatMap(({ hosts, gateways }) => [...hosts, ...gateways])
+  }
+
   /** The reachable gateways. */
   get gateways(): readonly GatewayOffer[] {
     return gatewaysIn((service) => this.#offersOf(service))
