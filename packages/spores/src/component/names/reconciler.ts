@@ -23,13 +23,16 @@ export interface NameReconcilerDeps
 
 /**
  * Follows the names, keeps the copy on disk, and gets this node a name while it has none. An
- * authority also frees the names of revoked nodes. When nothing is left to do, no timer runs.
+ * authority also frees the names of nodes that are revoked or have left. When nothing is left to
+ * do, no timer runs.
  */
 export class NameReconciler implements AsyncDisposable {
   readonly #deps: NameReconcilerDeps
   readonly #stopped = new AbortController()
   readonly #loop: ReconcileLoop
   readonly #waiting = new Set<() => void>()
+  /** The nodes that have left and may still have a name. Only their certificates are revoked. */
+  readonly #left = new Set<string>()
   #mirror: Mirror | undefined
   #running: Promise<void> | undefined
   /** True once the shared state has been read. Until then, the names are those from the disk. */
@@ -74,7 +77,15 @@ export class NameReconciler implements AsyncDisposable {
     })
     // A fact may revoke a node, or make this one an authority.
     membership.addEventListener('fact', changed, { signal })
-    membership.addEventListener('member:revoked', changed, { signal })
+    membership.addEventListener(
+      'member:revoked',
+      ({ detail: { node, reason } }) => {
+        const isAuthority = membership.status().network?.isAuthority === true
+        if (isAuthority && node !== undefined && reason === 'left') this.#left.add(node)
+        changed()
+      },
+      { signal },
+    )
     transport.addEventListener('peer:up', () => this.#failures > 0 && this.#loop.wake(), { signal })
     this.#running = this.#loop.run(async () => {
       if (!this.#isWhole) return
@@ -117,6 +128,8 @@ export class NameReconciler implements AsyncDisposable {
     const { store, cache, membership, transport, configuredName, isRevoked } = this.#deps
     const { node, network } = membership.status()
     if (network === undefined || this.names.has(node) || isRevoked(node)) return
+    // A node that is leaving must not take back the name that an authority has just freed.
+    if (membership.state?.isCertificateRevoked(network.certificate.serial)) return
     // The state may have been restored from a backup that is older than this node's name.
     const wanted = cache.names.get(node) ?? (configuredName || nameFromHostName(hostname()))
     if (network.isAuthority) await store.claim(node, wanted, options)
@@ -128,6 +141,10 @@ export class NameReconciler implements AsyncDisposable {
     if (membership.status().network?.isAuthority !== true) return
     for (const node of store.followed.keys())
       if (isRevoked(node)) await store.release(node, options)
+    for (const node of this.#left) {
+      await store.release(node, options)
+      this.#left.delete(node)
+    }
   }
 
   /** Saves the names, unless that would lose the name that this node has to ask for again. */
