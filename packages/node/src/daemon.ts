@@ -168,10 +168,13 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       lostWith: (node, options) => components.lostWith(node, options),
       isRevoked: () => this.isRevoked,
       createCode: (init) => codes.create(init, fabric),
-      rejoin: (token) =>
-        recoveryOf(parts.membership).rejoin(token, {
+      rejoin: async (token) => {
+        await recoveryOf(parts.membership).rejoin(token, {
           dial: (address, options) => fabric.libp2p.dial(multiaddr(address), options),
-        }),
+        })
+        // An earlier refusal concerned a certificate, such as that of a former full node.
+        this.isRevoked = false
+      },
       tokenAddresses: () => fabric.addresses,
       call: async (owner, command, options) => {
         // An offline command needs exclusive access to the data directory.
