@@ -19,6 +19,8 @@ import { mycelium, serf } from './gossip/products.ts'
 const NODES_MAX = 200
 const BUSY_LOOPS_PER_CORE = 8
 const IDLE_MS = 10_000
+/** The links that were opened while the network formed close after 35 s without a message. */
+const SETTLE_MS = 45_000
 
 const UNITS = {
   'start of the second node until all know all': 's',
@@ -72,23 +74,37 @@ async function measure(product: Product, count: number, loadMs: number): Promise
   const knowAll = (): boolean => all.every(({ alive }) => alive.size === all.length)
   await until('all know all', knowAll)
   const formedAt = performance.now()
-  await delay(IDLE_MS)
+  note(
+    'seconds from the second and the last start',
+    [startedAt, lastAt].map((at) => (formedAt - at) / 1_000),
+  )
+  await delay(SETTLE_MS)
+  const idleCpu = note('idle CPU time in ms/s', await idleCpuOf(all))
   const { name } = await agents.start(newcomer)
   await until('all know the new node', knowAll)
   const heard = all.slice(0, -1).map(({ heardAt }) => heardAt.get(name) ?? Number.NaN)
+  const spreadMs = note('a new node in ms', Math.max(...heard) - Math.min(...heard))
   await load(loadMs)
-  const idleCpu = await idleCpuOf(all)
+  // An accusation that the load has caused may be shown only after it.
+  await delay(IDLE_MS)
   const accused = new Set(all.flatMap((agent) => [...agent.accused]))
+  note('live nodes that looked dead', accused.size)
   await until('all are alive after the load', knowAll)
   return {
     'start of the second node until all know all': (formedAt - startedAt) / 1_000,
     'start of the last node until all know all': (formedAt - lastAt) / 1_000,
-    'a new node, from the first that knows it to the last': Math.max(...heard) - Math.min(...heard),
+    'a new node, from the first that knows it to the last': spreadMs,
     'CPU time of an idle node': idleCpu,
     'live nodes that never looked dead to any other, also under load': count - accused.size,
-    'kill until all know': await fail(all, 'SIGKILL'),
+    'kill until all know': note('kill in s', await fail(all, 'SIGKILL')),
     'freeze until all know': await fail(all.slice(0, -1), 'SIGSTOP'),
   }
+}
+
+/** Prints a figure at once, so that a timeout in a later step does not lose it. */
+function note<Value>(what: string, value: Value): Value {
+  console.error(`${what}: ${JSON.stringify(value)}`)
+  return value
 }
 
 /** Runs busy loops, which end by themselves. */
