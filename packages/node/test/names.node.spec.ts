@@ -128,11 +128,11 @@ it('the name of a revoked node becomes free', async () => {
 
 it('names are shown after a restart without a majority', async () => {
   await vi.waitUntil(() => second.status.name === 'moss', PATIENCE)
-  const { node } = first.status
+  const { node, name } = first.status
   await second[Symbol.asyncDispose]()
   await first[Symbol.asyncDispose]()
   const alone = await place.start('second')
-  const names = alone.status.members.map(({ node, name }: MemberStatus) => [node, name])
-  expect(Object.fromEntries(names)).toMatchObject({ [node]: host(), [alone.status.node]: 'moss' })
+  const names = alone.status.members.map((one: MemberStatus) => [one.node, one.name])
+  expect(Object.fromEntries(names)).toMatchObject({ [node]: name, [alone.status.node]: 'moss' })
   expect(alone.status.isReady).toBe(false)
 })

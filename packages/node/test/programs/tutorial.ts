@@ -93,12 +93,12 @@ const second = await typeNext(0)
 await second.until(/^(?:in another terminal:\n.*\n|warning: )/m)
 assert.match(second.shown, /^joined garden: 2 machines\..*third vote.*mycelium witness add/ms)
 
-assert.match(await succeeded(await typeNext(0)), /2 voters and a witness.*\nnext: mycelium /)
+assert.match(await succeeded(await typeNext(0)), /2 voters and a witness.*\nnext: .*mycelium /)
 
 // With one CPU for the command, the guest gets one too, which halves the emulated work.
 const cpu = /^Cpus_allowed_list:\s*(\d+)/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1]
 const deployed = await succeeded(await typeNext(1, IS_LONG_FORM ? '' : `taskset -c ${cpu}`))
-assert(deployed.includes(`next: mycelium ${commands[0]?.[2]} `))
+assert.match(deployed, new RegExp(`^next: .*mycelium ${commands[0]?.[2]} `, 'm'))
 const [lease] = dnsmasq.leases()
 const url = `http://${lease?.address}:8080`
 assert(deployed.includes(url), `the command does not name ${url}`)

@@ -24,7 +24,7 @@ const HEALTHS: readonly unknown[] = ['passing', 'failing', 'unchecked']
 /**
  * Signs this node's entry.
  *
- * @throws {RangeError} if the signed entry has more than {@link ENTRY_BYTES_MAX} bytes
+ * @throws {RangeError} if the signed entry has more than 1,024 bytes
  */
 export function signEntry(
   signer: Signer,
