@@ -117,8 +117,8 @@ function optionsOf({ mac, hostName }: DhcpIdentity, request: DhcpRequest): numbe
     const bytes = [...value]
     return [code, bytes.length, ...bytes]
   }
-  // RFC 4361, 6.1: type 255, an IAID of 0, and a DUID that is based on the link-layer address.
-  const clientId = [255, 0, 0, 0, 0, 0, 3, 0, ETHERNET, ...parseMac(mac)]
+  // RFC 2132, 9.14. With a DUID (RFC 4361), some servers ignore a reservation for the MAC address.
+  const clientId = [ETHERNET, ...parseMac(mac)]
   const name = Array.from(hostName, (letter) => letter.charCodeAt(0))
   const isAsking = type === 'discover' || type === 'request'
   return [

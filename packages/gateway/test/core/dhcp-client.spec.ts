@@ -67,7 +67,7 @@ it('requests the first offer, under a stable identifier and its name', () => {
   expect(sent.map(({ line }) => line)).toEqual(['discover', 'request for 192.0.2.9 of 192.0.2.1'])
   expect(sent[1]?.xid).toBe(sent[0]?.xid)
   for (const { options } of sent) {
-    expect(options.get(61)?.toString('hex')).toBe('ff00000000' + '00030001' + '020000000001')
+    expect(options.get(61)?.toString('hex')).toBe('01' + '020000000001')
     expect(String(options.get(12))).toBe('photos')
   }
   expect(client.lease).toEqual(KNOWN)
