@@ -16,7 +16,13 @@ import {
   type Paths,
   UsageError,
 } from '@mycelium/component'
-import { type CommandContext, confirm, hasMember, prompt } from '@mycelium/component/cli'
+import {
+  type CommandContext,
+  confirm,
+  hasMember,
+  prompt,
+  serveUntilEnd,
+} from '@mycelium/component/cli'
 import { messageOf } from '@mycelium/interface/errors'
 import { writeNodeDefaults } from '../config-files.ts'
 import { type ConfigSource, environmentSources } from '../config.ts'
@@ -167,6 +173,8 @@ async function offerService(
 async function start(init: Start, context: CommandContext): Promise<number> {
   const { paths, flags } = init
   if (init.isService) return await report(init, await startService(init, context), context)
+  // From here on, `join` ends in the same ways as `up`.
+  serveUntilEnd({ isDetached: true })
   const effective = await configOf(paths, flags?.sources)
   await runNode({ paths, effective, version: version() }, context, async () => {
     try {
