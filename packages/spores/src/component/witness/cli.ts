@@ -69,7 +69,7 @@ export function describeServer({ servedBy: [one, other] }: WitnessView): readonl
   if (one === undefined) return []
   return other === undefined
     ? [`served by ${one} itself: it fails with that machine, so only the other may fail`]
-    : ['served by the computer that both nodes run on: it fails together with them']
+    : ['served by the computer that both nodes run on: a daemon may fail, but not that computer']
 }
 
 async function add(text: string, options: AddOptions, context: CommandContext): Promise<number> {
