@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Component, NodeContext } from '@mycelium/component'
-import type { Fabric } from '@mycelium/fabric'
+import type { FabricTransport } from '@mycelium/fabric'
 import type { Signer } from '@mycelium/identity'
 import { VOTE } from '../../src/core/certificate.ts'
 import { decodeMessage, encodeMessage } from '../../src/core/messages.ts'
@@ -18,31 +18,30 @@ async function voteKeyOf({ folder, membership }: NodeContext): Promise<Signer> {
   return copy.signer
 }
 
+/** A component gets only its own transports, so this one changes the class of all of them. */
 function lie(context: NodeContext): { handlers: Record<never, never> } {
-  const fabric = context.fabric as Fabric
-  const transportOf = fabric.transport.bind(fabric)
-  fabric.transport = (name, init) => {
-    const transport = transportOf(name, init)
-    if (name !== 'consensus') return transport
-    const key = voteKeyOf(context)
-    const send = transport.send.bind(transport)
-    transport.send = (to, bytes) => {
-      const message = unlessRefused(() => decodeMessage(bytes as Uint8Array))
-      if (message?.type !== 'vote' || message.vote.value === undefined) return send(to, bytes)
-      void key.then((signer) => {
-        const vote = { ...message.vote, value: 'ab'.repeat(32) }
-        const forged = encodeMessage({
-          type: 'vote',
-          vote,
-          signature: signer.sign(VOTE.bytesOf(vote)),
-        })
-        // Half of the members get the forged vote first.
-        const isFirst = transport.peers().indexOf(to) % 2 === 0
-        for (const one of isFirst ? [forged, bytes] : [bytes, forged]) send(to, one)
+  const prototype = Object.getPrototypeOf(context.transport('liar')) as FabricTransport
+  const { send } = prototype
+  let key: Promise<Signer> | undefined
+  prototype.send = function (this: FabricTransport, to, bytes) {
+    const message = unlessRefused(() =>
+      bytes instanceof Uint8Array ? decodeMessage(bytes) : undefined,
+    )
+    if (message?.type !== 'vote' || message.vote.value === undefined)
+      return send.call(this, to, bytes)
+    key ??= voteKeyOf(context)
+    void key.then((signer) => {
+      const vote = { ...message.vote, value: 'ab'.repeat(32) }
+      const forged = encodeMessage({
+        type: 'vote',
+        vote,
+        signature: signer.sign(VOTE.bytesOf(vote)),
       })
-      return true
-    }
-    return transport
+      // Half of the members get the forged vote first.
+      const isFirst = this.peers().indexOf(to) % 2 === 0
+      for (const one of isFirst ? [forged, bytes] : [bytes, forged]) send.call(this, to, one)
+    })
+    return true
   }
   return { handlers: {} }
 }
