@@ -5,7 +5,7 @@ import { createBoottimeClock } from '@mycelium/ram'
 /**
  * The longest time that a timer waits before it reads the clock again. System timers pause during
  * suspend, but the clock does not. A longer interval detects expiry later after a resume. A shorter
- * one causes more wake-ups, one per pending timer.
+ * one causes more wake-ups.
  */
 export const RECHECK_MS = 1_000
 
@@ -24,21 +24,49 @@ export function createDaemonClock({ logger }: { readonly logger: Logger }): Cloc
   }
 }
 
+interface Timer {
+  readonly at: MonotonicMs
+  readonly callback: () => void
+  cancel?: () => void
+}
+
 /**
  * @internal Wraps a clock so that timers that expired during suspend fire soon after the resume.
+ * Distant timers share one system timer, and get their own when they are due before the next check.
  */
 export function rechecking(clock: Clock): Clock {
+  const distant = new Set<Timer>()
+  let cancelCheck: (() => void) | undefined
+  const checkLater = (): void => {
+    cancelCheck ??= clock.schedule(clock.now() + RECHECK_MS, () => {
+      cancelCheck = undefined
+      const now = clock.now()
+      const near = [...distant].filter(({ at }) => at <= now + RECHECK_MS)
+      if (distant.size > near.length) checkLater()
+      for (const timer of near.sort((one, other) => one.at - other.at)) {
+        // An earlier callback may have cancelled it.
+        if (!distant.delete(timer)) continue
+        if (timer.at <= now) timer.callback()
+        else timer.cancel = clock.schedule(timer.at, timer.callback)
+      }
+    })
+  }
   return {
     now: () => clock.now(),
     unixMs: () => clock.unixMs(),
-    schedule: (at: MonotonicMs, callback) => {
-      let cancel = (): void => {}
-      const arm = (): void => {
-        const next = Math.min(at, clock.now() + RECHECK_MS)
-        cancel = clock.schedule(next, () => (next < at && clock.now() < at ? arm() : callback()))
+    schedule: (at, callback) => {
+      // The inner clock refuses NaN.
+      if (!(at > clock.now() + RECHECK_MS)) return clock.schedule(at, callback)
+      const timer: Timer = { at, callback }
+      distant.add(timer)
+      checkLater()
+      return () => {
+        timer.cancel?.()
+        if (!distant.delete(timer) || distant.size > 0) return
+        // A pending system timer would keep the process alive.
+        cancelCheck?.()
+        cancelCheck = undefined
       }
-      arm()
-      return () => cancel()
     },
   }
 }

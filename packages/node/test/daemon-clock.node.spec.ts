@@ -55,6 +55,20 @@ describe('the clock of a daemon', () => {
     expect(fired).toEqual([2.5 * RECHECK_MS])
     expect(awake.pendingCount).toBe(0)
   })
+
+  it('lets distant timers share one system timer, and fires overdue ones in order', async () => {
+    const { clock, awake, sleep } = sleepyClock()
+    const wrapped = rechecking(clock)
+    const fired: number[] = []
+    const cancels = [40, 30, 20, 900].map((at) => wrapped.schedule(at * 1e3, () => fired.push(at)))
+    wrapped.schedule(25_000, cancels[1]!)
+    expect(awake.pendingCount).toBe(1)
+    sleep(60_000)
+    await awake.advance(RECHECK_MS)
+    expect(fired).toEqual([20, 40])
+    cancels[3]!()
+    expect(awake.pendingCount).toBe(0)
+  })
 })
 
 /** Simulates CLOCK_BOOTTIME with timers that pause while the machine sleeps, as Node's do. */

@@ -88,7 +88,8 @@ function watch(): AbortController {
   }
   const parent = process.ppid
   const poll = setInterval(() => {
-    if (process.ppid === parent) return
+    // A service that outlives its parent need not wake up for this.
+    if (process.ppid === parent && !isOutlived('parent gone')) return
     clearInterval(poll)
     endBy('parent gone')
   }, PARENT_POLL_MS)
