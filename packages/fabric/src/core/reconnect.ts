@@ -9,6 +9,10 @@ import type { MonotonicMs, NodeId, Random } from '@mycelium/interface'
 import { DOUBLINGS_MAX } from '../constants.ts'
 import { backoffMs } from './backoff.ts'
 
+const LINKS_WITHOUT_YIELD = 3
+const YIELD_MS_PER_LINK = 400
+const YIELD_MS_MAX = 4_000
+
 export interface ReconnectConfig {
   readonly peersMax: number
   readonly discoveredMax: number
@@ -215,7 +219,7 @@ class ReconnectCore implements Reconnect {
   ): void {
     const target = { peer, ...what, hasMoved: false, failures: 0, dueAt: now }
     // Even the first dial has jitter, so that nodes that start together do not dial together.
-    target.dueAt = now + this.#delayMs(target, 0)
+    target.dueAt = now + this.#delayMs(target, 0) + yieldMs(this.#upSince.size)
     this.#targets.set(peer, target)
   }
 
@@ -281,6 +285,14 @@ class ReconnectCore implements Reconnect {
     const ordered = new Set([...fresh, ...all.slice(first), ...all.slice(0, first)])
     return [...ordered].slice(0, addressesMax)
   }
+}
+
+/**
+ * Returns how much longer a node with this many links waits before it first dials a new peer. A
+ * node that has just joined has few links and dials at once, so the handshake is rarely done twice.
+ */
+function yieldMs(links: number): number {
+  return Math.min(Math.max(0, links - LINKS_WITHOUT_YIELD) * YIELD_MS_PER_LINK, YIELD_MS_MAX)
 }
 
 function compare(a: string, b: string): number {

@@ -38,6 +38,16 @@ function learn(core: Reconnect, peers: readonly NodeId[], now = 0): ReconnectEff
   return peers.flatMap((peer) => core.step({ type: 'learn', peer, addresses: [`at ${peer}`] }, now))
 }
 
+it('waits longer before the first dial of a new peer if it has many links', () => {
+  const firstDialAt = (links: number): number => {
+    const core = create()
+    for (let at = 0; at < links; at++) core.step({ type: 'up', peer: `${at}` as NodeId }, 0)
+    return learn(core, [a]).length > 0 ? 0 : untilDial(core).at
+  }
+  expect(firstDialAt(3)).toBeLessThanOrEqual(CONFIG.delayMsMin)
+  expect([4, 30, 500].map((links) => firstDialAt(links) - firstDialAt(0))).toEqual([400, 4e3, 4e3])
+})
+
 /** Ticks at each deadline until a peer is dialled. */
 function untilDial(core: Reconnect): { readonly at: number; readonly effects: ReconnectEffect[] } {
   for (;;) {
