@@ -66,13 +66,15 @@ async function measure(product: Product, count: number, loadMs: number): Promise
   const newcomer = waiting.pop()
   if (newcomer === undefined) throw new RangeError(`count must be at least 2, got ${count}`)
   const startedAt = performance.now()
-  const startAll = async (): Promise<void> => {
-    for (let next = waiting.shift(); next; next = waiting.shift()) await agents.start(next)
-  }
-  await Promise.all(Array.from({ length: availableParallelism() }, startAll))
-  const lastAt = performance.now()
   const knowAll = (): boolean => all.every(({ alive }) => alive.size === all.length)
-  await until('all know all', knowAll)
+  let lastAt = startedAt
+  // All share the CPUs of one machine, so each waits until its predecessor has joined.
+  for (const next of waiting) {
+    lastAt = performance.now()
+    await agents.start(next)
+    await until(`all ${all.length} know all`, knowAll)
+    if (all.length % 10 === 0) note(`${all.length} nodes after s`, (lastAt - startedAt) / 1_000)
+  }
   const formedAt = performance.now()
   note(
     'seconds from the second and the last start',

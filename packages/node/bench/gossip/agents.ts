@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
+import { untilEnd } from '@mycelium/component/cli'
 import { environment } from '@mycelium/test-support/member-process'
 
 const POLL_INTERVAL_MS = 20
@@ -32,6 +33,8 @@ export interface Agent {
 export async function until(what: string, holds: () => boolean): Promise<void> {
   const endAt = performance.now() + WAIT_MS_MAX
   while (!holds()) {
+    // The commands that run in this process have disabled the default action of Ctrl-C.
+    untilEnd().throwIfAborted()
     if (performance.now() > endAt) throw new Error(`not within ${WAIT_MS_MAX} ms: ${what}`)
     await delay(POLL_INTERVAL_MS)
   }
