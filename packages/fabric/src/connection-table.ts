@@ -43,6 +43,7 @@ export class ConnectionTable {
   readonly #links: Links
   readonly #listener: ConnectionTableListener
   readonly #connections = new Map<ConnectionName, Connection>()
+  readonly #names = new WeakMap<Connection, ConnectionName>()
   readonly #ofTwins = new WeakSet<Connection>()
   /** The pending effects, in order, including those that a listener caused during another. */
   readonly #effects: LinksEffect[] = []
@@ -91,6 +92,7 @@ export class ConnectionTable {
     }
     const name = this.#nextName++
     this.#connections.set(name, connection)
+    this.#names.set(connection, name)
     connection.addEventListener('close', () => {
       this.#connections.delete(name)
       this.#step({ type: 'closed', connection: name })
@@ -98,6 +100,12 @@ export class ConnectionTable {
     const isOutbound = connection.direction === 'outbound'
     const isRelayed = !connection.direct
     this.#step({ type: 'opened', peer, connection: name, isOutbound, isRelayed })
+  }
+
+  /** Notes that the peer has sent something on this connection, which puts off the next ping. */
+  heard(connection: Connection): void {
+    const name = this.#names.get(connection)
+    if (name !== undefined) this.#links.heard(name, this.#deps.clock.now())
   }
 
   /** Cuts all connections of the peer, at once. */

@@ -36,7 +36,7 @@ export const STABLE_MS = 10_000
 /** The maximum number of doublings. 250 ms times 2^12 exceeds the default maximum delays. */
 export const DOUBLINGS_MAX = 12
 
-/** The ping interval of a connection, plus or minus a quarter. Each ping costs about 1 kB. */
+/** The ping interval of a connection, plus or minus a quarter. */
 export const HEARTBEAT_MS = 5_000
 
 /** The timeout of a ping. */

@@ -1,5 +1,5 @@
-/** A single request and response, each of a fixed length, on a stream of their own. */
-import type { Connection, Stream, StreamHandler } from '@libp2p/interface'
+/** A request and its response, each of a fixed length, on a stream of their own. */
+import type { Connection, Stream, StreamHandler, StreamMessageEvent } from '@libp2p/interface'
 import type { Clock } from '@mycelium/interface'
 import { REQUEST_LIMIT_MS } from './constants.ts'
 import { Deadline } from './deadline.ts'
@@ -8,6 +8,8 @@ export interface Exchange {
   readonly protocol: string
   readonly requestBytes: number
   readonly responseBytes: number
+  /** True if the stream stays open for further requests, one at a time. */
+  readonly isRepeated?: boolean
 }
 
 export interface AskInit {
@@ -15,28 +17,39 @@ export interface AskInit {
   readonly exchanges: readonly Exchange[]
   readonly question: Uint8Array
   readonly timeoutMs: number
+  /** The stream of an earlier request. It is used again if it is still open. */
+  readonly stream?: Stream | undefined
+}
+
+export interface Answer {
+  readonly answer: Buffer
+  /** The round-trip time, which excludes opening the stream. */
+  readonly roundTripMs: number
+  /** The stream, if it stays open. */
+  readonly stream?: Stream
 }
 
 /**
- * Sends a request over this connection. The round-trip time excludes opening the stream.
+ * Sends a request over this connection.
  *
  * Rejects with the underlying error, or with a `TimeoutError` after `timeoutMs`.
  */
-export async function ask(
-  clock: Clock,
-  connection: Connection,
-  { exchanges, question, timeoutMs }: AskInit,
-): Promise<{ readonly answer: Buffer; readonly roundTripMs: number }> {
+export async function ask(clock: Clock, connection: Connection, init: AskInit): Promise<Answer> {
+  const { exchanges, question, timeoutMs } = init
   using deadline = new Deadline(clock, timeoutMs)
   const { signal } = deadline
   const protocols = exchanges.map(({ protocol }) => protocol)
-  const stream = await connection.newStream(protocols, { signal, runOnLimitedConnection: true })
+  const stream =
+    init.stream?.status === 'open'
+      ? init.stream
+      : await connection.newStream(protocols, { signal, runOnLimitedConnection: true })
   try {
-    const { responseBytes } = exchanges[protocols.indexOf(stream.protocol)]!
+    const { responseBytes, isRepeated } = exchanges[protocols.indexOf(stream.protocol)]!
     const sentAt = clock.now()
     stream.send(question)
     const answer = await read(stream, responseBytes, signal)
     const roundTripMs = clock.now() - sentAt
+    if (isRepeated === true) return { answer, roundTripMs, stream }
     // The peer closes its half too, which frees the stream.
     await stream.close({ signal })
     return { answer, roundTripMs }
@@ -60,20 +73,51 @@ export function answering(
   }
 }
 
-/** Reads `length` bytes and discards any more. */
+/** Like {@link answering}, but answers until the peer closes the stream. */
+export function answeringRepeatedly(
+  { requestBytes }: Exchange,
+  answerTo: (question: Buffer, connection: Connection) => Uint8Array,
+): StreamHandler {
+  return (stream, connection) => {
+    let question = Buffer.alloc(0)
+    const reset = (cause: unknown): void => stream.abort(new Error('no answer', { cause }))
+    stream.addEventListener('message', ({ data }) => {
+      question = Buffer.concat([question, data.subarray()])
+      if (question.length < requestBytes) return
+      // Responses would pile up in memory if the peer sent requests without reading.
+      if (question.length > requestBytes || stream.writableNeedsDrain) return reset('too many')
+      try {
+        stream.send(answerTo(question, connection))
+      } catch (error) {
+        reset(error)
+      }
+      question = Buffer.alloc(0)
+    })
+    stream.addEventListener('remoteCloseWrite', () => void stream.close().catch(reset))
+  }
+}
+
+/** Reads `length` bytes and discards any more that arrive with them. */
 async function read(stream: Stream, length: number, signal: AbortSignal): Promise<Buffer> {
   signal.throwIfAborted()
   if (stream.status !== 'open') throw new Error('the stream was closed')
   const { promise, resolve, reject } = Promise.withResolvers<Buffer>()
   const whole = Buffer.alloc(length)
   let filled = 0
-  stream.addEventListener('message', ({ data }) => {
+  const onMessage = ({ data }: StreamMessageEvent): void => {
     const bytes = data.subarray(0, Math.min(data.byteLength, length - filled))
     whole.set(bytes, filled)
     filled += bytes.length
     if (filled === length) resolve(whole)
-  })
-  stream.addEventListener('close', () => reject(new Error('the stream was closed')))
+  }
+  const onClose = (): void => reject(new Error('the stream was closed'))
+  stream.addEventListener('message', onMessage)
+  stream.addEventListener('close', onClose)
   signal.addEventListener('abort', () => reject(signal.reason as Error))
-  return await promise
+  try {
+    return await promise
+  } finally {
+    stream.removeEventListener('message', onMessage)
+    stream.removeEventListener('close', onClose)
+  }
 }

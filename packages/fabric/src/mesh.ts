@@ -25,7 +25,7 @@ import { Dialler } from './dialler.ts'
 import { mayClose } from './idle-links.ts'
 import { handleProven, type MeshHost } from './mesh-host.ts'
 import { type PeerClock, PeerClocks } from './peer-clocks.ts'
-import { answerHeartbeats, HEARTBEAT } from './ping.ts'
+import { heartbeatHandlers } from './ping.ts'
 import { resolveTransport, type TransportInit } from './transport-config.ts'
 import { type FabricTransport, ProtocolTransport } from './transport.ts'
 import { type TwinPair, DuplicateIdentities, type TwinsFound } from './duplicate-identity.ts'
@@ -180,6 +180,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
       used: (peer: NodeId) => this.#table.used(peer),
       isOfTwin: (connection: Connection) => this.#table.isOfTwin(connection),
       onUse: (peer: NodeId) => this.#demand.used(peer, this.deps.clock.now()),
+      onMessage: (connection: Connection) => this.#heard(connection),
       demand: (peer: NodeId) => this.#open(peer),
     }
     const transport = new ProtocolTransport(deps, protocols, lanes)
@@ -239,6 +240,11 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
 
   protected mayConnect(peer: NodeId): boolean {
     return !this.#twins.hasYielded && !this.#dropped.has(peer) && this.#config.mayConnect(peer)
+  }
+
+  /** In a partial mesh, what a peer sends replaces most heartbeats, which saves CPU time. */
+  #heard(connection: Connection): void {
+    if (this.#demand.isLimited) this.#table.heard(connection)
   }
 
   #isOnDemand(peer: NodeId): boolean {
@@ -308,8 +314,8 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
   }
 
   async #registerOwn(host: MeshHost): Promise<void> {
-    const heartbeats = answerHeartbeats(this.deps.clock, this.#life)
-    const handlers = { [HEARTBEAT.protocol]: heartbeats, ...this.#twins.handlers }
+    const heartbeats = heartbeatHandlers(this.deps.clock, this.#life, (one) => this.#heard(one))
+    const handlers = { ...heartbeats, ...this.#twins.handlers }
     const options = { maxInboundStreams: SERVICE_STREAMS_MAX, runOnLimitedConnection: true }
     await handleProven(host, Object.entries(handlers), options)
   }

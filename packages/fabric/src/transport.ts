@@ -38,6 +38,8 @@ export interface TransportDeps {
   readonly isOfTwin: (connection: Connection) => boolean
   /** Called for each message to or from a connected peer. */
   readonly onUse: (peer: NodeId) => void
+  /** Called when data arrives on a connection. */
+  readonly onMessage: (connection: Connection) => void
   /** Starts to open a link to a peer that has none. Returns false if none will be opened. */
   readonly demand: (peer: NodeId) => boolean
 }
@@ -161,6 +163,7 @@ export class ProtocolTransport
     const reader = new FrameReader(this.#config)
     stream.addEventListener('message', ({ data }) => {
       if (this.#deps.isOfTwin(connection)) return
+      this.#deps.onMessage(connection)
       try {
         for (const chunk of data instanceof Uint8Array ? [data] : data) {
           for (const frame of reader.push(chunk)) {

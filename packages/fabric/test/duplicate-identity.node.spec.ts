@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ask } from '../src/exchange.ts'
 import { createSystemClock, createSystemRandom } from '../src/index.ts'
 import type { Fabric, FabricInit, TwinsFound } from '../src/index.ts'
-import { HEARTBEAT, pingConnection } from '../src/ping.ts'
+import { HEARTBEAT, pingConnection, REPEATED_HEARTBEAT } from '../src/ping.ts'
 import { STAY, YIELD } from '../src/duplicate-identity.ts'
 import { ElasticClock, meshed, newFabric, newKey } from './kit/hosts.ts'
 
@@ -78,16 +78,45 @@ it('a node without a duplicate cannot be made to yield by a peer', async () => {
 
 it('a peer without the heartbeat protocol is checked with the libp2p ping', async () => {
   const [node, old] = [await start(), await start()]
-  await old.libp2p.unhandle(HEARTBEAT.protocol)
+  await old.libp2p.unhandle([HEARTBEAT.protocol, REPEATED_HEARTBEAT.protocol])
   await connect(node, old)
   await vi.waitUntil(() => node.roundTripMs(old.nodeId) !== undefined, PATIENCE)
   expect(node.clocks).toEqual([])
 })
 
-it('heartbeats leak no streams', async () => {
-  const nodes = [await start(), await start()] as const
+const RARELY = { heartbeatMs: 600_000 }
+
+async function connectedEnds(unhandled: readonly string[] = []) {
+  // After its first ping, the fabric itself must not use the stream.
+  const nodes = [await start(RARELY), await start(RARELY)] as const
+  for (const { libp2p } of nodes) await libp2p.unhandle([...unhandled])
   await connect(...nodes)
-  const ends = nodes.flatMap(({ libp2p }) => libp2p.getConnections())
+  await vi.waitUntil(() => nodes.every(({ peers }) => peers[0]?.roundTripMs), PATIENCE)
+  return nodes.flatMap(({ libp2p }) => libp2p.getConnections())
+}
+
+it('heartbeats keep one stream in each direction, and replace one that was reset', async () => {
+  const ends = await connectedEnds()
+  const ping = () => pingConnection(ends[0]!, deps, PATIENCE.timeout)
+  const outbound = () => ends[0]!.streams.filter(({ direction }) => direction === 'outbound')
+  await Promise.all([ping(), ping(), ping()])
+  await vi.waitUntil(() => ends.every(({ streams }) => streams.length === 2), PATIENCE)
+  const [kept] = outbound()
+  for (let count = 0; count < 20; count++) await ping()
+  expect(outbound()).toContain(kept)
+  kept!.abort(new Error('a test'))
+  expect(await ping()).toHaveProperty('life')
+})
+
+it('heartbeats with a peer of an older release leak no streams', async () => {
+  const ends = await connectedEnds([REPEATED_HEARTBEAT.protocol])
   for (let count = 0; count < 20; count++) await pingConnection(ends[0]!, deps, PATIENCE.timeout)
   await vi.waitUntil(() => ends.every(({ streams }) => streams.length === 0), PATIENCE)
+})
+
+it('resets a stream on which a peer sends several heartbeats at once', async () => {
+  const [end] = await connectedEnds()
+  const question = new Uint8Array(2 * HEARTBEAT.requestBytes)
+  const init = { exchanges: [REPEATED_HEARTBEAT], question, timeoutMs: PATIENCE.timeout }
+  await expect(ask(deps.clock, end!, init)).rejects.toThrow('the stream was closed')
 })

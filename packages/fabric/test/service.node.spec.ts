@@ -21,7 +21,7 @@ import {
   type FabricServiceInit,
   lazyTls,
 } from '../src/index.ts'
-import { HEARTBEAT } from '../src/ping.ts'
+import { HEARTBEAT, REPEATED_HEARTBEAT } from '../src/ping.ts'
 import { STAY } from '../src/duplicate-identity.ts'
 import { encodeFrame } from '../src/wire.ts'
 import { ElasticClock, isUp, meshed, newKey, whenever } from './kit/hosts.ts'
@@ -110,12 +110,15 @@ describe('a connection without proof of membership', () => {
     a.fabric.transport('news').addEventListener('message', heard)
     a.fabric.addEventListener('peer:addresses', told)
     const other = await startUnproven(whose === 'a member' ? b.privateKey : await newKey())
-    await other.handle([HEARTBEAT.protocol, '/mycelium/echo/1.0'], sent)
+    await other.handle(
+      [HEARTBEAT.protocol, REPEATED_HEARTBEAT.protocol, '/mycelium/echo/1.0'],
+      sent,
+    )
     const identified = new Promise((resolve) => a.host.addEventListener('peer:identify', resolve))
     const connection = await other.dial(a.host.getMultiaddrs())
     await identified
 
-    for (const exchange of [HEARTBEAT, STAY]) {
+    for (const exchange of [HEARTBEAT, REPEATED_HEARTBEAT, STAY]) {
       await expect(askOver(connection, exchange)).rejects.toThrow()
     }
     // The reset may come at any step.

@@ -16,6 +16,9 @@
 import type { MonotonicMs, NodeId, Random } from '@mycelium/interface'
 import { median } from './median.ts'
 
+/** A connection is pinged within this many heartbeat intervals, whatever else it carries. */
+export const INTERVALS_WITHOUT_PING_MAX = 12
+
 export interface LinksConfig {
   readonly heartbeatMs: number
   readonly missesMax: number
@@ -90,6 +93,11 @@ export interface Links {
   used(peer: NodeId): ConnectionName | undefined
   /** Returns the median of the active connection's recent round-trip times, in milliseconds. */
   roundTripMs(peer: NodeId): number | undefined
+  /**
+   * Takes data from the peer as a sign of life, which puts off the connection's next ping. It has
+   * no effects, and never brings {@link nextDeadline} forward.
+   */
+  heard(connection: ConnectionName, now: MonotonicMs): void
   step(input: LinksInput, now: MonotonicMs): LinksEffect[]
   nextDeadline(): MonotonicMs | undefined
 }
@@ -106,6 +114,8 @@ interface Link {
   pingedAfter: ConnectionName
   /** The incarnation that last answered, and the newest connection when that ping was sent. */
   answered?: Incarnation & { readonly after: ConnectionName }
+  /** Until when {@link Links.heard} may put off the next ping. */
+  deferrableUntil: MonotonicMs
   /** When the next ping is due, or `undefined` while one is in flight. */
   pingAt: MonotonicMs | undefined
   /** When this unused connection will be closed. */
@@ -152,6 +162,15 @@ class LinksCore implements Links {
 
   roundTripMs(peer: NodeId): number | undefined {
     return median(this.#peers.get(peer)?.roundTrips ?? [])
+  }
+
+  heard(connection: ConnectionName, now: MonotonicMs): void {
+    const link = this.#links.get(connection)
+    if (link?.pingAt === undefined || !link.isProved) return
+    // Only pings choose between two connections and detect twins.
+    if (this.#peers.get(link.peer)?.links.size !== 1) return
+    const putOff = Math.min(now + this.#config.heartbeatMs, link.deferrableUntil)
+    link.pingAt = Math.max(link.pingAt, putOff)
   }
 
   step(input: LinksInput, now: MonotonicMs): LinksEffect[] {
@@ -202,6 +221,7 @@ class LinksCore implements Links {
     const link: Link = {
       ...{ peer, connection, isOutbound, isRelayed },
       ...{ isProved: false, misses: 0, pingedAfter: 0, pingAt: now, closeAt: undefined },
+      deferrableUntil: now,
     }
     this.#links.set(connection, link)
     this.#latest = connection
@@ -247,6 +267,7 @@ class LinksCore implements Links {
     link.isProved = true
     link.misses = 0
     link.pingAt = this.#nextPingAt(now)
+    link.deferrableUntil = now + INTERVALS_WITHOUT_PING_MAX * this.#config.heartbeatMs
     if (life !== undefined) {
       link.answered = { ...life, after: link.pingedAfter }
       // This ping was sent before another connection opened, so it cannot detect twins.

@@ -1,7 +1,13 @@
 import type { NodeId } from '@mycelium/interface'
 import { createSeededRandom } from '@mycelium/simulator'
 import { describe, expect, it } from 'vitest'
-import { createLinks, type Links, type LinksConfig, type LinksInput } from '../../src/core/links.ts'
+import {
+  createLinks,
+  INTERVALS_WITHOUT_PING_MAX,
+  type Links,
+  type LinksConfig,
+  type LinksInput,
+} from '../../src/core/links.ts'
 
 const CONFIG: LinksConfig = {
   heartbeatMs: 4_000,
@@ -29,6 +35,37 @@ const pong = (connection: number, roundTripMs = 1): LinksInput => ({
   type: 'pong',
   connection,
   roundTripMs,
+})
+
+describe('data from the peer', () => {
+  /** Returns the time of the next ping, while the peer sends every second until `untilMs`. */
+  function nextPing(links: Links, untilMs: number): number {
+    for (let now = 1_000; ; now += 1_000) {
+      if (now <= untilMs) links.heard(1, now)
+      const effects = links.step({ type: 'tick' }, now)
+      if (effects.some((one) => one.type === 'ping' && one.connection === 1)) return now
+    }
+  }
+  function after(...inputs: LinksInput[]): Links {
+    const links = create(z)
+    for (const input of [open(a, 1), ...inputs]) links.step(input, 0)
+    return links
+  }
+
+  it('puts off the ping until one heartbeat after it ends', () => {
+    expect(nextPing(after(pong(1)), 20_000)).toBe(20_000 + CONFIG.heartbeatMs)
+  })
+
+  it('does not put it off for ever', () => {
+    expect(nextPing(after(pong(1)), 1e6)).toBe(INTERVALS_WITHOUT_PING_MAX * CONFIG.heartbeatMs)
+  })
+
+  it('does not put it off after a missed ping, or beside a second connection', () => {
+    const missed = after(pong(1), { type: 'silence', connection: 1 })
+    for (const links of [missed, after(open(a, 2), pong(1))]) {
+      expect(nextPing(links, 1e6)).toBeLessThanOrEqual(1.25 * CONFIG.heartbeatMs)
+    }
+  })
 })
 
 describe('one connection', () => {
