@@ -98,6 +98,7 @@ export type {
   SharedState,
   Workload,
 } from './node-context.ts'
+export { isReachable } from './reachability.ts'
 export { makeOwnFolder, sweepOwnFolders, SWEPT_MAX } from './own-folder.ts'
 export {
   type Paths,

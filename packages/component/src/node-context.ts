@@ -40,7 +40,7 @@ export interface NodeContext extends OfflineContext {
    * restarts.
    */
   readonly transport: Fabric['transport']
-  /** What the component that provides `discovery` needs to choose this node's links. */
+  /** The links of this node, which in a large network do not lead to every member. */
   readonly mesh?: MeshControl
   /** Returns the members as `mycelium nodes` lists them. */
   readonly members: () => readonly MemberStatus[]
@@ -61,8 +61,12 @@ export interface NodeContext extends OfflineContext {
   readonly version: string
 }
 
-/** Steers which members this node keeps links to. */
-export interface MeshControl extends Pick<Fabric, 'limitLinks'> {
+/** Tells and steers which members this node keeps links to. */
+export interface MeshControl extends Pick<Fabric, 'limitLinks' | 'isReachable'> {
+  /** Returns true while this node keeps links to only some of the members. */
+  isPartial(): boolean
+  /** Returns the live members that announce themselves as voters. This grants them no right. */
+  voters(): readonly NodeId[]
   /** Returns the members that components and the configuration want a lasting link to. */
   partners(): readonly NodeId[]
   /** Returns true if this node votes on the shared state. */
@@ -118,7 +122,7 @@ export interface Offer {
 export interface KnownOffer extends Offer {
   readonly node: NodeId
   readonly endpoints: readonly string[]
-  /** True if the offering node is this one or is connected. */
+  /** True if the offering node is this one or is reachable. */
   readonly isReached: boolean
   /** The result of the offer's health probe, if it has one. */
   readonly health?: 'passing' | 'failing'

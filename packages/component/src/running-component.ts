@@ -126,6 +126,8 @@ export interface Discovery {
   announce(description: NodeDescription): void
   /** Returns the other members that this node has heard of. */
   nodes(): readonly DiscoveredNode[]
+  /** Returns the live members that announce themselves as voters. */
+  voters?(): readonly NodeId[]
 }
 
 export interface DiscoveredNode {

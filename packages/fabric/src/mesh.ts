@@ -230,6 +230,10 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     this.#dialler.step({ type: 'hurry' })
   }
 
+  isReachable(peer: NodeId): boolean {
+    return this.#table.used(peer) !== undefined || this.#isOnDemand(peer)
+  }
+
   roundTripMs(peer: NodeId): number | undefined {
     return this.#table.roundTripMs(peer)
   }

@@ -88,6 +88,8 @@ export interface Fabric extends TypedEvents<FabricEvents>, Startable {
   readmit(peer: NodeId): void
   /** Retries every known peer soon. Call it when this machine's network has changed. */
   hurry(): void
+  /** Returns true if the peer is connected or is one of {@link onDemand}, in constant time. */
+  isReachable?(peer: NodeId): boolean
   roundTripMs(peer: NodeId): number | undefined
   /**
    * Reads a peer's clock without a full connection, in at most 5 s. Returns `undefined` if the peer

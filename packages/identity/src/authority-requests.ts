@@ -1,6 +1,6 @@
 /** The requests that a member sends to whichever authority is connected. */
 import type { NodeId } from '@mycelium/interface'
-import { nodeIdOf } from './core/ids.ts'
+import { authorityIdsOf } from './authority-ids.ts'
 import type { NetworkState } from './core/network-state.ts'
 import type { ServiceRequest } from './core/service-messages.ts'
 import type { Libp2pMembershipService } from './membership-service.ts'
@@ -30,7 +30,7 @@ export async function announceLeave(service: Service, state: NetworkState): Prom
 }
 
 function connectedAuthorities(service: Service, state: NetworkState): readonly NodeId[] {
-  const authorities = state.authorities.map(nodeIdOf)
+  const authorities = authorityIdsOf(state)
   const connected = (service?.connected() ?? []).map(({ node }) => node)
   return connected.filter((node) => authorities.includes(node))
 }

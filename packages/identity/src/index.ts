@@ -50,6 +50,7 @@ export {
   verifyGenesis,
   type VerifiedGenesis,
 } from './core/genesis.ts'
+export { authorityIdsOf } from './authority-ids.ts'
 export { networkIdOf, nodeIdOf, publicKeyIn, publicKeyOf } from './core/ids.ts'
 export { decodeKeyRotation, encodeKeyRotation } from './core/key-chain.ts'
 export { type Act, type Mandate, permitOf } from './core/quorum-policy.ts'

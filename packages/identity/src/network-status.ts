@@ -1,5 +1,5 @@
 import { validityOf } from './core/certificate.ts'
-import { nodeIdOf } from './core/ids.ts'
+import { authorityIdsOf } from './authority-ids.ts'
 import type { UnixSeconds } from './core/model.ts'
 import type { MembershipStatus } from './membership-types.ts'
 import type { MemberRecords } from './network-records.ts'
@@ -18,7 +18,7 @@ export function networkStatusOf(
     isDegraded: validityOf(own, now) === 'expired',
     isAuthority,
     lacksIsolationKey: member.isolationKeys(now).length < state.isolationHashes(now).length,
-    authorities: state.authorities.map(nodeIdOf),
+    authorities: [...authorityIdsOf(state)],
     authorityThreshold: state.genesis.quorum.authorityThreshold,
     rotations: state.rotations.length,
     facts: state.factCount,

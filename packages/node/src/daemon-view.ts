@@ -173,7 +173,9 @@ export class DaemonView {
     return [...known].sort().map((node) => {
       const isSelf = node === self
       const record = records.get(node)
-      const seen = isSelf ? network?.certificate : (this.#node.seen.get(node) ?? record)
+      // A member shows a new certificate only on its links, so its record may be newer.
+      const proven = onDemand.has(node) && record ? undefined : this.#node.seen.get(node)
+      const seen = isSelf ? network?.certificate : (proven ?? record)
       const peer = peers.get(node)
       const isDegraded = isSelf ? network?.isDegraded : sessions.get(node)?.isDegraded
       const { addresses = [], state: said } = discovered.get(node) ?? {}

@@ -41,7 +41,7 @@ import { FaultExchange } from './fault-exchange.ts'
 import type { Executor } from './handlers.ts'
 import { JoinCodes } from './join-codes.ts'
 import type { LeveledLogger } from './logger.ts'
-import { configuredPeers, fabricOfComponents } from './mesh-access.ts'
+import { configuredPeers, createMeshControl, fabricOfComponents } from './mesh-access.ts'
 import { type NodeParts, offlineContextOf, openNodeParts } from './node-parts.ts'
 import { scoresBy } from './trust.ts'
 import { WarningWatch } from './warning-watch.ts'
@@ -251,17 +251,15 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     const deps = { clock: this.clock, logger: this.#deps.logger }
     // The fabric creates each named transport only once, but a component may start many times.
     const transports = new Map<string, FabricTransport>()
+    const { membership } = parts
+    const mesh = createMeshControl({ fabric, membership, effective, components: () => host })
     const contextOf = (component: Component): NodeContext => ({
       ...offlineContextOf(parts, component),
       ...deps,
       signer: parts.signer,
       seed: parts.seed,
       fabric: fabricOfComponents(fabric),
-      mesh: {
-        limitLinks: (limit) => fabric.limitLinks?.(limit),
-        partners: () => [...configuredPeers(effective).map(({ peer }) => peer), ...host.partners()],
-        isVoter: () => host.management?.isVoter?.() ?? false,
-      },
+      mesh,
       transport: (name, init) => {
         const key = `${component.name} ${name}`
         const transport = transports.get(key) ?? fabric.transport(name, init)
@@ -281,7 +279,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       isTemporary,
       version,
     })
-    const host = new ComponentHost({ ...deps, contextOf, config }, composition.components)
+    const host: ComponentHost = new ComponentHost({ ...deps, contextOf, config }, composition.components)
     return host
   }
 

@@ -1,7 +1,9 @@
 /** What the daemon tells its fabric and its components about peers. */
-import { type NodeContext, NotReadyError } from '@mycelium/component'
+import { type MeshControl, type NodeContext, NotReadyError } from '@mycelium/component'
 import type { Fabric, KnownPeer } from '@mycelium/fabric'
+import type { Membership } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
+import type { ComponentHost } from './component-host.ts'
 import type { EffectiveConfig } from './config.ts'
 
 /**
@@ -37,4 +39,42 @@ export function fabricOfComponents(fabric: Fabric): NodeContext['fabric'] {
     roundTripMs: (peer) => fabric.roundTripMs(peer),
     learn: (peer, addresses) => fabric.learn(peer, addresses),
   }
+}
+
+export interface MeshControlDeps {
+  readonly fabric: Fabric
+  readonly membership: Pick<Membership, 'status'>
+  readonly effective: EffectiveConfig
+  readonly components: () => Pick<ComponentHost, 'partners' | 'management' | 'discovery'>
+}
+
+export function createMeshControl(deps: MeshControlDeps): MeshControl {
+  const { fabric, effective, components } = deps
+  let isPartial = false
+  return {
+    limitLinks: (limit) => {
+      isPartial = limit !== undefined
+      fabric.limitLinks?.(limit)
+    },
+    isPartial: () => isPartial,
+    isReachable: (node) => fabric.isReachable?.(node) === true,
+    partners: () => [
+      ...configuredPeers(effective).map(({ peer }) => peer),
+      ...signingAuthorities(deps),
+      ...components().partners(),
+    ],
+    isVoter: () => components().management?.isVoter?.() ?? false,
+    voters: () => components().discovery?.voters?.() ?? [],
+  }
+}
+
+/**
+ * Returns as many reachable authorities as must sign a certificate, those with a link first. The
+ * membership asks only connected ones, and has to renew certificates even without any voter.
+ */
+function signingAuthorities({ fabric, membership }: MeshControlDeps): readonly NodeId[] {
+  const { authorities = [], authorityThreshold = 0 } = membership.status().network ?? {}
+  const reachable = new Set(authorities.filter((node) => fabric.isReachable?.(node)))
+  const linked = fabric.peers.map(({ peer }) => peer).filter((peer) => reachable.has(peer))
+  return [...new Set([...linked, ...reachable])].slice(0, authorityThreshold)
 }

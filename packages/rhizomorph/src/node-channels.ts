@@ -26,6 +26,7 @@ import { IntroductionError } from './errors.ts'
 import { Introducer } from './introducer.ts'
 import {
   decodeAnswer,
+  decodeRequest,
   encodeRequest,
   INTRODUCTION_VERSION,
   type IntroductionAnswer,
@@ -245,10 +246,13 @@ class IntroducedChannels implements NodeChannels {
     await this.#listeners.listen()
     const { signal } = this.#ends
     if (signal.aborted) return
-    const { transport } = this.#deps
-    const unhandle = transport.handle(async (from, message) =>
-      this.#introducer.answer(from, message),
-    )
+    const { transport, trust } = this.#deps
+    const unhandle = transport.handle(async (from, message, asked) => {
+      const request = decodeRequest(message)
+      const isRelay = request.op === 'relay' && this.#init.isRelay && trust.mayLink(from)
+      if (isRelay && !trust.mayLink(request.to)) await this.#meet(request.to, asked)
+      return this.#introducer.answer(from, message)
+    })
     transport.addEventListener('peer:up', ({ detail }) => this.#refresh(detail.peer), { signal })
     signal.addEventListener('abort', unhandle)
     this.#recheckLater()
@@ -301,12 +305,7 @@ class IntroducedChannels implements NodeChannels {
     options: NodeOpenOptions = {},
   ): Promise<LinkedChannel> {
     const { random, trust, clock } = this.#deps
-    // A member proves itself when it connects, which in a large network takes a request.
-    if (!trust.mayLink(remote)) {
-      await this.#ask(remote, { op: 'where' }, options).catch(() =>
-        options.signal?.throwIfAborted(),
-      )
-    }
+    if (!trust.mayLink(remote)) await this.#meet(remote, options)
     if (!trust.mayLink(remote)) throw new BulkRefusedError(remote, purpose, 'it is not a member')
     const session = random.bytes(SESSION_ID_BYTES)
     const answer = await this.#introduce(remote, purpose, session, options)
@@ -328,6 +327,11 @@ class IntroducedChannels implements NodeChannels {
       dialler.failed(error as Error)
       throw error
     }
+  }
+
+  /** A member proves itself when it connects, which in a large network takes a request. */
+  async #meet(node: NodeId, options: AbortOptions): Promise<void> {
+    await this.#ask(node, { op: 'where' }, options).catch(() => options.signal?.throwIfAborted())
   }
 
   async #introduce(

@@ -1,5 +1,6 @@
 import type { NodeId } from '@mycelium/interface'
 import { expect, it, vi } from 'vitest'
+import { decodeAnswer, encodeRequest } from '../src/introduction-wire.ts'
 import { MemberNet, type NetMember } from '../src/testing/member-net.ts'
 
 /** The members do not listen. The opener has not met the other, which refuses every request. */
@@ -24,4 +25,19 @@ it('a node that still has no authorization after that request is refused', async
   const { open, handler } = setUp(() => {})
   await expect(open()).rejects.toThrow(/it is not a member/)
   expect(handler).toHaveBeenCalledOnce()
+})
+
+it('a relay meets the target of a link that it has never been connected to', async () => {
+  const net = new MemberNet([{}, { isRelay: true, listen: { hosts: [], port: 0 } }, {}])
+  const [, relay, target] = net.members as [NetMember, NetMember, NetMember]
+  net.outcasts.add(target.node)
+  net.wires.transports[2]?.handle(async () => {
+    net.outcasts.clear()
+    return new Uint8Array()
+  })
+  await using channels = relay.channels
+  await channels.start()
+  const request = encodeRequest({ op: 'relay', id: new Uint8Array(16), to: target.node })
+  const answer = await net.wires.transports[0]!.request(relay.node, request)
+  expect(decodeAnswer(answer).token).toBeDefined()
 })

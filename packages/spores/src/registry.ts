@@ -98,6 +98,9 @@ export class Registry implements AsyncDisposable {
   readonly #init: RegistryInit
   readonly #nodes = new Map<NodeId, KnownNode>()
   readonly #services = new Map<string, KnownService>()
+  /** The same records by service, and those of this node. Components poll both. */
+  readonly #byService = new Map<string, Map<string, KnownService>>()
+  readonly #own = new Map<string, KnownService>()
   readonly #mirrors: readonly Mirror[]
   #lastAt: UnixMs = 0
   #droppedCount = 0
@@ -132,8 +135,13 @@ export class Registry implements AsyncDisposable {
 
   /** Returns the instances of one service, or of all services. */
   services(service?: string): readonly KnownService[] {
-    const all = [...this.#services.values()]
-    return service === undefined ? all : all.filter((one) => one.service === service)
+    const records = service === undefined ? this.#services : this.#byService.get(service)
+    return [...(records?.values() ?? [])]
+  }
+
+  /** The instances of this node. */
+  get ownServices(): readonly KnownService[] {
+    return [...this.#own.values()]
   }
 
   /** The number of records that were ignored because they were forged or malformed. */
@@ -219,8 +227,14 @@ export class Registry implements AsyncDisposable {
 
   #serviceChanged(key: string, current: KeyValue | undefined): void {
     const known = current && this.#readInstance(current, this.#drop)
-    if (known === undefined) this.#services.delete(key)
-    else this.#services.set(key, known)
+    const [, service = '', node] = key.split('/')
+    const ofService = this.#byService.get(service) ?? new Map<string, KnownService>()
+    for (const records of [this.#services, ofService, node === this.#init.self && this.#own]) {
+      if (records && known) records.set(key, known)
+      else if (records) records.delete(key)
+    }
+    if (ofService.size > 0) this.#byService.set(service, ofService)
+    else this.#byService.delete(service)
   }
 
   #readInstance(item: KeyValue, drop: Drop): KnownService | undefined {

@@ -16,6 +16,7 @@ import { Reconciler, type ReconcilerDeps } from './reconciler.ts'
 import { ProposalStore } from './store/proposals.ts'
 import { stateFolderOf } from './store/files.ts'
 import { Bootstrap } from './bootstrap.ts'
+import { partnersOf } from './partners.ts'
 import { type Card, PeerRpc, PEER_MESSAGE_BYTES, type PeerRequest } from './peer-rpc.ts'
 import { saveProgress, type Progress, openProgress } from './store/progress.ts'
 import { PROPOSAL } from './proposal.ts'
@@ -91,6 +92,16 @@ export class LogManager implements ReconcilerDeps, AsyncDisposable {
     return (this.reconciler?.progress ?? this.#progress)?.decidedState ?? INITIAL_STATE
   }
 
+  /** The full nodes that this node needs a link to. */
+  get partners(): readonly NodeId[] {
+    return partnersOf({
+      log: this.bootstrap.adopted?.log,
+      deciders: this.reconciler?.deciders ?? [],
+      full: fullNodesIn(this.state),
+      cards: this.rpc.cards,
+    })
+  }
+
   /** Loads the saved state. Call it before the node listens, so decisions apply from the start. */
   async load(): Promise<void> {
     this.#progress = await openProgress(this.context)
@@ -161,7 +172,17 @@ export class LogManager implements ReconcilerDeps, AsyncDisposable {
       if (failure !== this.failure) logger.log('error', 'decisions are held up', { error })
       this.failure = failure
     }
-    this.rpc.poll(fullNodesIn(this.state))
+    this.rpc.poll(this.#polled)
+  }
+
+  /**
+   * The nodes whose cards are fetched regularly, if they are connected. A member needs those of all
+   * full nodes, which may propose or join. On any other node, that would keep idle links open.
+   */
+  get #polled(): readonly NodeId[] {
+    const { mesh, membership } = this.context
+    const isMember = this.reconciler?.deciders.includes(membership.node) === true
+    return isMember || mesh?.isPartial() !== true ? fullNodesIn(this.state) : this.partners
   }
 
   async #open(): Promise<void> {

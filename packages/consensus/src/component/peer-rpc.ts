@@ -108,7 +108,8 @@ export class PeerRpc {
     const peers = transport.peers()
     const due = peers.filter((peer) => isNews || this.#untold.includes(peer))
     this.#untold = due.filter((peer) => !transport.send(peer, Uint8Array.of(0)))
-    for (const peer of peers) if (nodes.includes(peer)) this.#read(peer)
+    const wanted = new Set(nodes)
+    for (const peer of peers) if (wanted.has(peer)) this.#read(peer)
   }
 
   /**

@@ -36,10 +36,7 @@ export async function createConsensusComponent(
     start: () => manager.start(),
     isBusy: () => manager.isInUse,
     offers: () => (manager.isInUse ? [{ service: SERVICE }] : []),
-    partners: () => {
-      const { deciders = [] } = manager.reconciler ?? {}
-      return deciders.includes(context.membership.node) ? deciders : []
-    },
+    partners: () => manager.partners,
     // A node without a quorum still counts as healthy.
     checks: () => {
       const message = manager.failure ?? status()?.message ?? 'nothing so far'

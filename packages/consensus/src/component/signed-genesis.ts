@@ -3,7 +3,7 @@
  * node signs only one. Two quorums share an honest node, so there is only one log. The shared state
  * plays no part.
  */
-import { type Crypto, type MandatedState, nodeIdOf } from '@mycelium/identity'
+import { authorityIdsOf, type Crypto, type MandatedState, nodeIdOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { GENESIS_DATA_BYTES_MAX, MEMBERS_MAX } from '../constants.ts'
 import { GENESIS, type LogGenesis, proveLineage } from '../core/lineage.ts'
@@ -47,7 +47,8 @@ type Facts = Pick<MandatedState, 'authorities' | 'isNodeRevoked' | 'mandate' | '
 
 /** Returns the full nodes, sorted by id. */
 export function fullNodesIn(state: Facts): NodeId[] {
-  const nodes = state.authorities.filter((key) => !state.isNodeRevoked(key)).map(nodeIdOf)
+  const ids = authorityIdsOf(state)
+  const nodes = state.authorities.flatMap((key, at) => (state.isNodeRevoked(key) ? [] : ids[at]!))
   return nodes.filter((node) => state.mandate?.members.includes(node) ?? true).sort()
 }
 

@@ -67,6 +67,8 @@ export class FactNetworkState implements MandatedState {
   readonly #lastNumbers = new Map<string, number>()
   #coSignedCount = 0
   #authorities: Authorities<FactRecord>
+  /** The decoded keys of `#authorities`. A node reads them many times a second. */
+  #authorityKeys: { readonly of: object; readonly keys: readonly Uint8Array[] } | undefined
   #view = new FactView()
   #rotations: readonly KeyRotation[] | undefined
   /** A lower bound on the next expiry of a fact. */
@@ -114,10 +116,14 @@ export class FactNetworkState implements MandatedState {
 
   get authorities(): readonly Uint8Array[] {
     const { all, removed } = this.#authorities
-    return [...all]
-      .filter((key) => !removed.has(key))
-      .toSorted()
-      .map((key) => bytesOfText(key, 'hex', key.length) ?? new Uint8Array())
+    if (this.#authorityKeys?.of !== this.#authorities) {
+      const keys = [...all]
+        .filter((key) => !removed.has(key))
+        .toSorted()
+        .map((key) => bytesOfText(key, 'hex', key.length) ?? new Uint8Array())
+      this.#authorityKeys = { of: this.#authorities, keys: Object.freeze(keys) }
+    }
+    return this.#authorityKeys.keys
   }
 
   get foundations(): readonly Foundation[] {

@@ -1,4 +1,4 @@
-import { ReconcileLoop } from '@mycelium/component'
+import { isReachable, ReconcileLoop } from '@mycelium/component'
 import { createEndpoint } from '@mycelium/endpoints'
 import type { NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
@@ -35,10 +35,11 @@ export class Agent implements NodeRole {
     const timing = { intervalMs: POLL_INTERVAL_MS, firstDelayMs: POLL_INTERVAL_MS }
     const init = { name: 'API servers', ...timing, signal: closed.signal }
     const following = new ReconcileLoop(context, init).run(() => {
-      const reached = new Set<string>(context.fabric.peers.map(({ peer }) => peer))
       const servers = roster.machines.filter(({ role }) => role === 'server')
       endpoint.setInstances(
-        servers.flatMap(({ node }) => (reached.has(node) ? { node: node as NodeId } : [])),
+        servers
+          .map(({ node }) => ({ node: node as NodeId }))
+          .filter(({ node }) => isReachable(context, node)),
       )
     })
     return {

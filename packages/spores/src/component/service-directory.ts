@@ -1,9 +1,10 @@
-import type {
-  Directory,
-  KnownOffer,
-  NodeContext,
-  NodeDescription,
-  Offer,
+import {
+  type Directory,
+  isReachable,
+  type KnownOffer,
+  type NodeContext,
+  type NodeDescription,
+  type Offer,
 } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import type { InstanceEntry } from '../core/discovery/entry.ts'
@@ -14,7 +15,7 @@ import type { Registry } from '../registry.ts'
 /** The detail that marks an instance that is only registered, and that no component serves. */
 const DIRECT = 'mycelium-direct'
 
-export interface DirectoryDeps extends Pick<NodeContext, 'logger' | 'fabric' | 'version'> {
+export interface DirectoryDeps extends Pick<NodeContext, 'logger' | 'fabric' | 'mesh' | 'version'> {
   /** Returns the registry, or undefined until the shared state has started. */
   readonly registry: () => Registry | undefined
 }
@@ -37,12 +38,10 @@ export class ServiceDirectory implements Directory, AsyncDisposable {
   }
 
   offersOf(service: string): readonly KnownOffer[] {
-    const { fabric, registry } = this.#deps
-    const reached = new Set([fabric.nodeId, ...fabric.peers.map(({ peer }) => peer)])
-    const known = registry()?.services(service) ?? []
+    const known = this.#deps.registry()?.services(service) ?? []
     return known
       .filter(({ details }) => details?.[DIRECT] === undefined)
-      .map((offer) => ({ ...offer, isReached: reached.has(offer.node) }))
+      .map((offer) => ({ ...offer, isReached: isReachable(this.#deps, offer.node) }))
   }
 
   /** The services that this node's components last offered. */
@@ -67,7 +66,7 @@ export class ServiceDirectory implements Directory, AsyncDisposable {
   }
 
   async #publish(): Promise<void> {
-    const { logger, fabric, version } = this.#deps
+    const { logger, version } = this.#deps
     const registry = this.#deps.registry()
     // Publishing before the first offers are known would withdraw those of the last run.
     if (registry === undefined || this.#offered === undefined) return
@@ -81,7 +80,7 @@ export class ServiceDirectory implements Directory, AsyncDisposable {
       )
       return { ...(offer ?? { details: { [DIRECT]: [] } }), ...ownRecordOf(instance, version) }
     })
-    this.#publisher ??= new RecordPublisher({ registry, logger, self: fabric.nodeId })
+    this.#publisher ??= new RecordPublisher({ registry, logger })
     await this.#publisher.publish([...offered, ...registered])
   }
 }

@@ -1,5 +1,5 @@
 import type { NodeContext } from '@mycelium/component'
-import { createCrypto, type NetworkId, nodeIdOf, publicKeyOf } from '@mycelium/identity'
+import { authorityIdsOf, createCrypto, type NetworkId, publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { NODES_PREFIX, SERVICES_PREFIX } from '../constants.ts'
@@ -36,8 +36,8 @@ export class StateManager implements AsyncDisposable {
     if (network === undefined) throw new TypeError('membership must be of a network')
     this.#deps = deps
     this.network = network.id
-    const authorities = (): ReadonlySet<NodeId> =>
-      new Set((membership.state?.authorities ?? []).map((key) => nodeIdOf(key)))
+    const isAuthority = (node: NodeId): boolean =>
+      membership.state !== undefined && authorityIdsOf(membership.state).includes(node)
     const replicas = new KnownReplicas(membership)
     const transports = createPrimaryTransports({ transport })
     this.leaseDoor = new LeaseDoor(transports.leases)
@@ -55,7 +55,7 @@ export class StateManager implements AsyncDisposable {
         policy: createWritePolicy({
           crypto,
           network: network.id,
-          isAuthority: (node) => authorities().has(node),
+          isAuthority,
           mayKeep: (node) => replicas.has(node),
         }),
       },

@@ -70,7 +70,7 @@ class NodeDiscovery implements Discovery {
       files && this.#ends.use(new SeedTier({ clock, logger, files, gossip: this.#book, seedNodes }))
     this.gossip = gossip
     this.#registry = registry
-    this.#records = registry && this.#ends.use(new RecordPublisher({ registry, logger, self }))
+    this.#records = registry && this.#ends.use(new RecordPublisher({ registry, logger }))
     this.#seeds = seeds
     this.#instances = new LocalInstances({ clock, logger, changed: () => void this.#publish() })
     this.#finder = new ServiceFinder({

@@ -1,5 +1,5 @@
 /** Keeps a node's service records in the registry equal to the instances that it runs. */
-import type { Clock, Logger, NodeId, UnixMs } from '@mycelium/interface'
+import type { Clock, Logger, UnixMs } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
 import { pause } from '@mycelium/interface/system'
 import type { InstanceEntry } from '../core/discovery/entry.ts'
@@ -15,7 +15,6 @@ export function ownRecordOf({ health, ...instance }: InstanceEntry, version: str
 export interface RecordPublisherDeps {
   readonly registry: Registry
   readonly logger: Logger
-  readonly self: NodeId
 }
 
 /** What this process last wrote at a key, and the newest record that the registry showed there. */
@@ -66,10 +65,9 @@ export class RecordPublisher implements AsyncDisposable {
 
   async #pass(): Promise<void> {
     this.#next = undefined
-    const { registry, self } = this.#deps
+    const { registry } = this.#deps
     const { signal } = this.#stopped
-    const own = registry.services().filter(({ node }) => node === self)
-    const listed = new Map(own.map((record) => [keyOf(record), record]))
+    const listed = new Map(registry.ownServices.map((record) => [keyOf(record), record]))
     this.#forgetLost(listed)
     for (const key of new Set([
       ...listed.keys(),

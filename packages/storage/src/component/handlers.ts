@@ -7,14 +7,13 @@ import {
   type ResultOf,
   UsageError,
 } from '@mycelium/component'
-import type { AbortOptions, Clock, Logger, NodeId } from '@mycelium/interface'
-import { pause } from '@mycelium/interface/system'
+import type { AbortOptions, Clock, Logger, NodeId, Random } from '@mycelium/interface'
 import { chooseFit, COPIES_DEFAULT } from '../core/placement.ts'
-import type { KnownNode } from '../core/plan-volume.ts'
 import type { ScrubResult } from '../core/owner-state.ts'
 import { isInSync, type VolumeRecord } from '../core/record.ts'
 import type { EmbeddedEngine } from '../embedded-engine.ts'
 import { StorageNotFoundError, StoragePlacementError, StorageWritesLostError } from '../errors.ts'
+import { findCandidates } from './candidates.ts'
 import type { PeerRpc } from './peer-rpc.ts'
 import { scrubResult, VOLUME_COMMANDS, type VolumeView } from './commands.ts'
 import { type KeyHolder, keyOf, sealedFor, type VolumeDefinition } from './definition.ts'
@@ -33,16 +32,12 @@ import type { AttachOptions, NewVolume, UsedVolume, VolumeChange, Volumes } from
  * client can hold 256.
  */
 const VOLUMES_MAX = 100
-/**
- * How long and how often to poll for other nodes' engines. A node starts its engine when it learns
- * of the first volume; older versions never do.
- */
-const WAKE = { withinMs: 10_000, askMs: 100 }
 const KEY_BYTES = 64
 
 export interface HandlersDeps extends KeyHolder {
   readonly self: NodeId
   readonly clock: Clock
+  readonly random: Random
   readonly logger: Logger
   readonly engine: EmbeddedEngine
   readonly rpc: PeerRpc
@@ -303,23 +298,9 @@ export class Handlers implements Volumes {
     { sizeBytes, needed }: { readonly sizeBytes: number; readonly needed: number },
     signal: AbortSignal,
   ): Promise<NodeId[]> {
-    const { clock, members } = this.#deps
-    const heard: KnownNode[] = []
-    const unheard = (): KnownNode[] =>
-      members
-        .describe(members.all.filter((node) => !heard.some((one) => one.node === node)))
-        .filter(({ presence, takesCopies }) => presence === 'reached' && takesCopies)
-    for (const until = clock.now() + WAKE.withinMs; ; await pause(WAKE.askMs, signal, clock)) {
-      signal.throwIfAborted()
-      heard.push(...(await members.measure(unheard(), signal)))
-      if (unheard().length === 0 || clock.now() >= until) break
-    }
-    const candidates = heard.filter(({ takesCopies }) => takesCopies)
-    const nodes = chooseFit(
-      { sizeBytes, copies, dataClass, prefer: on as NodeId[] },
-      candidates,
-      members.trust,
-    )
+    const wish = { sizeBytes, copies, dataClass, prefer: on as NodeId[] }
+    const candidates = await findCandidates(this.#deps, wish, signal)
+    const nodes = chooseFit(wish, candidates, this.#deps.members.trust)
     if (nodes.length >= needed) return nodes
     const roomy = candidates.filter(({ freeBytes }) => freeBytes >= sizeBytes)
     throw new StoragePlacementError(

@@ -39,6 +39,8 @@ export class LocalReplicas {
   #readingSince: number | undefined
   #scanAt = -Infinity
   #disks: Promise<string[]> | undefined
+  /** The ids of the volumes of which the last scan found a replica, complete or not. */
+  volumes: ReadonlySet<string> = new Set()
   /** The error for each replica directory that the last scan could not read. */
   unreadable: ReadonlyMap<string, string> = new Map()
 
@@ -82,7 +84,9 @@ export class LocalReplicas {
   async #scan(): Promise<string[]> {
     const disks: string[] = []
     const unreadable = new Map<string, string>()
-    for (const name of await this.#names()) {
+    const names = await this.#names()
+    this.volumes = new Set(names.flatMap((name) => name.split('.', 1)))
+    for (const name of names) {
       const found = await this.#read(() =>
         describeCopy(this.#deps.folder, name).catch(
           (error: Error) => void unreadable.set(name, error.message),

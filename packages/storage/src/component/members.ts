@@ -1,6 +1,12 @@
 import { statfs } from 'node:fs/promises'
 import { availableParallelism, loadavg } from 'node:os'
-import type { NodeContext, Offer, SharedState } from '@mycelium/component'
+import {
+  isReachable,
+  type MemberStatus,
+  type NodeContext,
+  type Offer,
+  type SharedState,
+} from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { COPIES_MAX } from '../constants.ts'
@@ -18,10 +24,12 @@ const SERVICE = 'mycelium-volumes'
  * of data, because trust grows only through verified tasks, which many networks never run.
  */
 const SCORES = { trusted: 1, unproven: 0.9, barred: 0 } as const
+/** How long the list of members is reused in a large network, where making it is slow. */
+const MEMBERS_AGE_MS_MAX = 1_000
 
 type MembersDeps = Pick<
   NodeContext,
-  'membership' | 'members' | 'fabric' | 'folder' | 'trust' | 'workload'
+  'clock' | 'membership' | 'members' | 'fabric' | 'mesh' | 'folder' | 'trust' | 'workload'
 > &
   Pick<SharedState, 'directory'> & { readonly rpc: PeerRpc }
 
@@ -31,6 +39,7 @@ export class Members {
   readonly #config: VolumesConfig
   /** Decoding an id is slow, and `isRemoved` runs for every replica several times a second. */
   readonly #publicKeys = new Map<string, Uint8Array>()
+  #listed: { readonly at: number; readonly byNode: ReadonlyMap<string, MemberStatus> } | undefined
 
   constructor(deps: MembersDeps, config: VolumesConfig) {
     this.#deps = deps
@@ -69,14 +78,26 @@ export class Members {
       .map(({ node }) => node)
   }
 
+  /** The reachable full nodes whose engine is running. They alone maintain volumes. */
+  get maintainers(): readonly NodeId[] {
+    const authorities = new Set(this.authorities)
+    return this.serving.filter((node) => authorities.has(node))
+  }
+
+  /** True while this node has links to only some of the members. */
+  get isMeshPartial(): boolean {
+    return this.#deps.mesh?.isPartial() === true
+  }
+
+  get isVoter(): boolean {
+    return this.#deps.mesh?.isVoter() === true
+  }
+
   get all(): readonly NodeId[] {
     return this.#deps.members().map(({ node }) => node as NodeId)
   }
 
-  readonly isReached = (node: NodeId): boolean => {
-    const { nodeId, peers } = this.#deps.fabric
-    return node === nodeId || peers.some(({ peer }) => peer === node)
-  }
+  readonly isReached = (node: NodeId): boolean => isReachable(this.#deps, node)
 
   /** Returns the nodes that may open the volume. */
   usersOf(definition: VolumeDefinition | undefined): readonly string[] {
@@ -92,11 +113,11 @@ export class Members {
 
   /** Describes nodes from local knowledge only, assuming unlimited free space. */
   describe(nodes: readonly NodeId[]): KnownNode[] {
-    const offers = this.#deps.directory.offersOf(SERVICE)
-    const members = this.#deps.members()
+    const offers = new Map(this.#deps.directory.offersOf(SERVICE).map((one) => [one.node, one]))
+    const members = this.#members
     return [...new Set(nodes)].map((node) => {
-      const details = offers.find((one) => one.node === node)?.details
-      const { nodeType, isAuthority } = members.find((one) => one.node === node) ?? {}
+      const details = offers.get(node)?.details
+      const { nodeType, isAuthority } = members.get(node) ?? {}
       const isClient = nodeType === 'hypha' && isAuthority !== true
       return {
         node,
@@ -114,12 +135,14 @@ export class Members {
   /** Asks nodes for their current free space and load, and returns those that respond. */
   async measure(nodes: readonly KnownNode[], signal: AbortSignal): Promise<KnownNode[]> {
     const answers = await Promise.allSettled(
-      nodes.map(async (one) => ({
-        ...one,
-        ...(await this.#deps.rpc.ask(one.node, { type: 'figures' }, signal)),
-      })),
+      nodes.map(({ node }) => this.#deps.rpc.ask(node, { type: 'figures' }, signal)),
     )
-    return answers.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
+    // A node that had no link before has only now proved its type.
+    this.#listed = undefined
+    return this.describe(nodes.map(({ node }) => node)).flatMap((one, index) => {
+      const answer = answers[index]
+      return answer?.status === 'fulfilled' ? { ...one, ...answer.value } : []
+    })
   }
 
   async ownFigures(): Promise<PeerResponse<'figures'>> {
@@ -135,6 +158,15 @@ export class Members {
       zone: this.#config.zone,
       takesCopies: this.#takesCopies,
     }
+  }
+
+  get #members(): ReadonlyMap<string, MemberStatus> {
+    const { clock, members } = this.#deps
+    const at = clock.now()
+    if (!this.#listed || !this.isMeshPartial || at - this.#listed.at >= MEMBERS_AGE_MS_MAX) {
+      this.#listed = { at, byNode: new Map(members().map((one) => [one.node, one])) }
+    }
+    return this.#listed.byNode
   }
 
   get #takesCopies(): boolean {

@@ -2,7 +2,9 @@ import { ReconcileLoop } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { keyHolders } from '@mycelium/spores/component'
 import { type CheckedCopy, type CheckedRecord, isAnswering } from '../core/findings.ts'
+import { MEASURED_MAX, orderToMeasure } from '../core/placement.ts'
 import {
+  isShortOfNodes,
   type KnownNode,
   Outages,
   planVolume,
@@ -32,6 +34,10 @@ const REST_MS = { plain: 1_000, owned: 10_000 }
  * retried.
  */
 const AGAIN_MS = 5_000
+/** How often a node reads the record of a volume that it does not monitor. */
+export const UNMONITORED_MS = 30_000
+/** How many full nodes without a replica monitor a volume, so that one can always maintain it. */
+const SPARE_MAINTAINERS = 2
 /** A replica that was refilled is reported for this long, because its disk may be at fault. */
 export const REFILLED_MS = 600_000
 const DAY_MS = 86_400_000
@@ -45,6 +51,9 @@ interface Job {
 /**
  * The control loop of one volume. Every node monitors the volume, and one of them runs its
  * maintenance. It is safe if two do, because all work goes through the single lease holder.
+ *
+ * In a large network, that would link every node to every replica. There a volume is monitored
+ * only by the nodes that store or use it, the voters, and those that may have to maintain it.
  */
 export class Reconciler {
   readonly #deps: HandlersDeps
@@ -61,7 +70,11 @@ export class Reconciler {
   #loggedTrouble = ''
   /** The replica of this node that was last found missing, and when. */
   #missed: { readonly disk: string; readonly at: number } | undefined
+  /** True if the last record that was read makes this node monitor the volume. */
+  #isAssigned = true
   volume: VolumeDefinition
+  /** True if this node has files of the volume, which it may get before it reads the record. */
+  hasLocalFiles = false
 
   constructor(deps: HandlersDeps, config: VolumesConfig, volume: VolumeDefinition) {
     this.#deps = deps
@@ -83,14 +96,15 @@ export class Reconciler {
       describeVolume(
         this.volume,
         { ...this.#leaseState, ...openVolumes.useOf(this.volume.id) },
-        replicas,
+        this.#isMonitoring ? replicas : { checked: (volume) => replicas.assumed(volume) },
       )
     )
   }
 
+  /** The volume with its last known record, if this node monitors its replicas. */
   get recorded(): RecordedVolume | undefined {
     const record = this.#leaseState?.record
-    return record && { id: this.volume.id, record }
+    return record && this.#isMonitoring ? { id: this.volume.id, record } : undefined
   }
 
   /** What is wrong with the replica on this node. */
@@ -115,6 +129,20 @@ export class Reconciler {
     this.#end.abort()
     await this.#running
     await this.#job?.done
+  }
+
+  get #isMonitoring(): boolean {
+    const { members, openVolumes } = this.#deps
+    if (this.#isAssigned || this.hasLocalFiles || !members.isMeshPartial) return true
+    return openVolumes.has(this.volume.id)
+  }
+
+  #isAssignedBy({ record }: LeaseState): boolean {
+    const { self, members } = this.#deps
+    if (!members.isMeshPartial || members.isVoter || copyOn(record, self)) return true
+    if (!members.authorities.includes(self)) return false
+    const before = members.maintainers.filter((node) => node < self && !copyOn(record, node))
+    return before.length < SPARE_MAINTAINERS
   }
 
   get #checked(): CheckedRecord | undefined {
@@ -147,10 +175,12 @@ export class Reconciler {
     this.#readAt = clock.now()
     if (leaseState.version !== this.#leaseState?.version) this.#changedAt = this.#readAt
     this.#leaseState = leaseState
+    this.#isAssigned = this.#isAssignedBy(leaseState)
   }
 
   async #reconcile(signal: AbortSignal): Promise<void> {
     const { self, clock, members } = this.#deps
+    if (!this.#isMonitoring) return await this.#follow(signal)
     const isAtRest =
       this.#job === undefined &&
       this.view?.state === 'healthy' &&
@@ -163,8 +193,8 @@ export class Reconciler {
     const answers = (node: NodeId): boolean =>
       record.copies.every((copy) => copy.node !== node || isAnswering(copy))
     const overdue = this.#outages.overdue(record, answers, { now: clock.now(), limitMs })
-    const { authorities, serving } = members
-    const able = serving.filter((node) => authorities.includes(node) && answers(node))
+    const isAuthority = members.authorities.includes(self)
+    const able = isAuthority ? members.maintainers.filter(answers) : []
     const maintenance =
       maintainerOf(record, able) === self ? await this.#plan(record, overdue, signal) : undefined
     if (this.#job && this.#job.plan !== JSON.stringify(maintenance)) {
@@ -174,7 +204,16 @@ export class Reconciler {
     // Never start a job on a cached record.
     if (maintenance && isAtRest) this.#readAt = -Infinity
     else if (maintenance && this.#job === undefined && this.#isRested()) this.#begin(maintenance)
-    if (authorities.includes(self)) await this.#shareKey(signal)
+    if (isAuthority) await this.#shareKey(signal)
+  }
+
+  /** Runs a pass on a node that does not monitor the volume. */
+  async #follow(signal: AbortSignal): Promise<void> {
+    const { self, clock, members } = this.#deps
+    this.#job?.end.abort()
+    if (clock.now() - this.#readAt < UNMONITORED_MS) return
+    await this.#read(signal)
+    if (members.authorities.includes(self)) await this.#shareKey(signal)
   }
 
   #isRested(): boolean {
@@ -192,7 +231,7 @@ export class Reconciler {
     overdue: readonly NodeId[],
     signal: AbortSignal,
   ): Promise<Maintenance | undefined> {
-    const { clock, members } = this.#deps
+    const { clock, random, members } = this.#deps
     const { copies, dataClass, on, scrub, createdAt } = this.volume
     const scrubMs = this.#config.volumeScrubDays * DAY_MS
     const isScrubDue = scrubMs > 0 && Math.abs(clock.unixMs() - (scrub?.at ?? createdAt)) >= scrubMs
@@ -203,11 +242,10 @@ export class Reconciler {
     const replicaNodes = members
       .describe(record.copies.map(({ node }) => node))
       .map((one): KnownNode => (isSilent(one.node) ? { ...one, presence: 'away' } : one))
+    const situation = { wish, record, overdue, isScrubDue, nodes: replicaNodes }
     const planWith = (others: readonly KnownNode[]): Maintenance | undefined =>
-      planVolume(
-        { wish, record, overdue, isScrubDue, nodes: [...replicaNodes, ...others] },
-        members.trust,
-      )
+      planVolume({ ...situation, nodes: [...replicaNodes, ...others] }, members.trust)
+    if (!isShortOfNodes(situation, members.trust)) return planWith([])
     const others = members
       .describe(members.serving.filter(isNew))
       .filter(({ takesCopies }) => takesCopies)
@@ -220,7 +258,8 @@ export class Reconciler {
         ({ node }) => isNew(node) && members.isReached(node) && this.#job?.plan.includes(node),
       )
     if (this.#measured === undefined || (!isBegun && clock.now() - this.#measured.at >= AGAIN_MS)) {
-      this.#measured = { nodes: await members.measure(others, signal), at: clock.now() }
+      const asked = orderToMeasure(wish, others, random).slice(0, MEASURED_MAX)
+      this.#measured = { nodes: await members.measure(asked, signal), at: clock.now() }
     }
     return planWith(
       this.#measured.nodes.filter(({ node }) => isNew(node) && members.isReached(node)),

@@ -62,6 +62,14 @@ export class ReplicaChecks {
     return withFindings(record, (copy) => this.#findingOf(id, copy))
   }
 
+  /** Like {@link checked} for a node that asks nobody: a reachable node has its replica. */
+  assumed({ record }: RecordedVolume): CheckedRecord {
+    const { members } = this.#deps
+    return withFindings(record, ({ node }) =>
+      members.isRemoved(node) ? 'removed' : members.isReached(node) ? 'present' : 'away',
+    )
+  }
+
   /** Renews the findings that are due. It never rejects. */
   async poll(volume: RecordedVolume, signal: AbortSignal): Promise<void> {
     await this.#renew(volume, this.#deps.clock.now() - POLL_INTERVAL_MS, signal)

@@ -178,11 +178,13 @@ export class VolumeManager implements AsyncDisposable {
   async #follow(config: VolumesConfig): Promise<void> {
     const { all } = this.#deps.definitions
     for (const volume of all) {
-      const reconciler = this.#reconcilers.get(volume.id)
-      if (reconciler) reconciler.volume = volume
-      else this.#reconcilers.set(volume.id, new Reconciler(this.#deps, config, volume))
+      const reconciler =
+        this.#reconcilers.get(volume.id) ?? new Reconciler(this.#deps, config, volume)
+      this.#reconcilers.set(volume.id, reconciler)
+      reconciler.volume = volume
+      reconciler.hasLocalFiles = this.#local.volumes.has(volume.id)
       const missed = this.#missedEarly.get(volume.id)
-      if (missed !== undefined) this.#reconcilers.get(volume.id)?.noteMissing(missed)
+      if (missed !== undefined) reconciler.noteMissing(missed)
       this.#missedEarly.delete(volume.id)
     }
     for (const [id, reconciler] of this.#reconcilers) {

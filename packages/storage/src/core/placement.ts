@@ -1,4 +1,4 @@
-import type { NodeId } from '@mycelium/interface'
+import type { NodeId, Random } from '@mycelium/interface'
 import { COPIES_MAX } from '../constants.ts'
 import { StoragePlacementError } from '../errors.ts'
 import { checkSize } from './record.ts'
@@ -122,4 +122,34 @@ export function chooseFit(
     chosen.push(best)
   }
   return chosen.map(({ node }) => node)
+}
+
+/** The most nodes that are asked for their free space at once. Each may cost a new link. */
+export const MEASURED_MAX = 32
+
+/**
+ * Orders candidates by how much it is worth asking them for their free space: preferred, eligible
+ * and trusted ones first, one of each zone in turn, and otherwise at random.
+ */
+export function orderToMeasure<Candidate extends StorageCandidate>(
+  { dataClass = 'standard', prefer = [] }: Pick<PlacementWish, 'dataClass' | 'prefer'>,
+  candidates: readonly Candidate[],
+  random: Pick<Random, 'below'>,
+): Candidate[] {
+  const { classes } = DEMANDS[dataClass]
+  const rankOf = ({ node, nodeClass, isUnproven }: Candidate): number => {
+    if (classes?.includes(nodeClass) === false) return 3
+    return prefer.includes(node) ? 0 : isUnproven ? 2 : 1
+  }
+  const turns = new Map<string, number>()
+  return candidates
+    .map((one) => ({ one, rank: rankOf(one), lot: random.below(2 ** 31) }))
+    .sort((a, b) => a.rank - b.rank || a.lot - b.lot)
+    .map(({ one, rank }) => {
+      const turn = turns.get(one.zone) ?? 0
+      turns.set(one.zone, turn + 1)
+      return { one, rank, turn }
+    })
+    .sort((a, b) => a.rank - b.rank || a.turn - b.turn)
+    .map(({ one }) => one)
 }

@@ -50,11 +50,28 @@ export function planVolume(
   return behind.length > 0 || mayLeave ? { type: 'move', nodes } : undefined
 }
 
+/** Returns true if too few of these nodes are fit for the volume, so that more would matter. */
+export function isShortOfNodes(situation: VolumeSituation, trust: StorageTrust): boolean {
+  const now = situation.record.copies.filter(({ isLeaving }) => !isLeaving).map(({ node }) => node)
+  return chooseNodes(situation, now, trust).chosen.length < situation.wish.copies
+}
+
 function wantedNodes(
-  { wish, record, nodes, overdue }: VolumeSituation,
+  situation: VolumeSituation,
   now: readonly NodeId[],
   trust: StorageTrust,
 ): NodeId[] {
+  const { chosen, present } = chooseNodes(situation, now, trust)
+  // An unhealthy replica is dropped only when there is a better one.
+  return [...new Set([...chosen, ...present])].slice(0, situation.wish.copies)
+}
+
+/** Returns the fit nodes, and the members that have a replica, each the best first. */
+function chooseNodes(
+  { wish, record, nodes, overdue }: VolumeSituation,
+  now: readonly NodeId[],
+  trust: StorageTrust,
+): { readonly chosen: NodeId[]; readonly present: NodeId[] } {
   const members = nodes.filter(({ presence }) => presence !== 'removed')
   const isWell = ({ node, presence }: KnownNode): boolean =>
     presence === 'reached' && isInSync(copyOn(record, node))
@@ -70,8 +87,7 @@ function wantedNodes(
     ({ node, takesCopies }) => takesCopies && !overdue.includes(node),
   )
   const chosen = chooseFit({ ...wish, sizeBytes: record.sizeBytes, keep: now }, candidates, trust)
-  // An unhealthy replica is dropped only when there is a better one.
-  return [...new Set([...chosen, ...replicaNodes.map(({ node }) => node)])].slice(0, wish.copies)
+  return { chosen, present: replicaNodes.map(({ node }) => node) }
 }
 
 /** Tracks how long each replica of a volume has been unusable, as seen from one node. */

@@ -7,7 +7,7 @@ import type { VolumeDefinition } from '../../src/component/definition.ts'
 import type { HandlersDeps } from '../../src/component/handlers.ts'
 import { ReplicaChecks, SILENT_MS } from '../../src/component/replica-checks.ts'
 import { VOLUMES_SHAPE } from '../../src/component/settings.ts'
-import { REFILLED_MS, Reconciler } from '../../src/component/reconciler.ts'
+import { REFILLED_MS, Reconciler, UNMONITORED_MS } from '../../src/component/reconciler.ts'
 import type { CopyState, VolumeRecord } from '../../src/core/record.ts'
 
 const NODES = [...'abc'] as NodeId[]
@@ -40,27 +40,33 @@ class Scene implements AsyncDisposable {
   readonly reconciler: Reconciler
   record: VolumeRecord
   discards = 0
+  reads = 0
   isFailing = false
 
-  constructor(record: string, wish: Partial<VolumeDefinition> = {}) {
+  /** @param self - any other node than `a` runs in a partial mesh */
+  constructor(record: string, wish: Partial<VolumeDefinition> = {}, self = 'a') {
     const { clock } = this
     this.record = recordOf(record)
     const deps = {
-      self: 'a',
+      self,
       clock,
+      random: { below: () => 0 },
       logger: {
         log: (level: string, _: string, { why }: { why: string }) =>
           level === 'warn' && this.warned.push(why),
       },
       rpc: { ask: async (node: string, request: PeerRequest) => this.#answer(node, request) },
       engine: { discardBrokenCopy: async () => void this.discards++ },
-      openVolumes: { useOf: () => ({ isUsed: false, dataPath: '' }) },
+      openVolumes: { has: () => false, useOf: () => ({ isUsed: false, dataPath: '' }) },
       holders: {
-        leaseState: async () => ({ record: this.record, version: 1n }),
+        leaseState: async () => {
+          this.reads++
+          return { record: this.record, version: 1n }
+        },
         perform: (_: unknown, errand: VolumeJob, signal: AbortSignal) =>
           this.#perform(errand, signal),
       },
-      members: this.#members(),
+      members: this.#members(self),
     } as unknown as HandlersDeps
     const volume = { name: 'web', id: 'web', copies: 2, dataClass: 'standard', on: [], allow: [] }
     this.replicas = new ReplicaChecks(deps)
@@ -85,7 +91,7 @@ class Scene implements AsyncDisposable {
     return this.reconciler.stop()
   }
 
-  #members(): object {
+  #members(self: string): object {
     const isReached = (node: string): boolean => !this.away.has(node)
     const presenceOf = (node: string): string =>
       this.removed.has(node) ? 'removed' : isReached(node) ? 'reached' : 'away'
@@ -97,6 +103,10 @@ class Scene implements AsyncDisposable {
       get serving() {
         return NODES.filter(isReached)
       },
+      get maintainers() {
+        return NODES.filter(isReached)
+      },
+      isMeshPartial: self !== 'a',
       trust: { scoreOf: () => 1, domainOf: (node: string) => node },
       describe: (nodes: string[]) =>
         nodes.map((node) => ({ ...figures, node, freeBytes: 2 ** 30, presence: presenceOf(node) })),
@@ -127,6 +137,23 @@ test('leaves a healthy volume alone, and asks only for inventories', async () =>
   expect(await scene.after(2 * REPLACE_MS)).toEqual([])
   expect([scene.state, scene.warned]).toEqual(['healthy: 2 replicas in sync', []])
   expect(new Set(scene.asked)).toEqual(new Set(['a inventory', 'b inventory']))
+})
+
+test('in a large network, a node without a part in the volume asks no replica', async () => {
+  await using scene = new Scene('a b', {}, 'light')
+  await scene.after(2.5 * UNMONITORED_MS)
+  expect([scene.state, scene.asked, scene.reads]).toEqual(['healthy: 2 replicas in sync', [], 3])
+  scene.away.add('b')
+  expect(scene.state).toMatch(/^degraded: 1 of 2/)
+  scene.reconciler.hasLocalFiles = true
+  await scene.after(2_000)
+  expect(scene.asked).toContain('a inventory')
+})
+
+test('in a large network, a full node without a replica stays ready to maintain', async () => {
+  await using scene = new Scene('a b', {}, 'c')
+  await scene.after(2_000)
+  expect(scene.asked).toContain('b inventory')
 })
 
 test.for([

@@ -1,6 +1,7 @@
 import type { NodeId } from '@mycelium/interface'
 import { expect, test } from 'vitest'
 import {
+  orderToMeasure,
   placeCopies,
   type PlacementWish,
   type StorageCandidate,
@@ -45,6 +46,15 @@ test.each<[Partial<PlacementWish>, string]>([
   [{ keep: ['e', 'f', 'gone'] as NodeId[], copies: 2 }, 'eb'],
 ])('%j is placed on %s, in any order', (wish, nodes) => {
   expect([place(wish), place(wish, candidates.toReversed())]).toEqual([nodes, nodes])
+})
+
+test.each<[Partial<PlacementWish>, string]>([
+  [{}, 'acefbd'],
+  [{ prefer: ['d' as NodeId] }, 'daefbc'],
+  [{ dataClass: 'critical' }, 'aefbcd'],
+])('%j asks for free space in the order %s', (wish, nodes) => {
+  const ordered = orderToMeasure(wish, candidates, { below: () => 0 })
+  expect(ordered.map(({ node }) => node).join('')).toBe(nodes)
 })
 
 test('an explicit replica count that is invalid or cannot be met is rejected', () => {

@@ -142,7 +142,7 @@ const surroundings = z.object({
   reachable: z.array(z.string()),
   /** The nodes that may open links, each until a Unix time in milliseconds. */
   members: z.array(z.object({ node, until: z.number() })),
-  /** The nodes that are connected to this node. */
+  /** The reachable nodes among the VM's hosts and gateways and the voters. */
   connected: z.array(node),
   /** The voters of the shared state, which grant leases. */
   keepers: z.array(node),

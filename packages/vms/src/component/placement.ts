@@ -54,10 +54,10 @@ export class Placement {
     const active = dependsOnActive(definition)
       ? await this.#deps.activeOf(definition.name)
       : undefined
-    const offers = this.#deps.offersOf(VMS_SERVICE)
+    const offers = new Map(this.#deps.offersOf(VMS_SERVICE).map((one) => [one.node, one]))
     return judgeHosts(await this.hosts(definition), definition, active).map((candidate) => {
       // A node that seems compatible may have reported that it failed to start this guest.
-      const { details } = offers.find(({ node }) => node === candidate.node) ?? {}
+      const { details } = offers.get(candidate.node) ?? {}
       const unfit = refusalIn(details, definition)
       const failure = refusalIn(details, definition, 'failed')
       const files = reportIn(details, definition.id)

@@ -2,6 +2,7 @@ import { rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
   type ConfigOf,
+  isReachable,
   type KnownOffer,
   type NodeContext,
   NotReadyError,
@@ -18,6 +19,7 @@ import type { VolumesOfNode } from '@mycelium/storage/component'
 import { Consoles } from './consoles.ts'
 import { VMS_PREFIX } from '../constants.ts'
 import { isSameNetwork, parseIpv4Interface } from '../core/ipv4.ts'
+import { chooseLeaseServers } from '../core/lease-servers.ts'
 import type { GatewayOffer } from '../core/plan-vm-network.ts'
 import { conflictOf } from '../core/vm-gateways.ts'
 import { afterEnd, usedBy, type VmDefinition } from './definition.ts'
@@ -47,8 +49,6 @@ const POLL_INTERVAL_MS = 250
 /** How long the offer of a newly started gateway or host may take to become known. */
 const OFFER_MS_MAX = 5_000
 const SWEEP_MS = 600_000
-/** The most nodes that a host process asks for its lease if the voters are unknown. */
-const VOTERS_MAX = 16
 /** The same timeouts as on the hosts' side, in `host.ts`. */
 const CHANNEL_TIMES = { keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 } as const
 
@@ -104,7 +104,7 @@ export class VmManager implements AsyncDisposable {
       volumes: deps.volumes,
       definitions: () => this.definitions,
       imagePath: async ({ image }) =>
-        (await this.images.ensure(image, this.#peers, this.#stopped)).diskPath,
+        (await this.#ensureImage(image)).diskPath,
     })
     this.placement = new Placement({
       ...deps,
@@ -122,7 +122,7 @@ export class VmManager implements AsyncDisposable {
       isHosting: (name) => this.#hosts?.isHosting(name) === true,
       sourcesOf: (vm) => this.placement.diskSources(vm),
       hasImage: (image) => this.images.has(image),
-      fetchImage: (image) => this.images.ensure(image, this.#peers, this.#stopped),
+      fetchImage: (image) => this.#ensureImage(image),
       isOlderThanDaemon: ({ name }) =>
         (this.#definitions?.changedAt(name) ?? Infinity) < performance.timeOrigin,
     })
@@ -197,7 +197,7 @@ export class VmManager implements AsyncDisposable {
         ttlMsMin: () => this.pair?.leaseTtlMs ?? 0,
         refusals: hosting.refusals,
         failures: hosting.failures,
-        bootImage: async ({ image }) => await this.images.ensure(image, this.#peers, this.#stopped),
+        bootImage: ({ image }) => this.#ensureImage(image),
         hasEnded: async (definition) => await this.#hasEnded(definition),
         stateChanged: (vm, state) => this.health.hostChanged(vm, state),
         notMoved: (vm, { attempt, why }) => {
@@ -303,8 +303,18 @@ export class VmManager implements AsyncDisposable {
     return this.#deps.directory.offersOf(service).filter(({ isReached }) => isReached)
   }
 
-  get #peers(): readonly NodeId[] {
-    return this.#deps.fabric.peers.map(({ peer }) => peer)
+  get #authorities(): readonly NodeId[] {
+    const { authorities = [] } = this.#deps.membership.status().network ?? {}
+    return authorities.filter((node) => isReachable(this.#deps, node))
+  }
+
+  /** Fetches an image. Each node that is asked may cost a new link, so the likely ones are first. */
+  #ensureImage(image: VmDefinition['image']): ReturnType<ImageManager['ensure']> {
+    const users = (this.#definitions?.all ?? []).filter((vm) => vm.image.digest === image.digest)
+    const peers = new Set(this.#deps.fabric.peers.map(({ peer }) => peer))
+    const likely = [...users.flatMap(({ hosts }) => hosts), ...this.#authorities]
+    const nodes = new Set([...likely.filter((node) => peers.has(node)), ...peers])
+    return this.images.ensure(image, [...nodes], this.#stopped)
   }
 
   #startRepair(definitions: VmStore): void {
@@ -314,7 +324,7 @@ export class VmManager implements AsyncDisposable {
         clock,
         logger,
         self: this.#self,
-        reached: () => this.#peers,
+        isReachable: (node) => isReachable(this.#deps, node),
         view: (name) => this.leases.view(name),
         plan: (definition, lost) => this.placement.plan(definition, lost),
         unfitFor: (definition) => this.placement.unfitFor(definition),
@@ -349,9 +359,7 @@ export class VmManager implements AsyncDisposable {
     this.#hasDisks ||= hosts.vms.length > 0
     this.#sweepDisks(all, hosts)
     for (const vm of hosts.vms) if (definitions.get(vm) === undefined) hosts.unwant(vm, 'guest')
-    const reached = new Set([this.#self, ...this.#peers])
-    const gateways = this.gateways.filter(({ node }) => reached.has(node))
-    this.own.reconcile(all, gateways)
+    this.own.reconcile(all, this.gateways)
     this.#repair?.reconcile(all)
   }
 
@@ -378,17 +386,21 @@ export class VmManager implements AsyncDisposable {
   }
 
   #surroundingsOf({ hosts, gateways }: VmDefinition): Surroundings {
-    const { links } = this.#deps
+    const { links, mesh } = this.#deps
     const voters = this.#voters
     if (voters.length > 0) this.#knownVoters = voters
+    const keepers = chooseLeaseServers({
+      known: this.#knownVoters,
+      announced: mesh?.voters() ?? [],
+      authorities: this.#authorities,
+    })
+    const others = new Set([...hosts, ...gateways, ...keepers])
     return {
       peers: hosts.filter((node) => node !== this.#self),
       ...links.hosts,
       members: [...links.standings],
-      connected: [...this.#peers],
-      // A node without a replica does not know the voters. Any peer that is asked names the leader.
-      keepers:
-        this.#knownVoters.length > 0 ? [...this.#knownVoters] : this.#peers.slice(0, VOTERS_MAX),
+      connected: [...others].filter((node) => node !== this.#self && isReachable(this.#deps, node)),
+      keepers: [...keepers],
       gateways: [...gateways],
     }
   }

@@ -34,6 +34,11 @@ export class OlderPeers {
     )
   }
 
+  /** The connected nodes of older releases. */
+  get peers(): readonly NodeId[] {
+    return [...this.#peers]
+  }
+
   /** Passes on a change of addresses. */
   tell(addresses: NodeAddresses): void {
     for (const peer of this.#peers) this.#deps.transport.send(peer, encodeAddresses([addresses]))

@@ -161,9 +161,18 @@ export class GossipReconciler implements Disposable {
   #limitLinks(limit: LinkLimit): void {
     const { mesh } = this.#context
     this.#limit = limit
-    mesh?.limitLinks?.(
-      limit && { ...limit, keep: [...limit.keep, ...mesh.partners(), ...this.#strays()] },
-    )
+    if (limit === undefined) return mesh?.limitLinks?.(undefined)
+    const keep = [...limit.keep, ...this.#olderNodes(), ...this.#strays()]
+    mesh?.limitLinks?.({ ...limit, keep: [...keep, ...mesh.partners()] })
+  }
+
+  /**
+   * Returns the nodes that may run an older release and need a link. Without an entry, such a node
+   * is reachable only while it is connected, and cannot announce that it votes.
+   */
+  #olderNodes(): readonly NodeId[] {
+    const { authorities = [] } = this.#context.membership.status().network ?? {}
+    return [...this.#older.peers, ...authorities.filter((node) => !this.gossip.entryOf(node))]
   }
 
   /** Returns the stored nodes without an entry that follow this one in the order of ids. */

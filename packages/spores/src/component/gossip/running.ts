@@ -25,6 +25,10 @@ export async function createGossip(
     discovery: {
       announce: ({ cores, memoryBytes }) => gossip.announce({ cores, memoryBytes }),
       nodes: () => reconciler.nodes,
+      voters: () =>
+        gossip.entries
+          .filter(({ node, isHub }) => isHub === true && gossip.stateOf(node) === 'alive')
+          .map(({ node }) => node),
     },
     status: () => statusOf(gossip),
     metrics: () => metricsOf(gossip),

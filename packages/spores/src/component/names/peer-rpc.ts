@@ -8,6 +8,9 @@ import type { AbortOptions, MessageTransport, NodeId } from '@mycelium/interface
 /** The limits of the transport. A message is a name. */
 export const NAMES_TRANSPORT = { messageBytesMax: 256, handlersMax: 1 } as const
 
+/** How many authorities without a link one attempt asks. Without a quorum, all would refuse. */
+const UNLINKED_MAX = 3
+
 /** Serves the requests of other nodes. Returns a function that stops serving. */
 export function serveClaims(
   transport: MessageTransport,
@@ -19,19 +22,25 @@ export function serveClaims(
   })
 }
 
-/** Asks the authorities in turn to name this node. Those of an older release refuse. */
+/**
+ * Asks reachable authorities in turn to name this node, those with a link first. Those of an older
+ * release refuse.
+ */
 export async function requestName(
   transport: MessageTransport,
   { authorities, wanted }: { readonly authorities: readonly NodeId[]; readonly wanted: string },
   options: AbortOptions,
 ): Promise<void> {
   let cause: unknown
-  for (const authority of transport.peers().filter((peer) => authorities.includes(peer))) {
+  const peers = transport.peers()
+  const linked = peers.filter((peer) => authorities.includes(peer))
+  const unlinked = authorities.filter((node) => !peers.includes(node))
+  for (const authority of [...linked, ...unlinked.slice(0, UNLINKED_MAX)]) {
     try {
       return void (await transport.request(authority, Buffer.from(wanted), options))
     } catch (error) {
       cause = error
     }
   }
-  throw new NotReadyError('no connected authority has named this node', { cause })
+  throw new NotReadyError('no reachable authority has named this node', { cause })
 }

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import { type NodeContext, ReconcileLoop } from '@mycelium/component'
 import type { NodeNames } from '@mycelium/component/core'
-import type { AbortOptions, MessageTransport } from '@mycelium/interface'
+import type { AbortOptions, MessageTransport, NodeId } from '@mycelium/interface'
 import { nameFromHostName } from '../../core/node-name-choice.ts'
 import type { Mirror } from '../../mirror.ts'
 import type { CachedNames } from './cached-names.ts'
@@ -17,6 +17,7 @@ export interface NameReconcilerDeps
   readonly store: NameStore
   readonly cache: CachedNames
   readonly transport: MessageTransport
+  readonly isReachable: (node: NodeId) => boolean
   /** The setting `nodeName`. */
   readonly configuredName: string
 }
@@ -132,8 +133,9 @@ export class NameReconciler implements AsyncDisposable {
     if (membership.state?.isCertificateRevoked(network.certificate.serial)) return
     // The state may have been restored from a backup that is older than this node's name.
     const wanted = cache.names.get(node) ?? (configuredName || nameFromHostName(hostname()))
-    if (network.isAuthority) await store.claim(node, wanted, options)
-    else await requestName(transport, { authorities: network.authorities, wanted }, options)
+    if (network.isAuthority) return void (await store.claim(node, wanted, options))
+    const authorities = network.authorities.filter((one) => this.#deps.isReachable(one))
+    await requestName(transport, { authorities, wanted }, options)
   }
 
   async #releaseRevoked(options: AbortOptions): Promise<void> {

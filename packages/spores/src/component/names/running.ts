@@ -1,4 +1,5 @@
 import {
+  isReachable,
   type NodeContext,
   NotReadyError,
   type RunningComponent,
@@ -28,7 +29,11 @@ export async function createNames(
   await cache.open()
   const transport = context.transport('names', NAMES_TRANSPORT)
   const parts = { store, cache, transport, isRevoked, configuredName }
-  const reconciler = new NameReconciler({ ...context, ...parts })
+  const reconciler = new NameReconciler({
+    ...context,
+    ...parts,
+    isReachable: (node) => isReachable(context, node),
+  })
   const checkAuthority = (): void => {
     if (membership.status().network?.isAuthority === true) return
     throw new NotReadyError('only an authority can name a node', { fix: 'run this on a full node' })

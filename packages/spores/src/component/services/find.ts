@@ -1,5 +1,5 @@
 /** Finds a service for the commands, through a node's tiers or from one seed file. */
-import { UsageError } from '@mycelium/component'
+import { isReachable, UsageError } from '@mycelium/component'
 import { publicKeyIn } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { PlaceLogin } from '@mycelium/places'
@@ -16,7 +16,7 @@ export async function findAsMember(
   service: string,
   options: AbortOptions,
 ): Promise<FoundService> {
-  const { clock, logger, primary, gossip, fabric, membership, keptPlaces } = context
+  const { clock, logger, primary, gossip, membership, keptPlaces } = context
   const registry = context.registry()
   const isRevoked = (node: NodeId): boolean => {
     const key = publicKeyIn(node)
@@ -24,7 +24,7 @@ export async function findAsMember(
   }
   // A node of an older release does not gossip, so its connection has to show that it is alive.
   const isAlive = (node: NodeId): boolean =>
-    gossip.stateOf(node) === 'alive' || fabric.peers.some(({ peer }) => peer === node)
+    gossip.stateOf(node) === 'alive' || isReachable(context, node)
   const finder = new ServiceFinder({
     ...{ clock, logger, isRevoked },
     primary: registry && { primary, registry },

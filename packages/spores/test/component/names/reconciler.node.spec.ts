@@ -27,7 +27,7 @@ it('an authority frees the name of a node that leaves', async () => {
   const store = new NameStore({ ...deps, signer, network, state: group.states[0]! })
   await store.claim(leaver, 'pi', {})
   await using reconciler = new NameReconciler({
-    ...{ ...deps, membership, store, configuredName: 'nuc' },
+    ...{ ...deps, membership, store, configuredName: 'nuc', isReachable: () => true },
     cache: new CachedNames({ folder, network }),
     transport: createMemoryTransports({ clock }, [membership.node]).transports[0]!,
   })

@@ -20,8 +20,7 @@ export interface HostRepairDeps {
   readonly clock: Clock
   readonly logger: Logger
   readonly self: NodeId
-  /** Returns the other nodes that are connected. */
-  readonly reached: () => readonly NodeId[]
+  readonly isReachable: (node: NodeId) => boolean
   readonly view: (name: string) => Promise<VmView>
   /** Returns the nodes that should host a VM, avoiding the lost ones. */
   readonly plan: (definition: VmDefinition, lost: ReadonlySet<NodeId>) => Promise<readonly NodeId[]>
@@ -74,9 +73,9 @@ export class HostRepair implements AsyncDisposable {
   }
 
   #noteAway(all: readonly VmDefinition[]): void {
-    const { clock, self, reached } = this.#deps
-    const here = new Set([self, ...reached()])
+    const { clock, self, isReachable } = this.#deps
     const known = new Set(all.flatMap(({ hosts }) => hosts))
+    const here = new Set([self, ...[...known].filter((node) => isReachable(node))])
     for (const node of this.#away.keys()) {
       if (here.has(node) || !known.has(node)) this.#away.delete(node)
     }

@@ -32,7 +32,7 @@ beforeEach(() => {
     clock,
     logger: { log: () => {} },
     self: SELF,
-    reached: () => reached,
+    isReachable: (node) => reached.includes(node),
     view: async () => {
       const view = { name: 'db', epoch: 7n, version: 1n, record: new Uint8Array(1) }
       return await Promise.resolve({
