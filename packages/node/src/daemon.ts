@@ -279,7 +279,10 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       isTemporary,
       version,
     })
-    const host: ComponentHost = new ComponentHost({ ...deps, contextOf, config }, composition.components)
+    const host: ComponentHost = new ComponentHost(
+      { ...deps, contextOf, config },
+      composition.components,
+    )
     return host
   }
 

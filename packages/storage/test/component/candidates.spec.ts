@@ -25,6 +25,9 @@ test.for([
   const clock = createVirtualClock()
   const wish = { sizeBytes: 2 ** 20, copies: 3, prefer: all.slice(-1) }
   const deps = { clock, random: createSystemRandom(), members }
-  await Promise.all([findCandidates(deps, wish, new AbortController().signal), clock.advance(5_000)])
+  await Promise.all([
+    findCandidates(deps, wish, new AbortController().signal),
+    clock.advance(5_000),
+  ])
   expect([asked[0], asked.length]).toEqual([all.at(-1), askedCount])
 })

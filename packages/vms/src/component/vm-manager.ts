@@ -103,8 +103,7 @@ export class VmManager implements AsyncDisposable {
     this.volumes = new VmVolumes({
       volumes: deps.volumes,
       definitions: () => this.definitions,
-      imagePath: async ({ image }) =>
-        (await this.#ensureImage(image)).diskPath,
+      imagePath: async ({ image }) => (await this.#ensureImage(image)).diskPath,
     })
     this.placement = new Placement({
       ...deps,

@@ -7,7 +7,11 @@ const voters = authorities.slice(-3)
 
 it('a host without a replica asks the announced voters among many full nodes', () => {
   const impostors = authorities.map((node) => `light-${node}` as NodeId)
-  const chosen = chooseLeaseServers({ known: [], announced: [...impostors, ...voters], authorities })
+  const chosen = chooseLeaseServers({
+    known: [],
+    announced: [...impostors, ...voters],
+    authorities,
+  })
   expect(chosen).toEqual([...voters, ...authorities.slice(0, LEASE_SERVERS_MAX - voters.length)])
 })
 
