@@ -409,8 +409,7 @@ class IntroducedChannels implements NodeChannels {
       if (channel.state !== 'closed') channel.setPaths(pathsOf(latest, channel.links()))
     }
     const refresh = (): void => {
-      const { remote } = channel
-      this.#requestNewest(remote, { op: 'where' }, { signal: this.#ends.signal }).then(
+      this.#requestNewest(channel.remote, { op: 'where' }, { signal: this.#ends.signal }).then(
         (now) => {
           latest = now
           update()

@@ -307,7 +307,7 @@ export class VmManager implements AsyncDisposable {
     return authorities.filter((node) => isReachable(this.#deps, node))
   }
 
-  /** Fetches an image. Each node that is asked may cost a new link, so the likely ones are first. */
+  /** Fetches an image. Asking a node may cost a new link, so the likely ones are first. */
   #ensureImage(image: VmDefinition['image']): ReturnType<ImageManager['ensure']> {
     const users = (this.#definitions?.all ?? []).filter((vm) => vm.image.digest === image.digest)
     const peers = new Set(this.#deps.fabric.peers.map(({ peer }) => peer))
