@@ -22,3 +22,14 @@ export function reachableAddresses(addresses: readonly string[], cameFrom: strin
   const isHere = LOOPBACK.test(cameFrom)
   return addresses.filter((address) => isHere || !LOOPBACK.test(address))
 }
+
+/**
+ * Returns true if a dial of a peer's address would reach this node itself. Machines have addresses
+ * in common, such as those of loopback and of Docker's bridge, and use the same port. An address
+ * behind a relay is shared too, but leads to the peer that it names.
+ */
+export function isOwnAddress(address: string, own: readonly string[]): boolean {
+  const socketOf = (one: string): string => one.replace(/\/p2p\/\w+$/, '')
+  const socket = socketOf(address)
+  return !socket.includes('/p2p-circuit') && own.some((one) => socketOf(one) === socket)
+}

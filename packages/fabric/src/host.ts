@@ -6,6 +6,7 @@ import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
 import type { NodeId } from '@mycelium/interface'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
+import { isOwnAddress } from './addresses.ts'
 import {
   ADDRESSES_MAX,
   CONNECTIONS_MAX,
@@ -50,7 +51,7 @@ export async function createHost(
       return encrypter
     }),
     streamMuxers: [() => patchedYamux(yamux()())],
-    connectionGater: createGater(mayConnect),
+    connectionGater: createGater(mayConnect, () => host.getMultiaddrs().map(String)),
     connectionManager: {
       maxConnections: CONNECTIONS_MAX,
       maxParallelDials: DIALS_MAX,
@@ -83,7 +84,7 @@ export async function createHost(
       ...config.services,
     },
   }
-  const host = await createLibp2p(options)
+  const host: Libp2p<FabricServices> = await createLibp2p(options)
   return { host, meshHost: meshHostOf(host, encryptions) }
 }
 
@@ -102,11 +103,14 @@ function meshHostOf(host: Libp2p<FabricServices>, encryptions: readonly string[]
 }
 
 /** Checks the gate at every stage, because a peer may be revoked during a handshake. */
-function createGater(mayConnect: (peer: NodeId) => boolean): ConnectionGater {
+function createGater(
+  mayConnect: (peer: NodeId) => boolean,
+  ownAddresses: () => readonly string[],
+): ConnectionGater {
   const denies = (peer: PeerId): boolean => !mayConnect(peer.toString() as NodeId)
   return {
     denyDialPeer: denies,
-    denyDialMultiaddr: () => false,
+    denyDialMultiaddr: (address) => isOwnAddress(address.toString(), ownAddresses()),
     denyOutboundConnection: denies,
     denyInboundEncryptedConnection: denies,
     denyOutboundEncryptedConnection: denies,
