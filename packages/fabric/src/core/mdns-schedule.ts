@@ -6,9 +6,12 @@ import type { MonotonicMs, Random } from '@mycelium/interface'
 
 /** The first delay between queries of a node that has found nobody (RFC 6762, section 5.2). */
 const ASK_DELAY_MS_MIN = 1_000
-/** The longest such delay. A member that starts or moves asks by itself, so it can be long. */
-export const ASK_DELAY_MS_MAX = 300_000
-/** The delay between queries of a connected node. They reunite groups that lost each other. */
+/** The longest time between a query and the one that the loss of all connections causes. */
+export const ASK_AGAIN_MS_MAX = 300_000
+/**
+ * The delay between queries of a connected node, which reunite groups that lost each other. It is
+ * also where the backoff ends (section 5.2), since a member that starts or moves asks by itself.
+ */
 export const ASK_IDLE_MS = 3_600_000
 /** The shortest random delay of a packet, so that nodes do not send at once (sections 5.2, 6). */
 const JITTER_MS_MIN = 20
@@ -88,7 +91,8 @@ export class MdnsSchedule {
     if (this.#hasMoved) return
     if (isConnected) return this.#rest(now)
     // A connection that keeps breaking does not reset the backoff.
-    if (now - this.#askedAt > ASK_DELAY_MS_MAX) this.#delayMs = ASK_DELAY_MS_MIN
+    const hasRested = now - this.#askedAt > ASK_AGAIN_MS_MAX
+    this.#delayMs = hasRested ? ASK_DELAY_MS_MIN : Math.min(this.#delayMs, ASK_AGAIN_MS_MAX)
     this.#askAt = Math.max(now, this.#askedAt + this.#delayMs) + this.#jitterMs()
   }
 
@@ -111,7 +115,7 @@ export class MdnsSchedule {
     this.#askedAt = now
     if (this.#isConnected) this.#rest(now)
     else this.#askAt = now + this.#delayMs + this.#jitterMs()
-    this.#delayMs = Math.min(2 * this.#delayMs, ASK_DELAY_MS_MAX)
+    this.#delayMs = Math.min(2 * this.#delayMs, ASK_IDLE_MS)
     return [{ type: 'ask', name }]
   }
 

@@ -1,7 +1,7 @@
 import { createSeededRandom } from '@mycelium/simulator'
 import { expect, it } from 'vitest'
 import {
-  ASK_DELAY_MS_MAX,
+  ASK_AGAIN_MS_MAX,
   ASK_IDLE_MS,
   type MdnsEffect,
   type MdnsInput,
@@ -49,11 +49,19 @@ class Lan {
 
 const gapsOf = (times: number[]): number[] => times.slice(1).map((at, index) => at - times[index]!)
 
-it('a node that finds nobody asks at once, then with doubling delays up to a limit', () => {
-  const { asks } = new Lan(1, false).run(1_200_000)
+it('a node that finds nobody asks at once, then with doubling delays up to an hour', () => {
+  const { asks } = new Lan(1, false).run(3.2 * ASK_IDLE_MS)
   expect(asks[0]).toBeLessThan(200)
   const seconds = gapsOf(asks).map((ms) => Math.floor(ms / 1_000))
-  expect(seconds).toEqual([1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300])
+  expect(seconds).toEqual([1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1_024, 2_048, 3_600, 3_600])
+})
+
+it('a node that was alone for long asks within minutes when it loses a new connection', () => {
+  const lan = new Lan(1, false)
+  lan.run(4_100_000) // just past a query
+  lan.tell({ type: 'connected', isConnected: true })
+  lan.tell({ type: 'connected', isConnected: false })
+  expect(lan.run(ASK_AGAIN_MS_MAX).asks).toHaveLength(1)
 })
 
 it('100 connected members send one query an hour between them, and answer it once each', () => {
@@ -68,7 +76,7 @@ it.each<MdnsInput>([{ type: 'interfaces' }, { type: 'connected', isConnected: fa
   'a connected node asks at once after %j, even if it hears another query first',
   (input) => {
     const lan = new Lan(1, true)
-    lan.run(2 * ASK_DELAY_MS_MAX)
+    lan.run(2 * ASK_AGAIN_MS_MAX)
     lan.tell(input)
     lan.tell(QUERY)
     expect(lan.run(200).asks).toHaveLength(1)
