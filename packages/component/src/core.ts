@@ -1,5 +1,11 @@
 /** The exports that do no I/O, for use in pure code. */
 export type { EventWords } from './core/event-words.ts'
 export type { Metric } from './core/metric.ts'
-export { namesOfNodes, type NodeNames, resolveNodeName, withNodeNames } from './core/node-names.ts'
+export {
+  namesOfNodes,
+  nodeIdsIn,
+  type NodeNames,
+  resolveNodeName,
+  withNodeNames,
+} from './core/node-names.ts'
 export { decodeText, folded, numberOf, shellWord, switchOf, unquoted } from './core/typed-text.ts'

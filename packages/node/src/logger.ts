@@ -1,6 +1,8 @@
-import { type EventWords, type NodeNames, withNodeNames } from '@mycelium/component/core'
+import type { EventWords, NodeNames } from '@mycelium/component/core'
 import type { Logger } from '@mycelium/interface'
+import { createUptimeClock } from '@mycelium/interface/system'
 import { eventSentence } from './core/event-sentence.ts'
+import { TerminalLog } from './terminal-log.ts'
 
 export const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error'] as const
 export type LogLevel = (typeof LOG_LEVELS)[number]
@@ -13,6 +15,8 @@ export interface LeveledLogger extends Logger {
   nodeNames?: () => NodeNames
   /** The most recent lines, oldest first: at most {@link LOG_LINES_KEPT}. */
   readonly recent: readonly string[]
+  /** Writes the sentences that wait for the name of a node. */
+  flush?(): void
 }
 
 export interface LoggerInit {
@@ -42,9 +46,13 @@ export const LOG_LINES_KEPT = 500
 export function createLogger(init: LoggerInit): LeveledLogger {
   const { level, form, words = [], write, unixMs } = init
   const recent: string[] = []
+  const names = (): NodeNames => logger.nodeNames?.() ?? new Map()
+  const clock = { ...createUptimeClock(), unixMs }
+  const terminal = form === 'sentences' ? new TerminalLog({ clock, names, write }) : undefined
   const logger: LeveledLogger = {
     level,
     recent,
+    flush: () => terminal?.flush(),
     log: (at, event, fields = {}) => {
       if (LOG_LEVELS.indexOf(at) < LOG_LEVELS.indexOf(logger.level)) return
       const time = new Date(unixMs()).toISOString()
@@ -56,20 +64,13 @@ export function createLogger(init: LoggerInit): LeveledLogger {
           ? JSON.stringify({ time, level: at, event, ...shown })
           : `${time} ${at.padEnd(5)} ${event}${textOf(shown)}`
       if (recent.push(line) > LOG_LINES_KEPT) recent.shift()
-      if (form !== 'sentences' || LOG_LEVELS.indexOf(logger.level) < SENTENCES_LEVEL_MIN)
+      if (terminal === undefined || LOG_LEVELS.indexOf(logger.level) < SENTENCES_LEVEL_MIN)
         return write(line)
       const sentence = eventSentence(event, shown, words)
-      if (sentence === undefined) return
-      const names = logger.nodeNames?.()
-      write(`${clockTime(unixMs())}  ${names ? withNodeNames(sentence, names) : sentence}`)
+      if (sentence !== undefined) terminal.add(sentence, at !== 'info')
     },
   }
   return logger
-}
-
-/** Formats the local time, such as `08:05:12`. */
-function clockTime(unixMs: number): string {
-  return new Date(unixMs).toTimeString().slice(0, '08:05:12'.length)
 }
 
 /** Converts a field to a JSON primitive of bounded length. */

@@ -63,14 +63,26 @@ export const NODE_WORDS: Words = {
       `${why}. It was moved to ${aside}, and a new log was started`,
     'configuration ignored': ({ why }) => why,
     'wrong join code': ({ tag, address, triesLeft }) =>
-      `${address} tried a wrong join code for ${tag}-...; tries left: ${triesLeft}`,
+      `${hostOf(address)} tried a wrong join code for ${tag}-...; tries left: ${triesLeft}`,
     'join code locked': ({ tag, address }) =>
-      `too many wrong tries, the last from ${address}, have ended the join code ${tag}-...`,
+      `too many wrong tries, the last from ${hostOf(address)}, have ended the join code ${tag}-...`,
+    // A dial that is meant for an earlier node at this address, or a port scan, ends like this.
+    'member:refused': ({ node, address, reason }) =>
+      node === undefined && reason === 'malformed'
+        ? undefined
+        : `${node ?? hostOf(address)} was refused: ${reason}`,
+    'member:refused-by-peer': ({ node, address, reason }) =>
+      `${node ?? hostOf(address)} has refused this node: ${reason}`,
     'node stops': () => 'this node is stopping',
     'peer up': ({ peer }) => `${peer} is connected`,
     'peer down': ({ peer }) => `${peer} has disconnected`,
     'peer dropped': ({ peer, reason }) => `${peer} was dropped: ${reason}`,
   },
+}
+
+/** Returns the IP address of a multiaddr such as `/ip4/192.168.1.20`. */
+function hostOf(address = ''): string {
+  return address.replace(/^\/ip[46]\//, '')
 }
 
 function remedyOfIdentity(path: string): string {

@@ -24,6 +24,11 @@ export function withNodeNames(text: string, names: NodeNames): string {
   })
 }
 
+/** Returns the node ids that {@link withNodeNames} would look up for a text. */
+export function nodeIdsIn(text: string): readonly string[] {
+  return text.match(ID_IN_TEXT) ?? []
+}
+
 /** Returns the names of the nodes in a list such as the result of the command `nodes`. */
 export function namesOfNodes(
   nodes: readonly { readonly node: string; readonly name?: string | undefined }[],

@@ -24,6 +24,8 @@ export async function runNode(
   })
   for (const why of await ignoredConfig(init.paths))
     logger.log('warn', 'configuration ignored', { why })
+  // This runs last, since the daemon logs while it stops.
+  using _flushed = { [Symbol.dispose]: () => logger.flush?.() }
   const { startDaemon } = await import('../daemon.ts')
   await using daemon = await startDaemon({ logger }, init)
   await onStarted(daemon)

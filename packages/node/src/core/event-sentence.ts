@@ -19,8 +19,11 @@ export function eventSentence(
     event
   ]
   if (sentence !== undefined) return sentence(Object.fromEntries(texts))
-  const details = texts.map((field) => field.join(' '))
-  return [event, ...(details.length > 0 ? [details.join(', ')] : [])].join(': ')
+  const details = texts.filter(([name]) => name !== 'fix').map((field) => field.join(' '))
+  const what = [event, ...(details.length > 0 ? [details.join(', ')] : [])].join(': ')
+  return typeof fields['fix'] === 'string' && fields['fix'] !== ''
+    ? `${what}. To do: ${fields['fix']}`
+    : what
 }
 
 function text(value: unknown): string {

@@ -62,8 +62,21 @@ export const STATE_WORDS: Words = {
     'raft member changed',
     'raft snapshot restored',
     'changing the Raft members',
+    'member alive',
   ],
   sentences: {
+    'member away': ({ node }) => `${node} is unreachable`,
+    'member offline': ({ node }) => `${node} is offline`,
+    'the witness works': () => 'the witness works',
+    'the witness is failing': ({ why, error }) => `the witness is failing: ${error ?? why}`,
+    'the witness is not shared': () => 'each machine has its own copy of the witness',
+    'both machines have held the witness vote': () =>
+      'both machines have held the vote of the witness, so their states may differ',
+    'the witness vote changed': ({ number, holder = '' }) => {
+      // The holder is a Raft id, which starts with the node's id.
+      if (holder !== 'nobody') return `${holder.split('/')[0]} has taken the vote of the witness`
+      return number === '1' ? undefined : 'the vote of the witness is free again'
+    },
     'the log of the state is damaged': ({ error }) =>
       `${error}. This node waits for the state from others`,
     'the log of the state was moved aside': ({ why, aside }) =>

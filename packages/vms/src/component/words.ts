@@ -42,13 +42,17 @@ export const VMS_WORDS: Words = {
     ERR_IMAGES_FULL: EXIT_NOT_READY,
   },
   remedyOf: remedyOfVms,
-  untold: ['host of a VM started', 'the host of a VM is gone'],
+  untold: ['host of a VM started', 'the host of a VM is gone', 'gateways added to a VM'],
   sentences: {
     'no VMs are hosted here': ({ why }) => `no VM can run here: ${why?.replace(/^\w+Error: /, '')}`,
     'VMs are hosted here': ({ isEmulated, reason }) =>
       isEmulated === 'true' ? `VMs run here, but slower than they could: ${reason}` : undefined,
     'gateway-guest-unreachable': ({ address, why }) =>
       `${address} is unreachable from here: ${why}`,
+    'gateway-host-failed': ({ purpose = '' }) =>
+      `the gateway has lost its link to a host of ${purpose.split('/')[1] ?? 'a VM'}`,
+    'all hosts of a VM have failed: it boots from its disk': ({ vm }) =>
+      `all hosts of ${vm} have failed: it boots from its disk`,
     'VM runs here': ({ vm }) => `${vm} runs here`,
     'VM taken over': ({ vm }) => `${vm} was taken over here: the machine that ran it has failed`,
     'VM is well again': ({ vm }) => `${vm} is healthy again`,
