@@ -58,6 +58,8 @@ export interface NodeContext extends OfflineContext {
   readonly isRelay: boolean
   /** True if nothing should outlive this daemon, as in a dev network. */
   readonly isTemporary: boolean
+  /** True under `up --dev`, even if its data is kept. It must expose nothing by itself. */
+  readonly isDev?: boolean
   readonly version: string
 }
 

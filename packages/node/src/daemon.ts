@@ -61,6 +61,8 @@ export interface DaemonInit {
    * @default false
    */
   readonly isTemporary?: boolean
+  /** True under `up --dev`. */
+  readonly isDev?: boolean
 }
 
 /** How often the node's addresses are polled, since network interfaces come and go. */
@@ -246,7 +248,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
   }
 
   #makeComponents(parts: NodeParts, fabric: Fabric): ComponentHost {
-    const { effective, version, isTemporary = false } = this.init
+    const { effective, version, isTemporary = false, isDev = false } = this.init
     const { config, composition } = effective
     const deps = { clock: this.clock, logger: this.#deps.logger }
     // The fabric creates each named transport only once, but a component may start many times.
@@ -277,6 +279,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       listen: config.listen,
       isRelay: config.relay,
       isTemporary,
+      isDev,
       version,
     })
     const host: ComponentHost = new ComponentHost(

@@ -105,6 +105,15 @@ describe('up --dev', () => {
     expect(existsSync(folder)).toBe(false)
   })
 
+  it('asks no DHCP server, even if its data is kept', async () => {
+    const child = start('up', '--dev', ...at('kept'))
+    child.stderr?.resume()
+    await once(child.stdout!, 'data')
+    await statusOf(...at('kept'))
+    const { stderr } = await mycelium('lan', 'range', 'dhcp', ...at('kept'))
+    expect(stderr).toContain('a dev network asks no DHCP server')
+  })
+
   it('exits when its parent process dies', async () => {
     const shell = ['-c', '"$@" & wait', 'sh', ...program, 'up', '--dev']
     const child = spawn('sh', shell, { stdio: ['ignore', 'pipe', 'pipe'] })

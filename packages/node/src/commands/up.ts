@@ -119,9 +119,9 @@ async function up(
     const exitCode = await setUp({ ...given, paths, systemd, name, create }, context)
     if (exitCode !== undefined) return exitCode
   }
-  const isTemporary = dev !== undefined && options.dataDir === undefined
+  const kind = dev && { isDev: true, isTemporary: options.dataDir === undefined }
   const { signal, isLive, progress, hint, typed } = context
-  await runNode({ paths, effective, version: version(), isTemporary }, context, async (daemon) => {
+  await runNode({ paths, effective, version: version(), ...kind }, context, async (daemon) => {
     if (!isLive && !process.stderr.isTTY) return
     await untilReady(daemon, signal)
     const lines = dev ? await dev.lines() : upLines(daemon.status, typed)

@@ -98,7 +98,7 @@ class LanCommands {
   ): Result<'house.range'> {
     const range = text === 'none' ? undefined : text === 'dhcp' ? text : parseRange(text)
     if (typeof range === 'object' && 'problem' in range) throw new UsageError(range.problem)
-    if (range === 'dhcp' && this.#deps.isTemporary) {
+    if (range === 'dhcp' && this.#deps.isDev) {
       throw new UsageError('a dev network asks no DHCP server. To do: start a node without --dev')
     }
     await this.#change((plan) => withRange(plan, range), options)
@@ -213,8 +213,9 @@ class LanCommands {
       if (vms.definitions.get(vm)?.gateways.every((node) => outside.includes(node)))
         throw notOnLan(vm, pool)
     }
+    const server = pool === 'dhcp' ? 'that a DHCP server answers, and ' : ''
     throw new NotReadyError(`no gateway has taken an address for ${vm}`, {
-      fix: 'check that one of its gateways runs this version: mycelium nodes',
+      fix: `check ${server}that its gateways are connected and up to date: mycelium status`,
     })
   }
 

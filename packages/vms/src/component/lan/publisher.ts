@@ -4,6 +4,7 @@ import type { MonotonicMs } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { VM_TTL_MS } from '../commands.ts'
 import { CutOff } from '../../core/lan/cut-off.ts'
+import { DhcpSilence } from '../../core/lan/dhcp-silence.ts'
 import { namesOf } from '../../core/lan/mdns.ts'
 import {
   dhcpNameOf,
@@ -72,6 +73,7 @@ export class Publisher implements AsyncDisposable {
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
   readonly #cutOff = new CutOff()
+  readonly #silence = new DhcpSilence()
   /** The addresses from DHCP that this gateway holds or has held, by slot. */
   readonly #leased = new Map<string, string>()
   readonly #tried: { range?: Tried; dhcp?: Tried } = {}
@@ -101,11 +103,8 @@ export class Publisher implements AsyncDisposable {
 
   /** One fault for all addresses for which no DHCP server answers, if there are any. */
   get faults(): readonly Fault[] {
-    const silent = [...this.#addressLeases.values()].filter(({ dhcp }) => dhcp?.unansweredOn)
-    if (silent.length === 0) return []
-    const names = silent.map(({ slot }) => dhcpNameOf(slot)).join(', ')
-    const message = `no DHCP server answers for ${names}`
-    return [{ name: 'dhcp-unanswered', message, fix: DHCP_REMEDY }]
+    const { message } = this.#silence
+    return message === undefined ? [] : [{ name: 'dhcp-unanswered', message, fix: DHCP_REMEDY }]
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -128,6 +127,13 @@ export class Publisher implements AsyncDisposable {
     this.offers = []
     await this.#hold(this.#duties(wanted, all))
     this.planAt = at
+    const requests = [...this.#addressLeases.values()].map(({ slot, dhcp }) => ({
+      name: dhcpNameOf(slot) ?? slot,
+      hasLease: dhcp?.lease !== undefined,
+      isUnanswered: dhcp?.unansweredOn !== undefined,
+    }))
+    const usesDhcp = poolsOf(plan).includes('dhcp')
+    this.#silence.update(usesDhcp ? requests : undefined, this.#deps.clock.now())
   }
 
   #publish(all: readonly Served[], at: number): void {
