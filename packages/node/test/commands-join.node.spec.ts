@@ -62,6 +62,7 @@ it('prompts for a token at a terminal without echoing it', async () => {
   })
   const [exitCode] = (await once(child, 'close')) as [number | null]
   expect(shown).toMatch(/^network {2}garden/m)
+  expect(shown).toMatch(/With a short code, .* join CODE/)
   expect(shown).not.toContain(secret.slice(0, 12))
   expect(exitCode).toBe(0)
 })

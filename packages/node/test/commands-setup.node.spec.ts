@@ -1,7 +1,9 @@
 /** Tests what `up` asks and creates on a machine without a network. Nodes use only loopback. */
+import { once } from 'node:events'
 import { existsSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
 import { EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
 import { Terminal } from './terminal.ts'
@@ -65,6 +67,25 @@ it.each([
   await terminal.until(/member of no network|\[garden\]|\[Y\/n\]/)
   expect(terminal.shown).toContain('member of no network')
   expect(await terminal.exited).toBe(EXIT_NOT_READY)
+})
+
+it('offers no service to a join whose input is no terminal', async () => {
+  const join = [process.execPath, BUNDLE, 'join 7QK4', ...at()].join(' ')
+  await using terminal = new Terminal(`exec ${join} </dev/null`)
+  expect(await terminal.exited).toBe(EXIT_USAGE)
+  expect(terminal.shown).toMatch(/^mycelium: a join code has 12/)
+})
+
+it('says how to repeat an answer if the node fails to start', async () => {
+  const taken = createServer().listen(0, '127.0.0.1')
+  onTestFinished(() => void taken.close())
+  await once(taken, 'listening')
+  const { port } = taken.address() as AddressInfo
+  await using terminal = new Terminal(
+    `exec ${up('--create --dhcp').replace('/tcp/0', `/tcp/${port}`)}`,
+  )
+  expect(await terminal.exited).not.toBe(0)
+  expect(terminal.shown).toMatch(/To finish the setup: .*mycelium .*up --dhcp/)
 })
 
 it('a script answers with flags, and gets the code as JSON', async () => {

@@ -284,6 +284,10 @@ async function joinNetwork(options: JoinOptions, context: CommandContext): Promi
   }
   const { signal } = context
   await warnOfIgnored(options, context)
+  const isGiven = (options.tokenFile ?? process.env['MYCELIUM_TOKEN_FILE']) !== undefined
+  if (!isGiven && process.stdin.isTTY && context.isForPeople) {
+    context.note('Paste a long token. With a short code, press Ctrl-C and run: mycelium join CODE')
+  }
   const token = await readToken(
     {
       what: 'token',

@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
+import { isatty } from 'node:tty'
 import {
   AlreadyRunningError,
   codeOf,
@@ -95,10 +96,32 @@ export async function setUp(init: UpInit, context: CommandContext): Promise<numb
     await runCommand('init', { name }, { paths, signal: context.signal })
     await writeNodeDefaults(paths, { mdns: true })
   }
-  return await start(
+  return await startWithOffers(
     { ...init, origin: isNew ? 'created' : 'member', isService, accepted },
     context,
   )
+}
+
+/** A member is never asked again, so a start that ends early says how to repeat the answers. */
+async function startWithOffers(init: Start, context: CommandContext): Promise<number> {
+  const open = new Set(init.accepted.map(({ name }) => name))
+  const accepted = init.accepted.map((offer): SetupOffer => ({
+    ...offer,
+    accept: async (call) => {
+      const fact = await offer.accept(call)
+      open.delete(offer.name)
+      return fact
+    },
+  }))
+  try {
+    return await start({ ...init, accepted }, context)
+  } finally {
+    // The error of a service that fails has this advice already.
+    if (open.size > 0 && (!init.isService || context.signal.aborted)) {
+      const flags = [...open].map((name) => `--${name}`).join(' ')
+      context.note(`${flags} is not in effect yet. To finish the setup: mycelium up ${flags}`)
+    }
+  }
 }
 
 /**
@@ -129,6 +152,7 @@ export async function joinAndStart(
 async function explainUndo(paths: Paths, { signal, note }: CommandContext): Promise<void> {
   const nodes = await runCommand('nodes', {}, { paths, signal }).catch(() => undefined)
   if (nodes !== undefined && nodes.members.length > 1) return
+  if (nodes === undefined) note('If this machine is in the right network, start it: mycelium up')
   const { hasSystemd, hasOtherUnit } = await examineMachine(paths)
   const isService = hasSystemd && !hasOtherUnit && (await unitState()).isActive
   note(undoLine({ dataFolder: paths.dataFolder, isService }))
@@ -137,7 +161,8 @@ async function explainUndo(paths: Paths, { signal, note }: CommandContext): Prom
 async function situationOf(paths: Paths, { isLive }: CommandContext): Promise<Situation> {
   // `up &` has a terminal too. Without job control it even stays in the foreground process group,
   // but then the shell redirects its input.
-  const hasTerminal = isLive && process.stdin.isTTY && process.stderr.isTTY
+  // `isTTY` is not used, because it is undefined for a pipe although its type is boolean.
+  const hasTerminal = isLive && isatty(0) && isatty(2)
   return {
     isMember: await hasMember(paths.dataFolder),
     isAttended: hasTerminal && isForeground(readFileSync('/proc/self/stat', 'utf8')),

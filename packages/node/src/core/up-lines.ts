@@ -11,6 +11,7 @@ export interface UpView {
     readonly isSelf: boolean
     readonly isAuthority: boolean
     readonly state: string
+    readonly name?: string | undefined
   }[]
 }
 
@@ -33,7 +34,7 @@ export function upLines(
   const isAuthority = members.some((member) => member.isSelf && member.isAuthority)
   return [
     `${networkName} is up, on this machine only: it cannot tolerate a failure yet.`,
-    ...steps([...(isAuthority ? JOIN : []), SHOW_STATUS], typed),
+    ...steps([...(isAuthority ? [ADD_MACHINE] : []), SHOW_STATUS], typed),
   ]
 }
 
@@ -68,12 +69,25 @@ export function setupLines(view: SetupView, typed: Typed): readonly string[] {
     isService
       ? 'The node runs as the service mycelium, and starts at boot.'
       : 'The node runs until Ctrl-C. To start it again: mycelium up',
+    ...(view.origin === 'joined' ? nameLines(view) : []),
     ...view.facts,
     ...advice.map(({ line }) => line),
     ...(view.origin === 'created' ? [undoLine(view)] : []),
   ]
     .map((line) => typed(line))
     .concat(isService || code !== undefined ? 'next:' : heading, commands)
+}
+
+/** Says which name the machine got, and how a reinstalled one takes the place of its old self. */
+function nameLines({ members }: UpView): readonly string[] {
+  const name = members.find(({ isSelf }) => isSelf)?.name
+  if (name === undefined) return []
+  const wanted = name.replace(/-\d+$/, '')
+  const line = `This machine is named ${name}.`
+  if (!members.some((one) => !one.isSelf && one.name === wanted && one.state === 'away'))
+    return [line]
+  const commands = `mycelium revoke ${wanted} && mycelium node set ${name} --name ${wanted}`
+  return [line, `If it replaces ${wanted}, which is unreachable, run: ${commands}`]
 }
 
 /** Says how to get rid of a network that was created by mistake. It deletes nothing. */
@@ -115,10 +129,7 @@ const COMMAND_WIDTH_MAX = 60
 type Step = readonly [command: string, what: string]
 
 const SHOW_STATUS: Step = ['mycelium status', 'show the status']
-const JOIN: readonly Step[] = [
-  ['mycelium token create > token', 'to add a machine, copy this file to it'],
-  ['mycelium join --token-file token', 'run this on the new machine'],
-]
+const ADD_MACHINE: Step = ['mycelium code create', 'get the command that adds a machine']
 
 /** Formats commands for a shell, each with a comment unless the lines would get too long. */
 function steps(all: readonly Step[], typed: Typed): readonly string[] {

@@ -19,9 +19,8 @@ describe('the startup message of a node', () => {
     expect(linesOf(member('connected', true))).toEqual([
       'garden is up, on this machine only: it cannot tolerate a failure yet.',
       'in another terminal:',
-      '  myc token create > token     # to add a machine, copy this file to it',
-      '  myc join --token-file token  # run this on the new machine',
-      '  myc status                   # show the status',
+      '  myc code create  # get the command that adds a machine',
+      '  myc status       # show the status',
     ])
   })
 
@@ -101,6 +100,19 @@ describe('the closing lines of a first start', () => {
       'in another terminal:',
       '  myc witness  # add one',
     ])
+  })
+
+  it.each([
+    ['away', [expect.stringMatching(/: myc revoke pi && myc node set pi-2 --name pi$/)]],
+    ['connected', []],
+  ])('name the machine, and offer to replace a namesake that is %s', (state, offer) => {
+    const members = [
+      { ...member('connected', true), name: 'pi-2' },
+      { ...member(state), name: 'pi' },
+    ]
+    const everywhere = (text: string): string => text.replaceAll('mycelium ', 'myc ')
+    const lines = setupLines({ ...view, origin: 'joined', members }, everywhere)
+    expect(lines.slice(2, -2)).toEqual(['This machine is named pi-2.', ...offer])
   })
 
   it('give no advice while the node is not ready', () => {

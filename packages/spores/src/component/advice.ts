@@ -17,6 +17,12 @@ export function adviceOf({
       ],
     }
   }
+  if (pair === undefined && voters < 3) {
+    return {
+      line: `So far the network has ${message}. Three full nodes vote once all have caught up.`,
+      steps: [['mycelium members', 'shows which machines vote']],
+    }
+  }
   const isLimited = pair !== undefined && pair.mayDie.length < 2
   return {
     line: `The network has ${message}.`,

@@ -6,6 +6,7 @@ it.each([
   [{ voters: 1, learners: 1 }, 'mycelium witness add /mnt/nas/garden'],
   [{ voters: 2, learners: 0, pair: { mayDie: ['a'] } }, 'mycelium status'],
   [{ voters: 2, learners: 0, pair: { mayDie: ['a', 'b'] } }, 'mycelium deploy'],
+  [{ voters: 1, learners: 2 }, 'mycelium members'],
   [{ voters: 3, learners: 0 }, 'mycelium deploy'],
 ])('the next step for %j is %s', (state, command) => {
   const advice = adviceOf({ phase: 'member', isLeader: true, message: '', ...state })
