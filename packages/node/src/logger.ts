@@ -2,10 +2,9 @@ import type { EventWords, NodeNames } from '@mycelium/component/core'
 import type { Logger } from '@mycelium/interface'
 import { createUptimeClock } from '@mycelium/interface/system'
 import { eventSentence } from './core/event-sentence.ts'
+import { LOG_LEVELS, type LogLevel } from './log-levels.ts'
 import { TerminalLog } from './terminal-log.ts'
 
-export const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error'] as const
-export type LogLevel = (typeof LOG_LEVELS)[number]
 /** Below this level, the `sentences` form prints every line as text. */
 const SENTENCES_LEVEL_MIN = LOG_LEVELS.indexOf('info')
 

@@ -1,6 +1,6 @@
 import { type Settings, textList, wholeNumber, yesOrNo } from '@mycelium/component'
 import * as z from 'zod'
-import { LOG_LEVELS } from './logger.ts'
+import { LOG_LEVELS } from './log-levels.ts'
 
 const addresses = (countMax: number): z.ZodArray<z.ZodString> =>
   textList(z.string().max(256), countMax)

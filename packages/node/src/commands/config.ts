@@ -12,7 +12,7 @@ import {
 import { Option } from 'commander'
 import { runCommand } from '../run-command.ts'
 import { valuesOf } from '../config.ts'
-import { LOG_LEVELS, type LogLevel } from '../logger.ts'
+import { LOG_LEVELS, type LogLevel } from '../log-levels.ts'
 import { checkConfig, configOf, warnOfIgnored } from '../read-config.ts'
 
 interface ShowOptions extends NodeOptions {

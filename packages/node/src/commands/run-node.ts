@@ -1,7 +1,6 @@
 import type { CommandContext } from '@mycelium/component/cli'
 import type { Daemon, DaemonInit } from '../daemon.ts'
 import { createLineSink } from '../line-sink.ts'
-import { createLogger } from '../logger.ts'
 import { ignoredConfig } from '../read-config.ts'
 
 /**
@@ -13,6 +12,7 @@ export async function runNode(
   { signal }: CommandContext,
   onStarted: (daemon: Daemon) => Promise<void>,
 ): Promise<void> {
+  const { createLogger } = await import('../logger.ts')
   const logger = createLogger({
     level: init.effective.config.logLevel,
     form: process.stderr.isTTY ? 'sentences' : 'json',
