@@ -66,11 +66,9 @@ export const NODE_WORDS: Words = {
       `${hostOf(address)} tried a wrong join code for ${tag}-...; tries left: ${triesLeft}`,
     'join code locked': ({ tag, address }) =>
       `too many wrong tries, the last from ${hostOf(address)}, have ended the join code ${tag}-...`,
-    // A dial that is meant for an earlier node at this address, or a port scan, ends like this.
+    // A dial that is cancelled, or is meant for an earlier node at this address, is `malformed`.
     'member:refused': ({ node, address, reason }) =>
-      node === undefined && reason === 'malformed'
-        ? undefined
-        : `${node ?? hostOf(address)} was refused: ${reason}`,
+      reason === 'malformed' ? undefined : `${node ?? hostOf(address)} was refused: ${reason}`,
     'member:refused-by-peer': ({ node, address, reason }) =>
       `${node ?? hostOf(address)} has refused this node: ${reason}`,
     'node stops': () => 'this node is stopping',

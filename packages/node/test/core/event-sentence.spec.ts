@@ -10,7 +10,7 @@ it.each([
   ['raft member changed', { role: 'leader' }, undefined],
   ['old disks stay', { error: 'EIO', count: 2 }, 'old disks stay: error EIO, count 2'],
   ['the disk is full', { fix: 'make room' }, /^the disk is full\. To do: make room$/],
-  ['member:refused', { address: '/ip4/10.0.0.2', reason: 'malformed' }, undefined],
+  ['member:refused', { node: '12D', reason: 'malformed' }, undefined],
   ['member:refused', { address: '/ip4/10.0.0.2', reason: 'busy' }, /^10.0.0.2 was refused: busy$/],
   ['member:refused-by-peer', { node: '12D', reason: 'revoked' }, /^12D has refused this node/],
   ['member alive', { node: '12D' }, undefined],
