@@ -13,7 +13,7 @@ const ROUND_BLOCKS = 16
 const READ_BLOCKS = 64
 /** On average, one in this many rounds ends with a flush. */
 const FLUSH_ROUNDS = 4
-/** The pause between rounds, which leaves CPU time for the daemons. */
+/** The default pause between rounds, which leaves CPU time for the daemons. */
 const REST_MS = 10
 
 interface DiskWorkloadDeps {
@@ -34,6 +34,7 @@ export class DiskWorkload {
     errors: 0,
   }
   readonly #deps: DiskWorkloadDeps
+  readonly #restMs: number
   readonly #ledger = new BlockLedger(BLOCKS)
   #disk: NbdDisk | undefined
   #working: Promise<void> | undefined
@@ -42,7 +43,9 @@ export class DiskWorkload {
   #roundAt = performance.now()
   #waitMs = 0
 
-  constructor(deps: DiskWorkloadDeps) {
+  /** @param restMs - the pause between rounds */
+  constructor(deps: DiskWorkloadDeps, restMs: number = REST_MS) {
+    this.#restMs = restMs
     this.#deps = deps
   }
 
@@ -102,7 +105,7 @@ export class DiskWorkload {
         this.counts.flushes++
       }
       this.#endRound()
-      await setTimeout(REST_MS)
+      await setTimeout(this.#restMs)
     }
   }
 

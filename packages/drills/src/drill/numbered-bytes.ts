@@ -6,15 +6,16 @@ const NUMBER_BYTES = 4
 export function numberedBytes(offset: number, size: number): Buffer {
   const bytes = Buffer.allocUnsafe(size)
   const first = offset / NUMBER_BYTES
-  for (let at = 0; at < size; at += NUMBER_BYTES) bytes.writeUInt32LE(first + at / NUMBER_BYTES, at)
+  const view = new DataView(bytes.buffer, bytes.byteOffset, size)
+  for (let at = 0; at < size; at += NUMBER_BYTES)
+    view.setUint32(at, first + at / NUMBER_BYTES, true)
   return bytes
 }
 
 /** Checks that these are the bytes from `offset` on, at any alignment. */
 export function areNumbered(bytes: Uint8Array, offset: number): boolean {
-  return bytes.every((byte, index) => {
-    const at = offset + index
-    const number = Math.floor(at / NUMBER_BYTES)
-    return byte === ((number >>> (8 * (at % NUMBER_BYTES))) & 0xff)
-  })
+  const skipped = offset % NUMBER_BYTES
+  const end = skipped + bytes.length
+  const expected = numberedBytes(offset - skipped, Math.ceil(end / NUMBER_BYTES) * NUMBER_BYTES)
+  return expected.subarray(skipped, end).equals(bytes)
 }

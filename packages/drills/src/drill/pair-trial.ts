@@ -25,6 +25,8 @@ export interface TrialDeps {
   readonly formation: Formation
   readonly signal: AbortSignal
   setCondition(condition: BucketState): void
+  /** Makes the clients work without a pause, until the result is disposed of. */
+  burst(): Promise<Disposable>
   /** Returns when this node first acknowledged a write that was sent after `from`. */
   wroteAt(node: DrillNode, from: number): number | undefined
 }
@@ -53,10 +55,12 @@ export async function waitHealthy(formation: Formation): Promise<void> {
 
 /** Runs one trial, from a healthy pair to a healthy pair. May throw {@link DrillFailedError}. */
 export async function runTrial(deps: TrialDeps, trial: PairTrial): Promise<PairOutcome> {
+  using burst = await deps.burst()
   const { mayDie, ...participants } = await setUp(deps, trial)
   const recover = await injectFault(participants, trial)
   const from = performance.now()
   const writeAgainMs = mayDie ? await nextWrite(deps, participants, trial) : null
+  burst[Symbol.dispose]()
   if (writeAgainMs === null) await expectSilence(deps, deps.formation.nodes, from)
   else if (trial.kind === 'cut' || trial.kind === 'unplug') {
     const loser =

@@ -100,6 +100,7 @@ class PairDrill implements AsyncDisposable {
       formation: this.#formation,
       signal,
       setCondition: (condition) => this.#bucket.setCondition(condition),
+      burst: () => clients.burst(),
       wroteAt: (node, from) => {
         const name = clients.nameOf(nodes.indexOf(node))
         const isMeant = ({ client, output, invokedAt }: ClientCall): boolean =>

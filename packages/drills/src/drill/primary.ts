@@ -51,7 +51,8 @@ class PrimaryDrill implements AsyncDisposable {
     this.#history = history
     this.#canCut = wire.places.every(({ setConnected }) => setConnected !== undefined)
     this.#nodes = wire.places.map((place, at) => {
-      return new DrillNode({ name: `node-${at + 1}`, place, folder, signal: context.signal })
+      const { signal } = context
+      return new DrillNode({ name: `node-${at + 1}`, place, folder, signal, args: ['--no-vms'] })
     })
     this.#formation = new Formation(context, { nodes: this.#nodes, slack: init.slack })
   }
@@ -120,6 +121,7 @@ class PrimaryDrill implements AsyncDisposable {
     fail: (leader: DrillNode) => Promise<() => void | Promise<void>>,
   ): Promise<void> {
     const leader = await this.#formation.leader()
+    using burst = await clients.burst()
     const again = clients.nextWrite()
     const recover = await fail(leader)
     const timeoutMs = WRITE_MS_MAX * this.#init.slack
@@ -129,6 +131,7 @@ class PrimaryDrill implements AsyncDisposable {
     const check = (): Promise<string | undefined> =>
       Promise.resolve(writeAgainMs === undefined ? 'no write is acknowledged' : undefined)
     await until(check, { signal, timeoutMs, what })
+    burst[Symbol.dispose]()
     this.#faults.push({ what, writeAgainMs: writeAgainMs ?? 0 })
     this.#context.progress(`${what} (${leader.name}): writes again after ${writeAgainMs ?? 0} ms`)
     await recover()

@@ -26,6 +26,8 @@ const SHARED_KEYS = 4
 const CALL_MS_MAX = 20_000
 /** The delay after a failed call. */
 const PAUSE_MS = 100
+/** The delay after each round of three calls, except during a burst. */
+const REST_MS = 100
 
 export interface StateClientsInit {
   /** The daemons' sockets, one for each client. */
@@ -41,7 +43,7 @@ export interface StateClientsInit {
   readonly keepsAll?: boolean
 }
 
-/** Clients that read and write without a pause, each through its own daemon. */
+/** Clients that read and write continually, each through its own daemon. */
 export class StateClients implements AsyncDisposable {
   readonly #init: StateClientsInit
   readonly #ended = new AbortController()
@@ -50,6 +52,7 @@ export class StateClients implements AsyncDisposable {
   readonly acknowledged: number[]
   /** The pending {@link nextWrite}, which waits for a write sent at or after `from`. */
   #watch: { readonly from: number; readonly done: (ms: number) => void } | undefined
+  #isBursting = false
 
   constructor(init: StateClientsInit) {
     this.#init = init
@@ -69,6 +72,16 @@ export class StateClients implements AsyncDisposable {
   nextWrite(): Promise<number> {
     const from = performance.now()
     return new Promise((done) => (this.#watch = { from, done }))
+  }
+
+  /**
+   * Makes the clients work without a pause until the result is disposed of, so that a fault hits
+   * calls in flight and no pause counts as part of the outage. Resolves when none of them rests.
+   */
+  async burst(): Promise<Disposable> {
+    this.#isBursting = true
+    await setTimeout(REST_MS)
+    return { [Symbol.dispose]: () => void (this.#isBursting = false) }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -91,6 +104,7 @@ export class StateClients implements AsyncDisposable {
       if (expected !== undefined && number % 2 === 0) {
         if (await this.#cas(at, client, { key, expected, value })) last.set(key, value)
       } else await this.#put(at, client, key, value)
+      if (!this.#isBursting) await setTimeout(REST_MS)
     }
   }
 

@@ -5,6 +5,11 @@ import { setTimeout } from 'node:timers/promises'
  * resolution of measured times. Frequent polls would take CPU time from a booting guest.
  */
 const PAUSE = { share: 0.02, msMin: 50, msMax: 500 } as const
+/**
+ * The interval is also at least this multiple of the time that the last poll took, up to a limit.
+ * On a busy machine, polls would otherwise slow down the daemons that they wait for.
+ */
+const BACKOFF = { factor: 8, msMax: 250 } as const
 
 /** A guarantee that a drill checks was violated. */
 export class DrillFailedError extends Error {
@@ -31,6 +36,7 @@ export async function until(
 ): Promise<number> {
   const startedAt = performance.now()
   for (;;) {
+    const polledAt = performance.now()
     const missing = await check()
     const elapsedMs = performance.now() - startedAt
     if (missing === undefined) return Math.round(elapsedMs)
@@ -40,7 +46,8 @@ export async function until(
       throw new DrillFailedError(`${what} took more than ${seconds} s: ${missing}`)
     }
     const pauseMs = Math.min(Math.max(elapsedMs * PAUSE.share, PAUSE.msMin), PAUSE.msMax)
-    await setTimeout(pauseMs, undefined, { signal })
+    const backoffMs = Math.min((performance.now() - polledAt) * BACKOFF.factor, BACKOFF.msMax)
+    await setTimeout(Math.max(pauseMs, backoffMs), undefined, { signal })
   }
 }
 

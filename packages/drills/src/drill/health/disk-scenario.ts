@@ -18,6 +18,8 @@ import {
 
 /** The TTL of the volume's lease. It is shorter than the time a leader tolerates a hung disk. */
 const TTL_MS = 3_500
+/** The pause between rounds of the workload. These faults last, so a light load meets them too. */
+const REST_MS = 100
 
 type InjectedFault = Pick<Injection, 'names' | 'repair'> & {
   /** True if the victim must become unready and give up leadership. */
@@ -41,7 +43,7 @@ export class DiskScenario implements Scenario {
     this.formation = new Formation({ signal, progress }, { nodes, slack })
     this.#disks = new Map(nodes.map((node) => [node, new LoopDisk(join(folder, node.name))]))
     const onFailed = (error: unknown): void => this.#failed.abort(error)
-    this.#user = new DiskWorkload({ random: createSeededRandom(1), onFailed })
+    this.#user = new DiskWorkload({ random: createSeededRandom(1), onFailed }, REST_MS)
     const ttlMs = Math.min(Math.round(TTL_MS * Math.max(1, slack)), 30_000)
     this.#volume = new DrilledVolume({ formation: this.formation, user: this.#user }, ttlMs)
   }
