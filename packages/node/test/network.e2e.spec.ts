@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { NetworkReport } from '@mycelium/drills/testing'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { BUNDLE, NO_CACHE } from './bundle.ts'
 
@@ -60,29 +61,28 @@ function expectKept({ code, report, lines, progress, files }: Ran, nodes: number
 }
 
 describe('mycelium drill network', { timeout: DRILL_MS_MAX }, () => {
-  it('passes with 5 nodes, each in its own namespace if the machine allows it', async () => {
-    const ran = await drill(['--slack', `${SLACK}`])
-    expectKept(ran, 5)
-    const hasNamespaces = ran.progress.includes('a network namespace of its own')
-    expect(hasNamespaces || /on loopback addresses \(.+\)/.test(ran.progress)).toBe(true)
-  })
-
-  it('passes with 3 nodes on loopback addresses if unshare(1) is missing', async () => {
+  it('passes with 5 nodes on loopback addresses if unshare(1) is missing', async () => {
     const programs = mkdtempSync(join(tmpdir(), 'drill-path-'))
     onTestFinished(() => {
       rmSync(programs, { recursive: true })
     })
     symlinkSync(process.execPath, join(programs, 'node'))
-    const args = ['--slack', `${SLACK}`, '--nodes', '3']
-    const ran = await drill(args, { PATH: programs })
-    expectKept(ran, 3)
-    expect(ran.progress).toMatch(/^3 nodes, on loopback addresses \(.+\)$/m)
+    const ran = await drill(['--slack', `${SLACK}`], { PATH: programs })
+    expectKept(ran, 5)
+    expect(ran.progress).toMatch(/^5 nodes, on loopback addresses \(.+\)$/m)
   })
 
   it('a missed deadline gives exit code 1 and is named in the report', async () => {
-    const { code, report, files } = await drill(['--slack', '0.001', '--nodes', '3'])
+    const { code, report, progress, files } = await drill(['--slack', '0.001', '--nodes', '3'])
     expect(report).toMatchObject({ ok: false, nodes: 3, formationMs: null, refused: [] })
     expect(report.problem).toMatch(/^the start of node-1 took more than \d+ s: /)
     expect({ code, files }).toEqual({ code: 1, files: [] })
+    expect(progress).toMatch(/a network namespace of its own|on loopback addresses \(.+\)/)
+  })
+
+  // The other drills run in namespaces, and drill-end.e2e.spec.ts starts this one in them.
+  if (!IS_LONG_FORM) return
+  it('passes with 5 nodes, each in its own namespace if the machine allows it', async () => {
+    expectKept(await drill(['--slack', `${SLACK}`]), 5)
   })
 })
