@@ -9,7 +9,7 @@ import {
   WELCOME_RESERVE_BYTES,
 } from './constants.ts'
 import type { Authority } from './authority.ts'
-import { isSclerotium } from './core/certificate.ts'
+import { fullCertificatesSerial, isSclerotium } from './core/certificate.ts'
 import { decodeEnvelope } from './core/envelope.ts'
 import { decodeFact } from './core/facts.ts'
 import { nodeIdOf } from './core/ids.ts'
@@ -19,6 +19,7 @@ import { encodeToken, tokenKeyOf } from './core/token.ts'
 import type { PeerAddresses, Welcome } from './core/welcome.ts'
 import { NotAuthorityError, NotMemberError, ThresholdError } from './errors.ts'
 import { unixSecondsOf } from './handshake-run.ts'
+import { FORMER_FULL_NODE } from './joining.ts'
 import type { CreatedToken, CreateTokenInit, TokenInfo } from './membership-types.ts'
 import type { MemberRecords, NetworkRecords, TokenRecord } from './network-records.ts'
 import { areEqual, bytesOfText, textOf } from './wire.ts'
@@ -100,6 +101,8 @@ export class Admission {
     if (token === undefined || token.isRevoked === true) return 'token-unknown'
     if (token.usedBy !== undefined && !areEqual(token.usedBy, subject)) return 'token-used'
     if (member.state.isNodeRevoked(subject)) return 'revoked'
+    const isFormerFull = member.state.isCertificateRevoked(fullCertificatesSerial(subject))
+    if (isFormerFull && isSclerotium(token.nodeType)) return FORMER_FULL_NODE
     const certificate = await this.#certify(token, subject)
     if (certificate === undefined) return 'busy'
     const now = unixSecondsOf(clock)

@@ -170,7 +170,7 @@ export class Authority {
     }
     this.#checkAllowed(statement)
     // Store the key first: a fact whose key nobody has would lock everyone out.
-    await records.addIsolationKey(key)
+    await records.addIsolationKeys([key])
     await this.issueFact({ ...statement, overlapUntil: this.#now() + ROTATION_OVERLAP_S })
   }
 

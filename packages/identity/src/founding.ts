@@ -89,7 +89,7 @@ export class Founding {
     const id = networkIdOf(crypto, network.publicKey)
     const certificates = nodes.map((node) => this.#certificate(node, { init, network: id, now }))
     await records.writeKey('network-key', seed)
-    await records.addIsolationKey(isolationKey)
+    await records.addIsolationKeys([isolationKey])
     return encodeProposal({ genesis, certificates })
   }
 

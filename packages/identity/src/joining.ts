@@ -1,6 +1,22 @@
-import type { JoinToken, NetworkId, RefusalReason, UnixSeconds } from './core/model.ts'
+import { fullCertificatesSerial, isSclerotium } from './core/certificate.ts'
+import { createNetworkState } from './core/facts-state.ts'
+import type {
+  Certificate,
+  Crypto,
+  JoinToken,
+  NetworkId,
+  RefusalReason,
+  UnixSeconds,
+} from './core/model.ts'
+import type { NetworkStateInit } from './core/network-state.ts'
 import { decodeToken, isTokenExpired } from './core/token.ts'
-import { JoinError, MemberAlreadyError, TokenExpiredError, TokenForeignError } from './errors.ts'
+import {
+  JoinError,
+  MemberAlreadyError,
+  NodeTypeError,
+  TokenExpiredError,
+  TokenForeignError,
+} from './errors.ts'
 import type { JoinInit } from './membership-types.ts'
 
 /** A join in progress: the token, and the refusal if there was one. */
@@ -13,6 +29,12 @@ export interface Joining {
   storeError?: Error
 }
 
+/**
+ * The refusal of a full node's token for a former full node: the issuer has no certificate for it.
+ * The list of reasons is closed, and a join has no other use for this one.
+ */
+export const FORMER_FULL_NODE = 'certificate-missing'
+
 /** User-facing explanations of refusals. Other reasons are shown as they are. */
 const JOIN_REASONS: Partial<Record<RefusalReason, string>> = {
   'wrong-network': 'the issuer does not know the token, or it is for another network',
@@ -24,6 +46,9 @@ const JOIN_REASONS: Partial<Record<RefusalReason, string>> = {
   incompatible: 'the two nodes run incompatible versions',
   distrusted: 'the members have not decided to admit this node, or not as a node of this type',
   revoked: 'this node was revoked',
+  [FORMER_FULL_NODE]:
+    'this node has been a full node before, and a key never gets its authority back: ' +
+    'use a token for a light node (token create --type light)',
   busy: 'the issuer cannot admit nodes now: try again, or check its log for a full disk',
 }
 
@@ -53,6 +78,31 @@ export function readToken(
 }
 
 /**
+ * Refuses a certificate that would stop a full node's replica while the others count on its vote.
+ *
+ * @param init - `network` is from the issuer, which knows whether the node has been made a light
+ * node since it stored its own certificate
+ * @throws {NodeTypeError} `ERR_IDENTITY_NODE_TYPE`
+ */
+export function checkRejoinType(
+  crypto: Crypto,
+  init: {
+    readonly own: Certificate
+    readonly offered: Certificate
+    readonly network: NetworkStateInit
+  },
+): void {
+  const { own, offered, network } = init
+  if (!isSclerotium(own.nodeType) || isSclerotium(offered.nodeType)) return
+  const state = createNetworkState({ crypto }, network)
+  if (state.isCertificateRevoked(fullCertificatesSerial(own.subject))) return
+  throw new NodeTypeError(
+    'this is a full node, and the token is for another type, which would drop its vote: rejoin ' +
+      'with a new token (token create --type full). To change its type, then use node type',
+  )
+}
+
+/**
  * Dials the token's issuers address by address, until one admits this node or refuses it.
  *
  * @throws {JoinError} `ERR_IDENTITY_JOIN`
@@ -75,6 +125,7 @@ export async function dialIssuers(
       // A dial can fail after the welcome was stored. The token is then used, and we are a member.
       if (isMember()) return
       const { storeError: cause } = joining
+      if (cause instanceof NodeTypeError) throw cause
       if (cause !== undefined) throw new JoinError(cause.message, undefined, { cause })
       if (joining.refused !== undefined) break
     }

@@ -21,7 +21,7 @@ import type { PeerAddresses, Welcome } from './core/welcome.ts'
 import { NotMemberError, ThresholdError } from './errors.ts'
 import { unixSecondsOf } from './handshake-run.ts'
 import type { HandshakeCallbacks } from './handshake-run.ts'
-import type { Joining } from './joining.ts'
+import { checkRejoinType, type Joining } from './joining.ts'
 import type { KeyUpdate } from './key-update.ts'
 import type { ServiceHost } from './membership-service.ts'
 import type { MembershipEvents, MembershipInit, MemberSession } from './membership-types.ts'
@@ -112,7 +112,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
       return createInitiator(this.#handshakeDeps(), {
         ...init,
         mode: isExpired || isEarly ? 'renew' : 'member',
-        membership: member,
+        membership: { ...member, isolationKeys: (now) => records.dialKeys(member, now) },
       })
     }
     if (joining === undefined || isIssuer !== true) throw new NotMemberError()
@@ -242,7 +242,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
 
   /** Stores verified keys, and then the facts that name them, so that no valid key is lacking. */
   async takeKeys({ isolationKeys, facts }: KeyUpdate): Promise<void> {
-    for (const key of isolationKeys.toReversed()) await this.#deps.records.addIsolationKey(key)
+    await this.#deps.records.addIsolationKeys(isolationKeys)
     await this.takeFacts(facts)
   }
 
@@ -329,7 +329,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
     const { records, emit, audit } = this.#deps
     if (network === undefined || records.member !== undefined) {
       if (network === undefined) await records.setCertificate(certificate)
-      else await this.#deps.serial.run(() => this.#storeRejoin(certificate, network))
+      else await this.#deps.serial.run(() => this.#storeRejoin(certificate, checked, network))
       emit('certificate:renewed', { certificate: checked })
       return
     }
@@ -343,9 +343,11 @@ export class MemberHost implements HandshakeHost, ServiceHost {
   /** Adds a welcome to a member's records. Its own facts stay, because their numbers are used. */
   async #storeRejoin(
     certificate: Uint8Array,
+    checked: Certificate,
     network: NonNullable<Welcome['network']>,
   ): Promise<void> {
-    const { records, audit } = this.#deps
+    const { records, audit, crypto } = this.#deps
+    checkRejoinType(crypto, { own: this.#member().own, offered: checked, network })
     await this.takeKeys(network)
     await records.setPeers(network.peers)
     await records.setCertificate(certificate)

@@ -414,7 +414,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     if (service === undefined) return
     const { crypto } = this.#deps
     const fetched = fetchIsolationKeys({ service, crypto }, lacking, (key) =>
-      this.#serial.run(() => this.#records.addIsolationKey(key)),
+      this.#serial.run(() => this.#records.addIsolationKeys([key])),
     )
     this.#asked = fetched.finally(() => {
       this.#asked = undefined

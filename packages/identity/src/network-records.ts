@@ -2,6 +2,7 @@ import type { Clock, NodeId, Random } from '@mycelium/interface'
 import {
   ADDRESS_CHARS_MAX,
   ENVELOPE_BYTES_MAX,
+  ISOLATION_KEYS_MAX,
   ISSUER_ADDRESSES_MAX,
   KEY_BYTES,
   LABEL_CHARS_MAX,
@@ -173,13 +174,34 @@ export class NetworkRecords {
     this.#setMember(this.#member?.genesis, certificate, this.#member?.state)
   }
 
-  /** Stores an isolation key, whose hash a fact names or is about to name. */
-  async addIsolationKey(key: Uint8Array): Promise<void> {
-    if (this.#isolationKeys.some((one) => areEqual(one, key))) return
+  /** Stores one or two isolation keys, newest first, that facts name or are about to name. */
+  async addIsolationKeys(added: readonly Uint8Array[]): Promise<void> {
+    const before = this.#isolationKeys
+    if (added.every((key, index) => before[index] && areEqual(before[index], key))) return
     // Keep the two valid keys, and spares that facts not yet received may name.
-    const keys = [key, ...this.#isolationKeys].slice(0, 4)
+    const valid = this.#member?.isolationKeys(unixSecondsOf(this.#deps.clock)) ?? []
+    const keys = [...added, ...valid, ...before]
+      .filter((key, index, all) => all.findIndex((one) => areEqual(one, key)) === index)
+      .slice(0, 4)
     await this.#deps.store.write('isolation-keys', encodeKeys(keys))
     this.#isolationKeys = keys
+  }
+
+  /**
+   * Returns the isolation keys to dial with. Under a quorum policy, a rotation counts only once this
+   * node knows the decision, which it can learn only over a connection. So it also offers a key
+   * that it has received ahead of the decision. The peer must still be a member by the policy.
+   */
+  dialKeys(member: MemberRecords, now: UnixSeconds): readonly Uint8Array[] {
+    const [valid, [newest]] = [member.isolationKeys(now), this.#isolationKeys]
+    const { mandate, genesis, acts } = member.state
+    if (mandate === undefined || newest === undefined) return valid
+    const hash = this.#deps.crypto.sha256(newest)
+    const rotated = acts.flatMap(({ fact: { statement } }) =>
+      statement.kind === 'isolation-rotated' ? [statement.isolationHash] : [],
+    )
+    const isDecided = [genesis.isolationHash, ...rotated].some((one) => areEqual(one, hash))
+    return isDecided ? valid : [newest, ...valid].slice(0, ISOLATION_KEYS_MAX)
   }
 
   /** Returns the isolation key with this hash, if this node has it. */

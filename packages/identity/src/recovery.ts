@@ -45,6 +45,9 @@ export interface Recovery {
    * Gets a new certificate and the current keys with a join token. The node keeps its id and its
    * records, and gets the token's type and roles. Throws like `Membership.join`, but
    * `ERR_IDENTITY_MEMBER_ALREADY` only if it is connected to the token's issuer.
+   *
+   * @throws {NodeTypeError} `ERR_IDENTITY_NODE_TYPE`: this is a full node, and the token is not for
+   * one. The token is then used, and nothing has changed on this node
    */
   rejoin(token: string, init: JoinInit): Promise<void>
 }
@@ -109,7 +112,7 @@ export class MemberRecovery implements Recovery {
       for (let tries = 1; !joining.isAdmitted; tries++) {
         delete joining.refused
         await dialIssuers(joining, () => joining.isAdmitted === true, init).catch((error) => {
-          if (tries >= REJOIN_TRIES_MAX || init.signal?.aborted) throw error
+          if (tries >= REJOIN_TRIES_MAX || joining.storeError || init.signal?.aborted) throw error
         })
       }
     } finally {

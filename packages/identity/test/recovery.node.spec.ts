@@ -3,7 +3,9 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { publicKeyOf } from '../src/core/ids.ts'
 import type { NodeType } from '../src/core/model.ts'
-import { recoveryOf } from '../src/membership.ts'
+import { permitOf } from '../src/core/quorum-policy.ts'
+import { mandatedOf, nodeTypesOf, recoveryOf } from '../src/membership.ts'
+import { createCrypto } from '../src/crypto.ts'
 import type { JoinInit } from '../src/membership-types.ts'
 import { sealForNode } from '../src/sealed.ts'
 import { encodeCanonical } from '../src/wire.ts'
@@ -35,9 +37,13 @@ const keysFor = ({ membership }: TestNode): Uint8Array =>
 async function absent(nodeType: NodeType): Promise<TestNode> {
   const node = nodes.use(await startNode({ clock }))
   await node.membership.join(await tokenFor(nodeType), dialFounder(node))
+  await disconnect(node)
+  return node
+}
+
+async function disconnect(node: TestNode): Promise<void> {
   await node.libp2p.hangUp(founder.libp2p.peerId)
   await until([founder], () => founder.libp2p.getConnections().length === 0)
-  return node
 }
 
 async function passYear(): Promise<void> {
@@ -94,4 +100,41 @@ it('a light node rejoins with a token, unless it is revoked or connected', async
   })
   await light.libp2p.hangUp(founder.libp2p.peerId)
   await dial(light, founder)
+})
+
+it('a token neither drops the vote of a full node, nor gives a former one its authority', async () => {
+  const node = await absent('sclerotium-dedicated')
+  const { membership } = node
+  const rejoin = async (nodeType: NodeType): Promise<void> =>
+    await recoveryOf(membership).rejoin(await tokenFor(nodeType), dialFounder(node))
+  await expect(rejoin('rhizomorph')).rejects.toMatchObject({ code: 'ERR_IDENTITY_NODE_TYPE' })
+  expect(membership.status().network?.certificate.nodeType).toBe('sclerotium-dedicated')
+  await rejoin('sclerotium-dedicated')
+  await until([founder], () => founder.membership.status().members.length === 1)
+  const change = { node: membership.node, nodeType: 'rhizomorph' } as const
+  await nodeTypesOf(founder.membership).change(change, (certificate) =>
+    nodeTypesOf(membership).accept(certificate, founder.membership.node),
+  )
+  await disconnect(node)
+  await expect(rejoin('sclerotium-dedicated')).rejects.toThrow('has been a full node before')
+  await rejoin('rhizomorph')
+})
+
+it('under a quorum policy, a node dials with a key whose decision it has missed', async () => {
+  const node = await absent('rhizomorph')
+  const members = [founder, node].map(({ membership }) => membership.node)
+  await mandatedOf(node.membership).obey({ members, permits: [] })
+  const permits: string[] = []
+  for (let turn = 1; turn <= 5; turn++) {
+    const key = new Uint8Array(32).fill(turn)
+    const act = { issuer: founder.membership.publicKey, isolationHash: createCrypto().sha256(key) }
+    permits.push(permitOf({ kind: 'isolation-rotated', ...act }))
+    await mandatedOf(founder.membership).obey({ members, permits: [...permits] })
+    await mandatedOf(founder.membership).rotate('isolation-key', key)
+    await recoveryOf(node.membership).acceptKeys(keysFor(node))
+  }
+  // Undecided keys must not displace the one that counts.
+  expect(node.membership.status().network?.lacksIsolationKey).toBe(false)
+  await expect(dial(founder, node)).rejects.toThrow('wrong-network')
+  await dial(node, founder)
 })

@@ -1,6 +1,7 @@
 /** The commands of the node itself: membership, audit, log, configuration. */
 import {
   type Component,
+  ConflictError,
   type InputOf,
   type NodeCommands,
   type NodeNames,
@@ -9,7 +10,13 @@ import {
   type ResultOf,
   UsageError,
 } from '@mycelium/component'
-import { type CreateCodeInit, packIdentity, readAudit, type TokenInfo } from '@mycelium/identity'
+import {
+  type CreateCodeInit,
+  MemberAlreadyError,
+  packIdentity,
+  readAudit,
+  type TokenInfo,
+} from '@mycelium/identity'
 import { diskRefusalOf } from '@mycelium/disk'
 import { createSystemRandom, IdentityWriteError, NotMemberError } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
@@ -84,7 +91,11 @@ export const NODE_HANDLERS: NodeHandlers = {
   },
   rejoin: async (executor, { token }) => {
     if (!executor.rejoin || !executor.parts.membership.status().network) throw new NotMemberError()
-    await executor.rejoin(token)
+    await executor.rejoin(token).catch((cause: unknown) => {
+      if (!(cause instanceof MemberAlreadyError)) throw cause
+      const why = 'this node is connected and needs no token: to change its type, use node type'
+      throw new ConflictError(why, { cause })
+    })
     return identityOf(executor)
   },
   'token.create': async (executor, { ttlSeconds, nodeType, roles, addresses: named }) => {

@@ -136,6 +136,7 @@ it('after a year, a light node names the command that readmits it', TEST, async 
   await withToken('rejoin', 'c', 'light')
   await untilConnected('c')
   expect(await status('c')).not.toContain(advice)
+  await expect(withToken('rejoin', 'c', 'light')).rejects.toThrow('connected and needs no token')
 })
 
 it('without a witness, a node that missed a rotation names that command too', TEST, async () => {
