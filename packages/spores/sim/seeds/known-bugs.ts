@@ -66,8 +66,8 @@ const BUGS: readonly Omit<KnownBug, 'simulation'>[] = [
     name: 'a node with an old key replaces a newer key file',
     seed: 1,
     file: KEY_FILES,
-    right: 'found < rotation',
-    wrong: 'found !== rotation',
+    right: 'found < (recovery',
+    wrong: 'found !== (recovery',
   },
   {
     name: 'a revoked node gets a key file',

@@ -85,12 +85,13 @@ export class SeedNode implements SeedGossip {
     const deps = { place, clock, signer: this.signer }
     const init = { network: NETWORK, isRevoked: (node: NodeId) => revoked.has(node) }
     const recipients = (): NodeId[] => nodes.map(({ id }) => id)
+    const isAuthority = (node: NodeId): boolean => recipients().includes(node)
     this.#loop = new SeedLoop({
       clock,
       gossip: this,
       state: () => ({ group: '0.0000000000000000', revision: String(Math.floor(clock.now())) }),
       files: new SeedFiles(deps, init),
-      keys: new KeyFiles({ ...deps, recipients, recovery: this.#recovery() }, init),
+      keys: new KeyFiles({ ...deps, recipients, isAuthority, recovery: this.#recovery() }, init),
     })
     this.#network.connect()
   }

@@ -26,6 +26,8 @@ export interface KeyFilesDeps {
   readonly recovery: Pick<Recovery, 'rotation' | 'sealKeys' | 'acceptKeys'>
   /** Returns the proven members that this node writes keys for. Only an authority needs any. */
   readonly recipients: () => readonly NodeId[]
+  /** Returns true if a node is an authority now. Only the files of authorities are believed. */
+  readonly isAuthority: (node: NodeId) => boolean
   /** @default the system clock */
   readonly clock?: Clock
 }
@@ -34,7 +36,7 @@ const pathOf = (node: NodeId): string => `keys/${node}`
 
 /**
  * The files `keys/<node id>` at one witness, which carry a rotated isolation key to members that
- * were off. Any authority writes them, and never replaces a file of a later rotation.
+ * were off. Any authority writes them, and never replaces an authority's file of a later rotation.
  */
 export class KeyFiles {
   readonly #deps: KeyFilesDeps & { readonly clock: Clock }
@@ -55,7 +57,10 @@ export class KeyFiles {
     return rotation === undefined ? '' : [rotation, ...this.#recipients()].join()
   }
 
-  /** Writes the files that are missing, damaged or older, and removes those of revoked nodes. */
+  /**
+   * Writes the files that are missing, damaged, older or not by an authority, and removes those of
+   * revoked nodes. Call {@link fetch} first, so that a node that was off knows the authorities.
+   */
   async publish(options?: AbortOptions): Promise<void> {
     const { place, signer, recovery, clock } = this.#deps
     const network = this.#network
@@ -66,15 +71,24 @@ export class KeyFiles {
     }
     for (const node of this.#recipients()) {
       this.#served.add(node)
-      const found = await this.#rotationAt(node, options)
-      const rotation = recovery.rotation() ?? ''
-      const sealed = found < rotation ? recovery.sealKeys(node) : undefined
+      if (!(await this.#isOutdated(node, options))) continue
+      const [rotation, sealed] = [recovery.rotation(), recovery.sealKeys(node)]
       if (sealed === undefined) continue
       const path = pathOf(node)
       const fields = { rotation, sealed: Buffer.from(sealed).toString('base64') }
       const file = { sequence: Math.floor(clock.unixMs()), fields }
       await place.write(`${network}/${path}`, signJson(signer, { network, path }, file), options)
     }
+  }
+
+  /** Resolves to true if {@link publish} would write the file of one of these nodes. */
+  async isAnyOutdated(nodes: readonly NodeId[], options?: AbortOptions): Promise<boolean> {
+    if (this.#deps.recovery.rotation() === undefined) return false
+    const recipients = new Set(this.#recipients())
+    for (const node of nodes) {
+      if (recipients.has(node) && (await this.#isOutdated(node, options))) return true
+    }
+    return false
   }
 
   /**
@@ -100,21 +114,24 @@ export class KeyFiles {
     return nodes.toSorted()
   }
 
-  /** Returns the rotation in a node's file, or an empty text if the file must be replaced. */
-  async #rotationAt(node: NodeId, options: AbortOptions | undefined): Promise<string> {
+  async #isOutdated(node: NodeId, options: AbortOptions | undefined): Promise<boolean> {
+    const { recovery, isAuthority } = this.#deps
     const file = await this.#read(node, options).catch((error: unknown) => {
       if (error instanceof SporesRecordError) return undefined
       throw error
     })
     const rotation = file?.fields['rotation']
-    return file && !this.#isRevoked(file.node) && typeof rotation === 'string' ? rotation : ''
+    const isBelieved = file !== undefined && isAuthority(file.node) && !this.#isRevoked(file.node)
+    const found = isBelieved && typeof rotation === 'string' ? rotation : ''
+    return found < (recovery.rotation() ?? '')
   }
 
   async #read(node: NodeId, options: AbortOptions | undefined): Promise<SignedJson | undefined> {
-    const { place, clock } = this.#deps
+    const { place } = this.#deps
     const [network, path] = [this.#network, pathOf(node)]
     const bytes = await place.read(`${network}/${path}`, options)
-    const expected = { network, path, unixMs: clock.unixMs(), bytesMax: PLACE_FILE_BYTES_MAX }
+    // Key files are ordered by their rotation. Their date is ignored, since this clock may be wrong.
+    const expected = { network, path, unixMs: Infinity, bytesMax: PLACE_FILE_BYTES_MAX }
     return bytes && readJson(createCrypto(), expected, bytes)
   }
 }

@@ -31,6 +31,11 @@ export interface SeedLoopDeps {
   readonly state?: () => SeedState | undefined
   /** If given, rotated keys are written and fetched together with the seed files. */
   readonly keys?: KeyFiles
+  /**
+   * Describes a failed write for the status and the log.
+   * @default the error's message
+   */
+  readonly explain?: (error: unknown) => string
   /** @default the system clock */
   readonly clock?: Clock
   /** @default none */
@@ -116,16 +121,17 @@ export class SeedLoop implements AsyncDisposable {
   }
 
   async #write(): Promise<void> {
-    const { clock, files, keys, logger } = this.#deps
+    const { clock, files, keys, logger, explain = messageOf } = this.#deps
     const { signal } = this.#stopped
     try {
       await files.publish(this.#content(), { signal })
       this.#sequence = files.sequence
+      await this.#fetchKeys()
       await keys?.publish({ signal })
       this.#written = { writtenAt: Math.floor(clock.unixMs()) }
     } catch (error) {
       if (signal.aborted) return
-      const failure = messageOf(error)
+      const failure = explain(error)
       if (failure !== this.#written.failure) {
         logger?.log('warn', 'the seed files cannot be written', { why: failure })
       }
@@ -135,7 +141,7 @@ export class SeedLoop implements AsyncDisposable {
   }
 
   async #read(nodes: readonly NodeId[]): Promise<void> {
-    const { clock, files, gossip, logger } = this.#deps
+    const { clock, files, keys, gossip, logger } = this.#deps
     const { signal } = this.#stopped
     const self = gossip.own.node
     const written = this.#sequence
@@ -147,6 +153,8 @@ export class SeedLoop implements AsyncDisposable {
       isOwnLost = (found.files.find(({ own }) => own.node === self)?.sequence ?? 0) < written
       for (const { node, bytes } of found.entries) if (node !== self) gossip.merge(bytes, 'seed')
       this.#report([...found.dropped, ...(await this.#fetchKeys())])
+      // An unreachable node may be waiting for its key file.
+      isOwnLost ||= (await keys?.isAnyOutdated(nodes, { signal })) === true
     } catch (error) {
       if (signal.aborted) return
       logger?.log('debug', 'the seed files cannot be read', { why: messageOf(error) })

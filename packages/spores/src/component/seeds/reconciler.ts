@@ -7,6 +7,8 @@ import { SeedFiles } from '../../discovery/seed-files.ts'
 import { SeedLoop } from '../../discovery/seed-loop.ts'
 import type { WithGossip } from '../gossip/running.ts'
 import type { PrimaryState } from '../running.ts'
+import { withAccessFix } from '../witness/access-fix.ts'
+import type { KnownPlace } from '../witness/known-witness.ts'
 import type { SeedView } from './describe.ts'
 
 export type SeedContext = NodeContext & PrimaryState & WithGossip
@@ -22,7 +24,7 @@ export class SeedReconciler implements AsyncDisposable {
 
   /** Starts and stops loops to match the witness cache. Calls must not overlap. */
   reconcile(): Promise<void> {
-    return this.#use(this.#context.keptPlaces.all.flatMap(({ place }) => place ?? []))
+    return this.#use(this.#context.keptPlaces.all)
   }
 
   status(): ComponentStatus {
@@ -46,28 +48,33 @@ export class SeedReconciler implements AsyncDisposable {
     return this.#use([])
   }
 
-  async #use(places: readonly Place[]): Promise<void> {
+  async #use(witnesses: readonly KnownPlace[]): Promise<void> {
     for (const [place, loop] of this.#loops) {
-      if (places.includes(place)) continue
+      if (witnesses.some((one) => one.place === place)) continue
       this.#loops.delete(place)
       await loop[Symbol.asyncDispose]()
     }
-    for (const place of places) {
-      if (!this.#loops.has(place)) this.#loops.set(place, this.#createLoop(place))
+    for (const { place, record } of witnesses) {
+      if (place === undefined || this.#loops.has(place)) continue
+      this.#loops.set(place, this.#createLoop(place, record.url))
     }
   }
 
-  #createLoop(place: Place): SeedLoop {
+  #createLoop(place: Place, url: string): SeedLoop {
     const { clock, logger, signer, gossip, network, membership } = this.#context
     const deps = { place, clock, signer }
     const init = { network, isRevoked: (node: NodeId) => this.#isRevoked(node) }
     const recovery = recoveryOf(membership)
+    const recipients = (): NodeId[] => this.#recipients()
+    const isAuthority = (node: NodeId): boolean =>
+      membership.status().network?.authorities.includes(node) === true
     return new SeedLoop({
       ...{ clock, logger, gossip },
       files: new SeedFiles(deps, init),
-      keys: new KeyFiles({ ...deps, recovery, recipients: () => this.#recipients() }, init),
+      keys: new KeyFiles({ ...deps, recovery, recipients, isAuthority }, init),
       missing: () => this.#missing(),
       state: () => this.#state(),
+      explain: (error) => withAccessFix(url, error),
     })
   }
 

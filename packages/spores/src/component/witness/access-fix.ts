@@ -1,3 +1,4 @@
+import { codeOf } from '@mycelium/component'
 import { shellWord } from '@mycelium/component/core'
 import { parsePlaceUrl } from '@mycelium/places'
 
@@ -10,10 +11,20 @@ interface Failure {
   readonly code: string
   /** True if the daemon runs in the sandbox of a systemd unit. */
   readonly isUnit: boolean
+  /** The daemon's user id. */
+  readonly uid: number | undefined
+}
+
+/** Returns the message of an error that this daemon got from a witness, and the remedy if known. */
+export function withAccessFix(url: string, error: unknown): string {
+  const { message, cause } = error as Error
+  const isUnit = process.env['SYSTEMD_EXEC_PID'] === String(process.pid)
+  const fix = accessFix({ url, code: codeOf(cause), isUnit, uid: process.getuid?.() })
+  return fix === undefined ? message : `${message}. To do: ${fix}`
 }
 
 /** Returns what gives the daemon access to a witness directory that it cannot use, if known. */
-export function accessFix({ url, code, isUnit }: Failure): string | undefined {
+export function accessFix({ url, code, isUnit, uid }: Failure): string | undefined {
   const address = parsePlaceUrl(url)
   if (address.kind !== 'folder') return undefined
   const { folder } = address
@@ -23,6 +34,12 @@ export function accessFix({ url, code, isUnit }: Failure): string | undefined {
   }
   const isHidden = isUnit && HIDDEN.test(folder) && (code === 'ENOENT' || code === 'EACCES')
   if (isHidden) return `the service may not see it: ${allow}`
+  if (code === 'EACCES' || code === 'EPERM') {
+    return uid === 0
+      ? 'an NFS server treats root as the user nobody (root_squash): on the server, give the ' +
+          'directory and its files to that user (chown -R nobody DIRECTORY)'
+      : `let the user with id ${uid} write to the directory and its files`
+  }
   return code === 'ENOENT'
     ? 'mount the share on both machines, and create the directory'
     : undefined

@@ -3,11 +3,11 @@
  * winner. One node coordinates, and each racer accesses the witness itself.
  */
 import { randomUUID } from 'node:crypto'
-import { codeOf, type NodeContext, NotReadyError } from '@mycelium/component'
+import { type NodeContext, NotReadyError } from '@mycelium/component'
 import type { AbortOptions, MessageTransport, NodeId, Place } from '@mycelium/interface'
 import { type OpenedPlace, openPlace, provePlace } from '@mycelium/places'
 import * as z from 'zod'
-import { accessFix } from './access-fix.ts'
+import { withAccessFix } from './access-fix.ts'
 import { RACE_CALL_MS, RACE_MS_MAX, RACES_MAX } from './constants.ts'
 import { openLogin, type PlaceRecord } from './store.ts'
 
@@ -94,10 +94,7 @@ export class Races implements AsyncDisposable {
       url = this.#open.get(asked.race)?.url
       return encode(await this.#execute(asked))
     } catch (error) {
-      const { message, cause } = error as Error
-      const isUnit = process.env['SYSTEMD_EXEC_PID'] === String(process.pid)
-      const fix = url && accessFix({ url, code: codeOf(cause), isUnit })
-      return encode({ error: fix ? `${message}. To do: ${fix}` : message })
+      return encode({ error: url ? withAccessFix(url, error) : (error as Error).message })
     }
   }
 

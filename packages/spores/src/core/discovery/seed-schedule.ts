@@ -16,7 +16,7 @@ export type SeedInput =
   /** A caller waits for the files, so a change that was polled is written without the delay. */
   | { readonly type: 'hurry' }
   | { readonly type: 'written'; readonly isOk: boolean }
-  /** A read has ended. `isOwnLost` is true if it found this node's own file missing or outdated. */
+  /** A read has ended. `isOwnLost` is true if a file that this node writes is missing or old. */
   | { readonly type: 'read'; readonly isOwnLost: boolean }
 
 /** Work for the shell, which must report its end. At most one of each kind runs at a time. */
