@@ -216,3 +216,13 @@ it('a machine running alone keeps a removed witness until that has lost its vote
   await untilStatus('a', /^state +1 voter.*is the leader/m)
   await expect.poll(() => readFileSync(home.path('a/places.json'), 'utf8'), PATIENCE).toBe('[]')
 })
+
+it('a full node that is made a light node loses the credentials', async () => {
+  await start('b')
+  await untilStatus('b', /^state +1 voter/m)
+  await must('a', 'place', 'add', store.urlOf('garden'), ...login())
+  await untilStatus('b', WELL)
+  await must('a', 'node', 'type', 'b', 'light', '--force')
+  await untilStatus('b', 'this node has no credentials for it')
+  expect(await must('a', 'status')).not.toContain('no credentials')
+})

@@ -57,8 +57,8 @@ export async function removeWitness(
 }
 
 /**
- * Updates witness records for replicas that joined later: it seals the credentials for them, and
- * records whether this node serves the witness.
+ * Updates witness records after the replicas have changed: it seals the credentials for new ones,
+ * deletes those of former full nodes, and records whether this node serves the witness.
  */
 export async function completeWitnesses(
   context: WitnessContext,
@@ -82,10 +82,16 @@ function newLogins(
   const kept = Object.entries(logins).filter(([node]) => replicas.includes(node as NodeId))
   const room = Math.max(0, LOGIN_HOLDERS_MAX - kept.length)
   const lacking = replicas.filter((node) => !(node in logins)).slice(0, room)
-  if (lacking.length === 0) return {}
-  const login = openLogin({ url, sealed: logins[context.membership.node] }, context.seed)
-  if (login === undefined) return {}
-  return { logins: { ...Object.fromEntries(kept), ...sealLogin(login, url, lacking) } }
+  const sealed = lacking.length > 0 ? logins[context.membership.node] : undefined
+  const login = openLogin({ url, sealed }, context.seed)
+  if (login !== undefined) {
+    return { logins: { ...Object.fromEntries(kept), ...sealLogin(login, url, lacking) } }
+  }
+  // An authority keeps its copy while it is not a replica, because it may be the last one.
+  const { authorities = [] } = context.membership.status().network ?? {}
+  const entitled = new Set<string>([...replicas, ...authorities])
+  const rest = Object.entries(logins).filter(([node]) => entitled.has(node))
+  return rest.length < Object.keys(logins).length ? { logins: Object.fromEntries(rest) } : {}
 }
 
 async function newServes(
