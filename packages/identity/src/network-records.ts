@@ -188,9 +188,9 @@ export class NetworkRecords {
   }
 
   /**
-   * Returns the isolation keys to dial with. Under a quorum policy, a rotation counts only once this
-   * node knows the decision, which it can learn only over a connection. So it also offers a key
-   * that it has received ahead of the decision. The peer must still be a member by the policy.
+   * Returns the isolation keys to dial with. Under a quorum policy, a rotation counts only once
+   * this node knows the decision, which it can learn only over a connection. So it also offers a
+   * key that it has received ahead of the decision. The peer must still be a member by the policy.
    */
   dialKeys(member: MemberRecords, now: UnixSeconds): readonly Uint8Array[] {
     const [valid, [newest]] = [member.isolationKeys(now), this.#isolationKeys]

@@ -102,7 +102,7 @@ it('a light node rejoins with a token, unless it is revoked or connected', async
   await dial(light, founder)
 })
 
-it('a token neither drops the vote of a full node, nor gives a former one its authority', async () => {
+it('a token neither drops the vote of a full node, nor restores a former one', async () => {
   const node = await absent('sclerotium-dedicated')
   const { membership } = node
   const rejoin = async (nodeType: NodeType): Promise<void> =>

@@ -2,6 +2,7 @@
  * Tests decisions on one network. Each test continues from the state that the previous one left.
  */
 import { cpSync, existsSync, globSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { Daemon } from '../src/daemon.ts'
 import { eventually, Garden } from './decisions-kit.ts'
@@ -30,6 +31,20 @@ async function refuses(name: string, line: string, why: string): Promise<void> {
 
 const voters = (name: string, count: number): Promise<void> =>
   eventually(async () => expect((await garden.decisions(name)).status?.reached).toBe(count))
+
+/** Lets the light node miss two more rotations, and readmits it while it is stopped. */
+async function rejoinAfterRotations(): Promise<void> {
+  const rotations = (count: number): RegExp => new RegExp(`(?:isolation-rotated[^]*?){${count}}`)
+  await stop('e')
+  for (const count of [2, 3]) {
+    await garden.propose('abc', 'rotate isolation-key')
+    await garden.shows('abcd', 'audit show --last 1000', rotations(count))
+  }
+  const token = garden.put('e.token', await garden.do('a', 'token create --type light'))
+  await garden.do('e', `rejoin --token-file ${token}`)
+  await start('e')
+  await garden.shows('e', 'audit show --last 1000', rotations(3))
+}
 
 beforeAll(async () => {
   garden = new Garden()
@@ -128,6 +143,7 @@ it('admits, rotates and excludes by decisions, which a light node follows', asyn
   await garden.propose('bcd', 'rotate isolation-key')
   await garden.shows('de', 'identity show -o json', '"keyRotations":1')
   await garden.shows('ae', 'audit show', 'fact:isolation-rotated')
+  if (shortOrLong(false, true)) await rejoinAfterRotations()
   await garden.propose('cda', `exclude ${garden.ids['e']}`)
   await garden.shows('b', 'audit show', 'fact:node-revoked')
   await garden.meet(['a', 'b', 'c', 'd'])

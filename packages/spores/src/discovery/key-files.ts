@@ -130,7 +130,7 @@ export class KeyFiles {
     const { place } = this.#deps
     const [network, path] = [this.#network, pathOf(node)]
     const bytes = await place.read(`${network}/${path}`, options)
-    // Key files are ordered by their rotation. Their date is ignored, since this clock may be wrong.
+    // Key files are ordered by their rotation. Their date is ignored: this clock may be wrong.
     const expected = { network, path, unixMs: Infinity, bytesMax: PLACE_FILE_BYTES_MAX }
     return bytes && readJson(createCrypto(), expected, bytes)
   }
