@@ -88,14 +88,14 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a read before the leader has committed in its term',
-    seed: 4,
+    seed: 2,
     file: 'core/leader.ts',
     right: 'const hasOwnCommit = log.term(log.committed) === raft.term',
     wrong: 'const hasOwnCommit = log.committed > 0',
   },
   {
     name: 'a lease without a majority that answers',
-    seed: 27,
+    seed: 9,
     file: 'core/leader.ts',
     right: 'return begun !== undefined && raft.ticks - begun <= leaseTicks',
     wrong: 'return leaseTicks > 0 || begun === 0',

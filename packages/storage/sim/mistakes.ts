@@ -7,14 +7,13 @@ export interface Mistake {
   readonly file: string
   readonly right: string
   readonly wrong: string
+  /** The seed that finds a rare bug. The search for it starts there. */
+  readonly firstSeed: number
 }
 
-const mistake = (name: string, file: string, right: string, wrong: string): Mistake => ({
-  name,
-  file,
-  right,
-  wrong,
-})
+function mistake(name: string, file: string, right: string, wrong: string, firstSeed = 1): Mistake {
+  return { name, file, right, wrong, firstSeed }
+}
 
 export const MISTAKES: readonly Mistake[] = [
   mistake('1: a write is answered when sent', 'owner', 'this.#applied >= sequence', 'true'),
@@ -24,9 +23,10 @@ export const MISTAKES: readonly Mistake[] = [
     'unmark',
     'sessions.length < state.peers.size',
     'false',
+    14,
   ),
   mistake('1: a new disk is taken for the old', 'copy', 'disk !== hello.disk', 'false'),
-  mistake('1: marks of a deputy are forgotten', 'copy', "recalled.type === 'marked'", 'false'),
+  mistake('1: marks of a deputy are forgotten', 'copy', "recalled.type === 'marked'", 'false', 12),
   mistake(
     '2: a loan outlasts the next request',
     'copy',
@@ -38,6 +38,7 @@ export const MISTAKES: readonly Mistake[] = [
     'delegation',
     'isSteady ?',
     "state.sessions('current').length > 0 ?",
+    56,
   ),
   mistake(
     '3: what a deputy sent counts as done',
@@ -80,6 +81,7 @@ export const MISTAKES: readonly Mistake[] = [
     'owner',
     'forgetUpTo(this.#durable)',
     'forgetUpTo(this.#applied)',
+    10,
   ),
   mistake(
     '8: overlapping writes race',

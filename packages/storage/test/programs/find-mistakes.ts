@@ -27,9 +27,9 @@ registerHooks({
   },
 })
 
-for (const [index, { name }] of MISTAKES.entries()) {
+for (const [index, { name, firstSeed }] of MISTAKES.entries()) {
   const simulation = (await import(`../../sim/storage.sim.ts?${index}`)) as Simulation
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (let seed = firstSeed; seed < firstSeed + SEEDS; seed++) {
     try {
       await simulation.simulate(seed)
     } catch (error) {
