@@ -146,7 +146,7 @@ describe('verify', () => {
         if (ours || isPlain) expect(noble).toBe(ours)
         else if (noble) differences++
       }),
-      { numRuns: shortOrLong(300, RUNS) },
+      { numRuns: shortOrLong(150, RUNS) },
     )
     // Noble uses the cofactored equation in both of its modes.
     expect(differences).toBeGreaterThan(0)

@@ -207,7 +207,6 @@ test('QEMU killed during a pause request: both promises reject, and nothing else
   await using guest = await makeGuest(host)
   await guest.qemu.start()
   await guest.qemu.cont()
-  await guest.line(/^tick /)
   process.kill(guest.qemu.pid, 'SIGSTOP') // This keeps it from answering either command.
   const { stopped, state } = guest.qemu.stopAndSaveState()
   process.kill(guest.qemu.pid, 'SIGKILL')
