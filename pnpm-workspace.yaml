@@ -5,7 +5,6 @@ publicHoistPattern:
   - '@changesets/cli'
   - '@types/node'
   - '@typescript/native'
-  - '@vitest/coverage-v8'
   - dependency-cruiser
   - eslint
   - knip

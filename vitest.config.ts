@@ -4,18 +4,20 @@ import {
   ALL,
   BUSY_SYSTEM,
   COMMANDS,
+  COMPILE_CACHE,
   EXCLUSIVE_COMMANDS,
   LONG_SEARCHES,
   SEARCHES,
   SMOKE,
   SYSTEM,
 } from './scripts/ci/test-sets.ts'
+import { lineMarkers } from './scripts/ci/worker-coverage.ts'
 
 /** Tests run on the sources, never on a stale build. Vitest's workers resolve by `ssr`. */
 const conditions = ['@mycelium/source', 'node', 'import', 'default']
 
 const SEEDS = 'scripts/ci/property-seed-setup.ts'
-const SET_UP = [SEEDS, 'scripts/ci/child-coverage-setup.ts']
+const SET_UP = [SEEDS, 'scripts/ci/child-coverage-setup.ts', 'scripts/ci/worker-coverage-setup.ts']
 
 /** The time limit of a test with real processes. An emulated guest boots in seconds. */
 const SYSTEM_TEST_TIMEOUT_MS = 120_000
@@ -44,6 +46,7 @@ const common = {
   isolate: false, // A process for each file would cost more than most of the tests.
   execArgv: ['--conditions=@mycelium/source'], // This applies to what a test loads outside of vite.
   setupFiles: SET_UP,
+  env: { NODE_COMPILE_CACHE: COMPILE_CACHE },
 }
 
 const unit = {
@@ -60,6 +63,7 @@ const search = {
   execArgv: [...common.execArgv, '--max-semi-space-size=64'],
   testTimeout: SEARCH_TIMEOUT_MS,
   setupFiles: [SEEDS],
+  env: {}, // The patched copies of the sources would fill the compile cache.
 }
 
 /** Runs `maxWorkers` files at a time, after the projects with a lower `groupOrder`. */
@@ -78,6 +82,7 @@ const project = <Options>(
   include: readonly string[],
   exclude: readonly (readonly string[])[] = [],
 ) => ({
+  plugins: process.env['MYCELIUM_WORKER_COVERAGE'] === undefined ? [] : [lineMarkers],
   resolve: { conditions },
   ssr: { resolve: { conditions } },
   test: { ...options, name, include: [...include], exclude: exclude.flat() },
@@ -103,10 +108,5 @@ export default defineConfig({
         [SMOKE, EXCLUSIVE_COMMANDS],
       ),
     ],
-    coverage: {
-      include: ['packages/*/src/**/*.ts'],
-      reportOnFailure: true,
-      reporter: ['text-summary', 'json'],
-    },
   },
 })

@@ -9,18 +9,16 @@ export interface Tests {
   readonly script: 'test' | 'test:all'
   /** The projects of vitest.config.ts. */
   readonly projects: readonly string[]
-  /** True if vitest measures the coverage of its workers. Child processes are always measured. */
-  readonly isMeasured: boolean
 }
 
-function tests(script: Tests['script'], projects: readonly string[], isMeasured = false): Tests {
-  return { name: `${script} (${projects.join(', ')})`, script, projects, isMeasured }
+function tests(script: Tests['script'], projects: readonly string[]): Tests {
+  return { name: `${script} (${projects.join(', ')})`, script, projects }
 }
 
 /** The tests of the first phase, in order. */
 export const SYSTEM_TESTS: readonly Tests[] = [
-  tests('test', ['unit', 'smoke'], true),
-  tests('test:all', ['busy-system', 'system'], true),
+  tests('test', ['unit', 'smoke']),
+  tests('test:all', ['busy-system', 'system']),
 ]
 
 /** The tests of the second phase, in order. */

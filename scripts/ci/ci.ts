@@ -139,9 +139,8 @@ function report({ name, seconds, counts, stdout, stderr, code }: Ran): void {
 }
 
 function runTests(tests: Tests): Promise<Ran> {
-  const { name, script, projects, isMeasured } = tests
-  const id = projects.join('-')
-  const file = join(coverage, `vitest-${id}.json`)
+  const { name, script, projects } = tests
+  const file = join(coverage, `vitest-${projects.join('-')}.json`)
   return run({
     name,
     command: 'npm',
@@ -151,15 +150,17 @@ function runTests(tests: Tests): Promise<Ran> {
       '--silent',
       '--',
       ...projects.map((project) => `--project=${project}`),
-      // Vitest empties this directory when it starts, so each run has its own.
-      ...(isMeasured ? ['--coverage', `--coverage.reportsDirectory=${join(coverage, id)}`] : []),
       '--reporter=dot',
       '--reporter=json',
       '--reporter=./scripts/ci/vitest-skip-reasons.ts',
       `--outputFile.json=${file}`,
     ],
     count: () => countVitest(existsSync(file) ? readFileSync(file, 'utf8') : undefined),
-    env: { MYCELIUM_CHILD_COVERAGE: join(coverage, 'children'), NO_COLOR: '1' },
+    env: {
+      MYCELIUM_WORKER_COVERAGE: join(coverage, 'workers'),
+      MYCELIUM_CHILD_COVERAGE: join(coverage, 'children'),
+      NO_COLOR: '1',
+    },
     nice: SEARCH_TESTS.includes(tests) ? NICE.computing : NICE.normal,
   })
 }

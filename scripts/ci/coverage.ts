@@ -1,23 +1,21 @@
 /**
- * Enforces the minimum coverage, and prints TAP. It reads the reports of `vitest run --coverage` in
- * coverage/, adds those of the tests' child processes (`NODE_V8_COVERAGE`, see
+ * Enforces the minimum coverage, and prints TAP. It reads the reports of vitest's workers (see
+ * worker-coverage.ts), adds those of the tests' child processes (`NODE_V8_COVERAGE`, see
  * child-coverage-setup.ts), and prints the share of each package's TypeScript lines that ran.
  *
  * Searches (see vitest.config.ts) run without coverage, so lines that only they reach count as not
  * run.
  *
- * The set of lines comes from vitest, which also knows the files that never ran. A process killed
- * with SIGKILL leaves no report, or a truncated one. Truncated reports are skipped and counted.
+ * A process killed with SIGKILL leaves no report, or a truncated one. Truncated reports are skipped
+ * and counted.
  */
 import type { Profiler } from 'node:inspector'
 import { existsSync, globSync, readFileSync } from 'node:fs'
-import { stripTypeScriptTypes } from 'node:module'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { mergeScriptCovs } from '@bcoe/v8-coverage'
-import astV8ToIstanbul from 'ast-v8-to-istanbul'
-import { parseAstAsync } from 'vitest/node'
-import { linesRunIn } from './bundle-coverage.ts'
+import { linesRunIn, offsetsRunIn } from './bundle-coverage.ts'
+import { statementsOf } from './statements.ts'
 import { root } from '../../test-support/system.ts'
 
 /** The minimum line coverage of each package, in percent. */
@@ -25,39 +23,40 @@ const GATE = 90
 /** Files below this percentage are listed, so that a failure shows where to look. */
 const LISTED_BELOW = 80
 
-interface FileCoverage {
-  readonly statementMap: Readonly<Record<string, { readonly start: { readonly line: number } }>>
-  readonly s: Readonly<Record<string, number>>
+/** The statements of each source. */
+const statements = new Map(
+  globSync(join(root, 'packages/*/src/**/*.ts'))
+    .sort()
+    .map((file) => [file, statementsOf(readFileSync(file, 'utf8'))]),
+)
+
+/** Whether a line ran, by file and line. */
+const lines = new Map(
+  [...statements].map(([file, all]) => [file, new Map(all.map(({ line }) => [line, false]))]),
+)
+
+function addLine(file: string, line: number): void {
+  const ofFile = lines.get(file)
+  if (ofFile?.has(line)) ofFile.set(line, true)
 }
-type Coverage = Readonly<Record<string, FileCoverage>>
 
-/** The execution counts, by file and line. */
-const lines = new Map<string, Map<number, number>>()
-
-function add(coverage: Coverage, isComplete: boolean): void {
-  for (const [file, { statementMap, s: counts }] of Object.entries(coverage)) {
-    const ofFile = lines.get(file) ?? new Map<number, number>()
-    if (isComplete) lines.set(file, ofFile)
-    for (const [id, { start }] of Object.entries(statementMap)) {
-      const before = ofFile.get(start.line)
-      if (before === undefined && !isComplete) continue
-      ofFile.set(start.line, Math.max(before ?? 0, counts[id] ?? 0))
-    }
+function addWorkers(): void {
+  const reports = globSync(join(root, 'coverage/workers/*.json'))
+  if (reports.length === 0) throw new Error('coverage/workers has no report: run .ci/run')
+  for (const report of reports) {
+    const ran = JSON.parse(readFileSync(report, 'utf8')) as Record<string, readonly number[]>
+    for (const [file, ofFile] of Object.entries(ran)) for (const line of ofFile) addLine(file, line)
   }
 }
 
-/** Reads and parses a TypeScript file that Node ran directly. */
-async function readSource(file: string) {
-  // Types are replaced by spaces, so all offsets stay valid.
-  const code = stripTypeScriptTypes(readFileSync(file, 'utf8'))
-  return { code, ast: await parseAstAsync(code) }
+/** Adds a source that Node ran directly. Node replaces types by spaces, so offsets stay valid. */
+function addSource(file: string, coverage: Profiler.ScriptCoverage): void {
+  const hasRun = offsetsRunIn(coverage)
+  for (const { line, offset } of statements.get(file) ?? []) if (hasRun[offset]) addLine(file, line)
 }
 
 function addBundle(file: string, coverage: Profiler.ScriptCoverage): void {
-  for (const [source, line] of linesRunIn(file, coverage)) {
-    const ofFile = lines.get(source)
-    if (ofFile?.get(line) === 0) ofFile.set(line, 1)
-  }
+  for (const [source, line] of linesRunIn(file, coverage)) addLine(source, line)
 }
 
 const isOurs = (file: string): boolean =>
@@ -82,7 +81,7 @@ function readChildReport(file: string): readonly Profiler.ScriptCoverage[] | und
  * Adds the coverage of child processes. The reports for one script are merged first, because the
  * conversion is slow.
  */
-async function addChildren(): Promise<{ readonly whole: number; readonly torn: number }> {
+function addChildren(): { readonly whole: number; readonly torn: number } {
   const merged = new Map<string, Profiler.ScriptCoverage>()
   const files = globSync(join(root, 'coverage/children/**/*.json'))
   let torn = 0
@@ -98,9 +97,7 @@ async function addChildren(): Promise<{ readonly whole: number; readonly torn: n
   for (const [url, coverage] of merged) {
     const file = fileURLToPath(url)
     if (existsSync(`${file}.map`)) addBundle(file, coverage)
-    else if (file.endsWith('.ts') && existsSync(file)) {
-      add((await astV8ToIstanbul({ ...(await readSource(file)), coverage })) as Coverage, false)
-    }
+    else addSource(file, coverage)
   }
   return { whole: files.length - torn, torn }
 }
@@ -110,23 +107,21 @@ interface Share {
   readonly all: number
 }
 const percent = ({ covered, all }: Share): number => (100 * covered) / Math.max(all, 1)
-const share = (counts: readonly number[]): Share => ({
-  covered: counts.filter((count) => count > 0).length,
-  all: counts.length,
+const share = (flags: readonly boolean[]): Share => ({
+  covered: flags.filter((hasRun) => hasRun).length,
+  all: flags.length,
 })
 
-const reports = globSync(join(root, 'coverage/**/coverage-final.json'))
-if (reports.length === 0) throw new Error('coverage/ has no report: run vitest with --coverage')
-for (const report of reports) add(JSON.parse(readFileSync(report, 'utf8')) as Coverage, true)
+addWorkers()
 const alone = percent(share([...lines.values()].flatMap((ofFile) => [...ofFile.values()])))
-const children = await addChildren()
+const children = addChildren()
 const total = share([...lines.values()].flatMap((ofFile) => [...ofFile.values()]))
 const reached = percent(total).toFixed(1)
 
-for (const [file, ofFile] of [...lines].sort(([a], [b]) => (a < b ? -1 : 1))) {
+for (const [file, ofFile] of lines) {
   const ofThis = share([...ofFile.values()])
   if (percent(ofThis) >= LISTED_BELOW || ofThis.all === 0) continue
-  const missed = [...ofFile].filter(([, count]) => count === 0).map(([line]) => line)
+  const missed = [...ofFile].filter(([, hasRun]) => !hasRun).map(([line]) => line)
   console.log(`# ${percent(ofThis).toFixed(0).padStart(3)} % ${relative(root, file)}: ${missed}`)
 }
 console.log(

@@ -3,6 +3,7 @@
  * that only `npm run test:all` runs. A file's suffix decides, unless a list here names the file.
  */
 import { globSync } from 'node:fs'
+import { join } from 'node:path'
 import { root } from '../../test-support/system.ts'
 
 /** The projects that `npm test` runs without a filter. */
@@ -119,3 +120,18 @@ export const UNMEASURED_DAEMONS: readonly string[] = listed(
   'node/test/unable-machine.e2e',
   'node/test/volume-drill.e2e',
 )
+
+/**
+ * The tests whose child processes run without coverage. These processes can use the compile cache,
+ * and start in a third of the time. The tests' workers reach almost all the lines that they run.
+ */
+export const UNMEASURED_CHILDREN: readonly string[] = listed(
+  '{disk,endophyte,identity,places,ram,rhizomorph,volume}/test/**/*',
+  'compose/test/engine/*.node',
+  'fabric/test/processes.node',
+  'node/test/{daemon-clock,foreign-component,links,refusing-disk}.node',
+  'storage/test/{faults,processes}.node',
+)
+
+/** The directory in which Node keeps compiled modules, and sources without their types. */
+export const COMPILE_CACHE: string = join(root, 'node_modules/.cache/sources')
