@@ -20,10 +20,12 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import type { Simulation } from '@mycelium/simulator'
+import { AUTHORITY_BUGS } from './authority/known-bugs.ts'
 import { GOSSIP_BUGS } from './gossip/known-bugs.ts'
 import { KNOWN_BUGS, type KnownBug } from './known-bugs.ts'
 import { PAIR_BUGS } from './pair/known-bugs.ts'
 import { SEED_BUGS } from './seeds/known-bugs.ts'
+import { SERVICE_BUGS } from './services/known-bugs.ts'
 
 const own = join(import.meta.dirname, '..')
 
@@ -49,6 +51,7 @@ function copyWithBug(scratch: string, { file, right, wrong, also }: KnownBug): v
   writeFileSync(join(scratch, 'package.json'), '{"type":"module"}')
   const scope = join(scratch, 'node_modules/@mycelium')
   mkdirSync(scope, { recursive: true })
+  symlinkSync(realpathSync(join(own, 'node_modules/fast-check')), join(scope, '../fast-check'))
   for (const name of readdirSync(join(own, 'node_modules/@mycelium'))) {
     const origin = realpathSync(join(own, 'node_modules/@mycelium', name))
     const copy = join(scratch, 'packages', name)
@@ -99,7 +102,8 @@ if (import.meta.main) {
     allowPositionals: true,
     options: { seeds: { type: 'string', default: '120' } },
   })
-  for (const bug of [...KNOWN_BUGS, ...PAIR_BUGS, ...GOSSIP_BUGS, ...SEED_BUGS]) {
+  const lists = [KNOWN_BUGS, PAIR_BUGS, GOSSIP_BUGS, SEED_BUGS, AUTHORITY_BUGS, SERVICE_BUGS]
+  for (const bug of lists.flat()) {
     if (positionals.length > 0 && !positionals.some((words) => bug.name.includes(words))) continue
     const { seed, words } = await findBug(bug, { seeds: Number(values.seeds) })
     console.log(`${bug.name}: ${seed === undefined ? 'NOT FOUND' : `seed ${seed}: ${words}`}`)

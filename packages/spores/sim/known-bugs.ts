@@ -17,7 +17,14 @@ export interface KnownBug {
    * The simulation that finds the bug.
    * @default 'primary'
    */
-  readonly simulation?: 'primary' | 'pair' | 'gossip' | 'gossip-scale' | 'seeds'
+  readonly simulation?:
+    | 'primary'
+    | 'pair'
+    | 'gossip'
+    | 'gossip-scale'
+    | 'seeds'
+    | 'authority'
+    | 'services'
 }
 
 const SERVER = 'spores/src/core/primary-server.ts'

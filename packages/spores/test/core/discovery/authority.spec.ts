@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest'
+import { A, B, entry, primary, web } from '../../../sim/authority/records.ts'
 import {
   instancesOf,
   type Presence,
   SEED_AGE_MS_MAX,
   type TierRecord,
 } from '../../../src/core/discovery/authority.ts'
-import { A, B, entry, primary, web } from './authority-kit.ts'
 
 function find(records: readonly TierRecord[], presence: Presence = 'alive', now = 0) {
   return instancesOf('web', records, { now, presenceOf: () => presence })

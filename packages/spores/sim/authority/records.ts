@@ -1,7 +1,7 @@
 /** Builds the records of the three tiers for the service `web`. */
 import type { NodeId } from '@mycelium/interface'
-import type { EntryRecord, PrimaryRecord } from '../../../src/core/discovery/authority.ts'
-import type { InstanceEntry } from '../../../src/core/discovery/entry.ts'
+import type { EntryRecord, PrimaryRecord } from '../../src/core/discovery/authority.ts'
+import type { InstanceEntry } from '../../src/core/discovery/entry.ts'
 
 export const [A, B] = ['a', 'b'] as unknown as readonly [NodeId, NodeId]
 
