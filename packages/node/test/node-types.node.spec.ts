@@ -69,7 +69,7 @@ it(
       exitCode: EXIT_NOT_READY,
       stderr: expect.stringMatching(/cannot be promoted: cores \d+, needs 60000/) as string,
     })
-    expect((await on('first', 'node demote')).stderr).toContain('only light nodes')
+    expect((await on('first', 'node demote')).stderr).toContain('is a full node. To do: to')
   },
 )
 

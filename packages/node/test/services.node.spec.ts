@@ -1,8 +1,10 @@
 /** Tests the service commands on real daemons, while one tier after another goes away. */
 import { once } from 'node:events'
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { must, mycelium, Place } from './commands-kit.ts'
 
@@ -75,6 +77,15 @@ it(
     const [seedUrl = ''] = /file:[^"]+/.exec(await must(...list, '-o', 'json')) ?? []
     const findBySeed = ['service', 'find', '--seed', seedUrl]
     await comesTo(findBySeed, { instances: [{ source: 'seed', health: 'passing', endpoints }] })
+
+    // A lookup that finds no healthy instance reads seed files, starting from the reader's own.
+    const nodes = fileURLToPath(new URL('../../nodes', seedUrl))
+    await vi.waitFor(async () => {
+      writeFileSync(join(nodes, `${reader.status.node}.json`), '{}')
+      const { stderr } = await mycelium('service', 'find', 'db', ...at('reader'))
+      expect(stderr).toContain('a seed file is dropped')
+    }, PATIENCE)
+    expect((await mycelium('status', ...at('reader'))).stdout).toContain('service find dropped')
     await server[Symbol.asyncDispose]()
     await reader[Symbol.asyncDispose]()
     expect(await must(...findBySeed)).toMatch(/default +\w+ +seed file +\d+ \w+ +http:/)
@@ -101,6 +112,8 @@ it(
     expect(large).toMatchObject(refusal('must fit into 512 bytes'))
     expect(await service('register', 'x', '--', '/bin/sh')).toMatchObject(refusal('probePrograms'))
     expect(await service('register', 'x', '--tcp', 'x')).toMatchObject(refusal('HOST:PORT'))
+    expect(await service('register', 'x', 'x:1')).toMatchObject(refusal('with --endpoint'))
+    expect(await service('register', 'x', '--every', '1')).toMatchObject(refusal('one of --http'))
     expect(await service('register', 'mycelium-etcd')).toMatchObject(refusal('reserved'))
     expect(await service('deregister', 'more')).toMatchObject(refusal('is not registered'))
     expect(await service('find')).toMatchObject(refusal('give either'))

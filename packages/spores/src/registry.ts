@@ -29,7 +29,7 @@ import {
   SERVICES_PREFIX,
 } from './constants.ts'
 import type { Health } from './core/discovery/entry.ts'
-import { SporesRecordError } from './errors.ts'
+import { quoted, SporesRecordError } from './errors.ts'
 import { Mirror } from './mirror.ts'
 import { readPrefix } from './read-prefix.ts'
 import { readRecord, signRecord } from './records.ts'
@@ -275,8 +275,8 @@ export class Registry implements AsyncDisposable {
 /** @throws {RangeError} if a name is invalid */
 export function checkServiceNames(names: Readonly<Record<string, string>>): void {
   for (const [what, text] of Object.entries(names)) {
-    if (!SERVICE_NAME.test(text))
-      throw new RangeError(`${what} must match ${SERVICE_NAME}, got ${text}`)
+    if (typeof text === 'string' && SERVICE_NAME.test(text)) continue
+    throw new RangeError(`${what} must match ${SERVICE_NAME}, got ${quoted(text)}`)
   }
 }
 

@@ -12,7 +12,8 @@ export interface DiscoveryDeps {
   /** Signs with this node's key, which must also be that of `fabric`. */
   readonly signer: Signer
   /** A fabric of `@mycelium/fabric`, for gossip: the Latent tier. */
-  readonly fabric?: GossipFabric & TransportSource & { readonly addresses: readonly string[] }
+  readonly fabric?: GossipFabric &
+    TransportSource & { readonly addresses: readonly string[]; readonly nodeId?: NodeId }
   /**
    * The started shared state: the Primary tier. While it answers, it alone says which instances
    * exist, so give it to every node that registers any, or to none.

@@ -5,6 +5,7 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { pause, withClock } from '@mycelium/interface/system'
 import type { FoundInstance, Tier } from '../core/discovery/authority.ts'
 import { servicePath } from '../core/discovery/seed-plan.ts'
+import { quoted } from '../errors.ts'
 import { generationOf } from '../group.ts'
 import { checkServiceNames, Registry } from '../registry.ts'
 import type { Discovery, DiscoveryDeps, DiscoveryInit, Service } from './discovery-types.ts'
@@ -24,11 +25,19 @@ const PUBLISH_INTERVAL_MS = 1_000
  * Starts this node's part in discovery. Call it once for a node, because it owns the node's entry
  * and all its service records in the shared state.
  *
- * @throws {TypeError} if `deps` has no tier
+ * @throws {TypeError} if `deps` has no tier, or `signer` and `fabric` have different keys
+ * @throws {RangeError} if `network` is not a network's id
  */
 export function createDiscovery(deps: DiscoveryDeps, init: DiscoveryInit): Discovery {
   if (!deps.fabric && !deps.primary && !deps.place) {
     throw new TypeError('deps must have at least one of fabric, primary and place, got none')
+  }
+  if (typeof init.network !== 'string' || !/^\w{1,64}$/.test(init.network)) {
+    throw new RangeError(`network must be the id of a network, got ${quoted(init.network)}`)
+  }
+  const [self, fabricId] = [nodeIdOf(deps.signer.publicKey), deps.fabric?.nodeId]
+  if (fabricId !== undefined && fabricId !== self) {
+    throw new TypeError(`signer must have the key of the fabric ${fabricId}, got that of ${self}`)
   }
   const { logger = { log: (): void => {} } } = deps
   return new NodeDiscovery({ ...withClock(deps), logger }, init)
@@ -78,7 +87,7 @@ class NodeDiscovery implements Discovery {
       primary: primary && registry && { primary, registry },
       latent: gossip && {
         entries: () => gossip.entries,
-        isAlive: (node) => gossip.stateOf(node) === 'alive',
+        stateOf: (node) => gossip.stateOf(node),
       },
       seed: seeds && ((service, options) => seeds.read(service, options)),
     })

@@ -53,7 +53,7 @@ export class HealthMonitor {
     } catch (error) {
       // A refused connection to a name with several addresses has a code, but no message.
       const { message, code } = error as NodeJS.ErrnoException
-      this.failure = message || String(code)
+      this.failure = message.trim() || String(code)
     }
     if (signal.aborted) return
     const before = this.#state?.health

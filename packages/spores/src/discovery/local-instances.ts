@@ -2,6 +2,7 @@
 import type { Clock, Logger } from '@mycelium/interface'
 import type { InstanceEntry } from '../core/discovery/entry.ts'
 import type { HealthCheck } from '../core/discovery/health-check.ts'
+import { quoted } from '../errors.ts'
 import { checkServiceNames } from '../registry.ts'
 import { HealthMonitor } from './health-monitor.ts'
 import { type ProbeConfig, probeConfigOf } from './probe-config.ts'
@@ -115,6 +116,8 @@ export class LocalInstances implements AsyncDisposable {
     { name = DEFAULT_INSTANCE, endpoints = [], health }: Registration,
   ): { readonly entry: InstanceEntry; readonly probe: ProbeConfig | undefined } {
     checkServiceNames({ service, name })
+    // Not every witness can store such a directory, so the service would get no seed file.
+    if (service.endsWith('.')) throw new RangeError(`service must not end with ., got ${service}`)
     checkEndpoints(endpoints)
     const probe = health && probeConfigOf(health, endpoints)
     const entry: InstanceEntry = {
@@ -155,7 +158,7 @@ function checkEndpoints(endpoints: readonly string[]): void {
   }
   for (const endpoint of endpoints as readonly unknown[]) {
     if (typeof endpoint === 'string' && ENDPOINT.test(endpoint)) continue
-    const got = JSON.stringify(endpoint)?.slice(0, 80)
+    const got = quoted(endpoint)
     throw new RangeError(`endpoints must have 1 to 256 ASCII characters and no space, got ${got}`)
   }
 }

@@ -1,10 +1,12 @@
 /** Checks the options of a health probe, and fills in their defaults. */
 import type { HealthCheck, Thresholds } from '../core/discovery/health-check.ts'
+import { quoted } from '../errors.ts'
 
 /** The maximum length of a probe's URL, or of its command with all arguments. */
 const TARGET_CHARS_MAX = 4_096
 const ADDRESS = /^(?:\[([0-9A-Fa-f:.]+)\]|([^:[\]/\s]+)):(\d{1,5})$/
 const HTTP = /^https?:\/\//i
+const OPTIONS = ['http', 'tcp', 'command', 'everyMs', 'timeoutMs', 'failAfter', 'passAfter']
 
 export type ProbeTarget =
   | { readonly kind: 'http'; readonly url: string }
@@ -20,6 +22,10 @@ export interface ProbeConfig extends Thresholds {
 /** @throws {RangeError} if an option is invalid */
 export function probeConfigOf(check: HealthCheck, endpoints: readonly string[]): ProbeConfig {
   const { everyMs = 5_000, timeoutMs = 2_000, failAfter = 3, passAfter = 1 } = check
+  const unknown = Object.keys(check).find((key) => !OPTIONS.includes(key))
+  if (unknown !== undefined) {
+    throw new RangeError(`health may have ${OPTIONS.join(', ')}, got ${quoted(unknown)}`)
+  }
   return {
     target: targetOf(check, endpoints),
     everyMs: checkInteger('everyMs', everyMs, [100, 3_600_000]),
@@ -52,7 +58,8 @@ function httpTarget(text: string, endpoints: readonly string[]): ProbeTarget {
   const url = URL.parse(base && text.startsWith('/') ? base.origin + text : text)
   if (url === null || !HTTP.test(url.href)) {
     throw new RangeError(
-      `health.http must be an HTTP URL, or a path if an endpoint is an HTTP URL, got ${text}`,
+      'health.http must be an HTTP URL, or a path if an endpoint is an HTTP URL, ' +
+        `got ${quoted(text)}`,
     )
   }
   return { kind: 'http', url: url.href }
@@ -63,7 +70,7 @@ function tcpTarget(text: string): ProbeTarget {
   const host = ipv6 ?? name
   const port = Number(digits)
   if (host === undefined || port < 1 || port > 65_535) {
-    throw new RangeError(`health.tcp must be HOST:PORT, got ${text}`)
+    throw new RangeError(`health.tcp must be HOST:PORT, got ${quoted(text)}`)
   }
   return { kind: 'tcp', host, port }
 }

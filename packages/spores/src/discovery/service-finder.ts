@@ -11,6 +11,7 @@ import {
   type TierRecord,
 } from '../core/discovery/authority.ts'
 import type { Entry } from '../core/discovery/entry.ts'
+import type { NodeState } from '../core/discovery/gossip-model.ts'
 import { generationOf } from '../group.ts'
 import type { Primary } from '../primary.ts'
 import { checkServiceNames, type Registry } from '../registry.ts'
@@ -33,7 +34,9 @@ interface PrimaryTier {
 interface LatentTier {
   /** Returns the verified entries of all known nodes, including this one. */
   entries(): readonly Entry[]
-  isAlive(node: NodeId): boolean
+  stateOf(node: NodeId): NodeState | undefined
+  /** Stands in for the state of a node that does not gossip, such as one of an older release. */
+  isConnected?(node: NodeId): boolean
 }
 
 /** Reads the seed files of a service. */
@@ -175,7 +178,10 @@ export class ServiceFinder {
   #presenceOf(node: NodeId): Presence {
     const { latent } = this.#deps
     if (latent === undefined) return 'unknown'
-    return latent.isAlive(node) ? 'alive' : 'away'
+    const state = latent.stateOf(node)
+    // The connection to a frozen machine stays open for a while after gossip knows better.
+    const isAlive = state === undefined ? latent.isConnected?.(node) : state === 'alive'
+    return isAlive ? 'alive' : 'away'
   }
 }
 

@@ -45,8 +45,11 @@ export async function readServiceSeed(
     const reader = new SeedReader({ ...deps, place }, { network })
     const found = await reader.readService(service, [node], options)
     if (found.files.length > 0) return { ...found, network, service }
-    const why = found.dropped.length > 0 ? 'it fails verification' : 'there is no such file'
-    throw new SporesRecordError(servicePath(service, node), why, { cause: found.dropped[0] })
+    const path = servicePath(service, node)
+    const cause = found.dropped.find((one) => one.path === path)
+    // The message of a dropped file has the same beginning as this one.
+    const why = cause?.why.replace(/^.*?: /, '') ?? 'there is no such file'
+    throw new SporesRecordError(path, why, { cause })
   } finally {
     await place[Symbol.asyncDispose]()
   }

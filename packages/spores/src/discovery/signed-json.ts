@@ -52,7 +52,9 @@ export function readJson(
   const refusal = (why: string): Error => new SporesRecordError(expected.path, why)
   if (bytes.length > expected.bytesMax) throw refusal('it is too long')
   try {
-    const file = JSON.parse(Buffer.from(bytes).toString()) as Readonly<Record<string, unknown>>
+    // A byte order mark and CRLF are ignored, because copying a file as text can add them.
+    const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes).replaceAll('\r\n', '\n')
+    const file = JSON.parse(text) as Readonly<Record<string, unknown>>
     const { signature, ...fields } = file
     const { version, network, path, node, sequence } = fields
     if (version !== VERSION) throw refusal('its format version is not supported')
@@ -61,7 +63,7 @@ export function readJson(
     if (typeof node !== 'string' || typeof signature !== 'string' || typeof sequence !== 'number') {
       throw refusal('it lacks a field')
     }
-    if (!Buffer.from(canonicalText(file)).equals(bytes)) throw refusal('it is not canonical JSON')
+    if (canonicalText(file) !== text) throw refusal('it is not canonical JSON')
     const signed = Buffer.from(CONTEXT + canonicalText(fields))
     if (!crypto.verify(publicKeyOf(node), signed, Buffer.from(signature, 'base64'))) {
       throw refusal('its signature is wrong')

@@ -7,6 +7,8 @@ import {
 } from '@mycelium/interface/testing'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it, onTestFinished } from 'vitest'
+import { signEntry } from '../../src/discovery/entry-wire.ts'
+import { ServiceFinder } from '../../src/discovery/service-finder.ts'
 import {
   createDiscovery,
   type DiscoveryDeps,
@@ -120,6 +122,19 @@ it('a watch follows changes, and a node that is away is not healthy in any tier'
   await expect(one.web.watch({ signal })[Symbol.asyncIterator]().next()).rejects.toThrow('enough')
 })
 
+it.each([
+  ['away', false],
+  [undefined, true],
+] as const)('a connection counts only if gossip has no state: %s', async (state, isHealthy) => {
+  const entry = signEntry(NODES[0].signer, NETWORK, 1, {
+    ...{ epoch: 0, addresses: [], nodeType: '', cores: 0, memoryBytes: 0 },
+    services: [{ service: 'web', name: 'default', endpoints: [], health: 'passing' }],
+  })
+  const latent = { entries: () => [entry], stateOf: () => state, isConnected: () => true }
+  const finder = new ServiceFinder({ clock: createVirtualClock(), logger: { log() {} }, latent })
+  expect(await finder.find('web')).toMatchObject({ instances: [{ isHealthy }] })
+})
+
 it('catches up with tiers that were down, and then writes nothing', async () => {
   const scene = createScene()
   const { clock, group, settled, start } = scene
@@ -191,9 +206,15 @@ it('gossips the instances that fit beside long addresses', async () => {
 })
 
 it('refuses misuse', async () => {
-  const { settled, start } = createScene()
+  const { links, openPlace, settled, start } = createScene()
   expect(() => start(0, [])).toThrow('at least one of fabric, primary and place')
+  const deps = { signer: NODES[0].signer, place: openPlace() }
+  expect(() => createDiscovery(deps, { network: 'my app' as never })).toThrow('network must be')
+  const transport = () => links.transports[1] as MessageTransport
+  const fabric = { nodeId: NODES[1].id, addresses: [], learn: () => {}, transport }
+  expect(() => start(0, [], { fabric })).toThrow('signer must have the key of the fabric')
   const { discovery, web } = start(0)
+  await expect(discovery.service('web.').register()).rejects.toThrow('must not end with')
   expect(() => discovery.service('../web')).toThrow(RangeError)
   await settled(discovery.stop())
   await expect(web.register()).rejects.toThrow(TypeError)

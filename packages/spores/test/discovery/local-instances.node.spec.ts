@@ -56,7 +56,9 @@ it('probes over HTTP, and reports only changes', async () => {
 })
 
 it('says why a probe fails', async () => {
-  const { server, address } = await serve(() => {})
+  const { server, address } = await serve(({ url }, response) => {
+    if (url !== '/') response.write(Buffer.alloc(Number(url?.slice(1))))
+  })
   const { instances } = createInstances()
   const failureOf = async (health: NonNullable<Registration['health']>) =>
     (await instances.register('web', { health: { ...PATIENT, ...health } })).failure
@@ -64,25 +66,30 @@ it('says why a probe fails', async () => {
   expect(await failureOf({ http: `http://${address}/`, timeoutMs: 100 })).toBe(
     'no answer in 100 ms',
   )
+  // These bodies never end.
+  expect(await failureOf({ http: `http://${address}/16384` })).toBeUndefined()
+  expect(await failureOf({ http: `http://${address}/16383`, timeoutMs: 300 })).toBe(
+    'no answer in 300 ms',
+  )
   server.close()
   expect(await failureOf({ tcp: address })).toContain('ECONNREFUSED')
   expect(await failureOf({ http: `https://${address}/` })).toContain('ECONNREFUSED')
   expect(await failureOf({ command: ['false'] })).toBe('false ended with 1')
-  expect(await failureOf({ command: ['true; true'] })).toContain('ENOENT')
+  expect(await failureOf({ command: ['true; true'] })).toContain('does not exist')
   expect(await failureOf({ command: ['test', '$HOME;', '=', '$HOME;'] })).toBeUndefined()
   expect(await failureOf({ command: ['printenv', 'VITEST'] })).toBe('printenv ended with 1')
 })
 
-it('ends the children of a command that is aborted', async () => {
+it.each(['wait', 'exit'])('ends the children of a command that does %s', async (last) => {
   const folder = mkdtempSync(join(tmpdir(), 'mycelium-probe-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const file = join(folder, 'pid')
-  const args = ['-c', 'sleep 100 & echo $! >"$0"; wait', file]
+  const args = ['-c', `sleep 100 & echo $! >"$0"; ${last}`, file]
   const aborter = new AbortController()
   const probed = probe({ kind: 'command', program: 'sh', args }, aborter.signal)
   await vi.waitFor(() => expect(readFileSync(file, 'utf8')).toMatch(/\n/), WAIT)
-  aborter.abort(new Error('too slow'))
-  await expect(probed).rejects.toThrow('too slow')
+  if (last === 'wait') aborter.abort(new Error('too slow'))
+  await (last === 'wait' ? expect(probed).rejects.toThrow('too slow') : probed)
   const commandLine = (): string => {
     try {
       return readFileSync(`/proc/${Number(readFileSync(file, 'utf8'))}/cmdline`, 'utf8')
@@ -95,6 +102,9 @@ it('ends the children of a command that is aborted', async () => {
 
 it.each<[Registration, string]>([
   [{ name: 'A/b' }, 'name must match'],
+  [{ name: `\n${'a'.repeat(1_000)}` }, `got "\\n${'a'.repeat(79)}"`],
+  [{ name: null as never }, 'got null'],
+  [{ health: { command: ['true'], every: 5 } as never }, 'got "every"'],
   [{ endpoints: ['a b'] }, 'endpoints must have'],
   [{ endpoints: Array.from({ length: 9 }, () => 'a') }, 'at most 8'],
   [{ health: {} }, 'one of http, tcp and command, got 0'],

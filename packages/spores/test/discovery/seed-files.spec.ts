@@ -68,6 +68,22 @@ it('drops a file in which any byte is changed', async () => {
   }
 })
 
+it('reads a file that was copied as text, and says what is wrong with a changed one', async () => {
+  const { files, publish, find } = createWitness()
+  const ann = entryOf(1, {})
+  await publish(1, ann)
+  const edit = (change: (text: string) => string): void => {
+    for (const [path, bytes] of files)
+      files.set(path, Buffer.from(change(Buffer.from(bytes).toString())))
+  }
+  edit((text) => `\uFEFF${text.replaceAll('\n', '\r\n')}`)
+  expect(await find(ann)).toHaveLength(1)
+  edit((text) => text.replace('tcp://a', 'tcp://b'))
+  await expect(find(ann)).rejects.toThrow(
+    /^the record at \S+ is not valid: its signature is wrong$/,
+  )
+})
+
 it('reports a wrong URL, a missing file and an unreachable witness', async () => {
   const { place, find } = createWitness()
   const ann = entryOf(1, {})

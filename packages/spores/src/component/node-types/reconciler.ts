@@ -83,12 +83,15 @@ export class PromotionReconciler implements AsyncDisposable {
    * @throws {NotReadyError} the machine misses a threshold
    */
   async command(type: 'promote' | 'demote' | 'auto'): Promise<PromotionView> {
-    const { node } = this.#context.membership
+    const { membership } = this.#context
+    const { node } = membership
     if (!this.isLight) {
-      throw new ConflictError(
-        `only light nodes are promoted and demoted, and ${node} is none. To do: on a full node, ` +
-          `mycelium node type ${node} light`,
-      )
+      // A full node is not advised to become a light one, because that cannot be undone.
+      const advice =
+        membership.status().network?.certificate.nodeType === 'hypha'
+          ? `a client node. To do: on a full node, mycelium node type ${node} light`
+          : 'a full node. To do: to choose voters, use mycelium members promote or demote'
+      throw new ConflictError(`only light nodes are promoted and demoted, and ${node} is ${advice}`)
     }
     await this.#step(type)
     return this.view

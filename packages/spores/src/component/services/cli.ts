@@ -109,7 +109,17 @@ async function register(
     ...(failAfter && { failAfter }),
     ...(passAfter && { passAfter }),
   }
-  const input = { service, instance, endpoints, ...(Object.keys(probe).length > 0 && { probe }) }
+  const hasProbe = Object.keys(probe).length > 0
+  if (command[0]?.startsWith('/') === false) {
+    throw new UsageError(
+      `${inOneLine(command[0])} is not the absolute path of a probe's program. ` +
+        'Give an address with --endpoint',
+    )
+  }
+  if (hasProbe && [http, tcp, command[0]].filter((one) => one !== undefined).length !== 1) {
+    throw new UsageError('a probe needs exactly one of --http, --tcp and a command after --')
+  }
+  const input = { service, instance, endpoints, ...(hasProbe && { probe }) }
   const own = await runCommand('service.register', input, { paths: pathsOf(options), signal })
   result('mycelium.service.register/1', own, () => [
     `registered ${service}/${instance}: ${healthOf(own)}`,
@@ -145,6 +155,7 @@ function healthOf({ health, failure }: OwnInstance): string {
 async function find(service: string | undefined, options: FindOptions, context: CommandContext) {
   const found = await findBy(service, options, context)
   context.result('mycelium.service.find/1', found, () => describeFound(found))
+  for (const { why } of found.dropped) context.note(`a seed file is dropped: ${inOneLine(why)}`)
   if (options.seed === undefined && !found.tiers.includes('primary')) {
     context.note('the shared state does not answer, so this comes from the other tiers')
   }
@@ -154,7 +165,7 @@ async function find(service: string | undefined, options: FindOptions, context: 
 async function findBy(
   service: string | undefined,
   options: FindOptions,
-  { signal, note }: CommandContext,
+  { signal }: CommandContext,
 ): Promise<FoundService> {
   const { seed, loginFile } = options
   if (seed === undefined && service !== undefined && loginFile === undefined) {
@@ -164,9 +175,7 @@ async function findBy(
     throw new UsageError('give either a service name, or --seed and optionally --login-file')
   }
   const login = loginFile === undefined ? undefined : await readLogin(loginFile, signal)
-  const found = await (await import('./find.ts')).findAsClient(seed, { login, signal })
-  for (const { why } of found.dropped) note(`a seed file is dropped: ${inOneLine(why)}`)
-  return found
+  return await (await import('./find.ts')).findAsClient(seed, { login, signal })
 }
 
 function describeFound({ service, instances }: FoundService): readonly string[] {

@@ -77,7 +77,7 @@ export const SERVICE_COMMANDS = {
     isAudited: true,
     // A probe's URL and arguments may hold a password.
     auditedFields: ['service', 'instance'],
-    waitsFor: 'the first probe',
+    waitsFor: 'the instance to be probed and published',
     silenceMs: 75_000,
     input: registration,
     output: ownInstance,
@@ -110,6 +110,8 @@ export const SERVICE_COMMANDS = {
         instances: z.array(foundInstance),
         /** The tiers that answered. */
         tiers: z.array(tier),
+        /** The seed files that failed verification. */
+        dropped: z.array(z.object({ path: z.string(), why: z.string() })),
       }),
     ),
   },

@@ -9,6 +9,8 @@ const fields = {
   services: z.lazy(() => z.object({ instances: z.int(), failing: z.int() })).optional(),
   /** How many forged or malformed records of the registry were dropped, if any. */
   droppedRegistryRecords: z.int().optional(),
+  /** How many times `service find` has dropped an invalid seed file, if ever. */
+  droppedServiceSeeds: z.int().optional(),
 }
 
 /** The component that registers, probes and finds the instances of services. */
@@ -21,11 +23,13 @@ export const servicesComponent: Component = defineComponent({
   cli: addService,
   status: {
     fields,
-    lines: ({ services, droppedRegistryRecords: count }: z.output<z.ZodObject<typeof fields>>) => {
+    lines: (status: z.output<z.ZodObject<typeof fields>>) => {
+      const { services, droppedRegistryRecords: count, droppedServiceSeeds: files } = status
       const lines: [string, string][] = []
       if (services)
         lines.push(['services', `${services.instances} here, ${services.failing} failing`])
       if (count) lines.push(['registry', `dropped records: ${count} tampered; the log names them`])
+      if (files) lines.push(['seeds', `files that service find dropped as invalid: ${files}`])
       return lines
     },
   },

@@ -28,6 +28,7 @@ export function statusOf(
   context: ServicesContext,
   { instances, omitted }: ServicesReconciler,
   problems: ReadonlyMap<string, string>,
+  droppedSeedsCount: number,
 ): ComponentStatus {
   const failing = instances.filter(({ health }) => health === 'failing').length
   const dropped = context.registry()?.droppedCount ?? 0
@@ -47,6 +48,7 @@ export function statusOf(
   const fields = {
     ...(instances.length > 0 && { services: { instances: instances.length, failing } }),
     ...(dropped > 0 && { droppedRegistryRecords: dropped }),
+    ...(droppedSeedsCount > 0 && { droppedServiceSeeds: droppedSeedsCount }),
   }
   return { fields, warnings }
 }

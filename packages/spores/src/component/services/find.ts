@@ -22,24 +22,32 @@ export async function findAsMember(
     const key = publicKeyIn(node)
     return key === undefined || membership.state?.isNodeRevoked(key) === true
   }
-  // A node of an older release does not gossip, so its connection has to show that it is alive.
-  const isAlive = (node: NodeId): boolean =>
-    gossip.stateOf(node) === 'alive' || isReachable(context, node)
+  const dropped: DroppedFile[] = []
   const finder = new ServiceFinder({
     ...{ clock, logger, isRevoked },
     primary: registry && { primary, registry },
-    latent: { entries: () => gossip.entries, isAlive },
+    latent: {
+      entries: () => gossip.entries,
+      stateOf: (node) => gossip.stateOf(node),
+      isConnected: (node) => isReachable(context, node),
+    },
     ...(keptPlaces.usable.length > 0 && {
-      seed: (_, timeout) => readSeeds({ ...context, isRevoked }, service, timeout),
+      seed: (_, timeout) => readSeeds({ ...context, isRevoked, dropped }, service, timeout),
     }),
   })
   const { instances, tiers } = await finder.find(service, options)
-  return { service, instances: instances.map(viewOf), tiers: [...tiers] }
+  return { service, instances: instances.map(viewOf), tiers: [...tiers], dropped: [...dropped] }
+}
+
+interface SeedsContext extends ServicesContext {
+  readonly isRevoked: (node: NodeId) => boolean
+  /** Collects the invalid files of all witnesses. */
+  readonly dropped: DroppedFile[]
 }
 
 /** Returns the files of the first witness that has any, or else the result of the first. */
 async function readSeeds(
-  context: ServicesContext & { readonly isRevoked: (node: NodeId) => boolean },
+  context: SeedsContext,
   service: string,
   options: AbortOptions,
 ): Promise<SeedReading> {
@@ -53,6 +61,7 @@ async function readSeeds(
     const reader = new SeedReader({ clock, place }, { network, isRevoked })
     const reading = await reader.readService(service, known, options)
     for (const { why } of reading.dropped) logger.log('warn', 'a seed file is dropped', { why })
+    context.dropped.push(...reading.dropped)
     return reading
   })
   const withFiles = readings.map(async (pending) => {
@@ -67,12 +76,12 @@ async function readSeeds(
 export async function findAsClient(
   url: string,
   { login, ...options }: AbortOptions & { readonly login: PlaceLogin | undefined },
-): Promise<FoundService & { readonly dropped: readonly DroppedFile[] }> {
+): Promise<FoundService> {
   const { openPlace } = await import('@mycelium/places')
   try {
     const deps = { openPlace: (root: string) => openPlace(root, { login }) }
     const { service, instances, dropped } = await findServiceBySeed(deps, url, options)
-    return { service, instances: instances.map(viewOf), tiers: ['seed'], dropped }
+    return { service, instances: instances.map(viewOf), tiers: ['seed'], dropped: [...dropped] }
   } catch (cause) {
     throw cause instanceof RangeError ? new UsageError(`the ${cause.message}`, { cause }) : cause
   }

@@ -14,6 +14,7 @@ export function createServices(
 ): RunningComponent<typeof SERVICE_COMMANDS> {
   const reconciler = new ServicesReconciler(context)
   const registrations = new Registrations(context, config, reconciler.local)
+  let droppedSeedsCount = 0
   return {
     start: async ({ signal }) => {
       await registrations.restore()
@@ -33,10 +34,13 @@ export function createServices(
       'service.list': () => ({
         instances: reconciler.instances.map((one) => describeInstance(context, reconciler, one)),
       }),
-      'service.find': async ({ service }, options) =>
-        await (await import('./find.ts')).findAsMember(context, service, options),
+      'service.find': async ({ service }, options) => {
+        const found = await (await import('./find.ts')).findAsMember(context, service, options)
+        droppedSeedsCount += found.dropped.length
+        return found
+      },
     },
-    status: () => statusOf(context, reconciler, registrations.problems),
+    status: () => statusOf(context, reconciler, registrations.problems, droppedSeedsCount),
     metrics: () => metricsOf(context),
     [Symbol.asyncDispose]: async () => {
       await registrations.settled()

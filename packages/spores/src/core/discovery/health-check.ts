@@ -4,7 +4,7 @@
 export interface HealthCheck {
   /**
    * A URL, or a path on the first HTTP endpoint. A `GET` must be answered with a status from 200
-   * to 299. Redirects are not followed.
+   * to 299, and with its whole body or the first 16 KiB. Redirects are not followed.
    */
   readonly http?: string
   /** `HOST:PORT` or `[IPV6]:PORT`, which must accept a connection. */
