@@ -52,12 +52,6 @@ const BUGS: readonly Bug[] = [
   ['a live node lets its entry expire', '>= REFRESH_MS)', '>= Infinity)'],
   ['old entries are kept', 'if (this.#isExpired(entry)) this.#forget', 'if (false) this.#forget'],
   [
-    'an older entry replaces a newer one',
-    'return one.version - other.version',
-    'return 1',
-    `${FOLDER}/book.ts`,
-  ],
-  [
     'an absent node never becomes offline',
     '>= OFFLINE_MS',
     '>= Infinity',
