@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { mkdir, readFile, realpath, rename, stat, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
@@ -18,9 +18,14 @@ export const PROGRAM: readonly string[] = [
   fileURLToPath(new URL('bin.js', import.meta.url)),
 ]
 
+/** Returns the text of the installed unit, if there is one. */
+export async function readUnit(): Promise<string | undefined> {
+  return await readFile(UNIT_PATH, 'utf8').catch(() => undefined)
+}
+
 /** Collects what decides whether the node can be installed as a service. */
 export async function examineMachine({ dataFolder }: Paths): Promise<Machine> {
-  const unit = await readFile(UNIT_PATH, 'utf8').catch(() => undefined)
+  const unit = await readUnit()
   return {
     hasSystemd: existsSync('/run/systemd/system'), // the test of sd_booted(3)
     isRoot: process.geteuid?.() === 0,
@@ -69,16 +74,15 @@ export async function dropInOf(directory: string): Promise<{ path: string; text:
   return { path: `${UNIT_PATH}.d/writable-${id}.conf`, text: renderWritable(directory, real) }
 }
 
-/** Replaces a unit file. Rejects with `ERR_NODE_NOT_READY` if this user may not. */
+/** Replaces a unit file. If that fails, the old file is unchanged. */
 export async function writeUnitFile(path: string, text: string): Promise<void> {
+  await mkdir(dirname(path), { recursive: true })
   try {
-    await mkdir(dirname(path), { recursive: true })
     await writeFile(`${path}.new`, text, { mode: 0o644, flush: true })
     await rename(`${path}.new`, path)
-  } catch (cause) {
-    const { code, message } = cause as NodeJS.ErrnoException
-    if (code !== 'EACCES' && code !== 'EROFS') throw cause
-    throw new NotReadyError(message, { cause, fix: `add: --print | sudo tee ${path}` })
+  } catch (error) {
+    await rm(`${path}.new`, { force: true }).catch(() => {})
+    throw error
   }
 }
 
@@ -88,27 +92,57 @@ export async function reloadUnit(): Promise<void> {
   await systemctl('try-restart', UNIT)
 }
 
-/** Installs the unit, and starts it now and at each boot. */
-export async function startUnit(unit: string): Promise<void> {
-  await writeUnitFile(UNIT_PATH, unit)
+/** Starts the unit that has been written, now and at each boot. */
+export async function startUnit(): Promise<void> {
   await systemctl('daemon-reload')
   await systemctl('enable', UNIT)
+  await restartUnit()
+}
+
+async function restartUnit(): Promise<void> {
+  // A restart does not clear the count of failures if the unit is waiting for its next attempt.
+  // This command fails if systemd has unloaded the unit, and then there is no count.
+  await systemctl('reset-failed', UNIT).catch(() => {})
   // A failure shows in the unit's state, and the journal has a better reason than systemctl.
   await systemctl('restart', UNIT).catch(() => {})
 }
 
-/** Returns whether the unit's daemon runs, and has not been restarted after a failure. */
-export async function unitState(): Promise<{ isActive: boolean; hasRestarted: boolean }> {
-  const state = await systemctl('show', '--property=ActiveState,NRestarts', UNIT)
+export interface UnitState {
+  /** True if the unit starts at boot. */
+  readonly isEnabled: boolean
+  /** True if the daemon runs. */
+  readonly isActive: boolean
+  /** True if the daemon runs, or systemd is about to start it. */
+  readonly isStarted: boolean
+  /** True if the daemon has been restarted after a failure. */
+  readonly hasRestarted: boolean
+}
+
+export async function unitState(): Promise<UnitState> {
+  const state = await systemctl('show', '--property=UnitFileState,ActiveState,NRestarts', UNIT)
   return {
+    isEnabled: /^UnitFileState=enabled$/m.test(state),
     isActive: /^ActiveState=active$/m.test(state),
+    isStarted: /^ActiveState=activ(?:e|ating)$/m.test(state),
     hasRestarted: /^NRestarts=[1-9]/m.test(state),
   }
 }
 
-/** Stops and disables a unit that fails, and returns the daemon's last error message. */
-export async function withdrawUnit(sinceUnixMs: number): Promise<string | undefined> {
-  await systemctl('disable', '--now', UNIT)
+/**
+ * Puts an earlier unit back into its earlier state.
+ *
+ * @param text - the earlier unit, or undefined to remove the unit
+ */
+export async function restoreUnit(text: string | undefined, state: UnitState): Promise<void> {
+  if (text === undefined || !state.isStarted) await systemctl('stop', UNIT)
+  if (text === undefined || !state.isEnabled) await systemctl('disable', '--no-reload', UNIT)
+  await (text === undefined ? rm(UNIT_PATH) : writeUnitFile(UNIT_PATH, text))
+  await systemctl('daemon-reload')
+  if (text !== undefined && state.isStarted) await restartUnit()
+}
+
+/** Returns the last error message with which the unit's daemon has exited. */
+export async function lastUnitError(sinceUnixMs: number): Promise<string | undefined> {
   const since = `--since=@${Math.floor(sinceUnixMs / 1_000)}`
   const args = [`--unit=${UNIT}`, since, '--lines=50', '--output=cat']
   const { stdout } = await promisify(execFile)('journalctl', args).catch(() => ({ stdout: '' }))

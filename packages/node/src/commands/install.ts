@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import {
   EXIT_OK,
+  NotReadyError,
   type Paths,
   resolvePaths,
   socketIn,
@@ -15,7 +16,7 @@ import {
   type NodeOptions,
   pathsOf,
 } from '@mycelium/component/cli'
-import { isTemporaryPath } from '../core/systemd-unit.ts'
+import { isTemporaryPath, optionsIn } from '../core/systemd-unit.ts'
 
 interface InstallOptions extends NodeOptions {
   readonly systemd?: true
@@ -39,7 +40,7 @@ async function install(options: InstallOptions, context: CommandContext): Promis
   if (options.systemd !== true)
     throw new UsageError('install needs --systemd: only systemd is supported')
   if (options.writable !== undefined) return await allow(options.writable, options, context)
-  const { PROGRAM, UNIT_PATH, unitOf, writeUnitFile } = await import('../systemd.ts')
+  const { PROGRAM, readUnit, UNIT_PATH, unitOf } = await import('../systemd.ts')
   const paths = await pathsOfService(options)
   const unit = await unitOf(paths)
   for (const warning of await warningsFor(paths, PROGRAM)) context.note(warning)
@@ -47,7 +48,9 @@ async function install(options: InstallOptions, context: CommandContext): Promis
     context.print(unit.trimEnd())
     return EXIT_OK
   }
-  await writeUnitFile(UNIT_PATH, unit)
+  const { args } = optionsIn((await readUnit()) ?? '')
+  await write(UNIT_PATH, unit)
+  if (args.length > 0) context.note(`The unit no longer has the options ${args.join(' ')}`)
   const next = 'systemctl daemon-reload && systemctl enable --now mycelium'
   context.result('mycelium.install/1', { unit: UNIT_PATH, next }, () => [
     `Wrote ${UNIT_PATH}. To start it: ${next}`,
@@ -64,13 +67,13 @@ async function allow(
   const directory = resolve(given)
   if (given === '' || directory === '/')
     throw new UsageError('--writable must name a directory below /')
-  const { dropInOf, reloadUnit, writeUnitFile } = await import('../systemd.ts')
+  const { dropInOf, reloadUnit } = await import('../systemd.ts')
   const { path, text } = await dropInOf(directory)
   if (print === true) {
     context.print(text.trimEnd())
     return EXIT_OK
   }
-  await writeUnitFile(path, text)
+  await write(path, text)
   await reloadUnit()
   const next = 'mycelium status --wait'
   context.result('mycelium.install/1', { unit: path, next }, () => [
@@ -78,6 +81,18 @@ async function allow(
     context.typed(`If it was running, it restarts now. To wait for it: ${next}`),
   ])
   return EXIT_OK
+}
+
+/** Replaces a unit file. Rejects with `ERR_NODE_NOT_READY` if this user may not. */
+async function write(path: string, text: string): Promise<void> {
+  const { writeUnitFile } = await import('../systemd.ts')
+  try {
+    await writeUnitFile(path, text)
+  } catch (cause) {
+    const { code, message } = cause as NodeJS.ErrnoException
+    if (code !== 'EACCES' && code !== 'EROFS') throw cause
+    throw new NotReadyError(message, { cause, fix: `add: --print | sudo tee ${path}` })
+  }
 }
 
 /**

@@ -6,11 +6,9 @@ import { readFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { isatty } from 'node:tty'
 import {
-  AlreadyRunningError,
   codeOf,
   EXIT_NOT_READY,
   EXIT_OK,
-  isAnswering,
   type NodeStatus,
   NotReadyError,
   type SetupOffer,
@@ -26,22 +24,16 @@ import {
 } from '@mycelium/component/cli'
 import { messageOf } from '@mycelium/interface/errors'
 import { writeNodeDefaults } from '../config-files.ts'
-import { type ConfigSource, environmentSources } from '../config.ts'
+import type { ConfigSource } from '../config.ts'
 import { answerOf, creates, isForeground, obstacleOf, type Situation } from '../core/setup-plan.ts'
 import { setupLines, undoLine } from '../core/up-lines.ts'
 import { exitCodeOf } from '../failures.ts'
 import { compositionOf, configOf } from '../read-config.ts'
 import { runCommand } from '../run-command.ts'
-import {
-  examineMachine,
-  startUnit,
-  UNIT_PATH,
-  unitOf,
-  unitState,
-  withdrawUnit,
-} from '../systemd.ts'
+import { examineMachine, unitState } from '../systemd.ts'
 import { version } from '../version.ts'
 import { runNode } from './run-node.ts'
+import { startService } from './start-service.ts'
 
 const NETWORK_NAME_DEFAULT = 'garden'
 /** How long a node gets to become ready. A slow machine needs many seconds to start one. */
@@ -197,7 +189,16 @@ async function offerService(
 
 async function start(init: Start, context: CommandContext): Promise<number> {
   const { paths, flags } = init
-  if (init.isService) return await report(init, await startService(init, context), context)
+  if (init.isService) {
+    const service = {
+      paths,
+      args: flags?.args ?? [],
+      answers: init.accepted.map(({ name }) => `--${name}`),
+      keepsOptions: init.origin === 'member',
+    }
+    const status = await startService(service, context, (check) => untilReady(init, context, check))
+    return await report(init, status, context)
+  }
   // From here on, `join` ends in the same ways as `up`.
   serveUntilEnd({ isDetached: true })
   const effective = await configOf(paths, flags?.sources)
@@ -210,30 +211,6 @@ async function start(init: Start, context: CommandContext): Promise<number> {
     }
   })
   return EXIT_OK
-}
-
-/** Installs and starts the unit. A unit that fails is disabled again, so that it does not loop. */
-async function startService(init: Start, context: CommandContext): Promise<NodeStatus> {
-  const { paths, flags, accepted } = init
-  if ((await isAnswering(paths.socket)) && !(await unitState()).isActive) {
-    throw new AlreadyRunningError(paths.socket)
-  }
-  for (const { name } of environmentSources(process.env, await compositionOf(paths))) {
-    context.note(`warning: the service does not get ${name}: set it in ${paths.configFolder}`)
-  }
-  const args = flags?.args ?? []
-  const sinceUnixMs = Date.now()
-  await startUnit(await unitOf(paths, args))
-  context.note(`Installed ${UNIT_PATH}. Waiting for the node.`)
-  return await untilReady(init, context, async () => {
-    const { isActive, hasRestarted } = await unitState()
-    if (isActive && !hasRestarted) return
-    const why = (await withdrawUnit(sinceUnixMs)) ?? 'see journalctl -u mycelium'
-    const again = ['mycelium up --systemd', ...accepted.map(({ name }) => `--${name}`), ...args]
-    throw new NotReadyError(`the service did not start, and is disabled again: ${why}`, {
-      fix: `correct that, and run ${again.join(' ')}`,
-    })
-  })
 }
 
 /**

@@ -32,8 +32,13 @@ export function isTemporaryPath(path: string): boolean {
  * daemon, and the directory of its sockets is preserved.
  *
  * The sandbox is as strict as the fabric, guests and their networking allow. `ProtectClock` is not
- * set, because some versions of systemd then also hide /dev/kvm and /dev/net/tun. The CPU
- * controller is delegated, because cgroups limit the CPU time of guests.
+ * set, because some versions of systemd then also hide /dev/kvm and /dev/net/tun. Neither is
+ * `RestrictSUIDSGID`: it blocks openat2(2), without which recent builds of GNU tar cannot unpack
+ * the packages of a guest (https://github.com/systemd/systemd/issues/43314). The CPU controller is
+ * delegated, because cgroups limit the CPU time of guests.
+ *
+ * There is no start limit. By default systemd gives up after five quick failures, such as those of
+ * a daemon whose listen address appears late in the boot.
  *
  * `/mnt` is writable for witnesses, which another machine may add at any time. The unit names no
  * share below it, so a NAS that is off does not delay the start, and later mounts propagate.
@@ -49,6 +54,7 @@ Description=Digital Mycelium Network node
 Wants=network-online.target
 After=network-online.target
 RequiresMountsFor=${quoted(dataFolder)}
+StartLimitIntervalSec=0
 
 [Service]
 Type=exec
@@ -71,7 +77,6 @@ ProtectKernelModules=yes
 ProtectKernelLogs=yes
 CapabilityBoundingSet=~CAP_SYS_TIME CAP_WAKE_ALARM
 Delegate=cpu
-RestrictSUIDSGID=yes
 LockPersonality=yes
 LimitNOFILE=65536
 
@@ -83,6 +88,34 @@ WantedBy=multi-user.target
 /** True if the text of a unit runs the node of this data directory. */
 export function isUnitOf(unit: string, dataFolder: string): boolean {
   return unit.includes(`\nReadWritePaths=${quoted(dataFolder)}\n`)
+}
+
+/** The options of `up` in a unit. */
+export interface UnitOptions {
+  readonly configFolder: string | undefined
+  /** The options besides the directories, each as `--name` or `--name=value`. */
+  readonly args: readonly string[]
+}
+
+/**
+ * Reads the options of `up` from the text of a unit.
+ *
+ * @param replacements - options that replace all of the unit's with the same name
+ */
+export function optionsIn(unit: string, replacements: readonly string[] = []): UnitOptions {
+  const [, line = ''] = /^ExecStart=(.*)$/m.exec(unit.replaceAll('\\\n', ' ')) ?? []
+  const words = (line.match(/"(?:[^"\\]|\\.)*"|\S+/g) ?? []).map(unquoted)
+  const options = words.flatMap((word, index) => {
+    if (!word.startsWith('--') || !words.slice(0, index).includes('up')) return []
+    const next = words[index + 1] ?? '--'
+    return next.startsWith('--') ? word : `${word}=${next}`
+  })
+  const nameOf = (option: string): string => option.replace(/=.*/s, '')
+  const omitted = new Set(['--data-dir', '--config-dir', ...replacements.map(nameOf)])
+  return {
+    configFolder: options.find((one) => nameOf(one) === '--config-dir')?.replace(/.*?=/, ''),
+    args: options.filter((one) => !omitted.has(nameOf(one))),
+  }
 }
 
 /**
@@ -110,4 +143,12 @@ function quoted(word: string): string {
     .replaceAll('%', '%%')
     .replaceAll('\n', '\\n')
   return /^[\w./:@=+-]+$/.test(word) ? word : `"${escaped}"`
+}
+
+/** Returns the argument that a word of `ExecStart` stands for. */
+function unquoted(word: string): string {
+  return word
+    .replace(/^"(.*)"$/, '$1')
+    .replaceAll(/\\(.)/g, (_, escaped: string) => (escaped === 'n' ? '\n' : escaped))
+    .replaceAll(/([%$])\1/g, '$1')
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { isUnitOf, renderUnit, renderWritable } from '../../src/core/systemd-unit.ts'
+import { isUnitOf, optionsIn, renderUnit, renderWritable } from '../../src/core/systemd-unit.ts'
 
 const init = {
   command: ['/usr/bin/node', '/opt/my "apps"/100% $HOME/bin.js', 'up'],
@@ -23,6 +23,14 @@ describe('the systemd unit', () => {
     expect(unit).toMatch(/^Environment=XDG_CACHE_HOME=\/var\/cache$/m)
     expect(unit).toMatch(/^Delegate=cpu$/m)
     expect(unit).not.toMatch(/^(?:ProtectClock|ProtectControlGroups|PrivateDevices|DeviceAllow)=/m)
+  })
+
+  it('lets tar unpack the packages of guests', () => {
+    expect(unit).not.toMatch(/^(?:RestrictSUIDSGID|DynamicUser|SystemCallFilter)=/m)
+  })
+
+  it('is restarted however often it fails', () => {
+    expect(unit).toMatch(/^StartLimitIntervalSec=0\n.*^\[Service\].*^Restart=always$/ms)
   })
 
   it('has no restriction that the documented drop-in for Kubernetes leaves in force', () => {
@@ -92,5 +100,28 @@ describe('the systemd unit', () => {
 
   it('quotes each word of the command so that it is passed unchanged', () => {
     expect(unit).toContain('ExecStart=/usr/bin/node "/opt/my \\"apps\\"/100%% $$HOME/bin.js" up\n')
+  })
+})
+
+describe('the options in a unit', () => {
+  const unitWith = (...args: string[]): string =>
+    renderUnit({ ...init, command: [...init.command, ...args] })
+
+  it('are read as they were written, apart from the directories', () => {
+    const odd = '/a=b "c"\\n\n100%% $$HOME\\'
+    const args = [`--peer=${odd}`, '--no-vms', '--mdns']
+    const written = unitWith('--data-dir', '/srv/up', '--config-dir', odd, ...args)
+    expect(optionsIn(written)).toEqual({ configFolder: odd, args })
+    for (const text of [unit, '']) expect(optionsIn(text)).toEqual({ args: [] })
+  })
+
+  it('are replaced by name', () => {
+    const written = unitWith('--listen=a', '--mdns', '--listen=b', '--peer=c', '--no-vms')
+    expect(optionsIn(written, ['--listen=d', '--mdns']).args).toEqual(['--peer=c', '--no-vms'])
+  })
+
+  it('may have been written by hand', () => {
+    const text = 'ExecStart=/bin/node --jitless /bin.js up --listen a \\\n  --mdns\nUser=1\n'
+    expect(optionsIn(text).args).toEqual(['--listen=a', '--mdns'])
   })
 })
