@@ -6,19 +6,29 @@
  *     sudo npm run systemd-guest [-- PART]
  */
 import { spawn } from 'node:child_process'
+import { hash } from 'node:crypto'
 import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { EXIT_MACHINE_LACKS, root, runTool } from '../../test-support/system.ts'
 
-/** The session of each part: the first start of two machines, and a node that runs a VM. */
+/** The session of each part. Its first lines say what it covers. */
 const PARTS: Readonly<Record<string, string>> = {
   setup: 'systemd-setup.sh',
+  repair: 'systemd-repair.sh',
   vm: 'systemd-session.sh',
 }
 /** The time limit of the guest. It only serves to end a hang. */
 const GUEST_TIMEOUT_MS = 60 * 60_000
-const PACKAGES = 'systemd-sysv,udev,dbus,linux-image-cloud-amd64,qemu-system-x86,iproute2'
+const PACKAGES = [
+  ...['systemd-sysv', 'udev', 'dbus', 'linux-image-cloud-amd64', 'qemu-system-x86', 'iproute2'],
+  ...['dnsmasq-base', 'passt', 'apparmor'],
+].join()
+const KERNEL_ARGUMENTS = [
+  'root=/dev/vda rw console=ttyS0 systemd.wants=session',
+  // These save CPU time. With random addresses, QEMU translates libraries anew for each process.
+  'mitigations=off norandmaps cryptomgr.notests systemd.mask=apparmor.service',
+].join(' ')
 /**
  * The unit that runs the session. It uses the second serial port, because the kernel has the first.
  */
@@ -32,9 +42,7 @@ TTYPath=/dev/ttyS1
 
 const cache = join(root, 'node_modules/.cache/systemd-guest')
 /** The installed Debian, which is kept for the next run. */
-const debian = join(cache, 'debian')
-const disk = join(cache, 'disk')
-const consoleLog = join(cache, 'console.log')
+const debian = join(cache, `debian-${hash('sha256', PACKAGES).slice(0, 8)}`)
 
 if (process.getuid?.() !== 0 || process.arch !== 'x64') {
   console.error('needs root on x86-64; try: sudo npm run systemd-guest')
@@ -49,8 +57,9 @@ if (parts.length === 0) {
 if (!existsSync(debian)) installDebian()
 for (const [index, [name, session]] of parts.entries()) {
   console.log(`# Subtest: ${name}`)
-  makeDisk(session)
-  const isWhole = await boot()
+  const [disk, consoleLog] = [join(cache, `${name}.disk`), join(cache, `${name}.log`)]
+  makeDisk({ session, disk })
+  const isWhole = await boot({ disk, consoleLog })
   rmSync(disk)
   if (!isWhole) {
     console.log(`Bail out! what the kernel and systemd said: ${consoleLog}`)
@@ -69,7 +78,7 @@ function installDebian(): void {
   renameSync(making, debian)
 }
 
-function makeDisk(session: string): void {
+function makeDisk({ session, disk }: Record<'session' | 'disk', string>): void {
   const folder = join(debian, 'opt/session')
   mkdirSync(folder, { recursive: true })
   runTool('pnpm', ['pack', '--out', join(folder, 'mycelium.tgz')], join(root, 'packages/node'))
@@ -88,7 +97,7 @@ function makeDisk(session: string): void {
  * Boots the guest and forwards the session's TAP output. Resolves to true if the session reached
  * its end, which a failure prevents.
  */
-async function boot(): Promise<boolean> {
+async function boot({ disk, consoleLog }: Record<'disk' | 'consoleLog', string>): Promise<boolean> {
   // setpriv makes the guest die with this process.
   const guest = spawn(
     'setpriv',
@@ -98,9 +107,9 @@ async function boot(): Promise<boolean> {
       // The clock counts instructions, so no timeout expires because this host is slow.
       ...['-icount', 'shift=0,sleep=off'],
       ...['-serial', `file:${consoleLog}`, '-serial', 'stdio'],
-      ...['-drive', 'file=disk,format=raw,if=virtio,cache=unsafe'],
+      ...['-drive', `file=${basename(disk)},format=raw,if=virtio,cache=unsafe`],
       ...['-kernel', join(debian, 'vmlinuz'), '-initrd', join(debian, 'initrd.img')],
-      ...['-append', 'root=/dev/vda rw console=ttyS0 mitigations=off systemd.wants=session'],
+      ...['-append', KERNEL_ARGUMENTS],
     ],
     { cwd: cache, stdio: ['ignore', 'pipe', 'inherit'], timeout: GUEST_TIMEOUT_MS },
   )
