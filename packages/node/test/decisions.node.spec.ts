@@ -2,7 +2,7 @@
  * Tests decisions on one network. Each test continues from the state that the previous one left.
  */
 import { cpSync, existsSync, globSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { shortOrLong } from '@mycelium/test-support/long-form'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { Daemon } from '../src/daemon.ts'
 import { eventually, Garden } from './decisions-kit.ts'
@@ -143,7 +143,7 @@ it('admits, rotates and excludes by decisions, which a light node follows', asyn
   await garden.propose('bcd', 'rotate isolation-key')
   await garden.shows('de', 'identity show -o json', '"keyRotations":1')
   await garden.shows('ae', 'audit show', 'fact:isolation-rotated')
-  if (shortOrLong(false, true)) await rejoinAfterRotations()
+  if (IS_LONG_FORM) await rejoinAfterRotations()
   await garden.propose('cda', `exclude ${garden.ids['e']}`)
   await garden.shows('b', 'audit show', 'fact:node-revoked')
   await garden.meet(['a', 'b', 'c', 'd'])

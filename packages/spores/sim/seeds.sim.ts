@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert'
 import { createWorld, type SimulationResult } from '@mycelium/simulator'
-import { SeedNetwork, type SeedNode } from './seeds/network.ts'
+import { NETWORK, SeedNetwork, type SeedNode } from './seeds/network.ts'
 import { tamper } from './seeds/tampering.ts'
 
 export const name = 'seeds'
@@ -57,7 +57,10 @@ async function splitAndLoseFiles(network: SeedNetwork): Promise<void> {
   await network.expectWhole(MINUTE_MS, 'after the loss of their files')
 }
 
-/** One node after another stops before a rotation, and they return in the opposite order. */
+/**
+ * One node after another stops before a rotation, and they return in the opposite order. The key
+ * file of the first to return is lost, so it does not know that its key is old.
+ */
 async function missRotations(network: SeedNetwork): Promise<void> {
   const { clock } = network.world
   const absent = network.members.slice(1)
@@ -66,6 +69,7 @@ async function missRotations(network: SeedNetwork): Promise<void> {
     network.rotate()
     await clock.advance(8_000)
   }
+  network.files.delete(`${NETWORK}/keys/${absent.at(-1)?.id}`)
   for (const node of absent.toReversed()) node.start()
   await network.expectWhole(MINUTE_MS, 'after missed rotations')
 }

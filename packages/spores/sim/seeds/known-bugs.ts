@@ -15,7 +15,7 @@ const BUGS: readonly Omit<KnownBug, 'simulation'>[] = [
   },
   {
     name: 'a changed seed file waits for the daily write',
-    seed: 2,
+    seed: 21,
     file: SCHEDULE,
     right: 'if (fingerprint !== this.#fingerprint)',
     wrong: 'if (this.#fingerprint === undefined)',
@@ -64,7 +64,7 @@ const BUGS: readonly Omit<KnownBug, 'simulation'>[] = [
   },
   {
     name: 'a node with an old key replaces a newer key file',
-    seed: 1,
+    seed: 2,
     file: KEY_FILES,
     right: 'found < (recovery',
     wrong: 'found !== (recovery',
