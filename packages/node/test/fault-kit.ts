@@ -35,6 +35,8 @@ export interface FaultKit {
   /** Starts an active host whose guest is printing, and an in-sync standby. */
   protectedPair(): Promise<{ readonly active: HostProcess; readonly backup: HostProcess }>
   protect(active: HostProcess, backup: HostProcess): Promise<void>
+  /** Starts an in-sync standby for a host that has taken over, so that no new guest must boot. */
+  addStandby(active: HostProcess): Promise<HostProcess>
 }
 
 export interface FaultInit {
@@ -81,6 +83,11 @@ export async function makeFaultKit({ load, changes }: FaultInit = {}): Promise<F
     folder,
     signal,
     protect,
+    addStandby: async (active) => {
+      const backup = cluster.startHost('backup')
+      await protect(active, backup)
+      return backup
+    },
     protectedPair: async () => {
       const active = cluster.startHost('active')
       const backup = cluster.startHost('backup')

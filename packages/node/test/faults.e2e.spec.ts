@@ -6,7 +6,14 @@ import { GuestLife, type HostProcess } from '@mycelium/drills/testing'
 import { connectQmp } from '@mycelium/endophyte'
 import { createBoottimeClock } from '@mycelium/ram'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { damageMemory, killHost, makeFaultKit, signalIfAlive, ticks } from './fault-kit.ts'
+import {
+  damageMemory,
+  type FaultKit,
+  killHost,
+  makeFaultKit,
+  signalIfAlive,
+  ticks,
+} from './fault-kit.ts'
 
 describe('the guest, on its own,', () => {
   it('shuts down during replication: it is not resumed from a checkpoint', async () => {
@@ -34,20 +41,7 @@ describe('the guest, on its own,', () => {
 })
 
 describe('a standby fails', () => {
-  it('and rejoins, but the active host fails before it syncs: it refuses takeover', async () => {
-    const kit = await makeFaultKit()
-    const { active, backup } = await kit.protectedPair()
-    killHost(backup)
-    await active.until(() => active.inSync.length === 0, kit.signal)
-    const again = kit.cluster.startHost('backup', { self: backup.id })
-    await active.until(() => active.backups.get(again.id) === 'filling', kit.signal)
-    killHost(active)
-    const refusal = await again.until(() => again.refusal, kit.signal)
-    expect(refusal).toBe('node-2 is not in the in-sync set of tested: it does not take over')
-    expect(again.takeover).toBeUndefined()
-  })
-
-  it('repeatedly during replication: the active host keeps running and resyncs', async () => {
+  it('repeatedly: it is resynced, and takes over only once it is in sync', async () => {
     const kit = await makeFaultKit({ load: { memoryMebibytes: 16, pagesPerTick: 400 } })
     const { active, backup } = await kit.protectedPair()
     let current = backup
@@ -65,8 +59,22 @@ describe('a standby fails', () => {
     await current.until(() => current.firstTick, kit.signal)
     await ticks(current, 20, kit.signal)
     expect(current.guestErrors).toBe(0)
+    await expectRefusalBeforeSync(kit, current)
   })
 })
+
+/** Lets a standby fail and rejoin, and kills the active host before the standby is in sync. */
+async function expectRefusalBeforeSync(kit: FaultKit, active: HostProcess): Promise<void> {
+  const backup = await kit.addStandby(active)
+  killHost(backup)
+  await active.until(() => active.inSync.length === 0, kit.signal)
+  const again = kit.cluster.startHost('backup', { self: backup.id })
+  await active.until(() => active.backups.get(again.id) === 'filling', kit.signal)
+  killHost(active)
+  const refusal = await again.until(() => again.refusal, kit.signal)
+  expect(refusal).toBe(`${again.id} is not in the in-sync set of tested: it does not take over`)
+  expect(again.takeover).toBeUndefined()
+}
 
 describe("one byte of a standby's memory is corrupted", () => {
   it('and both a compared checkpoint and the takeover report one differing page', async () => {
@@ -91,7 +99,7 @@ describe("one byte of a standby's memory is corrupted", () => {
 })
 
 describe('the active host is stopped for longer than its lease', () => {
-  it('without its QEMU: the guest continues on the standby only', async () => {
+  it('without or with its QEMU: the guest continues on the standby only', async () => {
     const kit = await makeFaultKit()
     const { active, backup } = await kit.protectedPair()
     await expectLife(active, kit.signal)
@@ -106,25 +114,26 @@ describe('the active host is stopped for longer than its lease', () => {
     expect(active.ending?.text).toMatch(/^lease 1 on tested is lost: the guest was stopped$/)
     await ticks(backup, 20, kit.signal)
     expect(backup.guestErrors).toBe(0)
-  })
-
-  it('with its QEMU and its guard: the kernel kills them at the deadline', async () => {
-    const kit = await makeFaultKit()
-    const { active, backup } = await kit.protectedPair()
-    const guardPid = parentOf(active.qemuPid)
-    await expectLife(active, kit.signal)
-    for (const pid of [active.pid, guardPid, active.qemuPid]) process.kill(pid, 'SIGSTOP')
-    await backup.until(() => backup.leaseEpoch > active.leaseEpoch, kit.signal)
-    // No process has been resumed yet, so whatever exits now was killed by the kernel.
-    const afterlife = lifeOf(active)
-    await backup.until(() => !isRunning(active.qemuPid), kit.signal)
-    for (const pid of [active.pid, guardPid, active.qemuPid]) signalIfAlive(pid, 'SIGCONT')
-    await active.exited
-    await backup.until(() => backup.firstTick, kit.signal)
-    expect(afterlife.hasRun).toBe(false)
-    expect(backup.guestErrors).toBe(0)
+    await expectKillAtDeadline(kit, backup)
   })
 })
+
+/** Stops the active host with its QEMU and its guard, which the kernel must then kill. */
+async function expectKillAtDeadline(kit: FaultKit, active: HostProcess): Promise<void> {
+  const backup = await kit.addStandby(active)
+  const guardPid = parentOf(active.qemuPid)
+  await expectLife(active, kit.signal)
+  for (const pid of [active.pid, guardPid, active.qemuPid]) process.kill(pid, 'SIGSTOP')
+  await backup.until(() => backup.leaseEpoch > active.leaseEpoch, kit.signal)
+  // No process has been resumed yet, so whatever exits now was killed by the kernel.
+  const afterlife = lifeOf(active)
+  await backup.until(() => !isRunning(active.qemuPid), kit.signal)
+  for (const pid of [active.pid, guardPid, active.qemuPid]) signalIfAlive(pid, 'SIGCONT')
+  await active.exited
+  await backup.until(() => backup.firstTick, kit.signal)
+  expect(afterlife.hasRun).toBe(false)
+  expect(backup.guestErrors).toBe(0)
+}
 
 describe('the lease server', () => {
   it('is killed and restarted: the guest keeps running, and no fencing epoch repeats', async () => {

@@ -221,17 +221,12 @@ describe('mycelium drill memory -o json', () => {
     expect(run.progress.at(-1)).toBe(`FAILED: ${report.failures[0]}`)
   })
 
-  it('fails when the guest hangs at the end, although checkpoints continue', async () => {
-    const run = demo(...SMALL, '--kills', '0', '--hang', '5')
-    expect(await run.end()).toBe(1)
+  it('uses the given tier, outlasts an unwritable log, and fails if the guest hangs', async () => {
+    const options = ['--tier', 'shadow', '--log', '/dev/full', '--hang', '5']
+    const run = demo(...SMALL, '--kills', '0', ...options)
+    expect(await run.end(), run.progress.join('\n')).toBe(1)
     const failures = ['the guest hangs: its counter is stuck at 5']
-    expect(JSON.parse(await run.stdout)).toMatchObject({ ok: false, failures })
-  })
-
-  it('uses the given tier, and continues if its log cannot be written', async () => {
-    const run = demo(...SMALL, '--kills', '0', '--tier', 'shadow', '--log', '/dev/full')
-    expect(await run.end(), run.progress.join('\n')).toBe(0)
-    expect(JSON.parse(await run.stdout)).toMatchObject({ tracker: 'shadow' })
+    expect(JSON.parse(await run.stdout)).toMatchObject({ ok: false, tracker: 'shadow', failures })
     const complaints = run.progress.filter((line) => line.includes('/dev/full'))
     expect(complaints).toEqual([
       expect.stringMatching(/^the log \/dev\/full ends here, the demo goes on: ENOSPC/),
