@@ -2,7 +2,7 @@
  * Builds the initramfs entries and kernel arguments of a single-program guest. See guest/init.c.
  */
 import { parseIpv4Lenient } from '@mycelium/interface/ipv4'
-import { consoleDevice, type GuestArchitecture } from './architecture.ts'
+import { consoleDevice, type GuestArchitecture, skippedBootTests } from './architecture.ts'
 import type { CpioEntry } from './cpio.ts'
 
 export interface GuestProgram {
@@ -204,6 +204,7 @@ export function programKernelArguments(
     'panic=-1',
     // The kernel must not distrust the TSC when it jumps after a move to another host.
     ...(architecture === 'x86_64' ? ['tsc=reliable'] : []),
+    ...skippedBootTests(architecture),
     ...settings,
   ].join(' ')
 }

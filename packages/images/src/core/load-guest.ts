@@ -1,5 +1,5 @@
 /** The parameters and console output of the test guest. */
-import { consoleDevice, type GuestArchitecture } from './architecture.ts'
+import { consoleDevice, type GuestArchitecture, skippedBootTests } from './architecture.ts'
 
 /** The workload of the test guest. See guest/load.c. */
 export interface GuestLoad {
@@ -66,6 +66,7 @@ export function guestKernelArguments(
     'loglevel=1',
     'panic=-1',
     'nokaslr',
+    ...skippedBootTests(architecture),
     `load.mib=${memoryMebibytes}`,
     `load.pages=${pagesPerTick}`,
     `load.tick=${tickMs}`,

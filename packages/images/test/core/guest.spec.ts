@@ -56,9 +56,12 @@ test('rejects a NUL byte in a program argument', () => {
 
 test('builds and validates kernel command lines', () => {
   expect(programKernelArguments('x86_64', ['sysctl.vm.overcommit_memory=1'])).toBe(
-    'console=ttyS0 quiet loglevel=1 panic=-1 tsc=reliable sysctl.vm.overcommit_memory=1',
+    'console=ttyS0 quiet loglevel=1 panic=-1 tsc=reliable cryptomgr.notests no_timer_check ' +
+      'sysctl.vm.overcommit_memory=1',
   )
-  expect(programKernelArguments('aarch64')).toBe('console=ttyAMA0 quiet loglevel=1 panic=-1')
+  expect(programKernelArguments('aarch64')).toBe(
+    'console=ttyAMA0 quiet loglevel=1 panic=-1 cryptomgr.notests',
+  )
   expect(networkKernelArguments({ address: '10.0.2.15/24' })).toBe('guest.address=10.0.2.15/24')
   expect(networkKernelArguments({ address: '10.0.2.15/24', gateway: '10.0.2.2' })).toBe(
     'guest.address=10.0.2.15/24 guest.gateway=10.0.2.2',

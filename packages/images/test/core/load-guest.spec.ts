@@ -3,7 +3,7 @@ import { guestKernelArguments, isGuestReady, parseGuestTick } from '../../src/co
 
 test('builds the kernel command line', () => {
   expect(guestKernelArguments('x86_64')).toBe(
-    'console=ttyS0 quiet loglevel=1 panic=-1 nokaslr ' +
+    'console=ttyS0 quiet loglevel=1 panic=-1 nokaslr cryptomgr.notests no_timer_check ' +
       'load.mib=64 load.pages=400 load.tick=20 load.seed=1',
   )
   expect(
@@ -16,7 +16,8 @@ test('builds the kernel command line', () => {
       exit: { how: 'panic', atTick: 11 },
     }),
   ).toBe(
-    'console=ttyAMA0 quiet loglevel=1 panic=-1 nokaslr load.mib=128 load.pages=2000 ' +
+    'console=ttyAMA0 quiet loglevel=1 panic=-1 nokaslr cryptomgr.notests ' +
+      'load.mib=128 load.pages=2000 ' +
       'load.tick=100 load.seed=7 load.corrupt=9 load.exit=panic@11',
   )
 })
