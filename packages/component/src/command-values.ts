@@ -21,7 +21,10 @@ export const nodeName = z
 /** What a user may type for a node. Use it to check an argument before it is sent. */
 export const nodeNameOrId = z
   .string()
-  .refine((text) => NODE_NAME.test(text) || NODE_ID.test(text), 'is not a node name or id')
+  .refine(
+    (text) => NODE_NAME.test(text.toLowerCase()) || NODE_ID.test(text),
+    'is not a node name or id',
+  )
 /**
  * The field `name` of a result's object that describes a `node`. The daemon fills it in. It is
  * absent if the node has no name.

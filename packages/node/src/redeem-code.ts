@@ -131,9 +131,13 @@ async function redeemAt(
     outer.throwIfAborted()
     if (cause instanceof JoinCodeError) throw cause
     const why = timeout.aborted ? `no response in ${EXCHANGE_MS / 1_000} s` : messageOf(cause)
+    const remedy =
+      (cause as NodeJS.ErrnoException).syscall === 'getaddrinfo'
+        ? "give the machine's IP address instead of its name"
+        : 'check that its node runs and that no firewall blocks this port'
     throw new NotReadyError(`the code cannot be used at ${host}, TCP port ${port}: ${why}`, {
       cause,
-      fix: `check that its node runs and that no firewall blocks this port, or ${USE_TOKEN}`,
+      fix: `${remedy}, or ${USE_TOKEN}`,
     })
   }
 }

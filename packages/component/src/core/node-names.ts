@@ -37,13 +37,14 @@ export function namesOfNodes(
 }
 
 /**
- * Returns the id of the node with this name. Text that cannot be a name, such as an id, is returned
- * as it is.
+ * Returns the id of the node with this name, in any letter case as with host names. Text that
+ * cannot be a name, such as an id, is returned as it is.
  *
  * @throws {UsageError} if no node has the name
  */
 export function resolveNodeName(text: string, names: NodeNames): string {
-  if (!NODE_NAME.test(text)) return text
-  for (const [node, name] of names) if (name === text) return node
+  const wanted = text.toLowerCase()
+  if (!NODE_NAME.test(wanted)) return text
+  for (const [node, name] of names) if (name === wanted) return node
   throw new UsageError(`no node is named ${text}: mycelium nodes lists the names`)
 }

@@ -27,6 +27,7 @@ it.each([
 
 it('resolves a name, passes on what is no name, and refuses an unknown one', () => {
   expect(resolveNodeName('nuc-1', names)).toBe(ID)
+  expect(resolveNodeName('NUC-1', names)).toBe(ID)
   expect(resolveNodeName(UNNAMED, names)).toBe(UNNAMED)
   expect(() => resolveNodeName('nuc', names)).toThrow('no node is named nuc: ')
 })
