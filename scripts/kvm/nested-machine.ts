@@ -39,6 +39,12 @@ const UNUSED_UNITS = [
   ...['getty-static.service', 'getty.target', 'timers.target'],
 ]
 
+/**
+ * The emulated CPU. It does not claim fast string instructions: QEMU executes them byte by byte,
+ * and without the claim Linux and glibc copy and clear memory in larger steps.
+ */
+const CPU = 'max,vendor=AuthenticAMD,la57=off,erms=off,fsrm=off,fzrm=off,fsrs=off,fsrc=off'
+
 /** The directory for the files of a run, and for its console log. */
 export const RUNS: string = join(root, 'node_modules/.cache/kvm')
 
@@ -121,6 +127,7 @@ export function boot(init: BootInit): AsyncIterable<string> {
     `file=${file.replaceAll(',', ',,')},format=raw,if=virtio,snapshot=on`
   const kernelArguments = [
     ...['root=/dev/vda', 'rw', 'console=ttyS0', 'quiet', 'panic=-1', 'mitigations=off'],
+    'init_on_alloc=0', // Debian's kernel would clear each page that it allocates for itself.
     ...['fsck.mode=skip', 'systemd.getty_auto=no', 'systemd.wants=kvm-test'],
     ...['cryptomgr.notests', 'systemd.condition_needs_update=0', 'systemd.condition_first_boot=0'],
     ...UNUSED_UNITS.map((unit) => `systemd.mask=${unit}`),
@@ -133,7 +140,7 @@ export function boot(init: BootInit): AsyncIterable<string> {
       ...['-nodefaults', '-display', 'none', '-no-reboot', '-m', '4096'],
       // Each device costs the emulated boot a driver.
       ...['-M', 'q35,sata=off,smbus=off,i8042=off'],
-      ...['-accel', 'tcg', '-cpu', 'max,vendor=AuthenticAMD,la57=off'],
+      ...['-accel', 'tcg', '-cpu', CPU],
       // The clock counts instructions, so no timeout expires because this host is slow or busy.
       ...['-icount', 'shift=0,sleep=off'],
       ...['-serial', `file:${consoleLog}`, '-serial', 'stdio'],
