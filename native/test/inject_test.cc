@@ -13,6 +13,7 @@
 #include <array>
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <functional>
 #include <string>
@@ -232,7 +233,9 @@ TEST("inject: a process that is killed at any moment is said to have ended") {
     });
     const ProcessWatch watch(child.pid());
     std::jthread killer([&] {
-      for (int yields = 0; yields < round * 4; ++yields) sched_yield();
+      // The delay is too short for a sleep, and on a busy machine a yield takes milliseconds.
+      const auto end = std::chrono::steady_clock::now() + std::chrono::microseconds(round * 8);
+      while (std::chrono::steady_clock::now() < end) continue;
       kill(child.pid(), SIGKILL);
     });
     int error = 0;
