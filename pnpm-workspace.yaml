@@ -6,7 +6,6 @@ publicHoistPattern:
   - '@types/node'
   - '@typescript/native'
   - dependency-cruiser
-  - eslint
   - knip
   - node-linux-*
   - oxfmt
@@ -18,7 +17,6 @@ publicHoistPattern:
   - tsup
   - typedoc
   - typescript
-  - typescript-eslint
   - vitest
 linkWorkspacePackages: true
 # Engine checks apply to the Node that runs the tools, not the one that started the install.

@@ -185,7 +185,7 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       'TS1484',
     ],
   ],
-  'check:lint-types': [
+  'check:lint': [
     [
       'missing union case',
       shell('union'),
@@ -208,8 +208,18 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       'no-misused-promises',
     ],
     ['thrown text', shell('throw'), append("throw 'a text'\nexport {}"), 'only-throw-error'],
-  ],
-  'check:lint': [
+    [
+      'import of a type as a value',
+      shell('import'),
+      append("import { Startable } from '@mycelium/interface'\nexport type S = Startable"),
+      'consistent-type-imports',
+    ],
+    [
+      'needless exemption',
+      shell('exemption'),
+      append('// oxlint-disable-next-line no-console\nexport {}'),
+      /Unused oxlint-disable directive/,
+    ],
     ['any', shell('any'), append('export type A = any'), 'no-explicit-any'],
     ['console', shell('console'), append('console.log(1)\nexport {}'), 'no-console'],
     ['default export', shell('default'), append('export default 1'), 'no-restricted-exports'],
@@ -226,14 +236,15 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       'clock in a core',
       core('clock'),
       append('export const t = (): number => Date.now()'),
-      /deterministic.*no-restricted-properties/,
+      /broken-clock.*no-restricted-properties/,
     ],
     [
       'new Date() in a core',
       core('date'),
       append('export const d = (): Date => new Date()'),
-      /deterministic.*no-restricted-syntax/,
+      'no-current-date',
     ],
+    ['global in a core', core('global'), append('export const p = process'), 'restricted-globals'],
     [
       'promise in a core',
       core('promise'),
@@ -251,7 +262,7 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       'long file',
       shell('file'),
       append(`export const f = (): void => {}\n${statements(400)}`),
-      /max-lines$/m,
+      '(max-lines)',
     ],
   ],
   'check:format': [
@@ -337,8 +348,10 @@ const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 function commandOf(tool: string, broken: readonly string[]): string {
   if (tool === 'test') return 'vitest run packages/ram/test/broken.spec.ts'
   const script = scripts[tool] ?? `no script is called ${tool}`
-  const isOfFiles = ['check:lint', 'check:lint-types', 'check:format'].includes(tool)
-  return isOfFiles ? script.replace(/ [.](?= |$)/, ` ${broken.join(' ')}`) : script
+  const files = broken.join(' ')
+  if (tool === 'check:layers') return script.replace(/ packages$/, ` --max-depth 1 ${files}`)
+  if (tool === 'check:lint') return script.replace(/ [.]$/, ` --format unix ${files}`)
+  return tool === 'check:format' ? script.replace(/ [.]$/, ` ${files}`) : script
 }
 
 const SLOW_TOOLS = ['check:types', 'check:unused', 'check:publint', 'check:native']

@@ -15,6 +15,20 @@ function tests(script: Tests['script'], projects: readonly string[]): Tests {
   return { name: `${script} (${projects.join(', ')})`, script, projects }
 }
 
+/** These scripts install the programs that tests and checks need. They run first, side by side. */
+export const INSTALLERS: readonly string[] = ['ci:debian', 'ci:conda']
+
+/** These checks need none of those programs, so they use the CPUs during the downloads. */
+export const WHILE_INSTALLING: readonly string[] = [
+  'check:lint',
+  'check:docs',
+  'check:types',
+  'check:layers',
+  'check:unused',
+  'check:format',
+  'check:core',
+]
+
 /** The tests of the first phase, in order. */
 export const SYSTEM_TESTS: readonly Tests[] = [
   tests('test', ['unit', 'smoke']),
@@ -37,13 +51,7 @@ export const SEARCH_TESTS: readonly Tests[] = [
 export const EARLY: readonly string[] = [
   'check:arm64',
   'check:native',
-  'check:format',
-  'check:lint',
-  'check:docs',
-  'check:lint-types',
-  'check:layers',
-  'check:unused',
-  'check:core',
+  ...WHILE_INSTALLING,
   'check:format-native',
 ]
 

@@ -1,8 +1,9 @@
 /**
- * Runs the tests and every `check:` script of package.json, as ci-order.ts schedules them, and
- * counts what they report: vitest's JSON, TAP for our own checks (`node ...`), and otherwise one
- * result for each script. The last line is `N passed, N failed`, with `, N skipped` if something
- * could not run here. The lines above it name what was skipped and what failed.
+ * Installs the programs that tests need, runs the tests and every `check:` script of package.json,
+ * as ci-order.ts schedules them, and counts what they report: vitest's JSON, TAP for our own checks
+ * (`node ...`), and otherwise one result for each script. The last line is `N passed, N failed`,
+ * with `, N skipped` if something could not run here. The lines above it name what was skipped and
+ * what failed.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -15,12 +16,14 @@ import {
   COMMAND_TESTS,
   EARLY,
   FIRST,
+  INSTALLERS,
   NICE,
   niceOfCheck,
   NORMAL_PRIORITY,
   SEARCH_TESTS,
   SYSTEM_TESTS,
   type Tests,
+  WHILE_INSTALLING,
 } from './ci-order.ts'
 import { type Counts, countTap, countVitest, judge, summarize } from './ci-report.ts'
 import { root } from '../../test-support/system.ts'
@@ -175,6 +178,20 @@ function runCheck(name: string, script: string): Promise<Ran> {
   })
 }
 
+/** Runs one of the installers. If it fails, the whole run ends, because tests would be skipped. */
+async function install(name: string): Promise<void> {
+  const command = { command: process.execPath, args: ['--run', name], count: () => undefined }
+  const ran = await run({ ...command, name, nice: NICE.normal })
+  if (ran.code === 0) {
+    process.stderr.write(ran.stderr)
+    return
+  }
+  report(ran)
+  console.log(summarize(all).line)
+  endAll()
+  process.exit(1)
+}
+
 /** Starts the schedule of ci-order.ts. Returns the results in the order of the report. */
 function start(scripts: Readonly<Record<string, string>>): Promise<Ran>[] {
   const checks = Object.keys(scripts).filter((name) => name.startsWith('check:'))
@@ -194,15 +211,19 @@ function start(scripts: Readonly<Record<string, string>>): Promise<Ran>[] {
     }
   }
 
+  let isInstalling = true
+  const installed = Promise.all(INSTALLERS.map(install)).then(() => (isInstalling = false))
   let isFirstPhase = true
-  const searches = runInOrder(SEARCH_TESTS)
-  const firstPhase = runInOrder(SYSTEM_TESTS).then(() => {
+  const searches = installed.then(() => runInOrder(SEARCH_TESTS))
+  const firstPhase = installed.then(async () => {
+    await runInOrder(SYSTEM_TESTS)
     isFirstPhase = false
     void runInOrder(COMMAND_TESTS)
     // These do not wait for a free lane, so that they end before the tests with short leases start.
     void runChecks((name) => NORMAL_PRIORITY.includes(name))
   })
   const runLane = async (): Promise<void> => {
+    await runChecks((name) => isInstalling && WHILE_INSTALLING.includes(name))
     await Promise.race([searches, firstPhase])
     await runChecks((name) => isFirstPhase && EARLY.includes(name))
     await firstPhase

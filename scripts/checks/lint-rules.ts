@@ -1,0 +1,48 @@
+/** The lint rules that oxlint lacks, as its plugin. .oxlintrc.json says where each applies. */
+
+/** The part of ESLint's rule context, which oxlint implements, that these rules use. */
+interface Context {
+  readonly sourceCode: { readonly lines: readonly string[] }
+  report(problem: { readonly message: string; readonly node?: object; readonly loc?: object }): void
+}
+
+interface Rule {
+  /** Returns a function for each selector of syntax nodes. It is called with each match. */
+  create(context: Context): Readonly<Record<string, (node: object) => void>>
+}
+
+const COLUMNS_MAX = 100
+const LOOPS = 'ForStatement, ForOfStatement, ForInStatement, WhileStatement, DoWhileStatement'
+
+/** The formatter wraps code, but leaves long comments and strings as they are. */
+const maxLen: Rule = {
+  create: (context) => ({
+    Program: () => {
+      for (const [index, text] of context.sourceCode.lines.entries()) {
+        if (text.length <= COLUMNS_MAX || [...text].length <= COLUMNS_MAX) continue
+        const message = `This line has more than ${COLUMNS_MAX} columns.`
+        context.report({ message, loc: { line: index + 1, column: COLUMNS_MAX } })
+      }
+    },
+  }),
+}
+
+function forbid(selector: string, message: string): Rule {
+  return { create: (context) => ({ [selector]: (node) => context.report({ message, node }) }) }
+}
+
+const rules: Readonly<Record<string, Rule>> = {
+  'max-len': maxLen,
+  'no-export-all': forbid('ExportAllDeclaration', 'Name what is exported.'),
+  'no-using-in-loop': forbid(
+    `:matches(${LOOPS}) VariableDeclaration[kind=/using$/]`,
+    'The bundler throws an error again in all later rounds: make it a function.',
+  ),
+  'no-current-date': forbid(
+    'NewExpression[callee.name="Date"][arguments.length=0]',
+    'src/core/ is deterministic: take it as an argument.',
+  ),
+  'no-async': forbid('AwaitExpression, :function[async=true]', 'src/core/ is synchronous.'),
+}
+
+export default { meta: { name: 'mycelium' }, rules }
