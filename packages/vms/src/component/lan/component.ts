@@ -22,6 +22,8 @@ export const lan: Component = defineComponent({
     sentences: {
       'address is held here': ({ address }) =>
         `this machine now holds ${address} for VMs on the LAN`,
+      'address has changed': ({ name, before, address }) =>
+        `the DHCP server has changed the address of ${name} from ${before} to ${address}`,
       'address is taken': ({ address, by }) =>
         `the virtual IP ${address} cannot be used: ${by} has it`,
     },

@@ -8,8 +8,8 @@ import type { DhcpStatus, VirtualIpStatus } from './gateway-state.ts'
 
 /** What to do if no DHCP server answers. */
 export const DHCP_REMEDY =
-  'check the router, or reserve a static range and deploy or publish again: ' +
-  'mycelium lan range 192.168.1.240-249'
+  'check the router, or reserve addresses of your LAN and deploy or publish again, ' +
+  'for example: mycelium lan range 192.168.1.240-249'
 
 export interface Found {
   /** The DHCP state, whose lease is absent if it has ended. It is known even without a holder. */

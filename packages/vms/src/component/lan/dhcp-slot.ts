@@ -45,6 +45,12 @@ export class DhcpSlot {
     return isLong && this.#virtualIp?.isUnanswered === true
   }
 
+  /** True if this gateway is the holder, has no address, and asks for one in vain. */
+  get lacksAddress(): boolean {
+    const isWithout = this.#virtualIp?.isClosed === false && this.#virtualIp.address === undefined
+    return isWithout && this.status.unansweredOn !== undefined
+  }
+
   /**
    * Acquires the fencing lease together with the DHCP lease in its record. Rejects with
    * `ERR_LEASE_CHANGED` if the record changes meanwhile, and otherwise like `leases.acquire`.

@@ -103,8 +103,8 @@ export class Publisher implements AsyncDisposable {
 
   /** One fault for all addresses for which no DHCP server answers, if there are any. */
   get faults(): readonly Fault[] {
-    const { message } = this.#silence
-    return message === undefined ? [] : [{ name: 'dhcp-unanswered', message, fix: DHCP_REMEDY }]
+    const { fault } = this.#silence
+    return fault === undefined ? [] : [{ ...fault, fix: DHCP_REMEDY }]
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -127,10 +127,11 @@ export class Publisher implements AsyncDisposable {
     this.offers = []
     await this.#hold(this.#duties(wanted, all))
     this.planAt = at
-    const requests = [...this.#addressLeases.values()].map(({ slot, dhcp }) => ({
+    const requests = [...this.#addressLeases.values()].map(({ slot, dhcp, lacksAddress }) => ({
       name: dhcpNameOf(slot) ?? slot,
       hasLease: dhcp?.lease !== undefined,
       isUnanswered: dhcp?.unansweredOn !== undefined,
+      lacksAddress,
     }))
     const usesDhcp = poolsOf(plan).includes('dhcp')
     this.#silence.update(usesDhcp ? requests : undefined, this.#deps.clock.now())
@@ -241,6 +242,10 @@ export class Publisher implements AsyncDisposable {
   #compete({ init, duty }: Contest): VirtualIpLease {
     const ttlMs = (): number => Math.max(VM_TTL_MS, this.#deps.vms.pair?.leaseTtlMs ?? 0)
     const assigned = (address: string): void => {
+      const [name, before = address] = [dhcpNameOf(init.slot), this.#leased.get(init.slot)]
+      if (before !== address) {
+        this.#deps.logger.log('warn', 'address has changed', { name, before, address })
+      }
       // The server may have given away the address of a lease that has ended.
       for (const [slot, other] of this.#leased) if (other === address) this.#leased.delete(slot)
       this.#leased.set(init.slot, address)

@@ -74,6 +74,11 @@ export class VirtualIpLease {
     return this.#dhcp?.status
   }
 
+  /** True if this gateway holds the lease, but no DHCP server gives it an address. */
+  get lacksAddress(): boolean {
+    return this.#dhcp?.lacksAddress === true
+  }
+
   /**
    * Releases the lease, so that the next gateway need not wait. Never rejects.
    * @param why - `unpublished` also returns a leased address to the DHCP server

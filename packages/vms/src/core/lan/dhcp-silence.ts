@@ -9,6 +9,8 @@ export interface DhcpRequest {
   readonly name: string
   readonly hasLease: boolean
   readonly isUnanswered: boolean
+  /** True if this gateway should serve the address, and has none. */
+  readonly lacksAddress?: boolean
 }
 
 /**
@@ -18,6 +20,7 @@ export interface DhcpRequest {
 export class DhcpSilence {
   #leased: readonly string[] = []
   #silent: readonly string[] = []
+  #unreachable: readonly string[] = []
   #lastSilent: readonly string[] = []
   #keptUntil = -Infinity
 
@@ -29,13 +32,25 @@ export class DhcpSilence {
     const isAnswered = leased.some((name) => !this.#leased.includes(name))
     this.#leased = leased
     this.#silent = namesOf(({ isUnanswered }) => isUnanswered)
+    this.#unreachable = namesOf(({ lacksAddress }) => lacksAddress === true)
     if (this.#silent.length > 0) {
       this.#lastSilent = this.#silent
       this.#keptUntil = now + SILENCE_KEPT_MS
     } else if (requests === undefined || isAnswered || now >= this.#keptUntil) this.#lastSilent = []
   }
 
-  get message(): string | undefined {
+  /** The loss of an address has a name of its own, so that it is logged as a new fault. */
+  get fault(): { readonly name: string; readonly message: string } | undefined {
+    if (this.#unreachable.length > 0) {
+      const names = this.#unreachable.join(', ')
+      const message = `the LAN cannot reach ${names}: no DHCP server gives an address`
+      return { name: 'dhcp-no-address', message }
+    }
+    const message = this.#message
+    return message === undefined ? undefined : { name: 'dhcp-unanswered', message }
+  }
+
+  get #message(): string | undefined {
     if (this.#silent.length > 0) return `no DHCP server answers for ${this.#silent.join(', ')}`
     if (this.#lastSilent.length === 0) return undefined
     return `no DHCP server answered the last request, for ${this.#lastSilent.join(', ')}`

@@ -8,15 +8,17 @@ const NEW = { name: 'photos', hasLease: false, isUnanswered: false }
 function afterFailedDeploy(): DhcpSilence {
   const silence = new DhcpSilence()
   silence.update([OLD, NEW], 0)
-  expect(silence.message).toBeUndefined()
+  expect(silence.fault?.message).toBeUndefined()
   silence.update([OLD, { ...NEW, isUnanswered: true }], 0)
-  expect(silence.message).toBe('no DHCP server answers for photos')
+  expect(silence.fault?.message).toBe('no DHCP server answers for photos')
   silence.update([OLD], SILENCE_KEPT_MS - 1)
   return silence
 }
 
 it('remembers the silence after the request, although an older lease still runs', () => {
-  expect(afterFailedDeploy().message).toBe('no DHCP server answered the last request, for photos')
+  expect(afterFailedDeploy().fault?.message).toBe(
+    'no DHCP server answered the last request, for photos',
+  )
 })
 
 it.each([
@@ -26,11 +28,22 @@ it.each([
 ])('forgets it when %s', (_, requests, now) => {
   const silence = afterFailedDeploy()
   silence.update(requests, now)
-  expect(silence.message).toBeUndefined()
+  expect(silence.fault?.message).toBeUndefined()
 })
 
 it('forgets it when a renewal is answered at last', () => {
   const silence = new DhcpSilence()
   for (const isUnanswered of [false, true, false]) silence.update([{ ...OLD, isUnanswered }], 0)
-  expect(silence.message).toBeUndefined()
+  expect(silence.fault?.message).toBeUndefined()
+})
+
+it('reports an ended lease as another fault than the silence before it', () => {
+  const silence = new DhcpSilence()
+  silence.update([{ ...OLD, isUnanswered: true }], 0)
+  expect(silence.fault?.name).toBe('dhcp-unanswered')
+  silence.update([{ ...OLD, isUnanswered: true, lacksAddress: true }], 0)
+  expect(silence.fault).toEqual({
+    name: 'dhcp-no-address',
+    message: 'the LAN cannot reach wiki: no DHCP server gives an address',
+  })
 })
