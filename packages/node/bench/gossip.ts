@@ -81,6 +81,7 @@ async function measure(product: Product, count: number, loadMs: number): Promise
     [startedAt, lastAt].map((at) => (formedAt - at) / 1_000),
   )
   await delay(SETTLE_MS)
+  note('live nodes that looked dead while the network formed', accusedBy(all))
   const idleCpu = note('idle CPU time in ms/s', await idleCpuOf(all))
   const { name } = await agents.start(newcomer)
   await until('all know the new node', knowAll)
@@ -89,18 +90,21 @@ async function measure(product: Product, count: number, loadMs: number): Promise
   await load(loadMs)
   // An accusation that the load has caused may be shown only after it.
   await delay(IDLE_MS)
-  const accused = new Set(all.flatMap((agent) => [...agent.accused]))
-  note('live nodes that looked dead', accused.size)
+  const accused = note('live nodes that looked dead, also under load', accusedBy(all))
   await until('all are alive after the load', knowAll)
   return {
     'start of the second node until all know all': (formedAt - startedAt) / 1_000,
     'start of the last node until all know all': (formedAt - lastAt) / 1_000,
     'a new node, from the first that knows it to the last': spreadMs,
     'CPU time of an idle node': idleCpu,
-    'live nodes that never looked dead to any other, also under load': count - accused.size,
+    'live nodes that never looked dead to any other, also under load': count - accused,
     'kill until all know': note('kill in s', await fail(all, 'SIGKILL')),
     'freeze until all know': await fail(all.slice(0, -1), 'SIGSTOP'),
   }
+}
+
+function accusedBy(agents: readonly Agent[]): number {
+  return new Set(agents.flatMap(({ accused }) => [...accused])).size
 }
 
 /** Prints a figure at once, so that a timeout in a later step does not lose it. */

@@ -18,14 +18,17 @@ const CRASH_KNOWN_MS = 15_000
 const HEALED_MS = 60_000
 /** The time in which every node compares its book with a peer's once. */
 const COMPARED_MS = 32_000
+/** The number of nodes that join after the network has formed. */
+const LATE_NODES = 3
 
 export function simulate(seed: number): SimulationResult {
   const world = createWorld({ seed })
   const isMesh = seed % 4 === 0
-  const count = isMesh ? 3 + world.random.below(10) : 24 + world.random.below(16)
-  const network = new GossipNetwork(world, { count, meshNodesMax: 12, hubsCount: 1 })
+  const count = isMesh ? 3 + LATE_NODES + world.random.below(10 - LATE_NODES) : 24 + world.random.below(16)
+  const network = new GossipNetwork(world, { count, meshNodesMax: 12, hubsCount: isMesh ? 1 : 3 })
   world.coverage.hit(isMesh ? 'full mesh' : 'partial mesh')
-  for (const phase of [form, load, breakPath, lose, forge, crash, isolate, partition, age]) {
+  const phases = [form, join, load, breakPath, lose, forge, crash, isolate, partition, age]
+  for (const phase of phases) {
     phase(network)
     network.until(`convergence after ${phase.name}`, HEALED_MS, () => network.isConverged())
     network.run(10_000)
@@ -34,16 +37,35 @@ export function simulate(seed: number): SimulationResult {
   return world.result()
 }
 
-/** All nodes start at once, and know only the first. */
+/** Most nodes start at once, and know only the first. */
 function form(network: GossipNetwork): void {
-  const { nodes, meshNodesMax } = network
+  const { meshNodesMax } = network
+  const nodes = network.nodes.slice(0, -LATE_NODES)
   for (const node of nodes) node.start()
   for (const node of nodes.slice(1)) node.known.add((nodes[0] as SimNode).id)
   network.until('all know each other', 10_000, () => network.isConverged())
   network.run(70_000)
   const links = nodes.reduce((sum, node) => sum + node.links.size, 0) / nodes.length
   if (nodes.length <= meshNodesMax) assert.equal(links, nodes.length - 1, 'the mesh is not full')
-  else assert.ok(links < 12, `a node has ${links} links on average`)
+  else assert.ok(links < 14, `a node has ${links} links on average`)
+}
+
+/** The others join on slow machines, which for many seconds have a link to only one hub. */
+function join(network: GossipNetwork): void {
+  const { nodes, world } = network
+  const late = nodes.slice(-LATE_NODES)
+  const versions: number[] = []
+  for (const node of late) {
+    node.handshakeMs = 12_000
+    node.start()
+    versions.push(node.core.own.version)
+    node.known.add((nodes[0] as SimNode).id)
+    network.run(7_000 + world.random.below(5_000))
+  }
+  for (const node of late) node.handshakeMs = 0
+  network.run(12_000)
+  const isAccused = late.some(({ core }, at) => core.own.version !== versions[at])
+  assert.ok(!isAccused, 'a node that one hub reaches was accused')
 }
 
 /** All processes stall for up to 3 s again and again, and then one for 20 s. */

@@ -64,6 +64,14 @@ export const GOSSIP_BUGS: readonly KnownBug[] = [
     return { name, right, wrong, file, seed: 1, simulation: 'gossip' }
   }),
   {
+    name: 'only one hub is asked to forward a ping',
+    seed: 1,
+    file: CORE,
+    right: 'return [...this.#hubs,',
+    wrong: 'return [...this.#sample([...this.#hubs], 1),',
+    simulation: 'gossip',
+  },
+  {
     name: 'a change is passed on to one peer per round',
     seed: 2,
     file: `${FOLDER}/gossip-model.ts`,

@@ -43,6 +43,8 @@ export class SimNode {
   core!: GossipCore
   isRunning = false
   clockAheadMs = 0
+  /** How long this node is busy with a new link, before it can open or accept the next. */
+  handshakeMs = 0
   keep: readonly NodeId[] | undefined
   readonly #network: Surroundings
   readonly #redialAt = new Map<NodeId, MonotonicMs>()
@@ -51,6 +53,7 @@ export class SimNode {
   #waiting: GossipInput[] | undefined
   #timer: { readonly at: MonotonicMs; readonly cancel: () => void } | undefined
   #dialAt: MonotonicMs = 0
+  #linkableAt: MonotonicMs = 0
 
   constructor(network: Surroundings, id: NodeId, isHub: boolean) {
     this.#network = network
@@ -190,6 +193,7 @@ export class SimNode {
       const peer = this.#network.node(id)
       if (peer === undefined || this.links.has(peer) || now < (this.#redialAt.get(id) ?? 0))
         continue
+      if (now < Math.max(this.#linkableAt, peer.#linkableAt)) continue
       if (dials++ >= DIALS_MAX) return
       if (this.#network.reaches(this, peer)) this.#link(peer)
       else this.#redialAt.set(id, now + this.#network.world.random.below(REDIAL_MS_MAX))
@@ -197,6 +201,7 @@ export class SimNode {
   }
 
   #link(peer: SimNode): void {
+    for (const end of [this, peer]) end.#linkableAt = this.time.now + end.handshakeMs
     this.links.set(peer, this.time.now)
     peer.links.set(this, this.time.now)
     this.step({ type: 'up', peer: peer.id })

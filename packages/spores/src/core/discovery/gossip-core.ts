@@ -363,10 +363,9 @@ export class GossipCore {
     }
   }
 
-  /** Chooses peers to forward a ping. One is a hub, which is sure to have a link to the target. */
+  /** Chooses peers to forward a ping. A node that is joining may have a link to only one hub. */
   #helpers(): readonly NodeId[] {
-    const hubs = this.#hubs.filter((hub) => this.#links.has(hub))
-    return [...this.#sample(hubs, 1), ...this.#sample([...this.#links], FAN_OUT - 1)]
+    return [...this.#hubs, ...this.#sample([...this.#links], FAN_OUT - 1)]
   }
 
   /** A node without any link knows nothing about the others, but has no reason to accuse them. */

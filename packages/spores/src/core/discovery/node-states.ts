@@ -1,7 +1,7 @@
 /** Turns the claims in the book into the states that users see. */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Row } from './book.ts'
-import { type NodeState, OFFLINE_MS, REFUTE_TICKS } from './gossip-model.ts'
+import { type NodeState, OFFLINE_MS, REFUTE_TICKS, TICK_MS } from './gossip-model.ts'
 
 interface Absence {
   state: NodeState
@@ -23,7 +23,9 @@ export class NodeStates {
   update({ entry, claim, since }: Row, isNew: boolean, now: MonotonicMs): void {
     const { node } = entry
     if (claim === 'alive') return this.forget(node)
-    const isAlive = !isNew && this.of(node) === 'alive'
+    // A node that has just joined may hear a claim that is about to be refuted.
+    const isFresh = claim === 'away' && now - since < REFUTE_TICKS * TICK_MS
+    const isAlive = isNew ? isFresh : this.of(node) === 'alive'
     const ticksLeft = this.#absences.get(node)?.ticksLeft ?? REFUTE_TICKS
     this.#absences.set(node, { state: isAlive ? 'alive' : stateAt(since, now), since, ticksLeft })
   }
