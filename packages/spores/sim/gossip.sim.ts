@@ -24,7 +24,9 @@ const LATE_NODES = 3
 export function simulate(seed: number): SimulationResult {
   const world = createWorld({ seed })
   const isMesh = seed % 4 === 0
-  const count = isMesh ? 3 + LATE_NODES + world.random.below(10 - LATE_NODES) : 24 + world.random.below(16)
+  const count = isMesh
+    ? 3 + LATE_NODES + world.random.below(10 - LATE_NODES)
+    : 24 + world.random.below(16)
   const network = new GossipNetwork(world, { count, meshNodesMax: 12, hubsCount: isMesh ? 1 : 3 })
   world.coverage.hit(isMesh ? 'full mesh' : 'partial mesh')
   const phases = [form, join, load, breakPath, lose, forge, crash, isolate, partition, age]
