@@ -59,8 +59,3 @@ export class NotKeeperError extends KnownError<typeof NotKeeperError> {
     super('this node is not a replica of the shared state')
   }
 }
-
-/** Returns a caller's value for an error message: short, and with control characters escaped. */
-export function quoted(value: unknown): string {
-  return typeof value === 'string' ? JSON.stringify(value.slice(0, 80)) : String(value).slice(0, 80)
-}

@@ -29,7 +29,8 @@ import {
   SERVICES_PREFIX,
 } from './constants.ts'
 import type { Health } from './core/discovery/entry.ts'
-import { quoted, SporesRecordError } from './errors.ts'
+import { SporesRecordError } from './errors.ts'
+import { quoted } from './quoted.ts'
 import { Mirror } from './mirror.ts'
 import { readPrefix } from './read-prefix.ts'
 import { readRecord, signRecord } from './records.ts'

@@ -2,7 +2,7 @@
 import type { Clock, Logger } from '@mycelium/interface'
 import type { InstanceEntry } from '../core/discovery/entry.ts'
 import type { HealthCheck } from '../core/discovery/health-check.ts'
-import { quoted } from '../errors.ts'
+import { quoted } from '../quoted.ts'
 import { checkServiceNames } from '../registry.ts'
 import { HealthMonitor } from './health-monitor.ts'
 import { type ProbeConfig, probeConfigOf } from './probe-config.ts'

@@ -1,6 +1,6 @@
 /** Checks the options of a health probe, and fills in their defaults. */
 import type { HealthCheck, Thresholds } from '../core/discovery/health-check.ts'
-import { quoted } from '../errors.ts'
+import { quoted } from '../quoted.ts'
 
 /** The maximum length of a probe's URL, or of its command with all arguments. */
 const TARGET_CHARS_MAX = 4_096
