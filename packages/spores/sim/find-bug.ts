@@ -21,6 +21,7 @@ import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import type { Simulation } from '@mycelium/simulator'
 import { AUTHORITY_BUGS } from './authority/known-bugs.ts'
+import { DISCOVERY_BUGS } from './discovery/known-bugs.ts'
 import { GOSSIP_BUGS } from './gossip/known-bugs.ts'
 import { KNOWN_BUGS, type KnownBug } from './known-bugs.ts'
 import { PAIR_BUGS } from './pair/known-bugs.ts'
@@ -43,7 +44,7 @@ export interface Found {
 }
 
 /** Copies this package into `scratch`, with a patched copy of the package that gets the bug. */
-function copyWithBug(scratch: string, { file, right, wrong, also }: KnownBug): void {
+function copyWithBug(scratch: string, { file, right, wrong, also, simulation }: KnownBug): void {
   const [packageName = ''] = file.split('/')
   for (const folder of ['src', 'sim']) {
     cpSync(join(own, folder), join(scratch, folder), { recursive: true })
@@ -51,7 +52,9 @@ function copyWithBug(scratch: string, { file, right, wrong, also }: KnownBug): v
   writeFileSync(join(scratch, 'package.json'), '{"type":"module"}')
   const scope = join(scratch, 'node_modules/@mycelium')
   mkdirSync(scope, { recursive: true })
-  symlinkSync(realpathSync(join(own, 'node_modules/fast-check')), join(scope, '../fast-check'))
+  for (const name of ['fast-check', 'zod']) {
+    symlinkSync(realpathSync(join(own, 'node_modules', name)), join(scope, '..', name))
+  }
   for (const name of readdirSync(join(own, 'node_modules/@mycelium'))) {
     const origin = realpathSync(join(own, 'node_modules/@mycelium', name))
     const copy = join(scratch, 'packages', name)
@@ -60,6 +63,8 @@ function copyWithBug(scratch: string, { file, right, wrong, also }: KnownBug): v
       // The copy is outside `node_modules`, where Node does not run TypeScript sources.
       mkdirSync(copy, { recursive: true })
       cpSync(join(origin, 'src'), join(copy, 'src'), { recursive: true })
+      if (simulation?.includes('/'))
+        cpSync(join(origin, 'sim'), join(copy, 'sim'), { recursive: true })
       cpSync(join(origin, 'package.json'), join(copy, 'package.json'))
       symlinkSync(join(origin, 'node_modules'), join(copy, 'node_modules'))
     }
@@ -71,6 +76,12 @@ function copyWithBug(scratch: string, { file, right, wrong, also }: KnownBug): v
   }
 }
 
+/** Returns the path of a bug's simulation in the copy. */
+function pathOf({ simulation = 'primary' }: KnownBug): string {
+  const [first, second] = simulation.split('/')
+  return second === undefined ? `sim/${first}.sim.ts` : `packages/${first}/sim/${second}.sim.ts`
+}
+
 /** Runs seeds until one finds `bug`. */
 export async function findBug(
   bug: KnownBug,
@@ -79,7 +90,7 @@ export async function findBug(
   const scratch = mkdtempSync(join(tmpdir(), 'spores-bug-'))
   try {
     copyWithBug(scratch, bug)
-    const url = pathToFileURL(join(scratch, `sim/${bug.simulation ?? 'primary'}.sim.ts`)).href
+    const url = pathToFileURL(join(scratch, pathOf(bug))).href
     const { simulate } = (await import(url)) as Simulation
     for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
       try {
@@ -103,7 +114,7 @@ if (import.meta.main) {
     options: { seeds: { type: 'string', default: '120' } },
   })
   const lists = [KNOWN_BUGS, PAIR_BUGS, GOSSIP_BUGS, SEED_BUGS, AUTHORITY_BUGS, SERVICE_BUGS]
-  for (const bug of lists.flat()) {
+  for (const bug of [...lists.flat(), ...DISCOVERY_BUGS]) {
     if (positionals.length > 0 && !positionals.some((words) => bug.name.includes(words))) continue
     const { seed, words } = await findBug(bug, { seeds: Number(values.seeds) })
     console.log(`${bug.name}: ${seed === undefined ? 'NOT FOUND' : `seed ${seed}: ${words}`}`)

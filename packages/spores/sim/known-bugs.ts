@@ -14,7 +14,7 @@ export interface KnownBug {
   /** A second patch that the first needs to have an effect, in the same file or package. */
   readonly also?: { readonly file?: string; readonly right: string; readonly wrong: string }
   /**
-   * The simulation that finds the bug.
+   * The simulation that finds the bug. With a package's name, it is in the package of `file`.
    * @default 'primary'
    */
   readonly simulation?:
@@ -25,6 +25,10 @@ export interface KnownBug {
     | 'seeds'
     | 'authority'
     | 'services'
+    | 'discovery'
+    | 'address-store'
+    | 'fabric/mdns'
+    | 'fabric/promotion'
 }
 
 const SERVER = 'spores/src/core/primary-server.ts'

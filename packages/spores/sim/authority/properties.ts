@@ -8,6 +8,7 @@ import {
   SEED_AGE_MS_MAX,
   type TierRecord,
 } from '../../src/core/discovery/authority.ts'
+import type { Properties } from '../check-properties.ts'
 import { A, B, entry, primary, web } from './records.ts'
 
 // The ranges are small, so that equal stamps with different contents are frequent.
@@ -65,7 +66,7 @@ function currentOf(all: readonly TierRecord[]): readonly TierRecord[] {
   ]
 }
 
-export const PROPERTIES: Readonly<Record<string, fc.IProperty<unknown>>> = {
+export const PROPERTIES: Properties = {
   'merging is commutative, associative and idempotent': fc.property(
     fc.tuple(records, records, records),
     ([one, two, three]) => {

@@ -1,0 +1,7 @@
+import fc from 'fast-check'
+import { it } from 'vitest'
+import { PROPERTIES } from '../../sim/discovery/properties.ts'
+
+for (const [rule, property] of Object.entries(PROPERTIES)) {
+  it(rule, () => fc.assert(property, { numRuns: 50 }))
+}
