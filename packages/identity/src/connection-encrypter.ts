@@ -122,14 +122,15 @@ class MembershipEncrypter implements ConnectionEncrypter {
     const address = addressOf(connection)
     const startedAt = this.#clock.now()
     const ending = new AbortController()
-    let reason: RefusalReason = 'malformed'
+    // The first cause counts, because a timeout also closes the connection.
+    let cause: RefusalReason | undefined
     const end = (why: RefusalReason): void => {
-      reason = why
+      cause ??= why
       ending.abort(new HandshakeRefusedError(why, false))
     }
     const cancel = this.#clock.schedule(startedAt + HANDSHAKE_TIMEOUT_MS, () => end('timeout'))
     // The inner encrypter may miss a disconnect and hold its slot until the deadline.
-    const onClose = (): void => end('malformed')
+    const onClose = (): void => end(reasonOfFailure(options.signal))
     connection.addEventListener('close', onClose)
     const signals = options.signal === undefined ? [] : [options.signal]
     const signal = AbortSignal.any([ending.signal, ...signals])
@@ -138,6 +139,7 @@ class MembershipEncrypter implements ConnectionEncrypter {
     try {
       secured = await this.#inner[secure](connection, { ...options, signal })
     } catch (error) {
+      const reason = cause ?? reasonOfFailure(options.signal)
       if (isInbound) this.#host.refused({ address, reason, isInbound, isByPeer: false })
       throw error
     } finally {
@@ -199,6 +201,11 @@ class MembershipEncrypter implements ConnectionEncrypter {
     if (left === 0) this.#halfOpen.delete(address)
     else this.#halfOpen.set(address, left)
   }
+}
+
+/** Says why the encryption failed. libp2p aborts `signal` when its own time limit has passed. */
+function reasonOfFailure(signal: AbortSignal | undefined): RefusalReason {
+  return signal?.aborted ? 'timeout' : 'malformed'
 }
 
 /** Closes gracefully so that `refused` arrives, with a timeout for peers that do not read. */

@@ -7,10 +7,11 @@ import type { ConnectionEncrypter, Libp2p, MessageStream } from '@libp2p/interfa
 import { tcp } from '@libp2p/tcp'
 import { tls } from '@libp2p/tls'
 import { yamux } from '@libp2p/yamux'
+import type { Clock } from '@mycelium/interface'
 import { createSystemClock } from '@mycelium/interface/system'
 import { createLibp2p } from 'libp2p'
 import { afterEach, describe, expect, test } from 'vitest'
-import { HALF_OPEN_MAX, HALF_OPEN_PER_ADDRESS_MAX } from '../src/constants.ts'
+import { HALF_OPEN_MAX, HALF_OPEN_PER_ADDRESS_MAX, HANDSHAKE_TIMEOUT_MS } from '../src/constants.ts'
 import { addFrameHeader, createFrameReader } from '../src/core/frames.ts'
 import { decodeMessage, encodeMessage } from '../src/core/messages.ts'
 import { HANDSHAKE_PROTOCOL, hostOf } from '../src/connection-encrypter.ts'
@@ -238,6 +239,20 @@ describe('a flood of half-open handshakes', () => {
     }
     return socket
   }
+
+  test('is audited as a timeout, although that also closes the connection', async () => {
+    const system = createSystemClock()
+    const clock: Clock = {
+      ...system,
+      schedule: (at, run) =>
+        system.schedule(at - system.now() <= HANDSHAKE_TIMEOUT_MS ? system.now() + 500 : at, run),
+    }
+    const member = await start({ clock })
+    await member.membership.createNetwork({ name: 'home' })
+    await halfOpen(addressOf(member.libp2p), '127.0.0.2')
+    await until([member], () => reasonsOf(member).length > 0)
+    expect(reasonsOf(member)).toEqual(['timeout'])
+  })
 
   test('occupies a bounded number of slots; afterwards members connect again', async () => {
     // No timeout ever fires, so slots are freed only when the flood disconnects.
