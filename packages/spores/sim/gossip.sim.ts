@@ -29,8 +29,8 @@ export function simulate(seed: number): SimulationResult {
     : 24 + world.random.below(16)
   const network = new GossipNetwork(world, { count, meshNodesMax: 12, hubsCount: isMesh ? 1 : 3 })
   world.coverage.hit(isMesh ? 'full mesh' : 'partial mesh')
-  const phases = [form, join, load, breakPath, lose, forge, crash, isolate, partition, age]
-  for (const phase of phases) {
+  const faults = [load, breakPath, lose, loseRefutation, forge, crash, isolate, partition, age]
+  for (const phase of [form, join, ...faults]) {
     phase(network)
     network.until(`convergence after ${phase.name}`, HEALED_MS, () => network.isConverged())
     network.run(10_000)
@@ -102,6 +102,15 @@ function lose(network: GossipNetwork): void {
   network.run(2_000)
   network.isLost = () => false
   network.until('the loss is repaired', COMPARED_MS, () => network.isConverged())
+}
+
+/** One node hears a false claim, and misses all rounds of its refutation. */
+function loseRefutation(network: GossipNetwork): void {
+  const [hub, deaf, accused] = network.nodes as [SimNode, SimNode, SimNode]
+  network.isLost = (to, { type }) => to === deaf && type === 'reports'
+  deaf.receive(hub, { type: 'reports', reports: [{ ...accused.core.own, awayMs: 0 }] })
+  network.run(10_000)
+  network.isLost = () => false
 }
 
 /** Records that must not enter the books, or must not leave the one that they were merged into. */

@@ -27,6 +27,7 @@ export interface Agent {
   readonly heardAt: Map<string, number>
   /** Every member that it has ever declared failed. */
   readonly accused: Set<string>
+  readonly spawnedAt: number
   isStarted: boolean
 }
 
@@ -52,7 +53,7 @@ export class Agents implements AsyncDisposable {
     const [program = '', ...args] = command
     const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], env: environment() })
     const beliefs = { alive: new Set([name]), heardAt: new Map(), accused: new Set<string>() }
-    const agent: Agent = { name, child, ...beliefs, isStarted: false }
+    const agent: Agent = { name, child, ...beliefs, spawnedAt: performance.now(), isStarted: false }
     this.all.push(agent)
     let last = ''
     for (const output of [child.stdout, child.stderr]) {
@@ -79,5 +80,13 @@ export class Agents implements AsyncDisposable {
     if (isAlive) return void agent.alive.add(member)
     agent.alive.delete(member)
     agent.accused.add(member)
+    const accused = this.all.find(({ name }) => name === member)
+    if (accused === undefined || accused.child.killed) return
+    console.error(`${this.#describe(accused)} looks dead to ${this.#describe(agent)}`)
+  }
+
+  #describe(agent: Agent): string {
+    const seconds = Math.round((performance.now() - agent.spawnedAt) / 1_000)
+    return `node ${this.all.indexOf(agent) + 1} (started ${seconds} s ago)`
   }
 }

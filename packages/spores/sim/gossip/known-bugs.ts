@@ -48,6 +48,7 @@ const BUGS: readonly Bug[] = [
     'stateAt(since, now)',
     `${FOLDER}/node-states.ts`,
   ],
+  ['a missed refutation is not asked for', ' || this.#states.isRefutationOverdue)', ')'],
   ['unreachable nodes are not dialled', ', ...found.retried]', ']'],
   ['a live node lets its entry expire', '>= REFRESH_MS)', '>= Infinity)'],
   ['old entries are kept', 'if (this.#isExpired(entry)) this.#forget', 'if (false) this.#forget'],

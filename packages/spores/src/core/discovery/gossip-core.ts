@@ -345,7 +345,8 @@ export class GossipCore {
     this.#unlinkedTicks = this.#links.size > 0 ? 0 : this.#unlinkedTicks + 1
     if (this.#unlinkedTicks === 0) this.#detect()
     else if (this.#unlinkedTicks === SUSPECT_TICKS) this.#doubtAll()
-    if (++this.#ticks % COMPARE_TICKS === 0) this.#compare()
+    // The rounds may pass a node by, above all one that has no link to its neighbours yet.
+    if (++this.#ticks % COMPARE_TICKS === 0 || this.#states.isRefutationOverdue) this.#compare()
     if (this.#areNeighboursStale) this.#chooseNeighbours()
   }
 
