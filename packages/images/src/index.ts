@@ -10,6 +10,7 @@ export { type ComposeGuestInit, prepareComposeTree } from './compose/compose-tre
 export { type ContainerArchiveInit, prepareContainerArchive } from './compose/sample-archives.ts'
 export { ENGINE_PORT, engineFingerprint } from './core/compose-guest.ts'
 export type { GuestArchitecture } from './core/architecture.ts'
+export { encodePath } from './core/file-name.ts'
 export {
   type GuestNetwork,
   type GuestRestart,
@@ -26,6 +27,8 @@ export {
   parseGuestTick,
 } from './core/load-guest.ts'
 export type { ImportHint } from './core/refusal.ts'
+export type { FilePiece } from './core/sparse-file.ts'
+export { type SpecialType, type TarEntry, type TarPart, TarReader } from './core/tar.ts'
 export {
   GuestImageError,
   ImageExistsError,

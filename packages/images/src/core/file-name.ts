@@ -18,7 +18,7 @@ export function decodePath(bytes: Uint8Array): string {
   return names.join('/')
 }
 
-/** Encodes a string that may contain paths from {@link decodePath}. */
+/** Returns the bytes of a path that was read from an archive, which need not be UTF-8. */
 export function encodePath(text: string): Uint8Array {
   const encoder = new TextEncoder()
   if (!ESCAPED.test(text)) return encoder.encode(text)

@@ -31,6 +31,8 @@ export type TarPart =
       readonly entry: TarEntry
       /** The offset of the entry's content in the archive. */
       readonly contentAt: number
+      /** The entry's modification time, in seconds since 1970. */
+      readonly mtime: number
     }
   /** Content of the previous entry. It is a view of the chunk that was pushed. */
   | ({ readonly type: 'content' } & FilePiece)
@@ -66,6 +68,7 @@ interface Overrides {
   bytes?: number
   uid?: number
   gid?: number
+  mtime?: number
   sparsePath?: string
   sparseBytes?: number
 }
@@ -84,11 +87,16 @@ export class TarReader {
   #contentAt = 0
   #isEnded = false
 
+  /** True once the end-of-archive mark has been read. */
+  get isEnded(): boolean {
+    return this.#isEnded
+  }
+
   /**
    * Checks that the archive is complete.
    * @param mark - whether the end-of-archive blocks are required; some tools omit them, and a
    * digest also proves completeness
-   * @throws {Refusal} if the archive is truncated
+   * @throws if the archive is truncated
    */
   end(mark: 'needed' | 'optional' = 'needed'): void {
     const isWhole = this.#contentBytes === 0 && this.#blockBytes === 0
@@ -98,7 +106,7 @@ export class TarReader {
 
   /**
    * Yields the entries and content in a chunk.
-   * @throws {Refusal} if this is not a valid archive
+   * @throws if this is not a valid archive
    */
   *push(chunk: Uint8Array): Generator<TarPart> {
     let rest = chunk
@@ -126,8 +134,9 @@ export class TarReader {
         this.#blockBytes += bytes.length
         if (this.#blockBytes < BLOCK_BYTES) return
         this.#blockBytes = 0
+        const mtime = this.#overrides.mtime ?? readTime(this.#block)
         const entry = this.#readHeader()
-        if (entry) yield { type: 'entry', entry, contentAt: this.#position }
+        if (entry) yield { type: 'entry', entry, contentAt: this.#position, mtime }
       }
     }
   }
@@ -147,7 +156,7 @@ export class TarReader {
       if (header.bytes === 0) this.#record = undefined
       return undefined
     }
-    const { sparsePath, sparseBytes, ...entry } = { ...header, ...this.#overrides }
+    const { mtime: _, sparsePath, sparseBytes, ...entry } = { ...header, ...this.#overrides }
     this.#overrides = {}
     const bytes = entry.type === 'file' || entry.type === 'other' ? entry.bytes : 0
     this.#expect(bytes)
@@ -208,6 +217,11 @@ function readPath(block: Uint8Array): string {
   return prefix === '' ? name : `${prefix}/${name}`
 }
 
+/** Reads a header's modification time. A time that is not an octal number counts as 0. */
+function readTime(block: Uint8Array): number {
+  return Number.parseInt(String.fromCharCode(...block.subarray(136, 148)), 8) || 0
+}
+
 /** Reads an octal number, or GNU's binary form for larger values. */
 function readNumber(field: Uint8Array): number {
   const [first = 0, ...others] = field
@@ -242,6 +256,7 @@ function readAttributes(content: Uint8Array): Overrides {
     if (key === 'size') overrides.bytes = readDecimal(value())
     if (key === 'uid') overrides.uid = readDecimal(value())
     if (key === 'gid') overrides.gid = readDecimal(value())
+    if (key === 'mtime' && Number.isFinite(Number(value()))) overrides.mtime = Number(value())
     if (key === 'GNU.sparse.name') overrides.sparsePath = value()
     if (key === 'GNU.sparse.realsize') overrides.sparseBytes = readDecimal(value())
     if (key === 'GNU.sparse.size') throw new Refusal('it has sparse files of a format before 1.0')
