@@ -104,6 +104,9 @@ importers:
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms

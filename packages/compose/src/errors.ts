@@ -41,7 +41,7 @@ export class PasswordMissingError extends KnownError<typeof PasswordMissingError
   }
 }
 
-/** The connection to the engine failed or broke. Every operation but `exec` is safe to retry. */
+/** The connection to the engine failed or broke. All that runs no command is safe to retry. */
 export class EngineUnreachableError extends KnownError<typeof EngineUnreachableError> {
   static readonly kind = {
     name: 'EngineUnreachableError',
@@ -74,4 +74,17 @@ export class ComposeFailedError extends KnownError<typeof ComposeFailedError> {
 /** The project has no such service, or the operation needs it to be running and it is not. */
 export class NoServiceError extends KnownError<typeof NoServiceError> {
   static readonly kind = { name: 'NoServiceError', code: 'ERR_COMPOSE_NO_SERVICE' } as const
+}
+
+/** A path or a volume does not exist, or does not allow the operation. Nothing was changed. */
+export class DataRefusedError extends KnownError<typeof DataRefusedError> {
+  static readonly kind = { name: 'DataRefusedError', code: 'ERR_COMPOSE_DATA_REFUSED' } as const
+}
+
+/** A copy failed after it had begun, so its destination may have only a part of the data. */
+export class CopyIncompleteError extends KnownError<typeof CopyIncompleteError> {
+  static readonly kind = {
+    name: 'CopyIncompleteError',
+    code: 'ERR_COMPOSE_COPY_INCOMPLETE',
+  } as const
 }

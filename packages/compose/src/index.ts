@@ -4,11 +4,16 @@
  * @packageDocumentation
  */
 export type { ServiceStatus } from './core/service-status.ts'
+export type { CopySource, DataPath } from './core/copy-plan.ts'
 export type { OutputPiece } from './core/engine-output.ts'
 export type { ProjectChanges } from './engine/apply.ts'
+export type { CopyInRequest, CopyOutRequest } from './engine/copy.ts'
+export type { FileEntry, FileListing } from './engine/data-files.ts'
 export type { ConnectEngine } from './engine/engine-api.ts'
 export type { ExecRequest, Execution, TerminalSize } from './engine/exec.ts'
 export type { LogLine, LogsRequest } from './engine/logs.ts'
+export type { OneOffRequest } from './engine/one-off.ts'
+export type { ProjectVolume } from './engine/volumes.ts'
 export {
   createProjectEngine,
   type EngineOptions,
@@ -18,6 +23,8 @@ export {
 } from './engine/project-engine.ts'
 export {
   ComposeFailedError,
+  CopyIncompleteError,
+  DataRefusedError,
   EngineRefusedError,
   EngineUnreachableError,
   NoServiceError,

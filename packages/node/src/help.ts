@@ -10,6 +10,8 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'ps',
     'logs',
     'exec',
+    'cp',
+    'data',
     'start',
     'stop',
     'restart',
@@ -73,6 +75,11 @@ const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   run: [
     ['Run a web server and publish its port', 'run --name web -p 8080:80 nginx'],
     ['Run Redis with a volume', 'run --name cache -v data:/data redis'],
+  ],
+  cp: [
+    ["Copy a service's directory to the current one", 'cp photos/web:/config .'],
+    ['Fill a volume with the contents of a directory', 'cp ./pgdata/. photos/volume/db:/'],
+    ['Save a volume as a tar archive', 'cp photos/volume/db:/ - > db.tar'],
   ],
   'vm create': [
     ['Run Redis in a VM whose memory survives a host failure', 'vm create cache --image redis'],

@@ -237,6 +237,12 @@ const GROUPS = new RegExp(
 const TYPED: Readonly<Record<string, string>> = {
   house: 'lan',
   place: 'witness',
+  'project.copy': 'cp',
+  'project.files': 'data',
+  'project.passwords': 'data',
+  'project.remove-files': 'data',
+  'project.remove-volume': 'data',
+  'project.volumes': 'data',
   'project.failover': 'drill failover NAME',
   'project.list': 'ps',
   'project.plan': 'deploy',

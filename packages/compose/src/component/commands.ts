@@ -3,6 +3,7 @@ import { type CommandSpecs, type InputOf, nodeId, type ResultOf } from '@myceliu
 import { VM_COMMANDS } from '@mycelium/vms'
 import * as z from 'zod'
 import { CONDITIONS, PROJECT_STATES } from '../core/project-health.ts'
+import { DATA_COMMANDS } from './data-commands.ts'
 
 /** The key prefix of project records in the shared state. */
 export const PROJECTS_PREFIX = 'placement/projects/'
@@ -50,6 +51,7 @@ const source = z.lazy(() => {
     archives: objects,
     logins: objects,
     registries: objects.optional(),
+    isStartDeferred: z.boolean().optional(),
   })
 })
 
@@ -97,7 +99,7 @@ const STREAMED = {
   where: 'daemon',
   isStreamed: true,
   isAudited: true,
-  auditedFields: ['name', 'service', 'services'],
+  auditedFields: ['name', 'service', 'services', 'oneOff'],
 } as const
 const OPERATION = { ...STREAMED, authority: 'operate', input: chosen, output: changed } as const
 
@@ -165,10 +167,15 @@ export const PROJECT_COMMANDS = {
         user: z.string().exactOptional(),
         workdir: z.string().exactOptional(),
         terminal: terminalSize.exactOptional(),
+        /** True runs the command in a new container of the service, which is removed afterwards. */
+        oneOff: z.boolean().exactOptional(),
+        /** The entrypoint of that container. */
+        entrypoint: z.string().exactOptional(),
       }),
     ),
     output: z.lazy(() => z.object({ exitCode: z.int() })),
   },
+  ...DATA_COMMANDS,
   'project.restart': { ...OPERATION, summary: 'Restart a project or some of its services' },
   'project.stop': { ...OPERATION, summary: 'Stop a project or some services, keeping the data' },
   'project.start': { ...OPERATION, summary: 'Start a project or some of its services' },

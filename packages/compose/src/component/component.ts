@@ -1,6 +1,7 @@
 import { type Component, defineComponent, EXIT_NOT_READY, EXIT_USAGE } from '@mycelium/component'
 import * as z from 'zod'
 import { addProjectCommands } from './cli/project-commands.ts'
+import { addDataCommands } from './cli/data-commands.ts'
 import { addDeploy } from './cli/deploy.ts'
 import { addRun } from './cli/run.ts'
 import { PROJECT_COMMANDS, PROJECTS_PREFIX } from './commands.ts'
@@ -12,7 +13,7 @@ export const projectsComponent: Component = defineComponent({
   records: PROJECTS_PREFIX,
   commands: PROJECT_COMMANDS,
   cli: (program, act) => {
-    for (const add of [addRun, addDeploy, addProjectCommands]) add(program, act)
+    for (const add of [addRun, addDeploy, addProjectCommands, addDataCommands]) add(program, act)
   },
   status: {
     fields: { projects: z.string().optional() },
@@ -21,6 +22,7 @@ export const projectsComponent: Component = defineComponent({
   },
   words: {
     exitCodes: {
+      ERR_COMPOSE_DATA_REFUSED: EXIT_USAGE,
       ERR_COMPOSE_ENGINE_UNREACHABLE: EXIT_NOT_READY,
       ERR_COMPOSE_NO_SERVICE: EXIT_USAGE,
       ERR_COMPOSE_PASSWORD_MISSING: EXIT_USAGE,

@@ -5,6 +5,7 @@ import { checkFullNode, holdersOf } from './project-ca.ts'
 import { type Call, callOf, SHARED_STATE } from './call.ts'
 import type { Commands } from './commands.ts'
 import type { Context, ProjectsDeps } from './context.ts'
+import { copy, files, passwords, removeFiles, removeVolume, volumes } from './handlers/data.ts'
 import { deploy } from './handlers/deploy.ts'
 import { summarize } from './describe.ts'
 import { failover } from './handlers/failover.ts'
@@ -50,6 +51,12 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
       'project.plan': streamed(plan),
       'project.logs': streamed(logs),
       'project.exec': streamed(exec),
+      'project.copy': streamed(copy),
+      'project.files': streamed(files),
+      'project.remove-files': streamed(removeFiles),
+      'project.volumes': streamed(volumes),
+      'project.remove-volume': streamed(removeVolume),
+      'project.passwords': streamed(passwords),
       'project.deploy': changing(deploy),
       'project.restart': changing(restart),
       'project.stop': changing(stop),

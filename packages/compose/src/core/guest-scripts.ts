@@ -68,6 +68,14 @@ const AS_IT_IS = ['--no-build', '--pull=never']
  * Compose arguments that start services in order, creating missing containers but replacing none.
  */
 export const UP: readonly string[] = ['up', ...AS_IT_IS, '--detach', '--no-recreate']
+/** Compose arguments that create the missing containers and volumes, without starting any. */
+export const CREATE: readonly string[] = [
+  'up',
+  ...AS_IT_IS,
+  '--no-start',
+  '--no-recreate',
+  '--remove-orphans',
+]
 /** Compose arguments that recreate only the services that follow, without starting them. */
 export const REPLACE: readonly string[] = [
   'up',
@@ -137,6 +145,11 @@ commit() {
   flush
   for name; do mv -f "${OWN_FOLDER}/$name.next" "${OWN_FOLDER}/$name" || return; done
   flush
+}
+remove_at_exit() {
+  doomed=$1
+  trap 'printf "DELETE /containers/%s?force=1&v=1 HTTP/1.0\\r\\n\\r\\n" "$doomed" |
+    nc.openbsd -U /run/docker.sock > /dev/null' EXIT
 }
 waited=0
 await_boot() {

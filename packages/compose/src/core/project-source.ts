@@ -36,6 +36,11 @@ export interface ProjectSource {
    * @default none
    */
   readonly registries?: readonly RegistrySettings[]
+  /**
+   * True creates the services without starting them, so that data can be copied in first.
+   * @default false
+   */
+  readonly isStartDeferred?: boolean
 }
 
 /** A Compose model, as `docker compose config --format json` prints it. */
@@ -61,8 +66,8 @@ export interface ComposeService {
   readonly labels?: Readonly<Record<string, string>>
   readonly ports?: readonly ComposePort[]
   readonly volumes?: readonly ComposeMount[]
-  readonly secrets?: readonly { readonly source: string }[]
-  readonly configs?: readonly { readonly source: string }[]
+  readonly secrets?: readonly { readonly source: string; readonly target?: string }[]
+  readonly configs?: readonly { readonly source: string; readonly target?: string }[]
 }
 
 export interface ComposePort {

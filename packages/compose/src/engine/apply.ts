@@ -16,13 +16,15 @@ import {
   wantedImages,
   writablePaths,
 } from '../core/guest-model.ts'
-import { bootScript, composeScript, rosterOf, TURN_FOLDER, UP } from '../core/guest-scripts.ts'
+import { bootScript, composeScript, rosterOf, TURN_FOLDER } from '../core/guest-scripts.ts'
 import { HOST_VARIABLE, type OpenContent, type ProjectSource } from '../core/project-source.ts'
 import { mergeRegistries, registryChanges } from '../core/registry-settings.ts'
 import { isUp, serviceChanges } from '../core/service-status.ts'
 import { type SettledPasswords, settlePasswords } from '../core/settle-passwords.ts'
+import { withOwnVolumes } from '../core/volume-changes.ts'
 import { ComposeFailedError } from '../errors.ts'
 import { findStale, listServices } from './containers.ts'
+import { type DeferredStart, findDeferred, startServices, volumeLines } from './deferred-start.ts'
 import type { EngineApi } from './engine-api.ts'
 import { adoptFolder, placeFiles, stageFiles, surveyFiles } from './guest-files.ts'
 import {
@@ -43,7 +45,7 @@ import { replaceStale, runCompose } from './run-compose.ts'
 /** The outcome of an apply, in human-readable lines. */
 export interface ProjectChanges {
   readonly changes: string[]
-  /** The files and passwords for which the guest's version is kept. */
+  /** The files and passwords for which the guest's version is kept, and what is not started. */
   readonly conflicts: string[]
 }
 
@@ -89,6 +91,7 @@ async function serviceLines(
   const { definitions, builds } = guestModel(source, notes.files, digest)
   const before = await listServices(api)
   const stale = await findStale(api, definitions)
+  const deferred = await findDeferred(api, source, { definitions })
   const names = new Set([...Object.keys(definitions), ...before.map(({ name }) => name)])
   return [...names].flatMap((name) => {
     const own = before.filter((one) => one.name === name)
@@ -99,7 +102,8 @@ async function serviceLines(
     if (stale.includes(name)) return `service ${name}: replaced`
     if (builds[name] !== notes.builds[name])
       return `service ${name}: built, and replaced if its image changes`
-    return own.every(isUp) ? [] : `service ${name}: started`
+    const isLeft = own.every(isUp) || deferred.services.includes(name)
+    return isLeft ? [] : `service ${name}: started`
   })
 }
 
@@ -120,8 +124,10 @@ export async function preview(api: EngineApi, given: ProjectSource): Promise<Pro
     ...settled.changes,
     ...registryChanges(notes.registries, source.registries),
     ...(await serviceLines(api, source, { ...notes, files: merge.after })),
+    ...(await volumeLines(api, source)),
   )
-  return { changes, conflicts: [...conflicts, ...settled.kept] }
+  const deferred = await findDeferred(api, source, guestModel(source, merge.after, digest))
+  return { changes, conflicts: [...conflicts, ...settled.kept, ...deferred.notes] }
 }
 
 export async function apply(api: EngineApi, applying: Applying): Promise<ProjectChanges> {
@@ -133,7 +139,8 @@ export async function apply(api: EngineApi, applying: Applying): Promise<Project
     Object.keys(archives).every((hash) => hash in seen.archives) &&
     digest(mergeRegistries(seen.registries, source.registries)) === digest(seen.registries)
   if (isKnown && !isEdited(sidesOf(source, seen)) && (await isApplied(api, source, seen))) {
-    return { changes: [], conflicts: [...kept] }
+    const deferred = await findDeferred(api, source, seen)
+    return { changes: [], conflicts: [...kept, ...deferred.notes] }
   }
   return await withJob(api, 'writes', (job) => write(job, applying, archives)).catch(
     failing('the project cannot be applied'),
@@ -150,6 +157,7 @@ async function write(
   const { source, ...settled } = await settle(api, given.source, old)
   const applying = { ...given, source }
   const before = await listServices(api)
+  const volumes = await volumeLines(api, source)
   const made = settled.toGenerate.map((wanted) => [wanted.name, makePassword(wanted)] as const)
   const begun = {
     ...old,
@@ -164,8 +172,9 @@ async function write(
   }
   const merge = await uploadFiles(job, applying, begun)
   let notes: Notes = { ...begun, files: merge.after }
+  const deferred = await findDeferred(api, source, guestModel(source, notes.files, digest))
   if (!(await isApplied(api, source, { ...notes, applied: old.applied }))) {
-    notes = await bringUp(job, applying, notes)
+    notes = await bringUp(job, { ...applying, deferred }, notes)
   }
   await job.save({ notes: JSON.stringify({ ...notes, applied: digestOf(source) }) })
   const { changes, conflicts } = mergeLines(merge)
@@ -173,8 +182,9 @@ async function write(
     ...settled.changes,
     ...registryChanges(old.registries, source.registries),
     ...serviceChanges({ before, after: await listServices(api) }),
+    ...volumes,
   )
-  return { changes, conflicts: [...conflicts, ...settled.kept] }
+  return { changes, conflicts: [...conflicts, ...settled.kept, ...deferred.notes] }
 }
 
 /** True if nothing has changed. Compose is then skipped, as it would rerun completed services. */
@@ -232,7 +242,11 @@ async function uploadFiles(
   return merge
 }
 
-async function bringUp(job: Job, { source, onProgress }: Applying, notes: Notes): Promise<Notes> {
+async function bringUp(
+  job: Job,
+  { source, onProgress, deferred }: Applying & { readonly deferred: DeferredStart },
+  notes: Notes,
+): Promise<Notes> {
   const { model, definitions, builds } = guestModel(source, notes.files, digest)
   const environment = { ...notes.passwords, ...source.environment }
   const reporting = { onProgress, secrets: Object.values({ ...environment, [HOST_VARIABLE]: '' }) }
@@ -241,7 +255,7 @@ async function bringUp(job: Job, { source, onProgress }: Applying, notes: Notes)
     if (inputs !== notes.builds[name] || !(await findImage(job.api, imageNames(source)[name]!)))
       stale.push(name)
   }
-  await job.draft('compose', composeScript(source.name, model, environment))
+  await job.draft('compose', composeScript(source.name, withOwnVolumes(model), environment))
   if (stale.length > 0) {
     const unknown = Object.fromEntries(stale.map((name) => [name, '']))
     await job.save({ notes: JSON.stringify({ ...notes, builds: { ...notes.builds, ...unknown } }) })
@@ -251,11 +265,11 @@ async function bringUp(job: Job, { source, onProgress }: Applying, notes: Notes)
   }
   const built = { ...notes, builds, definitions, images: wantedImages(source) }
   await job.draft('notes', JSON.stringify(built))
-  await job.draft('boot', bootScript(rosterOf(model)))
+  await job.draft('boot', bootScript({ ...rosterOf(model), stopped: deferred.services }))
   await job.run('commit', 'notes', 'boot', 'compose')
   await job.run('touch', `${TURN_FOLDER}/applied`)
   await replaceStale(job, definitions, reporting)
-  await runCompose(job, [...UP, '--remove-orphans'], reporting)
+  await startServices(job, { source, deferred }, reporting)
   await pruneImages(job.api)
   return built
 }

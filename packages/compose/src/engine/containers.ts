@@ -1,11 +1,19 @@
 /** Lists and watches the containers of the project. */
 import { DEFINITION_LABEL, TIES_LABEL } from '../core/guest-model.ts'
-import type { ServiceStatus } from '../core/service-status.ts'
+import { checkServices, type ServiceStatus } from '../core/service-status.ts'
 import { type ExistingContainer, staleServices } from '../core/stale-services.ts'
 import { EngineUnreachableError } from '../errors.ts'
 import { type EngineApi, unless } from './engine-api.ts'
 import { findImage } from './images.ts'
 import { readRoster } from './notes.ts'
+
+export interface ContainerMount {
+  readonly Type: string
+  /** The name of a volume. */
+  readonly Name?: string
+  readonly Destination: string
+  readonly RW: boolean
+}
 
 export interface Container {
   readonly Id: string
@@ -18,6 +26,7 @@ export interface Container {
     readonly Tty: boolean
     readonly Labels: Readonly<Record<string, string>>
   }
+  readonly Mounts: readonly ContainerMount[]
   readonly State: {
     readonly Status: ServiceStatus['state']
     readonly ExitCode: number
@@ -44,6 +53,14 @@ export async function listContainers(api: EngineApi): Promise<Container[]> {
   }
   const key = (container: Container): string => `${serviceOf(container)} ${container.Name}`
   return containers.sort((a, b) => (key(a) < key(b) ? -1 : 1))
+}
+
+/** Returns a container of a service, running or not. A running one is preferred. */
+export async function containerOf(api: EngineApi, service: string): Promise<Container> {
+  const containers = await listContainers(api)
+  checkServices([service], { known: containers.map(serviceOf) })
+  const own = containers.filter((one) => serviceOf(one) === service)
+  return own.find(({ State }) => State.Status === 'running') ?? own[0]!
 }
 
 export async function listServices(api: EngineApi): Promise<ServiceStatus[]> {

@@ -8,7 +8,7 @@ import { EngineRefusedError, EngineUnreachableError } from '../errors.ts'
 /** Opens a connection to the engine. The stream must support half-close. */
 export type ConnectEngine = (options: { readonly signal: AbortSignal }) => Promise<Duplex>
 
-type Route = `${'GET' | 'POST' | 'PUT' | 'DELETE'} /${string}`
+type Route = `${'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE'} /${string}`
 
 interface EngineRequest {
   readonly query?: Readonly<Record<string, string>>
@@ -97,6 +97,13 @@ export class EngineApi {
     return parseAnswer((await this.call(route, ask)).toString()) as T
   }
 
+  /** Returns one header of the response. */
+  async header(route: Route, ask: EngineRequest, name: string): Promise<string> {
+    const { answer } = await this.#send(route, ask)
+    await this.#whole(answer)
+    return String(answer.headers[name] ?? '')
+  }
+
   /** Resolves with the response body as soon as the response begins. */
   async stream(route: Route, ask: EngineRequest): Promise<AsyncIterable<Uint8Array>> {
     return this.read((await this.#send(route, ask)).answer)
@@ -181,7 +188,7 @@ export class EngineApi {
       })
       .on('error', (error) => {
         // An idle connection may have died unnoticed. Each retry uses one up, so this ends.
-        if (asking.reusedSocket && method === 'GET' && !isAnswered && !signal.aborted)
+        if (asking.reusedSocket && /^(?:GET|HEAD) /.test(route) && !isAnswered && !signal.aborted)
           resolve(this.#send(route, ask))
         else reject(new EngineUnreachableError(error))
       })

@@ -1,10 +1,9 @@
 /** Runs a command in a service's container. */
-import { Readable } from 'node:stream'
+import { type Duplex, Readable } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
 import { FrameReader, type OutputPiece } from '../core/engine-output.ts'
-import { checkServices } from '../core/service-status.ts'
 import { EngineUnreachableError, NoServiceError } from '../errors.ts'
-import { listContainers, serviceOf } from './containers.ts'
+import { containerOf } from './containers.ts'
 import { type EngineApi, unless } from './engine-api.ts'
 
 export interface TerminalSize {
@@ -36,13 +35,13 @@ const EXIT_POLL_INTERVAL_MS = 100
 
 export async function exec(api: EngineApi, request: ExecRequest): Promise<Execution> {
   const { service, terminal, stdin } = request
-  const containers = await listContainers(api)
-  checkServices([service], { known: containers.map(serviceOf) })
-  const container = containers.find(
-    (one) => serviceOf(one) === service && one.State.Status === 'running',
-  )
-  if (!container)
-    throw new NoServiceError(`service ${service} is not running: read its logs, or start it`)
+  const container = await containerOf(api, service)
+  if (container.State.Status !== 'running') {
+    throw new NoServiceError(
+      `service ${service} is not running: read its logs, start it, or give --one-off ` +
+        'to run the command in a new container with its volumes and environment',
+    )
+  }
   const screen = terminal ? { Tty: true, ConsoleSize: [terminal.rows, terminal.columns] } : {}
   const { Id } = await api.json<{ Id: string }>(`POST /containers/${container.Id}/exec`, {
     json: {
@@ -51,6 +50,34 @@ export async function exec(api: EngineApi, request: ExecRequest): Promise<Execut
     },
   })
   const stream = await api.attach(`POST /exec/${Id}/start`, { json: screen })
+  return {
+    ...connectProcess(api, stream, {
+      ...{ terminal, stdin, route: `/exec/${Id}` },
+      hasEnded: async () => (await codeOf(api, Id)) !== null,
+    }),
+    async exitCode() {
+      for (let poll = 0; poll < EXIT_POLLS_MAX; poll++) {
+        const code = await codeOf(api, Id)
+        if (code !== null) return code
+        await setTimeout(EXIT_POLL_INTERVAL_MS)
+      }
+      throw new EngineUnreachableError('the connection ended while the command ran')
+    },
+  }
+}
+
+interface AttachedProcess extends Pick<ExecRequest, 'terminal' | 'stdin'> {
+  /** The path of the process in the engine's API. */
+  readonly route: `/${string}`
+  readonly hasEnded: () => Promise<boolean>
+}
+
+/** Sends the input of a process to the stream that is attached to it, and reads its output. */
+export function connectProcess(
+  api: EngineApi,
+  stream: Duplex,
+  { terminal, stdin, route, hasEnded }: AttachedProcess,
+): Omit<Execution, 'exitCode'> {
   if (stdin) {
     const input = Readable.from(stdin, { objectMode: false }).on('error', (error) =>
       stream.destroy(error),
@@ -65,8 +92,7 @@ export async function exec(api: EngineApi, request: ExecRequest): Promise<Execut
         yield* terminal ? [{ stream: 'stdout', bytes } as const] : frames.push(bytes)
     } catch (error) {
       // A command that ends before it has read all its input breaks the connection.
-      if (!stdin || !(error instanceof EngineUnreachableError) || (await codeOf(api, Id)) === null)
-        throw error
+      if (!stdin || !(error instanceof EngineUnreachableError) || !(await hasEnded())) throw error
     }
   }
   return {
@@ -74,16 +100,8 @@ export async function exec(api: EngineApi, request: ExecRequest): Promise<Execut
     async resize({ rows, columns }) {
       // The command may just have ended.
       await api
-        .call(`POST /exec/${Id}/resize`, { query: { h: `${rows}`, w: `${columns}` } })
+        .call(`POST ${route}/resize`, { query: { h: `${rows}`, w: `${columns}` } })
         .catch(unless(400, 404, 409, 500))
-    },
-    async exitCode() {
-      for (let poll = 0; poll < EXIT_POLLS_MAX; poll++) {
-        const code = await codeOf(api, Id)
-        if (code !== null) return code
-        await setTimeout(EXIT_POLL_INTERVAL_MS)
-      }
-      throw new EngineUnreachableError('the connection ended while the command ran')
     },
   }
 }

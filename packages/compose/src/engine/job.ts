@@ -59,13 +59,24 @@ export async function withJob<T>(
       },
     },
   })
+  return await withShell(api, Id, (job, stream) => {
+    stream.write(JOB_FUNCTIONS)
+    return work(job)
+  })
+}
+
+/** Starts a container whose command is a shell, and ends its input after `work`. */
+export async function withShell<T>(
+  api: EngineApi,
+  Id: string,
+  work: (job: Job, stream: Duplex) => Promise<T>,
+): Promise<T> {
   const stream = await api.attach(`POST /containers/${Id}/attach`, {
     query: { stream: '1', stdin: '1', stdout: '1', stderr: '1' },
   })
   try {
     await api.call(`POST /containers/${Id}/start`)
-    stream.write(JOB_FUNCTIONS)
-    return await work(new Job(api, Id, stream))
+    return await work(new Job(api, Id, stream), stream)
   } finally {
     stream.destroy()
   }

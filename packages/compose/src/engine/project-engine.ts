@@ -1,12 +1,18 @@
+import type { DataPath } from '../core/copy-plan.ts'
 import type { OpenContent, ProjectSource } from '../core/project-source.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
 import { EngineUnreachableError } from '../errors.ts'
 import { apply, preview, type ProjectChanges } from './apply.ts'
 import { listServices, watchServices } from './containers.ts'
+import { copyIn, type CopyInRequest, copyOut, type CopyOutRequest } from './copy.ts'
+import { type FileListing, listFiles, removeFiles } from './data-files.ts'
 import { type ConnectEngine, EngineApi, EngineConnections } from './engine-api.ts'
 import { exec, type ExecRequest, type Execution } from './exec.ts'
 import { switchServices, update } from './lifecycle.ts'
 import { type LogLine, logs, type LogsRequest } from './logs.ts'
+import { readNotes } from './notes.ts'
+import { type OneOffRequest, withOneOff } from './one-off.ts'
+import { listVolumes, type ProjectVolume, removeVolume } from './volumes.ts'
 
 export interface ProjectEngineDeps {
   readonly connect: ConnectEngine
@@ -48,6 +54,28 @@ export interface ProjectEngine {
    */
   logs(request?: LogsRequest & EngineOptions): AsyncIterable<LogLine>
   exec(request: ExecRequest & EngineOptions): Promise<Execution>
+  /**
+   * Runs a command in a new container with the image, volumes and environment of a service, which
+   * need not run. The container is removed after `work`, or when the connection ends.
+   */
+  withOneOff<T>(
+    request: OneOffRequest & EngineOptions,
+    work: (execution: Execution) => Promise<T>,
+  ): Promise<T>
+  /** Reads a file or directory as a tar archive. A slow `write` applies backpressure. */
+  copyOut(request: CopyOutRequest & EngineOptions): Promise<void>
+  /** Unpacks a tar archive by the rules of `docker cp`, and resolves when it is durable. */
+  copyIn(request: CopyInRequest & EngineOptions): Promise<void>
+  /** Lists a directory, or one file, in a volume or a bind mount. */
+  listFiles(request: DataPath & EngineOptions): Promise<FileListing>
+  /** Removes a file or directory from a volume or a bind mount. A mount itself is emptied. */
+  removeFiles(request: DataPath & EngineOptions & { readonly isRecursive: boolean }): Promise<void>
+  /** Lists all volumes, including those that no service uses. Measuring them reads the disk. */
+  volumes(options?: EngineOptions): Promise<ProjectVolume[]>
+  /** Deletes a volume that no container uses, and returns its full name. */
+  removeVolume(name: string, options?: EngineOptions): Promise<string>
+  /** Returns the generated and the given passwords that the guest has recorded, by variable. */
+  passwords(options?: EngineOptions): Promise<Readonly<Record<string, string>>>
   /** Restarts services. An empty list means all, as for `stop` and `start`. */
   restart(services: readonly string[], options?: EngineOptions): Promise<void>
   /** Stops services. They stay stopped across reboots. */
@@ -76,6 +104,14 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
     watch: (options) => watchServices(api(options)),
     logs: (request = {}) => logs(api(request), request),
     exec: (request) => exec(api(request), request),
+    withOneOff: (request, work) => withOneOff(api(request), request, work),
+    copyOut: (request) => copyOut(api(request), request),
+    copyIn: (request) => copyIn(api(request), request),
+    listFiles: (request) => listFiles(api(request), request),
+    removeFiles: (request) => removeFiles(api(request), request),
+    volumes: (options) => listVolumes(api(options)),
+    removeVolume: (name, options) => removeVolume(api(options), name),
+    passwords: async (options) => (await readNotes(api(options))).passwords,
     restart: (services, options) => switchServices(api(options), 'restart', services),
     stop: (services, options) => switchServices(api(options), 'stop', services),
     start: (services, options) => switchServices(api(options), 'start', services),

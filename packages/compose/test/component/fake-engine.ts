@@ -30,6 +30,15 @@ function tarOf(content: string): Buffer {
   return Buffer.concat([header, Buffer.from(content)])
 }
 
+/** Returns a self-signed certificate with its key, as a guest makes one for its engine. */
+export function makeEngineIdentity(): Record<'cert' | 'key' | 'fingerprint', string> {
+  const { publicKey, privateKey: issuerKey } = generateKeyPairSync('ed25519')
+  const cert = buildCertificate({ subject: 'engine', issuer: 'engine', publicKey, issuerKey })
+  const key = issuerKey.export({ type: 'pkcs8', format: 'pem' }).toString()
+  const fingerprint = createHash('sha256').update(new X509Certificate(cert).raw).digest('hex')
+  return { cert, key, fingerprint }
+}
+
 export class StandInEngine {
   /** The files of the guest's own folder, by name. */
   readonly files = new Map<string, string>()
@@ -53,10 +62,8 @@ export class StandInEngine {
 
   /** @param ca - only clients with a certificate of this CA are served */
   constructor(ca: string) {
-    const { publicKey, privateKey: issuerKey } = generateKeyPairSync('ed25519')
-    const cert = buildCertificate({ subject: 'engine', issuer: 'engine', publicKey, issuerKey })
-    const key = issuerKey.export({ type: 'pkcs8', format: 'pem' })
-    this.fingerprint = createHash('sha256').update(new X509Certificate(cert).raw).digest('hex')
+    const { cert, key, fingerprint } = makeEngineIdentity()
+    this.fingerprint = fingerprint
     this.#server = createServer({ ca, cert, key, requestCert: true, keepAliveTimeout: 0 })
       .on(
         'request',
@@ -196,6 +203,7 @@ export class StandInEngine {
       ...{ Id: `id-${++this.#count}`, Name: name, Created: new Date(this.#count).toISOString() },
       Image: this.#imageId(image),
       Config: { Image: image, Tty: false, Labels },
+      Mounts: [],
       State: { Status: 'created', ExitCode: 0, Error: '', ...times, ...health },
       environment,
     }

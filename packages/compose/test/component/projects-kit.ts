@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { Duplex } from 'node:stream'
 import { type KnownOffer, NotReadyError, type OptionsOf, UsageError } from '@mycelium/component'
 import { createMembership, createSigner, type Membership, nodeIdOf } from '@mycelium/identity'
 import { createMemoryStore } from '@mycelium/identity/testing'
@@ -72,6 +73,8 @@ export class ProjectsKit {
   vm: Vm | undefined
   engine!: StandInEngine
   isEngineReached = true
+  /** Opens a connection to the guest's engine. */
+  connect = (): Promise<Duplex> => this.engine.connect()
   /** The certificate that the guest names on its console. @default that of its engine */
   namedCertificate: string | undefined
   lacks: string[] = []
@@ -186,9 +189,7 @@ export class ProjectsKit {
       },
       askState: (ask: () => unknown) => ask(),
       connectVm: () =>
-        this.isEngineReached
-          ? this.engine.connect()
-          : Promise.reject(new NotReadyError('no route')),
+        this.isEngineReached ? this.connect() : Promise.reject(new NotReadyError('no route')),
       call: async (command: keyof typeof BELOW, input: object): Promise<unknown> => {
         const checked = BELOW[command].input.parse(input) as Record<string, unknown>
         await this.before[command]?.()

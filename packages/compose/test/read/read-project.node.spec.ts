@@ -180,7 +180,7 @@ networks:
     external: true # refusal
   lan: {driver: macvlan} # refusal
 volumes:
-  theirs: {external: true} # refusal
+  theirs: {external: true} # warning
   bound: {driver_opts: {type: none, o: bind, device: /mnt/disk}} # refusal
   share: {driver_opts: {type: nfs, device: ":/share"}} # refusal
 secrets:

@@ -75,10 +75,9 @@ export async function deployPath(
         context.note(warningLine(`${file} is ignored: only the last manifest is used`))
         return await deployPath(undefined, { ...options, file: overrides }, context)
       }
-      const odd = OF_PROJECTS.find((key) => options[key] !== undefined)?.replace(
-        /[A-Z]/,
-        (letter) => `-${letter.toLowerCase()}`,
-      )
+      const key =
+        options.start === false ? 'noStart' : OF_PROJECTS.find((one) => options[one] !== undefined)
+      const odd = key?.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`)
       if (odd)
         throw new UsageError(`--${odd} is for Compose projects, and ${file} is a VM's manifest`)
       return await deployManifest({ source: file, text }, options, context)

@@ -91,10 +91,7 @@ export function summaryLines(summary: Summary): string[] {
       passwords,
       'generated once unless the project has a value, and kept in the guest',
     ),
-    ...rows(
-      '',
-      passwords.length > 0 ? [`see them: mycelium exec ${summary.name} SERVICE env`] : [],
-    ),
+    ...rows('', passwords.length > 0 ? [`see them: mycelium data passwords ${summary.name}`] : []),
     ...row('credentials', registries, 'kept in the guest'),
     ...row('TLS', summary.registriesWithCertificates, "this machine's certificates are uploaded"),
     ...row(

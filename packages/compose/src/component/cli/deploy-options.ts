@@ -13,6 +13,7 @@ export interface ProjectOptions extends NodeOptions {
   readonly backups?: number
   readonly ttl?: number
   readonly shared?: true
+  readonly start?: boolean
   readonly archive?: readonly string[]
   readonly login?: string
   readonly passwordFile?: string
@@ -50,6 +51,7 @@ export function addProjectOptions(command: Command): Command {
         integer(500, 60_000),
       )
       .option('--shared', 'publish ports on the LAN address that VMs share')
+      .option('--no-start', 'create the services without starting them, to copy data in first')
       .option('--archive <file>', 'load images from a docker save archive (repeatable)', repeated)
       .option(
         '--login <user@registry>',

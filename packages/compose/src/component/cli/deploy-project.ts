@@ -18,6 +18,7 @@ import { deployProject, planProject } from '../client.ts'
 import type { ProjectSettings } from '../commands.ts'
 import { deployedLines } from '../project-lines.ts'
 import { planOnHosts } from './plan-on-hosts.ts'
+import { dataLines } from './data-lines.ts'
 import { makeCopiesFolder } from './deploy-copies.ts'
 import { choiceLines, counted, rows, summaryLines, summaryOf, warningLine } from './deploy-lines.ts'
 import { loginFinder, namedLogin } from './deploy-logins.ts'
@@ -68,6 +69,7 @@ export async function planAndDeploy(
   ]
   const lines = [
     ...summaryLines(summary),
+    ...dataLines(source, isNew !== false),
     ...choiceLines(selection, settings, options.plan ? 'all' : 'chosen'),
     ...rows('changes', isNew === false && changes.length === 0 ? ['none'] : changes),
     ...warnings.map(warningLine),
@@ -163,7 +165,8 @@ async function read(
   if (registry && !project.source.logins.some((login) => login.registry === registry)) {
     throw new UsageError(`--login: no image of the project comes from ${registry}`)
   }
-  return project
+  if (options.start !== false) return project
+  return { ...project, source: { ...project.source, isStartDeferred: true } }
 }
 
 /** Checks the workloads against the guest's size and failover mode, and returns warnings. */

@@ -12,6 +12,8 @@ export interface Options extends NodeOptions, Pick<Input<'project.update'>, 'onl
   readonly terminal?: boolean
   readonly user?: string
   readonly workdir?: string
+  readonly oneOff?: boolean
+  readonly entrypoint?: string
   readonly volumes?: boolean
 }
 
@@ -23,7 +25,7 @@ type Action = (
 
 const NONE = 'There are no projects. In a directory with a Compose file, run: mycelium deploy'
 
-function initOf(options: Options, { signal, note }: CommandContext): ProjectCallInit {
+export function initOf(options: NodeOptions, { signal, note }: CommandContext): ProjectCallInit {
   return { paths: pathsOf(options), signal, onProgress: note }
 }
 

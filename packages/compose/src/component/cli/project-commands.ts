@@ -46,6 +46,16 @@ export const addProjectCommands: AddCommand = (program, act) => {
     .option('-T, --no-terminal', 'do not allocate a terminal')
     .option('-u, --user <user>', 'run as this user')
     .option('-w, --workdir <dir>', 'run in this working directory')
+    .option(
+      '--one-off',
+      "run in a new container with the service's volumes and environment, and remove it afterwards",
+    )
+    .addOption(
+      new Option(
+        '--entrypoint <program>',
+        "replace the service's entrypoint; implies --one-off",
+      ).implies({ oneOff: true }),
+    )
     // Accept Docker's habitual -it, which is the default here.
     .addOption(new Option('-i').hideHelp())
     .addOption(new Option('-t').hideHelp())

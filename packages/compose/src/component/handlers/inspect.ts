@@ -1,9 +1,11 @@
 /** Handles the `logs` and `exec` commands. */
+import type { Execution } from '../../engine/exec.ts'
 import type { Call } from '../call.ts'
 import { type Input, type Result, terminalSize } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { withReadyEngine } from '../engine-access.ts'
 import type { OutputStream } from '../messages.ts'
+import { withData } from './data.ts'
 
 export async function logs(
   context: Context,
@@ -23,25 +25,24 @@ export async function logs(
 
 export async function exec(
   context: Context,
-  { name, ...wanted }: Input<'project.exec'>,
+  { name, oneOff, ...wanted }: Input<'project.exec'>,
   call: Call,
 ): Promise<Result<'project.exec'>> {
   const { signal, send, receive } = call
-  const record = await context.records.get(name, call)
-  return await withReadyEngine(context, record, call, async (engine) => {
-    async function* input(): AsyncIterable<Uint8Array> {
-      for (;;) {
-        const message = await receive()
-        if (message instanceof Uint8Array) yield message
-        else {
-          const { data: size } = terminalSize.safeParse(message)
-          if (size === undefined) return
-          await (await started).resize(size)
-        }
+  const started = Promise.withResolvers<Execution>()
+  async function* input(): AsyncIterable<Uint8Array> {
+    for (;;) {
+      const message = await receive()
+      if (message instanceof Uint8Array) yield message
+      else {
+        const { data: size } = terminalSize.safeParse(message)
+        if (size === undefined) return
+        await (await started.promise).resize(size)
       }
     }
-    const started = engine.exec({ ...wanted, stdin: input(), signal })
-    const running = await started
+  }
+  const relay = async (running: Execution): Promise<Result<'project.exec'>> => {
+    started.resolve(running)
     call.waitFor(undefined)
     let told: OutputStream = 'stdout'
     await send({ type: 'output', stream: told })
@@ -51,5 +52,10 @@ export async function exec(
       await send(bytes)
     }
     return { exitCode: await running.exitCode() }
-  })
+  }
+  const request = { ...wanted, stdin: input(), signal }
+  if (oneOff)
+    return await withData(context, name, call, (engine) => engine.withOneOff(request, relay))
+  const record = await context.records.get(name, call)
+  return await withReadyEngine(context, record, call, (engine) => engine.exec(request).then(relay))
 }

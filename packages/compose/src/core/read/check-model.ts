@@ -59,8 +59,13 @@ export function checkModel(
   }
   for (const kind of ['volume', 'network', 'secret', 'config'] as const) {
     for (const [name, { external, driver }] of Object.entries(model[`${kind}s`] ?? {})) {
-      if (external) {
-        const remedy = kind === 'volume' || kind === 'network' ? 'remove external' : 'give a file'
+      if (external && kind === 'volume') {
+        at(['volumes', name, 'external']).warn(
+          `the volume ${name} is external, and a new guest has none of its data. Its services ` +
+            'then stay stopped, so that you can copy the data in with mycelium cp',
+        )
+      } else if (external) {
+        const remedy = kind === 'network' ? 'remove external' : 'give a file'
         at([`${kind}s`, name, 'external']).refuse(
           `the ${kind} ${name} ${FOREIGN}. To do: ${remedy}`,
         )

@@ -1,0 +1,75 @@
+/** Formats a project's volumes, files and passwords. */
+import { inOneLine, renderTable } from '@mycelium/component/cli'
+import { writablePaths } from '../../core/guest-model.ts'
+import type { ProjectSource } from '../../core/project-source.ts'
+import { emptyVolumes, shortVolumeName } from '../../core/volume-changes.ts'
+import type { Result } from '../commands.ts'
+import { rows } from './deploy-lines.ts'
+
+const UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB']
+
+export function renderBytes(bytes: number): string {
+  const power = Math.max(
+    0,
+    UNITS.findLastIndex((_, at) => bytes >= 1_024 ** at),
+  )
+  return `${Number((bytes / 1_024 ** power).toFixed(1))} ${UNITS[power]}`
+}
+
+/** Returns the rows of a plan on data. For an existing project, its engine names the volumes. */
+export function dataLines(source: ProjectSource, isNew: boolean): string[] {
+  const empty = isNew ? emptyVolumes(source, { names: [], mounted: [] }) : []
+  const bound = [...new Set(writablePaths(source.model))].map((path) =>
+    path === '.' ? path : `./${path}`,
+  )
+  const advice = source.isStartDeferred
+    ? `no service starts until you run: mycelium start ${source.name}`
+    : 'to copy data in before the first start, give --no-start'
+  return [
+    ...rows('volumes', empty.length > 0 ? [`empty at first: ${empty.join(', ')}`, advice] : []),
+    ...rows(
+      'bind mounts',
+      bound.length > 0
+        ? [
+            `${bound.join(', ')}: services write to the guest's copy, ` +
+              "and this machine's is not updated",
+            `get the guest's: mycelium cp ${source.name}/SERVICE:PATH DIRECTORY`,
+          ]
+        : [],
+    ),
+  ]
+}
+
+export function volumeLines(project: string, { volumes }: Result<'project.volumes'>): string[] {
+  if (volumes.length === 0) return [`${project} has no volumes.`]
+  const table = volumes.map(({ name, bytes, users }) => [
+    shortVolumeName(name),
+    bytes === undefined ? 'unknown' : renderBytes(bytes),
+    users.map(({ service, path }) => `${service}:${path}`).join(', ') || 'no service',
+  ])
+  return renderTable(['VOLUME', 'SIZE', 'USED BY'], table).map(inOneLine)
+}
+
+export function fileLines({ entries, omitted }: Result<'project.files'>): string[] {
+  const table = entries.map(({ name, mode, uid, gid, bytes, mtime }) => [
+    mode,
+    `${uid}:${gid}`,
+    mode.startsWith('d') ? '-' : renderBytes(bytes),
+    new Date(mtime * 1_000).toISOString().replace('.000', ''),
+    inOneLine(name),
+  ])
+  return [
+    ...renderTable(['MODE', 'OWNER', 'SIZE', 'MODIFIED', 'NAME'], table),
+    ...(omitted > 0 ? [`and ${omitted} more`] : []),
+  ]
+}
+
+/** Formats a variable so that Compose reads the same value from an env file. */
+export function envLine([name, value]: readonly [string, string]): string {
+  if (/^[\w+/=.@:-]*$/.test(value)) return `${name}=${value}`
+  const escaped = value
+    .replaceAll(/[\\"$]/g, '\\$&')
+    .replaceAll('\n', '\\n')
+    .replaceAll('\r', '\\r')
+  return `${name}="${escaped}"`
+}

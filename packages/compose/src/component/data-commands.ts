@@ -1,0 +1,82 @@
+/** The schemas of the commands for a project's files, volumes and passwords. */
+import type { CommandSpecs } from '@mycelium/component'
+import { VM_COMMANDS } from '@mycelium/vms'
+import * as z from 'zod'
+
+/** The maximum length of a path, as in Linux. */
+const PATH_LENGTH_MAX = 4_096
+
+const name = VM_COMMANDS['vm.show'].input.shape.name
+const owner = z.lazy(() =>
+  z.string().regex(/^[\w.][\w.-]{0,254}$/, 'is not a valid name of a service or a volume'),
+)
+const path = z.lazy(() => z.string().min(1).max(PATH_LENGTH_MAX))
+/** A path in the service or the volume `owner`. */
+const place = z.lazy(() => z.object({ name, kind: z.enum(['service', 'volume']), owner, path }))
+const nothing = z.lazy(() => z.object({}))
+
+const DATA = {
+  where: 'daemon',
+  authority: 'admin',
+  isStreamed: true,
+  isAudited: true,
+  auditedFields: ['name', 'direction', 'kind', 'owner', 'path', 'volume'],
+} as const
+
+export const DATA_COMMANDS = {
+  'project.copy': {
+    ...DATA,
+    summary: 'Copy files into or out of a project, as a tar archive',
+    input: z.lazy(() =>
+      place.unwrap().extend({
+        direction: z.enum(['in', 'out']),
+        /** For `out`: true copies the target of a symlink at `path`. */
+        followsLink: z.boolean().default(false),
+        /** For `in`: what the caller sends, and the last segment of its path. */
+        source: z
+          .object({ kind: z.enum(['file', 'directory', 'archive']), name: path })
+          .default({ kind: 'archive', name: '.' }),
+      }),
+    ),
+    output: nothing,
+  },
+  'project.files': {
+    ...DATA,
+    summary: 'List files in a volume or a bind mount of a project',
+    input: place,
+    output: z.lazy(() => {
+      const numbers = { uid: z.int(), gid: z.int(), bytes: z.int(), mtime: z.int() }
+      const entry = z.object({ name: z.string(), mode: z.string(), ...numbers })
+      return z.object({ entries: z.array(entry), omitted: z.int() })
+    }),
+  },
+  'project.remove-files': {
+    ...DATA,
+    summary: 'Remove files from a volume or a bind mount of a project',
+    input: z.lazy(() => place.unwrap().extend({ isRecursive: z.boolean().default(false) })),
+    output: nothing,
+  },
+  'project.volumes': {
+    ...DATA,
+    summary: "List a project's volumes with their sizes and users",
+    authority: 'operate',
+    input: z.lazy(() => z.object({ name })),
+    output: z.lazy(() => {
+      const users = z.array(z.object({ service: z.string(), path: z.string() }))
+      const volume = z.object({ name: z.string(), bytes: z.int().optional(), users })
+      return z.object({ volumes: z.array(volume) })
+    }),
+  },
+  'project.remove-volume': {
+    ...DATA,
+    summary: 'Delete a volume of a project that no service uses',
+    input: z.lazy(() => z.object({ name, volume: owner })),
+    output: z.lazy(() => z.object({ volume: z.string() })),
+  },
+  'project.passwords': {
+    ...DATA,
+    summary: "Show the passwords that a project's guest has recorded",
+    input: z.lazy(() => z.object({ name })),
+    output: z.lazy(() => z.object({ passwords: z.record(z.string(), z.string()) })),
+  },
+} as const satisfies CommandSpecs
