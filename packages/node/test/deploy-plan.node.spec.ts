@@ -71,7 +71,7 @@ describe('deploy --plan', () => {
       '1408 MiB of memory',
       'on failure  --survive memory',
       'up to 2714 MiB on the active host, 2432 MiB reserved',
-      'best fit    --survive memory: db holds data',
+      'advice      keep --survive memory: db holds data',
     ]) {
       expect(stdout).toContain(line)
     }
@@ -102,6 +102,26 @@ describe('deploy --plan', () => {
     ['gitlab/gitlab-ce', 'disk'],
   ])('for the image %s, selects --survive %s', async (image, survive) => {
     expect(await planOf('deploy', image)).toMatchObject({ kind: 'image', survive })
+  })
+
+  it('sizes the guest for a stated heap, and calls that a guess', async () => {
+    const service = { image: 'a', environment: { JAVA_OPTS: '-Xmx2g' }, shm_size: '4g' }
+    const file = place.put('heap/compose.yaml', JSON.stringify({ services: { index: service } }))
+    const { stdout } = await call('deploy', file, '--plan')
+    expect(stdout).toMatch(/2944 MiB of memory.*\n +the memory is a guess, since index .*--memory/)
+    expect(stdout).toContain('warning: index may put 4096 MiB into shm_size and tmpfs')
+    expect(await planOf('deploy', file, '--memory', '2g')).toMatchObject({
+      isMemoryGuessed: false,
+      warnings: expect.arrayContaining([expect.stringMatching(/heap or buffer of 2048 MiB/)]),
+    })
+  })
+
+  it('tells advice from what is planned', async () => {
+    const { stdout } = await call('run', '--plan', 'nginx')
+    expect(stdout).toContain(
+      'this plan uses --survive memory, but you could pass --survive restart',
+    )
+    expect(stdout).toContain('; --guest-memory sets it')
   })
 
   it('names the registry that may use plain HTTP', async () => {
@@ -159,7 +179,7 @@ it.each<[string, string, RegExp]>([
   ['deploy FILE --survive disk', 'kind: EndophyteVM', /--survive is for Compose projects/],
   ['deploy nextcloud', '', /not a file or directory.*run nextcloud/],
   ['run nginx --plan', '', /--plan must come before the image/],
-  ['run -v /mnt/media:/media nginx', '', /^mycelium: \/mnt\/media is outside/],
+  ['run -v /mnt/media:/media nginx', '', /^mycelium: \/mnt\/media is outside/m],
   ['run --env-file FILE nginx', '# a\nexport A=hunter2', /:2: must be NAME=VALUE/],
   ['run --login a:hunter2@docker.io nginx', '', /must be USER@REGISTRY/],
   ['run --login a@b.invalid nginx', '', /no image of the project comes from b.invalid/],

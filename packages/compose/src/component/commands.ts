@@ -39,6 +39,7 @@ const source = z.lazy(() => {
     passwords: z.array(z.looseObject({ name: z.string(), length: z.int().min(1).max(4_096) })),
     givenPasswords: z.record(z.string().regex(/^[A-Za-z_]\w*$/), z.string()).optional(),
     unsetPasswords: z.array(z.string()).optional(),
+    outsidePasswords: z.array(z.string()).optional(),
     ports: z.array(
       z.object({
         service,
@@ -127,7 +128,7 @@ export const PROJECT_COMMANDS = {
         settings,
         hosts: z.array(nodeId),
         lacks: lines,
-        /** Why the guest runs more slowly than it could, and what to do. */
+        /** Warnings with remedies, such as why the guest runs more slowly than it could. */
         warnings: lines.optional(),
         /** As in `vm.plan`. Absent if the project already has a guest. */
         hashPauseMs: z.int().optional(),

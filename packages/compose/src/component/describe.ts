@@ -28,7 +28,7 @@ const SETTLE_POLL_INTERVAL_MS = 2_000
 const SURVIVES = {
   memory: 'with memory and open connections',
   disk: 'by rebooting with all flushed data',
-  restart: 'by rebooting with empty volumes',
+  restart: 'by rebooting with new containers and empty volumes',
 } as const
 
 const NO_STANDBY = 'It is protected again when that machine can run it, or when another one joins.'
@@ -97,7 +97,10 @@ function stateOf(
 ): ProjectState {
   if (vm === undefined || stage === 'removing') return 'unfinished'
   if (vm.state !== 'running') return vm.state
-  return stage === 'deployed' ? stateBy(conditions) : 'unfinished'
+  if (stage !== 'deployed') return 'unfinished'
+  // After a failover, such a guest removes its containers, and then creates them again.
+  const isRecreating = vm.survive === 'restart' && Object.keys(conditions ?? {}).length === 0
+  return isRecreating ? 'starting' : stateBy(conditions)
 }
 
 function awaitedOf(

@@ -25,6 +25,8 @@ const schema = z.looseObject({
   isShared: z.boolean().optional(),
   /** True if the project has LAN ports, but the LAN had no address range at its last deploy. */
   lacksAddress: z.boolean().optional(),
+  /** A digest of its services, volumes and ports, by which a renamed copy is recognized. */
+  shape: z.string().optional(),
 })
 
 /** A project's record in the shared state. Its VM has its settings, and its guest all the rest. */

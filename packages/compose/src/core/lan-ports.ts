@@ -1,4 +1,4 @@
-import type { ProjectPort } from './project-source.ts'
+import type { ProjectPort, ProjectSource } from './project-source.ts'
 
 const LOOPBACK = '127.0.0.1'
 
@@ -13,22 +13,46 @@ export function isForLan({ address }: ProjectPort): boolean {
  * @param hasRange - if the LAN has no address range, all ports go on the gateways' loopback
  */
 export function lanPortsOf(ports: readonly ProjectPort[], hasRange: boolean): string[] {
-  const rows: {
-    readonly before: string
-    readonly protocol: string
-    first: number
-    last: number
-  }[] = []
-  for (const one of ports.toSorted((a, b) => a.port - b.port)) {
-    const { port, protocol } = one
-    const address = hasRange || !isForLan(one) ? one.address : LOOPBACK
-    const before = address === undefined ? '' : `${address}:`
-    const row = rows.findLast((row) => row.before === before && row.protocol === protocol)
-    if (row !== undefined && port <= row.last + 1) row.last = port
-    else rows.push({ before, protocol, first: port, last: port })
+  return inRanges(
+    ports.map((one) => ({
+      ...one,
+      address: hasRange || !isForLan(one) ? one.address : LOOPBACK,
+      target: one.port,
+    })),
+  )
+}
+
+/** Formats ports as a Compose file or `run -p` gives them, with the port in the container. */
+export function typedPortsOf({ ports, model }: Pick<ProjectSource, 'ports' | 'model'>): string[] {
+  return inRanges(
+    ports.map((one) => {
+      const { target = one.port } =
+        model.services[one.service]?.ports?.find(
+          ({ published, protocol }) => published === `${one.port}` && protocol === one.protocol,
+        ) ?? {}
+      return { ...one, target }
+    }),
+  )
+}
+
+interface Mapping extends Pick<ProjectPort, 'port' | 'protocol'> {
+  readonly address?: string | undefined
+  readonly target: number
+}
+
+function inRanges(mappings: readonly Mapping[]): string[] {
+  const rows: (Mapping & { count: number })[] = []
+  for (const one of mappings.toSorted((a, b) => a.port - b.port)) {
+    const { port, target, address, protocol } = one
+    const row = rows.findLast((row) => row.address === address && row.protocol === protocol)
+    if (row && port <= row.port + row.count && target - port === row.target - row.port)
+      row.count = port - row.port + 1
+    else rows.push({ ...one, count: 1 })
   }
-  return rows.map(({ before, protocol, first, last }) => {
-    const numbers = first === last ? `${first}` : `${first}-${last}`
-    return `${before}${numbers}:${numbers}/${protocol}`
+  return rows.map(({ address, port, target, protocol, count }) => {
+    const range = (first: number): string =>
+      count === 1 ? `${first}` : `${first}-${first + count - 1}`
+    const before = address === undefined ? '' : `${address}:`
+    return `${before}${range(port)}:${range(target)}/${protocol}`
   })
 }

@@ -12,7 +12,7 @@ export interface ProjectSource {
   readonly name: string
   /**
    * One Compose file in canonical form, with the guest's paths and `$$` for `$`. The only variables
-   * left in it are the `passwords` and {@link HOST_VARIABLE}.
+   * left in it are the `passwords`, the `outsidePasswords` and {@link HOST_VARIABLE}.
    */
   readonly model: ComposeModel
   /** The literal environment of the Compose process, from which `secrets` and `configs` read. */
@@ -25,6 +25,12 @@ export interface ProjectSource {
    * @default none
    */
   readonly unsetPasswords?: readonly string[]
+  /**
+   * The names of unset passwords that belong to an outside service. Each keeps the project's
+   * earlier value, or else is empty.
+   * @default none
+   */
+  readonly outsidePasswords?: readonly string[]
   /** The ports that the guest publishes. The model lists them without an address. */
   readonly ports: readonly ProjectPort[]
   /** The files, sorted so that each directory precedes its contents. */
@@ -102,6 +108,8 @@ export interface WantedPassword {
   readonly form: 'alphanumeric' | 'letters' | 'hex' | 'base64'
   /** The length in characters or, for `base64`, in encoded bytes. */
   readonly length: number
+  /** True if a project that runs with an empty value keeps it. Otherwise its deploy fails. */
+  readonly mayStayEmpty?: boolean
 }
 
 export interface ProjectPort {

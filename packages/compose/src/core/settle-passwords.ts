@@ -9,7 +9,7 @@ import {
   valueIn,
 } from './applied-model.ts'
 import type { ComposeModel, ProjectSource, WantedPassword } from './project-source.ts'
-import { isPasswordName } from './read/template.ts'
+import { isPasswordName } from './read/secret-names.ts'
 import { literal } from './read/variables.ts'
 
 type Texts = Readonly<Record<string, string>>
@@ -42,33 +42,43 @@ export interface SettledPasswords {
 }
 
 const STAYS_LOCKED = 'data that the old one protects still needs the old one'
+const KEEPS = 'keeps the value that the project has'
+const STAYS_EMPTY = 'stays empty, as it has been in this project'
 
 /**
  * Decides the passwords of a deploy.
  * @throws {PasswordMissingError} if one is not set and its earlier value cannot be kept
  */
 export function settlePasswords(source: ProjectSource, history: PasswordHistory): SettledPasswords {
-  const { givenPasswords: given = {}, unsetPasswords = [] } = source
+  const { givenPasswords: given = {}, unsetPasswords = [], outsidePasswords = [] } = source
   const { passwords: known, givenNames = [] } = history
   const lost = unsetPasswords.filter((name) => givenNames.includes(name) && known[name] !== '')
   if (lost.length > 0) throw new PasswordMissingError(lost, 'an earlier deploy gave a value')
   const running = new RunningValues(history.applied, source.model)
+  const dropped = unsetPasswords.filter((name) => known[name] && running.usesVariable(name))
+  if (dropped.length > 0)
+    throw new PasswordMissingError(dropped, 'an earlier deploy generated a value')
   const former = new RunningValues(history.unrecorded, source.model)
   const kept: Record<string, string> = {}
   const toGenerate: WantedPassword[] = []
-  for (const wanted of source.passwords) {
+  const empty: Record<string, string> = {}
+  const open = [...source.passwords, ...outsidePasswords.map((name) => ({ name }))]
+  for (const wanted of open) {
     const { name } = wanted
     const value = earlierValueOf(name, running, history) ?? earlierValueOf(name, former, history)
-    if (value === '') throw new PasswordMissingError([name], 'the project has an empty value')
-    if (value === undefined) toGenerate.push(wanted)
-    else if (value !== known[name] || givenNames.includes(name)) kept[name] = value
+    if (value) {
+      if (value !== known[name] || givenNames.includes(name)) kept[name] = value
+    } else if (!('form' in wanted)) empty[name] = ''
+    else if (value === undefined) toGenerate.push(wanted)
+    else if (wanted.mayStayEmpty) kept[name] = ''
+    else throw new PasswordMissingError([name], 'the project has an empty value')
   }
   const changed = Object.entries(given).filter(([name, value]) => {
     if (known[name] === value) return false
     const { values } = running.find(name, value)
     return values.length > 0 ? values.some((one) => one !== value) : name in known
   })
-  const settled = withValues(source, kept)
+  const settled = withValues(source, { ...kept, ...empty })
   const passwords = { ...known, ...kept, ...given }
   const next = { model: settled.model, environment: { ...passwords, ...settled.environment } }
   const settings = running.changedSettings(
@@ -87,7 +97,7 @@ export function settlePasswords(source: ProjectSource, history: PasswordHistory)
       ...settings.map((setting) => `password ${setting}; ${STAYS_LOCKED}`),
     ],
     kept: Object.keys(kept).map(
-      (name) => `password ${name}: not set here, so it keeps the value that the project has`,
+      (name) => `password ${name}: not set here, so it ${kept[name] ? KEEPS : STAYS_EMPTY}`,
     ),
   }
 }
@@ -150,15 +160,23 @@ class RunningValues {
   readonly #model: ComposeModel
   readonly #texts: readonly ModelText[]
   readonly #removedServices: readonly string[]
+  readonly #variables = new Set<string>()
 
   constructor(applied: AppliedModel | undefined, model: ComposeModel) {
     this.#before = applied ? resolvedTextsOf(applied) : []
     this.#byPath = new Map(this.#before.map(({ path, text }) => [keyOf(path), text]))
+    for (const { text } of applied ? textsOf(applied.model) : [])
+      replaceVariables(text, (name) => void this.#variables.add(name))
     this.#model = model
     this.#texts = textsOf(model)
     this.#removedServices = Object.keys(applied?.model.services ?? {}).filter(
       (service) => !Object.hasOwn(model.services, service),
     )
+  }
+
+  /** True if the applied model has this variable, as it does for a generated password. */
+  usesVariable(name: string): boolean {
+    return this.#variables.has(name)
   }
 
   /**

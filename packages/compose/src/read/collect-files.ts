@@ -1,102 +1,84 @@
-/** Lists the files to upload with a project. Symlinks are not followed. */
-import { lstat, readdir, readlink } from 'node:fs/promises'
-import { dirname, join, relative, resolve } from 'node:path'
+/** Describes the files to upload with a project. Symlinks are not followed. */
+import { lstat, readlink } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
+import type { Clock } from '@mycelium/interface'
 import type { ProjectFile } from '../core/project-source.ts'
-import { type IgnoreRules, parseDockerIgnore } from '../core/read/docker-ignore.ts'
 import type { NamedPath } from '../core/read/move-paths.ts'
+import type { WaitNotice } from '../wait-notice.ts'
 import type { Contents } from './contents.ts'
-import { isThere, pathInside, reasonOf } from './project-folder.ts'
+import { listFiles } from './list-files.ts'
+import { pathInside, reasonOf } from './project-folder.ts'
 import type { Stage } from './stage.ts'
 
-/** The maximum number of files. Their list is sent as one message, and compared at each deploy. */
-const FILES_MAX = 100_000
+/** The number of files that are read at once. It is twice the size of Node's thread pool. */
+const READERS = 8
+const PROGRESS_INTERVAL_MS = 5_000
 
 interface Collection {
   readonly stage: Stage
   readonly contents: Contents
-  readonly files: Map<string, ProjectFile>
+  readonly notice: WaitNotice
+  readonly clock: Clock
 }
 
+/** Lists and hashes the files. Nothing is hashed for a project that is refused already. */
 export async function collectFiles(
-  stage: Stage,
-  named: readonly NamedPath[],
-  contents: Contents,
-): Promise<ProjectFile[]> {
-  const collection = { stage, contents, files: new Map<string, ProjectFile>() }
-  for (const root of named) {
-    try {
-      await addTree(collection, root)
-    } catch (error) {
-      const { code, path } = error as NodeJS.ErrnoException
-      const file = path === undefined ? root.path : relative(stage.folder, path)
-      if (code === 'ENOENT' && root.isOptional && file === root.path) {
-        root.remarks.warn(`${file} is not here: it starts as an empty directory in the guest`)
-      } else root.remarks.refuse(`${file} cannot be uploaded: ${reasonOf(error)}`)
-    }
-  }
-  const keyOf = ({ path }: ProjectFile): string => (path === '.' ? '' : path)
-  return [...collection.files.values()].sort((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1))
-}
-
-async function addTree(collection: Collection, root: NamedPath): Promise<void> {
-  const { folder } = collection.stage
-  if ((await add(collection, root.path, root))?.kind !== 'folder') return
-  const rules = root.isContext ? await rulesOf(collection, root) : undefined
-  const folders = [root.path]
-  for (const above of folders) {
-    for (const entry of await readdir(join(folder, above), { withFileTypes: true })) {
-      const path = join(above, entry.name)
-      const inner = relative(root.path, path)
-      const isKept = !rules?.isIgnored(inner)
-      if (isKept) await add(collection, path, root)
-      if (entry.isDirectory() && (isKept || rules?.mayKeepBelow(inner))) folders.push(path)
-    }
-  }
-}
-
-async function rulesOf(collection: Collection, root: NamedPath): Promise<IgnoreRules | undefined> {
-  const { stage } = collection
-  const names = [
-    ...(root.dockerfile ? [`${root.dockerfile}.dockerignore`] : []),
-    join(root.path, '.dockerignore'),
-  ]
-  const name = names.find((one) => isThere(join(stage.folder, one)))
-  if (name === undefined) return undefined
-  const path = pathInside(stage.folder, name)
-  if (path === undefined) throw new Error(`${name} is outside the project directory`)
-  for (const one of [name, path]) await add(collection, one, root)
-  return parseDockerIgnore(await stage.read(join(stage.folder, path)))
-}
-
-/** Adds a path and its ancestors to the collection. */
-async function add(
   collection: Collection,
+  named: readonly NamedPath[],
+): Promise<ProjectFile[]> {
+  const { stage, contents, notice, clock } = collection
+  notice.waitFor('the files of the project to be read')
+  const listed = await listFiles(stage, named)
+  if (stage.isRefused) return []
+  const files: ProjectFile[] = []
+  const failed = new Set<NamedPath>()
+  const queue = listed.entries()
+  const read = async (): Promise<void> => {
+    for (const [path, root] of queue) {
+      if (stage.signal?.aborted) return
+      if (failed.has(root)) continue
+      try {
+        const file = await describeFile(collection, path, root)
+        if (file) files.push(file)
+      } catch (error) {
+        if (!failed.has(root)) root.remarks.refuse(`${path} cannot be uploaded: ${reasonOf(error)}`)
+        failed.add(root)
+      }
+    }
+  }
+  const reportLater = (): (() => void) =>
+    clock.schedule(clock.now() + PROGRESS_INTERVAL_MS, () => {
+      const size = `${Math.floor(contents.hashedBytes() / 1e6)} MB`
+      cancel = reportLater()
+      notice.say(`reading the files: ${files.length} of ${listed.size} done, ${size} so far`)
+    })
+  let cancel = reportLater()
+  await Promise.all(Array.from({ length: READERS }, read))
+  cancel()
+  stage.signal?.throwIfAborted()
+  const keyOf = ({ path }: ProjectFile): string => (path === '.' ? '' : path)
+  return files.sort((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1))
+}
+
+async function describeFile(
+  { stage, contents }: Collection,
   path: string,
-  root: NamedPath,
+  { remarks }: NamedPath,
 ): Promise<ProjectFile | undefined> {
-  const { stage, files, contents } = collection
-  if (files.has(path)) return files.get(path)
   const whole = join(stage.folder, path)
   const found = await lstat(whole)
-  if (dirname(path) !== '.') await add(collection, dirname(path), root)
-  if (files.size >= FILES_MAX) {
-    throw new Error(
-      `a project has at most ${FILES_MAX} files. To do: mount fewer, or write a .dockerignore`,
+  const common = { path, mode: found.mode & 0o7777, uid: found.uid, gid: found.gid }
+  if (found.isDirectory()) return { ...common, kind: 'folder' }
+  if (found.isFile()) return { ...common, kind: 'file', ...(await contents.add(whole)) }
+  if (!found.isSymbolicLink()) {
+    remarks.warn(`${path} is a socket, pipe or device, and is not uploaded`)
+    return undefined
+  }
+  const target = await readlink(whole)
+  if (pathInside(stage.folder, resolve(dirname(whole), target)) === undefined) {
+    remarks.warn(
+      `the link ${path} points outside the project directory: its target is not uploaded`,
     )
   }
-  const common = { path, mode: found.mode & 0o7777, uid: found.uid, gid: found.gid }
-  if (found.isDirectory()) files.set(path, { ...common, kind: 'folder' })
-  else if (found.isFile())
-    files.set(path, { ...common, kind: 'file', ...(await contents.add(whole)) })
-  else if (found.isSymbolicLink()) {
-    const target = await readlink(whole)
-    files.set(path, { ...common, kind: 'link', target })
-    if (pathInside(stage.folder, resolve(dirname(whole), target)) === undefined) {
-      root.remarks.warn(
-        `the link ${path} points outside the project directory: its target is not uploaded`,
-      )
-    }
-  } else if (path === root.path) throw new Error('it is a socket, pipe or device')
-  else root.remarks.warn(`${path} is a socket, pipe or device, and is not uploaded`)
-  return files.get(path)
+  return { ...common, kind: 'link', target }
 }

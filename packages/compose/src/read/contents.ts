@@ -11,11 +11,17 @@ export interface Contents {
    */
   readonly add: (path: string) => Promise<ProjectContent>
   readonly open: OpenContent
+  /** Returns how many bytes `add` has read so far. */
+  readonly hashedBytes: () => number
 }
+
+const CHUNK_BYTES = 65_536
 
 export function createContents(signal: AbortSignal | undefined): Contents {
   const paths = new Map<string, string>()
+  let hashedBytes = 0
   return {
+    hashedBytes: () => hashedBytes,
     async add(path) {
       const hash = createHash('sha256')
       let size = 0
@@ -23,6 +29,7 @@ export function createContents(signal: AbortSignal | undefined): Contents {
         signal?.throwIfAborted()
         hash.update(chunk)
         size += chunk.length
+        hashedBytes += chunk.length
       }
       const sha256 = hash.digest('hex')
       paths.set(sha256, path)
@@ -51,7 +58,12 @@ async function* chunksOf(path: string): AsyncGenerator<Uint8Array> {
   await using file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK)
   const found = await file.stat()
   if (!found.isFile() || (await readlink(`/proc/self/fd/${file.fd}`)) !== path) throw changed(path)
-  if (found.size > 0) yield* file.createReadStream({ autoClose: false, end: found.size - 1 })
+  for (let left = found.size; left > 0;) {
+    const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(Math.min(left, CHUNK_BYTES)))
+    if (bytesRead === 0) return
+    yield buffer.subarray(0, bytesRead)
+    left -= bytesRead
+  }
 }
 
 function changed(file: string): ProjectRefusedError {

@@ -1,7 +1,8 @@
 /** Finds the passwords that the caller has set or left out, so that the guest can remember them. */
 import type { ComposeModel, ProjectSource } from '../core/project-source.ts'
 import { entriesAt } from '../core/read/outline.ts'
-import { type FilledTemplate, isPasswordName, withVariables } from '../core/read/template.ts'
+import { isPasswordName } from '../core/read/secret-names.ts'
+import { type FilledTemplate, withVariables } from '../core/read/template.ts'
 import { assignmentsIn, settingsIn, usesIn } from '../core/read/variables.ts'
 import type { Stage } from './stage.ts'
 
@@ -34,12 +35,12 @@ export async function findGivenPasswords(
 
 /** Returns the password variables that are used, ignoring services of inactive profiles. */
 function passwordsUsedBy({ outline }: Stage, { services, secrets = {} }: ComposeModel): string[] {
-  const off = entriesAt(outline, 'services.*.profiles')
-    .map(({ path }) => path[1] ?? '')
-    .filter((service) => !Object.hasOwn(services, service))
-  const active = outline.filter(
-    ({ path }) => path[0] !== 'services' || !off.includes(path[1] ?? ''),
+  const off = new Set(
+    entriesAt(outline, 'services.*.profiles')
+      .map(({ path }) => path[1] ?? '')
+      .filter((service) => !Object.hasOwn(services, service)),
   )
+  const active = outline.filter(({ path }) => path[0] !== 'services' || !off.has(path[1] ?? ''))
   const used = [
     ...usesIn(active).filter(({ isAccident }) => !isAccident),
     ...settingsIn(active).filter(({ value }) => value === undefined),

@@ -1,5 +1,6 @@
 import {
   type Document,
+  visit as visitNodes,
   isAlias,
   isMap,
   isNode,
@@ -9,6 +10,8 @@ import {
   type Pair,
   parseAllDocuments,
 } from 'yaml'
+import { indentContinuations } from '../core/read/continuation-lines.ts'
+import { EXPANDED_LENGTH_MAX } from '../core/read/expansion.ts'
 import type { KeyPath, OutlineEntry, TextRange } from '../core/read/outline.ts'
 import { ProjectRefusedError } from '../errors.ts'
 
@@ -20,6 +23,17 @@ const DEPTH_MAX = 64
 /** Line breaks that Compose's parser accepts and ours does not, so they could hide keys from us. */
 const OTHER_LINE_END = /\r(?!\n)|[\u0085\u2028\u2029]/
 const MERGE_TAG = 'tag:yaml.org,2002:merge'
+const TOO_LARGE = 'with its aliases it is too large. To do: split the project'
+/** The parser would compare each key with all others, so {@link findTargets} checks them. */
+const PARSE_OPTIONS = { prettyErrors: false, uniqueKeys: false }
+
+/** Returns a text that means the same to Compose, and that our parser accepts if it can. */
+export function inStandardYaml(text: string): string {
+  const indented = indentContinuations(text)
+  const isValid = (): boolean =>
+    parseAllDocuments(text, PARSE_OPTIONS).every(({ errors }) => errors.length === 0)
+  return indented === text || isValid() ? text : indented
+}
 
 /**
  * Flattens YAML into entries with line numbers.
@@ -32,35 +46,35 @@ export function outlineYaml(text: string, file: string): OutlineEntry[] {
     const { line } = lineCounter.linePos(offset)
     throw new ProjectRefusedError([{ file, line, severity: 'refusal', message }])
   }
-  const targets = new Map<unknown, unknown>()
-  let steps = 0
-  const resolve = (node: unknown, document: Document, depth: number): unknown => {
+  let targets = new Map<unknown, unknown>()
+  let [steps, length] = [0, 0]
+  const resolve = (node: unknown, depth: number): unknown => {
     const [start] = rangeOf(node)
-    if (++steps > STEPS_MAX || depth > DEPTH_MAX) refuse(start, 'with its aliases it is too large')
+    if (++steps > STEPS_MAX || depth > DEPTH_MAX) refuse(start, TOO_LARGE)
     if (!isAlias(node)) return node
-    if (!targets.has(node)) targets.set(node, node.resolve(document))
     return targets.get(node) ?? refuse(start, 'this * names no anchor. To do: put a text in quotes')
   }
   /** Own keys win over merged ones, and earlier merges over later ones. */
-  const pairsOf = (given: unknown, document: Document, depth: number): [string, Pair][] => {
-    const node = resolve(given, document, depth)
-    if (isSeq(node))
-      return node.items.toReversed().flatMap((one) => pairsOf(one, document, depth + 1))
+  const pairsOf = (given: unknown, depth: number): [string, Pair][] => {
+    const node = resolve(given, depth)
+    if (isSeq(node)) return node.items.toReversed().flatMap((one) => pairsOf(one, depth + 1))
     const pairs = (isMap(node) ? node.items : []).map((pair): [string, Pair] => [
-      textOf(resolve(pair.key, document, depth)) ?? '',
+      textOf(resolve(pair.key, depth)) ?? '',
       pair,
     ])
     const odd = pairs.find(([name, { key }]) => name === '<<' && !isBare(key))
     if (odd) refuse(rangeOf(odd[1].key)[0], 'write << without quotes or tags')
     const merged = pairs.flatMap(([key, { value }]) =>
-      key === '<<' ? pairsOf(value, document, depth + 1) : [],
+      key === '<<' ? pairsOf(value, depth + 1) : [],
     )
     const own = pairs.filter(([key, { value }]) => key !== '<<' && !isReset(value))
     return [...new Map([...pairs.filter(([key]) => key !== '<<'), ...merged, ...own])]
   }
-  const visit = (given: unknown, document: Document, path: KeyPath, key?: unknown): void => {
-    const node = resolve(given, document, path.length)
+  const visit = (given: unknown, path: KeyPath, key?: unknown): void => {
+    const node = resolve(given, path.length)
     const value = textOf(node)
+    length += value?.length ?? 0
+    if (length > EXPANDED_LENGTH_MAX) refuse(rangeOf(given)[0], TOO_LARGE)
     entries.push({
       file,
       line: lineCounter.linePos(rangeOf(key ?? given)[0]).line,
@@ -68,24 +82,48 @@ export function outlineYaml(text: string, file: string): OutlineEntry[] {
       ...(key !== undefined && { keyRange: rangeOf(key) }),
       ...(value !== undefined && { value, valueRange: rangeOf(given) }),
     })
-    if (isSeq(node)) node.items.forEach((item, at) => visit(item, document, [...path, `${at}`]))
+    if (isSeq(node)) node.items.forEach((item, at) => visit(item, [...path, `${at}`]))
     if (!isMap(node)) return
-    for (const [name, pair] of pairsOf(node, document, path.length)) {
-      visit(pair.value, document, [...path, name], pair.key)
+    for (const [name, pair] of pairsOf(node, path.length)) {
+      visit(pair.value, [...path, name], pair.key)
     }
   }
-  for (const document of parseAllDocuments(text, { lineCounter, prettyErrors: false })) {
+  for (const document of parseAllDocuments(text, { ...PARSE_OPTIONS, lineCounter })) {
     // Compose accepts a comment directly after a quote.
     const error = document.errors.find(({ message }) => !message.startsWith('Comments must'))
     // Drop what follows a colon in the message, because it quotes the file.
     if (error)
       refuse(error.pos[0], `this is not valid YAML: ${error.message.replace(/\b: .*/s, '')}`)
-    visit(document.contents, document, [])
+    targets = findTargets(document, refuse)
+    visit(document.contents, [])
   }
   const hidden = text.search(OTHER_LINE_END)
   if (hidden >= 0)
     refuse(hidden, 'this line has an invisible line break. To do: type the line again')
   return entries
+}
+
+/** Returns the node that each alias names, and checks the keys of each mapping, in one pass. */
+function findTargets(
+  document: Document,
+  refuse: (offset: number, message: string) => never,
+): Map<unknown, unknown> {
+  const anchors = new Map<string, unknown>()
+  const targets = new Map<unknown, unknown>()
+  visitNodes(document, {
+    Node(_, node) {
+      if (isAlias(node)) targets.set(node, anchors.get(node.source))
+      else if (node.anchor) anchors.set(node.anchor, node)
+      const keys = new Set<unknown>()
+      for (const { key } of isMap(node) ? node.items : []) {
+        const name = isScalar(key) ? key.value : key
+        if (keys.has(name))
+          refuse(rangeOf(key)[0], 'this is not valid YAML: Map keys must be unique')
+        keys.add(name)
+      }
+    },
+  })
+  return targets
 }
 
 const isBare = (key: unknown): boolean =>

@@ -3,6 +3,7 @@ import { dirname } from 'node:path'
 import { ENGINE_PORT, hostArchitecture } from '@mycelium/images'
 import { createSystemClock } from '@mycelium/interface/system'
 import type { ComposeModel, OpenContent, ProjectSource } from '../core/project-source.ts'
+import { blaming, type Gap, gapsIn, lacksPart } from '../core/read/empty-variables.ts'
 import { fixPorts } from '../core/read/fix-ports.ts'
 import { checkModel } from '../core/read/check-model.ts'
 import { movePaths } from '../core/read/move-paths.ts'
@@ -10,8 +11,7 @@ import {
   entriesAt,
   type Finding,
   inReadingOrder,
-  locate,
-  type Remarks,
+  locatorOf,
   type RemarksAt,
   remarksOn,
 } from '../core/read/outline.ts'
@@ -28,6 +28,9 @@ import { pathInside, reasonOf } from './project-folder.ts'
 import type { ReadProjectInit } from './read-init.ts'
 import { Stage } from './stage.ts'
 import { stageProject } from './stage-files.ts'
+
+/** The most variables that a deploy fills in. Compose gets them all in its environment. */
+const FILLED_VARIABLES_MAX = 1_000
 
 export interface ReadProject {
   readonly source: ProjectSource
@@ -50,18 +53,17 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   })
   const folder = await realpath(found.isDirectory() ? init.path : dirname(init.path))
   await using stage = await Stage.open(folder, init)
+  const clock = createSystemClock()
+  using notice = new WaitNotice(clock, init.onProgress ?? (() => {}))
+  notice.waitFor('Compose to read the project')
   const { files: merged, text } = await stageProject(stage, init, found.isDirectory())
   const { outline, findings } = stage
-  const at: RemarksAt = (path, hint) => {
-    // Locate lazily, since most paths never get a finding.
-    const remarks = (): Remarks =>
-      remarksOn(locate(outline, path, hint) ?? { file: stage.firstFile }, findings)
-    return {
-      refuse: (message) => remarks().refuse(message),
-      warn: (message) => remarks().warn(message),
-    }
-  }
   const template = fillTemplate({ outline, text }, stage.environment, findings)
+  if (Object.keys(template.values).length > FILLED_VARIABLES_MAX) {
+    const message = `a project has at most ${FILLED_VARIABLES_MAX} unset passwords and addresses`
+    stage.refuse({ file: stage.firstFile }, `${message}. To do: set them in .env`)
+  }
+  const at = remarksIn(stage, template)
   const configure = async (name: string | undefined): Promise<ComposeModel> =>
     tidyModel(
       JSON.parse(
@@ -81,16 +83,40 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   // Remove the copies now: they contain secrets, and hashing a large directory takes minutes.
   await stage.removeCopies()
   const contents = createContents(init.signal)
-  using notice = new WaitNotice(createSystemClock(), init.onProgress ?? (() => {}))
-  notice.waitFor('the files of the project to be read')
-  const files = await collectFiles(stage, named, contents)
+  const files = await collectFiles({ stage, contents, notice, clock }, named)
   const images = await findImages({ stage, model: moved, named, contents, at, notice }, init)
-  const json = JSON.stringify(model)
-  const passwords = template.passwords.filter((one) =>
-    [`\${${one.name}}`, `"environment":"${one.name}"`].some((use) => json.includes(use)),
-  )
-  const source = { name, environment, passwords, ...given, ports, files, ...images }
+  const used = variablesLeftIn(model)
+  const passwords = template.passwords.filter(({ name }) => used.has(name))
+  const outsidePasswords = template.outsidePasswords.filter((one) => used.has(one))
+  const secrets = { passwords, outsidePasswords, ...given }
+  const source = { name, environment, ...secrets, ports, files, ...images }
   return { source, findings: inReadingOrder(findings), open: contents.open }
+}
+
+function remarksIn(stage: Stage, { values }: FilledTemplate): RemarksAt {
+  const { outline, findings, firstFile: file } = stage
+  const locate = locatorOf(outline)
+  const gaps = gapsIn(outline, { ...stage.environment, ...values })
+  const gapOf = new Map(gaps.map((gap) => [gap.entry, gap]))
+  // Locate lazily, since most paths never get a finding.
+  return (path, hint) => ({
+    warn: (message) => remarksOn(locate(path, hint) ?? { file }, findings).warn(message),
+    refuse(message) {
+      const entry = locate(path, hint)
+      const isItem = (gap: Gap): boolean => gap.entry.path.slice(0, -1).join() === path.join()
+      const gap =
+        (entry && gapOf.get(entry)) ??
+        (hint === '' ? gaps.find((one) => lacksPart(one) && isItem(one)) : undefined)
+      remarksOn(gap?.entry ?? entry ?? { file }, findings).refuse(
+        gap ? blaming(gap, message) : message,
+      )
+    },
+  })
+}
+
+function variablesLeftIn(model: ComposeModel): Set<string | undefined> {
+  const uses = JSON.stringify(model).matchAll(/\$\{(\w+)\}|"environment":"(\w+)"/g)
+  return new Set([...uses].map(([, inText, ofSecret]) => inText ?? ofSecret))
 }
 
 /** Warns where the same files would give another result in another shell or with other options. */

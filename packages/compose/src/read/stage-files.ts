@@ -13,7 +13,7 @@ import {
   type TextRange,
 } from '../core/read/outline.ts'
 import { assignmentsIn, literal } from '../core/read/variables.ts'
-import { outlineYaml } from './outline-yaml.ts'
+import { inStandardYaml, outlineYaml } from './outline-yaml.ts'
 import {
   isThere,
   misnamedFileIn,
@@ -134,9 +134,11 @@ async function stageFile(walk: Walk, path: string, spot?: Spot): Promise<void> {
 
 async function stageText(
   walk: Walk,
-  { path, file, text }: { readonly path: string; readonly file: string; readonly text: string },
+  source: { readonly path: string; readonly file: string; readonly text: string },
 ): Promise<void> {
   const { stage, base } = walk
+  const { path, file } = source
+  const text = inStandardYaml(source.text)
   const outline = outlineYaml(text, file)
   stage.addOutline(outline)
   const odd = outline.find(({ path, value, keyRange }) =>
@@ -185,11 +187,22 @@ async function stageText(
       `${entry.path.at(-1)} is not a Compose key, and is ignored`,
     )
   }
-  const edited = [...edits]
-    .sort(([one], [other]) => other - one)
-    .reduce((rest, [start, [end, value]]) => rest.slice(0, start) + value + rest.slice(end), text)
+  const edited = withEdits(text, edits)
   // Compose rejects an empty document, which a trailing `---` also starts.
   await stage.write(path, outline.length > 1 ? edited.replace(/\n---\s*$/, '\n') : 'services: {}')
+}
+
+/** Replaces ranges of a text. `edits` has the end and the new text for the start of each. */
+function withEdits(
+  text: string,
+  edits: ReadonlyMap<number, readonly [end: number, text: string]>,
+): string {
+  let [edited, at] = ['', 0]
+  for (const [start, [end, value]] of [...edits].sort(([one], [other]) => one - other)) {
+    edited += text.slice(at, start) + value
+    at = end
+  }
+  return edited + text.slice(at)
 }
 
 async function stageIncludes(walk: Walk, outline: Outline, follow: Follow): Promise<void> {

@@ -1,23 +1,21 @@
 /** A private directory with checked copies of every file that Compose reads. See ADR 0042. */
-import { execFile } from 'node:child_process'
 import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { prepareComposeProgram } from '@mycelium/images'
 import { explainComplaints } from '../core/read/complaints.ts'
+import { findOversized } from '../core/read/expansion.ts'
 import { type Finding, type OutlineEntry, remarksOn, type Spot } from '../core/read/outline.ts'
 import { type EnvRole, outlineEnvFile, unescaped } from '../core/read/variables.ts'
 import { ProjectRefusedError } from '../errors.ts'
 import { makePrivateFolder, type PrivateFolder } from './private-folder.ts'
 import { reasonOf } from './project-folder.ts'
 import type { ReadProjectInit } from './read-init.ts'
+import { runConfig } from './run-config.ts'
 
 /** The maximum size of a Compose file or an env file. Large ones are about 50 KB. */
 export const TEXT_BYTES_MAX = 1_048_576
 const TEXTS_MAX = 1_024
-const MODEL_BYTES_MAX = 16_777_216
-/** The timeout of `compose config`, which normally takes a tenth of a second. */
-const CONFIG_TIMEOUT_MS = 120_000
 
 export class Stage {
   readonly folder: string
@@ -34,7 +32,9 @@ export class Stage {
   /** Compose gets only those of the caller's variables that the files mention. */
   readonly #words = new Set(['HOME', 'COMPOSE_PROFILES', 'COMPOSE_PROJECT_NAME'])
   readonly #copies = new Map<string, string>()
-  #textCount = 0
+  /** The files that were read, and the env files that were staged. Many services may name one. */
+  readonly #texts = new Map<string, string>()
+  readonly #stagedEnvFiles = new Set<string>()
 
   private constructor(root: PrivateFolder, folder: string, init: ReadProjectInit) {
     this.#root = root
@@ -55,6 +55,14 @@ export class Stage {
     await this.removeCopies()
   }
 
+  get signal(): AbortSignal | undefined {
+    return this.#init.signal
+  }
+
+  get isRefused(): boolean {
+    return this.findings.some(({ severity }) => severity === 'refusal')
+  }
+
   get environment(): Record<string, string> {
     const mentioned = Object.entries(this.#init.environment ?? {}).flatMap(([name, value]) =>
       value !== undefined && this.#words.has(name) ? [[name, value] as const] : [],
@@ -71,8 +79,7 @@ export class Stage {
 
   /** @throws {ProjectRefusedError} if anything has been refused so far */
   check(): void {
-    if (this.findings.some(({ severity }) => severity === 'refusal'))
-      throw new ProjectRefusedError(this.findings)
+    if (this.isRefused) throw new ProjectRefusedError(this.findings)
   }
 
   refuse(spot: Spot, message: string): never {
@@ -88,9 +95,11 @@ export class Stage {
     const { decode = (bytes) => new TextDecoder().decode(bytes).replaceAll('\r\n', '\n') } =
       this.#init
     const file = relative(this.folder, path)
-    let text: string
+    this.signal?.throwIfAborted()
+    let text = this.#texts.get(path)
+    if (text !== undefined) return text
     try {
-      if (++this.#textCount > TEXTS_MAX)
+      if (this.#texts.size >= TEXTS_MAX)
         throw new Error(`a project has at most ${TEXTS_MAX} such files`)
       const found = await stat(path)
       if (!found.isFile() && path !== '/dev/null') throw new Error('it is not a regular file')
@@ -99,6 +108,7 @@ export class Stage {
     } catch (error) {
       this.refuse(spot, `${file} cannot be read: ${reasonOf(error)}`)
     }
+    this.#texts.set(path, text)
     return text
   }
 
@@ -124,6 +134,9 @@ export class Stage {
   }
 
   async addEnvFile(path: string, role: EnvRole, spot?: Spot): Promise<void> {
+    const key = `${role} ${path}`
+    if (this.#stagedEnvFiles.has(key)) return
+    this.#stagedEnvFiles.add(key)
     const text = await this.read(path, spot)
     this.addOutline(outlineEnvFile(text, relative(this.folder, path), role))
     await this.write(path, text)
@@ -150,13 +163,16 @@ export class Stage {
     isQuiet,
   }: ConfigInit): Promise<string> {
     const { signal, profiles = [], onProgress } = this.#init
+    const { environment, outline, firstFile: file } = this
+    const oversized = findOversized(outline, environment)
+    if (oversized) this.refuse(oversized.entry, oversized.message)
     const last = join(this.folder, `.mycelium-additions-${this.#copies.size}.json`)
     await this.write(last, JSON.stringify(additions))
     const { command } = await prepareComposeProgram({
       ...(signal && { signal }),
       ...(onProgress && { onProgress }),
     })
-    const [program = '', ...args] = [
+    const words = [
       ...command,
       `--project-directory=${this.copyOf(this.folder)}`,
       ...(name === undefined ? [] : [`--project-name=${name}`]),
@@ -167,25 +183,20 @@ export class Stage {
       'config',
       '--format=json',
     ]
-    const { environment, outline, firstFile: file } = this
     const cwd = this.copyOf(this.folder)
-    const options = {
-      cwd,
-      env: { ...environment, ...values },
-      signal,
-      timeout: CONFIG_TIMEOUT_MS,
-      maxBuffer: MODEL_BYTES_MAX,
+    const env = { ...environment, ...values }
+    const { stdout, stderr, failure, exceeded } = await runConfig(words, { cwd, env, signal })
+    if (exceeded !== undefined) {
+      this.refuse(
+        { file },
+        `with its variables and env files the project is too large: Compose needs more than ` +
+          `${exceeded} for it. To do: mount large values as files, or split the project`,
+      )
     }
-    const [failure, stdout, stderr] = await new Promise<[string, string, string]>((resolve) => {
-      execFile(program, args, options, (error, ...said) => {
-        resolve([error ? `Compose ended with ${error.code ?? error.signal}` : '', ...said])
-      }).stdin?.end()
-    })
-    signal?.throwIfAborted()
     const text = `${stderr}\n${failure}`.replaceAll(`${cwd}/`, '').replaceAll(this.#root.path, '')
     const hasFailed = failure !== ''
     if (hasFailed || !isQuiet)
-      explainComplaints({ text, hasFailed, outline, environment, file }, this.findings)
+      explainComplaints({ text, hasFailed, outline, environment, values, file }, this.findings)
     if (hasFailed) this.check()
     return stdout.replaceAll(this.#root.path, '')
   }

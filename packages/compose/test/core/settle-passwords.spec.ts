@@ -95,6 +95,37 @@ describe('a password that is not set', () => {
   })
 })
 
+describe('an existing project keeps', () => {
+  const using = db({ P: '${A_PW}' })
+  const outside = sourceOf(using, { outsidePasswords: ['A_PW'] })
+  const valueOf = (source: ProjectSource, history: PasswordHistory): unknown =>
+    settlePasswords(source, history).source.model.services['db']?.environment?.['P']
+
+  it('the value of an outside password, which is empty in a new project', () => {
+    expect(valueOf(outside, after(using, { passwords: { A_PW: 'made' } }))).toBe('${A_PW}')
+    expect(valueOf(outside, after(db({ P: 'given' })))).toBe('given')
+    expect(valueOf(outside, after(db({ P: '' })))).toBe('')
+    const fresh = { passwords: {}, applied: undefined }
+    expect(valueOf(outside, fresh)).toBe('')
+    expect(settlePasswords(outside, fresh)).toMatchObject({ toGenerate: [], givenNames: [] })
+  })
+
+  it('an empty key that an older release did not generate, in later deploys too', () => {
+    const passwords = [{ name: 'A_PW', form: 'hex', length: 8, mayStayEmpty: true }] as const
+    const source = sourceOf(using, { passwords })
+    const first = settlePasswords(source, after(db({ P: '' })))
+    expect(first).toMatchObject({ toGenerate: [], kept: [expect.stringContaining('stays empty')] })
+    expect(valueOf(source, after(first.source.model.services, first))).toBe('')
+  })
+
+  it('a generated value, by refusing a deploy that would drop it', () => {
+    const source = sourceOf(db({ P: '' }), { unsetPasswords: ['A_PW'] })
+    expect(() => settlePasswords(source, after(using, { passwords: { A_PW: 'made' } }))).toThrow(
+      /^A_PW is not set, but an earlier deploy generated a value/,
+    )
+  })
+})
+
 describe('a change', () => {
   const namesOf = (source: ProjectSource, history: PasswordHistory): unknown[] =>
     settlePasswords(source, history).changes.map((line) => line.split(';')[0])

@@ -38,6 +38,8 @@ export function optionsLast(
   const options: string[] = []
   let { commands } = program
   let at = 0
+  // The word after an unknown option may be its value.
+  let isAllKnown = true
   for (; at < args.length; at++) {
     const word = args[at] ?? ''
     const found = commands.find((one) => isNamed(one, word))
@@ -46,6 +48,7 @@ export function optionsLast(
       commands = found.commands
     } else if (/^-./.test(word) && word !== '--') {
       options.push(word)
+      isAllKnown &&= valued.has(word.replace(/=.*/s, '')) || bare.has(word)
       const next = args[at + 1]
       if (next === undefined || !valued.has(word)) continue
       if (bare.has(word) && commands.some((one) => isNamed(one, next))) continue
@@ -53,7 +56,10 @@ export function optionsLast(
       at++
     } else break
   }
-  return { command: path.join(' '), words: [...path, ...options, ...args.slice(at)] }
+  // An unknown command comes first too, so that the error is about it and not about an option.
+  const isUnknown = commands.length > 0 && /^[^-]/.test(args[at] ?? '')
+  const named = isUnknown && isAllKnown ? args.slice(at, ++at) : []
+  return { command: path.join(' '), words: [...path, ...named, ...options, ...args.slice(at)] }
 }
 
 /**

@@ -19,6 +19,8 @@ it.each([
   ['--data-dir=D --wait status', 'status --data-dir=D --wait', 'status'],
   ['vm create --wait status -o json', 'vm create --wait status -o json', 'vm create'],
   ['vm frog --wait', 'vm frog --wait', 'vm'],
+  ['--data-dir D frog x', 'frog --data-dir D x', ''],
+  ['--frog 2 status', '--frog 2 status', ''],
   ['frog status', 'frog status', ''],
   ['-- status', '-- status', ''],
   ['- status', '- status', ''],

@@ -7,7 +7,12 @@ import { decodeYaml, parseYaml } from '@mycelium/component/yaml'
 import { deployManifest } from '@mycelium/vms/cli'
 import { kindOfText } from '../../core/read/file-kind.ts'
 import { type Finding, findingLine } from '../../core/read/outline.ts'
-import { selectModel, type Workload, workloadsOf } from '../../core/read/select-model.ts'
+import {
+  guessedNamesOf,
+  selectModel,
+  type Workload,
+  workloadsOf,
+} from '../../core/read/select-model.ts'
 import { referenceOf } from '../../read/find-images.ts'
 import type { ReadProjectInit } from '../../read/read-init.ts'
 import { TEXT_BYTES_MAX } from '../../read/stage.ts'
@@ -156,11 +161,12 @@ function advise(
   const { why: _, ...settings } = { ...selection, ...wishesOf(options) }
   const warnings = findings.map(findingLine)
   const flags = optionsOf(settings, kind === 'image' ? '--guest-memory' : '--memory')
-  const plan = { kind, ...settings, selection }
+  const guess = { names: options.memory ? [] : guessedNamesOf(workloads), flag: '--memory' }
+  const plan = { kind, ...settings, isMemoryGuessed: guess.names.length > 0, selection }
   context.result(DEPLOY_SCHEMA, { outcome: 'planned', plan, warnings }, () =>
     [
       ...warnings.map(warningLine),
-      ...choiceLines(selection, settings, 'all'),
+      ...choiceLines(selection, settings, 'all', guess),
       context.typed(next(flags)),
     ].map(inOneLine),
   )

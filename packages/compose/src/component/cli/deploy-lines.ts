@@ -105,11 +105,13 @@ export function summaryLines(summary: Summary): string[] {
 /**
  * Describes the guest and its failover mode.
  * @param shown - `all` adds the other modes
+ * @param guess - the services for which the memory was guessed, and the option that sets it
  */
 export function choiceLines(
   selection: Selection,
   settings: Settings,
   shown: 'all' | 'chosen',
+  guess: { readonly names: readonly string[]; readonly flag: string },
 ): string[] {
   const { survive, memoryMebibytes, cpus, diskMebibytes, backups } = settings
   const describe = (one: Survival): string[] => {
@@ -128,14 +130,27 @@ export function choiceLines(
     ...rows('guest', [
       `${memoryMebibytes} MiB of memory, ${counted(cpus, 'CPU')}, ` +
         `a disk of up to ${diskMebibytes} MiB`,
+      ...(guess.names.length > 0 ? [guessLine(guess.names, guess.flag)] : []),
     ]),
     ...rows(
       'on failure',
       backups === 0 ? ['--standbys 0: no other machine can take over'] : describe(survive),
     ),
     ...others.flatMap((one) => rows('or', describe(one))),
-    ...rows('best fit', [`--survive ${selection.survive}: ${selection.why}`]),
+    ...rows('advice', [adviceLine(selection, survive)]),
   ]
+}
+
+function guessLine(names: readonly string[], flag: string): string {
+  const verb = names.length === 1 ? 'has' : 'have'
+  return `the memory is a guess, since ${listed(names)} ${verb} no memory limit; ${flag} sets it`
+}
+
+/** Says whether the planned mode is the recommended one, so that nobody takes advice for a plan. */
+function adviceLine({ survive, why }: Selection, planned: Survival): string {
+  return survive === planned
+    ? `keep --survive ${planned}: ${why}`
+    : `this plan uses --survive ${planned}, but you could pass --survive ${survive}: ${why}`
 }
 
 /** Formats settings as command-line options. */

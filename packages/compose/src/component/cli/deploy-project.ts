@@ -7,7 +7,10 @@ import { vmName } from '@mycelium/vms/cli'
 import { findingLine } from '../../core/read/outline.ts'
 import {
   type GuestSettings,
+  guessedNamesOf,
+  memoryWarningsOf,
   selectModel,
+  type Selection,
   type Workload,
   workloadsOf,
 } from '../../core/read/select-model.ts'
@@ -31,30 +34,34 @@ interface Order {
   readonly reading: ReadProjectInit
   /** Whether to ask before deploying. With `if-new`, an existing project is never changed. */
   readonly consent: 'ask' | 'given' | 'if-new'
+  /** The option that sets the guest's memory. @default `--memory` */
+  readonly memoryFlag?: string
 }
 
 const NO_NODE = 'no node runs here, so the capacity of the hosts was not checked'
 
 export async function planAndDeploy(
-  { reading, consent }: Order,
+  { reading, consent, memoryFlag = '--memory' }: Order,
   options: ProjectOptions,
   context: CommandContext,
 ): Promise<number> {
   const { source, findings, open } = await read(reading, options, context)
   const summary = summaryOf(source)
   const workloads = workloadsOf(source.model)
-  const selected = selectModel(workloads, {
-    ...summary,
-    memory: options.memory,
-    cpus: availableParallelism(),
-  })
+  const select = (memory: number | undefined): Selection =>
+    selectModel(workloads, { ...summary, memory, cpus: availableParallelism() })
   const call = { paths: pathsOf(options), signal: context.signal, onProgress: context.progress }
   const wanted = { source, open, wishes: wishesOf(options) }
   const ask = (defaults: GuestSettings) => planProject({ ...wanted, defaults }, call)
-  const { selection, defaults, found } = await planOnHosts(selected, ask, !options.plan)
+  const hosted = await planOnHosts(select(options.memory), ask, !options.plan)
+  const { defaults, found } = hosted
   const deployment = { ...wanted, defaults }
   const { isNew, hosts = [], changes = [], lacks = [NO_NODE] } = found ?? {}
   const settings = { ...deployment.defaults, ...given(found?.settings ?? deployment.wishes) }
+  // An existing project keeps its memory, so the advice must be for that size.
+  const selection = isNew === false ? select(settings.memoryMebibytes) : hosted.selection
+  const isSized = !options.memory && settings.memoryMebibytes === selection.memoryMebibytes
+  const guess = { names: isSized ? guessedNamesOf(workloads) : [], flag: memoryFlag }
   const isOutgrown =
     !options.memory && changes.length > 0 && selection.memoryMebibytes > settings.memoryMebibytes
   const warnings = [
@@ -70,12 +77,13 @@ export async function planAndDeploy(
   const lines = [
     ...summaryLines(summary),
     ...dataLines(source, isNew !== false),
-    ...choiceLines(selection, settings, options.plan ? 'all' : 'chosen'),
+    ...choiceLines(selection, settings, options.plan ? 'all' : 'chosen', guess),
     ...rows('changes', isNew === false && changes.length === 0 ? ['none'] : changes),
     ...warnings.map(warningLine),
   ]
   if (options.plan) {
-    const plan = { kind: 'compose', ...summary, ...settings, selection, isNew, hosts, changes }
+    const choice = { ...settings, isMemoryGuessed: guess.names.length > 0, selection }
+    const plan = { kind: 'compose', ...summary, ...choice, isNew, hosts, changes }
     const first = found ? '' : 'mycelium up, then '
     const next = `Nothing was done. To deploy, run ${first}the same command without --plan`
     context.result(DEPLOY_SCHEMA, { outcome: 'planned', plan, warnings }, () =>
@@ -174,7 +182,8 @@ function checkSize(
   workloads: readonly Workload[],
   { cpus, memoryMebibytes, survive }: GuestSettings,
 ): string[] {
-  return workloads.flatMap(({ name, data, ...wanted }) => {
+  return workloads.flatMap((wanted) => {
+    const { name, data } = wanted
     // The engine would refuse to create this container.
     if (wanted.cpus > cpus) {
       throw new UsageError(
@@ -183,9 +192,7 @@ function checkSize(
       )
     }
     return [
-      ...(wanted.memoryMebibytes >= memoryMebibytes
-        ? [`${name} may take more memory than the guest's ${memoryMebibytes} MiB`]
-        : []),
+      ...memoryWarningsOf(wanted, memoryMebibytes),
       ...(survive === 'restart' && data === 'kept'
         ? [`the volumes of ${name} are lost when its host fails`]
         : []),

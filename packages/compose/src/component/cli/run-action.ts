@@ -40,7 +40,8 @@ export async function runImage(
   const guest = { memory: options.guestMemory, cpus: options.cpus && Math.ceil(options.cpus) }
   const archive = [...(options.archive ?? []), ...(isArchive ? [given] : [])]
   const consent = options.replace ? 'given' : 'if-new'
-  return await planAndDeploy({ reading, consent }, { ...options, ...guest, name, archive }, context)
+  const order = { reading, consent, memoryFlag: '--guest-memory' } as const
+  return await planAndDeploy(order, { ...options, ...guest, name, archive }, context)
 }
 
 /** Reads `--env` and `--env-file` as `docker run` does: without quoting or interpolation. */

@@ -10,6 +10,7 @@ import { describeSettled } from '../describe.ts'
 import { withEngineRetries } from '../engine-access.ts'
 import { explainingFailure, newVmOf } from '../guest.ts'
 import { LOCAL_HOST, sourceOf, type Survey, survey } from './plan.ts'
+import { shapeOf } from '../similar-projects.ts'
 import type { ProjectRecord } from '../store.ts'
 
 export async function deploy(
@@ -34,7 +35,8 @@ export async function deploy(
   if (found.host !== undefined && !found.isPublished) await publish(context, record, found, call)
   call.waitFor(SHARED_STATE)
   const { lacksAddress } = found
-  record = await records.change(record, () => ({ stage: 'deployed', lacksAddress }), call)
+  const shape = shapeOf(input.source)
+  record = await records.change(record, () => ({ stage: 'deployed', lacksAddress, shape }), call)
   const project = await describeSettled(context, record, call)
   return {
     project: { ...project, notes: [...conflicts, ...project.notes] },

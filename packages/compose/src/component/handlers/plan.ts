@@ -1,5 +1,5 @@
 /** Computes what a deploy would do, without changing anything. */
-import { lanPortsOf, isForLan } from '../../core/lan-ports.ts'
+import { lanPortsOf, isForLan, typedPortsOf } from '../../core/lan-ports.ts'
 import { HOST_VARIABLE, type ProjectSource } from '../../core/project-source.ts'
 import { createRecord } from '../project-ca.ts'
 import type { Call } from '../call.ts'
@@ -7,6 +7,7 @@ import type { Input, ProjectSettings, Result } from '../commands.ts'
 import type { Context, Lan, Vm } from '../context.ts'
 import { isUnreachable, withEngine } from '../engine-access.ts'
 import { findVm, halfRemoved, isGuestOf, newVmOf } from '../guest.ts'
+import { similarWarnings } from '../similar-projects.ts'
 import type { ProjectRecord } from '../store.ts'
 
 /** The host name of a project that has no LAN address. */
@@ -82,10 +83,15 @@ export async function survey(context: Context, input: Deployment, call: Call): P
     : await context.call('vm.plan', newVmOf(record, settings), call)
   if (named !== vm) lacks.push(`there is a VM ${name} already: give the project another --name`)
   if (record.stage === 'removing') lacks.push(halfRemoved(record))
-  const changes = vm ? changesOf(vm, settings, ports) : []
+  const changes = vm ? changesOf(vm, settings, ports, typedPortsOf(sourceOf(input, ''))) : []
   if (lan.range === 'dhcp' && ports.host === undefined)
     changes.push('address: from the DHCP server of the LAN')
-  return { ...ports, record, vm, settings, hosts, lacks, noWayOut, changes, warnings, hashPauseMs }
+  const similar = vm ? [] : await similarWarnings(context, input, { ...ports, lan }, call)
+  const said = {
+    changes,
+    warnings: similar.length > 0 ? [...similar, ...(warnings ?? [])] : warnings,
+  }
+  return { ...ports, record, vm, settings, hosts, lacks, noWayOut, ...said, hashPauseMs }
 }
 
 export function sourceOf({ name, source }: Deployment, host: string): ProjectSource {
@@ -137,7 +143,8 @@ function surveyPorts(
 function changesOf(
   vm: Vm,
   { memoryMebibytes, cpus, backups }: ProjectSettings,
-  { ports, isPublished }: PortsSurvey,
+  { isPublished }: PortsSurvey,
+  ports: readonly string[],
 ): string[] {
   const restarts = 'which restarts all services'
   return [

@@ -92,8 +92,11 @@ function checkKeys(service: ComposeService, at: RemarksAt): void {
   for (const [key, why] of Object.entries(WARNED).filter(has))
     at(key.split('.')).warn(`${key}: ${why}`)
   for (const device of [service['devices'] ?? []].flat()) {
-    const [source = ''] = String(valueAt(device, 'source') ?? device).split(':')
-    if (!VIRTUAL_DEVICE.test(source)) at(['devices'], source).refuse(`${source}: ${DEVICE}`)
+    const text =
+      typeof device === 'string' ? device : textsAt(device as ComposeService, 'source')[0]
+    const [source = ''] = (text ?? '').split(':')
+    if (source === '') at(['devices'], '').refuse('a device has no path. To do: remove it')
+    else if (!VIRTUAL_DEVICE.test(source)) at(['devices'], source).refuse(`${source}: ${DEVICE}`)
   }
   if (valueAt(service, 'deploy.mode') === 'global') refuse('deploy.mode', SPREAD)
   for (const [key, known] of Object.entries({

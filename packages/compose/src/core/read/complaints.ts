@@ -1,6 +1,16 @@
 /** Turns Compose's standard error into findings, and adds the line numbers that it omits. */
-import { type Finding, locate, type Outline, remarksOn, type Spot } from './outline.ts'
-import { usesIn, withoutSecrets } from './variables.ts'
+import { blaming, type Gap, gapsIn, lacksPart } from './empty-variables.ts'
+import { maskerOf } from './mask-secrets.ts'
+import {
+  type Finding,
+  type Locate,
+  locatorOf,
+  type Outline,
+  remarksOn,
+  type Spot,
+} from './outline.ts'
+import { remedyForUnset } from './secret-names.ts'
+import { firstByName, usesIn } from './variables.ts'
 
 export interface Complaints {
   /** The error output, with paths relative to the project directory. */
@@ -8,6 +18,8 @@ export interface Complaints {
   readonly hasFailed: boolean
   readonly outline: Outline
   readonly environment: Readonly<Record<string, string>>
+  /** The variables that were filled in for a template. */
+  readonly values?: Readonly<Record<string, string>> | undefined
   /** The file to report if no more precise location is known. */
   readonly file: string
 }
@@ -25,24 +37,34 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/env file .* not found/, 'create it; projects often have an example beside it'],
 ]
 
+/** Errors that name no place, each with the key of a service that it is about. */
+const UNPLACED: readonly (readonly [RegExp, key: string, isCause?: (gap: Gap) => boolean])[] = [
+  // A port may lack its address or published number, but not its last part.
+  [/port|proto/i, 'ports', ({ rest }) => /(?:^|:)(?:\/\w+)?$/.test(rest)],
+  [/invalid (?:empty volume )?spec|mount|undefined volume/, 'volumes'],
+  [/neither an image/, 'image'],
+]
+
 export function explainComplaints(complaints: Complaints, findings: Finding[]): void {
-  const { text, hasFailed, outline, environment, file } = complaints
+  const { text, hasFailed, outline, environment, values, file } = complaints
   const lines = text.split('\n').filter((line) => line.trim() !== '')
-  const shown = (said: string): string =>
-    withoutSecrets(said, outline, environment).slice(0, MESSAGE_LENGTH_MAX)
-  const uses = usesIn(outline)
+  if (lines.length === 0) return
+  const mask = maskerOf(outline, environment)
+  const shown = (said: string): string => mask(said).slice(0, MESSAGE_LENGTH_MAX)
+  const locate = locatorOf(outline)
+  const uses = firstByName(usesIn(outline).filter(({ form }) => form === 'plain'))
   const logged = lines.flatMap((line) => LOGGED.exec(line)?.[1]?.replaceAll('\\"', '"') ?? [])
   for (const said of new Set(logged)) {
     const name = /^The "(\w+)" variable is not set/.exec(said)?.[1]
     if (name !== undefined) {
-      const use = uses.find((one) => one.name === name && one.form === 'plain')
+      const use = uses.get(name)
       remarksOn(use ?? { file }, findings).warn(
         use?.isAccident === false
-          ? `${name} is not set, and stays empty. To do: set it in .env`
+          ? `${name} is not set, and stays empty. To do: ${remedyForUnset(name)}`
           : 'a $ begins a variable that is not set, and stays empty. To do: write $$ for a $',
       )
     } else if (!said.includes('`version` is obsolete')) {
-      remarksOn(spotOf(said, outline) ?? { file }, findings).warn(shown(said))
+      remarksOn(spotOf(said, outline, locate) ?? { file }, findings).warn(shown(said))
     }
   }
   if (!hasFailed) return
@@ -59,19 +81,30 @@ export function explainComplaints(complaints: Complaints, findings: Finding[]): 
     .replace(/^validating .*?: |^\* |: invalid compose project$|\.$/g, '')
     .replace(/(Invalid template|unterminated quoted value|unexpected character).*/i, '$1')
   const remedy = REMEDIES.find(([pattern]) => pattern.test(said))?.[1]
-  remarksOn(spotOf(message, outline) ?? { file }, findings).refuse(
-    `${shown(message)}${remedy ? `. To do: ${remedy}` : ''}`,
+  const spot = spotOf(message, outline, locate)
+  const gap = gapBehind(message, spot, gapsIn(outline, { ...environment, ...values }))
+  const refusal = `${shown(message)}${remedy ? `. To do: ${remedy}` : ''}`
+  remarksOn(gap?.entry ?? spot ?? { file }, findings).refuse(gap ? blaming(gap, refusal) : refusal)
+}
+
+/** Finds the empty variable that caused an error. */
+function gapBehind(said: string, spot: Spot | undefined, gaps: readonly Gap[]): Gap | undefined {
+  if (/required variable|invalid interpolation|Additional property/.test(said)) return undefined
+  const [, key, isCause = lacksPart] = UNPLACED.find(([pattern]) => pattern.test(said)) ?? []
+  return (
+    gaps.find(({ entry }) => entry === spot) ??
+    gaps.find((gap) => gap.entry.path[2] === key && isCause(gap))
   )
 }
 
-function spotOf(said: string, outline: Outline): Spot | undefined {
+function spotOf(said: string, outline: Outline, locate: Locate): Spot | undefined {
   const variable = /required variable (\w+)/.exec(said)?.[1]
   if (variable) return usesIn(outline).find((use) => use.name === variable && use.form === 'needed')
   const key = /Additional property (\S+)/.exec(said)?.slice(1) ?? []
   const dotted = /\b(?:services|volumes|networks|secrets|configs)[.[][^\s:']+/.exec(said)?.[0]
   const path = [...(dotted?.split(/[.[\]]+/).filter(Boolean) ?? []), ...key]
-  if (path.length > 0) return locate(outline, path)
+  if (path.length > 0) return locate(path)
   const service = /service "([^"]+)"/.exec(said)?.slice(1) ?? []
   const hint = /(?:undefined \w+|env file|:) ["']?([^\s"']+?)["':]*(?: |$)/.exec(said)?.[1]
-  return hint || service.length > 0 ? locate(outline, ['services', ...service], hint) : undefined
+  return hint || service.length > 0 ? locate(['services', ...service], hint) : undefined
 }

@@ -55,31 +55,59 @@ export function findingLine({ file, line, message }: Finding): string {
 }
 
 /** Finds the entry that defines a path of the model, or else its nearest ancestor. */
-export function locate(outline: Outline, path: KeyPath, hint?: string): Spot | undefined {
-  const below = lineageOf(outline, path).map((start) =>
-    outline.filter((entry) => start.every((key, at) => entry.path[at] === key)),
-  )
-  const find = (fits: (entry: OutlineEntry) => boolean): Spot | undefined =>
-    below.map((entries) => entries.findLast(fits)).find(Boolean)
-  const hinted = hint
-    ? (find(({ value }) => value?.split(/:|\/(?=udp|tcp)/).includes(hint) === true) ??
-      find(({ value }) => value?.includes(hint) === true))
-    : undefined
-  const found = hinted ?? find((entry) => entry.path.length === path.length)
-  return found ?? (path.length > 1 ? locate(outline, path.slice(0, -1)) : undefined)
+export type Locate = (path: KeyPath, hint?: string) => OutlineEntry | undefined
+
+interface Subtree {
+  /** The entries at and below a path, in file order. */
+  readonly entries: OutlineEntry[]
+  readonly children: Map<string, Subtree>
+  /** The last entry for each part of a value, such as a port. It is built on first use. */
+  byPart?: Map<string, OutlineEntry>
+  last?: OutlineEntry
+}
+
+/** Indexes an outline, so that a search does not take longer in a larger project. */
+export function locatorOf(outline: Outline): Locate {
+  const root: Subtree = { entries: [], children: new Map() }
+  for (const entry of outline) {
+    let tree = root
+    for (const key of entry.path) {
+      const child: Subtree = tree.children.get(key) ?? { entries: [], children: new Map() }
+      tree.children.set(key, child)
+      child.entries.push(entry)
+      tree = child
+    }
+    tree.last = entry
+  }
+  const subtreeAt = (path: KeyPath): Subtree | undefined =>
+    path.reduce<Subtree | undefined>((tree, key) => tree?.children.get(key), root)
+  const locate: Locate = (path, hint) => {
+    const trees = lineageOf(path, subtreeAt).flatMap((start) => subtreeAt(start) ?? [])
+    const find = (pick: (tree: Subtree) => OutlineEntry | undefined): OutlineEntry | undefined =>
+      trees.map(pick).find(Boolean)
+    const hinted = hint
+      ? (find((tree) => (tree.byPart ??= byPartOf(tree.entries)).get(hint)) ??
+        find(({ entries }) => entries.findLast(({ value }) => value?.includes(hint))))
+      : undefined
+    const found = hinted ?? find(({ last }) => last)
+    return found ?? (path.length > 1 ? locate(path.slice(0, -1)) : undefined)
+  }
+  return locate
+}
+
+function byPartOf(entries: Outline): Map<string, OutlineEntry> {
+  const partsOf = ({ value }: OutlineEntry): string[] => value?.split(/:|\/(?=udp|tcp)/) ?? []
+  return new Map(entries.flatMap((entry) => partsOf(entry).map((part) => [part, entry] as const)))
 }
 
 /** Returns the path, and the same path in each service that its service extends. */
-function lineageOf(outline: Outline, path: KeyPath): KeyPath[] {
+function lineageOf(path: KeyPath, subtreeAt: (path: KeyPath) => Subtree | undefined): KeyPath[] {
   const [section, service, ...rest] = path
   if (section !== 'services' || service === undefined) return [path]
   const names = new Set([service])
   for (const name of names) {
-    for (const { path: other, value } of outline) {
-      if (other[1] === name && other[2] === 'extends' && other[3] !== 'file' && value) {
-        names.add(value)
-      }
-    }
+    for (const { path: other, value } of subtreeAt([section, name, 'extends'])?.entries ?? [])
+      if (other[3] !== 'file' && value) names.add(value)
   }
   return [...names].map((name) => [section, name, ...rest])
 }
@@ -111,8 +139,10 @@ export function inReadingOrder(findings: readonly Finding[]): Finding[] {
 
 /** Returns the subtree of each entry whose path matches, as an outline of its own. */
 export function partsAt(outline: Outline, ...patterns: readonly string[]): Outline[] {
+  let start = 0
   return entriesAt(outline, ...patterns).map((top) => {
-    const [start, depth] = [outline.indexOf(top), top.path.length]
+    start = outline.indexOf(top, start)
+    const depth = top.path.length
     let end = start + 1
     while ((outline[end]?.path.length ?? 0) > depth) end++
     return outline.slice(start, end).map((entry) => ({ ...entry, path: entry.path.slice(depth) }))

@@ -2,6 +2,7 @@
 import type { ProjectSource } from '../project-source.ts'
 import { replicasOf } from './check-model.ts'
 import { valueAt } from './outline.ts'
+import { heapMebibytesOf, tmpfsMebibytesOf } from './stated-memory.ts'
 import type { Survival } from './survival-costs.ts'
 
 /** A Compose service or a Kubernetes container. */
@@ -16,6 +17,10 @@ export interface Workload {
   /** The memory limit, or 0 if there is none. */
   readonly memoryMebibytes: number
   readonly reservedMebibytes: number
+  /** The largest heap or buffer that its settings state. */
+  readonly heapMebibytes?: number
+  /** The stated sizes of its `/dev/shm` and tmpfs mounts. They take memory only as they fill. */
+  readonly tmpfsMebibytes?: number
   /** The CPU limit, or 0 if there is none. */
   readonly cpus: number
 }
@@ -44,6 +49,8 @@ const MEMORY_BY_IMAGE: readonly (readonly [RegExp, number])[] = [
   [/^(?:elasticsearch|opensearch|cassandra|clickhouse-server|immich-.*|minecraft-server)$/, 1_536],
   [/^(?:mysql|mongo|keycloak|jenkins|kafka|paperless-ngx|home-assistant|jellyfin)$/, 768],
 ]
+/** What a process needs beside its heap, as a share of the heap, if that is over the guess. */
+const HEAP_OVERHEAD = 0.25
 /** The minimum guest memory if any service has no limit. */
 const GUESSED_MEBIBYTES_MIN = 1_024
 const MEMORY_STEP_MEBIBYTES = 128
@@ -113,10 +120,33 @@ export function preferDisk(
   return { selection: changed, defaults: { ...defaultsOf(selection), survive: 'disk' } }
 }
 
+/** Returns the names of the workloads whose memory is guessed, because they have no limit. */
+export function guessedNamesOf(workloads: readonly Workload[]): string[] {
+  return workloads.filter((one) => one.memoryMebibytes === 0).map(({ name }) => name)
+}
+
+/** Warns of each size in a workload's settings that does not fit into the guest or its limit. */
+export function memoryWarningsOf(workload: Workload, guestMebibytes: number): string[] {
+  const { name, memoryMebibytes: limit, heapMebibytes: heap = 0, tmpfsMebibytes = 0 } = workload
+  const guest = `the guest's ${guestMebibytes} MiB`
+  const remedy = 'To do: lower that, or give the guest more memory'
+  const ofHeap = `${name} states a heap or buffer of ${heap} MiB, which does not fit into`
+  return [
+    limit >= guestMebibytes && `${name} may take more memory than ${guest}`,
+    limit > 0 && heap > limit && `${ofHeap} its limit of ${limit} MiB. To do: raise the limit`,
+    heap > 0 && heap + GUEST_MEBIBYTES > guestMebibytes && `${ofHeap} ${guest}. ${remedy}`,
+    tmpfsMebibytes >= guestMebibytes &&
+      `${name} may put ${tmpfsMebibytes} MiB into shm_size and tmpfs, which do not fit into ` +
+        `${guest}. ${remedy}`,
+  ].filter((warning) => warning !== false)
+}
+
 function memoryOf(workload: Workload): number {
   const [, guess = SERVICE_MEBIBYTES] =
     MEMORY_BY_IMAGE.find(([name]) => name.test(programOf(workload))) ?? []
-  return workload.memoryMebibytes || Math.max(guess, workload.reservedMebibytes)
+  const { memoryMebibytes, reservedMebibytes, heapMebibytes: heap = 0 } = workload
+  const withHeap = heap + Math.max(SERVICE_MEBIBYTES, heap * HEAP_OVERHEAD)
+  return memoryMebibytes || Math.max(guess, reservedMebibytes, withHeap)
 }
 
 function survivalOf(
@@ -151,6 +181,8 @@ export function workloadsOf({ services }: ProjectSource['model']): Workload[] {
       replicas: replicasOf(service),
       memoryMebibytes: most('mem_limit', 'deploy.resources.limits.memory') / MEBIBYTE,
       reservedMebibytes: most('mem_reservation', 'deploy.resources.reservations.memory') / MEBIBYTE,
+      heapMebibytes: heapMebibytesOf(service),
+      tmpfsMebibytes: tmpfsMebibytesOf(service),
       cpus: most('cpus', 'deploy.resources.limits.cpus'),
     }
   })

@@ -23,7 +23,8 @@ export const SURVIVAL_COSTS: Readonly<Record<Survival, SurvivalWords>> = {
     waiting: 'each flush waits for the replica; a failover needs a reboot, measured: 20 to 30 s',
   },
   restart: {
-    outcome: 'reboots on a standby with its files and images, and EMPTY volumes',
+    outcome:
+      'reboots on a standby with NEW containers and EMPTY volumes; only bind mounts keep data',
     traffic: 'what it writes outside volumes; measured when idle: 30 kB/s',
     waiting: 'a failover needs a reboot',
   },

@@ -4,6 +4,8 @@
  */
 import { HOST_VARIABLE, type WantedPassword } from '../project-source.ts'
 import { entriesAt, type Finding, type Outline, remarksOn } from './outline.ts'
+import { SecretOwners } from './own-secrets.ts'
+import { GENERATED, isGeneratedByName, isPasswordName, remedyForUnset } from './secret-names.ts'
 import { assignmentsIn, type Setting, settingsIn, usesIn } from './variables.ts'
 
 export interface FilledTemplate {
@@ -13,18 +15,12 @@ export interface FilledTemplate {
    */
   readonly values: Readonly<Record<string, string>>
   readonly passwords: readonly WantedPassword[]
+  /** As in `ProjectSource`. */
+  readonly outsidePasswords: readonly string[]
   /** An additional Compose file to merge. */
   readonly additions: object
 }
 
-const GENERATED =
-  /^SERVICE_(PASSWORD(?:WITHSYMBOLS)?|(?:REAL)?BASE64|HEX|(?:LOWERCASE)?USER)_(?:(32|64|128)_)?./
-const PASSWORD =
-  /(?:PASSW(?:OR)?D|_PASS|_PWD?|SECRET|KEY_BASE|SALT|(?:SECRET|ENCRYPTION|MASTER)_KEY|APP_SEED)$/i
-/** Matches credentials that a third party issues, for which a random value is useless. */
-const ISSUED =
-  /SMTP|IMAP|MAIL|CLIENT|OAUTH|OIDC|LDAP|VPN|PROXY|AWS|S3_|STRIPE|GITHUB|GOOGLE|CAPTCHA|API_/i
-const SWITCH = /(?:^|_)(?:ALLOW|ENABLE|DISABLE|USE|REQUIRE|RANDOM|HASHED)_/i
 const ADDRESS = /^SERVICE_(URL|FQDN)_(\w+?)(?:_(\d{2,5}))?$/
 const HOST_NAMES = [HOST_VARIABLE, 'APP_DOMAIN', 'DEVICE_DOMAIN_NAME', 'DEVICE_HOSTNAME']
 const HTTP_PORT = 80
@@ -52,7 +48,7 @@ export function fillTemplate(
   const elsewhere = [
     ...assignmentsIn(outline, 'env_file'),
     ...settingsIn(outline).map(({ name, value = '' }) => [name, value] as const),
-  ].filter(([name, value]) => value !== '' && !/\$\{|^\$/.test(value) && passwordFor(name))
+  ].filter(([name, value]) => value !== '' && !/\$\{|^\$/.test(value) && isPasswordName(name))
   const given = new Map([
     ...elsewhere,
     ...assignmentsIn(outline, '.env'),
@@ -67,12 +63,18 @@ export function fillTemplate(
   const proxiedPorts = proxiedPortsOf(declared, port, findings)
   const values = new Map<string, string>()
   const passwords: WantedPassword[] = []
+  const outsidePasswords: string[] = []
+  const owners = new SecretOwners(outline, given)
+  // A placeholder would count as a value where the variable has a default or is required.
+  const isTested = new Set(uses.flatMap(({ name, form }) => (form === 'plain' ? [] : name)))
+  const judged = new Set<string>()
   for (const use of uses) {
     const { name, form } = use
     const isOpen = !given.has(name) || (given.get(name) === '' && form === 'needed')
-    if (!isOpen || values.has(name) || (form === 'default' && name !== HOST_VARIABLE)) continue
+    if (!isOpen || judged.has(name) || (form === 'default' && name !== HOST_VARIABLE)) continue
     const place = addressFor(name, proxiedPorts)
-    const password = passwordFor(name)
+    const password = owners.passwordFor(name)
+    judged.add(name)
     if (place !== undefined) {
       values.set(name, place)
       const shown = place.replace(markOf(HOST_VARIABLE), "<the project's address>")
@@ -81,6 +83,13 @@ export function fillTemplate(
     } else if (password) {
       values.set(name, markOf(name))
       passwords.push(password)
+    } else if (isGeneratedByName(name) && !isTested.has(name)) {
+      values.set(name, markOf(name))
+      outsidePasswords.push(name)
+      remarksOn(use, findings).warn(
+        `${name} is not set, and stays empty unless the project has a value. ` +
+          `To do: ${remedyForUnset(name)}`,
+      )
     }
   }
   const services: Record<string, { ports: string[] }> = {}
@@ -90,31 +99,11 @@ export function fillTemplate(
     }
   }
   const volumes = uses.some(({ name }) => isCoolifys(name)) ? volumesNamedIn(outline) : {}
-  return { values: Object.fromEntries(values), passwords, additions: { services, volumes } }
+  const additions = { services, volumes }
+  return { values: Object.fromEntries(values), passwords, outsidePasswords, additions }
 }
 
 const isCoolifys = (name: string): boolean => GENERATED.test(name) || ADDRESS.test(name)
-
-/** True if a variable holds a secret, including kinds that are never generated. */
-export function isPasswordName(name: string): boolean {
-  const isSecret = PASSWORD.test(name) || /(?:_KEY|TOKEN)$/i.test(name)
-  return GENERATED.test(name) || (isSecret && !SWITCH.test(name))
-}
-
-function passwordFor(name: string): WantedPassword | undefined {
-  const [, kind, digits = '32'] = GENERATED.exec(name) ?? []
-  const length = Number(digits)
-  if (kind === 'REALBASE64') return { name, form: 'base64', length }
-  // For HEX, the number in the name counts bytes.
-  if (kind === 'HEX') return { name, form: 'hex', length: 2 * length }
-  if (kind?.endsWith('USER')) return { name, form: 'letters', length: 16 }
-  if (kind) return { name, form: 'alphanumeric', length }
-  if (!PASSWORD.test(name) || ISSUED.test(name) || SWITCH.test(name)) return undefined
-  // Frameworks reject session keys shorter than 50 or 64 characters.
-  return /SECRET|SEED/i.test(name)
-    ? { name, form: 'hex', length: 64 }
-    : { name, form: 'alphanumeric', length }
-}
 
 /** A port that the template platform's reverse proxy would route to. */
 interface ProxiedPort {

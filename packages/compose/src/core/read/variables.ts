@@ -13,19 +13,20 @@ export interface VariableUse extends Spot {
 export type EnvRole = '.env' | 'env_file'
 
 const USE = /\$(?:\$|\{([A-Za-z_]\w*)(:?[-+?])?|([A-Za-z_]\w*))/g
-const ASSIGNMENT = /^\s*(?:export\s+)?([\w.-]+)\s*[=:](.*)$/
-const SECRET_NAME = /pass|pwd?$|secret|key|token|salt|credential|auth|dsn/i
-/** The shortest secret that is masked. Shorter strings occur in any sentence. */
-const SECRET_LENGTH_MIN = 4
+const ASSIGNED_NAME = /[^\S\n]*(?:export[ \t]+)?([\w.-]+)[ \t]*[=:]/
+const QUOTED = /[ \t]*(?:'((?:[^'\\]|\\[^])*)'|"((?:[^"\\]|\\[^])*)")/
+/** Matches an assignment, whose value may span lines if it is in quotes, or any other line. */
+const ASSIGNMENT = new RegExp(`(?:${ASSIGNED_NAME.source}(?:${QUOTED.source})?)?([^\\n]*)\\n?`, 'g')
 
 export function outlineEnvFile(text: string, file: string, role: EnvRole): OutlineEntry[] {
-  return text.split('\n').flatMap((line, index) => {
-    const [, name, rest = ''] = ASSIGNMENT.exec(line) ?? []
+  let line = 1
+  return [...text.matchAll(ASSIGNMENT)].flatMap(([whole, name, single, double, rest = '']) => {
+    const first = line
+    line += whole.split('\n').length - 1
     if (name === undefined) return []
-    const [, single, double] = /^\s*(?:'([^']*)|"((?:[^"\\]|\\.)*))/.exec(rest) ?? []
     const value =
       single === undefined ? (double ?? rest.replace(/\s#.*/, '').trim()) : literal(single)
-    return { file, line: index + 1, path: [role, name], value }
+    return { file, line: first, path: [role, name], value }
   })
 }
 
@@ -56,6 +57,13 @@ export function usesIn(outline: Outline): VariableUse[] {
   })
 }
 
+/** Returns the first of `uses` for each name. */
+export function firstByName<Use extends { readonly name: string }>(
+  uses: readonly Use[],
+): Map<string, Use> {
+  return new Map(uses.toReversed().map((use) => [use.name, use]))
+}
+
 export interface Setting extends Spot {
   readonly service: string
   readonly name: string
@@ -77,25 +85,4 @@ export function assignmentsIn(outline: Outline, role: EnvRole): [string, string]
   return outline
     .filter(({ path }) => path[0] === role)
     .map(({ path, value = '' }) => [path[1] ?? '', unescaped(value)])
-}
-
-/** Masks secrets in Compose's output, which quotes values. */
-export function withoutSecrets(
-  text: string,
-  outline: Outline,
-  environment: Readonly<Record<string, string>>,
-): string {
-  return [
-    ...Object.entries(environment),
-    ...assignmentsIn(outline, '.env'),
-    ...assignmentsIn(outline, 'env_file'),
-    ...settingsIn(outline).map(({ name, value = '' }) => [name, value] as const),
-  ]
-    .filter(
-      ([name, value]) =>
-        name !== 'PWD' && SECRET_NAME.test(name) && value.length >= SECRET_LENGTH_MIN,
-    )
-    .sort(([, one], [, other]) => other.length - one.length)
-    .reduce((rest, [, value]) => rest.replaceAll(value, '***'), text)
-    .replaceAll(/(?<=:\/\/)[^\s/@]+(?=@)/g, '***')
 }

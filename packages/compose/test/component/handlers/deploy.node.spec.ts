@@ -42,6 +42,16 @@ describe('a new project', () => {
     await expect(kit.deploy()).rejects.toThrow('only full nodes')
   })
 
+  it('is compared with the others, in case its directory was renamed', async () => {
+    const kit = await deployed()
+    const warningsOf = async (source: ProjectSource): Promise<unknown> =>
+      (await kit.run('project.plan', { name: 'store', source: source as never })).warnings
+    const warned = [expect.stringMatching(/^the project shop has the same .* give --name shop/)]
+    expect(await warningsOf(SHOP)).toEqual(warned)
+    expect(await warningsOf(sourceOf({ db: {} }))).toBeUndefined()
+    expect((await kit.plan()).warnings).toBeUndefined()
+  })
+
   it('receives its archives from the caller in chunks', async () => {
     const kit = new ProjectsKit()
     kit.answers.push(Buffer.from('one '), Buffer.from('two'))
@@ -165,6 +175,21 @@ describe('ports', () => {
     expect((await kit.plan(source)).changes).toEqual([])
   })
 
+  it('are listed as they were written when they change', async () => {
+    const kit = await deployed(withPorts({}))
+    const targets = { 8080: 80, 8081: 81, 8082: 443 }
+    const ports = Object.entries(targets).map(([published, target]) => ({
+      published,
+      target,
+      protocol: 'tcp',
+    }))
+    const source = sourceOf(
+      { web: { ports } },
+      { ports: ports.map((one) => ({ service: 'web', port: +one.published, protocol: 'tcp' })) },
+    )
+    expect((await kit.plan(source)).changes).toContain('ports: 8080-8081:80-81/tcp, 8082:443/tcp')
+  })
+
   it('are closed when the file no longer lists any', async () => {
     const kit = await deployed(withPorts({}))
     expect((await kit.deploy(withPorts())).changes).toEqual(['ports: none'])
@@ -202,6 +227,14 @@ describe('passwords', () => {
     expect(passwordOf(kit)).toEqual({ PW: 'first' })
   })
 
+  it('that were generated are kept when they come to count as outside ones', async () => {
+    const kit = await deployed(missing)
+    const generated = passwordOf(kit)
+    const outside = { ...missing, passwords: [], outsidePasswords: ['DB_PASSWORD'] }
+    expect((await kit.deploy(outside)).changes).toEqual([])
+    expect(passwordOf(kit)).toEqual(generated)
+  })
+
   it('are listed in the plan when they change', async () => {
     const kit = await deployed(given('first'))
     const plan = await kit.plan(given('second'))
@@ -226,6 +259,12 @@ describe('the end of a deploy', () => {
       state: 'degraded',
       notes: ['To see what is wrong with db: mycelium logs shop db'],
     })
+  })
+
+  it('counts a --survive restart guest without containers as starting', async () => {
+    const kit = await deployed(SHOP, { survive: 'restart' })
+    kit.engine.containers.clear()
+    expect((await kit.view()).state).toBe('starting')
   })
 
   it('gives up waiting after two minutes', async () => {
