@@ -72,6 +72,11 @@ export const DISCOVERY_BUGS: readonly KnownBug[] = [
     ["a node's seed file names all nodes", 'ring.slice(0, SEED_PEERS_MAX)', 'ring'],
     ["a service's seed file names all nodes", 'service)).slice(0, SEED_PEERS_MAX)', 'service))'],
   ]),
+  ...bugsIn(`${CORE}/state-position.ts`, 'discovery', [
+    ['a restore compares only revisions', 'one.generation !== other.generation', 'false'],
+    ['a restore compares only groups', 'one.revision > other.revision', 'false'],
+    ['a restore objects to an equal state', 'revision > other', 'revision >= other'],
+  ]),
   ...bugsIn('spores/src/discovery/entry-wire.ts', 'discovery', [
     ['an entry above 1 KiB is signed', 'if (bytes.length > ENTRY_BYTES_MAX) {', 'if (false) {'],
     ['an entry above 1 KiB is accepted', '> ENTRY_BYTES_MAX) throw', '> Infinity) throw'],

@@ -20,6 +20,7 @@ import { hashOf } from '../../src/core/discovery/hash.ts'
 import { afterProbe, type ProbeState } from '../../src/core/discovery/health-check.ts'
 import { planSeedFiles } from '../../src/core/discovery/seed-plan.ts'
 import { SeedSchedule } from '../../src/core/discovery/seed-schedule.ts'
+import { isNewerState } from '../../src/core/discovery/state-position.ts'
 import { readEntry, signEntry } from '../../src/discovery/entry-wire.ts'
 import { encodeSeedFile, SeedDecoder } from '../../src/discovery/seed-wire.ts'
 import { signJson } from '../../src/discovery/signed-json.ts'
@@ -226,4 +227,31 @@ const PROBES: Properties = {
   ),
 }
 
-export const PROPERTIES: Properties = { ...SCHEDULE, ...PROBES, ...COMPARISON, ...LIMITS }
+const RESTORES: Properties = {
+  'a restore objects exactly to the states that came later in the history': fc.property(
+    fc.array(fc.option(fc.nat(5)), { minLength: 5 }),
+    (steps) => {
+      // A step is a write, or a restore that goes back to the given revision.
+      let last = { generation: 0, revision: 3n }
+      const history = steps.map((restored) => {
+        const { generation, revision } = last
+        return (last =
+          restored === null
+            ? { generation, revision: revision + 1n }
+            : { generation: generation + 1, revision: BigInt(restored) })
+      })
+      for (const [at, one] of history.entries()) {
+        const newer = history.filter((other) => isNewerState(other, one))
+        assert.deepEqual(newer, history.slice(at + 1))
+      }
+    },
+  ),
+}
+
+export const PROPERTIES: Properties = {
+  ...SCHEDULE,
+  ...PROBES,
+  ...COMPARISON,
+  ...LIMITS,
+  ...RESTORES,
+}

@@ -2,6 +2,7 @@
 import type { OfflineContext } from '@mycelium/component'
 import { NotMemberError, publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
+import { isNewerState } from '../../core/discovery/state-position.ts'
 import { PrimaryState } from '../../core/primary-state.ts'
 import { SeedReader } from '../../discovery/seed-reader.ts'
 import { generationOf } from '../../group.ts'
@@ -38,9 +39,8 @@ export async function findNewerStates(
   for (const file of files.toSorted((one, other) => one.sequence - other.sequence)) {
     const { state, sequence: writtenAt } = file
     if (state === undefined) continue
-    const ahead = (generationOf(state.group) ?? -1) - own.generation
-    if (ahead > 0 || (ahead === 0 && BigInt(state.revision) > own.revision)) {
-      const { group, revision } = state
+    const { group, revision } = state
+    if (isNewerState({ generation: generationOf(group) ?? -1, revision: BigInt(revision) }, own)) {
       newer.set(file.own.node, { node: file.own.node, group, revision, writtenAt })
     }
   }
