@@ -11,11 +11,17 @@ import {
   addressKeyOf,
   decodeDefinition,
   encodeDefinition,
+  hostOf,
   type VmDefinition,
 } from './definition.ts'
 
 /** The length limit of the reason for a failed migration. */
 const REFUSAL_CHARS_MAX = 512
+
+/** The most addresses that a new VM tries. In each round, one of the concurrent VMs succeeds. */
+const ADDRESS_ATTEMPTS_MAX = 64
+
+type Elsewhere = (taken: readonly string[]) => Promise<VmDefinition>
 
 const codec: RecordCodec<VmDefinition> = {
   encode: encodeDefinition,
@@ -96,19 +102,31 @@ export class VmStore implements AsyncDisposable {
   /**
    * Creates the VM and reserves its address atomically. Rejects with `ERR_NODE_CONFLICT` if the
    * name or address is taken, and otherwise like `KeyValueState.transact`.
+   *
+   * @param elsewhere - returns the VM with another address, given those that were found taken
+   * @returns the definition that was stored
    */
-  async create(definition: VmDefinition, options: AbortOptions = {}): Promise<void> {
+  async create(
+    definition: VmDefinition,
+    { elsewhere, ...options }: AbortOptions & { readonly elsewhere?: Elsewhere } = {},
+  ): Promise<VmDefinition> {
+    const taken: string[] = []
+    for (let next = definition; ; next = await elsewhere(taken)) {
+      if (await this.#tryCreate(next, options)) return next
+      const { name, network: { address = '' } = {} } = next
+      if (await this.find(name, options)) throw new ConflictError(`there is a VM ${name} already`)
+      if (elsewhere === undefined || taken.push(hostOf(address)) === ADDRESS_ATTEMPTS_MAX)
+        throw new ConflictError(`another VM has just taken the address ${address}`)
+    }
+  }
+
+  async #tryCreate(definition: VmDefinition, options: AbortOptions): Promise<boolean> {
     const { name } = definition
     const addressKey = addressKeyOf(definition)
     const alongside =
       addressKey === undefined ? [] : [this.#records.signedPut(addressKey, Buffer.from(name))]
     const created = { value: definition, alongside }
-    if (await this.#records.create(VMS_PREFIX + name, created, options)) return
-    throw new ConflictError(
-      (await this.find(name, options))
-        ? `there is a VM ${name} already`
-        : `another VM has just taken the address ${definition.network?.address}`,
-    )
+    return await this.#records.create(VMS_PREFIX + name, created, options)
   }
 
   /**

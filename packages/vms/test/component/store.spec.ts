@@ -95,6 +95,21 @@ describe('VM definitions', () => {
     await expect(here.change('cache', (before) => before)).rejects.toMatchObject(usage)
   })
 
+  it('take another address if theirs has just been taken, but do not try forever', async () => {
+    const at = (name: string, host: number): VmDefinition => ({
+      ...db,
+      name,
+      network: { mac: '52:54:0a:4d:00:02', address: `10.77.0.${host}/24` },
+    })
+    const created = ['a', 'b', 'c'].map((name) =>
+      here.create(at(name, 2), { elsewhere: async (taken) => at(name, 2 + taken.length) }),
+    )
+    const addresses = (await Promise.all(created)).map(({ network }) => network?.address)
+    expect(new Set(addresses)).toEqual(new Set(['10.77.0.2/24', '10.77.0.3/24', '10.77.0.4/24']))
+    const stubborn = there.create(at('d', 2), { elsewhere: async () => at('d', 2) })
+    await expect(stubborn).rejects.toThrow('has just taken the address 10.77.0.2')
+  })
+
   it('reserve their address until they are deleted', async () => {
     const network = { mac: '52:54:0a:4d:00:02', address: '10.77.0.2/24' }
     const cache = { ...db, name: 'cache', network }

@@ -18,6 +18,14 @@ import { checkHolding, definitionOf, describeNow, vmStart } from './lifecycle.ts
 import type { VmManager } from '../vm-manager.ts'
 import { checkSurvival, planSurvival } from '../volume/plan-survival.ts'
 
+type Way = VmNetworkPlan & { readonly opensGateways: boolean; readonly noWayOut?: string }
+
+interface WayOptions extends AbortOptions {
+  readonly opens?: boolean
+  /** Addresses of VMs that are too new for this node's cache. */
+  readonly taken?: readonly string[]
+}
+
 export async function vmCreate(
   vms: VmManager,
   input: CommandInput<'vm.create'>,
@@ -39,10 +47,9 @@ export async function vmCreate(
   const way = input.network ? await networkFor(vms, input, { ...options, opens: true }) : undefined
   const { view } = await vms.leases.view(name)
   const kind = { ...planSurvival(input, diskBytes), ...applianceOf(input), ...platform }
-  const definition: VmDefinition = {
+  const planned: VmDefinition = {
     ...kind,
     version: versionOf(kind),
-    ...(way?.opensGateways && { opensGateways: true }),
     name,
     id: randomBytes(8).toString('hex'),
     image,
@@ -53,10 +60,7 @@ export async function vmCreate(
     backups,
     unprotected,
     hosts: [...hosts],
-    gateways: [...(way?.gateways ?? [])],
-    ...(way && {
-      network: { mac: macOf(hostOf(way.address)), address: way.address, router: way.router },
-    }),
+    ...(way ? connectionOf(way) : { gateways: [] }),
     ports:
       input.ports ??
       (input.privatePorts ? [] : portsOf(imageName)).map((port) => ({ own: port, guest: port })),
@@ -67,11 +71,28 @@ export async function vmCreate(
     isNew: true,
     bootEpoch: String(view.epoch),
   }
-  checkKernelArguments(definition, found)
-  await definitions.create(definition, options)
+  checkKernelArguments(planned, found)
+  const elsewhere = async (taken: readonly string[]): Promise<VmDefinition> => ({
+    ...planned,
+    ...connectionOf(await networkFor(vms, input, { ...options, opens: true, taken })),
+  })
+  const definition = await definitions.create(planned, { ...options, elsewhere })
   if (!definition.volume) return { vm: await describeNow(vms, definition, { view }) }
   await vms.volumes.prepareNew(definition, options)
   return await vmStart(vms, definition, options)
+}
+
+function connectionOf({
+  address,
+  router,
+  gateways,
+  opensGateways,
+}: Way): Pick<VmDefinition, 'gateways' | 'network' | 'opensGateways'> {
+  return {
+    ...(opensGateways && { opensGateways }),
+    gateways: [...gateways],
+    network: { mac: macOf(hostOf(address)), address, router },
+  }
 }
 
 function applianceOf(input: CommandInput<'vm.create'>): Partial<VmDefinition> {
@@ -192,8 +213,8 @@ async function platformFor(
 async function networkFor(
   vms: VmManager,
   { address: wanted, privatePorts }: CommandInput<'vm.create'>,
-  { opens = false, ...options }: AbortOptions & { readonly opens?: boolean },
-): Promise<VmNetworkPlan & { readonly opensGateways: boolean; readonly noWayOut?: string }> {
+  { opens = false, taken: justTaken = [], ...options }: WayOptions,
+): Promise<Way> {
   const leading = privatePorts && !opens ? vms.gateways : await vms.findGateways(options)
   const gateways = leading.filter(({ isOld }) => !isOld)
   if (gateways.length === 0 && privatePorts) {
@@ -209,9 +230,9 @@ async function networkFor(
       fix: 'start one with mycelium up --gateway 10.77.0.1/24, or make the VM with --no-network',
     })
   }
-  const taken = vms.definitions.all.flatMap(({ network }) =>
-    network ? hostOf(network.address) : [],
-  )
+  const taken = vms.definitions.all
+    .flatMap(({ network }) => (network ? hostOf(network.address) : []))
+    .concat(justTaken)
   const plan = planVmNetwork({ gateways, taken, ...(wanted !== undefined && { wanted }) })
   if (!('problem' in plan)) {
     const opensGateways = gateways.some(
