@@ -34,6 +34,7 @@ export type { HouseLink } from './core/neighbours.ts'
 export type { PublishedPort } from './core/nat.ts'
 export { type Door, type DoorInit, whyNoDoor } from './virtual-ip.ts'
 export { type DoorSegment, withDoors } from './virtual-ip-segment.ts'
+export { type HairpinSegment, withHairpin } from './hairpin-segment.ts'
 export { DHCP_UNANSWERED_MS, type DhcpLease, endOfDhcpLease } from './core/dhcp-client.ts'
 export {
   type DhcpVirtualIp,

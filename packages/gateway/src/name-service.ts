@@ -21,6 +21,12 @@ export interface NameServiceInit {
    * @default this machine's name servers
    */
   readonly ask?: (question: Uint8Array) => Promise<Uint8Array | undefined>
+  /**
+   * Returns the response for a name that the gateway knows itself. Other queries go to `ask`.
+   *
+   * @default no name is known
+   */
+  readonly answerLocally?: (question: Uint8Array) => Uint8Array | undefined
 }
 
 async function askOwnServers(question: Uint8Array): Promise<Uint8Array | undefined> {
@@ -47,12 +53,13 @@ class DnsSegment implements StandInSegment {
   #deliver: (frames: Uint8Array) => void = () => {}
   #questions = 0
 
-  constructor(segment: StandInSegment, { mac, address, ask = askOwnServers }: NameServiceInit) {
+  constructor(segment: StandInSegment, init: NameServiceInit) {
+    const { mac, address, ask = askOwnServers, answerLocally } = init
     this.#segment = segment
     this.#mac = parseMac(mac)
     this.#own = ipv4Bytes(address).join('.')
     this.#addresses = new Set([this.#own])
-    this.#ask = ask
+    this.#ask = async (question) => answerLocally?.(question) ?? (await ask(question))
   }
 
   standInFor(addresses: readonly string[]): void {

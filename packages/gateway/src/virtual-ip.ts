@@ -5,10 +5,12 @@ import { AddressClaim, type ClaimState } from './core/address-claim.ts'
 import { DHCP_CLIENT_PORT, DHCP_SERVER_PORT } from './core/dhcp-message.ts'
 import { isGroup, parseMac, readArp } from './core/ethernet.ts'
 import { FRAME_BYTES_MAX } from './constants.ts'
+import { fragmentsOf } from './core/fragments.ts'
 import { batchOf, framesIn } from './core/frame-batch.ts'
+import { tooLong } from './core/icmp.ts'
 import { type HouseLink, Neighbours } from './core/neighbours.ts'
 import { finishedFrames } from './core/offload.ts'
-import { addressOf, isUnicast, readPacket } from './core/packet.ts'
+import { addressOf, IP_AT, isUnicast, readPacket } from './core/packet.ts'
 import type { Nat } from './core/nat.ts'
 
 /** The settings of one virtual IP. */
@@ -71,6 +73,7 @@ export class CardVirtualIp implements Door {
   readonly #deps: VirtualIpDeps
   readonly #lease: DoorInit['lease']
   readonly #address: number
+  readonly #mtu: number
   readonly #claim: AddressClaim
   readonly #neighbours: Neighbours
   readonly #card: NativeTap
@@ -81,6 +84,7 @@ export class CardVirtualIp implements Door {
     this.#deps = deps
     this.#lease = lease
     this.#address = addressOf(address)
+    this.#mtu = link.mtu ?? Infinity
     this.#claim = new AddressClaim({ mac, address })
     this.#neighbours = new Neighbours({ mac, address }, link)
     this.#card = loadAddon().openCard({ name: link.name, mac: parseMac(mac) }, (frames) => {
@@ -99,7 +103,8 @@ export class CardVirtualIp implements Door {
   }
 
   send(to: number, frame: Uint8Array): void {
-    this.#put(this.#neighbours.send(to, frame, this.#deps.clock.now()))
+    const now = this.#deps.clock.now()
+    for (const one of this.#fitted(frame)) this.#put(this.#neighbours.send(to, one, now))
   }
 
   close(): void {
@@ -115,6 +120,18 @@ export class CardVirtualIp implements Door {
   get #mayAct(): boolean {
     const { lost, validUntil } = this.#lease
     return !this.isClosed && !lost.aborted && this.#deps.clock.now() < validUntil
+  }
+
+  /** Fits a frame to the MTU as a router does: it is fragmented, or the guest is told the MTU. */
+  #fitted(frame: Uint8Array): readonly Uint8Array[] {
+    const packet = frame.length - IP_AT > this.#mtu ? readPacket(frame) : undefined
+    if (packet === undefined) return [frame]
+    const fragments = fragmentsOf(packet, this.#mtu)
+    if (fragments) return fragments
+    const error = readPacket(tooLong(packet, this.#mtu))
+    const toGuest = error && this.#deps.nat.fromLan(error).toGuest
+    if (toGuest) this.#deps.deliver(batchOf([toGuest]))
+    return []
   }
 
   #put(frames: readonly (Uint8Array | undefined)[]): void {

@@ -13,6 +13,7 @@ import {
 const ECHO_REPLY = 0
 const UNREACHABLE = 3
 const NO_SUCH_PORT = 3
+const FRAGMENTATION_NEEDED = 4
 const ECHO = 8
 const HEADER_BYTES = 8
 /** How much of the original packet's payload an error quotes. */
@@ -23,22 +24,25 @@ const HOPS = 64
  * Returns the reply to a packet that no guest receives: an echo reply or "port unreachable". The
  * caller fills in the MAC addresses.
  */
-export function answerTo({
-  frame,
-  protocol,
-  part,
-  from,
-  to,
-  bodyAt,
-}: Packet): Uint8Array | undefined {
+export function answerTo(packet: Packet): Uint8Array | undefined {
+  const { frame, protocol, part, bodyAt } = packet
   if (part !== 'whole' || (protocol === ICMP && frame[bodyAt] !== ECHO)) return undefined
-  const [head, rest] =
-    protocol === ICMP
-      ? [[ECHO_REPLY], frame.subarray(bodyAt + 1)]
-      : [
-          [UNREACHABLE, NO_SUCH_PORT, 0, 0, 0, 0, 0, 0],
-          frame.subarray(IP_AT, bodyAt + QUOTED_BYTES),
-        ]
+  return protocol === ICMP
+    ? replyTo(packet, [ECHO_REPLY], frame.subarray(bodyAt + 1))
+    : replyTo(packet, [UNREACHABLE, NO_SUCH_PORT, 0, 0, 0, 0, 0, 0], quoteOf(packet))
+}
+
+/** Returns the error that tells the sender of a packet the MTU of the next link (RFC 1191). */
+export function tooLong(packet: Packet, mtu: number): Uint8Array {
+  const head = [UNREACHABLE, FRAGMENTATION_NEEDED, 0, 0, 0, 0, mtu >> 8, mtu & 0xff]
+  return replyTo(packet, head, quoteOf(packet))
+}
+
+function quoteOf({ frame, bodyAt }: Packet): Uint8Array {
+  return frame.subarray(IP_AT, bodyAt + QUOTED_BYTES)
+}
+
+function replyTo({ from, to }: Packet, head: readonly number[], rest: Uint8Array): Uint8Array {
   const at = IP_AT + IP_BYTES_MIN
   const answer = new Uint8Array(at + head.length + rest.length)
   answer.set([0x08, 0, 0x45], IP_AT - 2)

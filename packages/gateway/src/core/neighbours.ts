@@ -21,6 +21,11 @@ export interface HouseLink {
   readonly address: string
   /** The default router. */
   readonly router?: string | undefined
+  /**
+   * The size of the longest IP packet that the interface sends, at least 68.
+   * @default no limit is applied
+   */
+  readonly mtu?: number | undefined
 }
 
 /** Resolves next hops for one virtual IP. Its methods return the frames to send. */

@@ -80,14 +80,11 @@ virtualIps.receive((frames) => {
   tap.send(frames)
 }, assert.ifError)
 tap.receive((frames) => virtualIps.send(frames), assert.ifError)
-virtualIps.publish(
-  (['tcp', 'udp'] as const).map((protocol) => ({
-    protocol,
-    address: host,
-    port: 80,
-    guest: { ...card, port: 7 },
-  })),
-)
+function publishAt(address: string): void {
+  const port = { address, port: 80, guest: { ...card, port: 7 } }
+  virtualIps.publish((['tcp', 'udp'] as const).map((protocol) => ({ ...port, protocol })))
+}
+publishAt(host)
 const lease = { validUntil: Infinity, lost: new AbortController().signal }
 const open = (address: string, mac: string): Door => virtualIps.open({ link, address, mac, lease })
 
@@ -129,6 +126,24 @@ for (const length of [0, 1, 1_472, 9_001]) {
 }
 echo.send('first', 7, '198.51.100.7')
 await once(asker, 'message')
+
+console.log('fits streams and datagrams to a smaller MTU, whatever the client announces')
+const narrowHost = '192.0.2.241'
+ip(process.pid, 'link set eth0 mtu 1280')
+ip(laptop.pid, `route add ${narrowHost} dev eth0 advmss 1460 mtu 1280`)
+publishAt(narrowHost)
+const narrow = virtualIps.open({
+  link: { ...link, mtu: 1_280 },
+  address: narrowHost,
+  mac: '02:00:00:00:00:f2',
+  lease,
+})
+await until(() => narrow.state.is === 'held')
+// The guest splits this datagram for its own MTU, and has not learned the smaller one yet.
+echo.send(bytes.subarray(0, 9_001), 7, '198.51.100.7')
+assert.deepEqual((await once(asker, 'message'))[0], bytes.subarray(0, 9_001))
+const stream = await laptop.get<Socket>({ kind: 'connection', host: narrowHost, port: 80 })
+assert(bytes.subarray(0, 100_000).equals(await buffer(stream.end(bytes.subarray(0, 100_000)))))
 
 console.log('is silent when its lease has run out, though nobody has told it')
 lease.validUntil = 0

@@ -1,6 +1,6 @@
 /** Finds VM subnets that overlap none of a machine's routes, without I/O. */
 import { formatIpv4, parseIpv4 } from '@mycelium/interface/ipv4'
-import { type Ipv4Interface, isOverlapping } from './ipv4.ts'
+import { formatIpv4Interface, type Ipv4Interface, isOverlapping } from './ipv4.ts'
 
 /** The number of candidate subnets in each range. */
 const NETWORKS = 50
@@ -45,6 +45,22 @@ export function routesIn(text: string): readonly Ipv4Interface[] {
       const bits = addressOf(mask).toString(2)
       return [{ host: addressOf(destination), prefixLength: bits.replaceAll('0', '').length }]
     })
+}
+
+/** The bridges of local containers and VMs, whose packets leave with the machine's address. */
+const LOCAL_BRIDGE = /^(?:docker|br-[\da-f]{12}\s|podman|cni|lx[cd]br|incusbr|virbr)/
+/** The most subnets that a machine reports. It keeps the gateway's service record small. */
+const SUBNETS_MAX = 16
+
+/** Returns the subnets in which clients may be, such as `192.168.1.0/24`, from that text. */
+export function clientSubnetsIn(text: string): string[] {
+  const rows = text.split('\n').filter((line) => !LOCAL_BRIDGE.test(line))
+  const routes = routesIn(rows.join('\n'))
+    .filter(({ prefixLength }) => prefixLength >= PREFIX_MIN && prefixLength < 32)
+    .map(formatIpv4Interface)
+  // If there are too many, keep those in which a container engine looks first.
+  const rank = (subnet: string): number => Number(!/^(?:172|192)\./.test(subnet))
+  return [...new Set(routes)].toSorted((a, b) => rank(a) - rank(b)).slice(0, SUBNETS_MAX)
 }
 
 /** Returns an interface's default router, from the same text. */

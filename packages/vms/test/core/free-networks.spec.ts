@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { freeNetworks, routerIn, routesIn } from '../../src/core/free-networks.ts'
+import { clientSubnetsIn, freeNetworks, routerIn, routesIn } from '../../src/core/free-networks.ts'
 import { formatIpv4Interface, parseIpv4Interface } from '../../src/core/ipv4.ts'
 
 const networks = (...texts: string[]) => texts.map((text) => parseIpv4Interface(text)!)
@@ -34,6 +34,19 @@ eth0\t00000000\t010200C0\t0003\t0\t0\t0\t00000000\t0\t0\t0
 eth0\t000200C0\t00000000\t0001\t0\t0\t0\t00FFFFFF\t0\t0\t0
 `
   expect(routesIn(table).map(formatIpv4Interface)).toEqual(['0.0.0.0/0', '192.0.2.0/24'])
+})
+
+it('clients come from routed subnets, but not from the bridges of local containers', () => {
+  const rows = [
+    'Iface Destination Gateway Flags RefCnt Use Metric Mask',
+    'eth0 00000000 0101A8C0 3 0 0 0 00000000',
+    'wg0 0000080A 00000000 1 0 0 0 0000FFFF',
+    'br-lan 0001A8C0 00000000 1 0 0 0 00FFFFFF',
+    'docker0 000011AC 00000000 1 0 0 0 0000FFFF',
+    'br-0123456789ab 000012AC 00000000 1 0 0 0 0000FFFF',
+    'veth1 0500F40A 00000000 1 0 0 0 FFFFFFFF',
+  ]
+  expect(clientSubnetsIn(rows.join('\n'))).toEqual(['192.168.1.0/24', '10.8.0.0/16'])
 })
 
 it('finds the default router of an interface', () => {

@@ -141,7 +141,7 @@ export class OwnGateway implements AsyncDisposable {
 /**
  * Returns the subnet of the VMs with `opensGateways` if there are any, or else the free subnets.
  */
-function networksFor(all: readonly VmDefinition[]): readonly Ipv4Interface[] {
+export function networksFor(all: readonly VmDefinition[]): readonly Ipv4Interface[] {
   const used = parseIpv4Interface(
     all.find(({ opensGateways }) => opensGateways)?.network?.address ?? '',
   )

@@ -6,12 +6,14 @@ import {
   Firewall,
   type Gateway,
   type GatewayVmStats,
+  type HairpinSegment,
   type LeadPort,
   type OpenPort,
   type PasstWay,
   type RateLimit,
   type ProxyArpSegment,
   VMS_MAX,
+  withHairpin,
   withVirtualIps,
 } from '@mycelium/gateway'
 import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
@@ -25,9 +27,11 @@ import {
   isSameNetwork,
   parseIpv4Interface,
 } from '../../core/ipv4.ts'
+import { unicastAnswerTo } from '../../core/lan/mdns.ts'
 import type { GatewayOffer } from '../../core/plan-vm-network.ts'
 import { carriesBetween, conflictOf, routersToStandInFor } from '../../core/vm-gateways.ts'
 import { hostOf, usedBy, type VmDefinition } from '../definition.ts'
+import { clientSubnets } from '../lan/link.ts'
 import { STREAM } from '../lan/relays.ts'
 import type { OptionalPasst } from './optional-passt.ts'
 import { checkApart, openUplink } from './uplink.ts'
@@ -102,6 +106,10 @@ export class ServiceGateway implements AsyncDisposable {
   readonly address: string
   /** The segment that forwards virtual IPs on the LAN to the VMs. */
   readonly virtualIps: VirtualIpSegment
+  /** The segment by which the VMs reach their own LAN addresses. */
+  readonly hairpin: HairpinSegment
+  /** The LAN addresses of published VMs by their `.local` names, which guests can resolve. */
+  names: ReadonlyMap<string, string> = new Map()
   #published: ReadonlyMap<string, readonly OpenPort[]> = new Map()
   #served: ReadonlyMap<string, VmDefinition> = new Map()
   /** The firewalls, keyed by their VM's address. */
@@ -135,7 +143,8 @@ export class ServiceGateway implements AsyncDisposable {
     const { prefixLength } = parsed
     const isAnswer = (guest: string, frame: Uint8Array): boolean =>
       this.#firewalls.get(`${guest}/${prefixLength}`)?.isAnswer(frame) ?? true
-    const { segment, passt, egress } = openUplink(deps, { address, isAnswer })
+    const answerLocally = (question: Uint8Array) => unicastAnswerTo(question, this.names)
+    const { segment, mac, passt, egress } = openUplink(deps, { address, isAnswer, answerLocally })
     this.#isAutomatic = isAutomatic ?? false
     this.#egress = egress
     this.#segment = segment
@@ -146,10 +155,11 @@ export class ServiceGateway implements AsyncDisposable {
     }
     this.address = address
     this.virtualIps = withVirtualIps(segment, deps)
+    this.hairpin = withHairpin(this.virtualIps, mac)
     this.#gateway = createGateway(
       {
         ...deps,
-        segment: this.virtualIps,
+        segment: this.hairpin,
         carries,
         firewallOf: (vm) => this.#firewallOf(vm),
         booted: (vm) => this.#closeConnections(vm),
@@ -164,7 +174,11 @@ export class ServiceGateway implements AsyncDisposable {
     return {
       service: GATEWAY_SERVICE,
       endpoints: [`/ip4/${hostOf(this.address)}/ipcidr/${this.#address.prefixLength}`],
-      details: { ...READS_DEFINITIONS, ...(traits.length > 0 && { traits }) },
+      details: {
+        ...READS_DEFINITIONS,
+        ...(traits.length > 0 && { traits }),
+        subnets: clientSubnets(),
+      },
     }
   }
 

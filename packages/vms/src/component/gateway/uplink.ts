@@ -3,6 +3,7 @@ import { networkInterfaces } from 'node:os'
 import { ConflictError, NotReadyError } from '@mycelium/component'
 import {
   hasPasst,
+  type NameServiceInit,
   openPasst,
   openTap,
   type PasstWay,
@@ -20,6 +21,8 @@ import { OptionalPasst } from './optional-passt.ts'
 
 export interface Uplink {
   readonly segment: ProxyArpSegment
+  /** The gateway's MAC address on the segment. */
+  readonly mac: string
   /** The passt segment, if there is no TAP interface. */
   readonly passt?: PasstWay
   /** The Internet access through passt, if there is a TAP interface. */
@@ -73,22 +76,22 @@ function noWay(cause: TapError): NotReadyError {
  */
 export function openUplink(
   deps: { readonly clock: Clock; readonly logger: Logger },
-  init: EgressInit,
+  { answerLocally, ...init }: EgressInit & Required<Pick<NameServiceInit, 'answerLocally'>>,
 ): Uplink {
   const { address } = init
   const answering = (segment: Segment, mac: string): ProxyArpSegment =>
-    withNames(withProxyArp(segment, mac), { mac, address: hostOf(address) })
+    withNames(withProxyArp(segment, mac), { mac, address: hostOf(address), answerLocally })
   try {
     const tap = openTap({ address })
     const [{ mac } = { mac: '' }] = networkInterfaces()[tap.name] ?? []
     const egress = new OptionalPasst(deps, tap, { ...init, mac })
-    return { segment: answering(egress, mac), egress }
+    return { segment: answering(egress, mac), mac, egress }
   } catch (error) {
     if (!(error instanceof TapError)) throw error
     if (!hasPasst()) throw noWay(error)
     const mac = macOf(hostOf(address))
     const passt = openPasst(deps, { address, mac })
     deps.logger.log('info', 'VMs are reached by ports of this machine', { why: error.message })
-    return { segment: answering(passt, mac), passt }
+    return { segment: answering(passt, mac), mac, passt }
   }
 }

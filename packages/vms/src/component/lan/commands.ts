@@ -37,7 +37,14 @@ export const HOUSE_COMMANDS = {
     authority: 'read',
     where: 'daemon',
     input: nothing,
-    output: z.lazy(() => z.object({ range: z.string().optional(), vms: z.array(published) })),
+    output: z.lazy(() =>
+      z.object({
+        range: z.string().optional(),
+        vms: z.array(published),
+        /** The subnets of the LAN, the gateways and the VMs, which a guest must not use inside. */
+        subnets: z.array(z.string()).optional(),
+      }),
+    ),
   },
   'house.range': {
     summary: 'Reserve a range of LAN addresses for VMs',

@@ -35,9 +35,10 @@ import { type LanDeps, namesIn, type Publisher } from './publisher.ts'
 import { POLL_INTERVAL_MS } from './virtual-ip-lease.ts'
 import { linksTo } from './link.ts'
 import { gatewaysWith, leaseNameOf, statusCodec } from './gateway-state.ts'
+import { subnetsInUse } from './subnets-in-use.ts'
 import type { DatedPlan, StoredPlan } from './store.ts'
 
-/** How long gateways have to find a free address. Each address in use costs almost a second. */
+/** How long gateways may show no progress in taking one address. */
 const PUBLISH_MS_MAX = 60_000
 const UNDO_MS_MAX = 10_000
 
@@ -89,7 +90,7 @@ class LanCommands {
       sorted.map(async (one) => describePublication(one, await this.#find(plan, one, options))),
     )
     const [pool] = poolsOf(plan)
-    return { ...(pool && { range: formatRange(pool) }), vms }
+    return { ...(pool && { range: formatRange(pool) }), vms, subnets: subnetsInUse(this.#deps) }
   }
 
   async setRange(
@@ -145,7 +146,6 @@ class LanCommands {
     definition: VmDefinition,
     signal: AbortSignal,
   ): Promise<Published> {
-    const until = this.#deps.clock.now() + PUBLISH_MS_MAX
     const { plan: earlier } = await this.#stored.read({ signal })
     const before = publicationOf(earlier, wish.vm)
     const conflicts = new Map<string, string>()
@@ -159,7 +159,7 @@ class LanCommands {
     try {
       for (;;) {
         const publication: Publication = publicationOf(written.plan, wish.vm) ?? wish
-        const found = await this.#untilFollowed(written, publication, { until, signal })
+        const found = await this.#untilFollowed(written, publication, signal)
         const stranger = found.status?.stranger
         if (stranger === undefined) return describePublication(publication, found)
         conflicts.set(publication.address ?? '', stranger)
@@ -187,13 +187,18 @@ class LanCommands {
   async #untilFollowed(
     { plan, at }: DatedPlan,
     publication: Publication,
-    { until, signal }: { readonly until: number; readonly signal: AbortSignal },
+    signal: AbortSignal,
   ): Promise<Found> {
     const { clock, directory, vms } = this.#deps
     const { vm } = publication
     const pool = poolOf(plan, publication)
     const patientUntil = clock.now() + DHCP_UNANSWERED_MS
-    for (; clock.now() < until; await pause(POLL_INTERVAL_MS, signal, clock)) {
+    const holders = new Set<string>()
+    for (
+      let until = clock.now() + PUBLISH_MS_MAX;
+      clock.now() < until;
+      await pause(POLL_INTERVAL_MS, signal, clock)
+    ) {
       signal.throwIfAborted()
       const publisher = this.#deps.publisher()
       if (publisher && publisher.planAt < at) continue
@@ -202,7 +207,10 @@ class LanCommands {
       })
       if (!found) continue
       if (pool === undefined) return found
-      const { status } = found
+      const { holder, status } = found
+      // On a busy machine, the holder may need most of the time just to get its lease.
+      if (holder && !holders.has(holder)) until = clock.now() + PUBLISH_MS_MAX
+      if (holder) holders.add(holder)
       if (status && status.planAt >= at && (status.address ?? status.stranger)) return found
       const { lease, unansweredOn } = found.dhcp ?? {}
       if (unansweredOn && !lease && clock.now() >= patientUntil) {

@@ -2,14 +2,23 @@
 import { readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import type { LanLink } from '@mycelium/gateway'
-import { routerIn } from '../../core/free-networks.ts'
+import { clientSubnetsIn, routerIn } from '../../core/free-networks.ts'
 import type { Pool } from '../../core/lan/plan.ts'
 import { linksFor } from '../../core/lan/links.ts'
 import { parseIpv4Interface } from '../../core/ipv4.ts'
 
+function readRoutes(): string {
+  return process.platform === 'linux' ? readFileSync('/proc/net/route', 'latin1') : ''
+}
+
+/** Returns the subnets that this machine has routes to, except those of its own containers. */
+export function clientSubnets(): string[] {
+  return clientSubnetsIn(readRoutes())
+}
+
 /** Returns the interfaces that have a carrier and on which the pool's addresses can be used. */
 export function linksTo(pool: Pool): readonly LanLink[] {
-  const routes = process.platform === 'linux' ? readFileSync('/proc/net/route', 'latin1') : ''
+  const routes = readRoutes()
   const links = Object.entries(networkInterfaces()).flatMap(([label, addresses = []]) =>
     addresses.flatMap(({ cidr, mac }) => {
       if (!cidr || !parseIpv4Interface(cidr)) return []
@@ -17,5 +26,24 @@ export function linksTo(pool: Pool): readonly LanLink[] {
       return [{ name, mac, address: cidr, router: routerIn(routes, name) }]
     }),
   )
-  return linksFor(pool, links)
+  return linksFor(pool, links).map((link) => ({ ...link, mtu: mtuOf(link) }))
+}
+
+/**
+ * Reads an interface's MTU. A process that has entered a network namespace may still see the sysfs
+ * of another one, whereas /proc/sys always shows its own but lacks the MTU without IPv6.
+ */
+function mtuOf({ name, mac }: LanLink): number | undefined {
+  const isOwn = readLine(`/sys/class/net/${name}/address`) === mac
+  const path = isOwn ? `/sys/class/net/${name}/mtu` : `/proc/sys/net/ipv6/conf/${name}/mtu`
+  return Number(readLine(path)) || undefined
+}
+
+/** Returns an empty string if the interface or the file does not exist. */
+function readLine(path: string): string {
+  try {
+    return readFileSync(path, 'latin1').trim()
+  } catch {
+    return ''
+  }
 }

@@ -28,6 +28,7 @@ import { linksTo } from './link.ts'
 import { DHCP_REMEDY } from './describe.ts'
 import { type Ability, cutOffAt, gatewaysWith, offerOf } from './gateway-state.ts'
 import { type Relay, Relays } from './relays.ts'
+import { SlotAddresses } from './slot-addresses.ts'
 import type { DatedPlan } from './store.ts'
 
 /** How long a gateway that can offer only its own ports waits for one that can hold virtual IPs. */
@@ -68,6 +69,7 @@ export class Publisher implements AsyncDisposable {
   readonly #deps: LanDeps
   readonly #gateway: ServiceGateway
   readonly #local: Relays
+  readonly #addresses: SlotAddresses
   /** The virtual IP leases, keyed by the JSON of their init. */
   readonly #addressLeases = new Map<string, VirtualIpLease>()
   readonly #stopped = new AbortController()
@@ -79,6 +81,7 @@ export class Publisher implements AsyncDisposable {
   readonly #tried: { range?: Tried; dhcp?: Tried } = {}
   #served: readonly Served[] = []
   #published = ''
+  #shownToGuests = ''
   wanted: DatedPlan | undefined
   /** The write time of the plan that is in effect here. */
   planAt = 0
@@ -88,6 +91,7 @@ export class Publisher implements AsyncDisposable {
     this.#deps = deps
     this.#gateway = gateway
     this.#local = new Relays(deps.clock)
+    this.#addresses = new SlotAddresses(deps)
     this.#running = new ReconcileLoop(deps, {
       name: 'LAN',
       intervalMs: POLL_INTERVAL_MS,
@@ -111,7 +115,7 @@ export class Publisher implements AsyncDisposable {
     this.#stopped.abort(new Error('the node stops'))
     await this.#running
     this.#local[Symbol.dispose]()
-    await this.#hold([])
+    await Promise.all([this.#hold([]), this.#addresses[Symbol.asyncDispose]()])
   }
 
   async #reconcile(wanted: DatedPlan): Promise<void> {
@@ -122,6 +126,7 @@ export class Publisher implements AsyncDisposable {
       return definition?.id === one.id ? [{ ...one, definition }] : []
     })
     this.#publish(all, at)
+    this.#showToGuests(all)
     const here = all.filter(({ vm }) => this.#gateway.serves(vm))
     await this.#local.set(here.flatMap((one) => this.#relaysOf(one)))
     this.offers = []
@@ -152,6 +157,26 @@ export class Publisher implements AsyncDisposable {
     this.#gateway.publish(new Map(all.map((one) => [one.vm, openOf(one)])))
     this.#published = key
     this.#deps.vms.own.firstPlan?.followed()
+  }
+
+  /** Lets guests resolve the names of published VMs, and reach their own LAN addresses. */
+  #showToGuests(all: readonly Served[]): void {
+    this.#addresses.follow(all.flatMap((one) => slotOf(one) ?? []))
+    const found = all.flatMap((one) => {
+      const address = this.#addresses.get(slotOf(one) ?? '') ?? one.address
+      return address === undefined ? [] : [{ one, address }]
+    })
+    const key = [this.#published, ...found.map(({ one, address }) => one.vm + address)].join()
+    if (key === this.#shownToGuests) return
+    this.#gateway.hairpin.publish(
+      found.flatMap(({ one, address }) => publishedPortsOf(one, address)),
+    )
+    this.#gateway.names = new Map(
+      found.flatMap(({ one, address }) =>
+        namesIn(this.#deps, one.vm).map((name) => [name, address]),
+      ),
+    )
+    this.#shownToGuests = key
   }
 
   /**

@@ -126,3 +126,16 @@ export function plainAnswerOf(id: number, { name, type }: Question, address: str
     ...(isAsked ? [...record, ...ipv4Bytes(address)] : []),
   ])
 }
+
+/**
+ * Answers an ordinary DNS query for one of these names. Guests receive no multicast from the LAN,
+ * so they ask their gateway.
+ */
+export function unicastAnswerTo(
+  message: Uint8Array,
+  addresses: ReadonlyMap<string, string>,
+): Uint8Array | undefined {
+  const { id = 0, questions: [question] = [] } = readQuery(message) ?? {}
+  const address = question && addresses.get(question.name.toLowerCase())
+  return question && address ? plainAnswerOf(id, question, address) : undefined
+}

@@ -15,6 +15,7 @@ import { createSystemRandom, createUptimeClock } from '@mycelium/interface/syste
 import { createLeaseClient, createLeaseServer } from '@mycelium/lease'
 import { startDnsmasq } from '@mycelium/test-support/dnsmasq'
 import { leaseNameOf, statusCodec } from '../../../../src/component/lan/gateway-state.ts'
+import { SlotAddresses } from '../../../../src/component/lan/slot-addresses.ts'
 import { VirtualIpLease } from '../../../../src/component/lan/virtual-ip-lease.ts'
 
 const [folder = ''] = process.argv.slice(2)
@@ -61,6 +62,9 @@ const clock: Clock = {
   schedule: (at, callback) => real.schedule(at - ahead.monotonicMs, callback),
 }
 const assigned: string[] = []
+/** What a gateway that never holds the address knows of it. */
+const followed = new SlotAddresses({ clock: real, leases: reader, logger: { log: () => {} } })
+followed.follow([slot])
 
 async function gateway(number: number): Promise<VirtualIpLease> {
   const leases = createLeaseClient({ clock }, { self: `gateway-${number}` as NodeId, socketPath })
@@ -93,7 +97,10 @@ async function until(isSo: (state: Awaited<ReturnType<typeof read>>) => unknown)
 }
 
 const held = (number: number, wanted: string): Promise<void> =>
-  until(({ holder, address }) => holder === `gateway-${number}` && address === wanted)
+  until(
+    ({ holder, address }) =>
+      holder === `gateway-${number}` && address === wanted && followed.get(slot) === wanted,
+  )
 const isListed = (wanted: string): boolean =>
   dnsmasq.leases().some(({ address, hostName }) => address === wanted && hostName === 'photos')
 
@@ -146,6 +153,8 @@ console.log('releases the address when it is unpublished')
 await first.stop('unpublished')
 await until(() => dnsmasq.log().includes('DHCPRELEASE') && !isListed('10.0.0.200'))
 await until(({ dhcp }) => dhcp === undefined)
+await followed[Symbol.asyncDispose]()
+assert.equal(followed.get(slot), undefined)
 console.log('done')
 // Exiting ends the PID namespace, and with it every process that was started.
 process.exit(0)
