@@ -31,6 +31,7 @@ export {
   PasswordMissingError,
   ProjectRefusedError,
 } from './errors.ts'
+export type { BridgeChange } from './engine/networks.ts'
 export type { Finding } from './core/read/outline.ts'
 export type { ReadProjectInit } from './read/read-init.ts'
 export { type ReadProject, readProject } from './read/read-project.ts'

@@ -2,6 +2,7 @@
 import type { Conversation } from '@mycelium/component'
 import type { Clock } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
+import type { Progress } from '../core/progress.ts'
 import type { OpenContent } from '../core/project-source.ts'
 import { WaitNotice } from '../wait-notice.ts'
 import type { DaemonMessage } from './messages.ts'
@@ -47,6 +48,15 @@ export function callOf(
     receive: () => conversation.receive(),
     [Symbol.dispose]: () => notice[Symbol.dispose](),
   }
+}
+
+/** Returns the same call, whose progress lines are also recorded in `progress`. */
+export function notingProgress(call: Call, progress: Progress): Call {
+  const onProgress = (line: string): void => {
+    progress.note(line)
+    call.onProgress(line)
+  }
+  return { ...call, onProgress }
 }
 
 /** Returns a function that streams project files from the caller, chunk by chunk. */

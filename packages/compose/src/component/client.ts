@@ -19,6 +19,12 @@ export interface Deployment {
   readonly defaults?: ProjectSettings
 }
 
+/**
+ * How long the daemon may send no heartbeat during a deploy. A booting guest can starve it, and
+ * giving up would abort the deploy.
+ */
+const DEPLOY_SILENCE_MS_MAX = 120_000
+
 /** Runs a streaming command in the daemon, and rejects with its error if it fails. */
 export async function callProject<Name extends Exclude<keyof Commands, 'project.list'>>(
   name: Name,
@@ -31,7 +37,8 @@ export async function callProject<Name extends Exclude<keyof Commands, 'project.
     if ('type' in message && message.type === 'progress') onProgress?.(message.line)
     else await onMessage?.(message, caller)
   }
-  const options = { ...(signal && { signal }), onMessage: take }
+  const patience = name === 'project.deploy' && { silenceMs: DEPLOY_SILENCE_MS_MAX }
+  const options = { ...(signal && { signal }), ...patience, onMessage: take }
   // SAFETY: the daemon's result follows the command's specification.
   return (await converse(paths.socket, { name, input }, options)) as Result<Name>
 }

@@ -6,21 +6,25 @@ import { codeOf, NotReadyError } from '@mycelium/component'
 import { ENGINE_PORT, engineFingerprint } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import { pause, within } from '@mycelium/interface/system'
+import { Progress } from '../core/progress.ts'
 import { createProjectEngine, type ProjectEngine } from '../engine/project-engine.ts'
 import { certifyClient, openKey } from './project-ca.ts'
-import type { Call } from './call.ts'
+import { type Call, notingProgress } from './call.ts'
 import type { Context } from './context.ts'
 import { checkStarted, guestOf } from './guest.ts'
 import type { ProjectRecord } from './store.ts'
 
 /** The handshake timeout, which is longer than a failover delays packets. */
 const HANDSHAKE_MS_MAX = 20_000
-/**
- * The time for a host to fetch the system disk, and an emulated guest to boot on a busy machine.
- */
+/** The same for a command that waits for the engine, whose guest may get little CPU time. */
+const PATIENT_HANDSHAKE_MS_MAX = 120_000
+/** How long a guest may show no progress while its host fetches the system disk or it boots. */
 const BOOT_MS_MAX = 600_000
 const RETRY_MS = 500
-/** The maximum attempts at an operation whose guest reboots or whose connection fails. */
+/**
+ * The maximum attempts at an operation whose guest reboots or whose connection fails. An attempt
+ * that gets further than the earlier ones starts the count again.
+ */
 const ATTEMPTS_MAX = 3
 
 export function isUnreachable(error: unknown): boolean {
@@ -35,13 +39,14 @@ export async function withEngine<Answer>(
   context: Context,
   record: ProjectRecord,
   work: (engine: ProjectEngine, connections: () => number) => Promise<Answer>,
+  handshakeMs: number = HANDSHAKE_MS_MAX,
 ): Promise<Answer> {
   openKey(context, record)
   let connections = 0
   const engine = createProjectEngine({
     connect: ({ signal }) => {
       connections++
-      return within(HANDSHAKE_MS_MAX, signal, (signal) => connectEngine(context, record, signal))
+      return within(handshakeMs, signal, (signal) => connectEngine(context, record, signal))
     },
   })
   try {
@@ -60,8 +65,9 @@ export async function withReadyEngine<Answer>(
 ): Promise<Answer> {
   const { clock } = context
   const { name } = record
-  const until = clock.now() + BOOT_MS_MAX
-  return await withEngine(context, record, async (engine) => {
+  const progress = new Progress()
+  let until = clock.now() + BOOT_MS_MAX
+  const whenReady = async (engine: ProjectEngine): Promise<Answer> => {
     for (; ; await pause(RETRY_MS, signal, clock)) {
       signal.throwIfAborted()
       const vm = await guestOf(context, record, { signal })
@@ -75,29 +81,42 @@ export async function withReadyEngine<Answer>(
       } catch (cause) {
         if (!isUnreachable(cause)) throw cause
         const fix = `check its guest's console: mycelium vm console ${name}`
+        const before = progress.count
+        progress.note(vm.state, vm.message, ...(await consoleOf(context, name, signal)))
+        if (before > 0 && progress.count > before) until = clock.now() + BOOT_MS_MAX
         if (clock.now() >= until)
           throw new NotReadyError(`${name}: ${(cause as Error).message}`, { fix, cause })
       }
     }
     waitFor(`the engine of ${name}`)
     return await work(engine)
-  })
+  }
+  return await withEngine(context, record, whenReady, PATIENT_HANDSHAKE_MS_MAX)
+}
+
+/** Returns the last lines of a guest's console. There are none while no host runs it. */
+async function consoleOf({ call }: Context, name: string, signal: AbortSignal): Promise<string[]> {
+  return (await call('vm.console', { name }, { signal }).catch(() => undefined))?.lines ?? []
 }
 
 /**
  * Like {@link withReadyEngine}, but retries the idempotent `work` if the engine becomes
- * unreachable.
+ * unreachable. `work` reports its progress through the call that it is given.
  */
 export async function withEngineRetries<Answer>(
   context: Context,
   record: ProjectRecord,
   call: Call,
-  work: (engine: ProjectEngine) => Promise<Answer>,
+  work: (engine: ProjectEngine, call: Call) => Promise<Answer>,
 ): Promise<Answer> {
+  const progress = new Progress()
+  const watched = notingProgress(call, progress)
   for (let attempt = 1; ; attempt++) {
+    const before = progress.count
     try {
-      return await withReadyEngine(context, record, call, work)
+      return await withReadyEngine(context, record, call, (engine) => work(engine, watched))
     } catch (error) {
+      if (progress.count > before) attempt = 1
       if (!isUnreachable(error) || attempt === ATTEMPTS_MAX) throw error
     }
   }

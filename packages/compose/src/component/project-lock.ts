@@ -6,6 +6,9 @@ import type { Context } from './context.ts'
 const TTL_MS = 15_000
 const RELEASE_MS_MAX = 3_000
 
+/** The lock expired, because this node could not renew it. */
+export class LockLostError extends NotReadyError {}
+
 /** Runs `work` under a network-wide lease, so that only one command changes a project at a time. */
 export async function withProjectLock<Answer>(
   { leases }: Context,
@@ -29,7 +32,7 @@ export async function withProjectLock<Answer>(
   } catch (cause) {
     if (!lease.lost.aborted) throw cause
     const fix = 'repeat the command when mycelium status says that the node is ready'
-    throw new NotReadyError(`this node lost the network while it changed ${name}`, { fix, cause })
+    throw new LockLostError(`this node lost the network while it changed ${name}`, { fix, cause })
   } finally {
     call.waitFor(SHARED_STATE)
     // If the release fails, the lease expires.

@@ -6,7 +6,7 @@ import { type Call, callOf, SHARED_STATE } from './call.ts'
 import type { Commands } from './commands.ts'
 import type { Context, ProjectsDeps } from './context.ts'
 import { copy, files, passwords, removeFiles, removeVolume, volumes } from './handlers/data.ts'
-import { deploy } from './handlers/deploy.ts'
+import { deployResuming } from './handlers/resume-deploy.ts'
 import { summarize } from './describe.ts'
 import { failover } from './handlers/failover.ts'
 import { exec, logs } from './handlers/inspect.ts'
@@ -57,7 +57,7 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
       'project.volumes': streamed(volumes),
       'project.remove-volume': streamed(removeVolume),
       'project.passwords': streamed(passwords),
-      'project.deploy': changing(deploy),
+      'project.deploy': streamed(deployResuming),
       'project.restart': changing(restart),
       'project.stop': changing(stop),
       'project.start': changing(start),

@@ -47,6 +47,11 @@ export interface ProjectSource {
    * @default false
    */
   readonly isStartDeferred?: boolean
+  /**
+   * The subnets in use outside the guest, such as `172.18.0.0/24`, which its networks must avoid.
+   * @default the engine chooses subnets, and existing networks stay as they are
+   */
+  readonly reservedSubnets?: readonly string[] | undefined
 }
 
 /** A Compose model, as `docker compose config --format json` prints it. */

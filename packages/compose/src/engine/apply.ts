@@ -37,6 +37,7 @@ import {
   pull,
 } from './images.ts'
 import { type Job, withJob } from './job.ts'
+import { assignSubnets, networkLines, planBridge } from './networks.ts'
 import { type Notes, readAppliedModel, readNotes } from './notes.ts'
 import { makePassword } from './passwords.ts'
 import { configureRegistries } from './registries.ts'
@@ -120,8 +121,11 @@ export async function preview(api: EngineApi, given: ProjectSource): Promise<Pro
     if (await isLoaded(api, archive, notes)) continue
     changes.push(`archive ${archive.name}: loaded, and services replaced whose image changes`)
   }
+  const bridge = await planBridge(api, source)
+  if (bridge) (bridge.to ? changes : conflicts).push(bridge.line)
   changes.push(
     ...settled.changes,
+    ...(await networkLines(api, source)),
     ...registryChanges(notes.registries, source.registries),
     ...(await serviceLines(api, source, { ...notes, files: merge.after })),
     ...(await volumeLines(api, source)),
@@ -158,6 +162,7 @@ async function write(
   const applying = { ...given, source }
   const before = await listServices(api)
   const volumes = await volumeLines(api, source)
+  const networkChanges = await networkLines(api, source)
   const made = settled.toGenerate.map((wanted) => [wanted.name, makePassword(wanted)] as const)
   const begun = {
     ...old,
@@ -180,6 +185,7 @@ async function write(
   const { changes, conflicts } = mergeLines(merge)
   changes.push(
     ...settled.changes,
+    ...networkChanges,
     ...registryChanges(old.registries, source.registries),
     ...serviceChanges({ before, after: await listServices(api) }),
     ...volumes,
@@ -189,7 +195,9 @@ async function write(
 
 /** True if nothing has changed. Compose is then skipped, as it would rerun completed services. */
 async function isApplied(api: EngineApi, source: ProjectSource, notes: Notes): Promise<boolean> {
-  return notes.applied === digestOf(source) && (await serviceLines(api, source, notes)).length === 0
+  if (notes.applied !== digestOf(source) || (await networkLines(api, source)).length > 0)
+    return false
+  return (await serviceLines(api, source, notes)).length === 0
 }
 
 async function fetchImages(
@@ -255,7 +263,8 @@ async function bringUp(
     if (inputs !== notes.builds[name] || !(await findImage(job.api, imageNames(source)[name]!)))
       stale.push(name)
   }
-  await job.draft('compose', composeScript(source.name, withOwnVolumes(model), environment))
+  const subnets = await assignSubnets(job, model, source)
+  await job.draft('compose', composeScript(source.name, withOwnVolumes(subnets.model), environment))
   if (stale.length > 0) {
     const unknown = Object.fromEntries(stale.map((name) => [name, '']))
     await job.save({ notes: JSON.stringify({ ...notes, builds: { ...notes.builds, ...unknown } }) })
@@ -268,6 +277,7 @@ async function bringUp(
   await job.draft('boot', bootScript({ ...rosterOf(model), stopped: deferred.services }))
   await job.run('commit', 'notes', 'boot', 'compose')
   await job.run('touch', `${TURN_FOLDER}/applied`)
+  await subnets.removeMisplaced()
   await replaceStale(job, definitions, reporting)
   await startServices(job, { source, deferred }, reporting)
   await pruneImages(job.api)

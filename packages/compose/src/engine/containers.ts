@@ -2,9 +2,11 @@
 import { DEFINITION_LABEL, TIES_LABEL } from '../core/guest-model.ts'
 import { checkServices, type ServiceStatus } from '../core/service-status.ts'
 import { type ExistingContainer, staleServices } from '../core/stale-services.ts'
+import { DEFAULT_BRIDGE } from '../core/subnets.ts'
 import { EngineUnreachableError } from '../errors.ts'
 import { type EngineApi, unless } from './engine-api.ts'
 import { findImage } from './images.ts'
+import { listNetworks } from './networks.ts'
 import { readRoster } from './notes.ts'
 
 export interface ContainerMount {
@@ -27,6 +29,9 @@ export interface Container {
     readonly Labels: Readonly<Record<string, string>>
   }
   readonly Mounts: readonly ContainerMount[]
+  readonly NetworkSettings?: {
+    readonly Networks: Readonly<Record<string, { readonly NetworkID: string }>> | null
+  }
   readonly State: {
     readonly Status: ServiceStatus['state']
     readonly ExitCode: number
@@ -98,11 +103,24 @@ export async function findStale(
       createdMs: Date.parse(Created),
       isOutdated:
         Config.Labels[DEFINITION_LABEL] !== definitions[service] ||
-        (await findImage(api, Config.Image))?.Id !== Image,
+        (await findImage(api, Config.Image))?.Id !== Image ||
+        (await hasLostNetwork(api, container)),
       tiedTo: Config.Labels[TIES_LABEL]?.match(/\S+/g) ?? [],
     })
   }
   return staleServices(existing)
+}
+
+/** True if a network of the container was removed, after which it can never start again. */
+async function hasLostNetwork(api: EngineApi, container: Container): Promise<boolean> {
+  if (container.State.Status === 'running') return false
+  // The default bridge gets a new id at each boot. Before its first start a container has no ids.
+  const ids = Object.entries(container.NetworkSettings?.Networks ?? {})
+    .filter(([name, { NetworkID }]) => name !== DEFAULT_BRIDGE && ![name, ''].includes(NetworkID))
+    .map(([, { NetworkID }]) => NetworkID)
+  if (ids.length === 0) return false
+  const networks = await listNetworks(api)
+  return ids.some((wanted) => networks.every(({ id }) => id !== wanted))
 }
 
 /**

@@ -10,6 +10,7 @@ import { type ConnectEngine, EngineApi, EngineConnections } from './engine-api.t
 import { exec, type ExecRequest, type Execution } from './exec.ts'
 import { switchServices, update } from './lifecycle.ts'
 import { type LogLine, logs, type LogsRequest } from './logs.ts'
+import { type BridgeChange, prepareBridge } from './networks.ts'
 import { readNotes } from './notes.ts'
 import { type OneOffRequest, withOneOff } from './one-off.ts'
 import { listVolumes, type ProjectVolume, removeVolume } from './volumes.ts'
@@ -44,6 +45,11 @@ export interface ProjectEngine {
     source: ProjectSource,
     options: ProgressOptions & { readonly open: OpenContent },
   ): Promise<ProjectChanges>
+  /**
+   * Stores another subnet for the default bridge if it overlaps `reservedSubnets`. The guest must
+   * then reboot. Resolves with undefined if there is no overlap.
+   */
+  prepareBridge(source: ProjectSource, options?: EngineOptions): Promise<BridgeChange | undefined>
   services(options?: EngineOptions): Promise<ServiceStatus[]>
   /**
    * Yields at once and after each change. A slow reader gets the newest. It ends only by throwing.
@@ -100,6 +106,7 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
     preview: (source, options) => preview(api(options), source),
     apply: (source, options) =>
       apply(api(options), { source, open: options.open, onProgress: progress(options) }),
+    prepareBridge: (source, options) => prepareBridge(api(options), source),
     services: (options) => listServices(api(options)),
     watch: (options) => watchServices(api(options)),
     logs: (request = {}) => logs(api(request), request),

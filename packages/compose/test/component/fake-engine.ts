@@ -112,7 +112,13 @@ export class StandInEngine {
     const container = all.find(({ Id }) => Id === id)
     switch (verb === '' ? `${kind}/${id}` : `${kind}/*/${verb}`) {
       case 'info/':
-        return end({ RegistryConfig: { IndexConfigs: {} } })
+        return end({ RegistryConfig: { IndexConfigs: {} }, Labels: ['mycelium.subnets=1'] })
+      case 'networks/': {
+        const { bip = '172.17.0.1/16' } = JSON.parse(this.files.get('subnets.json') ?? '{}') as {
+          bip?: string
+        }
+        return end([{ Name: 'bridge', IPAM: { Config: [{ Subnet: bip.replace('.1/', '.0/') }] } }])
+      }
       case 'events/':
         this.#watchers.add(response)
         return response.flushHeaders()

@@ -10,7 +10,7 @@ import type { Duplex } from 'node:stream'
 import { type KnownOffer, NotReadyError, type OptionsOf, UsageError } from '@mycelium/component'
 import { createMembership, createSigner, type Membership, nodeIdOf } from '@mycelium/identity'
 import { createMemoryStore } from '@mycelium/identity/testing'
-import type { Clock, NodeId } from '@mycelium/interface'
+import type { Clock, FencingLease, NodeId } from '@mycelium/interface'
 import { createSystemClock } from '@mycelium/interface/system'
 import { createMemoryTransports } from '@mycelium/interface/testing'
 import { createPrimary, foundGroup, type Primary } from '@mycelium/spores'
@@ -77,6 +77,8 @@ export class ProjectsKit {
   connect = (): Promise<Duplex> => this.engine.connect()
   /** The certificate that the guest names on its console. @default that of its engine */
   namedCertificate: string | undefined
+  /** What the guest has printed before its certificate. */
+  readonly consoleLines: string[] = []
   lacks: string[] = []
   peers = [{ peer: OTHER }]
   offers: KnownOffer[] = []
@@ -92,6 +94,7 @@ export class ProjectsKit {
   /** The messages that the caller sends to a command. */
   readonly answers: unknown[] = []
   readonly component = createProjects(this.#deps())
+  #lock: FencingLease | undefined
   readonly #ended = new AbortController()
   readonly #commands: Promise<unknown>[] = []
 
@@ -142,6 +145,11 @@ export class ProjectsKit {
     return (await this.run('project.list', { name })).projects[0]!
   }
 
+  /** Ends the lease of the running command, as if it had not been renewed in time. */
+  async loseLock(): Promise<void> {
+    await this.#lock?.release()
+  }
+
   changeVm(change: Partial<Vm>): void {
     this.vm = { ...this.vm!, ...change }
   }
@@ -179,9 +187,12 @@ export class ProjectsKit {
     const seed = membership.nodePrivateKey().subarray(0, 32)
     const status = (): object => ({ network: { ...membership.status().network, ...this.network } })
     const peers = (): object[] => this.peers
+    const leases: Pick<Primary['leases'], 'acquire'> = {
+      acquire: async (...args) => (this.#lock = await primary.leases.acquire(...args)),
+    }
     const deps = {
       ...{ clock: this.clock, logger, seed, signer: createSigner(seed) },
-      ...{ state: primary.state, leases: primary.leases, network: membership.status().network?.id },
+      ...{ state: primary.state, leases, network: membership.status().network?.id },
       membership: { node: membership.node, state: membership.state, status },
       fabric: Object.defineProperty({ nodeId: membership.node }, 'peers', { get: peers }),
       directory: {
@@ -204,7 +215,7 @@ export class ProjectsKit {
     if (command === 'vm.plan') return { hosts: [this.self, OTHER], lacks: [...this.lacks] }
     if (command === 'vm.console') {
       const named = this.namedCertificate ?? this.engine.fingerprint
-      return { lines: [`guest: engine certificate sha256 ${named}`] }
+      return { lines: [...this.consoleLines, `guest: engine certificate sha256 ${named}`] }
     }
     if (command === 'vm.show') {
       if (this.vm === undefined) throw new UsageError('there is no such VM')

@@ -41,7 +41,12 @@ keep_running() {
 
 # keep_containers true|false: whether containers keep running when the engine stops
 keep_containers() {
-  sed "s/^{/{\"live-restore\":$1,/" /etc/docker/daemon.json > /run/daemon.json
+  {
+    printf '{"live-restore":%s,"labels":["mycelium.subnets=1"],' "$1"
+    # A deploy stores the default bridge and the address pools, which avoid the LAN's subnets.
+    sed 's/^{//; s/}$/,/' /srv/mycelium/subnets.json 2> /dev/null
+    sed 's/^{//' /etc/docker/daemon.json
+  } > /run/daemon.json
 }
 
 start_engine() {
@@ -82,6 +87,7 @@ forget_containers_of_other_disk() {
 
 start_project() {
   until [ -S /run/docker.sock ] && ask GET /_ping > /dev/null; do sleep 1; done
+  say 'engine has started'
   ask GET /images/mycelium-tools/json > /dev/null ||
     ask POST /images/load /usr/share/mycelium/tools.tar > /run/log
   forget_containers_of_other_disk

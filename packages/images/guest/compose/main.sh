@@ -85,6 +85,7 @@ button=$!
 write_boot_files
 [ -s /run/boot/ca.pem ] || fail 'needs the boot file ca.pem'
 mount_disks
+say 'disks are mounted'
 make_identity
 start_engine
 start_project &

@@ -3,7 +3,8 @@
  * one.
  */
 import { NotReadyError } from '@mycelium/component'
-import { type Call, contentsOf, SHARED_STATE } from '../call.ts'
+import type { OpenContent } from '../../core/project-source.ts'
+import { type Call, SHARED_STATE } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { describeSettled } from '../describe.ts'
@@ -11,27 +12,35 @@ import { withEngineRetries } from '../engine-access.ts'
 import { explainingFailure, newVmOf } from '../guest.ts'
 import { LOCAL_HOST, sourceOf, type Survey, survey } from './plan.ts'
 import { shapeOf } from '../similar-projects.ts'
+import { moveBridge } from './move-bridge.ts'
 import type { ProjectRecord } from '../store.ts'
 
 export async function deploy(
   context: Context,
   input: Input<'project.deploy'>,
   call: Call,
+  open: OpenContent,
 ): Promise<Result<'project.deploy'>> {
   const { records } = context
-  const { signal, onProgress } = call
+  const { signal } = call
   const found = await survey(context, input, call)
   if (found.lacks.length > 0) throw new NotReadyError(found.lacks.join('; '))
   let record = await records.create(found.record, call)
   await prepareGuest(context, { ...found, record }, call)
   // Ports are published after the services change, unless these need an address not yet assigned.
   const host = found.host ?? (await publish(context, record, found, call))
-  const open = contentsOf(call)
-  const { changes, conflicts } = await withEngineRetries(context, record, call, async (engine) => {
-    record = await records.change(record, () => ({ stage: 'deploying' }), call)
-    call.waitFor(`the engine of ${record.name} to apply the project`)
-    return await engine.apply(sourceOf(input, host), { open, onProgress, signal })
-  }).catch(explainingFailure(context, record, call))
+  const source = sourceOf(input, host, await context.call('house.list', {}, call))
+  const bridge = await moveBridge(context, record, source, call)
+  const { changes, conflicts } = await withEngineRetries(
+    context,
+    record,
+    call,
+    async (engine, { onProgress }) => {
+      record = await records.change(record, () => ({ stage: 'deploying' }), call)
+      call.waitFor(`the engine of ${record.name} to apply the project`)
+      return await engine.apply(source, { open, onProgress, signal })
+    },
+  ).catch(explainingFailure(context, record, call))
   if (found.host !== undefined && !found.isPublished) await publish(context, record, found, call)
   call.waitFor(SHARED_STATE)
   const { lacksAddress } = found
@@ -39,8 +48,8 @@ export async function deploy(
   record = await records.change(record, () => ({ stage: 'deployed', lacksAddress, shape }), call)
   const project = await describeSettled(context, record, call)
   return {
-    project: { ...project, notes: [...conflicts, ...project.notes] },
-    changes: [...found.changes, ...changes],
+    project: { ...project, notes: [...conflicts, ...bridge.conflicts, ...project.notes] },
+    changes: [...found.changes, ...bridge.changes, ...changes],
   }
 }
 

@@ -1,6 +1,7 @@
 /** Computes what a deploy would do, without changing anything. */
 import { lanPortsOf, isForLan, typedPortsOf } from '../../core/lan-ports.ts'
 import { HOST_VARIABLE, type ProjectSource } from '../../core/project-source.ts'
+import { subnetWarnings } from '../../core/subnets.ts'
 import { createRecord } from '../project-ca.ts'
 import type { Call } from '../call.ts'
 import type { Input, ProjectSettings, Result } from '../commands.ts'
@@ -29,6 +30,7 @@ export interface Survey extends PortsSurvey, Omit<Result<'project.plan'>, 'isNew
   /** The project's record. For a new project, it is not stored yet. */
   readonly record: ProjectRecord
   readonly vm: Vm | undefined
+  readonly lan: Lan
 }
 
 export async function plan(
@@ -39,6 +41,7 @@ export async function plan(
   const {
     record,
     vm,
+    lan,
     host = '',
     settings,
     hosts,
@@ -55,7 +58,7 @@ export async function plan(
     call.waitFor(`the engine of ${record.name} to compare the project`)
     try {
       const inside = await withEngine(context, record, (engine) =>
-        engine.preview(sourceOf(input, host), call),
+        engine.preview(sourceOf(input, host, lan), call),
       )
       const unfinished = record.stage === 'deployed' ? [] : ['finish the last deploy']
       return {
@@ -87,17 +90,16 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   if (lan.range === 'dhcp' && ports.host === undefined)
     changes.push('address: from the DHCP server of the LAN')
   const similar = vm ? [] : await similarWarnings(context, input, { ...ports, lan }, call)
-  const said = {
-    changes,
-    warnings: similar.length > 0 ? [...similar, ...(warnings ?? [])] : warnings,
-  }
-  return { ...ports, record, vm, settings, hosts, lacks, noWayOut, ...said, hashPauseMs }
+  const overlaps = subnetWarnings(sourceOf(input, '').model, lan.subnets ?? [])
+  const more = [...similar, ...overlaps]
+  const said = { changes, warnings: more.length > 0 ? [...more, ...(warnings ?? [])] : warnings }
+  return { ...ports, record, vm, lan, settings, hosts, lacks, noWayOut, ...said, hashPauseMs }
 }
 
-export function sourceOf({ name, source }: Deployment, host: string): ProjectSource {
+export function sourceOf({ name, source }: Deployment, host: string, lan?: Lan): ProjectSource {
   const environment = { ...source.environment, [HOST_VARIABLE]: host }
   // SAFETY: fields that the schema does not check can harm only the caller's own guest.
-  return { ...source, name, environment } as unknown as ProjectSource
+  return { ...source, name, environment, reservedSubnets: lan?.subnets } as unknown as ProjectSource
 }
 
 function settingsOf(vm: Vm, { isShared }: ProjectRecord): ProjectSettings {

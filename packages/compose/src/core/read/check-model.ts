@@ -8,6 +8,9 @@ const DEVICE = 'a device of one machine cannot move to another. To do: remove it
 const SPREAD = 'all containers of a project run together on one machine. To do: remove it'
 const FOREIGN = 'belongs to another project, and each project has an engine of its own'
 const TOO_NEW = "the guest's Compose would not run it. To do: move it into the entrypoint"
+const JOIN_PROJECTS =
+  'put both projects into one Compose file; or remove external, publish the ports that one needs ' +
+  'of the other, and connect to the .local name that mycelium lan shows'
 const SWARM = 'only Swarm uses it'
 
 /** The service keys that are refused, each with the reason. */
@@ -65,7 +68,7 @@ export function checkModel(
             'then stay stopped, so that you can copy the data in with mycelium cp',
         )
       } else if (external) {
-        const remedy = kind === 'network' ? 'remove external' : 'give a file'
+        const remedy = kind === 'network' ? JOIN_PROJECTS : 'give a file'
         at([`${kind}s`, name, 'external']).refuse(
           `the ${kind} ${name} ${FOREIGN}. To do: ${remedy}`,
         )

@@ -197,6 +197,26 @@ describe('ports', () => {
   })
 })
 
+describe('subnets', () => {
+  it('of the file that overlap the LAN are named in the plan of a new project', async () => {
+    const kit = new ProjectsKit()
+    kit.house.subnets = ['192.168.1.0/24']
+    const networks = { back: { ipam: { config: [{ subnet: '192.168.0.0/16' }] } } }
+    const { warnings } = await kit.plan({ ...SHOP, model: { ...SHOP.model, networks } })
+    expect(warnings).toEqual([expect.stringContaining('network back overlaps 192.168.1.0/24')])
+  })
+
+  it('of the LAN make the default bridge move, with one reboot', async () => {
+    const kit = await deployed()
+    kit.house.subnets = ['172.17.0.0/24']
+    const changes = [expect.stringContaining('moves from 172.17.0.0/16 to 172.18.0.0/16')]
+    expect((await kit.plan()).changes).toEqual(changes)
+    expect((await kit.deploy()).changes).toEqual(changes)
+    expect((await kit.deploy()).changes).toEqual([])
+    expect(kit.changes).toEqual(['vm.stop', 'vm.start'])
+  })
+})
+
 describe('passwords', () => {
   const given = (value: string): ProjectSource =>
     sourceOf({ db: { environment: { PW: value } } }, { givenPasswords: { DB_PASSWORD: value } })

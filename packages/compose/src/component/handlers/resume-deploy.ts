@@ -1,0 +1,48 @@
+/**
+ * Continues a deploy after an outage of the shared state. On an overloaded machine, leases expire
+ * and elections fail without any fault, and a first deploy is what overloads it.
+ */
+import { codeOf } from '@mycelium/component'
+import { pause } from '@mycelium/interface/system'
+import { Progress } from '../../core/progress.ts'
+import { type Call, contentsOf, notingProgress } from '../call.ts'
+import type { Input, Result } from '../commands.ts'
+import type { Context } from '../context.ts'
+import { LockLostError, withProjectLock } from '../project-lock.ts'
+import { deploy } from './deploy.ts'
+
+/** The most consecutive attempts that get no further than an earlier one. */
+const ATTEMPTS_MAX = 8
+const RETRY_MS = 2_000
+const OUTAGE = /^ERR_(?:KV|LEASE)_(?:UNAVAILABLE|OUTCOME_UNKNOWN)$/
+
+/** Runs {@link deploy} under the project's lock. An outage before it has the lock fails at once. */
+export async function deployResuming(
+  context: Context,
+  input: Input<'project.deploy'>,
+  call: Call,
+): Promise<Result<'project.deploy'>> {
+  const open = contentsOf(call)
+  const progress = new Progress()
+  const watched = notingProgress(call, progress)
+  let hasBegun = false
+  for (let attempts = 1; ; attempts++) {
+    const before = progress.count
+    try {
+      return await withProjectLock(context, input.name, watched, (own) => {
+        hasBegun = true
+        return deploy(context, input, own, open)
+      })
+    } catch (error) {
+      call.signal.throwIfAborted()
+      if (progress.count > before) attempts = 1
+      if (!hasBegun || attempts === ATTEMPTS_MAX || !isOutage(error)) throw error
+    }
+    call.onProgress(`the shared state did not answer in time; continuing with ${input.name}`)
+    await pause(RETRY_MS, call.signal, context.clock)
+  }
+}
+
+function isOutage(error: unknown): boolean {
+  return error instanceof LockLostError || OUTAGE.test(codeOf(error) ?? '')
+}
