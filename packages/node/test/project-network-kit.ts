@@ -1,0 +1,166 @@
+/** A test LAN with small projects, for the programs that test a project's network. */
+import assert from 'node:assert/strict'
+import { execFile, execFileSync } from 'node:child_process'
+import { createHash, randomBytes } from 'node:crypto'
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { promisify } from 'node:util'
+import { type Deployed, type DrillNode, House } from '@mycelium/drills/testing'
+import { prepareContainerArchive } from '@mycelium/images'
+
+const [bundle = '', folder = ''] = process.argv.slice(2)
+process.argv[1] = bundle
+const SLACK = 10
+const DNSMASQ = '/usr/sbin/dnsmasq'
+
+export const note = (line: string): void =>
+  console.log(`${Math.round(process.uptime())} s: ${line}`)
+export const lan: House = await House.form(
+  { folder, signal: new AbortController().signal, note },
+  SLACK,
+)
+export const DEVICE: string = join(import.meta.dirname, 'programs/lan-device.ts')
+
+/** The page that every project serves. It takes many packets. */
+const PAGE = randomBytes(300_000)
+export const PAGE_HASH: string = createHash('sha256').update(PAGE).digest('hex')
+/** The parts of a TXT record that fits into 1,500 bytes, but not into 1,400. */
+export const LONG_TEXT: readonly string[] = ['a', 'b', 'c', 'd', 'e', 'f'].map((one) =>
+  one.repeat(230),
+)
+
+const failures: string[] = []
+
+/** Runs a step. A failure does not end the program, because its guests took minutes to boot. */
+export async function step(name: string, work: () => Promise<unknown>): Promise<void> {
+  try {
+    await work()
+    note(`ok: ${name}`)
+  } catch (error) {
+    failures.push(name)
+    note(`FAILED: ${name}: ${String(error)}`)
+  }
+}
+
+/** Exiting ends the PID namespace, and with it every process that was started. */
+export function finish(): never {
+  assert.deepEqual(failures, [])
+  process.exit(0)
+}
+
+/** Runs ip(8) commands on the two machines and the laptop. `N` stands for each one's number. */
+export function configureAll(...lines: readonly string[]): void {
+  const ofNodes = lan.nodes.map(({ pid }) => ['nsenter', `--net=/proc/${pid}/ns/net`, '--'])
+  for (const [index, [program = '', ...args]] of [...ofNodes, lan.laptop.prefix].entries()) {
+    const input = lines.join('\n').replaceAll('N', `${index + 101}`)
+    execFileSync(program, [...args, 'ip', '-batch', '-'], { input })
+  }
+}
+
+export async function onLaptop(...words: readonly string[]): Promise<string> {
+  const [program = '', ...args] = [...lan.laptop.prefix, ...words]
+  return (await promisify(execFile)(program, args)).stdout
+}
+
+/** Runs an action of programs/lan-device.ts on the laptop. */
+export const device = (...words: readonly string[]): Promise<string> =>
+  onLaptop(process.execPath, DEVICE, ...words)
+
+/** Uploads random data to a project's port 9000, and checks the stored file. Returns MiB/s. */
+export async function upload(address: string, mebibytes: number): Promise<number> {
+  const printed = await device('upload', address, '9000', `${mebibytes}`)
+  const { sha256, ms, reply } = JSON.parse(printed) as { sha256: string; ms: number; reply: string }
+  assert.equal(reply, `stored\n${sha256}  -\n`)
+  return mebibytes / (ms / 1_000)
+}
+
+/** Fetches the page from inside a project's container. */
+export async function fetchInside(at: DrillNode, project: string, host: string): Promise<void> {
+  await talkInside(at, project, host, String.raw`printf 'GET /page HTTP/1.0\r\n\r\n'; tail -c $0`)
+}
+
+/** Sends the page from inside a project's container to an echo server. */
+export async function echoInside(at: DrillNode, project: string, host: string): Promise<void> {
+  await talkInside(at, project, host, 'cat /app/page & head -c $0')
+}
+
+/**
+ * Runs a script on a connection, and checks that it has received the page. BusyBox's wget is of no
+ * use here: it closes its half of the connection, after which Debian 12's passt corrupts the rest.
+ */
+async function talkInside(
+  at: DrillNode,
+  project: string,
+  host: string,
+  script: string,
+): Promise<void> {
+  const talk = [
+    'nc',
+    ...host.split(':'),
+    '-e',
+    'sh',
+    '-c',
+    `${script} | sha256sum >&3`,
+    `${PAGE.length}`,
+  ]
+  const printed = await at.type([
+    'exec',
+    project,
+    'app',
+    'sh',
+    '-c',
+    'timeout 120 "$@" 3>&1',
+    'sh',
+    ...talk,
+  ])
+  assert.equal(printed, `${PAGE_HASH}  -\n`, `${project} does not reach ${host}`)
+}
+
+/**
+ * Writes a project whose container serves the page on port 80 and DNS on port 53, and stores what
+ * it receives on port 9000.
+ */
+export function writeProject(name: string, ports: readonly string[]): void {
+  const files = join(folder, name, 'app')
+  mkdirSync(files, { recursive: true })
+  const libraries = execFileSync('ldd', [DNSMASQ], { encoding: 'utf8' }).match(/\/\S+/g) ?? []
+  for (const path of [DNSMASQ, ...libraries]) copyFileSync(path, join(files, basename(path)))
+  writeFileSync(join(files, 'page'), PAGE)
+  writeFileSync(
+    join(files, 'store'),
+    'dd of=/data/upload bs=1M 2> /dev/null && sync && echo stored && sha256sum < /data/upload',
+  )
+  writeFileSync(
+    join(files, 'start'),
+    `httpd -h /app
+    /app/ld-* --library-path /app /app/dnsmasq --no-daemon --no-resolv --edns-packet-max=4096 \\
+      --txt-record=short.test,hello --txt-record=long.test,${LONG_TEXT.join()} &
+    while :; do nc -l -p 9000 -e sh /app/store; done`,
+  )
+  const app = {
+    image: 'mycelium-busybox:1',
+    command: ['sh', '/app/start'],
+    stop_signal: 'SIGKILL',
+    volumes: ['./app:/app:ro', '/data'],
+    ports,
+  }
+  writeFileSync(join(folder, name, 'compose.yaml'), JSON.stringify({ services: { app } }))
+}
+
+export async function deploy(at: DrillNode, name: string, ...options: string[]): Promise<Deployed> {
+  const { archivePath } = await prepareContainerArchive('busybox')
+  const line = ['deploy', join(folder, name), '--archive', archivePath, '--cpus', '1', ...options]
+  const deployed = JSON.parse(await at.type([...line, '-o', 'json'])) as Deployed
+  note(`${name}: ${deployed.outcome}; ${deployed.project.message}`)
+  return deployed
+}
+
+/** Returns a project's LAN address and its `.local` names. */
+export async function publicationOf(
+  at: DrillNode,
+  name: string,
+): Promise<{ readonly address: string; readonly names: readonly string[] }> {
+  const { address, names = [] } =
+    (await at.command('house.list', {})).vms.find(({ vm }) => vm === name) ?? {}
+  return { address: address ?? assert.fail(`${name} has no address`), names }
+}

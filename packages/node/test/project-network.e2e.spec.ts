@@ -1,0 +1,18 @@
+/** Runs the programs that test a project's network with real guests. */
+import { prepareComposeGuest } from '@mycelium/images'
+import { NO_DNSMASQ } from '@mycelium/test-support/dnsmasq'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
+import { it } from 'vitest'
+import { NO_PASST, NOT_CONTAINED, runContained } from './contained-kit.ts'
+
+const NOT_TRIED = IS_LONG_FORM
+  ? NOT_CONTAINED || NO_PASST || NO_DNSMASQ
+  : ' (not tried: its guests boot only in npm run test:long)'
+
+it.skipIf(NOT_TRIED).for([
+  ['two projects are deployed at once on a shared address, with DNS and a small MTU', 'shared'],
+  ['a project with a leased address leaves new subnets of its LAN, and takes 1 GiB', 'leased'],
+])(`%s${NOT_TRIED}`, { timeout: 3_600_000 }, async ([, kind], { signal }) => {
+  await prepareComposeGuest({ signal })
+  console.log(await runContained(`${kind}-address`, signal))
+})
