@@ -30,7 +30,9 @@ export interface Container {
   }
   readonly Mounts: readonly ContainerMount[]
   readonly NetworkSettings?: {
-    readonly Networks: Readonly<Record<string, { readonly NetworkID: string }>> | null
+    readonly Networks: Readonly<
+      Record<string, { readonly NetworkID?: string; readonly Links?: unknown }>
+    > | null
   }
   readonly State: {
     readonly Status: ServiceStatus['state']
@@ -116,7 +118,9 @@ async function hasLostNetwork(api: EngineApi, container: Container): Promise<boo
   if (container.State.Status === 'running') return false
   // The default bridge gets a new id at each boot. Before its first start a container has no ids.
   const ids = Object.entries(container.NetworkSettings?.Networks ?? {})
-    .filter(([name, { NetworkID }]) => name !== DEFAULT_BRIDGE && ![name, ''].includes(NetworkID))
+    .filter(
+      ([name, { NetworkID = '' }]) => name !== DEFAULT_BRIDGE && ![name, ''].includes(NetworkID),
+    )
     .map(([, { NetworkID }]) => NetworkID)
   if (ids.length === 0) return false
   const networks = await listNetworks(api)
