@@ -42,6 +42,7 @@ export {
   type ComposeResource,
   type ComposeService,
   HOST_VARIABLE,
+  type HostDirectory,
   type ImageArchive,
   type OpenContent,
   type ProjectContent,

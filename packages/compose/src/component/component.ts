@@ -26,6 +26,7 @@ export const projectsComponent: Component = defineComponent({
       ERR_COMPOSE_ENGINE_UNREACHABLE: EXIT_NOT_READY,
       ERR_COMPOSE_NO_SERVICE: EXIT_USAGE,
       ERR_COMPOSE_PASSWORD_MISSING: EXIT_USAGE,
+      ERR_COMPOSE_PROJECT_REFUSED: EXIT_USAGE,
     },
   },
   load: async () => (await import('./running.ts')).createProjects,

@@ -56,3 +56,22 @@ function inRanges(mappings: readonly Mapping[]): string[] {
     return `${before}${range(port)}:${range(target)}/${protocol}`
   })
 }
+
+/**
+ * Warns of the ports that a deploy opens to the LAN although the file does not list them.
+ * @param published - the project's ports until now, as {@link lanPortsOf} formats them
+ */
+export function newlyOpened(ports: readonly ProjectPort[], published: readonly string[]): string[] {
+  const ranges = published.flatMap((text) => {
+    const [, first, last = first] = /:(\d+)(?:-(\d+))?\/tcp$/.exec(text) ?? []
+    return first && !text.startsWith('127.') ? { first: Number(first), last: Number(last) } : []
+  })
+  return ports
+    .filter(({ isInferred }) => isInferred)
+    .filter(({ port }) => !ranges.some(({ first, last }) => port >= first && port <= last))
+    .map(
+      ({ service, port }) =>
+        `this deploy opens port ${port} of ${service} to the LAN, which was closed until now. ` +
+        `To keep it closed, give ${service} the line ports: []`,
+    )
+}

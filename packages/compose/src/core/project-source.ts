@@ -35,6 +35,8 @@ export interface ProjectSource {
   readonly ports: readonly ProjectPort[]
   /** The files, sorted so that each directory precedes its contents. */
   readonly files: readonly ProjectFile[]
+  /** The mounted paths outside the project directory, each before those within it. @default none */
+  readonly hostDirectories?: readonly HostDirectory[]
   readonly archives: readonly ImageArchive[]
   readonly logins: readonly ProjectLogin[]
   /**
@@ -110,7 +112,7 @@ export interface ComposeResource {
 export interface WantedPassword {
   readonly name: string
   /** The alphabet. `letters` is a to z. */
-  readonly form: 'alphanumeric' | 'letters' | 'hex' | 'base64'
+  readonly form: 'alphanumeric' | 'letters' | 'hex' | 'base64' | 'uuid'
   /** The length in characters or, for `base64`, in encoded bytes. */
   readonly length: number
   /** True if a project that runs with an empty value keeps it. Otherwise its deploy fails. */
@@ -124,6 +126,8 @@ export interface ProjectPort {
   readonly protocol: 'tcp' | 'udp'
   /** The address to publish on, such as `127.0.0.1`. The default is the project's own. */
   readonly address?: string
+  /** True if the file's `ports` do not have it, and it comes from other keys or from a store. */
+  readonly isInferred?: boolean
 }
 
 /** Identifies file content, which stays with the caller until it is requested. */
@@ -145,6 +149,24 @@ export type ProjectFile = {
   | { readonly kind: 'folder' }
   | { readonly kind: 'link'; readonly target: string }
 )
+
+/** A directory or file that the guest keeps in place of one outside the project directory. */
+export interface HostDirectory {
+  /** The path on the machine that deploys. */
+  readonly path: string
+  readonly guestPath: string
+  /** Where the project's files mount it. */
+  readonly spot: { readonly file: string; readonly line?: number }
+  /** The kind, the permission bits and the owner with which the guest creates it. */
+  readonly kind: 'folder' | 'file'
+  readonly mode: number
+  readonly uid: number
+  readonly gid: number
+  /** True if `path` has data, and is not within another host directory. It never starts empty. */
+  readonly hasFiles: boolean
+  /** Its first contents. The first entry is the directory itself, under any name. */
+  readonly imported?: readonly ProjectFile[]
+}
 
 /** An image archive for `docker load`. */
 export interface ImageArchive extends ProjectContent {

@@ -27,6 +27,7 @@ import { findStale, listServices } from './containers.ts'
 import { type DeferredStart, findDeferred, startServices, volumeLines } from './deferred-start.ts'
 import type { EngineApi } from './engine-api.ts'
 import { adoptFolder, placeFiles, stageFiles, surveyFiles } from './guest-files.ts'
+import { prepareHostDirectories, previewHostDirectories, settleIn } from './host-directories.ts'
 import {
   dockerConfig,
   failing,
@@ -111,6 +112,7 @@ async function serviceLines(
 export async function preview(api: EngineApi, given: ProjectSource): Promise<ProjectChanges> {
   const notes = await readNotes(api)
   const { source, ...settled } = await settle(api, given, notes)
+  const host = await previewHostDirectories(api, source, notes)
   const sides = sidesOf(source, notes)
   const guest = isEdited(sides)
     ? await withJob(api, 'reads', (job) => surveyFiles(job, sides))
@@ -124,6 +126,7 @@ export async function preview(api: EngineApi, given: ProjectSource): Promise<Pro
   const bridge = await planBridge(api, source)
   if (bridge) (bridge.to ? changes : conflicts).push(bridge.line)
   changes.push(
+    ...host.changes,
     ...settled.changes,
     ...(await networkLines(api, source)),
     ...registryChanges(notes.registries, source.registries),
@@ -131,20 +134,22 @@ export async function preview(api: EngineApi, given: ProjectSource): Promise<Pro
     ...(await volumeLines(api, source)),
   )
   const deferred = await findDeferred(api, source, guestModel(source, merge.after, digest))
-  return { changes, conflicts: [...conflicts, ...settled.kept, ...deferred.notes] }
+  return { changes, conflicts: [...conflicts, ...host.kept, ...settled.kept, ...deferred.notes] }
 }
 
 export async function apply(api: EngineApi, applying: Applying): Promise<ProjectChanges> {
   const seen = await readNotes(api)
   const { source, passwords, kept } = await settle(api, applying.source, seen)
+  const host = settleIn(source, seen)
   const archives = await fetchImages(api, { ...applying, source }, seen)
   const isKnown =
+    host.changes.length === 0 &&
     digest(passwords) === digest(seen.passwords) &&
     Object.keys(archives).every((hash) => hash in seen.archives) &&
     digest(mergeRegistries(seen.registries, source.registries)) === digest(seen.registries)
   if (isKnown && !isEdited(sidesOf(source, seen)) && (await isApplied(api, source, seen))) {
     const deferred = await findDeferred(api, source, seen)
-    return { changes: [], conflicts: [...kept, ...deferred.notes] }
+    return { changes: [], conflicts: [...host.kept, ...kept, ...deferred.notes] }
   }
   return await withJob(api, 'writes', (job) => write(job, applying, archives)).catch(
     failing('the project cannot be applied'),
@@ -163,6 +168,7 @@ async function write(
   const before = await listServices(api)
   const volumes = await volumeLines(api, source)
   const networkChanges = await networkLines(api, source)
+  const host = await prepareHostDirectories(job, applying, old)
   const made = settled.toGenerate.map((wanted) => [wanted.name, makePassword(wanted)] as const)
   const begun = {
     ...old,
@@ -171,6 +177,7 @@ async function write(
     givenNames: settled.givenNames,
     unrecorded: settled.unrecorded,
     writable: sidesOf(source, old).writable,
+    hostDirectories: host.records,
     logins: loginsOf(source, old),
     registries: mergeRegistries(old.registries, source.registries),
     applied: '',
@@ -184,13 +191,14 @@ async function write(
   await job.save({ notes: JSON.stringify({ ...notes, applied: digestOf(source) }) })
   const { changes, conflicts } = mergeLines(merge)
   changes.push(
+    ...host.changes,
     ...settled.changes,
     ...networkChanges,
     ...registryChanges(old.registries, source.registries),
     ...serviceChanges({ before, after: await listServices(api) }),
     ...volumes,
   )
-  return { changes, conflicts: [...conflicts, ...settled.kept, ...deferred.notes] }
+  return { changes, conflicts: [...conflicts, ...host.kept, ...settled.kept, ...deferred.notes] }
 }
 
 /** True if nothing has changed. Compose is then skipped, as it would rerun completed services. */

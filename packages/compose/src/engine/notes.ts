@@ -3,6 +3,7 @@ import type { AppliedModel } from '../core/applied-model.ts'
 import type { TakenFile } from '../core/file-merge.ts'
 import type { WantedImage } from '../core/guest-model.ts'
 import { OWN_FOLDER, parseComposeScript, type Roster, rosterTextOf } from '../core/guest-scripts.ts'
+import type { HostRecord } from '../core/host-directories.ts'
 import { onlyTextOf } from '../core/pax.ts'
 import type { ComposeModel, ProjectLogin, RegistrySettings } from '../core/project-source.ts'
 import { type EngineApi, parseAnswer } from './engine-api.ts'
@@ -21,6 +22,7 @@ export interface Notes {
    * The last model that such a release applied. It may hold the value of a variable that returns.
    */
   readonly unrecorded?: AppliedModel | undefined
+  readonly hostDirectories?: readonly HostRecord[]
   readonly logins: readonly ProjectLogin[]
   readonly registries: readonly RegistrySettings[]
   readonly images: readonly WantedImage[]

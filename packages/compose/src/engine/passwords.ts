@@ -1,4 +1,4 @@
-import { randomBytes, randomInt } from 'node:crypto'
+import { randomBytes, randomInt, randomUUID } from 'node:crypto'
 import type { WantedPassword } from '../core/project-source.ts'
 
 const LETTERS = 'abcdefghijklmnopqrstuvwxyz'
@@ -9,6 +9,7 @@ const ALPHABETS = {
 }
 
 export function makePassword({ form, length }: WantedPassword): string {
+  if (form === 'uuid') return randomUUID()
   if (form === 'base64') return randomBytes(length).toString('base64')
   const alphabet = ALPHABETS[form]
   return Array.from({ length }, () => alphabet.charAt(randomInt(alphabet.length))).join('')

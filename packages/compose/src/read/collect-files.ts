@@ -6,7 +6,7 @@ import type { ProjectFile } from '../core/project-source.ts'
 import type { NamedPath } from '../core/read/move-paths.ts'
 import type { WaitNotice } from '../wait-notice.ts'
 import type { Contents } from './contents.ts'
-import { listFiles } from './list-files.ts'
+import { FILES_MAX, listFiles } from './list-files.ts'
 import { pathInside, reasonOf } from './project-folder.ts'
 import type { Stage } from './stage.ts'
 
@@ -14,8 +14,10 @@ import type { Stage } from './stage.ts'
 const READERS = 8
 const PROGRESS_INTERVAL_MS = 5_000
 
-interface Collection {
+export interface Collection {
   readonly stage: Stage
+  /** The directory that paths are relative to. @default the project's */
+  readonly folder?: string
   readonly contents: Contents
   readonly notice: WaitNotice
   readonly clock: Clock
@@ -28,7 +30,7 @@ export async function collectFiles(
 ): Promise<ProjectFile[]> {
   const { stage, contents, notice, clock } = collection
   notice.waitFor('the files of the project to be read')
-  const listed = await listFiles(stage, named)
+  const listed = await listFiles(stage, named, FILES_MAX, collection.folder)
   if (stage.isRefused) return []
   const files: ProjectFile[] = []
   const failed = new Set<NamedPath>()
@@ -61,11 +63,11 @@ export async function collectFiles(
 }
 
 async function describeFile(
-  { stage, contents }: Collection,
+  { stage, folder = stage.folder, contents }: Collection,
   path: string,
   { remarks }: NamedPath,
 ): Promise<ProjectFile | undefined> {
-  const whole = join(stage.folder, path)
+  const whole = join(folder, path)
   const found = await lstat(whole)
   const common = { path, mode: found.mode & 0o7777, uid: found.uid, gid: found.gid }
   if (found.isDirectory()) return { ...common, kind: 'folder' }
@@ -75,7 +77,7 @@ async function describeFile(
     return undefined
   }
   const target = await readlink(whole)
-  if (pathInside(stage.folder, resolve(dirname(whole), target)) === undefined) {
+  if (folder === stage.folder && !pathInside(folder, resolve(dirname(whole), target))) {
     remarks.warn(
       `the link ${path} points outside the project directory: its target is not uploaded`,
     )

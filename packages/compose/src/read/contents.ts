@@ -10,6 +10,8 @@ export interface Contents {
    * @param path - absolute, with symlinks resolved
    */
   readonly add: (path: string) => Promise<ProjectContent>
+  /** Makes a text available that is not in a file. */
+  readonly addText: (text: string) => ProjectContent
   readonly open: OpenContent
   /** Returns how many bytes `add` has read so far. */
   readonly hashedBytes: () => number
@@ -19,6 +21,7 @@ const CHUNK_BYTES = 65_536
 
 export function createContents(signal: AbortSignal | undefined): Contents {
   const paths = new Map<string, string>()
+  const texts = new Map<string, Uint8Array>()
   let hashedBytes = 0
   return {
     hashedBytes: () => hashedBytes,
@@ -35,7 +38,15 @@ export function createContents(signal: AbortSignal | undefined): Contents {
       paths.set(sha256, path)
       return { sha256, size }
     },
+    addText(text) {
+      const bytes = Buffer.from(text)
+      const sha256 = createHash('sha256').update(bytes).digest('hex')
+      texts.set(sha256, bytes)
+      return { sha256, size: bytes.length }
+    },
     async *open({ sha256 }) {
+      const text = texts.get(sha256)
+      if (text) return yield text
       const path = paths.get(sha256)
       if (path === undefined) throw new RangeError(`content must be of the project, got ${sha256}`)
       const hash = createHash('sha256')

@@ -1,8 +1,9 @@
 /** Finds the passwords that the caller has set or left out, so that the guest can remember them. */
 import type { ComposeModel, ProjectSource } from '../core/project-source.ts'
 import { entriesAt } from '../core/read/outline.ts'
+import { markOf, withVariables } from '../core/read/placeholders.ts'
 import { isPasswordName } from '../core/read/secret-names.ts'
-import { type FilledTemplate, withVariables } from '../core/read/template.ts'
+import type { FilledTemplate } from '../core/read/template.ts'
 import { assignmentsIn, settingsIn, usesIn } from '../core/read/variables.ts'
 import type { Stage } from './stage.ts'
 
@@ -18,7 +19,7 @@ export async function findGivenPasswords(
     ...assignmentsIn(stage.outline, '.env').map(([name]) => name),
     ...Object.keys(stage.environment),
   ])
-  const names = passwordsUsedBy(stage, model).filter((name) => !Object.hasOwn(values, name))
+  const names = passwordsUsedBy(stage, model).filter((name) => values[name] !== markOf(name))
   const given = names.filter((name) => set.has(name))
   const text = given.map((name) => `\${${name}-}`).join(SEPARATOR)
   const envFiles = [...stage.includedEnvFiles, ...stage.envFiles]

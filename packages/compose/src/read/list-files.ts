@@ -19,15 +19,16 @@ export async function listFiles(
   stage: Stage,
   named: readonly NamedPath[],
   filesMax: number = FILES_MAX,
+  folder: string = stage.folder,
 ): Promise<ReadonlyMap<string, NamedPath>> {
-  const listing: Listing = { stage, filesMax, paths: new Map(), walked: new Set() }
+  const listing: Listing = { stage, folder, filesMax, paths: new Map(), walked: new Set() }
   for (const root of named) {
     try {
       await addTree(listing, root)
     } catch (error) {
       stage.signal?.throwIfAborted()
       const { code, path } = error as NodeJS.ErrnoException
-      const file = path === undefined ? root.path : relative(stage.folder, path)
+      const file = path === undefined ? root.path : relative(folder, path)
       if (code === 'ENOENT' && root.isOptional && file === root.path) {
         root.remarks.warn(`${file} is not here: it starts as an empty directory in the guest`)
       } else root.remarks.refuse(`${file} cannot be uploaded: ${reasonOf(error)}`)
@@ -39,6 +40,7 @@ export async function listFiles(
 
 interface Listing {
   readonly stage: Stage
+  readonly folder: string
   readonly filesMax: number
   readonly paths: Map<string, NamedPath>
   /** The trees that were listed. A tree with ignore rules has a key of its own. */
@@ -46,8 +48,8 @@ interface Listing {
 }
 
 async function addTree(listing: Listing, root: NamedPath): Promise<void> {
-  const { stage, walked } = listing
-  const found = await lstat(join(stage.folder, root.path))
+  const { stage, folder, walked } = listing
+  const found = await lstat(join(folder, root.path))
   if (!found.isDirectory() && !found.isFile() && !found.isSymbolicLink())
     throw new Error('it is a socket, pipe or device')
   add(listing, root.path, root)
@@ -64,7 +66,7 @@ async function addTree(listing: Listing, root: NamedPath): Promise<void> {
   for (const above of folders) {
     if (walked.has(above)) continue
     if (!rules) walked.add(above)
-    const entries = await opendir(join(stage.folder, above), { bufferSize: ENTRIES_PER_READ })
+    const entries = await opendir(join(folder, above), { bufferSize: ENTRIES_PER_READ })
     for await (const entry of entries) {
       stage.signal?.throwIfAborted()
       const path = above === '.' ? entry.name : `${above}/${entry.name}`

@@ -42,6 +42,17 @@ export interface ReadProjectInit extends AbortOptions {
    */
   readonly archives?: readonly string[]
   /**
+   * Mounted paths outside the project directory, or directories above them, whose files the guest
+   * gets once. They may be anywhere.
+   * @default none
+   */
+  readonly imports?: readonly string[] | undefined
+  /**
+   * Whether `expose` and the labels for a reverse proxy may publish a port.
+   * @default true
+   */
+  readonly mayGuessPorts?: boolean
+  /**
    * Finds the credentials for an image that the guest will pull.
    * @default no credentials
    */

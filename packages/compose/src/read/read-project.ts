@@ -4,8 +4,10 @@ import { ENGINE_PORT, hostArchitecture } from '@mycelium/images'
 import { createSystemClock } from '@mycelium/interface/system'
 import type { ComposeModel, OpenContent, ProjectSource } from '../core/project-source.ts'
 import { blaming, type Gap, gapsIn, lacksPart } from '../core/read/empty-variables.ts'
+import { adaptModel } from '../core/read/adapt-model.ts'
 import { fixPorts } from '../core/read/fix-ports.ts'
 import { checkModel } from '../core/read/check-model.ts'
+import { deliverMadeFiles } from '../core/read/made-files.ts'
 import { movePaths } from '../core/read/move-paths.ts'
 import {
   entriesAt,
@@ -15,19 +17,23 @@ import {
   type RemarksAt,
   remarksOn,
 } from '../core/read/outline.ts'
-import { type FilledTemplate, fillTemplate, withVariables } from '../core/read/template.ts'
+import { withVariables } from '../core/read/placeholders.ts'
+import { type FilledTemplate, fillTemplate } from '../core/read/template.ts'
 import { projectNameOf, tidyModel } from '../core/read/tidy-model.ts'
 import { settingsIn, usesIn } from '../core/read/variables.ts'
 import { ProjectRefusedError } from '../errors.ts'
 import { WaitNotice } from '../wait-notice.ts'
+import { withImports, withTemplateFiles } from './added-files.ts'
 import { collectFiles } from './collect-files.ts'
 import { createContents } from './contents.ts'
 import { findImages } from './find-images.ts'
 import { findGivenPasswords } from './given-passwords.ts'
+import { placePaths } from './place-paths.ts'
 import { pathInside, reasonOf } from './project-folder.ts'
 import type { ReadProjectInit } from './read-init.ts'
-import { Stage } from './stage.ts'
+import { type ConfigInit, Stage } from './stage.ts'
 import { stageProject } from './stage-files.ts'
+import { readStoreTemplate } from './store-template.ts'
 
 /** The most variables that a deploy fills in. Compose gets them all in its environment. */
 const FILLED_VARIABLES_MAX = 1_000
@@ -58,39 +64,51 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   notice.waitFor('Compose to read the project')
   const { files: merged, text } = await stageProject(stage, init, found.isDirectory())
   const { outline, findings } = stage
-  const template = fillTemplate({ outline, text }, stage.environment, findings)
+  const { dialect, variables } = await readStoreTemplate(stage, { text, isInline: !!init.inline })
+  const template = fillTemplate({ outline, variables }, stage.environment, findings)
   if (Object.keys(template.values).length > FILLED_VARIABLES_MAX) {
     const message = `a project has at most ${FILLED_VARIABLES_MAX} unset passwords and addresses`
     stage.refuse({ file: stage.firstFile }, `${message}. To do: set them in .env`)
   }
   const at = remarksIn(stage, template)
-  const configure = async (name: string | undefined): Promise<ComposeModel> =>
-    tidyModel(
-      JSON.parse(
-        withVariables(await stage.config({ ...template, files: merged, name })),
-      ) as ComposeModel,
-    )
-  const first = await configure(init.name)
-  const name = projectNameOf(String(first['name']))
-  // Run Compose again if the name changed, because volumes and networks are named after it.
-  const model = name === first['name'] ? first : await configure(name)
+  const { values } = template
+  const { additions = {} } = dialect
+  const read = await configure(stage, { values, additions, files: merged, name: init.name })
+  const name = String(read['name'])
+  const mayGuess = init.mayGuessPorts ?? true
+  const { model, added } = adaptModel(read, { dialect, outline, mayGuess, at })
   remarkOnChoices(stage, model, at)
   checkModel(model, hostArchitecture(), at)
-  const { model: published, ports } = fixPorts(model, ENGINE_PORT, at)
-  const { model: moved, named } = movePaths(published, (path) => pathInside(folder, path), at)
+  const { model: published, ports } = fixPorts(model, { enginePort: ENGINE_PORT, added }, at)
+  const placed = await placePaths(published, { stage, dialect, values, at })
+  const { model: inGuest, named } = movePaths(placed, (path) => pathInside(folder, path), at)
+  const { model: moved, uploads } = deliverMadeFiles(inGuest, placed.madeFiles, at)
   const environment = await secretValuesOf(stage, model, template, at)
   const given = await findGivenPasswords(stage, model, template)
   // Remove the copies now: they contain secrets, and hashing a large directory takes minutes.
   await stage.removeCopies()
   const contents = createContents(init.signal)
-  const files = await collectFiles({ stage, contents, notice, clock }, named)
+  const collection = { stage, contents, notice, clock }
+  const own = await collectFiles(collection, named)
+  const files = withTemplateFiles(collection, own, { dialect, uploads, named })
+  const hostDirectories = await withImports(collection, placed.directories, init.imports ?? [])
   const images = await findImages({ stage, model: moved, named, contents, at, notice }, init)
-  const used = variablesLeftIn(model)
+  const used = variablesLeftIn(moved)
   const passwords = template.passwords.filter(({ name }) => used.has(name))
   const outsidePasswords = template.outsidePasswords.filter((one) => used.has(one))
   const secrets = { passwords, outsidePasswords, ...given }
-  const source = { name, environment, ...secrets, ports, files, ...images }
+  const source = { name, environment, ...secrets, ports, files, hostDirectories, ...images }
   return { source, findings: inReadingOrder(findings), open: contents.open }
+}
+
+/** Has Compose read the project, under a name that is also valid for its VM. */
+async function configure(stage: Stage, init: ConfigInit): Promise<ComposeModel> {
+  const run = async (name: string | undefined): Promise<ComposeModel> =>
+    tidyModel(JSON.parse(withVariables(await stage.config({ ...init, name }))) as ComposeModel)
+  const first = await run(init.name)
+  const name = projectNameOf(String(first['name']))
+  // Run Compose again if the name changed, because volumes and networks are named after it.
+  return name === first['name'] ? first : await run(name)
 }
 
 function remarksIn(stage: Stage, { values }: FilledTemplate): RemarksAt {

@@ -2,6 +2,7 @@
  * Finds and stages all files that Compose will read, following `include`, `extends` and `env_file`.
  */
 import { basename, dirname, join, relative, resolve } from 'node:path'
+import { COOLIFY_KEYS } from '../core/read/dialects/coolify.ts'
 import { outsideMessage } from '../core/read/move-paths.ts'
 import {
   entriesAt,
@@ -25,8 +26,6 @@ import type { ReadProjectInit } from './read-init.ts'
 import type { Stage } from './stage.ts'
 
 const ENV_FILES = ['env_file', 'env_file.*', 'env_file.*.path', 'label_file', 'label_file.*']
-/** Keys of Coolify's templates. Compose rejects them, and dropping them is harmless. */
-const FOREIGN_KEYS = ['exclude_from_hc', 'volumes.*.is_directory', 'volumes.*.isDirectory']
 
 const ofServices = (keys: readonly string[]): string[] => keys.map((key) => `services.*.${key}`)
 
@@ -151,7 +150,9 @@ async function stageText(
   }
   const follow: Follow = async (entry) => {
     if (entry.value === undefined || !entry.valueRange) return undefined
-    const given = await stage.evaluate(entry.value, { envFiles: walk.envFiles })
+    // A store's dialect sets this variable only after the files have been staged.
+    const written = entry.value.replace(/^\$\{APP_DATA_DIR\}/, '${APP_DATA_DIR:-.}')
+    const given = await stage.evaluate(written, { envFiles: walk.envFiles })
     const named = resolve(
       base,
       given.replace(/^~(?=\/)/, () => stage.environment['HOME'] ?? ''),
@@ -181,11 +182,10 @@ async function stageText(
     if (named) await stageFile({ ...walk, base: dirname(named) }, named, entry)
   }
   await stageIncludes(walk, outline, followOrEnd)
-  for (const entry of entriesAt(outline, ...ofServices(FOREIGN_KEYS))) {
-    if (entry.keyRange) replace(entry.keyRange, `x-${entry.path.at(-1)}`)
-    remarksOn(entry, stage.findings).warn(
-      `${entry.path.at(-1)} is not a Compose key, and is ignored`,
-    )
+  for (const { path, keyRange, valueRange } of entriesAt(outline, ...COOLIFY_KEYS)) {
+    if (keyRange) replace(keyRange, `x-${path.at(-1)}`)
+    // Compose would look for variables in the content of a file.
+    if (valueRange) replace(valueRange, '')
   }
   const edited = withEdits(text, edits)
   // Compose rejects an empty document, which a trailing `---` also starts.

@@ -27,6 +27,8 @@ export class Stage {
   envFiles: readonly string[] = []
   /** The env files of included files. They apply only to variables that `envFiles` do not set. */
   readonly includedEnvFiles: string[] = []
+  /** The paths in Compose's output that the files give relative to a directory of the project. */
+  readonly relativePaths: Set<string> = new Set()
   readonly #root: PrivateFolder
   readonly #init: ReadProjectInit
   /** Compose gets only those of the caller's variables that the files mention. */
@@ -198,11 +200,13 @@ export class Stage {
     if (hasFailed || !isQuiet)
       explainComplaints({ text, hasFailed, outline, environment, values, file }, this.findings)
     if (hasFailed) this.check()
-    return stdout.replaceAll(this.#root.path, '')
+    const parts = stdout.split(this.#root.path)
+    for (const part of parts.slice(1)) this.relativePaths.add(unescaped(part.split('"', 1).join()))
+    return parts.join('')
   }
 }
 
-interface ConfigInit {
+export interface ConfigInit {
   readonly name: string | undefined
   readonly files: readonly string[]
   /** An additional Compose file to merge last. */

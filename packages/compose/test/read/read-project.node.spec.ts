@@ -154,19 +154,19 @@ services:
     build: https://example.invalid/web.git # refusal
     platform: linux/s390x # refusal
     privileged: true # warning
-    networks: [proxy, lan]
+    networks: [other, lan]
     devices:
-      - /dev/dri:/dev/dri # refusal
+      - /dev/ttyUSB0:/dev/zigbee # refusal
+      - /dev/dri:/dev/dri # warning
       - /dev/net/tun
     ports:
       - 2376:1 # refusal
       - 9:9/sctp # refusal
       - 99:99
     volumes:
-      - /mnt/media:/data # refusal
-      - ../beside:/data/more # refusal
+      - /dev/bus/usb:/data # refusal
+      - ../beside:/data/more # warning
       - ./link/new:/linked # refusal
-      - ~/music:/music # refusal
       - /etc/localtime:/etc/localtime:ro # warning
       - /var/run/docker.sock:/var/run/docker.sock # warning
       - {type: bind, source: ./none, target: /none} # refusal
@@ -176,12 +176,12 @@ services:
     env_file: ../outside.env # refusal
     secrets: [key]
 networks:
-  proxy:
+  other:
     external: true # refusal
   lan: {driver: macvlan} # refusal
 volumes:
   theirs: {external: true} # warning
-  bound: {driver_opts: {type: none, o: bind, device: /mnt/disk}} # refusal
+  bound: {driver_opts: {type: none, o: bind, device: /}} # refusal
   share: {driver_opts: {type: nfs, device: ":/share"}} # refusal
 secrets:
   key: {file: ./link/outside.env} # refusal`

@@ -40,6 +40,7 @@ const OF_PROJECTS = [
   'ttl',
   'shared',
   'archive',
+  'import',
   'login',
   'passwordFile',
   'plainHttp',

@@ -22,6 +22,8 @@ export interface Summary {
   readonly paths: readonly string[]
   readonly fileCount: number
   readonly archives: readonly string[]
+  /** The host paths whose files are uploaded, unless the guest has imported them before. */
+  readonly imports: readonly string[]
   readonly contentBytes: number
   readonly passwords: readonly string[]
   /** The registries whose credentials are uploaded. */
@@ -37,12 +39,14 @@ export function summaryOf({
   model,
   ports,
   files,
+  hostDirectories = [],
   archives,
   passwords,
   logins,
   registries = [],
 }: ProjectSource): Summary {
-  const contents = files.filter((file) => file.kind === 'file')
+  const imported = hostDirectories.flatMap((one) => one.imported ?? [])
+  const contents = [...files, ...imported].filter((file) => file.kind === 'file')
   return {
     name,
     services: Object.entries(model.services).map(([name, { image, build }]) => ({
@@ -54,6 +58,7 @@ export function summaryOf({
     paths: files.map(({ path }) => path).filter((path) => path !== '.' && !path.includes('/')),
     fileCount: contents.length,
     archives: archives.map((archive) => archive.name),
+    imports: hostDirectories.filter((one) => one.imported).map(({ path }) => path),
     contentBytes: [...contents, ...archives].reduce((sum, { size }) => sum + size, 0),
     passwords: passwords.map((password) => password.name),
     registries: logins.map(({ registry }) => registry),
@@ -83,7 +88,7 @@ export function summaryLines(summary: Summary): string[] {
     ...rows('services', described),
     ...row(
       'uploads',
-      [...paths, ...archives],
+      [...paths, ...summary.imports, ...archives],
       `${counted(fileCount + archives.length, 'file')}, ${size}`,
     ),
     ...row(

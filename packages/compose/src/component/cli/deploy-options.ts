@@ -15,6 +15,7 @@ export interface ProjectOptions extends NodeOptions {
   readonly shared?: true
   readonly start?: boolean
   readonly archive?: readonly string[]
+  readonly import?: readonly string[]
   readonly login?: string
   readonly passwordFile?: string
   /** Undefined keeps what an earlier deploy allowed. */
@@ -53,6 +54,11 @@ export function addProjectOptions(command: Command): Command {
       .option('--shared', 'publish ports on the LAN address that VMs share')
       .option('--no-start', 'create the services without starting them, to copy data in first')
       .option('--archive <file>', 'load images from a docker save archive (repeatable)', repeated)
+      .option(
+        '--import <path>',
+        'copy a mounted path outside the project into the guest, once (repeatable)',
+        repeated,
+      )
       .option(
         '--login <user@registry>',
         'registry user for pulls (default: credentials from docker login)',

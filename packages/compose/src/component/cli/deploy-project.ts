@@ -4,7 +4,10 @@ import { ConflictError, EXIT_FAILED, EXIT_OK, NotReadyError, UsageError } from '
 import { checkArgument, type CommandContext, confirm, pathsOf } from '@mycelium/component/cli'
 import { decodeYaml } from '@mycelium/component/yaml'
 import { vmName } from '@mycelium/vms/cli'
+import { settleHostDirectories } from '../../core/host-directories.ts'
+import type { ProjectSource } from '../../core/project-source.ts'
 import { findingLine } from '../../core/read/outline.ts'
+import { reachWarnings } from '../../core/read/reach.ts'
 import {
   type GuestSettings,
   guessedNamesOf,
@@ -57,6 +60,7 @@ export async function planAndDeploy(
   const { defaults, found } = hosted
   const deployment = { ...wanted, defaults }
   const { isNew, hosts = [], changes = [], lacks = [NO_NODE] } = found ?? {}
+  if (isNew !== false) checkNoDataIsLeft(source)
   const settings = { ...deployment.defaults, ...given(found?.settings ?? deployment.wishes) }
   // An existing project keeps its memory, so the advice must be for that size.
   const selection = isNew === false ? select(settings.memoryMebibytes) : hosted.selection
@@ -66,6 +70,7 @@ export async function planAndDeploy(
     !options.memory && changes.length > 0 && selection.memoryMebibytes > settings.memoryMebibytes
   const warnings = [
     ...findings.map(findingLine),
+    ...reachWarnings(source, reading.mayGuessPorts === false ? 'run' : 'compose'),
     ...checkSize(workloads, settings),
     ...(found?.warnings ?? []),
     ...(isOutgrown
@@ -93,12 +98,7 @@ export async function planAndDeploy(
   }
   if (context.isForPeople) for (const line of lines) context.progress(line)
   if (lacks.length > 0) throw new NotReadyError(lacks.join('; '))
-  if (consent === 'if-new' && !isNew && changes.length > 0) {
-    throw new ConflictError(
-      `there is a project ${source.name} already, which differs. ` +
-        `To do: give --replace, or another --name`,
-    )
-  }
+  if (consent === 'if-new' && !isNew && changes.length > 0) throw differsError(source)
   const isAsked = consent === 'ask' && (isNew || changes.length > 0)
   if (isAsked && !(await confirm('Continue?', context))) {
     context.print('Nothing was done.')
@@ -148,6 +148,7 @@ async function read(
     ...reading,
     name: options.name === undefined ? undefined : checkArgument(options.name, vmName),
     archives: options.archive ?? [],
+    imports: options.import,
     findLogin: loginFinder(options, context),
     findRegistries: (hosts) =>
       findRegistrySettings(hosts, options, {
@@ -175,6 +176,17 @@ async function read(
   }
   if (options.start !== false) return project
   return { ...project, source: { ...project.source, isStartDeferred: true } }
+}
+
+function differsError({ name }: ProjectSource): ConflictError {
+  return new ConflictError(
+    `there is a project ${name} already, which differs. To do: give --replace, or another --name`,
+  )
+}
+
+/** Refuses before a guest is created. For an existing one, only its engine knows what it has. */
+function checkNoDataIsLeft({ hostDirectories = [] }: ProjectSource): void {
+  settleHostDirectories(hostDirectories, [])
 }
 
 /** Checks the workloads against the guest's size and failover mode, and returns warnings. */

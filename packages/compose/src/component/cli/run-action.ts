@@ -36,7 +36,7 @@ export async function runImage(
     { name, image, command, environment: await environmentOf(options, warn) },
     options,
   )
-  const reading = { path: '.', inline: { text, file: '' }, envFiles: [] }
+  const reading = { path: '.', inline: { text, file: '' }, envFiles: [], mayGuessPorts: false }
   const guest = { memory: options.guestMemory, cpus: options.cpus && Math.ceil(options.cpus) }
   const archive = [...(options.archive ?? []), ...(isArchive ? [given] : [])]
   const consent = options.replace ? 'given' : 'if-new'

@@ -1,5 +1,5 @@
 /** Computes what a deploy would do, without changing anything. */
-import { lanPortsOf, isForLan, typedPortsOf } from '../../core/lan-ports.ts'
+import { lanPortsOf, isForLan, newlyOpened, typedPortsOf } from '../../core/lan-ports.ts'
 import { HOST_VARIABLE, type ProjectSource } from '../../core/project-source.ts'
 import { subnetWarnings } from '../../core/subnets.ts'
 import { createRecord } from '../project-ca.ts'
@@ -21,6 +21,8 @@ interface PortsSurvey {
   /** True if exactly these ports are already published. */
   readonly isPublished: boolean
   readonly lacksAddress: boolean
+  /** Warnings of the ports that become reachable although the file does not list them. */
+  readonly opened: string[]
   /** The host that clients use. Undefined if it is known only once the ports are published. */
   readonly host: string | undefined
 }
@@ -89,7 +91,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const changes = vm ? changesOf(vm, settings, ports, typedPortsOf(sourceOf(input, ''))) : []
   if (lan.range === 'dhcp' && ports.host === undefined)
     changes.push('address: from the DHCP server of the LAN')
-  const similar = vm ? [] : await similarWarnings(context, input, { ...ports, lan }, call)
+  const similar = vm ? ports.opened : await similarWarnings(context, input, { ...ports, lan }, call)
   const overlaps = subnetWarnings(sourceOf(input, '').model, lan.subnets ?? [])
   const more = [...similar, ...overlaps]
   const said = { changes, warnings: more.length > 0 ? [...more, ...(warnings ?? [])] : warnings }
@@ -131,12 +133,13 @@ function surveyPorts(
   const isPublished = !isMoved && ports.toSorted().join() === (now?.ports ?? []).toSorted().join()
   const forLan = source.ports.filter(isForLan)
   if (forLan.length === 0 || range === undefined) {
-    return { ports, isPublished, lacksAddress: forLan.length > 0, host: LOCAL_HOST }
+    return { ports, isPublished, opened: [], lacksAddress: forLan.length > 0, host: LOCAL_HOST }
   }
   const named = forLan.find(({ address }) => address !== undefined)?.address
   return {
     ports,
     isPublished,
+    opened: newlyOpened(source.ports, now?.ports ?? []),
     lacksAddress: false,
     host: isMoved ? undefined : (named ?? now?.host),
   }

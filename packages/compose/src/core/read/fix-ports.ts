@@ -16,13 +16,14 @@ type Fixed = ProjectPort & { readonly target: number }
 
 /**
  * Returns the model with fixed ports, and those ports.
- * @param enginePort - reserved in the guest
+ * @param known - `enginePort` is reserved in the guest, and the file's `ports` lack those `added`
  */
 export function fixPorts(
   model: ComposeModel,
-  enginePort: number,
+  known: { readonly enginePort: number; readonly added: readonly number[] },
   at: RemarksAt,
 ): { readonly model: ComposeModel; readonly ports: readonly ProjectPort[] } {
+  const { enginePort } = known
   const fixed = new Map<string, Fixed>()
   for (const wish of wishesOf(model, at)) {
     const { service, target, published } = wish
@@ -75,7 +76,9 @@ export function fixPorts(
   })
   return {
     model: { ...model, services: Object.fromEntries(services) },
-    ports: [...fixed.values()].map(({ target: _, ...port }) => port),
+    ports: [...fixed.values()].map(({ target: _, ...one }) =>
+      one.protocol === 'tcp' && known.added.includes(one.port) ? { ...one, isInferred: true } : one,
+    ),
   }
 }
 

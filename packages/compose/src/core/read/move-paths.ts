@@ -40,17 +40,35 @@ const GUESTS_OWN: readonly (readonly [RegExp, string])[] = [
   [/^\/dev\/(?:net\/tun|fuse|null|zero|shm|u?random)$/, ''],
 ]
 
+/** Matches devices, sockets and the directories of a host's system, which no guest can replace. */
+const OF_MACHINE = [
+  /^\/(?:dev|proc|sys|run\/user)(?:\/|$)/,
+  /^\/(?:etc|usr|lib|var|run|var\/run)?\/?$/,
+  /^\/(?:var\/)?run\/.*[.-]sock(?:et)?$/,
+]
+/** Through the socket, a service can start containers that the plan knows nothing about. */
+const UNPLANNED =
+  '. Containers that are started through it get no published ports, ' +
+  'and no memory is planned for them'
+
+/** True if a path is part of a system, and does not hold an application's data. */
+export function isSystemPath(path: string): boolean {
+  return [...OF_MACHINE, ...GUESTS_OWN.map(([own]) => own)].some((pattern) => pattern.test(path))
+}
+
 export function outsideMessage(path: string, remedy = 'copy it there'): string {
   return `${path} is outside the project directory, and is not uploaded. To do: ${remedy}`
 }
 
+/** @param placed - the paths of the model that are already the guest's */
 export function movePaths(
-  model: ComposeModel,
+  { model, placed }: { readonly model: ComposeModel; readonly placed: ReadonlySet<string> },
   inside: Inside,
   at: RemarksAt,
 ): { readonly model: ComposeModel; readonly named: readonly NamedPath[] } {
   const named: NamedPath[] = []
   const take: Take = (given, how, remedy) => {
+    if (placed.has(given)) return given
     const path = inside(unescaped(given))
     if (path === undefined) how.remarks.refuse(outsideMessage(given, remedy))
     else named.push({ path, ...how })
@@ -101,12 +119,18 @@ function moveMount(mount: ComposeMount, take: Take, remarks: Remarks): ComposeMo
   if (type !== 'bind') return mount
   const own = GUESTS_OWN.find(([pattern]) => pattern.test(source.replace(/\/$/, '')))
   if (own) {
-    remarks.warn(`${source} is the guest's own${own[1]}`)
+    const more = source.endsWith('docker.sock') && !mount.read_only ? UNPLANNED : ''
+    remarks.warn(`${source} is the guest's own${own[1]}${more}`)
     return mount
   }
-  const remedy = /^\/(?:dev|run|var\/run|sys|proc|$)(?:\/|$)/.test(source)
-    ? 'remove it'
-    : 'copy it there, or use a named volume'
+  if (isSystemPath(source)) {
+    remarks.refuse(
+      `${source} is part of one machine's system, and the project moves between machines. ` +
+        'To do: remove this mount, or mount only the directory that has your data',
+    )
+    return mount
+  }
+  const remedy = 'write the target of the link instead'
   return {
     ...mount,
     source: take(source, { isOptional: bind?.create_host_path === true, remarks }, remedy),
@@ -141,7 +165,8 @@ function moveResource(resource: ComposeResource, take: Take, at: RemarksAt): Com
   const { file, driver_opts: options = {} } = resource
   if (file !== undefined) return { ...resource, file: take(file, { remarks: at(['file']) }) }
   const { device, type, o: flags = '' } = options
-  if (device === undefined || type === 'tmpfs') return resource
+  // Templates leave all options empty for an ordinary volume.
+  if (device === undefined || type === 'tmpfs' || (device === '' && !type)) return resource
   const remarks = at(['driver_opts', 'device'])
   if (/(?:^|,)r?bind(?:,|$)/.test(flags)) {
     return { ...resource, driver_opts: { ...options, device: take(device, { remarks }) } }

@@ -190,6 +190,18 @@ describe('ports', () => {
     expect((await kit.plan(source)).changes).toContain('ports: 8080-8081:80-81/tcp, 8082:443/tcp')
   })
 
+  it('are announced once if the file does not list them and they were closed', async () => {
+    const kit = new ProjectsKit()
+    kit.house.range = '192.0.2.1-9'
+    await kit.deploy(withPorts({}, { port: 81 }))
+    const source = withPorts({}, { port: 81, isInferred: true }, { port: 82, isInferred: true })
+    expect((await kit.plan(source)).warnings).toEqual([
+      expect.stringMatching(/^this deploy opens port 82 of web to the LAN.*ports: \[\]$/),
+    ])
+    await kit.deploy(source)
+    expect((await kit.plan(source)).warnings).toBeUndefined()
+  })
+
   it('are closed when the file no longer lists any', async () => {
     const kit = await deployed(withPorts({}))
     expect((await kit.deploy(withPorts())).changes).toEqual(['ports: none'])
