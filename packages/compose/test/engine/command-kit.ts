@@ -83,6 +83,9 @@ async function serveCommands({ component }: ProjectsKit, path: string): Promise<
   async function serve(name: keyof Commands, conversation: FramedSocket): Promise<void> {
     const { input, output } = PROJECT_COMMANDS[name]
     const handler = component.handlers[name] as (...args: unknown[]) => Promise<unknown>
+    // A command gives up on a daemon that sends no heartbeat.
+    const pulse = setInterval(() => void conversation.write('pulse', {}).catch(() => {}), 1_000)
+    conversation.closed.addEventListener('abort', () => clearInterval(pulse))
     try {
       const options = { conversation, signal: conversation.closed }
       const result = await handler(input.parse(await conversation.receive()), options)

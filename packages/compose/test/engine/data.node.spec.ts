@@ -271,6 +271,21 @@ describe.skipIf(lack)(`a project's data${lack}`, { timeout: 300_000 }, () => {
     await untilTidy()
   })
 
+  it.skipIf(onlyLong)(`streams 1 GiB each way${onlyLong}`, { timeout: 1_800_000 }, async () => {
+    await engine.apply(shop('data', {}), { open })
+    const { local, mycelium } = await startCommands(native)
+    fs.writeFileSync(local('large'), '')
+    fs.truncateSync(local('large'), 2 ** 30)
+    const before = process.memoryUsage.rss()
+    await mycelium('cp', local('large'), 'shop/db:/data')
+    await mycelium('cp', 'shop/db:/data/large', local('back'))
+    const grownMebibytes = (process.resourceUsage().maxRSS * 1_024 - before) / 2 ** 20
+    console.log(`the command and the daemon together grew by ${Math.round(grownMebibytes)} MiB`)
+    expect(fs.statSync(local('back')).size).toBe(2 ** 30)
+    expect(grownMebibytes).toBeLessThan(400)
+    await mycelium('data', 'rm', 'shop/db:/data/large')
+  })
+
   it.skipIf(onlyLong)(`copies out of a running service on a full disk${onlyLong}`, async () => {
     await engine.apply(shop('data', {}), { open })
     await sh('echo row > /data/rows')
