@@ -20,6 +20,9 @@ import { ProjectRefusedError } from '../errors.ts'
  */
 const STEPS_MAX = 100_000
 const DEPTH_MAX = 64
+/** The most keys in one mapping. Compose's time grows with the square of their number. */
+const KEYS_MAX = 5_000
+const TOO_MANY_KEYS = `a mapping has at most ${KEYS_MAX} keys. To do: move settings to an env_file`
 /** Line breaks that Compose's parser accepts and ours does not, so they could hide keys from us. */
 const OTHER_LINE_END = /\r(?!\n)|[\u0085\u2028\u2029]/
 const MERGE_TAG = 'tag:yaml.org,2002:merge'
@@ -119,7 +122,7 @@ function findTargets(
         const name = isScalar(key) ? key.value : key
         if (keys.has(name))
           refuse(rangeOf(key)[0], 'this is not valid YAML: Map keys must be unique')
-        keys.add(name)
+        if (keys.add(name).size > KEYS_MAX) refuse(rangeOf(key)[0], TOO_MANY_KEYS)
       }
     },
   })

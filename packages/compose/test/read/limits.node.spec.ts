@@ -85,6 +85,14 @@ describe('Compose is killed', () => {
   })
 })
 
+it('refuses a mapping at one key past the limit', () => {
+  const text = Array.from({ length: 5_000 }, (_, at) => `k${at}: v\n`).join('')
+  expect(outlineYaml(text, 'a.yaml')).toHaveLength(5_001)
+  expect(() => outlineYaml(`${text}last: v`, 'a.yaml')).toThrow(
+    /^a.yaml:5001: .* at most 5000 keys/,
+  )
+})
+
 it('refuses aliases that repeat a long text', () => {
   const text = `a: &a ${'x'.repeat(500_000)}\nb: [${'*a,'.repeat(40)}]`
   expect(() => outlineYaml(text, 'a.yaml')).toThrow(/^a.yaml:2: with its aliases it is too large/)
