@@ -29,6 +29,7 @@ it.each<[string[], RegExp, string?]>([
   [['cpus: ${CPUS}'], /^compose.yaml:3: CPUS is not set/],
   [['image: web:${TAG}'], /^compose.yaml:3: TAG is not set/],
   [['image: ${IMAGE}'], /^compose.yaml:3: IMAGE is not set/],
+  [['restart: Always'], /^compose.yaml:3: restart: this is not a policy/],
   [['user: a', 'user: b'], /^compose.yaml:4: this is not valid YAML: Map keys must be unique/],
   [
     ['networks: [orchard_front]', 'environment: {A_PASS: orchard, B_PASS: network}'],

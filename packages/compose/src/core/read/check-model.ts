@@ -42,6 +42,8 @@ const WARNED: Readonly<Record<string, string>> = {
 }
 /** Matches devices that have no hardware behind them. */
 const VIRTUAL_DEVICE = /^\/dev\/(?:net\/tun|fuse|null|zero|u?random)$/
+/** Compose accepts any text here, and the engine would refuse it only during the deploy. */
+const RESTART_POLICY = /^(?:|no|none|always|any|unless-stopped|on-failure(?::.*)?)$/
 const LOG_DRIVERS = ['json-file', 'local', 'none', 'syslog', 'gelf', 'fluentd', 'splunk', 'awslogs']
 const PLATFORMS = { x86_64: /amd64|x86.64|386/, aarch64: /arm|aarch64/ }
 
@@ -101,6 +103,8 @@ function checkKeys(service: ComposeService, at: RemarksAt): void {
     if (source === '') at(['devices'], '').refuse('a device has no path. To do: remove it')
     else if (!VIRTUAL_DEVICE.test(source)) at(['devices'], source).refuse(`${source}: ${DEVICE}`)
   }
+  if (!textsAt(service, 'restart').every((policy) => RESTART_POLICY.test(policy)))
+    refuse('restart', 'this is not a policy. To do: write no, always, on-failure or unless-stopped')
   if (valueAt(service, 'deploy.mode') === 'global') refuse('deploy.mode', SPREAD)
   for (const [key, known] of Object.entries({
     runtime: ['crun', 'runc'],
