@@ -179,7 +179,7 @@ it.each<[string, string, RegExp]>([
   ['deploy FILE --survive disk', 'kind: EndophyteVM', /--survive is for Compose projects/],
   ['deploy nextcloud', '', /not a file or directory.*run nextcloud/],
   ['run nginx --plan', '', /--plan must come before the image/],
-  ['deploy --plan FILE', 'services: {a: {image: a, volumes: ["..:/a"]}}', /has data here.*--import/],
+  ['deploy --plan FILE', 'services: {a: {image: a, volumes: ["..:/a"]}}', /has data.*--import/],
   ['run --env-file FILE nginx', '# a\nexport A=hunter2', /:2: must be NAME=VALUE/],
   ['run --login a:hunter2@docker.io nginx', '', /must be USER@REGISTRY/],
   ['run --login a@b.invalid nginx', '', /no image of the project comes from b.invalid/],

@@ -1,0 +1,21 @@
+/** Runs programs/app-stores.ts, which deploys a template of each app store into a guest. */
+import { localRegistryLack } from '@mycelium/compose/testing'
+import { prepareContainerArchive } from '@mycelium/images'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
+import { it } from 'vitest'
+import { prepareShop } from '@mycelium/drills/testing'
+import { NO_PASST, NOT_CONTAINED, runContained } from './contained-kit.ts'
+
+const NOT_TRIED = IS_LONG_FORM
+  ? NOT_CONTAINED || localRegistryLack() || NO_PASST
+  : ' (not tried: only in npm run test:long)'
+
+it.skipIf(NOT_TRIED)(
+  `a template of each app store answers from a guest${NOT_TRIED}`,
+  { timeout: 2_400_000 },
+  async ({ signal }) => {
+    await prepareShop({ signal, onProgress: () => {} })
+    await prepareContainerArchive('busybox', { signal })
+    console.log(await runContained('app-stores', signal))
+  },
+)
