@@ -32,6 +32,7 @@ export type {
 export type { ClaimState } from './core/address-claim.ts'
 export type { HouseLink } from './core/neighbours.ts'
 export type { PublishedPort } from './core/nat.ts'
+export type { OutgoingRoute } from './core/outgoing-routes.ts'
 export { type Door, type DoorInit, whyNoDoor } from './virtual-ip.ts'
 export { type DoorSegment, withDoors } from './virtual-ip-segment.ts'
 export { type HairpinSegment, withHairpin } from './hairpin-segment.ts'

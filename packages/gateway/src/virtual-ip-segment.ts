@@ -3,6 +3,7 @@ import { withClock } from '@mycelium/interface/system'
 import { framesIn, validFrames, selectFrames } from './core/frame-batch.ts'
 import { addressOf, readPacket } from './core/packet.ts'
 import { type PublishedPort, Nat } from './core/nat.ts'
+import type { OutgoingRoute } from './core/outgoing-routes.ts'
 import { CardVirtualIp, type Door, type DoorInit } from './virtual-ip.ts'
 import type { Segment } from './tap.ts'
 
@@ -12,9 +13,10 @@ export interface DoorSegment extends Segment {
    * Replaces the published ports. Call it on every gateway of a guest, even one that holds no
    * virtual IP, so that none forwards the guest's replies untranslated.
    *
+   * @param outgoing - the servers that guests reach from their virtual IPs; none by default
    * @throws {RangeError} an address is malformed; then nothing has changed
    */
-  publish(ports: readonly PublishedPort[]): void
+  publish(ports: readonly PublishedPort[], outgoing?: readonly OutgoingRoute[]): void
   /**
    * Claims a virtual IP as soon as ARP probes find it free. Throws the system's error in the cases
    * that `whyNoDoor` reports.
@@ -43,8 +45,8 @@ class NatSegment implements DoorSegment {
     this.#clock = clock
   }
 
-  publish(ports: readonly PublishedPort[]): void {
-    this.#nat.publish(ports)
+  publish(ports: readonly PublishedPort[], outgoing?: readonly OutgoingRoute[]): void {
+    this.#nat.publish(ports, outgoing)
   }
 
   open(init: DoorInit): Door {

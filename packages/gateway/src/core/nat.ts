@@ -4,7 +4,9 @@
  * connection. The state kept here is learned again from the client's next packet.
  */
 import { parseMac } from './ethernet.ts'
+import { isOpening } from './firewall.ts'
 import { answerTo, undelivered, undeliveredFor } from './icmp.ts'
+import { type OutgoingRoute, OutgoingRoutes } from './outgoing-routes.ts'
 import {
   addressOf,
   type End,
@@ -66,9 +68,14 @@ function isSame(one: End, other: End): boolean {
   return one.address === other.address && one.port === other.port
 }
 
+function leaving(packet: Packet, lan: End): Outgoing {
+  return { from: lan.address, to: packet.to.address, frame: withEnd(packet, 'from', lan) }
+}
+
 export class Nat {
   #byLan = new Map<string, Route>()
   #byGuest = new Map<string, Route[]>()
+  #outgoing = new OutgoingRoutes([])
   /** The endpoint that each client talks to: a virtual IP or the guest's own address. */
   readonly #flows = new Recent<string, End>(FLOWS_KEPT)
   /** Pairs of a published port and a client that are known to have no connection. */
@@ -76,14 +83,14 @@ export class Nat {
   readonly #fragmented = new Recent<string, readonly Route[]>(FRAGMENTED_KEPT)
 
   get isEmpty(): boolean {
-    return this.#byLan.size === 0
+    return this.#byLan.size === 0 && this.#outgoing.isEmpty
   }
 
   /**
-   * Replaces the published ports.
+   * Replaces the published ports and the outgoing routes.
    * @throws {RangeError} an address is malformed; then nothing has changed
    */
-  publish(ports: readonly PublishedPort[]): void {
+  publish(ports: readonly PublishedPort[], outgoing: readonly OutgoingRoute[] = []): void {
     const [byLan, byGuest] = [new Map<string, Route>(), new Map<string, Route[]>()]
     for (const { protocol: name, address, port, guest } of ports) {
       const protocol = name === 'tcp' ? TCP : UDP
@@ -97,6 +104,7 @@ export class Nat {
       byLan.set(keyOf(protocol, route.lan), route)
       byGuest.set(key, [...(byGuest.get(key) ?? []), route])
     }
+    this.#outgoing = new OutgoingRoutes(outgoing)
     this.#byLan = byLan
     this.#byGuest = byGuest
   }
@@ -111,11 +119,15 @@ export class Nat {
    */
   fromLan(packet: Packet): { readonly toGuest?: Uint8Array; readonly answer?: Uint8Array } {
     const { protocol, from, to, part } = packet
+    const reply = isOpening(packet) ? undefined : this.#outgoing.replyOf(packet)
+    if (reply) return { toGuest: reply }
     const about = protocol === ICMP ? undelivered(packet) : undefined
     const key = about ? keyOf(about.protocol, about.from) : keyOf(protocol, to)
     const route =
       part === 'later' ? this.#fragmented.get(fragmentsOf(packet))?.[0] : this.#byLan.get(key)
     if (route === undefined) {
+      const error = this.#outgoing.errorOf(packet)
+      if (error) return { toGuest: error }
       const answer = answerTo(packet)
       return answer ? { answer } : {}
     }
@@ -134,18 +146,14 @@ export class Nat {
    * @returns the frames to send from virtual IPs held here; undefined if it is not for the LAN
    */
   fromGuest(packet: Packet, isHeld: (address: number) => boolean): readonly Outgoing[] | undefined {
-    const { part, to } = packet
+    const { part } = packet
+    const source = this.#outgoing.sourceOf(packet)
+    if (source) return isHeld(source.address) ? [leaving(packet, source)] : []
     const routes =
       part === 'later' ? this.#fragmented.get(fragmentsOf(packet)) : this.#routesOf(packet)
     if (part === 'first') this.#fragmented.set(fragmentsOf(packet), routes ?? [])
     if (part === 'later' && routes?.length === 0) return undefined
-    return routes
-      ?.filter(({ lan }) => isHeld(lan.address))
-      .map(({ lan }) => ({
-        from: lan.address,
-        to: to.address,
-        frame: withEnd(packet, 'from', lan),
-      }))
+    return routes?.filter(({ lan }) => isHeld(lan.address)).map(({ lan }) => leaving(packet, lan))
   }
 
   /**

@@ -107,12 +107,16 @@ function rangeLine(range: string): string {
     : `${range} is reserved for VMs.`
 }
 
-function linesOf({ vm, ports, holder, standbys, notes, urls }: Published): readonly string[] {
+function linesOf(published: Published): readonly string[] {
+  const { vm, ports, holder, standbys, notes, urls, address, outgoing = [] } = published
+  const reached = outgoing.map(
+    (one) => `reaches ${one.address}:${one.port} from ${address ?? 'its own address'}`,
+  )
   const others = standbys.length === 1 ? 'another gateway' : `${standbys.length} other gateways`
   const successors = standbys.length === 0 ? 'no other gateway' : others
   const held = holder === undefined ? [] : [`through ${holder}; ${successors} can take over`]
   return [
-    `${vm} publishes ${ports.join(', ')}`,
-    ...[...held, ...notes, ...urls].map((line) => `  ${line}`),
+    `${vm} publishes ${ports.join(', ') || 'no ports'}`,
+    ...[...held, ...reached, ...notes, ...urls].map((line) => `  ${line}`),
   ]
 }

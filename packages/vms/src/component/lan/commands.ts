@@ -8,6 +8,13 @@ export const LAN_KEY = 'placement/house/plan'
 /** How often `-p` may be given. */
 export const PORT_ROWS_MAX = 64
 
+/** The most servers that one VM reaches from its virtual IP. */
+const SERVERS_MAX = 64
+
+export const servers = z.lazy(() =>
+  z.array(z.object({ address: z.ipv4(), port: z.int().min(1).max(65_535) })).max(SERVERS_MAX),
+)
+
 const published = z.lazy(() =>
   z.object({
     vm: z.string(),
@@ -18,6 +25,8 @@ const published = z.lazy(() =>
     /** Its mDNS names. */
     names: z.array(z.string()),
     ports: z.array(z.string()),
+    /** The TCP servers that it reaches from its address. */
+    outgoing: servers.optional(),
     /** The URLs that work now. */
     urls: z.array(z.string()),
     holder: nodeId.optional(),
@@ -63,7 +72,9 @@ export const HOUSE_COMMANDS = {
     input: z.lazy(() =>
       z.object({
         vm: vmName,
-        ports: z.array(z.string().max(64)).min(1).max(PORT_ROWS_MAX),
+        ports: z.array(z.string().max(64)).max(PORT_ROWS_MAX),
+        /** The TCP servers that it reaches from its address. If absent, they stay as they are. */
+        outgoing: servers.optional(),
         isShared: z.boolean().default(false),
       }),
     ),

@@ -25,7 +25,7 @@ export interface Found {
 }
 
 export function describePublication(publication: Publication, found: Found): Published {
-  const { vm, ports, isLeased } = publication
+  const { vm, ports, isLeased, outgoing } = publication
   const { holder, status, able, names } = found
   const address = status?.address
   const virtualIp = publication.address ?? found.dhcp?.lease?.address
@@ -45,6 +45,7 @@ export function describePublication(publication: Publication, found: Found): Pub
     ...(host && { host }),
     names: publication.address === undefined && !isLeased ? [] : [...names],
     ports: ports.map(formatPorts),
+    ...(outgoing && { outgoing: [...outgoing] }),
     urls,
     standbys: able.filter((node) => node !== holder),
     notes,
@@ -52,7 +53,7 @@ export function describePublication(publication: Publication, found: Found): Pub
 }
 
 function notesOf(
-  { vm, address: fixed, isLeased, ports }: Publication,
+  { vm, address: fixed, isLeased, ports, outgoing }: Publication,
   { status, dhcp, isStopped, localProblem }: Found,
 ): string[] {
   const address = fixed ?? dhcp?.lease?.address ?? (isLeased && 'an address from DHCP')
@@ -65,6 +66,7 @@ function notesOf(
     whyPorts && `that gateway cannot hold ${address}, as ${whyPorts}: it forwards its own ports`,
     whyPorts &&
       'so use the name; connections end with that daemon, and the guest sees no client address',
+    whyPorts && outgoing && 'its shares are unreachable until a gateway can hold that address',
     ports.some(isLocal) && 'ports of 127.x are open on each gateway, for its own programs',
     ...problems.map(([of, problem]) => of === vm && problem),
     localProblem,

@@ -20,6 +20,7 @@ import {
   type Publication,
   type Refusal,
   restored,
+  type Server,
   slotOf,
   type PublishRequest,
   without,
@@ -34,7 +35,7 @@ import { describePublication, DHCP_REMEDY, type Found } from './describe.ts'
 import { type LanDeps, namesIn, type Publisher } from './publisher.ts'
 import { POLL_INTERVAL_MS } from './virtual-ip-lease.ts'
 import { linksTo } from './link.ts'
-import { gatewaysWith, leaseNameOf, statusCodec } from './gateway-state.ts'
+import { gatewaysWith, gatewaysWithoutOutgoing, leaseNameOf, statusCodec } from './gateway-state.ts'
 import { subnetsInUse } from './subnets-in-use.ts'
 import type { DatedPlan, StoredPlan } from './store.ts'
 
@@ -109,7 +110,7 @@ class LanCommands {
   }
 
   async publish(
-    { vm, ports: texts, isShared }: Input<'house.publish'>,
+    { vm, ports: texts, isShared, outgoing: given }: Input<'house.publish'>,
     options: AbortOptions,
   ): Result<'house.publish'> {
     const ports = texts.map((text) => {
@@ -128,7 +129,25 @@ class LanCommands {
       this.#deps.stopped,
       ...(options.signal ? [options.signal] : []),
     ])
-    return await this.#place({ vm, id: definition.id, isShared, ports }, definition, signal)
+    const outgoing = given ?? (await this.#outgoingOf(definition, options))
+    if (ports.length + outgoing.length === 0) throw new UsageError('name at least one port')
+    if (outgoing.length > 0) this.#checkGateways(definition)
+    const wish = { vm, id: definition.id, isShared, ports, ...(outgoing[0] && { outgoing }) }
+    return await this.#place(wish, definition, signal)
+  }
+
+  async #outgoingOf({ name, id }: VmDefinition, options: AbortOptions): Promise<readonly Server[]> {
+    const before = publicationOf((await this.#stored.read(options)).plan, name)
+    return before?.id === id ? (before.outgoing ?? []) : []
+  }
+
+  /** Refuses outgoing routes if a gateway would send the same frames untranslated. */
+  #checkGateways({ name, gateways }: VmDefinition): void {
+    const old = gatewaysWithoutOutgoing(this.#deps.directory).find((one) => gateways.includes(one))
+    if (old === undefined) return
+    throw new NotReadyError(`the gateway ${old} of ${name} is too old to reach shares`, {
+      fix: 'update that node',
+    })
   }
 
   async unpublish(

@@ -1,5 +1,11 @@
 import { type Fault, type NodeContext, type Offer, ReconcileLoop } from '@mycelium/component'
-import { type LanLink, type OpenPort, type PublishedPort, whyNoVirtualIp } from '@mycelium/gateway'
+import {
+  type LanLink,
+  type OpenPort,
+  type OutgoingRoute,
+  type PublishedPort,
+  whyNoVirtualIp,
+} from '@mycelium/gateway'
 import type { MonotonicMs } from '@mycelium/interface'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { VM_TTL_MS } from '../commands.ts'
@@ -282,19 +288,31 @@ export class Publisher implements AsyncDisposable {
 
   /** Sets the NAT rules. */
   #translate(): void {
-    const ports = this.#served.flatMap((one, index) => {
+    const rules = this.#served.map((one, index) => {
       // Without a rule, this gateway would forward the guest's replies untranslated. An address
       // that is not known here is therefore replaced by one that no gateway can hold.
       const leased = this.#leased.get(slotOf(one) ?? '') ?? `0.0.0.${index}`
-      return publishedPortsOf(one, one.isLeased ? leased : one.address)
+      const address = one.isLeased ? leased : one.address
+      return { ports: publishedPortsOf(one, address), outgoing: outgoingRoutesOf(one, address) }
     })
-    this.#gateway.virtualIps.publish(ports)
+    this.#gateway.virtualIps.publish(
+      rules.flatMap(({ ports }) => ports),
+      rules.flatMap(({ outgoing }) => outgoing),
+    )
   }
 }
 
 function abilityOf({ link, why }: Tried): Ability {
   if (link === undefined) return 'none'
   return why === undefined ? 'address' : 'ports'
+}
+
+function outgoingRoutesOf(
+  { outgoing = [], definition: { network: guest } }: Served,
+  address: string | undefined,
+): OutgoingRoute[] {
+  if (address === undefined || guest === undefined) return []
+  return outgoing.map((server) => ({ address, guest, server }))
 }
 
 function publishedPortsOf(

@@ -19,7 +19,7 @@ import {
 } from '../../core/lan/plan.ts'
 import { PORT_MAX } from '../../core/lan/ports.ts'
 import { vmName } from '../commands.ts'
-import { LAN_KEY as key, PORT_ROWS_MAX } from './commands.ts'
+import { LAN_KEY as key, PORT_ROWS_MAX, servers } from './commands.ts'
 
 /** The most attempts of a write. In each round, one of the concurrent writers succeeds. */
 const ATTEMPTS_MAX = 32
@@ -48,6 +48,7 @@ const schema = z.object({
         isLeased: z.literal(true).exactOptional(),
         isShared: z.boolean(),
         ports: z.array(ports).max(PORT_ROWS_MAX),
+        outgoing: servers.exactOptional(),
       }),
     )
     .max(PUBLICATIONS_MAX),

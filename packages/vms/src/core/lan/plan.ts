@@ -22,18 +22,26 @@ const DHCP_SLOT = 'dhcp/'
 /** No VM can have this name. */
 const SHARED_DHCP_SLOT = `${DHCP_SLOT}_shared`
 
+/** A TCP server, by its IPv4 address. */
+export interface Server {
+  readonly address: string
+  readonly port: number
+}
+
 /** The virtual IP and published ports of one VM. */
 export interface Publication {
   readonly vm: string
   /** The VM's id, so that a later VM with the same name is not published. */
   readonly id: string
-  /** Its static virtual IP. It is absent if all its ports are loopback ports, or if `isLeased`. */
+  /** Its static virtual IP. It is absent if the VM needs none, or if `isLeased`. */
   readonly address?: string
   /** Set if its virtual IP is leased from the DHCP server. */
   readonly isLeased?: true
   readonly isShared: boolean
   /** The ports. Only loopback ports have an `address`. */
   readonly ports: readonly Ports[]
+  /** The servers that it reaches from its virtual IP. If present, it is not empty. */
+  readonly outgoing?: readonly Server[]
 }
 
 export interface LanPlan {
@@ -145,11 +153,15 @@ export function withPublication(
     return { problem: `at most ${PUBLICATIONS_MAX} VMs can be published`, isTaken: true }
   if (wish.ports.reduce((sum, { count }) => sum + count, 0) > PORTS_MAX)
     return { problem: `a VM can publish at most ${PORTS_MAX} ports` }
-  const address = wish.ports.every(isLocal) ? undefined : chooseAddress(plan, wish, conflicts)
+  if (wish.outgoing && wish.isShared)
+    return { problem: `${wish.vm} uses shares, so it needs its own address: leave out --shared` }
+  const needsAddress = wish.outgoing !== undefined || !wish.ports.every(isLocal)
+  const address = needsAddress ? chooseAddress(plan, wish, conflicts) : undefined
   if (typeof address === 'object') return address
   const isShared = wish.isShared && address !== undefined
-  const moved = ({ vm, id, ports }: PublishRequest): Publication => ({
+  const moved = ({ vm, id, ports, outgoing }: PublishRequest): Publication => ({
     ...{ vm, id, isShared, ports },
+    ...(outgoing && { outgoing }),
     ...(address === 'dhcp' ? { isLeased: true } : address && { address }),
   })
   const ports = wish.ports.map((one): Ports => {

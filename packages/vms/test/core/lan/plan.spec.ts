@@ -134,3 +134,14 @@ it('moves a VM whose address cannot be used to the pool of the present setting',
   const toDhcp = changed(planOf(['a 80']), 'dhcp')
   expect(slotsOf(planOf(['a 80'], toDhcp, '10.0.0.1'))).toEqual(['dhcp/a'])
 })
+
+it('a VM with outgoing routes gets an address of its own, even without ports', () => {
+  const outgoing = [{ address: '10.0.0.9', port: 2_049 }]
+  const wish = { vm: 'film', id: 'film', isShared: false, ports: [], outgoing }
+  expect(withPublication(EMPTY, wish)).toMatchObject({
+    publications: [{ address: '10.0.0.1', outgoing }],
+  })
+  expect(withPublication(EMPTY, { ...wish, isShared: true })).toEqual({
+    problem: 'film uses shares, so it needs its own address: leave out --shared',
+  })
+})
