@@ -33,6 +33,8 @@ export {
 } from './errors.ts'
 export type { BridgeChange } from './engine/networks.ts'
 export type { Finding } from './core/read/outline.ts'
+export type { ShareLocation, ShareProtocol } from './core/shares/share-location.ts'
+export type { KnownShare, ShareMount, ShareUse } from './core/shares/share-mount.ts'
 export type { ReadProjectInit } from './read/read-init.ts'
 export { type ReadProject, readProject } from './read/read-project.ts'
 export {

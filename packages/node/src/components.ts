@@ -1,6 +1,6 @@
 import { cniComponent } from '@mycelium/cni/component'
 import type { Component } from '@mycelium/component'
-import { projectsComponent } from '@mycelium/compose/component'
+import { projectsComponent, sharesComponent } from '@mycelium/compose/component'
 import { consensusComponent } from '@mycelium/consensus/component'
 import { csiComponent } from '@mycelium/csi/component'
 import { drillsComponent } from '@mycelium/drills'
@@ -41,6 +41,7 @@ export const COMPONENTS: readonly Component[] = [
   cniComponent,
   csiComponent,
   ...vmComponents,
+  sharesComponent,
   projectsComponent,
   kubernetesComponent,
   drillsComponent,

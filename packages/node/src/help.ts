@@ -18,7 +18,17 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'update',
     'rm',
   ],
-  'Resources:': ['vm', 'image', 'volume', 'lan', 'service', 'endpoint', 'task', 'kubernetes'],
+  'Resources:': [
+    'vm',
+    'image',
+    'volume',
+    'share',
+    'lan',
+    'service',
+    'endpoint',
+    'task',
+    'kubernetes',
+  ],
   'Network:': [
     'nodes',
     'node',

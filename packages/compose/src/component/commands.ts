@@ -4,9 +4,13 @@ import { VM_COMMANDS } from '@mycelium/vms'
 import * as z from 'zod'
 import { CONDITIONS, PROJECT_STATES } from '../core/project-health.ts'
 import { DATA_COMMANDS } from './data-commands.ts'
+import { KEPT_OPTION } from '../core/shares/share-mount.ts'
+import { shareName } from './shares/commands.ts'
 
 /** The key prefix of project records in the shared state. */
 export const PROJECTS_PREFIX = 'placement/projects/'
+/** The most mounts of shares in one project. */
+const SHARES_MAX = 32
 export const UPDATED_PARTS = ['images', 'system'] as const
 
 /** A project has the same name as its VM. */
@@ -55,6 +59,18 @@ const source = z.lazy(() => {
     logins: objects,
     registries: objects.optional(),
     isStartDeferred: z.boolean().optional(),
+    shares: z
+      .array(
+        z.object({
+          name: shareName,
+          revision: z.string(),
+          options: z.array(z.string().regex(KEPT_OPTION)),
+          paths: z.array(z.string()),
+        }),
+      )
+      .max(SHARES_MAX)
+      .optional(),
+    sharePaths: z.record(z.string(), shareName).optional(),
   })
 })
 
@@ -82,6 +98,7 @@ const project = z.lazy(() =>
         exitCode: z.int().optional(),
         startedAt: z.string().optional(),
         isStopped: z.boolean().optional(),
+        waitsFor: z.object({ share: z.string(), problem: z.string().optional() }).optional(),
       }),
     ),
     urls: lines,

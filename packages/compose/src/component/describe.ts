@@ -57,6 +57,7 @@ export async function describe(
       Object.entries(offered ?? {}).map(([name, condition]) => ({ name, condition })),
     urls: published?.urls ?? [],
     notes: [
+      ...(containers ?? []).flatMap(waitingNote),
       ...notesOf(record, vm, conditions),
       ...(vm && standbyTroubleOf(context, vm) ? [NO_STANDBY] : []),
       ...(vm?.noWayOut ? [vm.noWayOut] : []),
@@ -178,7 +179,7 @@ function notesOf(
   const { name, stage } = record
   if (stage === 'removing') return [halfRemoved(record)]
   const notes = Object.entries(conditions ?? {})
-    .filter(([, condition]) => isTroubled(condition))
+    .filter(([, condition]) => isTroubled(condition) && condition !== 'waiting')
     .map(([service]) => `To see what is wrong with ${service}: mycelium logs ${name} ${service}`)
   if (stage !== 'deployed' || vm === undefined)
     notes.push('Its last deploy is not finished. If none is running, deploy it again.')
@@ -186,6 +187,12 @@ function notesOf(
   else if (vm.state === 'running' && conditions === undefined)
     notes.push(`Its engine does not answer yet. If this persists: mycelium vm console ${name}`)
   return notes
+}
+
+function waitingNote({ name, waitsFor }: ServiceStatus): string[] {
+  if (waitsFor?.problem === undefined) return []
+  const { share, problem } = waitsFor
+  return [`${name} waits for the share ${share}, and then starts by itself: ${problem}`]
 }
 
 function noAddressNote({ range }: Lan): string {

@@ -13,10 +13,10 @@ import type { ProjectRecord } from './store.ts'
 const CERTIFICATE_MS = 10 * 60_000
 const KEY_FORM = { type: 'pkcs8', format: 'der' } as const
 
-type Deps = Pick<NodeContext, 'membership' | 'seed' | 'clock'>
+export type KeyDeps = Pick<NodeContext, 'membership' | 'seed' | 'clock'>
 
 /** @throws {NotReadyError} if this is not a full node */
-export function checkFullNode({ membership }: Deps): void {
+export function checkFullNode({ membership }: KeyDeps): void {
   if (membership.status().network?.isAuthority) return
   throw new NotReadyError('only full nodes may change or inspect projects', {
     fix: NEEDS_FULL_NODE,
@@ -24,7 +24,7 @@ export function checkFullNode({ membership }: Deps): void {
 }
 
 /** Creates the record of a new project, with its own CA. */
-export function createRecord(deps: Deps, name: string): ProjectRecord {
+export function createRecord(deps: KeyDeps, name: string): ProjectRecord {
   const id = randomBytes(8).toString('hex')
   const { publicKey, privateKey: issuerKey } = generateKeyPairSync('ed25519')
   const authority = buildCertificate({
@@ -42,7 +42,10 @@ export function createRecord(deps: Deps, name: string): ProjectRecord {
  * Returns the nodes that should hold the CA key. Only revoked nodes lose it, because this node may
  * not know of a new holder yet.
  */
-export function holdersOf({ membership }: Deps, { keys }: ProjectRecord): string[] {
+export function holdersOf(
+  { membership }: KeyDeps,
+  { keys }: Pick<ProjectRecord, 'keys'>,
+): string[] {
   const { authorities = [] } = membership.status().network ?? {}
   const isRevoked = (node: string): boolean =>
     membership.state?.isNodeRevoked(publicKeyOf(node)) === true
@@ -51,7 +54,7 @@ export function holdersOf({ membership }: Deps, { keys }: ProjectRecord): string
 
 /** Encrypts the CA key for exactly the nodes of {@link holdersOf}. */
 export function sealKeys(
-  deps: Deps,
+  deps: KeyDeps,
   record: ProjectRecord,
   key: Uint8Array = openKey(deps, record),
 ): ProjectRecord['keys'] {
@@ -59,7 +62,7 @@ export function sealKeys(
 }
 
 /** Issues a client key and certificate for one connection, as PEM. */
-export function certifyClient(deps: Deps, record: ProjectRecord): { key: string; cert: string } {
+export function certifyClient(deps: KeyDeps, record: ProjectRecord): { key: string; cert: string } {
   const { publicKey, privateKey } = generateKeyPairSync('ed25519')
   const cert = buildCertificate({
     subject: deps.membership.node,
@@ -76,7 +79,7 @@ export function certifyClient(deps: Deps, record: ProjectRecord): { key: string;
  * Decrypts the CA key.
  * @throws {NotReadyError} if it is not encrypted for this node
  */
-export function openKey({ membership, seed }: Deps, record: ProjectRecord): Uint8Array {
+export function openKey({ membership, seed }: KeyDeps, record: ProjectRecord): Uint8Array {
   const holder = { self: membership.node, seed }
   return openSharedKey(sharedKeyOf(record), holder, `the project ${record.name}`)
 }

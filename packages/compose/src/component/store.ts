@@ -27,6 +27,10 @@ const schema = z.looseObject({
   lacksAddress: z.boolean().optional(),
   /** A digest of its services, volumes and ports, by which a renamed copy is recognized. */
   shape: z.string().optional(),
+  /** The names of the shares that it uses. */
+  shares: z.array(z.string()).optional(),
+  /** The share that stands for each host path of its Compose file. */
+  sharePaths: z.record(z.string(), z.string()).optional(),
 })
 
 /** A project's record in the shared state. Its VM has its settings, and its guest all the rest. */

@@ -42,6 +42,7 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
     'Check its command and entrypoint: the image must have that program',
   ],
   [/unable to find (?:user|group)/i, 'Give user as a number, or as a name that the image knows'],
+  [/\/mycelium-shares\//, 'A share that it uses is not mounted: check the NAS, and try again'],
   [
     /bind source path does not exist|not a directory/i,
     'Put the file or directory that it mounts beside the Compose file',

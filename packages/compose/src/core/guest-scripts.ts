@@ -1,5 +1,6 @@
 /** Generates the shell scripts that run in the guest. Every value goes through {@link quoted}. */
 import { type ComposeModel, PROJECT_FOLDER } from './project-source.ts'
+import { bootRound, shareKeysOf, type ShareNeeds } from './shares/boot-round.ts'
 
 /** A root-only directory for the deploy state, the credentials and the two scripts. */
 export const OWN_FOLDER = '/srv/mycelium'
@@ -17,6 +18,8 @@ export interface Roster {
   /** The dependencies of each service. */
   readonly services: Readonly<Record<string, readonly string[]>>
   readonly stopped: readonly string[]
+  /** Absent if the project uses no shares. */
+  readonly shares?: ShareNeeds
 }
 
 /** Quotes words so that the shell takes them literally. */
@@ -89,28 +92,40 @@ export const REPLACE: readonly string[] = [
 
 /** Returns the script that the guest runs after each boot. Its first line is the roster. */
 export function bootScript(roster: Roster): string {
-  const { services, stopped } = roster
+  const { services, stopped, shares } = roster
   const compose = (...words: string[]): string => quoted('sh', `${OWN_FOLDER}/compose`, ...words)
   const wanted = Object.keys(services).filter((name) => !stopped.includes(name))
   const only = stopped.length === 0 ? [] : ['--no-deps', '--', ...wanted]
+  const stop = stopped.length === 0 ? '' : compose('stop', '--', ...stopped)
+  const start = shares
+    ? bootRound({
+        wanted: wanted.map((name) => quoted(name, ...(shares[name] ?? []))),
+        ...{ stop, up: compose(...UP, '--no-deps', '--') },
+        ...{ ownFolder: OWN_FOLDER, turnFolder: TURN_FOLDER },
+      })
+    : `${stop}\n${wanted.length === 0 ? '' : compose(...UP, ...only)}`
   return `#${JSON.stringify(roster)}
 set -e
 mkdir -p ${TURN_FOLDER}
 trap 'rm -f ${TURN_FOLDER}/boot' EXIT
 : > ${TURN_FOLDER}/boot
 [ -e ${OWN_FOLDER}/compose ] && [ ! -e ${TURN_FOLDER}/applied ] || exit 0
-${stopped.length === 0 ? '' : compose('stop', '--', ...stopped)}
-${wanted.length === 0 ? '' : compose(...UP, ...only)}`
+${start}`
 }
 
 /** Extracts the roster from a boot script, as JSON. */
 export const rosterTextOf = (script: string): string => script.slice(1, script.indexOf('\n'))
 
-export function rosterOf({ services }: ComposeModel): Roster {
-  const pairs = Object.entries(services).map(
+export function rosterOf(model: ComposeModel): Roster {
+  const pairs = Object.entries(model.services).map(
     ([name, { depends_on = {} }]) => [name, Object.keys(depends_on)] as const,
   )
-  return { services: Object.fromEntries(pairs), stopped: [] }
+  const roster = { services: Object.fromEntries(pairs), stopped: [] }
+  const needs = pairs.flatMap(([name]) => {
+    const keys = withDependencies(roster, [name]).flatMap((one) => shareKeysOf(model, one))
+    return keys.length === 0 ? [] : [[name, [...new Set(keys)]] as const]
+  })
+  return needs.length === 0 ? roster : { ...roster, shares: Object.fromEntries(needs) }
 }
 
 /** Returns these services and their transitive dependencies. */

@@ -6,6 +6,7 @@ export const CONDITIONS = [
   'restarting',
   'unhealthy',
   'paused',
+  'waiting',
   'starting',
   'running',
   'healthy',
@@ -26,7 +27,9 @@ export const PROJECT_STATES = [
 ] as const
 export type ProjectState = (typeof PROJECT_STATES)[number]
 
-export function conditionOf({ state, health, exitCode, isStopped }: ServiceStatus): Condition {
+export function conditionOf(service: ServiceStatus): Condition {
+  const { state, health, exitCode, isStopped, waitsFor } = service
+  if (waitsFor) return waitsFor.problem === undefined ? 'starting' : 'waiting'
   switch (state) {
     case 'running':
       return health ?? state

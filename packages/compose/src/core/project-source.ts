@@ -1,3 +1,5 @@
+import type { ShareMount, ShareUse } from './shares/share-mount.ts'
+
 /** The directory of a project's files in its guest. */
 export const PROJECT_FOLDER = '/srv/project'
 
@@ -54,6 +56,12 @@ export interface ProjectSource {
    * @default the engine chooses subnets, and existing networks stay as they are
    */
   readonly reservedSubnets?: readonly string[] | undefined
+  /** The shares that the model's services mount. @default none */
+  readonly shares?: readonly ShareUse[]
+  /** The share that stands for each host path, for later deploys. @default none */
+  readonly sharePaths?: Readonly<Record<string, string>>
+  /** How the guest mounts `shares`. The daemon adds this, which contains secrets. @default none */
+  readonly mounts?: readonly ShareMount[]
 }
 
 /** A Compose model, as `docker compose config --format json` prints it. */

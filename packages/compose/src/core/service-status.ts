@@ -14,6 +14,8 @@ export interface ServiceStatus {
   readonly isStopped: boolean
   /** The start time by the guest's clock, in RFC 3339. It changes on each restart. */
   readonly startedAt: string
+  /** The share without which it cannot start. `problem` is absent until a mount has failed. */
+  readonly waitsFor?: { readonly share: string; readonly problem?: string }
 }
 
 /** @throws {NoServiceError} if one of `names` is not in `known` */

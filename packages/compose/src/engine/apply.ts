@@ -43,6 +43,7 @@ import { type Notes, readAppliedModel, readNotes } from './notes.ts'
 import { makePassword } from './passwords.ts'
 import { configureRegistries } from './registries.ts'
 import { replaceStale, runCompose } from './run-compose.ts'
+import { mountShares, unmountShares } from './shares.ts'
 
 /** The outcome of an apply, in human-readable lines. */
 export interface ProjectChanges {
@@ -271,6 +272,8 @@ async function bringUp(
     if (inputs !== notes.builds[name] || !(await findImage(job.api, imageNames(source)[name]!)))
       stale.push(name)
   }
+  const [{ mounts = [] }, { shareKeys: oldKeys = [] }] = [source, notes]
+  const shareDrafts = await mountShares(job, mounts, oldKeys)
   const subnets = await assignSubnets(job, model, source)
   await job.draft('compose', composeScript(source.name, withOwnVolumes(subnets.model), environment))
   if (stale.length > 0) {
@@ -280,14 +283,17 @@ async function bringUp(
     // Build from the draft, so that a boot after a failed build still finds a working project.
     await runCompose(job, ['build', '--', ...stale], { ...reporting, script: 'compose.next' })
   }
-  const built = { ...notes, builds, definitions, images: wantedImages(source) }
+  const shareKeys = mounts.map(({ key }) => key)
+  const built = { ...notes, builds, definitions, shareKeys, images: wantedImages(source) }
   await job.draft('notes', JSON.stringify(built))
   await job.draft('boot', bootScript({ ...rosterOf(model), stopped: deferred.services }))
-  await job.run('commit', 'notes', 'boot', 'compose')
+  await job.run('commit', 'notes', ...shareDrafts, 'boot', 'compose')
   await job.run('touch', `${TURN_FOLDER}/applied`)
   await subnets.removeMisplaced()
   await replaceStale(job, definitions, reporting)
   await startServices(job, { source, deferred }, reporting)
+  const unused = oldKeys.filter((key) => !shareKeys.includes(key))
+  await unmountShares(job.api, unused)
   await pruneImages(job.api)
   return built
 }

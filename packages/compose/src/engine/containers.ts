@@ -8,6 +8,7 @@ import { type EngineApi, unless } from './engine-api.ts'
 import { findImage } from './images.ts'
 import { listNetworks } from './networks.ts'
 import { readRoster } from './notes.ts'
+import { withAwaitedShares } from './shares.ts'
 
 export interface ContainerMount {
   readonly Type: string
@@ -73,8 +74,8 @@ export async function containerOf(api: EngineApi, service: string): Promise<Cont
 export async function listServices(api: EngineApi): Promise<ServiceStatus[]> {
   const containers = await listContainers(api)
   const isAllRunning = containers.every(({ State }) => State.Status === 'running')
-  const stopped = isAllRunning ? [] : (await readRoster(api)).stopped
-  return containers.map((container) => {
+  const roster = isAllRunning ? { services: {}, stopped: [] } : await readRoster(api)
+  const services = containers.map((container): ServiceStatus => {
     const { Status: state, Health, ExitCode, StartedAt } = container.State
     const name = serviceOf(container)
     return {
@@ -84,10 +85,11 @@ export async function listServices(api: EngineApi): Promise<ServiceStatus[]> {
       state,
       ...(state === 'running' && Health && { health: Health.Status }),
       ...(state === 'exited' && { exitCode: ExitCode }),
-      isStopped: state !== 'running' && stopped.includes(name),
+      isStopped: state !== 'running' && roster.stopped.includes(name),
       startedAt: StartedAt,
     }
   })
+  return await withAwaitedShares(api, services, roster)
 }
 
 /** Returns the services in `definitions` that must be replaced. */

@@ -12,6 +12,7 @@ import {
   quoted,
   TURN_FOLDER,
 } from '../core/guest-scripts.ts'
+import { MOUNTED_FOLDER } from '../core/shares/share-mount.ts'
 import { ComposeFailedError, EngineUnreachableError } from '../errors.ts'
 import { type EngineApi, unless } from './engine-api.ts'
 
@@ -29,11 +30,12 @@ interface Outcome {
 /**
  * Runs `work` with a shell container. A `writes` job kills the previous one, whose caller has died
  * or given up, so there is one writer and no lock to go stale. An abandoned job ends after its
- * current command. A `configures` job may also change the engine's files and signal it.
+ * current command. A `configures` job may also change the engine's files and signal it. What
+ * a `mounts` job mounts in the directory of shares stays mounted in the guest.
  */
 export async function withJob<T>(
   api: EngineApi,
-  kind: 'reads' | 'writes' | 'configures',
+  kind: 'reads' | 'writes' | 'configures' | 'mounts',
   work: (job: Job) => Promise<T>,
 ): Promise<T> {
   if (kind === 'writes') await remove(api, WRITER)
@@ -49,8 +51,10 @@ export async function withJob<T>(
           '/usr:/usr:ro',
           ...['/srv', '/run/docker.sock', TURN_FOLDER].map((path) => `${path}:${path}`),
           ...guestPaths.map((path) => `${path}:${GUEST_ROOT}${path}`),
+          ...(kind === 'mounts' ? [`${MOUNTED_FOLDER}:${MOUNTED_FOLDER}:rshared`] : []),
         ],
         ...(kind === 'configures' && { PidMode: 'host' }),
+        ...(kind === 'mounts' && { CapAdd: ['SYS_ADMIN'] }),
         NetworkMode: 'host',
         // The job has the engine's socket anyway, and compiling the filter slows its start.
         SecurityOpt: ['seccomp=unconfined'],

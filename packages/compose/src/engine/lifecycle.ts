@@ -9,6 +9,7 @@ import { withJob } from './job.ts'
 import { readNotes, readRoster } from './notes.ts'
 import { configureRegistries } from './registries.ts'
 import { replaceStale, runCompose } from './run-compose.ts'
+import { findWaitingServices } from './shares.ts'
 
 const WORDS = { stop: ['stop'], restart: ['restart'], start: UP }
 
@@ -37,7 +38,10 @@ export async function switchServices(
       boot: bootScript({ ...roster, stopped: verb === 'stop' ? [...others, ...touched] : others }),
     })
     const secrets = Object.values((await readNotes(api)).passwords)
-    await runCompose(job, [...WORDS[verb], '--', ...names], { secrets, onProgress: () => {} })
+    const waiting = verb === 'stop' ? [] : await findWaitingServices(api, roster)
+    const able = touched.filter((name) => !waiting.includes(name))
+    const words = [...WORDS[verb], '--', ...(waiting.length === 0 ? names : able)]
+    if (able.length > 0) await runCompose(job, words, { secrets, onProgress: () => {} })
     await job.run('flush')
   })
 }

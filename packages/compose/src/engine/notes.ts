@@ -31,6 +31,8 @@ export interface Notes {
   /** `definitions` and `builds` are as in `GuestModel`. */
   readonly definitions: Texts
   readonly builds: Texts
+  /** The keys of the mounted shares. */
+  readonly shareKeys?: readonly string[]
   /** The digest of the source, set once it is fully applied. */
   readonly applied: string
 }
@@ -49,8 +51,11 @@ const NO_NOTES: Notes = {
   applied: '',
 }
 
-/** The label of a container that never runs. The engine reads the guest's files through it. */
-const READER = 'mycelium-notes'
+/** A container that never runs. The engine reads the files of a guest's directory through it. */
+interface Reader {
+  readonly label: string
+  readonly folder: string
+}
 
 export async function readNotes(api: EngineApi): Promise<Notes> {
   return { ...NO_NOTES, ...(parseAnswer((await readOwn(api, 'notes')) ?? '{}') as object) }
@@ -72,10 +77,21 @@ export async function readAppliedModel(api: EngineApi): Promise<AppliedModel | u
 }
 
 async function readOwn(api: EngineApi, name: string): Promise<string | undefined> {
+  return await readGuestFile(
+    api,
+    { label: 'mycelium-notes', folder: '/srv' },
+    `${OWN_FOLDER}/${name}`,
+  )
+}
+
+/** Reads a file below the reader's directory. Returns undefined if it does not exist. */
+export async function readGuestFile(
+  api: EngineApi,
+  reader: Reader,
+  path: string,
+): Promise<string | undefined> {
   const archive = await api
-    .call(`GET /containers/${await readerOf(api)}/archive`, {
-      query: { path: `${OWN_FOLDER}/${name}` },
-    })
+    .call(`GET /containers/${await readerOf(api, reader)}/archive`, { query: { path } })
     .catch((error: unknown) => {
       // A missing container also gives 404, and must not be taken for a guest without passwords.
       if (!String(error).includes('Could not find the file')) throw error
@@ -87,14 +103,14 @@ async function readOwn(api: EngineApi, name: string): Promise<string | undefined
  * Finds or creates the reader container. It uses a label, because a name is taken some time before
  * its container is usable.
  */
-async function readerOf(api: EngineApi): Promise<string> {
-  const query = { all: '1', filters: JSON.stringify({ label: [READER] }) }
+async function readerOf(api: EngineApi, { label, folder }: Reader): Promise<string> {
+  const query = { all: '1', filters: JSON.stringify({ label: [label] }) }
   const [found] = await api.json<{ Id: string }[]>('GET /containers/json', { query })
   const json = {
     Image: TOOLS_IMAGE,
     Cmd: ['none'],
-    Labels: { [READER]: '' },
-    HostConfig: { Binds: ['/srv:/srv'], NetworkMode: 'none' },
+    Labels: { [label]: '' },
+    HostConfig: { Binds: [`${folder}:${folder}`], NetworkMode: 'none' },
   }
   return (found ?? (await api.json<{ Id: string }>('POST /containers/create', { json }))).Id
 }

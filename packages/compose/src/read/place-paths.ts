@@ -19,6 +19,7 @@ import {
 import { isSystemPath } from '../core/read/move-paths.ts'
 import { locatorOf, type RemarksAt } from '../core/read/outline.ts'
 import { literal } from '../core/read/variables.ts'
+import { SHARES_FOLDER } from '../core/shares/share-mount.ts'
 import { isThere, pathInside, reasonOf } from './project-folder.ts'
 import type { Stage } from './stage.ts'
 
@@ -59,7 +60,7 @@ export async function placePaths(model: ComposeModel, placing: Placing): Promise
     }))
     .filter(({ path }) => !isThere(path))
   const mounts = hostMountsOf(model)
-    .filter(({ path }) => !isSystemPath(path))
+    .filter(({ path }) => !isSystemPath(path) && !isWithin(path, SHARES_FOLDER))
     .map((mount) => ({ ...mount, local: resolve(mount.path) }))
   const outside = mounts.filter(
     ({ local }) => !isWithin(local, folder) && pathInside(folder, local) === undefined,

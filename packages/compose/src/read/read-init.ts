@@ -1,6 +1,7 @@
 import type { ImageReference, RegistryLogin } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import type { RegistrySettings } from '../core/project-source.ts'
+import type { KnownShare } from '../core/shares/share-mount.ts'
 
 /** The options of `readProject`. */
 export interface ReadProjectInit extends AbortOptions {
@@ -62,6 +63,20 @@ export interface ReadProjectInit extends AbortOptions {
    * @default no settings
    */
   readonly findRegistries?: (hosts: readonly string[]) => Promise<readonly RegistrySettings[]>
+  /**
+   * The share that stands for each host path and the paths below it. A relative path begins at the
+   * project directory. An empty name withdraws the choice of an earlier deploy.
+   * @default none
+   */
+  readonly sharePaths?: Readonly<Record<string, string>> | undefined
+  /**
+   * Returns the added shares, and the `sharePaths` of the project's last deploy.
+   * @default none
+   */
+  readonly findShares?: (project: string) => Promise<{
+    readonly known: readonly KnownShare[]
+    readonly paths: Readonly<Record<string, string>>
+  }>
   /**
    * Decodes Compose files and env files, and normalizes line endings to LF.
    * @default UTF-8

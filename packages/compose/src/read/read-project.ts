@@ -27,6 +27,7 @@ import { withImports, withTemplateFiles } from './added-files.ts'
 import { collectFiles } from './collect-files.ts'
 import { createContents } from './contents.ts'
 import { findImages } from './find-images.ts'
+import { findShares } from './find-shares.ts'
 import { findGivenPasswords } from './given-passwords.ts'
 import { placePaths } from './place-paths.ts'
 import { pathInside, reasonOf } from './project-folder.ts'
@@ -80,7 +81,9 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   remarkOnChoices(stage, model, at)
   checkModel(model, hostArchitecture(), at)
   const { model: published, ports } = fixPorts(model, { enginePort: ENGINE_PORT, added }, at)
-  const placed = await placePaths(published, { stage, dialect, values, at })
+  const project = { name, folder, model: published, at }
+  const { model: mounted, ...shares } = await findShares(project, init)
+  const placed = await placePaths(mounted, { stage, dialect, values, at })
   const { model: inGuest, named } = movePaths(placed, (path) => pathInside(folder, path), at)
   const { model: moved, uploads } = deliverMadeFiles(inGuest, placed.madeFiles, at)
   const environment = await secretValuesOf(stage, model, template, at)
@@ -98,7 +101,11 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   const outsidePasswords = template.outsidePasswords.filter((one) => used.has(one))
   const secrets = { passwords, outsidePasswords, ...given }
   const source = { name, environment, ...secrets, ports, files, hostDirectories, ...images }
-  return { source, findings: inReadingOrder(findings), open: contents.open }
+  return {
+    source: { ...source, ...shares },
+    findings: inReadingOrder(findings),
+    open: contents.open,
+  }
 }
 
 /** Has Compose read the project, under a name that is also valid for its VM. */

@@ -179,7 +179,7 @@ export class StandInEngine {
     const [program, ...words] = script.slice(1, -1).split("' '")
     if (program === 'commit')
       for (const name of words) this.files.set(name, this.files.get(`${name}.next`) ?? '')
-    if (program !== 'sh') return undefined
+    if (program !== 'sh' || words[0]?.includes('/shares')) return undefined
     return (await this.onCompose(words.slice(1))) ?? void this.#compose(words.slice(1))
   }
 

@@ -93,7 +93,8 @@ export class ProjectsKit {
   readonly messages: (DaemonMessage | string)[] = []
   /** The messages that the caller sends to a command. */
   readonly answers: unknown[] = []
-  readonly component = createProjects(this.#deps())
+  readonly deps = this.#deps()
+  readonly component = createProjects(this.deps)
   #lock: FencingLease | undefined
   readonly #ended = new AbortController()
   readonly #commands: Promise<unknown>[] = []
@@ -231,6 +232,7 @@ export class ProjectsKit {
     if (command === 'house.publish') {
       const host = input['isShared'] ? 'shared.local' : 'shop.local'
       const published = { vm: name, host, ports: input['ports'], urls: [], names: [], standbys: [] }
+      Object.assign(published, { outgoing: input['outgoing'] })
       this.house.vms = [published as unknown as Lan['vms'][number]]
       return published
     }

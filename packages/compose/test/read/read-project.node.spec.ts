@@ -399,3 +399,14 @@ describe('uploaded content', () => {
 it.each(['Docker-Compose.YML', 'compose.yaml.txt'])('suggests renaming %s', async (name) => {
   expect((await refusalOf({ [name]: web() })).message).toContain(`rename ${name}, or give it by -f`)
 })
+
+it('a host path on a share is neither uploaded nor created empty', async () => {
+  const sharePaths = { '/mnt/absent': 'media', './library': 'media' }
+  const compose = web('volumes: ["/mnt/absent/films:/films", "./library:/library"]')
+  const { source } = await read({ 'compose.yaml': compose, 'library/a': 'a' }, { sharePaths })
+  expect(source).toMatchObject({ hostDirectories: [], files: [], sharePaths })
+  expect(source.model.services['web']?.volumes?.map((one) => one.source)).toEqual([
+    '/srv/mycelium-shares/media./films',
+    '/srv/mycelium-shares/media.',
+  ])
+})

@@ -39,6 +39,7 @@ const OF_PROJECTS = [
   'backups',
   'ttl',
   'shared',
+  'share',
   'archive',
   'import',
   'login',

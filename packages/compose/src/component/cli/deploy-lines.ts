@@ -30,6 +30,7 @@ export interface Summary {
   readonly registries: readonly string[]
   readonly registriesWithCertificates: readonly string[]
   readonly registriesWithPlainHttp: readonly string[]
+  readonly shares: readonly string[]
 }
 
 const LISTED_MAX = 8
@@ -44,6 +45,7 @@ export function summaryOf({
   passwords,
   logins,
   registries = [],
+  shares = [],
 }: ProjectSource): Summary {
   const imported = hostDirectories.flatMap((one) => one.imported ?? [])
   const contents = [...files, ...imported].filter((file) => file.kind === 'file')
@@ -64,6 +66,7 @@ export function summaryOf({
     registries: logins.map(({ registry }) => registry),
     registriesWithCertificates: registries.flatMap((one) => (one.certificates ? one.registry : [])),
     registriesWithPlainHttp: plainHttpHosts(registries),
+    shares: [...new Set(shares.map((one) => one.name))],
   }
 }
 

@@ -2,6 +2,7 @@
 import { addNodeOptions, integer, type NodeOptions, RenamedOption } from '@mycelium/component/cli'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { type Survival, SURVIVALS } from '../../core/read/survival-costs.ts'
+import { SHARE_NAME } from '../shares/commands.ts'
 
 export interface ProjectOptions extends NodeOptions {
   readonly plan?: true
@@ -12,8 +13,9 @@ export interface ProjectOptions extends NodeOptions {
   readonly disk?: number
   readonly backups?: number
   readonly ttl?: number
-  readonly shared?: true
   readonly start?: boolean
+  readonly shared?: boolean
+  readonly share?: Readonly<Record<string, string>>
   readonly archive?: readonly string[]
   readonly import?: readonly string[]
   readonly login?: string
@@ -53,6 +55,12 @@ export function addProjectOptions(command: Command): Command {
       )
       .option('--shared', 'publish ports on the LAN address that VMs share')
       .option('--no-start', 'create the services without starting them, to copy data in first')
+      .option('--no-shared', 'give the project its own LAN address again')
+      .option(
+        '--share <path=name>',
+        'mount this share in place of a host path and the paths below it (repeatable)',
+        sharePath,
+      )
       .option('--archive <file>', 'load images from a docker save archive (repeatable)', repeated)
       .option(
         '--import <path>',
@@ -80,6 +88,13 @@ export function addProjectOptions(command: Command): Command {
 /** An option parser that collects the values of a repeatable option. */
 export function repeated(value: string, earlier: readonly string[] = []): readonly string[] {
   return [...earlier, value]
+}
+
+function sharePath(text: string, earlier: ProjectOptions['share']): Record<string, string> {
+  const [, path, name = ''] = /^(.+)=(.*)$/.exec(text) ?? []
+  if (path !== undefined && (name === '' || SHARE_NAME.test(name)))
+    return { ...earlier, [path]: name }
+  throw new InvalidArgumentError('It must be a host path and a share, as /mnt/media=media.')
 }
 
 /** Returns a parser for sizes with Docker's units. A bare number is in MiB. */

@@ -30,6 +30,7 @@ import { choiceLines, counted, rows, summaryLines, summaryOf, warningLine } from
 import { loginFinder, namedLogin } from './deploy-logins.ts'
 import type { ProjectOptions } from './deploy-options.ts'
 import { CERTS_DIRECTORY, findRegistrySettings } from './deploy-registries.ts'
+import { shareFinder, shareLines } from './deploy-shares.ts'
 
 export const DEPLOY_SCHEMA = 'mycelium.deploy/1'
 
@@ -49,8 +50,7 @@ export async function planAndDeploy(
   context: CommandContext,
 ): Promise<number> {
   const { source, findings, open } = await read(reading, options, context)
-  const summary = summaryOf(source)
-  const workloads = workloadsOf(source.model)
+  const [summary, workloads] = [summaryOf(source), workloadsOf(source.model)]
   const select = (memory: number | undefined): Selection =>
     selectModel(workloads, { ...summary, memory, cpus: availableParallelism() })
   const call = { paths: pathsOf(options), signal: context.signal, onProgress: context.progress }
@@ -82,6 +82,7 @@ export async function planAndDeploy(
   const lines = [
     ...summaryLines(summary),
     ...dataLines(source, isNew !== false),
+    ...shareLines(source, settings.survive),
     ...choiceLines(selection, settings, options.plan ? 'all' : 'chosen', guess),
     ...rows('changes', isNew === false && changes.length === 0 ? ['none'] : changes),
     ...warnings.map(warningLine),
@@ -149,6 +150,8 @@ async function read(
     name: options.name === undefined ? undefined : checkArgument(options.name, vmName),
     archives: options.archive ?? [],
     imports: options.import,
+    sharePaths: options.share,
+    findShares: shareFinder(options, context),
     findLogin: loginFinder(options, context),
     findRegistries: (hosts) =>
       findRegistrySettings(hosts, options, {

@@ -13,6 +13,7 @@ import { explainingFailure, newVmOf } from '../guest.ts'
 import { LOCAL_HOST, sourceOf, type Survey, survey } from './plan.ts'
 import { shapeOf } from '../similar-projects.ts'
 import { moveBridge } from './move-bridge.ts'
+import type { SharesSurvey } from './plan-shares.ts'
 import type { ProjectRecord } from '../store.ts'
 
 export async function deploy(
@@ -26,10 +27,14 @@ export async function deploy(
   const found = await survey(context, input, call)
   if (found.lacks.length > 0) throw new NotReadyError(found.lacks.join('; '))
   let record = await records.create(found.record, call)
+  const { mounts, servers, spareServers, lacksRoute } = found.shares
+  record = await records.change(record, (now) => sharesOf(input, now.shares), call)
   await prepareGuest(context, { ...found, record }, call)
-  // Ports are published after the services change, unless these need an address not yet assigned.
-  const host = found.host ?? (await publish(context, record, found, call))
-  const source = sourceOf(input, host, await context.call('house.list', {}, call))
+  // Ports are published after the services change, unless these need an address or a route first.
+  const early = { ...found, outgoing: [...servers, ...spareServers] }
+  if (found.host !== undefined && lacksRoute) await publish(context, record, early, call)
+  const host = found.host ?? (await publish(context, record, early, call))
+  const source = { ...sourceOf(input, host, await context.call('house.list', {}, call)), mounts }
   const bridge = await moveBridge(context, record, source, call)
   const { changes, conflicts } = await withEngineRetries(
     context,
@@ -41,16 +46,30 @@ export async function deploy(
       return await engine.apply(source, { open, onProgress, signal })
     },
   ).catch(explainingFailure(context, record, call))
-  if (found.host !== undefined && !found.isPublished) await publish(context, record, found, call)
+  if ((found.host !== undefined && !found.isPublished) || spareServers.length > 0)
+    await publish(context, record, { ...found, outgoing: servers }, call)
   call.waitFor(SHARED_STATE)
   const { lacksAddress } = found
   const shape = shapeOf(input.source)
-  record = await records.change(record, () => ({ stage: 'deployed', lacksAddress, shape }), call)
+  const deployed = { stage: 'deployed', lacksAddress, shape, ...sharesOf(input) } as const
+  record = await records.change(record, () => deployed, call)
   const project = await describeSettled(context, record, call)
   return {
     project: { ...project, notes: [...conflicts, ...bridge.conflicts, ...project.notes] },
     changes: [...found.changes, ...bridge.changes, ...changes],
   }
+}
+
+/**
+ * Returns the fields of the record that name the project's shares.
+ * @param stillUsed - the shares of services that have not been replaced yet
+ */
+function sharesOf(
+  { source: { shares = [], sharePaths } }: Input<'project.deploy'>,
+  stillUsed: readonly string[] = [],
+): Pick<ProjectRecord, 'shares' | 'sharePaths'> {
+  const names = [...new Set([...stillUsed, ...shares.map(({ name }) => name)])]
+  return { shares: names.length > 0 ? names : undefined, sharePaths }
 }
 
 async function prepareGuest(
@@ -79,14 +98,14 @@ async function prepareGuest(
 async function publish(
   context: Context,
   record: ProjectRecord,
-  { ports, settings: { isShared } }: Survey,
+  { ports, outgoing, settings: { isShared } }: Survey & { outgoing: SharesSurvey['servers'] },
   call: Call,
 ): Promise<string> {
   const { name: vm } = record
   call.waitFor(`the gateways to publish the ports of ${vm}`)
   const published =
-    ports.length > 0
-      ? await context.call('house.publish', { vm, ports, isShared }, call)
+    ports.length + outgoing.length > 0
+      ? await context.call('house.publish', { vm, ports, isShared, outgoing }, call)
       : undefined
   if (published === undefined) await context.call('house.unpublish', { vm }, call)
   await context.records.change(record, () => ({ isShared }), call)

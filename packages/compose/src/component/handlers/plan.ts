@@ -10,6 +10,7 @@ import { isUnreachable, withEngine } from '../engine-access.ts'
 import { findVm, halfRemoved, isGuestOf, newVmOf } from '../guest.ts'
 import { similarWarnings } from '../similar-projects.ts'
 import type { ProjectRecord } from '../store.ts'
+import { type SharesSurvey, surveyShares } from './plan-shares.ts'
 
 /** The host name of a project that has no LAN address. */
 export const LOCAL_HOST = 'localhost'
@@ -33,6 +34,7 @@ export interface Survey extends PortsSurvey, Omit<Result<'project.plan'>, 'isNew
   readonly record: ProjectRecord
   readonly vm: Vm | undefined
   readonly lan: Lan
+  readonly shares: SharesSurvey
 }
 
 export async function plan(
@@ -88,6 +90,8 @@ export async function survey(context: Context, input: Deployment, call: Call): P
     : await context.call('vm.plan', newVmOf(record, settings), call)
   if (named !== vm) lacks.push(`there is a VM ${name} already: give the project another --name`)
   if (record.stage === 'removing') lacks.push(halfRemoved(record))
+  const shares = await surveyShares(context, input, { lan, isShared: settings.isShared }, call)
+  lacks.push(...shares.lacks)
   const changes = vm ? changesOf(vm, settings, ports, typedPortsOf(sourceOf(input, ''))) : []
   if (lan.range === 'dhcp' && ports.host === undefined)
     changes.push('address: from the DHCP server of the LAN')
@@ -95,7 +99,8 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const overlaps = subnetWarnings(sourceOf(input, '').model, lan.subnets ?? [])
   const more = [...similar, ...overlaps]
   const said = { changes, warnings: more.length > 0 ? [...more, ...(warnings ?? [])] : warnings }
-  return { ...ports, record, vm, lan, settings, hosts, lacks, noWayOut, ...said, hashPauseMs }
+  const found = { record, vm, lan, shares }
+  return { ...ports, ...found, settings, hosts, lacks, noWayOut, ...said, hashPauseMs }
 }
 
 export function sourceOf({ name, source }: Deployment, host: string, lan?: Lan): ProjectSource {

@@ -6,6 +6,7 @@ import {
   type ComposeService,
   PROJECT_FOLDER,
 } from '../project-source.ts'
+import { SHARES_FOLDER } from '../shares/share-mount.ts'
 import type { Remarks, RemarksAt } from './outline.ts'
 import { literal, unescaped } from './variables.ts'
 
@@ -116,7 +117,7 @@ function moveMount(mount: ComposeMount, take: Take, remarks: Remarks): ComposeMo
     )
     return mount
   }
-  if (type !== 'bind') return mount
+  if (type !== 'bind' || source.startsWith(`${SHARES_FOLDER}/`)) return mount
   const own = GUESTS_OWN.find(([pattern]) => pattern.test(source.replace(/\/$/, '')))
   if (own) {
     const more = source.endsWith('docker.sock') && !mount.read_only ? UNPLANNED : ''
@@ -171,6 +172,9 @@ function moveResource(resource: ComposeResource, take: Take, at: RemarksAt): Com
   if (/(?:^|,)r?bind(?:,|$)/.test(flags)) {
     return { ...resource, driver_opts: { ...options, device: take(device, { remarks }) } }
   }
-  remarks.refuse('the guest mounts no disk or share from outside. To do: remove driver_opts')
+  remarks.refuse(
+    'the guest mounts no disk from outside. To do: export the data by NFS or SMB, ' +
+      'and use a volume of type nfs or cifs',
+  )
   return resource
 }

@@ -1,0 +1,80 @@
+/** Checks the shares of a deploy against the added ones and the LAN. */
+import type { AbortOptions } from '@mycelium/interface'
+import {
+  ENTRY_BYTES_MAX,
+  mountOf,
+  type ShareMount,
+  type ShareUse,
+} from '../../core/shares/share-mount.ts'
+import type { Input } from '../commands.ts'
+import type { Context, Lan } from '../context.ts'
+import { openLogin } from '../shares/sealed-password.ts'
+import { ShareStore } from '../shares/store.ts'
+
+type Server = NonNullable<Lan['vms'][number]['outgoing']>[number]
+
+export interface SharesSurvey {
+  /** The mounts, with passwords. */
+  readonly mounts: readonly ShareMount[]
+  readonly lacks: readonly string[]
+  /** The servers that the project must reach from its address. */
+  readonly servers: Server[]
+  /** The servers that it reaches now and needs no more. */
+  readonly spareServers: Server[]
+  readonly lacksRoute: boolean
+}
+
+export async function surveyShares(
+  context: Context,
+  { name, source: { shares: uses = [] } }: Input<'project.deploy'>,
+  { lan, isShared }: { readonly lan: Lan; readonly isShared: boolean | undefined },
+  options: AbortOptions,
+): Promise<SharesSurvey> {
+  const found = uses.length === 0 ? [] : await findMounts(context, uses, options)
+  const mounts = found.filter((one) => typeof one !== 'string')
+  const lacks = found.filter((one) => typeof one === 'string')
+  if (uses.length > 0 && lan.range === undefined) {
+    lacks.push(
+      `${name} reaches its shares from a LAN address of its own, and the LAN has none to give. ` +
+        'To do: mycelium lan range dhcp',
+    )
+  }
+  if (uses.length > 0 && isShared)
+    lacks.push(`${name} needs a LAN address of its own for its shares. To do: give --no-shared`)
+  const servers = mounts
+    .map(({ address, port }) => ({ address, port }))
+    .filter((one, index, all) => all.findIndex((other) => isSame(one, other)) === index)
+  const { outgoing: now = [] } = lan.vms.find(({ vm }) => vm === name) ?? {}
+  return {
+    mounts,
+    lacks,
+    servers,
+    spareServers: now.filter((one) => !servers.some((other) => isSame(one, other))),
+    lacksRoute: servers.some((one) => !now.some((other) => isSame(one, other))),
+  }
+}
+
+/** Returns the mount for each use, or why there is none. */
+async function findMounts(
+  context: Context,
+  uses: readonly ShareUse[],
+  options: AbortOptions,
+): Promise<(ShareMount | string)[]> {
+  const shares = await new ShareStore(context).list(options)
+  return uses.map((use) => {
+    const { name } = use
+    const share = shares.find((one) => one.name === name)
+    if (share === undefined)
+      return `there is no share ${name}. To do: mycelium share add ${name} URL`
+    if (share.revision !== use.revision) return `the share ${name} has just changed: deploy again`
+    const mount = mountOf(share, use, openLogin(context, share))
+    if (Buffer.byteLength(mount.entry) <= ENTRY_BYTES_MAX) return mount
+    return (
+      `the path, credentials and options of the share ${name} are too long for the guest. ` +
+      'To do: add a directory nearer to its root, or use a shorter password'
+    )
+  })
+}
+
+const isSame = (one: Server, other: Server): boolean =>
+  one.address === other.address && one.port === other.port
