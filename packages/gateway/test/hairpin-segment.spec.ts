@@ -73,7 +73,7 @@ it('later fragments follow the first', () => {
   const send = gateway()
   const split = (one: Packet): Packet[] => fragmentsOf(one, 44)!.map(read)
   const own = split(packet(guest(5_000), lan(53), { protocol: UDP }))
-  expect(own.flatMap((one) => send(one))).toEqual(split(toGuest(lan(5_000), guest(7), UDP)[0]!))
+  expect(own.map((one) => send(one)).flat()).toEqual(split(toGuest(lan(5_000), guest(7), UDP)[0]!))
   const foreign = split(packet(guest(5_000), lan(54), { protocol: UDP }))
   expect(foreign.map((one) => send(one))).toEqual(['leaves', 'leaves'])
 })

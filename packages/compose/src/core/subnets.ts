@@ -55,10 +55,7 @@ function boundsOf(subnet: string): { readonly first: number; readonly end: numbe
 export const isIpv4Subnet = (text: string): boolean => boundsOf(text) !== undefined
 
 /** Returns the first of `others` that shares an address with one of `subnets`. */
-export function overlapOf(
-  subnets: readonly string[],
-  others: readonly string[],
-): string | undefined {
+function overlapOf(subnets: readonly string[], others: readonly string[]): string | undefined {
   const all = subnets.flatMap((subnet) => boundsOf(subnet) ?? [])
   return others.find((text) => {
     const other = boundsOf(text)

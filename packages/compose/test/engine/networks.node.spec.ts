@@ -1,4 +1,5 @@
 /** Tests the subnets of a project's networks with the guest's real engine. */
+import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createProjectEngine, type ProjectEngine, type ProjectSource } from '../../src/index.ts'
 import { type NativeEngine, nativeEngineLack, startNativeEngine } from '../../src/testing.ts'
@@ -20,6 +21,18 @@ const shop = (reservedSubnets?: readonly string[]): ProjectSource =>
   )
 const inside = async (...command: string[]): Promise<string> =>
   (await execute(engine, { service: 'web', command })).stdout
+
+/** Reboots the engine with the settings that the guest's own script assembles. */
+async function rebootAsGuest(): Promise<void> {
+  const script = new URL('../../../images/guest/compose/engine.sh', import.meta.url)
+  const assemble = `${await readFile(script, 'utf8')}
+    [ -e /srv/plain.json ] || cp /etc/docker/daemon.json /srv/plain.json
+    cp /srv/plain.json /etc/docker/daemon.json
+    keep_containers false
+    cp /run/daemon.json /etc/docker/daemon.json`
+  await native.run('busybox', 'sh', '-c', assemble)
+  await native.reboot()
+}
 
 describe.skipIf(lack)(`the subnets of a project${lack}`, { timeout: 300_000 }, () => {
   beforeAll(async () => {
@@ -50,5 +63,15 @@ describe.skipIf(lack)(`the subnets of a project${lack}`, { timeout: 300_000 }, (
         /172\.17\.0\.0\/16.*mycelium update shop --only system/,
       ) as string,
     })
+  })
+
+  it('include the default bridge, which moves at the next boot', async () => {
+    await rebootAsGuest()
+    const source = shop(['172.17.0.0/24', '172.18.0.0/24'])
+    expect(await engine.prepareBridge(source)).toMatchObject({ to: '172.20.0.0/16' })
+    await rebootAsGuest()
+    expect(await engine.prepareBridge(source)).toBeUndefined()
+    expect(await native.run('busybox', 'ip', 'route')).not.toMatch(/172\.1[78]\./)
+    expect(await inside('ls', '/data')).toBe('kept\n')
   })
 })

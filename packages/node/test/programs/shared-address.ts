@@ -47,10 +47,6 @@ await step("a client in Docker's first pool is answered", async () => {
 })
 for (const host of [address, ...names])
   await step(`a container reaches ${host}`, () => fetchInside(one, 'shop', `${host}:8080`))
-await step('projects reach each other by name', async () => {
-  await fetchInside(one, 'shop', `${blog.names[1]}:8081`)
-  await fetchInside(other, 'blog', `${names[1]}:8080`)
-})
 await step('DNS on UDP port 53 answers the LAN and the container itself', async () => {
   assert.match(await device('askText', address, 'short.test'), /hello/)
   const inside = ['exec', 'shop', 'app', 'nslookup', '-type=txt', 'short.test', address]

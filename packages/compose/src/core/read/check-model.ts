@@ -10,7 +10,7 @@ const FOREIGN = 'belongs to another project, and each project has an engine of i
 const TOO_NEW = "the guest's Compose would not run it. To do: move it into the entrypoint"
 const JOIN_PROJECTS =
   'put both projects into one Compose file; or remove external, publish the ports that one needs ' +
-  'of the other, and connect to the .local name that mycelium lan shows'
+  'of the other, and connect to the address that mycelium vm show NAME prints'
 const SWARM = 'only Swarm uses it'
 
 /** The service keys that are refused, each with the reason. */
