@@ -3,7 +3,7 @@
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [
     /no space left on device/i,
-    "The guest's disk is full: remove data, or deploy under another --name with a larger --disk",
+    "The guest's disk is full: deploy again with a larger --disk, or remove data",
   ],
   [
     /cannot allocate memory|out of memory|exit(?:ed| code:)? \(?137/i,

@@ -52,6 +52,8 @@ export class StandInEngine {
   /** Is called with each run of Compose. It may delay it, or return its error. */
   onCompose: (words: readonly string[]) => Promise<string | undefined> | string | undefined = () =>
     undefined
+  /** The error with which every request but a ping fails. */
+  failure: string | undefined
   readonly fingerprint: string
   readonly #server: Server
   readonly #listening: Promise<unknown>
@@ -108,6 +110,7 @@ export class StandInEngine {
     const body = await text(request)
     const end = (answer: unknown, status = 200): void =>
       void response.writeHead(status).end(Buffer.isBuffer(answer) ? answer : JSON.stringify(answer))
+    if (this.failure && kind !== '_ping') return end({ message: this.failure }, 500)
     const all = [...this.containers.values()]
     const container = all.find(({ Id }) => Id === id)
     switch (verb === '' ? `${kind}/${id}` : `${kind}/*/${verb}`) {

@@ -84,6 +84,12 @@ export interface DiskInit {
   /** The size, a multiple of 4,096. It must be the same on all hosts. */
   readonly sizeBytes: number
   /**
+   * The smaller sizes that the disk has had. A copy of such a size grows when it is opened. Any
+   * other size is an error, because the copy may have been truncated.
+   * @default []
+   */
+  readonly earlierSizes?: readonly number[]
+  /**
    * A raw image with the initial content of the disk.
    * @default zeroes
    */

@@ -41,13 +41,13 @@ export async function readStateFile({ state }: DiskPaths): Promise<DiskState | u
 
 /** Checks that the data files for this state exist. Throws like {@link readDiskState}. */
 export async function hasContent(
-  { folder, sizeBytes }: DiskInit,
+  { folder, sizeBytes, earlierSizes = [] }: DiskInit,
   state: DiskState,
 ): Promise<boolean> {
   const paths = diskPathsIn(folder)
   const image = await statIfThere(paths.image)
   if (image === undefined) return false
-  if (image.size !== BigInt(sizeBytes)) {
+  if (![sizeBytes, ...earlierSizes].includes(Number(image.size))) {
     throw new DiskError(`the disk in ${folder} has ${image.size} bytes, not ${sizeBytes}`)
   }
   return state.kind !== 'replica' || (await statIfThere(paths.journal)) !== undefined

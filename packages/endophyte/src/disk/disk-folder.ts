@@ -91,6 +91,8 @@ export class DiskFolder {
     await using stack = new AsyncDisposableStack()
     const volume = await openFileVolume(paths.volume, { sizeBytes, writer: WRITER })
     stack.use(volume)
+    // The added part is empty on every host, so the copies stay in sync.
+    if (init.earlierSizes?.includes(volume.sizeBytes)) await volume.resize(sizeBytes)
     if (volume.sizeBytes !== sizeBytes) {
       throw new DiskError(`the disk in ${folder} has ${volume.sizeBytes} bytes, not ${sizeBytes}`)
     }

@@ -166,3 +166,20 @@ test('a disk of another size is refused', async () => {
   const open = DiskFolder.open({ folder: join(folder, 'other'), sizeBytes: SIZE_BYTES })
   await expect(open).rejects.toMatchObject({ code: 'ERR_DISK_UNSAFE_PATH' })
 })
+
+test('grows a copy of an earlier size with its journal, but not a truncated one', async () => {
+  const folder = await makeFolder()
+  const before = await openFolder(folder)
+  await before.endFilling(FENCING, 10)
+  await before.commit(11, [write(2, SIZE_BYTES - BLOCK)])
+  await before[Symbol.asyncDispose]()
+  const sizeBytes = 3 * SIZE_BYTES
+  const truncated = { folder, sizeBytes, earlierSizes: [2 * SIZE_BYTES] }
+  await expect(DiskFolder.open(truncated)).rejects.toThrow(`has ${SIZE_BYTES} bytes`)
+  const init = { folder, sizeBytes, earlierSizes: [SIZE_BYTES, 2 * SIZE_BYTES] }
+  expect(await readDiskState(init)).toMatchObject({ kind: 'replica' })
+  await using grown = await DiskFolder.open(init)
+  await grown.commit(12, [write(3, sizeBytes - BLOCK)])
+  expect(await tags(grown, SIZE_BYTES - BLOCK, SIZE_BYTES, sizeBytes - BLOCK)).toEqual([2, 0, 3])
+  expect(grown.history?.epoch).toBe(12)
+})

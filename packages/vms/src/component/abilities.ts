@@ -50,6 +50,7 @@ export function detailsOf(abilities: HostAbilities): ServiceDetails {
   const hashMs = tracking?.hashMsPerGibibyte
   return {
     ...READS_DEFINITIONS,
+    growsDisks: [],
     architecture: [architecture],
     machineTypes,
     ...(kvm && { kvmMaker: [kvm.maker], kvmFeatures: kvm.features }),

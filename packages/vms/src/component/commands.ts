@@ -359,6 +359,8 @@ export const VM_COMMANDS = {
         ports: vmPorts.optional(),
         memoryMebibytes: z.int().min(64).max(1_048_576).optional(),
         cpus: z.int().min(1).max(255).optional(),
+        /** A larger size for the disk next to its system disk. */
+        diskMebibytes: z.int().min(1).max(DISK_MEBIBYTES_MAX).optional(),
         /** If true, the system disk is replaced with the newest image of the same name. */
         renewSystem: z.boolean().optional(),
       }),

@@ -69,7 +69,7 @@ const definition = z.object({
   /** Its volume, if only its disk survives. */
   volume: z
     .object({
-      /** The initial size. The volume can be grown later. */
+      /** The size. `volume resize` may have made the volume larger. */
       bytes: z.int().min(4_096),
       isEncrypted: z.boolean(),
       /**
@@ -83,6 +83,8 @@ const definition = z.object({
    * when it stops.
    */
   disk: z.object({ bytes: z.int().min(4_096) }).optional(),
+  /** The sizes that `disk` had before it grew, which a host that was away may still have. */
+  earlierDiskBytes: z.array(z.int()).exactOptional(),
   /** If true, the image's disk is read-only, and `disk` or `volume` starts blank. */
   hasSystemDisk: z.boolean().exactOptional(),
   ...applianceFields(),
@@ -91,7 +93,7 @@ const definition = z.object({
    * another.
    */
   opensGateways: z.boolean().exactOptional(),
-  /** Counts the changes to its memory size, CPUs and image. */
+  /** Counts the changes that take effect only at boot, such as of its memory size. */
   shape: z.int().exactOptional(),
   /** True if it is stopped only to apply such a change. */
   startsAgain: z.boolean().optional(),

@@ -24,7 +24,9 @@ export function diskNameOf({ name, id }: Pick<VmDefinition, 'name' | 'id'>): str
 
 /** Returns this node's copy of a VM's disk, if the disk is replicated with the VM's memory. */
 export function diskOf(vm: VmDefinition, diskFolder: string): DiskInit | undefined {
-  return vm.disk && { folder: join(diskFolder, diskNameOf(vm)), sizeBytes: vm.disk.bytes }
+  const { disk, earlierDiskBytes: earlierSizes } = vm
+  const folder = join(diskFolder, diskNameOf(vm))
+  return disk && { folder, sizeBytes: disk.bytes, ...(earlierSizes && { earlierSizes }) }
 }
 
 /**

@@ -108,7 +108,12 @@ const setup = z.object({
   /** What survives a host failure. Absent means its memory. */
   survive: z.enum(['disk']).exactOptional(),
   disk: z
-    .object({ folder: z.string(), sizeBytes: z.int(), imagePath: z.string().exactOptional() })
+    .object({
+      folder: z.string(),
+      sizeBytes: z.int(),
+      earlierSizes: z.array(z.int()).readonly().exactOptional(),
+      imagePath: z.string().exactOptional(),
+    })
     .optional(),
   systemDiskPath: z.string().exactOptional(),
   scratch: z.object({ folder: z.string(), sizeBytes: z.int() }).exactOptional(),

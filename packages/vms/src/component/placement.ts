@@ -107,6 +107,14 @@ export class Placement {
       .every(({ details }) => readsVersion(details, version))
   }
 
+  /** Returns the VM's reachable hosts whose release cannot grow their copy of its disk. */
+  unableToGrow({ hosts }: VmDefinition): readonly NodeId[] {
+    return this.#deps
+      .offersOf(VMS_SERVICE)
+      .filter(({ node, details }) => hosts.includes(node) && !details?.['growsDisks'])
+      .map(({ node }) => node)
+  }
+
   /** Returns the nodes that cannot take over the VM. */
   async unfitFor(definition: VmDefinition): Promise<ReadonlySet<NodeId>> {
     const candidates = await this.candidates(definition)

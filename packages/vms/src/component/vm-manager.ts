@@ -102,6 +102,8 @@ export class VmManager implements AsyncDisposable {
     this.leases = new VmLeases(deps, this.#stopped.signal)
     this.volumes = new VmVolumes({
       volumes: deps.volumes,
+      resize: (name, sizeBytes, options) =>
+        deps.call('volume.resize', { name, sizeBytes }, options),
       definitions: () => this.definitions,
       imagePath: async ({ image }) => (await this.#ensureImage(image)).diskPath,
     })

@@ -40,7 +40,7 @@ export function addProjectOptions(command: Command): Command {
       .addOption(survive.choices(SURVIVALS))
       .option(
         '--disk <size>',
-        'disk size for images, files and volumes, in MiB or with a unit (40g)',
+        'disk size for images, files and volumes, in MiB or with a unit (40g); it can grow',
         mebibytes(256, 4_194_304),
       )
       .addOption(

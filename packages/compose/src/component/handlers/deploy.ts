@@ -3,6 +3,7 @@
  * one.
  */
 import { NotReadyError } from '@mycelium/component'
+import { isGrown } from '../../core/disk-changes.ts'
 import type { OpenContent } from '../../core/project-source.ts'
 import { type Call, SHARED_STATE } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
@@ -84,11 +85,11 @@ async function prepareGuest(
     await context.call('vm.create', newVmOf(record, settings), call)
     return
   }
-  const { memoryMebibytes, cpus, backups = vm.backups } = settings
+  const { memoryMebibytes, cpus, diskMebibytes, backups = vm.backups } = settings
   call.waitFor(`the hosts of ${name} to change or start its guest`)
-  if (memoryMebibytes !== vm.memoryMebibytes || cpus !== vm.cpus) {
+  if (memoryMebibytes !== vm.memoryMebibytes || cpus !== vm.cpus || isGrown(vm, settings)) {
     call.onProgress(`restarting the guest of ${name} in its new size`)
-    await context.call('vm.change', { name, memoryMebibytes, cpus }, call)
+    await context.call('vm.change', { name, memoryMebibytes, cpus, diskMebibytes }, call)
   }
   if (backups !== vm.backups) await context.call('vm.protect', { name, backups }, call)
   if (vm.state === 'stopped') await context.call('vm.start', { name }, call)

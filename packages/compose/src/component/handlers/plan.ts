@@ -1,4 +1,6 @@
 /** Computes what a deploy would do, without changing anything. */
+import { codeOf } from '@mycelium/component'
+import { diskChanges, isGrown, settleDisk } from '../../core/disk-changes.ts'
 import { lanPortsOf, isForLan, newlyOpened, typedPortsOf } from '../../core/lan-ports.ts'
 import { HOST_VARIABLE, type ProjectSource } from '../../core/project-source.ts'
 import { subnetWarnings } from '../../core/subnets.ts'
@@ -14,6 +16,11 @@ import { type SharesSurvey, surveyShares } from './plan-shares.ts'
 
 /** The host name of a project that has no LAN address. */
 export const LOCAL_HOST = 'localhost'
+
+const ENGINE_FAILURES: ReadonlySet<unknown> = new Set([
+  'ERR_COMPOSE_ENGINE_REFUSED',
+  'ERR_COMPOSE_FAILED',
+])
 
 type Deployment = Input<'project.deploy'>
 
@@ -70,7 +77,9 @@ export async function plan(
         changes: [...unfinished, ...changes, ...inside.changes, ...inside.conflicts],
       }
     } catch (error) {
-      if (!isUnreachable(error)) throw error
+      // The engine of a full guest fails in many ways, and a larger disk is the remedy.
+      const isRepaired = isGrown(vm, settings) && ENGINE_FAILURES.has(codeOf(error))
+      if (!isUnreachable(error) && !isRepaired) throw error
     }
   }
   return { ...known, changes: [...changes, 'unknown until its engine responds'] }
@@ -81,12 +90,18 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const record = (await context.records.find(name, call)) ?? createRecord(context, name)
   const named = await findVm(context, name, call)
   const vm = isGuestOf(record, named) ? named : undefined
-  const settings = { ...(vm ? settingsOf(vm, record) : defaults), ...wishes }
+  const disk = vm && settleDisk(vm, wishes)
+  const settings = { ...(vm ? settingsOf(vm, record) : defaults), ...wishes, ...disk?.settings }
   const lan = await context.call('house.list', {}, call)
   const ports = surveyPorts(input, record, lan)
   if (!vm) call.waitFor(`hosts to be chosen for ${name}`)
   const { hosts, lacks, noWayOut, warnings, hashPauseMs } = vm
-    ? { ...vm, hashPauseMs: undefined, lacks: unchangeable(settingsOf(vm, record), input) }
+    ? {
+        ...vm,
+        warnings: [...(vm.warnings ?? []), ...(disk?.warnings ?? [])],
+        hashPauseMs: undefined,
+        lacks: unchangeable(settingsOf(vm, record), input),
+      }
     : await context.call('vm.plan', newVmOf(record, settings), call)
   if (named !== vm) lacks.push(`there is a VM ${name} already: give the project another --name`)
   if (record.stage === 'removing') lacks.push(halfRemoved(record))
@@ -115,16 +130,9 @@ function settingsOf(vm: Vm, { isShared }: ProjectRecord): ProjectSettings {
 }
 
 function unchangeable(now: ProjectSettings, { name, wishes }: Deployment): string[] {
-  const made = {
-    survive: `--survive ${now.survive}`,
-    diskMebibytes: `a disk of ${now.diskMebibytes} MiB`,
-  }
-  return (['survive', 'diskMebibytes'] as const)
-    .filter((key) => wishes[key] !== undefined && wishes[key] !== now[key])
-    .map(
-      (key) =>
-        `${name} was made with ${made[key]}, which cannot change: deploy it under another --name`,
-    )
+  if ((wishes.survive ?? now.survive) === now.survive) return []
+  const made = `${name} was made with --survive ${now.survive}`
+  return [`${made}, which cannot change: deploy it under another --name`]
 }
 
 function surveyPorts(
@@ -152,15 +160,17 @@ function surveyPorts(
 
 function changesOf(
   vm: Vm,
-  { memoryMebibytes, cpus, backups }: ProjectSettings,
+  settings: ProjectSettings,
   { isPublished }: PortsSurvey,
   ports: readonly string[],
 ): string[] {
+  const { memoryMebibytes, cpus, backups } = settings
   const restarts = 'which restarts all services'
   return [
     vm.state === 'stopped' && 'start its guest',
     memoryMebibytes !== vm.memoryMebibytes && `memory: ${memoryMebibytes} MiB, ${restarts}`,
     cpus !== vm.cpus && `CPUs: ${cpus}, ${restarts}`,
+    ...diskChanges(vm, settings),
     backups !== vm.backups && `standbys: ${backups}`,
     !isPublished && `ports: ${ports.join(', ') || 'none'}`,
   ].filter((line) => line !== false)

@@ -81,11 +81,10 @@ describe('a later deploy', () => {
     expect(kit.vm).toMatchObject({ ...wishes, state: 'running' })
   })
 
-  it('cannot change --survive or the disk size', async () => {
-    const kit = await deployed(SHOP, { diskMebibytes: 512 })
-    expect((await kit.plan(SHOP, { survive: 'disk', diskMebibytes: 1_024 })).lacks).toEqual([
+  it('cannot change --survive', async () => {
+    const kit = await deployed()
+    expect((await kit.plan(SHOP, { survive: 'disk' })).lacks).toEqual([
       expect.stringContaining('made with --survive memory, which cannot change'),
-      expect.stringContaining('made with a disk of 512 MiB, which cannot change'),
     ])
   })
 

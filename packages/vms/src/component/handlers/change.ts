@@ -2,6 +2,7 @@
 import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from '../commands.ts'
+import { diskBytesOf, withLargerDisk } from '../../core/disk-growth.ts'
 import { describeLack, hasRoom } from '../../core/plan-vm-hosts.ts'
 import { checkPrivate, isAppliance, type VmDefinition } from '../definition.ts'
 import { definitionOf, describeNow, startAgain, stoppedOn } from './lifecycle.ts'
@@ -10,17 +11,20 @@ import type { VmManager } from '../vm-manager.ts'
 /** The settings that take effect only at boot. */
 type Shape = Pick<VmDefinition, 'memoryMebibytes' | 'cpus' | 'image'>
 
+const MEBIBYTE = 2 ** 20
+
 export async function vmChange(
   vms: VmManager,
   input: CommandInput<'vm.change'>,
   options: AbortOptions,
 ): Promise<CommandResult<'vm.change'>> {
-  const { name, ports, memoryMebibytes, cpus, renewSystem } = input
+  const { name, ports, memoryMebibytes, cpus, diskMebibytes = 0, renewSystem } = input
   const before = await definitionOf(vms, name)
   // Other VMs may be on hosts of an older release, which would ignore the change.
   if (!isAppliance(before)) throw new UsageError(`${name} cannot be changed: make another VM`)
   checkPrivate(before, ports ?? [])
-  if (renewSystem && !before.hasSystemDisk) throw new UsageError(`${name} has no system disk`)
+  if ((renewSystem || diskMebibytes) && !before.hasSystemDisk)
+    throw new UsageError(`${name} has no system disk`)
   const system = renewSystem
     ? await vms.images.findSystem(before.image.name, { ...options, renew: true })
     : undefined
@@ -30,13 +34,16 @@ export async function vmChange(
     ...(system && { image: system.ref }),
   }
   if (isReshaped(before, wish)) await checkHosts(vms, before, wish)
+  const diskBytes = diskMebibytes * MEBIBYTE
+  if (diskBytes > 0) await prepareGrowth(vms, before, diskBytes, options)
   const { active } = await vms.leases.view(name)
   // One write records the whole change, so that the hosts can finish it if this daemon fails.
   const change = (now: VmDefinition): VmDefinition | undefined => {
     if (now.id !== before.id)
       throw new ConflictError(`${name} has just been replaced by another VM`)
-    if (!isReshaped(now, wish)) return ports && { ...now, ports }
-    const changed = { ...now, ...wish, ports: ports ?? now.ports, shape: (now.shape ?? 0) + 1 }
+    const grown = withLargerDisk(now, diskBytes)
+    if (grown === now && !isReshaped(now, wish)) return ports && { ...now, ports }
+    const changed = { ...grown, ...wish, ports: ports ?? now.ports, shape: (now.shape ?? 0) + 1 }
     return now.isStopped ? changed : { ...stoppedOn(changed, active), startsAgain: true }
   }
   const { startsAgain = false, shape = 0 } = await vms.definitions.change(name, change, options)
@@ -55,6 +62,28 @@ function isReshaped(vm: Shape, wish: Partial<Shape>): boolean {
   return (
     memoryMebibytes !== vm.memoryMebibytes || cpus !== vm.cpus || image.digest !== vm.image.digest
   )
+}
+
+/**
+ * Grows the VM's volume, or checks that its hosts can grow their copies of its disk. The VM keeps
+ * running, so a refusal costs no downtime.
+ */
+async function prepareGrowth(
+  vms: VmManager,
+  vm: VmDefinition,
+  bytes: number,
+  options: AbortOptions,
+): Promise<void> {
+  const nowBytes = diskBytesOf(vm)
+  if (bytes < nowBytes)
+    throw new UsageError(`the disk of ${vm.name} has ${nowBytes / MEBIBYTE} MiB, and can only grow`)
+  if (bytes === nowBytes) return
+  if (vm.volume) return await vms.volumes.grow(vm, bytes, options)
+  const outdated = vms.placement.unableToGrow(vm).join(', ')
+  if (outdated === '') return
+  throw new NotReadyError(`the disk of ${vm.name} cannot grow on ${outdated}`, {
+    fix: 'update mycelium there',
+  })
 }
 
 /**

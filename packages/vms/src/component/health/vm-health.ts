@@ -63,8 +63,10 @@ export class VmHealth implements AsyncDisposable {
   reconcile(hosted: readonly VmDefinition[]): void {
     const { clock, hostState } = this.#deps
     this.#copies.follow(hosted)
-    for (const id of this.#checks.keys()) {
-      if (!hosted.some((vm) => vm.id === id)) this.#checks.delete(id)
+    for (const { vm: known } of this.#checks.values()) {
+      const isSame = (vm: VmDefinition): boolean =>
+        vm.id === known.id && vm.disk?.bytes === known.disk?.bytes
+      if (!hosted.some(isSame)) this.#checks.delete(known.id)
     }
     for (const vm of hosted) {
       const checks = this.#checks.get(vm.id) ?? this.#add(vm)

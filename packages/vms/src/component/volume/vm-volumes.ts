@@ -16,6 +16,8 @@ type Stage = NonNullable<VmDefinition['volume']>['stage']
 
 export interface VmVolumesDeps {
   readonly volumes: Volumes
+  /** Grows a volume, like the command `volume.resize`. */
+  readonly resize: (name: string, sizeBytes: number, options: AbortOptions) => Promise<unknown>
   readonly definitions: () => Pick<VmStore, 'find' | 'change' | 'delete'>
   /** Returns the local path of the image's disk. */
   readonly imagePath: (vm: VmDefinition) => Promise<string | undefined>
@@ -114,6 +116,13 @@ export class VmVolumes {
     if (vm.volume === undefined) return
     const copies = vm.backups + 1
     await this.#deps.volumes.change(volumeNameOf(vm), { copies }, options).catch(ifMissing)
+  }
+
+  /** Grows the volume on all replicas, unless it is large enough. Its guest may be running. */
+  async grow(vm: VmDefinition, sizeBytes: number, options: AbortOptions): Promise<void> {
+    const found = await this.show(vm, options)
+    if (found === undefined || found.sizeBytes >= sizeBytes) return
+    await this.#deps.resize(volumeNameOf(vm), sizeBytes, options)
   }
 
   /** Allows the VM's hosts to open the volume, and places new replicas on them. */

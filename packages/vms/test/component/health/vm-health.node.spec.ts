@@ -135,6 +135,19 @@ describe('the disk of a stopped VM', () => {
     expect(hosts.map(({ faults }) => faults)).toEqual(['', ''])
   })
 
+  it('is good before and after a host has grown its copy', async () => {
+    await new Host(A).put('used', EPOCH)
+    const grown = await new Host(B).put('replica', EPOCH)
+    await allGood()
+    const larger = Buffer.concat([CONTENT, Buffer.alloc(4_096)])
+    vm = { ...vm, disk: { bytes: larger.length }, earlierDiskBytes: [CONTENT.length] }
+    await grown.put('replica', EPOCH, larger)
+    for (const { health } of hosts) health.reconcile([vm])
+    expect(hosts.map(({ report }) => report)).toEqual(['unchecked', 'unchecked'])
+    await allGood()
+    expect(hosts.map(({ faults }) => faults)).toEqual(['', ''])
+  })
+
   it('is checked every few seconds, with a fault when no replica is left', async () => {
     const host = await new Host(A).put('used', EPOCH)
     await allGood()
