@@ -17,6 +17,8 @@ export interface Deployment {
   readonly wishes?: ProjectSettings
   /** Fallback settings, which apply only to a new project. */
   readonly defaults?: ProjectSettings
+  /** True if the user confirms the plan, which a change to `survive: 'restart'` needs. */
+  readonly isConfirmed?: boolean
 }
 
 /**
@@ -74,7 +76,8 @@ export async function deployProject(
   }
 }
 
-function inputOf({ source, wishes, defaults }: Deployment): OptionsOf<Commands['project.deploy']> {
+function inputOf(deployment: Deployment): OptionsOf<Commands['project.deploy']> {
+  const { source, wishes, defaults, isConfirmed } = deployment
   // SAFETY: the types differ only in `readonly` modifiers.
-  return { name: source.name, source: source as never, wishes, defaults }
+  return { name: source.name, source: source as never, wishes, defaults, isConfirmed }
 }

@@ -76,7 +76,14 @@ const source = z.lazy(() => {
 
 /** A setting absent from `wishes` keeps its value, or comes from `defaults` for a new project. */
 const deployment = z.lazy(() =>
-  z.object({ name, source, wishes: settings.default({}), defaults: settings.default({}) }),
+  z.object({
+    name,
+    source,
+    wishes: settings.default({}),
+    defaults: settings.default({}),
+    /** True if the user confirms the plan, which a change to `restart` needs. */
+    isConfirmed: z.boolean().optional(),
+  }),
 )
 
 const project = z.lazy(() =>

@@ -96,7 +96,7 @@ function stateOf(
   vm: Vm | undefined,
   conditions: Conditions | undefined,
 ): ProjectState {
-  if (vm === undefined || stage === 'removing') return 'unfinished'
+  if (vm === undefined || stage === 'removing' || vm.convertsTo) return 'unfinished'
   if (vm.state !== 'running') return vm.state
   if (stage !== 'deployed') return 'unfinished'
   // After a failover, such a guest removes its containers, and then creates them again.
@@ -160,6 +160,7 @@ async function askEngine(
 
 function guestStatusMessage(context: Context, vm: Vm): string {
   const { state, node, backups, hosts, survive = 'memory', message } = vm
+  if (vm.convertsTo) return message
   if (state === 'stopped') return 'its data is kept'
   if (state !== 'running') return `its guest: ${message}`
   const where = `on ${node === context.fabric.nodeId ? 'this machine' : node}`
@@ -178,6 +179,7 @@ function notesOf(
 ): string[] {
   const { name, stage } = record
   if (stage === 'removing') return [halfRemoved(record)]
+  if (vm?.convertsTo) return ['If its deploy was interrupted, it soon boots as it was before.']
   const notes = Object.entries(conditions ?? {})
     .filter(([, condition]) => isTroubled(condition) && condition !== 'waiting')
     .map(([service]) => `To see what is wrong with ${service}: mycelium logs ${name} ${service}`)

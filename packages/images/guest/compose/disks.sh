@@ -45,5 +45,5 @@ mount_disks() {
   mkdir -p -m 700 /srv/mycelium /data/guest
   [ -b /dev/vdc ] || return 0
   mount_disk /dev/vdc /scratch
-  bind /scratch/volumes /var/lib/docker/volumes
+  place_volumes
 }

@@ -76,7 +76,7 @@ stop_engine() {
 
 # On a different scratch disk, containers lack their volumes, so Compose recreates both.
 forget_containers_of_other_disk() {
-  [ -b /dev/vdc ] || return 0
+  [ -b /dev/vdc ] && [ ! -e /run/volumes-kept ] || return 0
   uuid=$(superblock /dev/vdc 104 16)
   [ "$uuid" = "$(cat /data/guest/scratch 2> /dev/null)" ] && return
   for id in $(ls /var/lib/docker/containers); do

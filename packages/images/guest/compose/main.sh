@@ -4,6 +4,7 @@
 set -u
 . /etc/guest/disks.sh
 . /etc/guest/engine.sh
+. /etc/guest/volumes.sh
 
 # The console is public, and trusted: the project's output must never reach it.
 say() { echo "guest: $*"; }

@@ -35,13 +35,13 @@ export interface ComposeGuestInit extends GuestImageInit {
 }
 
 /** The version of the cached directory. Increase it when the content changes. */
-const FORMAT = 1
+const FORMAT = 2
 
 /** The packages to unpack. Their libraries are added automatically. */
 const PACKAGES = [
   ...['docker.io', 'docker-compose', 'containerd', 'crun', 'runc', 'tini', 'iptables', 'netbase'],
   ...['busybox-static', 'e2fsprogs', 'kmod', 'liblzma5', 'netcat-openbsd', 'gpiod'],
-  ...['openssl', 'ca-certificates', 'tzdata'],
+  ...['openssl', 'ca-certificates', 'tzdata', 'rsync'],
 ]
 
 /** The paths under /usr that are removed. */

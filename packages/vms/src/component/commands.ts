@@ -156,6 +156,8 @@ const vm = z.lazy(() =>
     pacing: vmPacing.exactOptional(),
     /** What survives a host failure. Absent means `memory`. */
     survive: survival.optional(),
+    /** The mode to which it is being changed. */
+    convertsTo: survival.optional(),
     /** Its volume, if only its disk survives. */
     volume: z.object({ name: z.string(), mebibytes: z.int(), isEncrypted: z.boolean() }).optional(),
     accelerator: z.enum(['kvm', 'tcg']),
@@ -361,6 +363,8 @@ export const VM_COMMANDS = {
         cpus: z.int().min(1).max(255).optional(),
         /** A larger size for the disk next to its system disk. */
         diskMebibytes: z.int().min(1).max(DISK_MEBIBYTES_MAX).optional(),
+        /** Another mode for a VM with a system disk. Its data is copied while it is stopped. */
+        survive: survival.optional(),
         /** If true, the system disk is replaced with the newest image of the same name. */
         renewSystem: z.boolean().optional(),
       }),

@@ -32,6 +32,9 @@ const node = z
   .max(64)
   .transform((id) => id as NodeId)
 
+/** The id of a VM, or of the storage that a conversion has given it. */
+export const storageId = z.string().regex(/^[0-9a-f]{16}$/)
+
 /** The definition of a VM. All nodes see the same one, and only authorities change it. */
 const definition = z.object({
   /**
@@ -43,11 +46,13 @@ const definition = z.object({
    * - 4: it has a system disk or fields from `appliance.ts`.
    * - 5: its hardware has `gicVersion`, which earlier releases would drop. It may have everything
    *   from 3 and 4.
+   * - 6: its `survive` is being changed or was changed, so its storage may have other names. It may
+   *   have everything from 5.
    */
-  version: z.literal([1, 2, 3, 4, 5]),
+  version: z.literal([1, 2, 3, 4, 5, 6]),
   name: vmName,
   /** Distinguishes this VM from a later one with the same name. */
-  id: z.string().regex(/^[0-9a-f]{16}$/),
+  id: storageId,
   image: z.object({ name: z.string().max(64), digest: z.string().length(64) }),
   memoryMebibytes: z.int().min(64).max(1_048_576),
   accelerator: z.enum(['kvm', 'tcg']),
@@ -85,6 +90,22 @@ const definition = z.object({
   disk: z.object({ bytes: z.int().min(4_096) }).optional(),
   /** The sizes that `disk` had before it grew, which a host that was away may still have. */
   earlierDiskBytes: z.array(z.int()).exactOptional(),
+  /** The ids in the names of its volume, and of its directory on each host. The default is `id`. */
+  volumeId: storageId.optional(),
+  folderId: storageId.optional(),
+  /** The storage that a conversion is filling or, if there is none, that must be removed. */
+  unusedVolumeId: storageId.optional(),
+  unusedFolderId: storageId.optional(),
+  /** A change of `survive` that is in progress. `core/conversion.ts` explains its fields. */
+  conversion: z
+    .object({
+      id: storageId,
+      to: z.enum(['memory', 'disk', 'restart']),
+      stage: z.enum(['stopping', 'stopped', 'gathering']),
+      epoch: z.string(),
+      startsAgain: z.boolean(),
+    })
+    .optional(),
   /** If true, the image's disk is read-only, and `disk` or `volume` starts blank. */
   hasSystemDisk: z.boolean().exactOptional(),
   ...applianceFields(),
@@ -146,7 +167,7 @@ export type VmDefinition = z.output<typeof definition>
 const checked = definition.refine(
   ({ version, hardware, survive, volume }) =>
     (version === 1) === (hardware === undefined) &&
-    (version === 5) === (hardware?.gicVersion !== undefined) &&
+    (version === 6 || (version === 5) === (hardware?.gicVersion !== undefined)) &&
     (version >= 4 || (version === 3) === (survive !== undefined)) &&
     (survive !== undefined) === (volume !== undefined),
 )
@@ -163,6 +184,8 @@ export function isAppliance(vm: Partial<VmDefinition>): boolean {
  * it.
  */
 export function versionOf(vm: Partial<VmDefinition>): VmDefinition['version'] {
+  const { conversion, volumeId, folderId, unusedVolumeId, unusedFolderId } = vm
+  if (conversion ?? volumeId ?? folderId ?? unusedVolumeId ?? unusedFolderId) return 6
   if (vm.hardware?.gicVersion !== undefined) return 5
   if (isAppliance(vm)) return 4
   return vm.survive === undefined ? 2 : 3
@@ -189,7 +212,7 @@ export function decodeDefinition(bytes: Uint8Array): VmDefinition | undefined {
  * a guest that could not run its program at all.
  */
 export function afterEnd(vm: VmDefinition, epoch: bigint): VmDefinition {
-  if (vm.restart !== 'always') return { ...vm, isStopped: true }
+  if (vm.restart !== 'always' || vm.conversion) return { ...vm, isStopped: true }
   return { ...vm, isNew: false, bootEpoch: String(epoch) }
 }
 
@@ -208,8 +231,8 @@ export function checkPrivate(
  * Returns the name of the VM's volume. It includes the id, so a later VM of the same name has
  * another.
  */
-export function volumeNameOf({ name, id }: Pick<VmDefinition, 'name' | 'id'>): string {
-  return `vm-${name}-${id.slice(0, 8)}`
+export function volumeNameOf(vm: Pick<VmDefinition, 'name' | 'id' | 'volumeId'>): string {
+  return `vm-${vm.name}-${(vm.volumeId ?? vm.id).slice(0, 8)}`
 }
 
 /** Returns the key that reserves the VM's address, or undefined if it has no network. */

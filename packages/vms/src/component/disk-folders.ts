@@ -18,8 +18,16 @@ const KEPT_MS = 24 * 3_600_000
 const UNWANTED = 'unwanted-since'
 
 /** Returns the name of the directory that holds a VM's disk on each host. */
-export function diskNameOf({ name, id }: Pick<VmDefinition, 'name' | 'id'>): string {
-  return `${name}-${id}`
+export function diskNameOf(vm: Pick<VmDefinition, 'name' | 'id' | 'folderId'>): string {
+  return `${vm.name}-${vm.folderId ?? vm.id}`
+}
+
+/** Returns the names of the directories that a VM uses or is filling. */
+export function wantedDiskNamesOf(vm: VmDefinition): string[] {
+  return [
+    ...(vm.survive === 'disk' ? [] : [diskNameOf(vm)]),
+    ...(vm.conversion ? [diskNameOf({ ...vm, folderId: vm.conversion.id })] : []),
+  ]
 }
 
 /** Returns this node's copy of a VM's disk, if the disk is replicated with the VM's memory. */

@@ -37,7 +37,7 @@ export interface PlatformPlan {
   readonly candidates: readonly KnownHost[]
 }
 
-const TOO_OLD = 'its mycelium is too old for this VM: update it'
+export const TOO_OLD = 'its mycelium is too old for this VM: update it'
 
 /**
  * Marks each node that cannot take over a VM with the reason.

@@ -20,14 +20,14 @@ export function setupOf(
   { diskFolder, ttlMsMin, ...here }: Here,
 ): HostSetup {
   const { accelerator, hardware, cpus, memoryMebibytes, network, gateways, ttlMs, hosts } = vm
-  const { id, isNew, bootEpoch, unprotected, pacing, survive, volume } = vm
+  const { isNew, bootEpoch, unprotected, pacing, survive, volume } = vm
   const { hasSystemDisk, shutdownSeconds, shape } = vm
   const { kernelPath, initrdPath, diskPath } = image
   const [systemDiskPath, imagePath] = hasSystemDisk ? [diskPath] : [undefined, diskPath]
   const folder = join(diskFolder, diskNameOf(vm))
   const disk = diskOf(vm, diskFolder)
   return {
-    ...{ ...here, id, isNew, bootEpoch, gateways, unprotected },
+    ...{ ...here, id: vm.volumeId ?? vm.id, isNew, bootEpoch, gateways, unprotected },
     ...{ accelerator, cpus, memoryMebibytes, kernelPath, initrdPath },
     isFirst: hosts[0] === here.self,
     kernelArguments: kernelArgumentsOf(vm, image),
@@ -68,12 +68,14 @@ function guestSettingsOf({
   volume,
   hasSystemDisk,
   bootFiles,
+  conversion,
 }: VmDefinition): string {
   const { address, router } = network ?? {}
+  const files = conversion ? { ...bootFiles, 'gather-volumes': 'yes' } : bootFiles
   return guestSettingArguments({
     name,
     restart,
-    ...(bootFiles && { files: bootFiles }),
+    ...(files && { files }),
     ...(volume && !hasSystemDisk && { growsDisk: true }),
     ...(address !== undefined && {
       network: { address, ...(router !== undefined && { gateway: router }) },

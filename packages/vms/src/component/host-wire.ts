@@ -90,7 +90,7 @@ const fromHost = z.discriminatedUnion('type', [
 
 const setup = z.object({
   self: node,
-  /** The VM's id, since a later VM may have the same name. */
+  /** The id of the VM or of its volume, since a later VM may have the same name. */
   id: z.string(),
   /**
    * A PEM certificate that lets the host's key open links in this node's name, for this VM only.

@@ -6,7 +6,7 @@ import { abilitiesIn, readsVersion } from './abilities.ts'
 import { GATEWAY_SERVICE, VMS_SERVICE } from '../constants.ts'
 import { planVmHosts } from '../core/plan-vm-hosts.ts'
 import type { VmDefinition } from './definition.ts'
-import { dependsOnActive, judgeHosts, type KnownHost } from './fit-hosts.ts'
+import { dependsOnActive, judgeHosts, type KnownHost, TOO_OLD } from './fit-hosts.ts'
 import { reportIn } from './health/file-reports.ts'
 import { type Holders, hostCandidates, readHolders } from './host-candidates.ts'
 import { refusalIn } from './failed-starts.ts'
@@ -79,7 +79,9 @@ export class Placement {
    * Returns the nodes that host VMs, with their trust rank and the memory that other VMs leave
    * free.
    */
-  async hosts(vm: Pick<VmDefinition, 'name' | 'apartFrom'>): Promise<readonly KnownHost[]> {
+  async hosts(
+    vm: Pick<VmDefinition, 'name' | 'apartFrom'> & Partial<Pick<VmDefinition, 'version'>>,
+  ): Promise<readonly KnownHost[]> {
     const { fabric, directory, offersOf, gateways, definitions, trust } = this.#deps
     const recordOf = (node: NodeId) => directory.node(node)
     const hosts = hostCandidates(
@@ -93,8 +95,12 @@ export class Placement {
       },
     )
     const demoted = offersOf(VMS_SERVICE).filter(({ details }) => details?.['demoted'])
+    const outdated = offersOf(VMS_SERVICE).filter(
+      ({ details }) => vm.version === 6 && !readsVersion(details, 6),
+    )
     return hosts.map((host) => ({
       ...host,
+      ...(outdated.some(({ node }) => node === host.node) && { unfit: TOO_OLD }),
       rank: trust.standingOf(host.node).rank,
       ...(demoted.some(({ node }) => node === host.node) && { isDemoted: true }),
     }))

@@ -1,6 +1,7 @@
 import type { ConfigOf, RunningComponent } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import { vmChange } from './handlers/change.ts'
+import { resume, vmConvertAndChange } from './conversion/converter.ts'
+import { createConversions } from './conversion/running.ts'
 import type { VM_COMMANDS } from './commands.ts'
 import { vmMetrics } from '../core/vm-figures.ts'
 import { vmCreate, vmPlan } from './handlers/create.ts'
@@ -8,7 +9,6 @@ import { PrivatePorts } from './gateway/private-ports.ts'
 import { reachVm } from './reach-vm.ts'
 import type { VmsShape } from './settings.ts'
 import {
-  startAgain,
   vmConsole,
   vmDelete,
   vmFailover,
@@ -21,17 +21,16 @@ import {
 } from './handlers/lifecycle.ts'
 import type { VmsOfNode } from './vms-of-node.ts'
 import { vmVerify } from './handlers/verify.ts'
-import { VmManager, type VmManagerDeps } from './vm-manager.ts'
+import { VmManager, type VmManagerDeps, type VmManagerInit } from './vm-manager.ts'
 
 /** Creates the `vms` component: the VM manager, the private ports and the command handlers. */
 export function createVms(
   context: VmManagerDeps,
   config: ConfigOf<VmsShape>,
 ): RunningComponent<typeof VM_COMMANDS> {
-  const vms: VmManager = new VmManager(context, {
-    ...config,
-    startAgain: (name, options) => startAgain(vms, name, options),
-  })
+  const init: VmManagerInit = { ...config, resume: (vm) => resume(converter, vm) }
+  const vms: VmManager = new VmManager(context, init)
+  const converter = createConversions(context, vms)
   const ports = new PrivatePorts({
     ...context,
     find: async (name, options) => {
@@ -59,6 +58,7 @@ export function createVms(
     start: async () => {
       await vms.start()
       void ports.serve()
+      converter.start()
     },
     handlers: {
       'vm.create': handler(vmCreate),
@@ -69,7 +69,7 @@ export function createVms(
       'vm.console': handler(vmConsole),
       'vm.start': handler(vmStart),
       'vm.stop': handler(vmStop),
-      'vm.change': handler(vmChange),
+      'vm.change': handler((_, input, options) => vmConvertAndChange(converter, input, options)),
       'vm.protect': handler(vmProtect),
       'vm.migrate': handler(vmMigrate),
       'vm.failover': handler(vmFailover),
@@ -88,6 +88,7 @@ export function createVms(
     metrics: () => vmMetrics(vms.hostStates),
     [Symbol.asyncDispose]: async () => {
       ports[Symbol.dispose]()
+      await converter[Symbol.asyncDispose]()
       await vms[Symbol.asyncDispose]()
     },
   }

@@ -24,7 +24,7 @@ import type { GatewayOffer } from '../core/plan-vm-network.ts'
 import { conflictOf } from '../core/vm-gateways.ts'
 import { afterEnd, usedBy, type VmDefinition } from './definition.ts'
 import { VmStore } from './store.ts'
-import { diskNameOf, sweepDisks } from './disk-folders.ts'
+import { sweepDisks, wantedDiskNamesOf } from './disk-folders.ts'
 import type { KnownHost } from './fit-hosts.ts'
 import { diskFolderOf, hostFolderOf } from './folders.ts'
 import { OwnGateway } from './gateway/own-gateway.ts'
@@ -58,8 +58,8 @@ export interface VmManagerDeps
 }
 
 export interface VmManagerInit extends Pick<ConfigOf<VmsShape>, 'gateway'> {
-  /** Boots a VM that was stopped for a change. {@link HostRepair} calls it. */
-  readonly startAgain: (name: string, options: AbortOptions) => Promise<void>
+  /** Finishes or undoes a change whose daemon may have died. {@link HostRepair} calls it. */
+  readonly resume: (definition: VmDefinition) => Promise<void>
 }
 
 /**
@@ -105,7 +105,7 @@ export class VmManager implements AsyncDisposable {
       resize: (name, sizeBytes, options) =>
         deps.call('volume.resize', { name, sizeBytes }, options),
       definitions: () => this.definitions,
-      imagePath: async ({ image }) => (await this.#ensureImage(image)).diskPath,
+      imagePath: async ({ image }) => (await this.ensureImage(image)).diskPath,
     })
     this.placement = new Placement({
       ...deps,
@@ -123,7 +123,7 @@ export class VmManager implements AsyncDisposable {
       isHosting: (name) => this.#hosts?.isHosting(name) === true,
       sourcesOf: (vm) => this.placement.diskSources(vm),
       hasImage: (image) => this.images.has(image),
-      fetchImage: (image) => this.#ensureImage(image),
+      fetchImage: (image) => this.ensureImage(image),
       isOlderThanDaemon: ({ name }) =>
         (this.#definitions?.changedAt(name) ?? Infinity) < performance.timeOrigin,
     })
@@ -198,7 +198,7 @@ export class VmManager implements AsyncDisposable {
         ttlMsMin: () => this.pair?.leaseTtlMs ?? 0,
         refusals: hosting.refusals,
         failures: hosting.failures,
-        bootImage: ({ image }) => this.#ensureImage(image),
+        bootImage: ({ image }) => this.ensureImage(image),
         hasEnded: async (definition) => await this.#hasEnded(definition),
         stateChanged: (vm, state) => this.health.hostChanged(vm, state),
         notMoved: (vm, { attempt, why }) => {
@@ -310,7 +310,7 @@ export class VmManager implements AsyncDisposable {
   }
 
   /** Fetches an image. Asking a node may cost a new link, so the likely ones are first. */
-  #ensureImage(image: VmDefinition['image']): ReturnType<ImageManager['ensure']> {
+  ensureImage(image: VmDefinition['image']): ReturnType<ImageManager['ensure']> {
     const users = (this.#definitions?.all ?? []).filter((vm) => vm.image.digest === image.digest)
     const peers = new Set(this.#deps.fabric.peers.map(({ peer }) => peer))
     const likely = [...users.flatMap(({ hosts }) => hosts), ...this.#authorities]
@@ -332,7 +332,7 @@ export class VmManager implements AsyncDisposable {
         canBoot: (definition) => this.health.canBoot(definition),
         gatewaysOf: (definition) => this.#gatewaysOf(definition),
         placeVolume: (definition) => this.volumes.follow(definition, this.#stopped),
-        startAgain: (name) => this.#init.startAgain(name, { signal: this.#stopped.signal }),
+        resume: this.#init.resume,
         change: (name, change) => definitions.change(name, change, this.#stopped),
       }),
     )
@@ -369,7 +369,8 @@ export class VmManager implements AsyncDisposable {
     if (clock.now() < this.#sweepAt) return
     this.#sweepAt = clock.now() + SWEEP_MS
     const ours = all.filter((one) => one.hosts.includes(this.#self) || hosts.isHosting(one.name))
-    sweepDisks(diskFolderOf(paths.dataFolder), new Set(ours.map(diskNameOf)), clock.unixMs()).then(
+    const wanted = new Set(ours.flatMap(wantedDiskNamesOf))
+    sweepDisks(diskFolderOf(paths.dataFolder), wanted, clock.unixMs()).then(
       (count) => void (this.#hasDisks = count > 0),
       (error: unknown) => logger.log('warn', 'old disks not removed', { error: String(error) }),
     )

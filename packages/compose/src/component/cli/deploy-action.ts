@@ -124,7 +124,9 @@ async function deployCompose(
   }
   const isAsked =
     !options.yes && !options.file && !place.inline && context.isLive && process.stdin.isTTY
-  return await planAndDeploy({ reading, consent: isAsked ? 'ask' : 'given' }, options, context)
+  const consent = isAsked ? 'ask' : 'given'
+  const isConfirmed = isAsked || options.yes === true
+  return await planAndDeploy({ reading, consent, isConfirmed }, options, context)
 }
 
 async function adviseOnImage(

@@ -40,12 +40,14 @@ interface Order {
   readonly consent: 'ask' | 'given' | 'if-new'
   /** The option that sets the guest's memory. @default `--memory` */
   readonly memoryFlag?: string
+  /** True if the user is asked, or has said yes by an option. A script may have done neither. */
+  readonly isConfirmed: boolean
 }
 
 const NO_NODE = 'no node runs here, so the capacity of the hosts was not checked'
 
 export async function planAndDeploy(
-  { reading, consent, memoryFlag = '--memory' }: Order,
+  { reading, consent, isConfirmed, memoryFlag = '--memory' }: Order,
   options: ProjectOptions,
   context: CommandContext,
 ): Promise<number> {
@@ -54,7 +56,7 @@ export async function planAndDeploy(
   const select = (memory: number | undefined): Selection =>
     selectModel(workloads, { ...summary, memory, cpus: availableParallelism() })
   const call = { paths: pathsOf(options), signal: context.signal, onProgress: context.progress }
-  const wanted = { source, open, wishes: wishesOf(options) }
+  const wanted = { source, open, wishes: wishesOf(options), isConfirmed }
   const ask = (defaults: GuestSettings) => planProject({ ...wanted, defaults }, call)
   const hosted = await planOnHosts(select(options.memory), ask, !options.plan)
   const { defaults, found } = hosted

@@ -40,7 +40,8 @@ export async function runImage(
   const guest = { memory: options.guestMemory, cpus: options.cpus && Math.ceil(options.cpus) }
   const archive = [...(options.archive ?? []), ...(isArchive ? [given] : [])]
   const consent = options.replace ? 'given' : 'if-new'
-  const order = { reading, consent, memoryFlag: '--guest-memory' } as const
+  // Without --replace, an existing project is never changed.
+  const order = { reading, consent, isConfirmed: true, memoryFlag: '--guest-memory' } as const
   return await planAndDeploy(order, { ...options, ...guest, name, archive }, context)
 }
 

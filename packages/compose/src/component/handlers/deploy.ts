@@ -3,7 +3,7 @@
  * one.
  */
 import { NotReadyError } from '@mycelium/component'
-import { isGrown } from '../../core/disk-changes.ts'
+import { isConverted, isGrown } from '../../core/disk-changes.ts'
 import type { OpenContent } from '../../core/project-source.ts'
 import { type Call, SHARED_STATE } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
@@ -85,13 +85,20 @@ async function prepareGuest(
     await context.call('vm.create', newVmOf(record, settings), call)
     return
   }
-  const { memoryMebibytes, cpus, diskMebibytes, backups = vm.backups } = settings
+  const { memoryMebibytes, cpus, diskMebibytes, survive, backups = vm.backups } = settings
   call.waitFor(`the hosts of ${name} to change or start its guest`)
-  if (memoryMebibytes !== vm.memoryMebibytes || cpus !== vm.cpus || isGrown(vm, settings)) {
+  // A standby that is given up must not block the change.
+  if (backups < vm.backups) await context.call('vm.protect', { name, backups }, call)
+  const change = { name, memoryMebibytes, cpus, diskMebibytes, survive }
+  if (isConverted(vm, settings) || vm.convertsTo) {
+    call.onProgress(`stopping the guest of ${name}, to boot it with --survive ${survive}`)
+    call.waitFor(`the hosts of ${name} to copy its data`)
+    await context.call('vm.change', change, call)
+  } else if (memoryMebibytes !== vm.memoryMebibytes || cpus !== vm.cpus || isGrown(vm, settings)) {
     call.onProgress(`restarting the guest of ${name} in its new size`)
-    await context.call('vm.change', { name, memoryMebibytes, cpus, diskMebibytes }, call)
+    await context.call('vm.change', change, call)
   }
-  if (backups !== vm.backups) await context.call('vm.protect', { name, backups }, call)
+  if (backups > vm.backups) await context.call('vm.protect', { name, backups }, call)
   if (vm.state === 'stopped') await context.call('vm.start', { name }, call)
 }
 

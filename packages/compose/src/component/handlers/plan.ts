@@ -1,6 +1,6 @@
 /** Computes what a deploy would do, without changing anything. */
 import { codeOf } from '@mycelium/component'
-import { diskChanges, isGrown, settleDisk } from '../../core/disk-changes.ts'
+import { diskChanges, isGrown, needsConfirmation, settleDisk } from '../../core/disk-changes.ts'
 import { lanPortsOf, isForLan, newlyOpened, typedPortsOf } from '../../core/lan-ports.ts'
 import { HOST_VARIABLE, type ProjectSource } from '../../core/project-source.ts'
 import { subnetWarnings } from '../../core/subnets.ts'
@@ -100,7 +100,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
         ...vm,
         warnings: [...(vm.warnings ?? []), ...(disk?.warnings ?? [])],
         hashPauseMs: undefined,
-        lacks: unchangeable(settingsOf(vm, record), input),
+        lacks: input.isConfirmed ? [] : needsConfirmation(name, vm, wishes),
       }
     : await context.call('vm.plan', newVmOf(record, settings), call)
   if (named !== vm) lacks.push(`there is a VM ${name} already: give the project another --name`)
@@ -127,12 +127,6 @@ export function sourceOf({ name, source }: Deployment, host: string, lan?: Lan):
 function settingsOf(vm: Vm, { isShared }: ProjectRecord): ProjectSettings {
   const { survive = 'memory', memoryMebibytes, cpus, backups, diskMebibytes } = vm
   return { survive, memoryMebibytes, cpus, backups, diskMebibytes, isShared }
-}
-
-function unchangeable(now: ProjectSettings, { name, wishes }: Deployment): string[] {
-  if ((wishes.survive ?? now.survive) === now.survive) return []
-  const made = `${name} was made with --survive ${now.survive}`
-  return [`${made}, which cannot change: deploy it under another --name`]
 }
 
 function surveyPorts(
@@ -167,7 +161,9 @@ function changesOf(
   const { memoryMebibytes, cpus, backups } = settings
   const restarts = 'which restarts all services'
   return [
-    vm.state === 'stopped' && 'start its guest',
+    vm.convertsTo
+      ? 'undo the unfinished change of --survive'
+      : vm.state === 'stopped' && 'start its guest',
     memoryMebibytes !== vm.memoryMebibytes && `memory: ${memoryMebibytes} MiB, ${restarts}`,
     cpus !== vm.cpus && `CPUs: ${cpus}, ${restarts}`,
     ...diskChanges(vm, settings),

@@ -81,13 +81,6 @@ describe('a later deploy', () => {
     expect(kit.vm).toMatchObject({ ...wishes, state: 'running' })
   })
 
-  it('cannot change --survive', async () => {
-    const kit = await deployed()
-    expect((await kit.plan(SHOP, { survive: 'disk' })).lacks).toEqual([
-      expect.stringContaining('made with --survive memory, which cannot change'),
-    ])
-  })
-
   it('leaves a VM of the same name alone', async () => {
     const kit = await deployed()
     kit.changeVm({ belongsTo: 'somebody else' })

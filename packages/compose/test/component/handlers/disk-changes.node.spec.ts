@@ -1,6 +1,6 @@
 /** Tests the deploys that change the disk of an existing project. */
 import { describe, expect, it } from 'vitest'
-import { deployed, SHOP, useSharedState } from '../projects-kit.ts'
+import { deployed, name, SHOP, useSharedState } from '../projects-kit.ts'
 
 useSharedState()
 
@@ -29,5 +29,47 @@ describe('--disk', () => {
     })
     await kit.deploy(SHOP, { diskMebibytes: 512 })
     expect(kit.changes).toEqual([])
+  })
+})
+
+describe('--survive', () => {
+  it.each([
+    ['memory', 'disk', 'its disk', 'its memory and open connections'],
+    ['memory', 'restart', 'its disk and its volumes', 'its memory and open connections, and ALL'],
+    ['disk', 'restart', 'its volumes', 'ALL DATA IN ITS VOLUMES'],
+    ['disk', 'memory', 'its disk', undefined],
+    ['restart', 'disk', 'its volumes', undefined],
+    ['restart', 'memory', 'its disk and its volumes', undefined],
+  ] as const)('changes from %s to %s, and says what is lost', async (from, to, copied, lost) => {
+    const kit = await deployed(SHOP, { survive: from })
+    const input = { name, source: SHOP as never, wishes: { survive: to }, isConfirmed: true }
+    const { changes } = await kit.run('project.plan', input)
+    expect(changes).toEqual([
+      `--survive: from ${from} to ${to}; all services are down while the hosts copy ${copied}`,
+      ...(lost ? [expect.stringContaining(`a host failure loses ${lost}`)] : []),
+    ])
+    expect(await kit.run('project.deploy', input)).toMatchObject({
+      changes,
+      project: { survive: to },
+    })
+    expect(kit.changes).toEqual(['vm.change'])
+  })
+
+  it('changes to restart only if that is confirmed', async () => {
+    const kit = await deployed()
+    await expect(kit.deploy(SHOP, { survive: 'restart' })).rejects.toThrow('with --yes')
+    expect(kit.changes).toEqual([])
+    await kit.deploy(SHOP, { survive: 'disk', backups: 0 })
+    expect(kit.changes).toEqual(['vm.protect', 'vm.change'])
+  })
+
+  it('is shown as unfinished if interrupted, and undone by a deploy without it', async () => {
+    const kit = await deployed()
+    kit.changeVm({ state: 'stopped', convertsTo: 'disk' })
+    expect(await kit.view()).toMatchObject({ state: 'unfinished' })
+    kit.before['vm.change'] = () => kit.changeVm({ convertsTo: undefined })
+    const { changes, project } = await kit.deploy()
+    expect(changes).toEqual(['undo the unfinished change of --survive'])
+    expect(project).toMatchObject({ state: 'running', survive: 'memory' })
   })
 })

@@ -4,6 +4,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from '../commands.ts'
 import { diskBytesOf, withLargerDisk } from '../../core/disk-growth.ts'
 import { describeLack, hasRoom } from '../../core/plan-vm-hosts.ts'
+import { memoryFor } from '../../core/vm-memory.ts'
 import { checkPrivate, isAppliance, type VmDefinition } from '../definition.ts'
 import { definitionOf, describeNow, startAgain, stoppedOn } from './lifecycle.ts'
 import type { VmManager } from '../vm-manager.ts'
@@ -33,7 +34,7 @@ export async function vmChange(
     ...(cpus && { cpus }),
     ...(system && { image: system.ref }),
   }
-  if (isReshaped(before, wish)) await checkHosts(vms, before, wish)
+  if (isReshaped(before, wish)) await checkHosts(vms, before, { ...before, ...wish })
   const diskBytes = diskMebibytes * MEBIBYTE
   if (diskBytes > 0) await prepareGrowth(vms, before, diskBytes, options)
   const { active } = await vms.leases.view(name)
@@ -68,7 +69,7 @@ function isReshaped(vm: Shape, wish: Partial<Shape>): boolean {
  * Grows the VM's volume, or checks that its hosts can grow their copies of its disk. The VM keeps
  * running, so a refusal costs no downtime.
  */
-async function prepareGrowth(
+export async function prepareGrowth(
   vms: VmManager,
   vm: VmDefinition,
   bytes: number,
@@ -90,12 +91,11 @@ async function prepareGrowth(
  * Checks, before the VM is stopped, that all its hosts can run the changed VM. They have its disk,
  * so they must stay.
  */
-async function checkHosts(
+export async function checkHosts(
   vms: VmManager,
   before: VmDefinition,
-  wish: Partial<Shape>,
+  vm: VmDefinition,
 ): Promise<void> {
-  const vm = { ...before, ...wish }
   if (!vm.disk && !vm.volume)
     throw new UsageError(`${vm.name} has no disk to keep: make another VM`)
   const candidates = (await vms.placement.candidates(vm)).filter(({ node }) =>
@@ -104,7 +104,7 @@ async function checkHosts(
   for (const { node, unfit } of candidates) {
     if (unfit !== undefined) throw new NotReadyError(`${vm.name} cannot run on ${node}: ${unfit}`)
   }
-  if (vm.memoryMebibytes <= before.memoryMebibytes) return
+  if (memoryFor(vm, 'active') <= memoryFor(before, 'active')) return
   const { active = vm.hosts[0] } = await vms.leases.view(vm.name)
   if (candidates.every((one) => hasRoom(one, vm, one.node === active ? 'active' : 'backup'))) return
   throw new NotReadyError(describeLack({ ...vm, candidates }), { fix: 'choose a smaller --memory' })

@@ -3,8 +3,9 @@ import { randomBytes } from 'node:crypto'
 import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from '../commands.ts'
+import { undone } from '../../core/conversion.ts'
 import { describeLack, hasRoom, whyNotNew } from '../../core/plan-vm-hosts.ts'
-import type { VmDefinition } from '../definition.ts'
+import { versionOf, type VmDefinition } from '../definition.ts'
 import { standbysIn, describeVm, fixOfLost } from '../describe.ts'
 import { fixOfLostDisk, isDiskLost } from '../health/describe-files.ts'
 import { planBoot } from '../host/plan-boot.ts'
@@ -76,7 +77,10 @@ export async function vmStop(
   const { active } = await vms.leases.view(name)
   const definition = await vms.definitions.change(
     name,
-    (now) => (now.isStopped && !now.startsAgain ? undefined : stoppedOn(now, active)),
+    (now) =>
+      now.isStopped && !now.startsAgain && !now.conversion
+        ? undefined
+        : stoppedOn(undone(now), active),
     options,
   )
   if (definition.disk === undefined) await vms.leases.writeOff(name)
@@ -140,7 +144,9 @@ export async function vmStart(
       }
       const bootEpoch = String(now.view.epoch)
       const isNew = latest.isNew && latest.bootEpoch === bootEpoch
-      return { ...latest, ...planned, isStopped: false, startsAgain: undefined, isNew, bootEpoch }
+      const started = { ...undone(latest), ...planned, isStopped: false, startsAgain: undefined }
+      const version = started.hardware ? versionOf(started) : started.version
+      return { ...started, version, isNew, bootEpoch }
     },
     options,
   )
@@ -282,8 +288,10 @@ export async function vmDelete(
   options: AbortOptions,
 ): Promise<CommandResult<'vm.delete'>> {
   const before = await definitionOf(vms, name)
-  await vms.volumes.remove(before, options)
   const check = (now: VmDefinition): void => checkStopped(now, before)
+  check(before)
+  await vms.volumes.removeUnused(before, options)
+  await vms.volumes.remove(before, options)
   await vms.definitions.delete(name, check, options)
   return {}
 }

@@ -65,7 +65,7 @@ export class VmHealth implements AsyncDisposable {
     this.#copies.follow(hosted)
     for (const { vm: known } of this.#checks.values()) {
       const isSame = (vm: VmDefinition): boolean =>
-        vm.id === known.id && vm.disk?.bytes === known.disk?.bytes
+        vm.id === known.id && vm.folderId === known.folderId && vm.disk?.bytes === known.disk?.bytes
       if (!hosted.some(isSame)) this.#checks.delete(known.id)
     }
     for (const vm of hosted) {

@@ -1,4 +1,5 @@
 import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
+import { isUnsettled } from '../../core/conversion.ts'
 import { GATEWAYS_MAX } from '../../core/plan-vm-network.ts'
 import type { VmDefinition } from '../definition.ts'
 import { stateOf, type VmView } from '../vm-view.ts'
@@ -32,8 +33,8 @@ export interface HostRepairDeps {
   readonly gatewaysOf: (definition: VmDefinition) => readonly NodeId[]
   /** Places the VM's volume, if it has one, on its hosts. */
   readonly placeVolume: (definition: VmDefinition) => Promise<void>
-  /** Boots a VM that was stopped for a change, if its guest has ended. */
-  readonly startAgain: (name: string) => Promise<void>
+  /** Finishes or undoes a change of the VM, unless the daemon that began it is still at work. */
+  readonly resume: (definition: VmDefinition) => Promise<void>
   /** Changes a definition, like `VmStore.change`. */
   readonly change: (
     name: string,
@@ -95,7 +96,8 @@ export class HostRepair implements AsyncDisposable {
       const { name, hosts, isStopped, startsAgain } = definition
       if (hosts.find((node) => !this.#away.has(node)) !== self) continue
       try {
-        if (startsAgain && isPollDue) await this.#deps.startAgain(name)
+        if (isPollDue && (startsAgain || isUnsettled(definition)))
+          await this.#deps.resume(definition)
         // A stopped VM's disk needs as many copies as a running one's.
         if (isStopped && isPollDue && definition.disk) await this.#replace(definition, lost, true)
         if (isStopped) continue

@@ -20,10 +20,11 @@ export function isUsable(disk: DiskView | undefined): boolean {
 
 /** Returns a status message about the volume, or undefined if the general message applies. */
 export function diskMessage(
-  { name, volume }: Pick<VmDefinition, 'name' | 'volume'>,
+  { name, volume, conversion }: Pick<VmDefinition, 'name' | 'volume' | 'conversion'>,
   state: VmState,
   disk: DiskView | undefined,
 ): string | undefined {
+  if (conversion) return `its data is being copied for --survive ${conversion.to}`
   if (volume === undefined) return undefined
   if (volume.stage === 'removed') return `half deleted. To do: mycelium vm delete ${name}`
   if (volume.stage === 'planned') {

@@ -7,7 +7,7 @@ import * as z from 'zod'
 import type { BulkChannel, NodeId } from '@mycelium/interface'
 
 export const volumeRequest = z.object({
-  /** The VM's id, since a later VM may have the same name. */
+  /** The id in the volume's name, since a later VM may have the same name. */
   id: z.string(),
   /** The duration of the VM's lease. */
   ttlMs: z.int(),

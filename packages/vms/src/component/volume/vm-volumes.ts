@@ -1,8 +1,9 @@
 import { setTimeout } from 'node:timers/promises'
-import { codeOf, ConflictError } from '@mycelium/component'
+import { codeOf, ConflictError, NotReadyError } from '@mycelium/component'
 import { writeImage } from '@mycelium/endophyte'
 import type { AbortOptions } from '@mycelium/interface'
 import type { Volumes, VolumeView } from '@mycelium/storage/component'
+import { diskBytesOf } from '../../core/disk-growth.ts'
 import { type VmDefinition, volumeNameOf } from '../definition.ts'
 import type { VmStore } from '../store.ts'
 
@@ -70,16 +71,9 @@ export class VmVolumes {
     if (vm.volume?.stage !== 'planned') return
     const name = volumeNameOf(vm)
     const path = vm.hasSystemDisk ? undefined : await imagePath(vm)
-    const { bytes: sizeBytes, isEncrypted: encrypt } = vm.volume
     const found = await this.show(vm, options)
     if (found?.state === 'incomplete') await volumes.remove(name, options)
-    if (found === undefined || found.state === 'incomplete') {
-      const belongsTo = `VM ${vm.name}`
-      await volumes.create(
-        { name, sizeBytes, encrypt, belongsTo, copies: vm.hosts.length, ...placementOf(vm) },
-        options,
-      )
-    }
+    if (found === undefined || found.state === 'incomplete') await this.#create(vm, options)
     try {
       await this.protect(vm, options)
       await this.#write(vm, path, options)
@@ -89,6 +83,30 @@ export class VmVolumes {
       if ((await this.#stageOf(vm, {})) === 'removed') await this.#erase(vm, {})
       throw error
     }
+  }
+
+  async #create(vm: VmDefinition, options: AbortOptions): Promise<void> {
+    const volume = { name: volumeNameOf(vm), sizeBytes: diskBytesOf(vm), copies: vm.hosts.length }
+    const owned = { encrypt: vm.volume?.isEncrypted ?? false, belongsTo: `VM ${vm.name}` }
+    await this.#deps.volumes.create({ ...volume, ...owned, ...placementOf(vm) }, options)
+  }
+
+  /** Creates the blank volume that a conversion fills. */
+  async createUnused(vm: VmDefinition, options: AbortOptions): Promise<void> {
+    await this.#create({ ...vm, volumeId: vm.unusedVolumeId }, options)
+  }
+
+  /** Rejects unless that volume has as many complete replicas as the VM has hosts. */
+  async checkUnused(vm: VmDefinition, options: AbortOptions): Promise<void> {
+    const name = volumeNameOf({ ...vm, volumeId: vm.unusedVolumeId })
+    const { copies, message } = await this.#deps.volumes.show(name, options)
+    if (copies.filter(({ state }) => state === 'in-sync').length >= vm.hosts.length) return
+    throw new NotReadyError(`a replica of the new volume is incomplete: ${message}`)
+  }
+
+  /** Removes the volume that a conversion has given up or replaced, if there is one. */
+  async removeUnused(vm: VmDefinition, options: AbortOptions): Promise<void> {
+    if (vm.unusedVolumeId) await this.#erase({ ...vm, volumeId: vm.unusedVolumeId }, options)
   }
 
   async #stageOf({ name, id }: VmDefinition, options: AbortOptions): Promise<Stage | undefined> {

@@ -48,7 +48,7 @@ beforeEach(() => {
     unfitFor: async () => await Promise.resolve(new Set(unfit)),
     canBoot: () => canBoot,
     placeVolume: () => Promise.resolve(),
-    startAgain: () => {
+    resume: () => {
       definition = { ...definition, isStopped: false }
       return Promise.resolve()
     },

@@ -1,0 +1,19 @@
+/** Runs programs/disk-changes.ts, which boots a Compose guest a dozen times. */
+import { prepareComposeGuest, prepareContainerArchive } from '@mycelium/images'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
+import { it } from 'vitest'
+import { NOT_CONTAINED, runContained } from './contained-kit.ts'
+
+const NOT_TRIED = NOT_CONTAINED || (IS_LONG_FORM ? '' : ' (not tried: only in the long form)')
+
+it
+  .skipIf(NOT_TRIED)
+  .for(['memory fill disk fill restart fill memory', 'memory restart disk kill memory failover'])(
+  `a project keeps its data through: %s${NOT_TRIED}`,
+  { timeout: 3_600_000 },
+  async (steps, { signal }) => {
+    await prepareComposeGuest({ signal })
+    await prepareContainerArchive('busybox', { signal })
+    console.log(await runContained('disk-changes', signal, ...steps.split(' ')))
+  },
+)

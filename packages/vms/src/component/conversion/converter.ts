@@ -1,0 +1,204 @@
+/** Changes what survives a host failure: the I/O shell around `core/conversion.ts`. */
+import { randomBytes } from 'node:crypto'
+import { codeOf, ConflictError, NotReadyError, UsageError, withRemedy } from '@mycelium/component'
+import type { AbortOptions, Logger } from '@mycelium/interface'
+import { within } from '@mycelium/interface/system'
+import type { PrimaryState } from '@mycelium/spores/component'
+import {
+  afterStep,
+  type Goal,
+  isUnsettled,
+  nextStep,
+  type Step,
+  type Survival,
+  survivalOf,
+} from '../../core/conversion.ts'
+import { withLargerDisk } from '../../core/disk-growth.ts'
+import type { CommandInput, CommandResult } from '../commands.ts'
+import { versionOf, type VmDefinition } from '../definition.ts'
+import { checkHosts, prepareGrowth, vmChange } from '../handlers/change.ts'
+import { definitionOf, startAgain, stoppedOn } from '../handlers/lifecycle.ts'
+import { checkSurvival } from '../volume/plan-survival.ts'
+import { perform, type StepDeps } from './steps.ts'
+
+/** How long after its daemon has died an attempt is undone. It outlasts an election. */
+const LOCK_TTL_MS = 15_000
+const RELEASE_MS_MAX = 3_000
+/** How long the background loop spends on one VM's leftovers. It continues in its next pass. */
+const RESUME_MS_MAX = 10_000
+const MEBIBYTE = 2 ** 20
+
+export interface ConverterDeps extends StepDeps {
+  readonly logger: Logger
+  readonly leases: Pick<PrimaryState['leases'], 'acquire'>
+  /** Aborts when the daemon stops. */
+  readonly stopped: AbortSignal
+}
+
+/** The other changes that go with a conversion. */
+interface Extras {
+  /** The disk grows, and the system is replaced, at the beginning. Neither is undone. */
+  readonly diskBytes: number
+  readonly image: VmDefinition['image']
+  /** These apply only to the new mode, for which the hosts were checked. */
+  readonly size: Pick<VmDefinition, 'memoryMebibytes' | 'cpus'>
+}
+
+/** Handles `vm.change`. It converts the VM if that is asked for, or undoes a former attempt. */
+export async function vmConvertAndChange(
+  deps: ConverterDeps,
+  input: CommandInput<'vm.change'>,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.change'>> {
+  const { vms } = deps
+  const { name, survive } = input
+  const before = await definitionOf(vms, name)
+  if (!before.conversion && (survive ?? survivalOf(before)) === survivalOf(before))
+    return await vmChange(vms, input, options)
+  await withLock(deps, name, { ...options, wait: true }, async (held) => {
+    const signal = AbortSignal.any([held, ...(options.signal ? [options.signal] : [])])
+    try {
+      const vm = await definitionOf(vms, name)
+      const goal = { id: newId(), to: survive ?? survivalOf(vm) }
+      const isConverted = goal.to !== survivalOf(vm)
+      const extras = isConverted ? await prepare(deps, vm, input, goal.to, signal) : undefined
+      await drive(deps, name, { ...goal, extras }, signal)
+    } catch (cause) {
+      throw await undoAfter(deps, name, cause, held)
+    }
+  })
+  const { vm, isRestarted } = await vmChange(vms, input, options)
+  return { vm, isRestarted: isRestarted || vm.state !== 'stopped' }
+}
+
+/**
+ * Finishes what a daemon has left when it died: it undoes a conversion, boots a VM that was stopped
+ * for a change, and removes unused storage. It does nothing while a conversion is running.
+ */
+export async function resume(deps: ConverterDeps, vm: VmDefinition): Promise<void> {
+  const { vms, stopped } = deps
+  if (!isUnsettled(vm)) return await startAgain(vms, vm.name, { signal: stopped })
+  await withLock(deps, vm.name, { wait: false }, (held) =>
+    within(RESUME_MS_MAX, held, (signal) => drive(deps, vm.name, { id: newId() }, signal)),
+  ).catch((error: unknown) => {
+    if (codeOf(error) !== 'ERR_LEASE_HELD') throw error
+  })
+}
+
+/** Checks the change and readies the hosts. The VM still runs, so a refusal costs no downtime. */
+async function prepare(
+  { vms, askHost }: ConverterDeps,
+  vm: VmDefinition,
+  { memoryMebibytes = vm.memoryMebibytes, cpus = vm.cpus, ...input }: CommandInput<'vm.change'>,
+  to: Survival,
+  signal: AbortSignal,
+): Promise<Extras> {
+  const { name, hosts, hasSystemDisk: systemDisk } = vm
+  const movesVolumes = to === 'restart' || vm.survive === 'restart'
+  if (!systemDisk || (movesVolumes && vm.image.name !== 'compose'))
+    throw new UsageError(`${name} cannot change to --survive ${to}: make another VM`)
+  checkSurvival({ ...vm, image: name, survive: to, systemDisk, encrypt: vm.volume?.isEncrypted })
+  if (!vms.placement.isReadByAll(6)) {
+    const fix = 'update mycelium on all machines that host VMs or are gateways'
+    throw new NotReadyError(`some nodes are too old to change --survive of ${name}`, { fix })
+  }
+  const reached = await vms.placement.hosts(vm)
+  const away = hosts.filter((host) => !reached.some(({ node }) => node === host)).join(', ')
+  if (away !== '') {
+    const fix = 'start that machine, or give --standbys 0 if it is only a standby'
+    throw new NotReadyError(`the data of ${name} cannot move while ${away} is unreachable`, { fix })
+  }
+  const size = { memoryMebibytes, cpus }
+  const { survive: _, ...rest } = vm
+  await checkHosts(vms, vm, { ...rest, ...size, ...(to !== 'memory' && { survive: to }) })
+  // Only the guest moves its volumes, and the system of an earlier release cannot.
+  const image = movesVolumes ? (await vms.images.findSystem('compose', { signal })).ref : vm.image
+  // A host that had to fetch it later would lose its turn to one that lacks the scratch disk.
+  await Promise.all(hosts.map((node) => askHost(node, { type: 'fetch-image', image }, signal)))
+  await vms.volumes.prepare(vm, { signal })
+  const wantedBytes = (input.diskMebibytes ?? 0) * MEBIBYTE
+  if (wantedBytes > 0) await prepareGrowth(vms, vm, wantedBytes, { signal })
+  const volume = await vms.volumes.show(vm, { signal })
+  return { diskBytes: Math.max(wantedBytes, volume?.sizeBytes ?? 0), image, size }
+}
+
+/** Runs the state machine until the goal is reached. */
+async function drive(
+  deps: ConverterDeps,
+  name: string,
+  goal: Goal & { readonly extras?: Extras | undefined },
+  signal: AbortSignal,
+): Promise<void> {
+  const { vms, logger } = deps
+  let vm = await definitionOf(vms, name)
+  for (let step = nextStep(vm, goal); step !== undefined; step = nextStep(vm, goal)) {
+    const [before, done] = [vm, step]
+    try {
+      await perform(deps, step, vm, signal)
+    } catch (error) {
+      if (step !== 'discard' || (goal.to ?? survivalOf(vm)) !== survivalOf(vm)) throw error
+      // The goal is reached, and the background loop retries the removal.
+      return logger.log('info', 'old storage of a VM is kept', { vm: name, why: String(error) })
+    }
+    const { view, active } = await vms.leases.view(name)
+    const change = (now: VmDefinition): VmDefinition | undefined => {
+      const next = afterStep(now, { step: done, goal, before, epoch: String(view.epoch) })
+      if (next === undefined) throw new ConflictError('it was started or changed meanwhile')
+      if (next === now) return undefined
+      const ordered = done === 'begin' ? stoppedOn(next, active) : next
+      const whole = goal.extras ? withExtras(ordered, done, goal.to, goal.extras) : ordered
+      return { ...whole, version: versionOf(whole) }
+    }
+    vm = await vms.definitions.change(name, change, { signal })
+    logger.log('info', 'conversion of a VM', { vm: name, step, survive: survivalOf(vm) })
+  }
+}
+
+function withExtras(
+  vm: VmDefinition,
+  step: Step,
+  to: Survival | undefined,
+  { diskBytes, image, size }: Extras,
+): VmDefinition {
+  if (step === 'begin') return { ...withLargerDisk(vm, diskBytes), image }
+  return survivalOf(vm) === to ? { ...vm, ...size } : vm
+}
+
+/** Undoes a failed or cancelled attempt, and returns the error for the caller. */
+async function undoAfter(
+  deps: ConverterDeps,
+  name: string,
+  cause: unknown,
+  signal: AbortSignal,
+): Promise<unknown> {
+  try {
+    const vm = await definitionOf(deps.vms, name)
+    if (!isUnsettled(vm) && !vm.startsAgain) return cause
+    await drive(deps, name, { id: newId() }, signal)
+    const kept = `${name} keeps its data, and has --survive ${survivalOf(vm)}`
+    return new NotReadyError(`${kept}, because the change failed: ${withRemedy(cause)}`, { cause })
+  } catch {
+    return cause // the background loop undoes it once the lock is free
+  }
+}
+
+/** Runs `work` under a network-wide lease, whose expiry shows that its daemon has died. */
+async function withLock(
+  { leases, stopped }: ConverterDeps,
+  name: string,
+  { wait, signal = stopped }: AbortOptions & { readonly wait: boolean },
+  work: (held: AbortSignal) => Promise<void>,
+): Promise<void> {
+  const init = { ttlMs: LOCK_TTL_MS, record: new Uint8Array(), wait }
+  await using lease = await leases.acquire(`vm-conversion/${name}`, init, { signal })
+  try {
+    await work(AbortSignal.any([stopped, lease.lost]))
+  } finally {
+    // If the release fails, the lease expires.
+    await lease.release({ signal: AbortSignal.timeout(RELEASE_MS_MAX) }).catch(() => {})
+  }
+}
+
+function newId(): string {
+  return randomBytes(8).toString('hex')
+}

@@ -1,0 +1,41 @@
+/** Wires the conversions of VMs into a daemon. */
+import type { NodeId } from '@mycelium/interface'
+import { diskFolderOf } from '../folders.ts'
+import type { VmManager, VmManagerDeps } from '../vm-manager.ts'
+import type { ConverterDeps } from './converter.ts'
+import { type JobDeps, runJob } from './jobs.ts'
+import { askHost, type PeerRpcDeps, serveJobs } from './peer-rpc.ts'
+
+export interface Conversions extends ConverterDeps, AsyncDisposable {
+  /** Starts to serve the jobs of other nodes. */
+  readonly start: () => void
+}
+
+export function createConversions(context: VmManagerDeps, vms: VmManager): Conversions {
+  const { clock, logger, channels, volumes, membership, paths, primary } = context
+  const self = membership.node
+  const stopping = new AbortController()
+  const jobs: JobDeps = {
+    ...{ clock, self, volumes, diskFolder: diskFolderOf(paths.dataFolder) },
+    definitions: () => vms.definitions,
+    view: (name) => vms.leases.view(name),
+    fetchImage: (image) => vms.ensureImage(image),
+  }
+  const rpc: PeerRpcDeps = {
+    ...{ clock, logger, self, channels },
+    isAuthority: (node: NodeId) => membership.status().network?.authorities.includes(node) === true,
+    run: (job, options) => runJob(jobs, job, options),
+  }
+  let serving = Promise.resolve()
+  return {
+    ...{ vms, logger, leases: primary.leases, stopped: stopping.signal },
+    askHost: (node, job, signal) => askHost(rpc, node, job, signal),
+    start: () => {
+      serving = serveJobs(rpc, stopping.signal)
+    },
+    [Symbol.asyncDispose]: async () => {
+      stopping.abort(new Error('the node stops'))
+      await serving
+    },
+  }
+}
