@@ -98,7 +98,6 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const { hosts, lacks, noWayOut, warnings, hashPauseMs } = vm
     ? {
         ...vm,
-        warnings: [...(vm.warnings ?? []), ...(disk?.warnings ?? [])],
         hashPauseMs: undefined,
         lacks: input.isConfirmed ? [] : needsConfirmation(name, vm, wishes),
       }
@@ -112,7 +111,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
     changes.push('address: from the DHCP server of the LAN')
   const similar = vm ? ports.opened : await similarWarnings(context, input, { ...ports, lan }, call)
   const overlaps = subnetWarnings(sourceOf(input, '').model, lan.subnets ?? [])
-  const more = [...similar, ...overlaps]
+  const more = [...similar, ...overlaps, ...(disk?.warnings ?? [])]
   const said = { changes, warnings: more.length > 0 ? [...more, ...(warnings ?? [])] : warnings }
   const found = { record, vm, lan, shares }
   return { ...ports, ...found, settings, hosts, lacks, noWayOut, ...said, hashPauseMs }
