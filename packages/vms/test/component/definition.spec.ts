@@ -4,6 +4,7 @@ import {
   decodeDefinition,
   encodeDefinition,
   macOf,
+  versionOf,
 } from '../../src/component/definition.ts'
 import { planSurvival } from '../../src/component/volume/plan-survival.ts'
 import { someVm } from '../some-vm.ts'
@@ -53,4 +54,17 @@ it('a VM on a volume has version 3, so that older daemons ignore it', () => {
   expect(planned).toMatchObject({ version: 3, isStopped: true, volume: { stage: 'planned' } })
   expect(decodeDefinition(encodeDefinition(someVm(planned)))).toEqual(someVm(planned))
   expect(decodeDefinition(encodeDefinition(someVm({ ...planned, version: 2 })))).toBeUndefined()
+})
+
+it('a VM whose storage was renamed has version 6, so that older daemons ignore it', () => {
+  const renamed = someVm({ version: 6, hasSystemDisk: true, folderId: 'f'.repeat(16) })
+  expect(versionOf(renamed)).toBe(6)
+  expect(decodeDefinition(encodeDefinition(renamed))).toEqual(renamed)
+  expect(versionOf({ ...renamed, folderId: undefined })).toBe(4)
+})
+
+it('a guest that has run only for a conversion is not booted again', () => {
+  const id = 'f'.repeat(16)
+  const conversion = { id, to: 'disk', stage: 'gathering', epoch: '6', startsAgain: true } as const
+  expect(afterEnd(someVm({ restart: 'always', conversion }), 7n).isStopped).toBe(true)
 })

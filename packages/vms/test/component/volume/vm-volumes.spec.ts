@@ -44,7 +44,8 @@ async function leftByFailure(meanwhile: readonly VmDefinition[]) {
     attach: () => Promise.reject(new StorageClosedError()),
   }
   const imagePath = (): Promise<undefined> => Promise.resolve(undefined)
-  const ofVms = new VmVolumes({ volumes, resize: show, definitions: () => definitions, imagePath })
+  const resize = (name: string): Promise<unknown> => show(name)
+  const ofVms = new VmVolumes({ volumes, resize, definitions: () => definitions, imagePath })
   await expect(ofVms.prepareNew(planned, {})).rejects.toThrow(StorageClosedError)
   return { vm: await definitions.find(planned.name), volumes: [...names] }
 }
