@@ -18,6 +18,7 @@ import {
   textEntry,
   writeEntries,
 } from './root-folder.ts'
+import { keepPostgres, POSTGRES_CONFIG, postgresPackages } from './sample-postgres.ts'
 
 export interface ContainerArchiveInit extends GuestImageInit {
   /** @default `mycelium-KIND:1` */
@@ -53,6 +54,7 @@ const SAMPLES = {
     ],
     config: { Cmd: ['nginx', '-g', 'daemon off;'], ExposedPorts: { '80/tcp': {} } },
   },
+  postgres: { packages: [], programs: [], entries: [], config: POSTGRES_CONFIG },
 } as const
 
 /**
@@ -63,7 +65,7 @@ const SAMPLES = {
  * Rejects with `ERR_IMAGES_GUEST` and a suggested fix.
  */
 export async function prepareContainerArchive(
-  kind: 'busybox' | 'redis' | 'nginx',
+  kind: 'busybox' | 'redis' | 'nginx' | 'postgres',
   { tag = `mycelium-${kind}:1`, ...init }: ContainerArchiveInit = {},
 ): Promise<{ readonly archivePath: string; readonly tag: string }> {
   await using build = await openBuildContext(init)
@@ -87,12 +89,14 @@ async function fetchRoot(
   const { packages, programs, entries } = SAMPLES[kind]
   const tree = join(kept, 'download')
   await mkdir(tree)
-  const { files } = await build.apt.download(kind, tree, async ({ depends }) => {
-    const graph = packages.length === 0 ? '' : await depends(...packages)
+  const { files } = await build.apt.download(kind, tree, async (known) => {
+    if (kind === 'postgres') return [await postgresPackages(known)]
+    const graph = packages.length === 0 ? '' : await known.depends(...packages)
     return [withLibraries(['busybox-static', ...packages], graph)]
   })
   await unpackPackages(files, tree, build)
   await keepPrograms({ tree, paths: programs, kept }, build)
+  if (kind === 'postgres') await keepPostgres({ tree, kept }, build)
   await writeEntries(kept, [...baseEntries(), ...busyboxEntries(), ...entries])
   // Debian 13 and Ubuntu 24.04 have moved /bin into /usr.
   const from = (await exists(join(tree, 'bin/busybox'))) ? 'bin' : 'usr/bin'
