@@ -5,6 +5,7 @@ import { join } from 'node:path'
 
 const GANESHA = '/usr/bin/ganesha.nfsd'
 const SMBD = '/usr/sbin/smbd'
+const SMBPASSWD = '/usr/bin/smbpasswd'
 
 /** A suffix for the name of a skipped test, or an empty string if the servers are installed. */
 export const NO_NAS = [GANESHA, SMBD].every((path) => existsSync(path))
@@ -30,7 +31,7 @@ export function startNas(init: NasInit): ChildProcess[] {
   writeFileSync(at('ganesha.conf'), ganeshaConfig(init))
   writeFileSync(at('smb.conf'), sambaConfig(init))
   const input = `${password}\n${password}\n`
-  execFileSync('smbpasswd', ['-c', at('smb.conf'), '-s', '-a', 'root'], { input })
+  execFileSync(SMBPASSWD, ['-c', at('smb.conf'), '-s', '-a', 'root'], { input })
   return [
     [GANESHA, '-F', '-f', at('ganesha.conf'), '-p', at('state/pid'), '-L', at('ganesha.log')],
     [SMBD, '--foreground', '-s', at('smb.conf'), '-l', at('state')],
