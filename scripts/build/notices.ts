@@ -38,6 +38,7 @@ const programs = {
   guard: ['mycelium-guard', 'g++ -std=c++20 -static guard/guard.cc'],
   init: ['mycelium-init', 'gcc -std=gnu17 -static guest/init.c'],
   load: ['mycelium-load', 'gcc -std=gnu17 -static guest/load.c'],
+  reserve: ['mycelium-reserve', 'gcc -std=gnu17 -static guest/reserve.c'],
   cni: ['mycelium-cni', 'gcc -std=gnu17 -static shim/shim.c shim/conntrack.c'],
 } as const
 
@@ -107,6 +108,6 @@ write('rhizomorph', [nodeAddonApi])
 write('gateway', [nodeAddonApi])
 write('storage', [nodeAddonApi])
 write('endophyte', [cLibraryIn('guard')])
-write('images', [cLibraryIn('init', 'load')])
+write('images', [cLibraryIn('init', 'load', 'reserve')])
 write('cni', [cLibraryIn('cni')])
-write('node', [...compiled, cLibraryIn('guard', 'init', 'load', 'cni'), ...bundled()])
+write('node', [...compiled, cLibraryIn('guard', 'init', 'load', 'reserve', 'cni'), ...bundled()])

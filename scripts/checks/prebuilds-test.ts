@@ -43,7 +43,7 @@ const expected: Readonly<Record<string, readonly string[]>> = {
   ram: ['ram.node', 'uffd_shim.so'],
   rhizomorph: ['links.node'],
   endophyte: ['mycelium-guard'],
-  images: ['mycelium-init', 'mycelium-load'],
+  images: ['mycelium-init', 'mycelium-load', 'mycelium-reserve'],
   gateway: ['tap.node'],
   storage: ['storage.node'],
   cni: ['mycelium-cni'],
@@ -56,6 +56,7 @@ const expected: Readonly<Record<string, readonly string[]>> = {
     'mycelium-guard',
     'mycelium-init',
     'mycelium-load',
+    'mycelium-reserve',
     'mycelium-cni',
   ],
 }

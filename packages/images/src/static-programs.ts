@@ -15,7 +15,11 @@ export const SOURCES_FOLDER: string = fileURLToPath(new URL('../guest', import.m
 const PREBUILDS_FOLDER = fileURLToPath(new URL('../prebuilds', import.meta.url))
 
 /** The source files of each program, in guest/. */
-const SOURCES = { init: ['init.c', 'clock.c', 'clock.h'], load: ['load.c'] } as const
+const SOURCES = {
+  init: ['init.c', 'clock.c', 'clock.h'],
+  load: ['load.c'],
+  reserve: ['reserve.c'],
+} as const
 
 /** Returns one of our static guest programs: the prebuilt one, or else one compiled here. */
 export async function staticProgram(

@@ -2,7 +2,7 @@
 
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [
-    /no space left on device/i,
+    /no space left on device|disk quota exceeded/i,
     "The guest's disk is full: deploy again with a larger --disk, or remove data",
   ],
   [

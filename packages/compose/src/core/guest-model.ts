@@ -91,7 +91,8 @@ export function guestModel(
   const definitions: Record<string, string> = {}
   const builds: Record<string, string> = {}
   const files = taken.toSorted((a, b) => (a.path < b.path ? -1 : 1))
-  for (const [name, service] of Object.entries(source.model.services)) {
+  for (const [name, given] of Object.entries(source.model.services)) {
+    const service = withBoundedLogs(given)
     const variablesOf = (value: object): unknown =>
       Object.entries(source.environment).filter(([key]) => JSON.stringify(value).includes(key))
     const ties = tiesOf(service).filter(
@@ -121,6 +122,16 @@ export function guestModel(
     ])
   }
   return { model: { ...source.model, services }, definitions, builds }
+}
+
+/** Gives `json-file` logs, which are unbounded by default, the bounds of the guest's own driver. */
+function withBoundedLogs(service: ComposeService): ComposeService {
+  const { driver, options = {} } = (service['logging'] ?? {}) as { driver?: string; options?: object }
+  if (driver !== 'json-file' || 'max-size' in options) return service
+  return {
+    ...service,
+    logging: { driver, options: { 'max-size': '10m', 'max-file': '3', ...options } },
+  }
 }
 
 export function replicasOf({ scale, deploy }: ComposeService): number {

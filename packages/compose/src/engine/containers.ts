@@ -5,7 +5,7 @@ import { type ExistingContainer, staleServices } from '../core/stale-services.ts
 import { DEFAULT_BRIDGE } from '../core/subnets.ts'
 import { EngineUnreachableError } from '../errors.ts'
 import { type EngineApi, unless } from './engine-api.ts'
-import { findImage } from './images.ts'
+import { failing, findImage } from './images.ts'
 import { listNetworks } from './networks.ts'
 import { readRoster } from './notes.ts'
 import { withAwaitedShares } from './shares.ts'
@@ -160,6 +160,25 @@ export async function* watchServices(api: EngineApi): AsyncGenerator<ServiceStat
     const text = JSON.stringify(services)
     if (text !== last) yield services
     last = text
+  }
+}
+
+/**
+ * Corrects the engine's list of containers. If a container exits while the disk is full, the list
+ * still shows it as running, and Compose would not start it. An empty update saves the true state
+ * (Moby 26.1: `CheckpointTo` in `container/container.go`, `daemon/update.go`).
+ */
+export async function correctListedStates(api: EngineApi): Promise<void> {
+  const filters = JSON.stringify({ label: [DEFINITION_LABEL], status: ['running', 'restarting'] })
+  for (const { Id } of await api.json<{ Id: string }[]>('GET /containers/json', {
+    query: { filters },
+  })) {
+    const container = await api.json<Container>(`GET /containers/${Id}/json`).catch(unless(404))
+    if (container?.State.Status !== 'exited') continue
+    await api
+      .call(`POST /containers/${Id}/update`, { json: {} })
+      .catch(unless(404, 409))
+      .catch(failing(`service ${serviceOf(container)} cannot start`))
   }
 }
 

@@ -58,6 +58,8 @@ export async function withJob<T>(
         NetworkMode: 'host',
         // The job has the engine's socket anyway, and compiling the filter slows its start.
         SecurityOpt: ['seccomp=unconfined'],
+        // This includes CAP_SYS_RESOURCE where the engine has it, which opens the disk's reserve.
+        CapAdd: ['ALL'],
         LogConfig: { Type: 'none' },
         AutoRemove: true,
       },

@@ -3,7 +3,7 @@ import { setTimeout } from 'node:timers/promises'
 import { causeIn, failureMessage, isTransient, withoutSecrets } from '../core/failure-message.ts'
 import { OWN_FOLDER, REPLACE } from '../core/guest-scripts.ts'
 import { ComposeFailedError } from '../errors.ts'
-import { findStale, listContainers, serviceOf, settleReplacements } from './containers.ts'
+import { correctListedStates, findStale, listContainers, serviceOf, settleReplacements } from './containers.ts'
 import type { Job } from './job.ts'
 
 /** Retries cover a pending removal or creation, which takes seconds even under emulation. */
@@ -37,6 +37,7 @@ export async function runCompose(
   { onProgress, secrets, script = 'compose' }: Reporting & { readonly script?: string },
 ): Promise<void> {
   await job.run('await_boot')
+  await correctListedStates(job.api)
   for (let attempt = 1; ; attempt++) {
     await settleReplacements(job.api)
     const { isDone, lines } = await job.attempt(

@@ -22,11 +22,20 @@ check_disk() {
   [ $? -lt 4 ]
 }
 
+# Gives a file system project quotas, also one that an older system made. It fails on a full one.
+enable_quota() {
+  /run/bin/modprobe quota_v2 || return
+  [ "$(superblock "$1" 620 4)" != 00000000 ] || /usr/sbin/tune2fs -Q prjquota "$1"
+}
+
 # mount_disk DEVICE FOLDER
 mount_disk() {
   check_disk "$1" > /run/check 2>&1 || fail "cannot use the disk for $2: $(tail -n 3 /run/check)"
   mkdir "$2"
-  mount -t ext4 -o noatime,discard,noinit_itable,errors=panic "$1" "$2" || fail "cannot mount $2"
+  options=noatime,discard,noinit_itable,errors=panic
+  enable_quota "$1" > /run/check 2>&1 && options=$options,prjquota ||
+    say "cannot enable quotas on $2: $(tail -n 1 /run/check)"
+  mount -t ext4 -o $options "$1" "$2" || fail "cannot mount $2"
   mount --make-private "$2"
   resize2fs "$1" > /run/check 2>&1 || say "cannot grow $2: $(tail -n 1 /run/check)"
 }
@@ -46,4 +55,11 @@ mount_disks() {
   [ -b /dev/vdc ] || return 0
   mount_disk /dev/vdc /scratch
   place_volumes
+}
+
+# Keeps a part of each disk for the engine. ../reserve.c explains why it wraps the runtimes.
+keep_reserve() {
+  mkdir -p -m 710 /var/lib/docker/overlay2 /run/mycelium-reserve
+  for name in crun runc; do ln -s /etc/guest/reserve /run/bin/$name; done
+  /etc/guest/reserve 2> /run/check || say "keeps no reserve: $(tail -n 1 /run/check)"
 }

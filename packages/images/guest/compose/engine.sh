@@ -45,7 +45,7 @@ keep_containers() {
     printf '{"live-restore":%s,"labels":["mycelium.subnets=1"],' "$1"
     # A deploy stores the default bridge and the address pools, which avoid the LAN's subnets.
     sed 's/^{//; s/}$/,/' /srv/mycelium/subnets.json 2> /dev/null
-    sed 's/^{//' /etc/docker/daemon.json
+    sed 's/^{//; s|/usr/bin/crun|/run/bin/crun|' /etc/docker/daemon.json
   } > /run/daemon.json
 }
 

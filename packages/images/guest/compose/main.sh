@@ -87,6 +87,7 @@ write_boot_files
 [ -s /run/boot/ca.pem ] || fail 'needs the boot file ca.pem'
 mount_disks
 say 'disks are mounted'
+keep_reserve
 make_identity
 start_engine
 start_project &

@@ -49,11 +49,13 @@ export async function prepareComposeGuest(init: ComposeGuestInit = {}): Promise<
   }
   const parts = { init: await staticProgram('init', build), program, modules: await modules() }
   const busybox = await readFile(join(system, 'tree/usr/bin/busybox'))
+  const reserve = await staticProgram('reserve', build)
   const initrdPath = await packInitramfs(build, 'compose', [
     ...guestEntries(parts),
     ...rootEntries().map((entry) => ({ ...entry, path: `root/${entry.path}` })),
     { type: 'file', path: 'root/usr/bin/busybox', mode: 0o755, content: busybox },
     folderEntry('root/etc/guest'),
+    { type: 'file', path: 'root/etc/guest/reserve', mode: 0o755, content: reserve },
     ...(await readTree(join(SOURCES_FOLDER, 'compose'), 'root/etc/guest')),
   ])
   return {

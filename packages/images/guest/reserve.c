@@ -1,0 +1,175 @@
+/*
+ * Keeps a part of the Compose guest's disks, in blocks and in inodes, free for the engine.
+ *
+ *   reserve        sets the limits; the guest runs it once its disks are mounted
+ *   crun, runc     under these names it wraps the container runtime, and then runs the real one
+ *
+ * The limits are an ext4 quota on project 0, to which every file belongs by default. Only processes
+ * with CAP_SYS_RESOURCE may exceed a quota: the engine has it, and root in a container does not.
+ *
+ * Overlayfs never uses that capability, and the engine prepares a new container through overlayfs.
+ * So new layers inherit a project without a limit, and a container's layer moves to project 0 just
+ * before its program starts. See ADR 76.
+ */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <limits.h>
+#include <linux/fs.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/quota.h>
+#include <sys/statfs.h>
+#include <unistd.h>
+
+#define LAYERS "/var/lib/docker/overlay2"
+/* The engine names each container's layer in the file ID/mount-id of this directory. */
+#define MOUNTS "/var/lib/docker/image/overlay2/layerdb/mounts"
+/* Has a file for each disk with its reserve in bytes and inodes, which `ps` reads. */
+#define REPORTS "/run/mycelium-reserve"
+
+enum { LIMITED_PROJECT = 0, LAYERS_PROJECT = 1 };
+
+/* The reserve is a tenth of a disk, up to these bounds. A new container takes about 40 inodes. */
+enum { RESERVE_DIVISOR = 10, RESERVE_BYTES_MAX = 512 << 20, RESERVE_INODES_MAX = 32768 };
+
+/* The unit of the block limits of quotactl(2). */
+enum { QUOTA_BLOCK_BYTES = 1024 };
+enum { WALK_DESCRIPTORS_MAX = 16 };
+
+struct disk {
+  const char *device, *folder, *report;
+};
+
+/* The disks that compose/disks.sh mounts. The second one is optional. */
+static const struct disk DISKS[] = {
+    {"/dev/vda", "/data", REPORTS "/data"},
+    {"/dev/vdc", "/scratch", REPORTS "/scratch"},
+};
+
+static uint64_t reserve_of(uint64_t total, uint64_t bound) {
+  return total / RESERVE_DIVISOR < bound ? total / RESERVE_DIVISOR : bound;
+}
+
+/* Returns at least 1, because a limit of 0 means no limit. */
+static uint64_t limit_of(uint64_t total, uint64_t taken) {
+  return total > taken ? total - taken : 1;
+}
+
+/* Limits project 0 to what the reserve and the layers leave of a disk. */
+static int limit_disk(const struct disk *disk) {
+  struct statfs size;
+  struct dqblk layers;
+  if (statfs(disk->folder, &size) < 0 ||
+      quotactl(QCMD(Q_GETQUOTA, PRJQUOTA), disk->device, LAYERS_PROJECT, (caddr_t)&layers) < 0)
+    return -1;
+  /* The blocks that are free but not available are ext4's own reserve. */
+  uint64_t bytes = (size.f_blocks - (size.f_bfree - size.f_bavail)) * size.f_bsize;
+  uint64_t reserve_bytes = reserve_of(bytes, RESERVE_BYTES_MAX);
+  uint64_t reserve_inodes = reserve_of(size.f_files, RESERVE_INODES_MAX);
+  struct dqblk limits = {
+      .dqb_bhardlimit = limit_of(bytes / QUOTA_BLOCK_BYTES,
+                                 (reserve_bytes + layers.dqb_curspace) / QUOTA_BLOCK_BYTES),
+      .dqb_ihardlimit = limit_of(size.f_files, reserve_inodes + layers.dqb_curinodes),
+      .dqb_valid = QIF_LIMITS,
+  };
+  if (quotactl(QCMD(Q_SETQUOTA, PRJQUOTA), disk->device, LIMITED_PROJECT, (caddr_t)&limits) < 0)
+    return -1;
+  /* The report has a constant length and is overwritten in place, so it is never seen empty. */
+  int report = open(disk->report, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+  if (report < 0) return -1;
+  dprintf(report, "%12ju %12ju\n", (uintmax_t)reserve_bytes, (uintmax_t)reserve_inodes);
+  return close(report);
+}
+
+static int limit_disks(void) {
+  int result = 0;
+  for (size_t index = 0; index < sizeof DISKS / sizeof *DISKS; index++) {
+    if (access(DISKS[index].folder, F_OK) < 0 || limit_disk(&DISKS[index]) == 0) continue;
+    fprintf(stderr, "%s: %s\n", DISKS[index].folder, strerror(errno));
+    result = -1;
+  }
+  return result;
+}
+
+/* Returns the project of a file or directory, or -1. */
+static long project_of(const char *path) {
+  struct fsxattr attributes;
+  int file = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+  if (file < 0) return -1;
+  int result = ioctl(file, FS_IOC_FSGETXATTR, &attributes);
+  close(file);
+  return result < 0 ? -1 : (long)attributes.fsx_projid;
+}
+
+/* Moves a file or directory to a project. Project 0 is the default, and needs no inheritance. */
+static int set_project(const char *path, uint32_t project) {
+  struct fsxattr attributes;
+  int file = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+  if (file < 0) return -1;
+  int result = ioctl(file, FS_IOC_FSGETXATTR, &attributes);
+  if (result == 0) {
+    attributes.fsx_projid = project;
+    attributes.fsx_xflags &= ~FS_XFLAG_PROJINHERIT;
+    if (project != LIMITED_PROJECT) attributes.fsx_xflags |= FS_XFLAG_PROJINHERIT;
+    result = ioctl(file, FS_IOC_FSSETXATTR, &attributes);
+  }
+  close(file);
+  return result;
+}
+
+static int limit_entry(const char *path, const struct stat *status, int kind, struct FTW *place) {
+  (void)place;
+  if (kind == FTW_DP || (kind == FTW_F && S_ISREG(status->st_mode)))
+    set_project(path, LIMITED_PROJECT);
+  return 0;
+}
+
+/* Moves a container's layer to project 0. Its top directory moves last, and marks it as done. */
+static void limit_layer(const char *container) {
+  char path[PATH_MAX], layer[NAME_MAX] = "";
+  snprintf(path, sizeof path, MOUNTS "/%s/mount-id", container);
+  int file = open(path, O_RDONLY | O_CLOEXEC);
+  if (file < 0) return;
+  ssize_t length = read(file, layer, sizeof layer - 1);
+  close(file);
+  snprintf(path, sizeof path, LAYERS "/%s", layer);
+  if (length > 0 && project_of(path) == LAYERS_PROJECT)
+    nftw(path, limit_entry, WALK_DESCRIPTORS_MAX, FTW_DEPTH | FTW_MOUNT | FTW_PHYS);
+}
+
+static int has_argument(char **arguments, const char *word) {
+  while (*++arguments)
+    if (!strcmp(*arguments, word)) return 1;
+  return 0;
+}
+
+/*
+ * Images come and go between the starts and ends of containers, so the limits are renewed at both.
+ * A failure must not keep a container from starting, and the boot has already reported it.
+ */
+static int wrap_runtime(const char *name, int count, char **arguments) {
+  int is_start = has_argument(arguments, "start");
+  if (is_start || has_argument(arguments, "delete")) {
+    if (access(DISKS[0].report, F_OK) == 0) limit_disks();
+    if (is_start) limit_layer(arguments[count - 1]);
+  }
+  char path[PATH_MAX];
+  snprintf(path, sizeof path, "/usr/bin/%s", name);
+  if (access(path, X_OK) < 0) snprintf(path, sizeof path, "/usr/sbin/%s", name);
+  arguments[0] = path;
+  execv(path, arguments);
+  perror(path);
+  return 127;
+}
+
+int main(int count, char **arguments) {
+  const char *name = basename(arguments[0]);
+  if (strcmp(name, "reserve")) return wrap_runtime(name, count, arguments);
+  if (set_project(LAYERS, LAYERS_PROJECT) == 0) return limit_disks() < 0;
+  perror(LAYERS);
+  return 1;
+}
