@@ -5,6 +5,8 @@
  */
 export type { ServiceStatus } from './core/service-status.ts'
 export type { CopySource, DataPath } from './core/copy-plan.ts'
+export type { Restarts } from './core/restarts.ts'
+export type { DiskUsage, ProjectUsage } from './core/usage.ts'
 export type { OutputPiece } from './core/engine-output.ts'
 export type { ProjectChanges } from './engine/apply.ts'
 export type { CopyInRequest, CopyOutRequest } from './engine/copy.ts'

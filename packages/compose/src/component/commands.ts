@@ -6,6 +6,7 @@ import { CONDITIONS, PROJECT_STATES } from '../core/project-health.ts'
 import { DATA_COMMANDS } from './data-commands.ts'
 import { KEPT_OPTION } from '../core/shares/share-mount.ts'
 import { shareName } from './shares/commands.ts'
+import { RESTART_REASONS } from '../core/restarts.ts'
 
 /** The key prefix of project records in the shared state. */
 export const PROJECTS_PREFIX = 'placement/projects/'
@@ -86,6 +87,23 @@ const deployment = z.lazy(() =>
   }),
 )
 
+/** A `ProjectUsage`. The totals of a disk are what services can have, without the reserve. */
+const usage = z.lazy(() => {
+  const memory = z.object({ usedBytes: z.int(), totalBytes: z.int() })
+  const disk = memory.extend({ usedInodes: z.int(), totalInodes: z.int(), reserveBytes: z.int() })
+  return z.object({ disk, volumesDisk: disk.optional(), imagesBytes: z.int(), memory })
+})
+
+/** A `Restarts`: `count` covers the last 10 minutes, and restarts by the owner do not count. */
+const restarts = z.lazy(() =>
+  z.object({
+    count: z.int(),
+    totalCount: z.int(),
+    reason: z.enum(RESTART_REASONS),
+    exitCode: z.int().optional(),
+  }),
+)
+
 const project = z.lazy(() =>
   z.object({
     name: z.string(),
@@ -93,7 +111,7 @@ const project = z.lazy(() =>
     state: z.enum(PROJECT_STATES),
     survive: settings.unwrap().shape.survive,
     vm: VM_COMMANDS['vm.create'].output.shape.vm.optional(),
-    /** The containers. A node that cannot query the engine reports only `name` and `condition`. */
+    /** The containers. A node that cannot query the engine reports the published health. */
     services: z.array(
       z.object({
         name: z.string(),
@@ -106,8 +124,14 @@ const project = z.lazy(() =>
         startedAt: z.string().optional(),
         isStopped: z.boolean().optional(),
         waitsFor: z.object({ share: z.string(), problem: z.string().optional() }).optional(),
+        restarts: restarts.optional(),
+        isOutOfMemory: z.boolean().optional(),
+        memoryBytes: z.int().optional(),
+        memoryLimitBytes: z.int().optional(),
       }),
     ),
+    /** Present if it was asked for, and the guest has just been measured. */
+    usage: usage.optional(),
     urls: lines,
     /** Human-readable problems and advice. */
     notes: lines,
@@ -139,7 +163,7 @@ export const PROJECT_COMMANDS = {
     waitsFor: 'the guests of the projects to answer',
     // The command may be silent while it waits for an unresponsive engine.
     silenceMs: 60_000,
-    input: z.lazy(() => z.object({ name: name.optional() })),
+    input: z.lazy(() => z.object({ name: name.optional(), withUsage: z.boolean().optional() })),
     output: z.lazy(() => z.object({ projects: z.array(project) })),
   },
   'project.plan': {

@@ -8,13 +8,15 @@ import {
   type ProjectState,
   stateBy,
 } from '../core/project-health.ts'
+import { mergeRestarts } from '../core/restarts.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
 import type { Call } from './call.ts'
 import type { ProjectView } from './commands.ts'
 import type { Context, Lan, Vm } from './context.ts'
+import { outOfMemoryNotes } from './describe-usage.ts'
 import { withEngine } from './engine-access.ts'
 import { findGuest, halfRemoved } from './guest.ts'
-import { offeredHealth } from './health-offers.ts'
+import { offeredHealth, offeredRestarts } from './health-offers.ts'
 import type { ProjectRecord } from './store.ts'
 
 /** The timeout of a summary, which matches how long `status` waits for a component. */
@@ -44,20 +46,29 @@ export async function describe(
   const { name } = record
   const vm = await findGuest(context, record, options)
   const runs = vm?.state === 'running'
-  const containers = runs ? await askEngine(context, record, options) : undefined
+  const listed = runs ? await askEngine(context, record, options) : undefined
+  const watched = offeredRestarts(context.directory, name)
+  const containers = listed?.map((one) =>
+    one.restarts ? { ...one, restarts: mergeRestarts(one.restarts, watched.get(one.name)) } : one,
+  )
   const offered = runs ? offeredHealth(context.directory, name) : undefined
   const conditions = containers ? conditionsOf(containers) : offered
   const published = runs ? lan.vms.find((one) => one.vm === name) : undefined
+  const services =
+    containers?.map((one) => ({ ...one, condition: conditionOf(one) })) ??
+    Object.entries(offered ?? {}).map(([name, condition]) => ({
+      ...{ name, condition },
+      ...(watched.has(name) && { restarts: watched.get(name) }),
+    }))
   return {
     name,
     state: stateOf(record, vm, conditions),
     ...(vm && { vm, survive: vm.survive ?? 'memory' }),
-    services:
-      containers?.map((one) => ({ ...one, condition: conditionOf(one) })) ??
-      Object.entries(offered ?? {}).map(([name, condition]) => ({ name, condition })),
+    services,
     urls: published?.urls ?? [],
     notes: [
       ...(containers ?? []).flatMap(waitingNote),
+      ...outOfMemoryNotes({ services, vm }),
       ...notesOf(record, vm, conditions),
       ...(vm && standbyTroubleOf(context, vm) ? [NO_STANDBY] : []),
       ...(vm?.noWayOut ? [vm.noWayOut] : []),

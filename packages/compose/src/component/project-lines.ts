@@ -1,4 +1,6 @@
 import { inOneLine, renderTable } from '@mycelium/component/cli'
+import { restartsText } from '../core/restarts.ts'
+import { sizeText, usageText } from '../core/usage.ts'
 import type { ProjectView } from './commands.ts'
 
 /** Formats a project's status and the next steps, as `ps` prints them. */
@@ -7,16 +9,33 @@ export function projectLines({
   state,
   message,
   services,
+  usage,
   urls,
   notes,
 }: ProjectView): string[] {
-  const [first, ...more] = services.map(({ name, condition, exitCode, image = '' }) => [
+  const [first, ...more] = services.map(serviceCells)
+  const details = [
+    ...(first ? renderTable(first, more) : []),
+    ...(usage ? [usageText(usage)] : []),
+    ...urls,
+    ...notes,
+  ]
+  return [`${name} is ${state}: ${message}`, ...details.map((line) => `  ${line}`)].map(inOneLine)
+}
+
+function serviceCells(service: ProjectView['services'][number]): string[] {
+  const { name, condition, exitCode, image = '', memoryBytes, memoryLimitBytes, restarts } = service
+  const limit = memoryLimitBytes === undefined ? '' : ` of ${sizeText(memoryLimitBytes)}`
+  const remarks = [
+    ...(memoryBytes === undefined ? [] : [`memory: ${sizeText(memoryBytes)}${limit}`]),
+    ...(restarts ? [restartsText(restarts)] : []),
+  ]
+  return [
     name,
     condition === 'failed' && exitCode !== undefined ? `failed with ${exitCode}` : condition,
     image,
-  ])
-  const details = [...(first ? renderTable(first, more) : []), ...urls, ...notes]
-  return [`${name} is ${state}: ${message}`, ...details.map((line) => `  ${line}`)].map(inOneLine)
+    remarks.join('; '),
+  ]
 }
 
 /** Formats a deployed project. For a new one that can fail over, it suggests the drill. */

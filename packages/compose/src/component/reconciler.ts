@@ -1,5 +1,4 @@
 import { type Offer, ReconcileLoop } from '@mycelium/component'
-import { type Conditions, conditionsOf } from '../core/project-health.ts'
 import { holdersOf, sealKeys } from './project-ca.ts'
 import type { Context } from './context.ts'
 import { withEngine } from './engine-access.ts'
@@ -13,10 +12,9 @@ const SERVICE = 'mycelium-projects'
 const POLL_INTERVAL_MS = 2_000
 
 interface Watch {
-  readonly name: string
   readonly end: AbortController
   done?: Promise<void>
-  conditions?: Conditions
+  health?: Offer
 }
 
 /** The background loop of a full node: shares project keys, and publishes project health. */
@@ -31,9 +29,7 @@ export class Reconciler {
 
   get offers(): readonly Offer[] {
     if (!this.#context.membership.status().network?.isAuthority) return []
-    const health = [...this.#watches.values()].flatMap(({ name, conditions }) =>
-      conditions ? healthOffer(name, conditions) : [],
-    )
+    const health = [...this.#watches.values()].flatMap((watch) => watch.health ?? [])
     return [{ service: SERVICE }, ...health]
   }
 
@@ -74,7 +70,7 @@ export class Reconciler {
       await done
     }
     for (const record of records.filter(({ id }) => !this.#watches.has(id))) {
-      const watch: Watch = { name: record.name, end: new AbortController() }
+      const watch: Watch = { end: new AbortController() }
       this.#watches.set(record.id, watch)
       watch.done = this.#watch(record, watch)
         .catch(this.#noteOf(record))
@@ -88,7 +84,7 @@ export class Reconciler {
     if ((await findGuest(context, record, { signal }))?.state !== 'running') return
     await withEngine(context, record, async (engine) => {
       for await (const containers of engine.watch({ signal }))
-        watch.conditions = conditionsOf(containers)
+        watch.health = healthOffer(record.name, containers)
     })
   }
 

@@ -126,7 +126,10 @@ export function guestModel(
 
 /** Gives `json-file` logs, which are unbounded by default, the bounds of the guest's own driver. */
 function withBoundedLogs(service: ComposeService): ComposeService {
-  const { driver, options = {} } = (service['logging'] ?? {}) as { driver?: string; options?: object }
+  const { driver, options = {} } = (service['logging'] ?? {}) as {
+    driver?: string
+    options?: object
+  }
   if (driver !== 'json-file' || 'max-size' in options) return service
   return {
     ...service,

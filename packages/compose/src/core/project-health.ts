@@ -1,3 +1,4 @@
+import { keepsRestarting } from './restarts.ts'
 import type { ServiceStatus } from './service-status.ts'
 
 /** The conditions of a service, worst first. `done` means that it exited successfully by itself. */
@@ -28,11 +29,11 @@ export const PROJECT_STATES = [
 export type ProjectState = (typeof PROJECT_STATES)[number]
 
 export function conditionOf(service: ServiceStatus): Condition {
-  const { state, health, exitCode, isStopped, waitsFor } = service
+  const { state, health, exitCode, isStopped, waitsFor, restarts } = service
   if (waitsFor) return waitsFor.problem === undefined ? 'starting' : 'waiting'
   switch (state) {
     case 'running':
-      return health ?? state
+      return restarts && keepsRestarting(restarts) ? 'restarting' : (health ?? state)
     case 'paused':
     case 'restarting':
       return state

@@ -1,4 +1,5 @@
 import { NoServiceError } from '../errors.ts'
+import type { Restarts } from './restarts.ts'
 
 /** One container of a service, as the engine knows it. */
 export interface ServiceStatus {
@@ -16,6 +17,11 @@ export interface ServiceStatus {
   readonly startedAt: string
   /** The share without which it cannot start. `problem` is absent until a mount has failed. */
   readonly waitsFor?: { readonly share: string; readonly problem?: string }
+  /** Present if its restart policy has restarted it in the last 10 minutes. */
+  readonly restarts?: Restarts
+  /** True if one of its processes has been killed for lack of memory since its last start. */
+  readonly isOutOfMemory?: boolean
+  readonly memoryLimitBytes?: number
 }
 
 /** @throws {NoServiceError} if one of `names` is not in `known` */

@@ -28,18 +28,11 @@ import { type DeferredStart, findDeferred, startServices, volumeLines } from './
 import type { EngineApi } from './engine-api.ts'
 import { adoptFolder, placeFiles, stageFiles, surveyFiles } from './guest-files.ts'
 import { prepareHostDirectories, previewHostDirectories, settleIn } from './host-directories.ts'
-import {
-  dockerConfig,
-  failing,
-  findImage,
-  isLoaded,
-  loadArchive,
-  pruneImages,
-  pull,
-} from './images.ts'
+import { dockerConfig, failing, findImage, isLoaded, loadArchive, pull } from './images.ts'
 import { type Job, withJob } from './job.ts'
 import { assignSubnets, networkLines, planBridge } from './networks.ts'
 import { type Notes, readAppliedModel, readNotes } from './notes.ts'
+import { namedImages, removeOldImages, trimBuildCache } from './old-images.ts'
 import { makePassword } from './passwords.ts'
 import { configureRegistries } from './registries.ts'
 import { replaceStale, runCompose } from './run-compose.ts'
@@ -294,6 +287,9 @@ async function bringUp(
   await startServices(job, { source, deferred }, reporting)
   const unused = oldKeys.filter((key) => !shareKeys.includes(key))
   await unmountShares(job.api, unused)
-  await pruneImages(job.api)
-  return built
+  const last = await namedImages(job, source, built)
+  const deployedImages = { last, previous: notes.deployedImages?.last }
+  await removeOldImages(job.api, deployedImages, onProgress)
+  if (Object.keys({ ...notes.builds, ...builds }).length > 0) await trimBuildCache(job.api, built)
+  return { ...built, deployedImages }
 }

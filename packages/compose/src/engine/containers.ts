@@ -35,10 +35,14 @@ export interface Container {
       Record<string, { readonly NetworkID?: string; readonly Links?: unknown }>
     > | null
   }
+  readonly RestartCount: number
+  /** The memory limit is in bytes, and 0 if there is none. */
+  readonly HostConfig: { readonly Memory: number }
   readonly State: {
     readonly Status: ServiceStatus['state']
     readonly ExitCode: number
     readonly Error: string
+    readonly OOMKilled: boolean
     readonly StartedAt: string
     readonly FinishedAt: string
     readonly Health?: { readonly Status: NonNullable<ServiceStatus['health']> }
@@ -72,11 +76,19 @@ export async function containerOf(api: EngineApi, service: string): Promise<Cont
 }
 
 export async function listServices(api: EngineApi): Promise<ServiceStatus[]> {
-  const containers = await listContainers(api)
+  return await servicesOf(api, await listContainers(api))
+}
+
+/** Returns the status of each container, in the same order. */
+export async function servicesOf(
+  api: EngineApi,
+  containers: readonly Container[],
+): Promise<ServiceStatus[]> {
   const isAllRunning = containers.every(({ State }) => State.Status === 'running')
   const roster = isAllRunning ? { services: {}, stopped: [] } : await readRoster(api)
   const services = containers.map((container): ServiceStatus => {
-    const { Status: state, Health, ExitCode, StartedAt } = container.State
+    const { Status: state, Health, ExitCode, StartedAt, OOMKilled } = container.State
+    const { Memory } = container.HostConfig
     const name = serviceOf(container)
     return {
       name,
@@ -87,6 +99,8 @@ export async function listServices(api: EngineApi): Promise<ServiceStatus[]> {
       ...(state === 'exited' && { exitCode: ExitCode }),
       isStopped: state !== 'running' && roster.stopped.includes(name),
       startedAt: StartedAt,
+      ...(OOMKilled && { isOutOfMemory: true }),
+      ...(Memory > 0 && { memoryLimitBytes: Memory }),
     }
   })
   return await withAwaitedShares(api, services, roster)
@@ -150,16 +164,6 @@ export async function* containerChanges(api: EngineApi): AsyncGenerator<void, ne
     throw new EngineUnreachableError('it has ended')
   } finally {
     ended.abort()
-  }
-}
-
-export async function* watchServices(api: EngineApi): AsyncGenerator<ServiceStatus[]> {
-  let last = ''
-  for await (const _ of containerChanges(api)) {
-    const services = await listServices(api)
-    const text = JSON.stringify(services)
-    if (text !== last) yield services
-    last = text
   }
 }
 

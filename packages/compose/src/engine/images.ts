@@ -94,11 +94,6 @@ export async function pull(
   }
 }
 
-/** Removes untagged images that no container uses. */
-export async function pruneImages(api: EngineApi): Promise<void> {
-  await api.call('POST /images/prune').catch(unless(409))
-}
-
 /** Returns Docker's `config.json`, with which builds pull their base images. */
 export function dockerConfig(logins: readonly ProjectLogin[]): string {
   const auths = logins.map(

@@ -4,9 +4,10 @@ import { checkServices, serviceChanges, type ServiceStatus } from '../core/servi
 import { NoServiceError } from '../errors.ts'
 import { findStale, listServices } from './containers.ts'
 import type { EngineApi } from './engine-api.ts'
-import { findImage, pruneImages, pull } from './images.ts'
+import { findImage, pull } from './images.ts'
 import { withJob } from './job.ts'
 import { readNotes, readRoster } from './notes.ts'
+import { removeOldImages } from './old-images.ts'
 import { configureRegistries } from './registries.ts'
 import { replaceStale, runCompose } from './run-compose.ts'
 import { findWaitingServices } from './shares.ts'
@@ -51,7 +52,8 @@ export async function update(
   onProgress: (line: string) => void,
 ): Promise<{ changes: string[] }> {
   await deployedRoster(api)
-  const { images, logins, registries, passwords, definitions } = await readNotes(api)
+  const { images, logins, registries, passwords, definitions, deployedImages } =
+    await readNotes(api)
   await configureRegistries(api, registries)
   for (const image of images) {
     const isLocal = (await findImage(api, image.name))?.RepoDigests.length === 0
@@ -72,7 +74,9 @@ export async function update(
     await replaceStale(job, definitions, reporting)
     const names = unstarted(await listServices(api))
     if (names.length > 0) await runCompose(job, [...UP, '--no-deps', '--', ...names], reporting)
-    await pruneImages(api)
+    // Only untagged images go, since a deploy that failed may have brought others.
+    const { last = [], previous = [] } = deployedImages ?? {}
+    await removeOldImages(api, { last: [...last, ...previous] }, onProgress)
     await job.run('flush')
   })
   return { changes: serviceChanges({ before, after: await listServices(api) }) }

@@ -4,10 +4,11 @@ import type { TakenFile } from '../core/file-merge.ts'
 import type { WantedImage } from '../core/guest-model.ts'
 import { OWN_FOLDER, parseComposeScript, type Roster, rosterTextOf } from '../core/guest-scripts.ts'
 import type { HostRecord } from '../core/host-directories.ts'
+import type { DeployedImages } from '../core/old-images.ts'
 import { onlyTextOf } from '../core/pax.ts'
 import type { ComposeModel, ProjectLogin, RegistrySettings } from '../core/project-source.ts'
 import { type EngineApi, parseAnswer } from './engine-api.ts'
-import { TOOLS_IMAGE } from './job.ts'
+import { keptContainer } from './kept-container.ts'
 
 type Texts = Readonly<Record<string, string>>
 
@@ -26,6 +27,8 @@ export interface Notes {
   readonly logins: readonly ProjectLogin[]
   readonly registries: readonly RegistrySettings[]
   readonly images: readonly WantedImage[]
+  /** Older releases do not record this. */
+  readonly deployedImages?: DeployedImages
   /** The image ids by name, for each archive's hash. */
   readonly archives: Readonly<Record<string, Texts>>
   /** `definitions` and `builds` are as in `GuestModel`. */
@@ -99,18 +102,7 @@ export async function readGuestFile(
   return archive ? onlyTextOf(archive) : undefined
 }
 
-/**
- * Finds or creates the reader container. It uses a label, because a name is taken some time before
- * its container is usable.
- */
-async function readerOf(api: EngineApi, { label, folder }: Reader): Promise<string> {
-  const query = { all: '1', filters: JSON.stringify({ label: [label] }) }
-  const [found] = await api.json<{ Id: string }[]>('GET /containers/json', { query })
-  const json = {
-    Image: TOOLS_IMAGE,
-    Cmd: ['none'],
-    Labels: { [label]: '' },
-    HostConfig: { Binds: [`${folder}:${folder}`], NetworkMode: 'none' },
-  }
-  return (found ?? (await api.json<{ Id: string }>('POST /containers/create', { json }))).Id
+function readerOf(api: EngineApi, { label, folder }: Reader): Promise<string> {
+  const HostConfig = { Binds: [`${folder}:${folder}`], NetworkMode: 'none' }
+  return keptContainer(api, label, { Cmd: ['none'], HostConfig })
 }

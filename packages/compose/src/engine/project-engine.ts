@@ -1,9 +1,9 @@
 import type { DataPath } from '../core/copy-plan.ts'
 import type { OpenContent, ProjectSource } from '../core/project-source.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
+import type { ProjectUsage } from '../core/usage.ts'
 import { EngineUnreachableError } from '../errors.ts'
 import { apply, preview, type ProjectChanges } from './apply.ts'
-import { listServices, watchServices } from './containers.ts'
 import { copyIn, type CopyInRequest, copyOut, type CopyOutRequest } from './copy.ts'
 import { type FileListing, listFiles, removeFiles } from './data-files.ts'
 import { type ConnectEngine, EngineApi, EngineConnections } from './engine-api.ts'
@@ -14,6 +14,8 @@ import { type BridgeChange, prepareBridge } from './networks.ts'
 import { readNotes } from './notes.ts'
 import { type OneOffRequest, withOneOff } from './one-off.ts'
 import { listVolumes, type ProjectVolume, removeVolume } from './volumes.ts'
+import { servicesWithRestarts, watchServices } from './service-watch.ts'
+import { measureUsage } from './usage.ts'
 
 export interface ProjectEngineDeps {
   readonly connect: ConnectEngine
@@ -51,6 +53,8 @@ export interface ProjectEngine {
    */
   prepareBridge(source: ProjectSource, options?: EngineOptions): Promise<BridgeChange | undefined>
   services(options?: EngineOptions): Promise<ServiceStatus[]>
+  /** Measures the use of disk and memory. It starts a small container, which ends by itself. */
+  usage(options?: EngineOptions): Promise<ProjectUsage>
   /**
    * Yields at once and after each change. A slow reader gets the newest. It ends only by throwing.
    */
@@ -107,7 +111,8 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
     apply: (source, options) =>
       apply(api(options), { source, open: options.open, onProgress: progress(options) }),
     prepareBridge: (source, options) => prepareBridge(api(options), source),
-    services: (options) => listServices(api(options)),
+    services: (options) => servicesWithRestarts(api(options)),
+    usage: (options) => measureUsage(api(options)),
     watch: (options) => watchServices(api(options)),
     logs: (request = {}) => logs(api(request), request),
     exec: (request) => exec(api(request), request),

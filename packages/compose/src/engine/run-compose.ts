@@ -3,7 +3,13 @@ import { setTimeout } from 'node:timers/promises'
 import { causeIn, failureMessage, isTransient, withoutSecrets } from '../core/failure-message.ts'
 import { OWN_FOLDER, REPLACE } from '../core/guest-scripts.ts'
 import { ComposeFailedError } from '../errors.ts'
-import { correctListedStates, findStale, listContainers, serviceOf, settleReplacements } from './containers.ts'
+import {
+  correctListedStates,
+  findStale,
+  listContainers,
+  serviceOf,
+  settleReplacements,
+} from './containers.ts'
 import type { Job } from './job.ts'
 
 /** Retries cover a pending removal or creation, which takes seconds even under emulation. */

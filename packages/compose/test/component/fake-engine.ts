@@ -14,7 +14,11 @@ import type { ComposeModel, ComposeService } from '../../src/core/project-source
 import type { Container } from '../../src/engine/containers.ts'
 
 type State = { -readonly [Key in keyof Container['State']]: Container['State'][Key] }
-type StandInContainer = Container & { readonly State: State; readonly environment: object }
+type StandInContainer = Omit<Container, 'RestartCount'> & {
+  RestartCount: number
+  readonly State: State
+  readonly environment: object
+}
 
 const JOB_COMMAND = /\{ \{ (.*?)\n\} < \/dev\/null 2>&1; echo "([\w-]+)\$\?"; \}\n/s
 
@@ -49,6 +53,10 @@ export class StandInEngine {
   readonly terminalSizes: string[] = []
   /** Images that a pull would replace. */
   readonly outdated = new Set<string>()
+  /** The past events that the engine still has. */
+  readonly events: object[] = []
+  /** What the probe of disk and memory prints. */
+  probeLines: string[] = []
   /** Is called with each run of Compose. It may delay it, or return its error. */
   onCompose: (words: readonly string[]) => Promise<string | undefined> | string | undefined = () =>
     undefined
@@ -104,6 +112,16 @@ export class StandInEngine {
     for (const watcher of this.#watchers) watcher.write('{}\n')
   }
 
+  /** Acts as if the kernel had killed a service, and its restart policy had started it again. */
+  restartOutOfMemory(service: string): void {
+    const container = this.containers.get(service)!
+    const Actor = { ID: container.Id, Attributes: { exitCode: '137' } }
+    for (const Action of ['oom', 'die', 'start'])
+      this.events.push({ Action, Actor, timeNano: (Date.now() + ++this.#count) * 1e6 })
+    container.RestartCount++
+    this.change(service, { FinishedAt: new Date().toISOString() })
+  }
+
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { pathname, searchParams: query } = new URL(request.url ?? '', 'https://engine')
     const [, , kind = '', id = '', verb = ''] = pathname.split('/').map(decodeURIComponent)
@@ -123,10 +141,12 @@ export class StandInEngine {
         return end([{ Name: 'bridge', IPAM: { Config: [{ Subnet: bip.replace('.1/', '.0/') }] } }])
       }
       case 'events/':
+        if (query.has('until'))
+          return end(Buffer.from(this.events.map((one) => `${JSON.stringify(one)}\n`).join('')))
         this.#watchers.add(response)
         return response.flushHeaders()
       case 'containers/json':
-        return end(query.get('filters')?.includes('notes') ? [{ Id: 'notes' }] : all)
+        return end(query.get('filters')?.includes('mycelium-') ? [{ Id: 'kept' }] : all)
       case 'containers/*/json':
         return container ? end(container) : end({ message: 'No such container' }, 404)
       case 'containers/*/archive': {
@@ -135,6 +155,12 @@ export class StandInEngine {
       }
       case 'containers/*/logs':
         return end(frame(1, `${container?.Name} says hello\n`))
+      case 'containers/*/stats':
+        return end({ memory_stats: { usage: 4 * 2 ** 20, stats: { inactive_file: 2 ** 20 } } })
+      case 'system/df':
+        return end({ LayersSize: 7 * 2 ** 20 })
+      case 'images/json':
+        return end([])
       case 'images/*/json':
         return end({ Id: this.#imageId(id), RepoDigests: ['pulled'] })
       case 'images/create': {
@@ -168,6 +194,8 @@ export class StandInEngine {
       // The command of `exec` repeats one line of its input.
       const line = url.includes('/exec/') ? /\w+\n/.exec(input)?.[0] : undefined
       if (line) return void socket.end(Buffer.concat([frame(1, line), frame(2, 'done\n')]))
+      const probe = /^echo ([\w-]+); stat .*\n/.exec(input)?.[1]
+      if (probe) return void socket.end(frame(1, [probe, ...this.probeLines, probe, ''].join('\n')))
       const [whole, script = '', mark] = JOB_COMMAND.exec(input) ?? []
       if (whole === undefined) continue
       input = ''
@@ -213,7 +241,8 @@ export class StandInEngine {
       Image: this.#imageId(image),
       Config: { Image: image, Tty: false, Labels },
       Mounts: [],
-      State: { Status: 'created', ExitCode: 0, Error: '', ...times, ...health },
+      ...{ RestartCount: 0, HostConfig: { Memory: 0 } },
+      State: { Status: 'created', ExitCode: 0, Error: '', OOMKilled: false, ...times, ...health },
       environment,
     }
   }

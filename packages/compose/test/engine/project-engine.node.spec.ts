@@ -246,7 +246,7 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
       /'boot' 'compose'/,
       /'up'/,
       /--detach/,
-      /prune/,
+      /images\/json/,
     ]) {
       await expect(mortalEngine((sent) => step.test(sent)).apply(next(), { open })).rejects.toThrow(
         'closed',

@@ -32,7 +32,7 @@ export function initOf(options: NodeOptions, { signal, note }: CommandContext): 
 const ps: Action = async ([name], options, context) => {
   const result = await clientOf(PROJECT_COMMANDS)(
     'project.list',
-    { name },
+    { name, withUsage: true },
     initOf(options, context),
   )
   const lines = result.projects.length === 0 ? [NONE] : result.projects.flatMap(projectLines)

@@ -1,18 +1,21 @@
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
+import { addUsage } from '../describe-usage.ts'
 import { describe } from '../describe.ts'
 
 /** Describes one project, or all of them. */
 export async function list(
   context: Context,
-  { name }: Input<'project.list'>,
+  { name, withUsage }: Input<'project.list'>,
   signal: AbortSignal,
 ): Promise<Result<'project.list'>> {
   const { records, call } = context
   const all =
     name === undefined ? await records.list({ signal }) : [await records.get(name, { signal })]
   const lan = await call('house.list', {}, { signal })
-  return {
-    projects: await Promise.all(all.map((one) => describe(context, one, lan, { signal }))),
-  }
+  const projects = all.map(async (record) => {
+    const view = await describe(context, record, lan, { signal })
+    return withUsage ? await addUsage(context, record, view, { signal }) : view
+  })
+  return { projects: await Promise.all(projects) }
 }

@@ -1,0 +1,54 @@
+/** Adds the use of disk and memory to a project's status, and explains a lack of memory. */
+import { within } from '@mycelium/interface/system'
+import { sizeText, usageWarnings } from '../core/usage.ts'
+import type { Call } from './call.ts'
+import type { ProjectView } from './commands.ts'
+import type { Context } from './context.ts'
+import { withEngine } from './engine-access.ts'
+import type { ProjectRecord } from './store.ts'
+
+/** The timeout for a measurement, which may have to start a container in an emulated guest. */
+const MEASURE_MS_MAX = 30_000
+
+/** Measures a project whose engine has just listed its containers. Nothing is cached. */
+export async function addUsage(
+  context: Context,
+  record: ProjectRecord,
+  view: ProjectView,
+  { signal }: Pick<Call, 'signal'>,
+): Promise<ProjectView> {
+  if (view.services.every(({ containerId }) => containerId === undefined)) return view
+  try {
+    const { containerMemoryBytes, ...usage } = await withEngine(context, record, (engine) =>
+      within(MEASURE_MS_MAX, signal, (signal) => engine.usage({ signal })),
+    )
+    return {
+      ...view,
+      usage,
+      services: view.services.map((one) => {
+        const memoryBytes = containerMemoryBytes[one.containerId ?? '']
+        return memoryBytes === undefined ? one : { ...one, memoryBytes }
+      }),
+      notes: [...usageWarnings(view.name, usage), ...view.notes],
+    }
+  } catch (error) {
+    signal.throwIfAborted()
+    const note = `Its use of disk and memory is unknown: ${(error as Error).message}`
+    return { ...view, notes: [note, ...view.notes] }
+  }
+}
+
+/** Returns a note with a remedy for each service that the kernel has killed for lack of memory. */
+export function outOfMemoryNotes({ services, vm }: Pick<ProjectView, 'services' | 'vm'>): string[] {
+  const guest = `deploy with a larger --memory than ${vm?.memoryMebibytes} MiB`
+  const notes = services
+    .filter((one) => one.isOutOfMemory === true || one.restarts?.reason === 'out-of-memory')
+    .map(({ name, containerId, memoryLimitBytes }) => {
+      const cause = `A process of ${name} was killed for lack of memory.`
+      if (memoryLimitBytes === undefined && containerId !== undefined)
+        return `${cause} It has no limit, so the guest is too small: ${guest}.`
+      const size = memoryLimitBytes === undefined ? '' : ` of ${sizeText(memoryLimitBytes)}`
+      return `${cause} Raise its memory limit${size}. If it stays below that, ${guest}.`
+    })
+  return [...new Set(notes)]
+}

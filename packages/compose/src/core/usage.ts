@@ -1,0 +1,139 @@
+/** Reads a guest's use of disk and memory from the output of a probe, and describes it. */
+import { EngineRefusedError } from '../errors.ts'
+
+/** The share of a disk or of the memory from which the owner is warned. */
+const WARNING_PERCENT_MIN = 80
+
+/** The use of a disk. The totals are what services can have, and so exclude the reserve. */
+export interface DiskUsage {
+  readonly usedBytes: number
+  readonly totalBytes: number
+  readonly usedInodes: number
+  readonly totalInodes: number
+  /** It is 0 in a guest whose system keeps no reserve. */
+  readonly reserveBytes: number
+}
+
+/** What a project's guest uses at one moment. */
+export interface ProjectUsage {
+  readonly disk: DiskUsage
+  /** Present if the volumes have their own disk, as with `--survive restart`. */
+  readonly volumesDisk?: DiskUsage | undefined
+  /** The part of `disk` that images take. */
+  readonly imagesBytes: number
+  /** The guest's memory. Caches that the kernel can drop do not count as used. */
+  readonly memory: { readonly usedBytes: number; readonly totalBytes: number }
+  /** The memory of each running container, by its id. */
+  readonly containerMemoryBytes: Readonly<Record<string, number>>
+}
+
+/** The probe's mounts. The guest's `reserve.c` writes a file for each disk into the last one. */
+export const PROBE_BINDS: readonly string[] = [
+  '/srv:/disk:ro',
+  '/var/lib/docker/volumes:/volumes:ro',
+  '/run/mycelium-reserve:/reserve:ro',
+]
+
+/** Prints lines that each have a name and some numbers. */
+export const PROBE_SCRIPT: string = [
+  "stat -f -c '%n %S %b %f %a %c %d' /disk /volumes",
+  "stat -c 'device%n %d' /disk /volumes",
+  'grep -Hs . /reserve/data /reserve/scratch',
+  'grep ^Mem /proc/meminfo',
+].join('; ')
+
+/** @throws {EngineRefusedError} if a figure is missing from the output of {@link PROBE_SCRIPT} */
+export function parseProbe(
+  lines: readonly string[],
+): Pick<ProjectUsage, 'disk' | 'volumesDisk' | 'memory'> {
+  const rows = lines.map((line) => line.split(/[:\s]+/))
+  const find = (name: string): number[] | undefined =>
+    rows
+      .find(([first]) => first === name)
+      ?.filter((word) => /^\d+$/.test(word))
+      .map(Number)
+  const get = (name: string): [number, ...number[]] => {
+    const [first, ...rest] = find(name) ?? []
+    if (first === undefined) throw new EngineRefusedError(`the guest does not report ${name}`)
+    return [first, ...rest]
+  }
+  const totalBytes = get('MemTotal')[0] * 1024
+  return {
+    disk: diskOf(get('/disk'), { reserve: find('/reserve/data') }),
+    ...(get('device/disk')[0] !== get('device/volumes')[0] && {
+      volumesDisk: diskOf(get('/volumes'), { reserve: find('/reserve/scratch') }),
+    }),
+    memory: { usedBytes: totalBytes - get('MemAvailable')[0] * 1024, totalBytes },
+  }
+}
+
+function diskOf(
+  [blockBytes = 0, blocks = 0, free = 0, available = 0, inodes = 0, freeInodes = 0]: number[],
+  { reserve: [reserveBytes = 0, reserveInodes = 0] = [] }: { reserve: number[] | undefined },
+): DiskUsage {
+  const usedBytes = (blocks - free) * blockBytes
+  const usedInodes = inodes - freeInodes
+  return {
+    usedBytes,
+    totalBytes: usedBytes + Math.max(0, available * blockBytes - reserveBytes),
+    usedInodes,
+    totalInodes: usedInodes + Math.max(0, freeInodes - reserveInodes),
+    reserveBytes,
+  }
+}
+
+/** Formats a size as `340 MiB` or `1.5 GiB`. */
+export function sizeText(bytes: number): string {
+  const mebibytes = Math.round(bytes / 2 ** 20)
+  return mebibytes < 1024 ? `${mebibytes} MiB` : `${(mebibytes / 1024).toFixed(1)} GiB`
+}
+
+type Share = ProjectUsage['memory']
+type GuestUsage = Omit<ProjectUsage, 'containerMemoryBytes'>
+
+function percentOf({ usedBytes, totalBytes }: Share): number {
+  return totalBytes === 0 ? 0 : Math.round((100 * usedBytes) / totalBytes)
+}
+
+/** Returns the line of `ps` that shows the usage. */
+export function usageText({ disk, volumesDisk, imagesBytes, memory }: GuestUsage): string {
+  const share = (one: Share): string =>
+    `${sizeText(one.usedBytes)} of ${sizeText(one.totalBytes)} (${percentOf(one)} %)`
+  return [
+    `disk: ${share(disk)}, of which images ${sizeText(imagesBytes)}`,
+    ...(volumesDisk ? [`volumes: ${share(volumesDisk)}`] : []),
+    `memory: ${share(memory)}`,
+  ].join('; ')
+}
+
+/** Returns a warning with a remedy for each disk that is nearly full, and for the memory. */
+export function usageWarnings(
+  project: string,
+  { disk, volumesDisk, memory }: GuestUsage,
+): string[] {
+  const warnings = [
+    ...diskWarnings(disk, { project, subject: 'Its disk' }),
+    ...(volumesDisk ? diskWarnings(volumesDisk, { project, subject: 'The disk of its volumes' }) : []),
+  ]
+  if (warnings.length > 0 && disk.reserveBytes === 0) {
+    warnings.push(
+      'Its guest keeps no reserve for repairing a full disk. ' +
+        `To add one: mycelium update ${project} --only system`,
+    )
+  }
+  if (percentOf(memory) >= WARNING_PERCENT_MIN)
+    warnings.push(`Its memory is ${percentOf(memory)} % full. Deploy it with a larger --memory.`)
+  return warnings
+}
+
+function diskWarnings(disk: DiskUsage, { project, subject }: { project: string; subject: string }): string[] {
+  const bytes = percentOf(disk)
+  const inodes = percentOf({ usedBytes: disk.usedInodes, totalBytes: disk.totalInodes })
+  if (Math.max(bytes, inodes) < WARNING_PERCENT_MIN) return []
+  const state =
+    bytes >= inodes ? `is ${bytes} % full` : `has ${inodes} % of the files that it can hold`
+  return [
+    `${subject} ${state}. Deploy it with a larger --disk, or make room with mycelium cp and ` +
+      `mycelium data rm. To see what takes the space: mycelium data volumes ${project}`,
+  ]
+}

@@ -1,0 +1,118 @@
+/**
+ * usage: full-guest.ts BUNDLE FOLDER, as the first process of a PID and a network namespace
+ *
+ * Lets a service that runs as root take all of a guest's disk, and then all of its memory. It fails
+ * if `ps` does not tell, or if a command that the owner needs stops working.
+ */
+import assert from 'node:assert/strict'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { ProjectView } from '@mycelium/compose/component'
+import { createWire, DrillNode, Formation } from '@mycelium/drills/testing'
+import { prepareContainerArchive } from '@mycelium/images'
+
+const [bundle = '', folder = ''] = process.argv.slice(2)
+process.argv[1] = bundle
+const { signal } = new AbortController()
+const WAIT_MS_MAX = 300_000
+const note = (line: string): void => console.log(`${Math.round(process.uptime())} s: ${line}`)
+
+/** While the flag exists, it takes every block and inode that becomes free, as fast as it can. */
+const SERVICE = `n=0
+while sleep 0.3; do
+  [ -e /data/leak ] && exec awk 'BEGIN { for (;;) kept[n++] = sprintf("%4000s", n) }'
+  [ -e /data/greedy ] || continue
+  true >> /in-layer
+  while true > /data/many/more-$((n += 1)); do :; done
+  cat /dev/zero >> /in-layer
+done 2> /dev/null`
+
+const [place] = (await createWire(1, signal)).places
+assert(place)
+const node = new DrillNode({ name: 'node-1', place, folder, signal })
+const formation = new Formation({ signal, progress: note }, { nodes: [node], slack: 3 })
+await node.found('garden')
+node.up()
+await formation.wait(async () => ((await node.look())?.isReady ? undefined : 'not ready'), 'up')
+const { archivePath, tag } = await prepareContainerArchive('busybox')
+
+async function mycelium(...words: string[]): Promise<string> {
+  note(`$ mycelium ${words.join(' ')}`)
+  return await node.type(words)
+}
+
+const sh = (script: string): Promise<string> => mycelium('exec', 'shop', 'db', 'sh', '-c', script)
+
+async function deploy(version: string, ...options: string[]): Promise<void> {
+  const project = join(folder, 'shop')
+  const db = {
+    ...{ image: tag, restart: 'always', stop_signal: 'SIGKILL', network_mode: 'none' },
+    command: ['sh', '-c', SERVICE.replaceAll('$', '$$$$')],
+    volumes: ['data:/data', `./${version}:/version`],
+  }
+  mkdirSync(join(project, version), { recursive: true })
+  writeFileSync(join(project, version, 'name'), version)
+  const model = { services: { db }, volumes: { data: {} } }
+  writeFileSync(join(project, 'compose.yaml'), JSON.stringify(model))
+  await mycelium('deploy', project, '-y', '--archive', archivePath, ...options)
+}
+
+async function view(): Promise<ProjectView> {
+  return (await node.command('project.list', { name: 'shop', withUsage: true })).projects[0]!
+}
+
+async function waitUntil(what: string, holds: (project: ProjectView) => boolean): Promise<void> {
+  const lack = async (): Promise<string | undefined> => {
+    const project = await view()
+    return holds(project) ? undefined : JSON.stringify({ ...project, vm: undefined })
+  }
+  await formation.wait(lack, what, WAIT_MS_MAX)
+  note(await node.type(['ps', 'shop']))
+}
+
+/** Waits until the service has all it can get, and checks that this is not the whole disk. */
+async function checkFull(): Promise<void> {
+  // The engine's own files come and go, so the totals are only almost reached.
+  await waitUntil('a full disk', ({ usage: { disk } = {} }) => {
+    if (disk === undefined) return false
+    return disk.usedBytes > 0.99 * disk.totalBytes && disk.usedInodes > 0.99 * disk.totalInodes
+  })
+  const said = await sh('cat /dev/zero 2>&1 >> /data/row; stat -f -c "%a %b %d %c" /data')
+  const [blocksFree = 0, blocks = 0, inodesFree = 0, inodes = 0] = said.match(/\d+/g)!.map(Number)
+  assert.match(said, /Disk quota exceeded/)
+  assert(blocksFree > 0.08 * blocks && inodesFree > 0.08 * inodes, said)
+}
+
+await deploy('first', '--disk', '256m', '--memory', '512', '--cpus', '1', '--standbys', '0')
+assert.doesNotMatch(await mycelium('ps'), /% full/)
+await sh('mkdir /data/many; cd /data/many; touch $(seq 13000); echo kept > ../row; touch ../greedy')
+await checkFull()
+assert.match(await mycelium('ps'), /Its disk (is \d+ % full|has \d+ % of the files).*--disk/)
+
+await mycelium('restart', 'shop')
+await mycelium('stop', 'shop')
+await mycelium('start', 'shop')
+await checkFull()
+await deploy('second')
+assert.equal(await sh('cat /version/name; head -n 1 /data/row'), 'secondkept\n')
+
+await sh('rm /data/greedy')
+await mycelium('restart', 'shop')
+await sh('rm -rf /data/many /in-layer; echo kept > /data/row')
+await waitUntil('room', ({ notes, usage }) => usage !== undefined && notes.length === 0)
+
+await sh('touch /data/leak')
+await waitUntil('three restarts', ({ services }) => (services[0]?.restarts?.count ?? 0) >= 3)
+await waitUntil(
+  'the cause',
+  ({ state, services, notes }) =>
+    state === 'degraded' &&
+    services[0]?.restarts?.reason === 'out-of-memory' &&
+    notes.some((line) => line.includes('larger --memory than 512 MiB')),
+)
+await mycelium('stop', 'shop', 'db')
+const { lines } = await node.command('vm.console', { name: 'shop' })
+assert.doesNotMatch(lines.join('\n'), /ended with|cannot|no reserve/)
+note('all held')
+// Exiting ends the PID namespace, and with it every process that was started.
+process.exit(0)
