@@ -128,6 +128,20 @@ static int limit_entry(const char *path, const struct stat *status, int kind, st
   return 0;
 }
 
+/*
+ * The engine opens these files for writing whenever it copies to or from a container. Overlayfs
+ * then copies them up, which must happen while the layer has no limit.
+ */
+static void copy_up_mount_points(const char *layer) {
+  static const char *const NAMES[] = {"hostname", "hosts", "resolv.conf"};
+  for (size_t index = 0; index < sizeof NAMES / sizeof *NAMES; index++) {
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, LAYERS "/%s/merged/etc/%s", layer, NAMES[index]);
+    int file = open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (file >= 0) close(file);
+  }
+}
+
 /* Moves a container's layer to project 0. Its top directory moves last, and marks it as done. */
 static void limit_layer(const char *container) {
   char path[PATH_MAX], layer[NAME_MAX] = "";
@@ -137,8 +151,9 @@ static void limit_layer(const char *container) {
   ssize_t length = read(file, layer, sizeof layer - 1);
   close(file);
   snprintf(path, sizeof path, LAYERS "/%s", layer);
-  if (length > 0 && project_of(path) == LAYERS_PROJECT)
-    nftw(path, limit_entry, WALK_DESCRIPTORS_MAX, FTW_DEPTH | FTW_MOUNT | FTW_PHYS);
+  if (length <= 0 || project_of(path) != LAYERS_PROJECT) return;
+  copy_up_mount_points(layer);
+  nftw(path, limit_entry, WALK_DESCRIPTORS_MAX, FTW_DEPTH | FTW_MOUNT | FTW_PHYS);
 }
 
 static int has_argument(char **arguments, const char *word) {

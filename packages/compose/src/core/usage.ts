@@ -113,7 +113,9 @@ export function usageWarnings(
 ): string[] {
   const warnings = [
     ...diskWarnings(disk, { project, subject: 'Its disk' }),
-    ...(volumesDisk ? diskWarnings(volumesDisk, { project, subject: 'The disk of its volumes' }) : []),
+    ...(volumesDisk
+      ? diskWarnings(volumesDisk, { project, subject: 'The disk of its volumes' })
+      : []),
   ]
   if (warnings.length > 0 && disk.reserveBytes === 0) {
     warnings.push(
@@ -126,7 +128,10 @@ export function usageWarnings(
   return warnings
 }
 
-function diskWarnings(disk: DiskUsage, { project, subject }: { project: string; subject: string }): string[] {
+function diskWarnings(
+  disk: DiskUsage,
+  { project, subject }: { project: string; subject: string },
+): string[] {
   const bytes = percentOf(disk)
   const inodes = percentOf({ usedBytes: disk.usedInodes, totalBytes: disk.totalInodes })
   if (Math.max(bytes, inodes) < WARNING_PERCENT_MIN) return []

@@ -21,7 +21,7 @@ export interface OneOffRequest extends ExecRequest {
 /** The further fields of an inspected container that a one-off container is made from. */
 interface Template extends Container {
   readonly Config: Container['Config'] & { readonly Hostname: string }
-  readonly HostConfig: { readonly NetworkMode: string }
+  readonly HostConfig: Container['HostConfig'] & { readonly NetworkMode: string }
   readonly NetworkSettings: {
     readonly Networks: Readonly<Record<string, { readonly Links: readonly string[] | null }>>
   }

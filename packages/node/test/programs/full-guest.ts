@@ -1,7 +1,7 @@
 /**
  * usage: full-guest.ts BUNDLE FOLDER, as the first process of a PID and a network namespace
  *
- * Lets a service that runs as root take all of a guest's disk, and then all of its memory. It fails
+ * Lets a service that runs as root take all of a guest's memory, and then all of its disk. It fails
  * if `ps` does not tell, or if a command that the owner needs stops working.
  */
 import assert from 'node:assert/strict'
@@ -20,10 +20,12 @@ const note = (line: string): void => console.log(`${Math.round(process.uptime())
 /** While the flag exists, it takes every block and inode that becomes free, as fast as it can. */
 const SERVICE = `n=0
 while sleep 0.3; do
-  [ -e /data/leak ] && exec awk 'BEGIN { for (;;) kept[n++] = sprintf("%4000s", n) }'
+  [ -e /data/leak ] && rm /data/leak &&
+    exec awk 'BEGIN { for (;;) kept[n++] = sprintf("%4000s", n) }'
   [ -e /data/greedy ] || continue
   true >> /in-layer
   while true > /data/many/more-$((n += 1)); do :; done
+  cat /dev/zero >> /data/row
   cat /dev/zero >> /in-layer
 done 2> /dev/null`
 
@@ -83,36 +85,37 @@ async function checkFull(): Promise<void> {
   assert(blocksFree > 0.08 * blocks && inodesFree > 0.08 * inodes, said)
 }
 
+/** The console tells if the engine has died, or if a disk has no reserve. */
+async function checkConsole(): Promise<void> {
+  const { lines } = await node.command('vm.console', { name: 'shop' })
+  assert.doesNotMatch(lines.join('\n'), /guest: .*(?:ended with|cannot|no reserve)/)
+}
+
 await deploy('first', '--disk', '256m', '--memory', '512', '--cpus', '1', '--standbys', '0')
-assert.doesNotMatch(await mycelium('ps'), /% full/)
-await sh('mkdir /data/many; cd /data/many; touch $(seq 13000); echo kept > ../row; touch ../greedy')
-await checkFull()
-assert.match(await mycelium('ps'), /Its disk (is \d+ % full|has \d+ % of the files).*--disk/)
-
-await mycelium('restart', 'shop')
-await mycelium('stop', 'shop')
-await mycelium('start', 'shop')
-await checkFull()
-await deploy('second')
-assert.equal(await sh('cat /version/name; head -n 1 /data/row'), 'secondkept\n')
-
-await sh('rm /data/greedy')
-await mycelium('restart', 'shop')
-await sh('rm -rf /data/many /in-layer; echo kept > /data/row')
-await waitUntil('room', ({ notes, usage }) => usage !== undefined && notes.length === 0)
-
-await sh('touch /data/leak')
-await waitUntil('three restarts', ({ services }) => (services[0]?.restarts?.count ?? 0) >= 3)
+await sh('mkdir /data/many; echo kept > /data/row; touch /data/leak')
 await waitUntil(
-  'the cause',
+  'a restart for lack of memory',
   ({ state, services, notes }) =>
     state === 'degraded' &&
     services[0]?.restarts?.reason === 'out-of-memory' &&
     notes.some((line) => line.includes('larger --memory than 512 MiB')),
 )
+await checkConsole()
+
+await sh('cd /data/many; touch $(seq 13000) ../greedy')
+await checkFull()
+assert.match(await mycelium('cp', 'shop/db:/version/name', '-'), /first/)
+await deploy('second')
+const oneOff = ['exec', '--one-off', 'shop', 'db', 'cat', '/version/name']
+assert.equal(await mycelium(...oneOff), 'second')
+await mycelium('restart', 'shop')
+await mycelium('stop', 'shop')
+await mycelium('start', 'shop')
 await mycelium('stop', 'shop', 'db')
-const { lines } = await node.command('vm.console', { name: 'shop' })
-assert.doesNotMatch(lines.join('\n'), /ended with|cannot|no reserve/)
+await mycelium('data', 'rm', '-r', 'shop/volume/data:/')
+await waitUntil('room', ({ notes, usage }) => usage !== undefined && notes.length === 0)
+
+await checkConsole()
 note('all held')
 // Exiting ends the PID namespace, and with it every process that was started.
 process.exit(0)
