@@ -6,6 +6,8 @@ export const RESTART_WINDOW_MS = 600_000
 const TROUBLED_RESTARTS_MIN = 3
 /** An exit this long after a kill for memory is blamed on it, as a shutdown takes time. */
 const OUT_OF_MEMORY_MS_MAX = 30_000
+/** The exit code after SIGKILL. */
+const EXIT_CODE_KILLED = 137
 
 export const RESTART_REASONS = ['out-of-memory', 'exited', 'unknown'] as const
 
@@ -54,11 +56,15 @@ export function restartsOf(
   return { count: exits.length, totalCount, reason, exitCode: last.exitCode }
 }
 
-/** The engine may report a kill for memory after the exit, but always before the next start. */
+/**
+ * The engine may report a kill for memory after the exit. In a guest that has run out of memory as
+ * a whole, the report can even follow the next start, and then only the exit code connects them.
+ */
 function isOutOfMemory(exit: ContainerEvent, events: readonly ContainerEvent[]): boolean {
   const starts = events.filter(({ action }) => action === 'start').map(({ atMs }) => atMs)
   const from = Math.max(exit.atMs - OUT_OF_MEMORY_MS_MAX, ...starts.filter((at) => at < exit.atMs))
-  const until = starts.find((at) => at > exit.atMs) ?? Infinity
+  const lateUntil = exit.exitCode === EXIT_CODE_KILLED ? exit.atMs + OUT_OF_MEMORY_MS_MAX : 0
+  const until = Math.max(starts.find((at) => at > exit.atMs) ?? Infinity, lateUntil)
   return events.some(({ action, atMs }) => action === 'oom' && atMs >= from && atMs < until)
 }
 

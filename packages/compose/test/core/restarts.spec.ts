@@ -9,14 +9,14 @@ import {
   restartsText,
 } from '../../src/core/restarts.ts'
 
-/** Counts the restarts in a history such as `start 0, die 5`, with times in seconds. */
+/** Counts the restarts in a history such as `start 0, die 5 137`: seconds, and an exit code. */
 function count(
   history: string,
   { totalCount = 9, hasEnded = false, nowMs = 100_000 } = {},
 ): Restarts | undefined {
   const events = history.split(', ').map((one) => {
-    const [action, seconds] = one.split(' ')
-    return { action, atMs: Number(seconds) * 1000, exitCode: 1 } as ContainerEvent
+    const [action, seconds, code = 1] = one.split(' ')
+    return { action, atMs: Number(seconds) * 1000, exitCode: Number(code) } as ContainerEvent
   })
   const finishedAtMs = events.findLast(({ action }) => action === 'die')?.atMs ?? 0
   return restartsOf({ totalCount, hasEnded, finishedAtMs, events }, nowMs)
@@ -41,6 +41,8 @@ it.each([
   ['start 0, die 10, oom 11, start 12', 'out-of-memory'],
   ['oom 1, die 2, start 3, die 4, start 5', 'exited'],
   ['die 2, start 3, oom 4', 'exited'],
+  ['die 2 137, start 3, oom 4', 'out-of-memory'],
+  ['die 2 137, start 3, oom 33', 'exited'],
   ['start 0, oom 1, die 31', 'out-of-memory'],
   ['start 0, oom 1, die 32', 'exited'],
   ['start 3', 'unknown'],
