@@ -138,7 +138,7 @@ function diskWarnings(
   const state =
     bytes >= inodes ? `is ${bytes} % full` : `has ${inodes} % of the files that it can hold`
   return [
-    `${subject} ${state}. Deploy it with a larger --disk, or make room with mycelium cp and ` +
-      `mycelium data rm. To see what takes the space: mycelium data volumes ${project}`,
+    `${subject} ${state}. Deploy it with a larger --disk, or move files out with the ` +
+      `commands cp and data rm. To see what takes the space: mycelium data volumes ${project}`,
   ]
 }

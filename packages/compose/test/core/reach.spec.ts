@@ -90,6 +90,23 @@ describe('the web port', () => {
       { a: { labels: { ...TRAEFIK_PORT, 'traefik.http.routers.a.middlewares': 'gate@file' } } },
       /may restrict access/,
     ],
+    ...Object.entries({ rule: 'Host(`a`) && ClientIP(`::1`)', 'tls.options': 'clients' }).map(
+      ([key, value]): [string, Services, RegExp] => [
+        `a route with a restrictive ${key}`,
+        { a: { labels: { ...TRAEFIK_PORT, [`traefik.http.routers.a.${key}`]: value } } },
+        /may restrict access/,
+      ],
+    ),
+    [
+      'an internal virtual host',
+      { a: { environment: { VIRTUAL_HOST: 'a', NETWORK_ACCESS: 'internal' } } },
+      /may restrict access/,
+    ],
+    [
+      'a local database',
+      { a: { ports: [{ ...LOCAL, target: 5_432 }] } },
+      /To open this database to the LAN, give a/,
+    ],
     ['replicas', { a: { expose: ['80'], scale: 2 } }, /replicas cannot share/],
     [
       'a local port',

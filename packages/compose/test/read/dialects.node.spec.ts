@@ -278,3 +278,24 @@ networks: {proxy: {external: true}}`,
     expect.stringContaining(':7: the network proxy is created in the guest'),
   ])
 })
+
+it('an override closes a service whose other ports stay', async () => {
+  const { ports } = await read({
+    'compose.yaml': `services:
+  a:
+    image: a
+    ports: ["2222:22"]
+    labels: {traefik.http.services.a.loadbalancer.server.port: 4100}`,
+    'compose.override.yaml': 'services: {a: {ports: []}}',
+  })
+  expect(ports).toEqual(['a 2222:22'])
+})
+
+it('in a Coolify template, a default also serves the other uses of its variable', async () => {
+  const { source } = await read({
+    'compose.yaml': `# slogan: Notes
+services:
+  a: {image: a, environment: ["URL=db/$NAME", "OWN=\${NAME:-notes}"]}`,
+  })
+  expect(source.model.services['a']?.environment).toEqual({ URL: 'db/notes', OWN: 'notes' })
+})

@@ -8,6 +8,8 @@ import type { GuestSettings, Selection } from '../../core/read/select-model.ts'
 import { type Survival, SURVIVAL_COSTS, SURVIVALS } from '../../core/read/survival-costs.ts'
 import { plainHttpHosts } from '../../core/registry-settings.ts'
 
+const OLD_PASSWORD = 'an imported database accepts only its old password, so set that in .env'
+
 type Settings = GuestSettings & { readonly backups?: number | undefined }
 
 export interface Summary {
@@ -100,6 +102,7 @@ export function summaryLines(summary: Summary): string[] {
       'generated once unless the project has a value, and kept in the guest',
     ),
     ...rows('', passwords.length > 0 ? [`see them: mycelium data passwords ${summary.name}`] : []),
+    ...rows('', passwords.length > 0 && summary.imports.length > 0 ? [OLD_PASSWORD] : []),
     ...row('credentials', registries, 'kept in the guest'),
     ...row('TLS', summary.registriesWithCertificates, "this machine's certificates are uploaded"),
     ...row(

@@ -6,7 +6,7 @@ import type { Outline, RemarksAt } from './outline.ts'
 import { guessWebPorts, withClosedServices } from './reach.ts'
 import { leaveOutSystemPaths } from './system-paths.ts'
 import { tidyModel } from './tidy-model.ts'
-import { publishWebPorts } from './web-ports.ts'
+import { closedServicesOf, publishWebPorts } from './web-ports.ts'
 
 interface Adaptation {
   readonly dialect: Dialect
@@ -27,5 +27,7 @@ export function adaptModel(
   const adapted = tidyModel(dialect.adapt?.(written) ?? written)
   const model = withLegacyNames(adoptProxyNetworks(leaveOutSystemPaths(adapted, at), at))
   const webPorts = ofStore.length === 0 && mayGuess ? guessWebPorts(model, at) : ofStore
-  return publishWebPorts(model, webPorts, at)
+  const closed = closedServicesOf(outline)
+  const wanted = webPorts.filter(({ service }) => !closed.has(service))
+  return publishWebPorts(model, wanted, at)
 }

@@ -76,11 +76,17 @@ function traefikRoutes(service: ComposeService): Routes {
       ([name]) => /^traefik\.(?:http\.middlewares\.[^.]+|frontend)\.(.*)/i.exec(name)?.[1] ?? [],
     ),
   ]
+  const hasFilter = valuesOf(/^traefik\.http\.routers\..+\.rule$/i).some((rule) =>
+    /\bClientIP\(/i.test(rule),
+  )
+  const hasTlsOptions = valuesOf(/^traefik\.http\.routers\..+\.tls\.options$/i).length > 0
   return {
     origin: 'a label for Traefik',
     targets: service.labels?.['traefik.enable'] === 'false' ? [] : targets,
-    // A middleware that is defined elsewhere may do anything.
-    isGuarded: guards.some((text) => GUARD.test(text) || text.includes('@')),
+    // A middleware that is defined elsewhere may do anything, and TLS options may demand a client
+    // certificate.
+    isGuarded:
+      hasFilter || hasTlsOptions || guards.some((text) => GUARD.test(text) || text.includes('@')),
   }
 }
 
@@ -97,9 +103,10 @@ function caddyRoutes({ labels = {} }: ComposeService): Routes {
 }
 
 function nginxRoutes(service: ComposeService): Routes {
-  const { VIRTUAL_HOST, VIRTUAL_PORT, VIRTUAL_PROTO } = service.environment ?? {}
+  const { VIRTUAL_HOST, VIRTUAL_PORT, VIRTUAL_PROTO, NETWORK_ACCESS } = service.environment ?? {}
   const [only = HTTP_PORT, ...more] = exposedBy(service)
   const target = Number(VIRTUAL_PORT) || (more.length === 0 ? only : HTTP_PORT)
   const isRouted = VIRTUAL_HOST && /^https?$/.test(VIRTUAL_PROTO ?? 'http')
-  return { origin: 'VIRTUAL_HOST', targets: isRouted ? [target] : [], isGuarded: false }
+  const isGuarded = NETWORK_ACCESS === 'internal'
+  return { origin: 'VIRTUAL_HOST', targets: isRouted ? [target] : [], isGuarded }
 }

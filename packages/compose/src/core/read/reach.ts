@@ -4,7 +4,7 @@ import { type ComposeModel, HOST_VARIABLE, type ProjectSource } from '../project
 import { mapValues } from './move-paths.ts'
 import { entriesAt, type Outline, type RemarksAt } from './outline.ts'
 import { exposedPortsOf, hasOwnProxy, proxyRoutesOf } from './proxy-routes.ts'
-import type { WebPort } from './web-ports.ts'
+import { isDatabasePort, type WebPort } from './web-ports.ts'
 
 const HTTPS_PORTS = [443, 8_443]
 
@@ -58,13 +58,14 @@ export function reachWarnings(
     syntax === 'run' ? `give -p ${pair}` : `give ${service} the line ports: ["${pair}"]`
   const services = Object.entries(model.services)
   if (ports.some(isForLan)) return httpsWarnings(model)
-  const [local] = ports
+  const local = ports.find(({ port }) => !isDatabasePort(port)) ?? ports[0]
   if (local) {
     const own = model.services[local.service]?.ports
     const { target = local.port } = own?.find((one) => one.published === `${local.port}`) ?? {}
+    const purpose = isDatabasePort(target) ? 'To open this database to the LAN,' : 'To do:'
     return [
       `all ports are bound to ${local.address}, so no other device can reach the project. ` +
-        `To do: ${add(local.service, `${local.port}:${target}`)} instead`,
+        `${purpose} ${add(local.service, `${local.port}:${target}`)} instead`,
     ]
   }
   if (services.some(([, service]) => service.ports?.length === 0)) return []

@@ -1,7 +1,7 @@
 /** Publishes the ports that a file leaves to a reverse proxy. */
 import type { ComposeModel, ComposePort, ComposeService } from '../project-source.ts'
 import { replicasOf } from './check-model.ts'
-import { entriesAt, type Outline, type RemarksAt } from './outline.ts'
+import { entriesAt, type Outline, type OutlineEntry, type RemarksAt } from './outline.ts'
 
 export const HTTP_PORT = 80
 /** The first port to try if another service already publishes the wanted one. */
@@ -56,6 +56,16 @@ function firstFree(wanted: number, isFree: (port: number) => boolean): number {
 
 const isTcp = ({ protocol = 'tcp' }: ComposePort): boolean => protocol.toLowerCase() === 'tcp'
 const isLocal = ({ host_ip = '' }: ComposePort): boolean => /^127\.|^::1$/.test(host_ip)
+
+/** Returns the services with `ports: []` in some file. Compose merges that into other lists. */
+export function closedServicesOf(outline: Outline): ReadonlySet<string | undefined> {
+  const isEmptyList = ({ path }: OutlineEntry, index: number): boolean =>
+    path.length === 3 &&
+    path[0] === 'services' &&
+    path[2] === 'ports' &&
+    (outline[index + 1]?.path.length ?? 0) <= path.length
+  return new Set(outline.filter(isEmptyList).map(({ path }) => path[1]))
+}
 
 /**
  * Adds web ports to a model, and returns the added numbers. A service with `ports: []` stays

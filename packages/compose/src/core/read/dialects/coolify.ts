@@ -107,12 +107,18 @@ function fillAddresses(
   }
 }
 
-/** In Coolify, the text of `${NAME:?text}` is the initial value. In Compose, it is a message. */
+/**
+ * In Coolify, the text of `${NAME:?text}` is the initial value, and so is that of `${NAME:-text}`
+ * for the variable's other uses. In Compose, the first is a message and the second is local.
+ */
 function fillPrefilled({ outline, text, variables }: Template): void {
   if (!/^# slogan: /m.test(text)) return
+  const withoutDefault = new Set(
+    usesIn(outline).flatMap(({ name, form }) => (form === 'default' ? [] : name)),
+  )
   for (const { value = '' } of outline) {
-    for (const [, name = '', initial = ''] of value.matchAll(/\$\{(\w+):\?([^${}]+)\}/g))
-      if (!isPasswordName(name)) variables.set({ [name]: initial })
+    for (const [, name = '', initial = ''] of value.matchAll(/\$\{(\w+):[?-]([^${}]+)\}/g))
+      if (withoutDefault.has(name) && !isPasswordName(name)) variables.set({ [name]: initial })
   }
 }
 

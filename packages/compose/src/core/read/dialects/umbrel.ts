@@ -7,7 +7,7 @@ import { withAliases } from '../networks.ts'
 import { entriesAt, valueAt } from '../outline.ts'
 import { HOST_MARK } from '../placeholders.ts'
 import { usesIn } from '../variables.ts'
-import type { WebPort } from '../web-ports.ts'
+import { closedServicesOf, type WebPort } from '../web-ports.ts'
 import { type Dialect, renderTemplates, type Template } from './dialect.ts'
 
 const PROXY = 'app_proxy'
@@ -119,7 +119,7 @@ function proxiedPortOf(
     remarks.warn(`${PROXY} is left out, and its APP_HOST and APP_PORT name no port of a service`)
     return []
   }
-  if (PROXY_AUTH_ADD !== 'false' && services[service]?.ports?.length !== 0) {
+  if (PROXY_AUTH_ADD !== 'false' && !closedServicesOf(outline).has(service)) {
     remarks.warn(
       `Umbrel's login does not protect ${service} here, so anyone on the LAN can use it ` +
         `unless it has a login of its own. To keep it closed, give it ports: []`,
