@@ -53,8 +53,17 @@ export async function vmConvertAndChange(
   const { vms } = deps
   const { name, survive } = input
   const before = await definitionOf(vms, name)
+  const beforeNewSystem = async (image: VmDefinition['image']): Promise<void> => {
+    const vm = await definitionOf(vms, name)
+    // Hosts of an older release do not know this request.
+    if (vm.survive !== 'restart' || !vms.placement.isReadByAll(6)) return
+    const reached = (await vms.placement.hosts(vm)).map(({ node }) => node)
+    const hosts = vm.hosts.filter((host) => reached.includes(host))
+    await fetchOnHosts(deps, hosts, image, options.signal ?? deps.stopped)
+  }
+  const change = () => vmChange(vms, input, { ...options, beforeNewSystem })
   if (!before.conversion && (survive ?? survivalOf(before)) === survivalOf(before))
-    return await vmChange(vms, input, options)
+    return await change()
   await withLock(deps, name, { ...options, wait: true }, async (held) => {
     const signal = AbortSignal.any([held, ...(options.signal ? [options.signal] : [])])
     try {
@@ -67,7 +76,7 @@ export async function vmConvertAndChange(
       throw await undoAfter(deps, name, cause, held)
     }
   })
-  const { vm, isRestarted } = await vmChange(vms, input, options)
+  const { vm, isRestarted } = await change()
   return { vm, isRestarted: isRestarted || vm.state !== 'stopped' }
 }
 
@@ -87,12 +96,13 @@ export async function resume(deps: ConverterDeps, vm: VmDefinition): Promise<voi
 
 /** Checks the change and readies the hosts. The VM still runs, so a refusal costs no downtime. */
 async function prepare(
-  { vms, askHost }: ConverterDeps,
+  deps: ConverterDeps,
   vm: VmDefinition,
   { memoryMebibytes = vm.memoryMebibytes, cpus = vm.cpus, ...input }: CommandInput<'vm.change'>,
   to: Survival,
   signal: AbortSignal,
 ): Promise<Extras> {
+  const { vms } = deps
   const { name, hosts, hasSystemDisk: systemDisk } = vm
   const movesVolumes = to === 'restart' || vm.survive === 'restart'
   if (!systemDisk || (movesVolumes && vm.image.name !== 'compose'))
@@ -113,13 +123,25 @@ async function prepare(
   await checkHosts(vms, vm, { ...rest, ...size, ...(to !== 'memory' && { survive: to }) })
   // Only the guest moves its volumes, and the system of an earlier release cannot.
   const image = movesVolumes ? (await vms.images.findSystem('compose', { signal })).ref : vm.image
-  // A host that had to fetch it later would lose its turn to one that lacks the scratch disk.
-  await Promise.all(hosts.map((node) => askHost(node, { type: 'fetch-image', image }, signal)))
+  await fetchOnHosts(deps, hosts, image, signal)
   await vms.volumes.prepare(vm, { signal })
   const wantedBytes = (input.diskMebibytes ?? 0) * MEBIBYTE
   if (wantedBytes > 0) await prepareGrowth(vms, vm, wantedBytes, { signal })
   const volume = await vms.volumes.show(vm, { signal })
   return { diskBytes: Math.max(wantedBytes, volume?.sizeBytes ?? 0), image, size }
+}
+
+/**
+ * Has the hosts fetch a system while the VM still runs. A host that fetched it at boot would lose
+ * its turn to one that lacks the scratch disk, and so the volumes.
+ */
+async function fetchOnHosts(
+  { askHost }: ConverterDeps,
+  hosts: VmDefinition['hosts'],
+  image: VmDefinition['image'],
+  signal: AbortSignal,
+): Promise<void> {
+  await Promise.all(hosts.map((node) => askHost(node, { type: 'fetch-image', image }, signal)))
 }
 
 /** Runs the state machine until the goal is reached. */
@@ -175,7 +197,10 @@ async function undoAfter(
     const vm = await definitionOf(deps.vms, name)
     if (!isUnsettled(vm) && !vm.startsAgain) return cause
     await drive(deps, name, { id: newId() }, signal)
-    const kept = `${name} keeps its data, and has --survive ${survivalOf(vm)}`
+    const reached = (await deps.vms.placement.hosts(vm)).map(({ node }) => node)
+    const mayBeEmpty = vm.survive === 'restart' && vm.hosts.some((host) => !reached.includes(host))
+    const data = mayBeEmpty ? 'may have lost its volumes with a host' : 'keeps its data'
+    const kept = `${name} ${data}, and has --survive ${survivalOf(vm)}`
     return new NotReadyError(`${kept}, because the change failed: ${withRemedy(cause)}`, { cause })
   } catch {
     return cause // the background loop undoes it once the lock is free

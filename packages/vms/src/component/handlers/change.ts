@@ -14,10 +14,15 @@ type Shape = Pick<VmDefinition, 'memoryMebibytes' | 'cpus' | 'image'>
 
 const MEBIBYTE = 2 ** 20
 
+interface ChangeOptions extends AbortOptions {
+  /** Runs before the VM is stopped for another system. */
+  readonly beforeNewSystem?: (image: Shape['image']) => Promise<void>
+}
+
 export async function vmChange(
   vms: VmManager,
   input: CommandInput<'vm.change'>,
-  options: AbortOptions,
+  { beforeNewSystem, ...options }: ChangeOptions,
 ): Promise<CommandResult<'vm.change'>> {
   const { name, ports, memoryMebibytes, cpus, diskMebibytes = 0, renewSystem } = input
   const before = await definitionOf(vms, name)
@@ -35,6 +40,7 @@ export async function vmChange(
     ...(system && { image: system.ref }),
   }
   if (isReshaped(before, wish)) await checkHosts(vms, before, { ...before, ...wish })
+  if (system && system.ref.digest !== before.image.digest) await beforeNewSystem?.(system.ref)
   const diskBytes = diskMebibytes * MEBIBYTE
   if (diskBytes > 0) await prepareGrowth(vms, before, diskBytes, options)
   const { active } = await vms.leases.view(name)

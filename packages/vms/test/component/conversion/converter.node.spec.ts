@@ -216,6 +216,20 @@ it('grows the disk and changes the memory in the same downtime', async () => {
   expect(await site.vm()).toMatchObject({ volume: { bytes: 16 * MEBIBYTE }, memoryMebibytes: 512 })
 })
 
+it('has both hosts fetch a new system before a VM with a scratch disk stops', async () => {
+  const site = await siteWithVm()
+  await site.change({ survive: 'restart' })
+  const before = await site.vm()
+  const shapes: unknown[] = []
+  Object.assign(site.vms, {
+    images: { findSystem: () => ({ ref: { name: 'compose', digest: 'f'.repeat(64) } }) },
+    ensureImage: async () => void shapes.push((await site.vm()).shape),
+  })
+  await site.change({ renewSystem: true })
+  expect(shapes).toEqual([before.shape, before.shape])
+  expect((await site.vm()).image.digest).toBe('f'.repeat(64))
+})
+
 it('copies only from a host that has all writes', async () => {
   const site = await siteWithVm()
   site.record = { state: 'stopped', inSync: [] }
