@@ -98,7 +98,8 @@ export function guestModel(
     const ties = tiesOf(service).filter(
       (other) => replicasOf(source.model.services[other] ?? { scale: 0 }) > 0,
     )
-    const own = containerOf(service)
+    // The bounds are not digested, so that they alone replace no container.
+    const own = containerOf(given)
     definitions[name] = digest([own, ties, variablesOf(own), givenTo(service, source, files)])
     services[name] = {
       ...service,

@@ -67,7 +67,7 @@ export async function prepareHostDirectories(
     const stage = await stageFiles(job, imported, open)
     await stopUsersOf(job.api, source, guestPath)
     // Check again, because the upload can take long, and services kept running meanwhile.
-    await needsFiles(job, directory, notes)
+    if (!(await needsFiles(job, directory, notes))) throw occupiedError(directory)
     const others = records.filter((one) => one.guestPath !== guestPath)
     records = [...others, { path, guestPath, origin: 'importing', isMounted: true }]
     await job.save({ notes: JSON.stringify({ ...notes, hostDirectories: records }) })
