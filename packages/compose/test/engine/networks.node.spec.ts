@@ -29,7 +29,8 @@ async function rebootAsGuest(): Promise<void> {
     [ -e /srv/plain.json ] || cp /etc/docker/daemon.json /srv/plain.json
     cp /srv/plain.json /etc/docker/daemon.json
     keep_containers false
-    cp /run/daemon.json /etc/docker/daemon.json`
+    # Only a guest has the wrapper of the runtime, which keeps its disk reserve.
+    sed 's|/run/bin/crun|/usr/bin/crun|' /run/daemon.json > /etc/docker/daemon.json`
   await native.run('busybox', 'sh', '-c', assemble)
   await native.reboot()
 }

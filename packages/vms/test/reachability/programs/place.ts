@@ -102,7 +102,9 @@ const verbs = {
     gateway.serve(vms, [])
     setInterval(() => gateway.serve(vms, []), 250)
     const definitions = new Map(vms.map((vm) => [vm.name, vm]))
-    const entrance = new Publisher({ ...deps, vms: { definitions, own: {} } } as never, gateway)
+    const membership = { status: () => ({ network: { name: 'garden' } }) }
+    const node = { ...deps, membership, leases: { watch: () => [] }, vms: { definitions, own: {} } }
+    const entrance = new Publisher(node as never, gateway)
     entrance.wanted = { plan: { publications }, at: 1 }
     const lease = { validUntil: Infinity, lost: new AbortController().signal }
     for (const [index, { address = '' }] of publications.entries()) {
