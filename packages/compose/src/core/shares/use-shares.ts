@@ -90,6 +90,7 @@ function warnOfDatabase({ target, read_only }: ComposeMount, image: string, at: 
   if (read_only || !isDatabase) return
   at.warn(
     `${target} is a database's directory on a share: it has no replicas, each write waits for ` +
-      'the NAS, and a lost lock can corrupt it. To do: keep it in the guest, and copy its files in with --import or cp',
+      'the NAS, and a lost lock can corrupt it. To do: keep it in the guest, and copy its ' +
+      'files in with --import or cp',
   )
 }
