@@ -23,7 +23,7 @@ test('the printed command installs a library with the packages that it needs', (
   assert.equal(globSync("ann's tarballs/*.tgz", { cwd: project }).length, 3)
   writeFileSync(join(project, 'package.json'), '{"private":true}\n')
   const options = { cwd: project, stdio: 'pipe' } as const
-  execFileSync('sh', ['-c', `${stdout.trim()} --offline --no-audit --no-fund`], options)
+  execFileSync('sh', ['-c', `${stdout.trim()} --prefer-offline --no-audit --no-fund`], options)
   const installed = globSync('*', { cwd: join(project, 'node_modules/@mycelium') })
   assert.deepEqual(installed.sort(), ['disk', 'interface', 'lease'])
   execFileSync(process.execPath, ['--eval', "import('@mycelium/lease')"], options)
