@@ -283,7 +283,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
       const lease = writer ?? (await this.acquire(id, { signal, wait: false }))
       const driver = await this.#own(id, lease, signal, {
         ...options,
-        isWriter: writer !== undefined,
+        isWriter: writer !== undefined && options?.isMaintenance !== true,
       }).catch(async (error: unknown) => {
         if (writer === undefined) await giveUp(lease)
         throw error

@@ -29,6 +29,11 @@ export interface OpenOptions extends AbortOptions {
    */
   readonly resume?: number
   /**
+   * True if the caller changes no data and caches none, as in a scrub. The last user can still
+   * resume afterwards, unless the opening itself finds that writes may be lost.
+   */
+  readonly isMaintenance?: boolean
+  /**
    * Nodes that appear to be down. Once another in-sync replica responds, they are not waited for.
    */
   readonly away?: readonly NodeId[]

@@ -94,6 +94,19 @@ test('if the owner is lost with all replicas, resume fails and the socket change
   expect((await engine.attach(ID, writer)).uri).not.toBe(first.uri)
 })
 
+test('maintenance keeps the continuity, and also opens a volume after a reboot', async () => {
+  await (await begin([B, C], { isInMemory: true }))[Symbol.asyncDispose]()
+  const engine = network.engine(A)
+  const { continuity } = await engine.status(ID)
+  const maintain = async (): Promise<number> => {
+    await using volume = await engine.open(ID, { writer: network.writer! }, { isMaintenance: true })
+    return volume.continuity
+  }
+  expect(await maintain()).toBe(continuity)
+  await network.losePower([B, C])
+  expect(await maintain()).toBeGreaterThan(continuity)
+})
+
 test('a full replica is skipped; if it is the last, writes wait but reads do not', async () => {
   const volume = await begin([A, B], { isInMemory: true })
   network.disks.get(B)!.isFull = true

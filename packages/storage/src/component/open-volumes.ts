@@ -128,11 +128,7 @@ export class OpenVolumes implements AsyncDisposable {
       logger,
       closeMs: CLOSE_MS.maintenance,
       acquire: (signal) => engine.acquire(id, { ttlMs: MAINTENANCE_TTL_MS, wait: false, signal }),
-      open: async (writer, signal) => {
-        // Maintenance changes no data, so a user whose daemon is restarting can resume afterwards.
-        const { continuity: resume } = await engine.status(id, { signal })
-        return await engine.open(id, { writer }, { resume, signal })
-      },
+      open: (writer, signal) => engine.open(id, { writer }, { isMaintenance: true, signal }),
     })
     const maintained = { leased, jobCount: 0 }
     this.#maintained.set(id, maintained)
