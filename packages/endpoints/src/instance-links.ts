@@ -1,4 +1,5 @@
 import type { BulkChannelProvider, Clock, NodeId } from '@mycelium/interface'
+import { unlessAborted } from '@mycelium/interface/system'
 import { STREAMS_MAX } from './constants.ts'
 import { EndpointClosedError } from './errors.ts'
 import { MuxConnection } from './mux-connection.ts'
@@ -43,7 +44,7 @@ export class InstanceLinks {
   /** Opens a stream to an instance. Rejects like the provider and `MuxConnection.open`. */
   async open(node: NodeId, options: { readonly signal: AbortSignal }): Promise<MuxStream> {
     const link = this.#links.get(node) ?? this.#create(node)
-    const connection = await untilAborted(link.opening, options.signal)
+    const connection = await unlessAborted(link.opening, options.signal)
     const stream = await connection.open(options)
     stream.once('close', () => this.#endIfUnused(node, link))
     return stream
@@ -149,18 +150,5 @@ export class InstanceLinks {
     link.retirement?.()
     if (this.#links.get(node) === link) this.#links.delete(node)
     link.connection?.abort(new Error('the instance is gone'))
-  }
-}
-
-/** Settles like `promise`, unless `signal` aborts first. */
-async function untilAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-  signal.throwIfAborted()
-  const { promise: aborted, reject } = Promise.withResolvers<never>()
-  const abort = (): void => reject(signal.reason as Error)
-  signal.addEventListener('abort', abort, { once: true })
-  try {
-    return await Promise.race([promise, aborted])
-  } finally {
-    signal.removeEventListener('abort', abort)
   }
 }

@@ -94,6 +94,8 @@ export interface BulkStats {
   readonly resentBytes: number
   readonly linksUp: number
   readonly rttMs?: number
+  /** When anything last arrived from the peer, by the local clock. Absent without a link. */
+  readonly heardAt?: MonotonicMs
 }
 /**
  * Opens and accepts channels by node id. A channel is authenticated and authorised before either

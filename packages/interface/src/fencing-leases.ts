@@ -21,6 +21,19 @@ export interface LeaseInit {
   readonly record: Uint8Array
   readonly expectVersion?: bigint
   readonly wait?: boolean
+  /**
+   * Makes the lease last until another node gets it: `validUntil` may pass, and a late renewal or
+   * update still counts. In return, others may seize it at any moment. So the lease no longer
+   * excludes a second holder, and something else must fence what it protects.
+   * @default false
+   */
+  readonly lasts?: boolean
+  /**
+   * Takes a lease that lasts from its holder at once. It needs `expectVersion`. For any other
+   * lease, and at a grantor of an older version, this is an ordinary request.
+   * @default false
+   */
+  readonly seize?: boolean
 }
 /**
  * Grants exclusive, time-limited leases with fencing epochs.
@@ -62,6 +75,7 @@ export interface FencingLease extends AsyncDisposable {
   readonly validUntil: MonotonicMs
   /**
    * Aborts with `ERR_LEASE_LOST` at `validUntil`, or when the grantor refuses. The loss is final.
+   * Only a refusal ends a lease that lasts.
    */
   readonly lost: AbortSignal
   /**

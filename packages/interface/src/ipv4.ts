@@ -37,6 +37,15 @@ export function formatIpv4(address: number): string {
   return partsOf(address).join('.')
 }
 
+/**
+ * Returns true for a unicast address: not "this network", loopback, multicast or broadcast (RFC
+ * 1122, 3.2.1.3).
+ */
+export function isUnicast(address: number): boolean {
+  const first = address >>> 24
+  return first !== 0 && first !== 127 && first < 224
+}
+
 function partsOf(address: number): number[] {
   return [24, 16, 8, 0].map((shift) => (address >>> shift) & 0xff)
 }

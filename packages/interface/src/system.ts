@@ -154,3 +154,19 @@ export function within<Result>(
 ): Promise<Result> {
   return withTimeout({ clock: createSystemClock(), ms, signal }, work)
 }
+
+/** Stops waiting for `work` when `signal` aborts, or if it has aborted. The work itself goes on. */
+export async function unlessAborted<Result>(
+  work: Promise<Result>,
+  signal: AbortSignal | undefined,
+): Promise<Result> {
+  const aborted = Promise.withResolvers<never>()
+  const abort = (): void => aborted.reject(signal?.reason)
+  if (signal?.aborted) abort()
+  signal?.addEventListener('abort', abort)
+  try {
+    return await Promise.race([aborted.promise, work])
+  } finally {
+    signal?.removeEventListener('abort', abort)
+  }
+}

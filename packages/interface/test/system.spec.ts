@@ -5,6 +5,7 @@ import {
   createSystemClock,
   createSystemRandom,
   createUptimeClock,
+  unlessAborted,
   withClockAndRandom,
 } from '../src/system.ts'
 
@@ -85,4 +86,20 @@ it('withClockAndRandom keeps the given dependencies and fills in missing ones', 
   const { clock, random } = withClockAndRandom({}, () => given.clock)
   expect(clock).toBe(given.clock)
   expect(random.bytes(3)).toHaveLength(3)
+})
+
+describe('unlessAborted', () => {
+  it('settles like the work without an abort', async () => {
+    expect(await unlessAborted(Promise.resolve(1), undefined)).toBe(1)
+    const failing = Promise.reject(new Error('failed'))
+    await expect(unlessAborted(failing, new AbortController().signal)).rejects.toThrow('failed')
+  })
+
+  it('rejects with the reason of an earlier or a later abort', async () => {
+    const controller = new AbortController()
+    const waiting = unlessAborted(new Promise(() => {}), controller.signal)
+    controller.abort('enough')
+    await expect(waiting).rejects.toBe('enough')
+    await expect(unlessAborted(Promise.resolve(1), controller.signal)).rejects.toBe('enough')
+  })
 })

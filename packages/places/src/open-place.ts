@@ -1,11 +1,13 @@
 import { setMaxListeners } from 'node:events'
 import {
   checkPlaceCall,
+  checkRealRange,
   CodedError,
   PlaceClosedError,
   PlaceUnavailableError,
 } from '@mycelium/interface'
 import type { AbortOptions, PlaceCreateOptions } from '@mycelium/interface'
+import { unlessAborted } from '@mycelium/interface/system'
 import { parsePlaceUrl } from './address.ts'
 import type { PlaceAddress } from './address.ts'
 import { CALLS_MAX, TEXT_LENGTH_MAX, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX } from './constants.ts'
@@ -24,9 +26,7 @@ import { WebDav, WebFolder } from './web/web-folder.ts'
  */
 export function openPlace(url: string, init: PlaceInit = {}): OpenedPlace {
   const { login, timeoutMs = TIMEOUT_MS_DEFAULT } = init
-  if (!(timeoutMs >= 1 && timeoutMs <= TIMEOUT_MS_MAX)) {
-    throw new RangeError(`timeoutMs must be from 1 to ${TIMEOUT_MS_MAX}, got ${timeoutMs}`)
-  }
+  checkRealRange('timeoutMs', timeoutMs, [1, TIMEOUT_MS_MAX])
   const address = parsePlaceUrl(url)
   if (login !== undefined) checkLogin(address, login)
   return new BoundedPlace(address.url, backendOf(address, login), timeoutMs)
@@ -133,16 +133,5 @@ class BoundedPlace implements OpenedPlace {
         this.#calls.delete(call)
       })
     return unlessAborted(done, options?.signal)
-  }
-}
-
-async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  const aborted = Promise.withResolvers<never>()
-  const abort = (): void => aborted.reject(signal?.reason)
-  signal?.addEventListener('abort', abort)
-  try {
-    return await Promise.race([work, aborted.promise])
-  } finally {
-    signal?.removeEventListener('abort', abort)
   }
 }

@@ -5,6 +5,7 @@
 import { join } from 'node:path'
 import { codeOf, PortError, readStateFile, writeStateFile } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
+import { unlessAborted } from '@mycelium/interface/system'
 import { certifyClient, certifyServer, createAuthority, type Credentials } from '../authority.ts'
 import { type EtcdServer, serveEtcd } from '../serve-etcd.ts'
 import { checkFullNode, type EtcdContext, SPACES } from './context.ts'
@@ -129,13 +130,6 @@ export class NodeKubernetesStore implements KubernetesStore {
     const signal = options?.signal
     signal?.throwIfAborted()
     checkFullNode(this.#context)
-    const { promise: aborted, reject } = Promise.withResolvers<never>()
-    const abort = (): void => reject(signal?.reason)
-    signal?.addEventListener('abort', abort)
-    try {
-      return await Promise.race([ask(), aborted])
-    } finally {
-      signal?.removeEventListener('abort', abort)
-    }
+    return await unlessAborted(ask(), signal)
   }
 }

@@ -2,6 +2,7 @@
  * Scores a connecting node on four factors. The cryptographic proof and the network proof are also
  * mandatory, whatever the score.
  */
+import { checkRange } from '@mycelium/interface'
 import { SCORE_NEUTRAL, SCORE_WEIGHTS, SCORE_WHOLE } from '../constants.ts'
 
 export interface Factors {
@@ -34,8 +35,8 @@ export function scoreOf({ crypto, network, history, consensus }: Factors): numbe
 
 function shareOf(name: string, value: number | undefined): number {
   if (value === undefined) return SCORE_NEUTRAL
-  if (Number.isInteger(value) && value >= 0 && value <= SCORE_WHOLE) return value
-  throw new RangeError(`${name}: must be an integer from 0 to ${SCORE_WHOLE} (got ${value})`)
+  checkRange(name, value, [0, SCORE_WHOLE])
+  return value
 }
 
 /**

@@ -67,7 +67,7 @@ describe('the score', () => {
   })
 
   it.each([-1, 1_001, 0.5, NaN])('is an error with a factor of %d', (value) => {
-    expect(() => scoreOf({ ...proven, history: value })).toThrow(/^history: /)
+    expect(() => scoreOf({ ...proven, history: value })).toThrow(/^history must /)
     expect(() => scoreOf({ ...proven, consensus: value })).toThrow(RangeError)
   })
 })

@@ -1,13 +1,12 @@
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Clock } from '@mycelium/interface'
-import { within } from '@mycelium/interface/system'
+import { unlessAborted, within } from '@mycelium/interface/system'
 import { IMAGE_FILE, inspectCopy } from '../copy-folder.ts'
 import { isCopyName } from '../data-path.ts'
 import type { PeerResponse } from './peer-rpc.ts'
 import { HUNG_MS } from './faults.ts'
 import { copiesFolderOf, listCopies } from './paths.ts'
-import { unlessAborted } from './waiting.ts'
 
 /** The pause between two scans. A scan makes seven system calls for each replica. */
 const SCAN_INTERVAL_MS = 2_500

@@ -1,5 +1,6 @@
 import { ConflictError } from '@mycelium/component'
 import type { FencingLease, Logger, NodeId } from '@mycelium/interface'
+import { unlessAborted } from '@mycelium/interface/system'
 import type { WaitReason } from '../core/owner-state.ts'
 import type { EmbeddedEngine } from '../embedded-engine.ts'
 import { StorageBusyError } from '../errors.ts'
@@ -9,7 +10,6 @@ import type { PeerResponse, VolumeJob } from './peer-rpc.ts'
 import type { VolumeDefinition } from './definition.ts'
 import { LeasedVolume } from './leased-volume.ts'
 import type { UsedVolume } from './volumes.ts'
-import { unlessAborted } from './waiting.ts'
 
 /** The lease TTL for maintenance, which is how long a user waits if the maintaining node fails. */
 const MAINTENANCE_TTL_MS = 4_000

@@ -1,5 +1,6 @@
 import { ReconcileLoop } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
+import { unlessAborted } from '@mycelium/interface/system'
 import { keyHolders } from '@mycelium/spores/component'
 import { type CheckedCopy, type CheckedRecord, isAnswering } from '../core/findings.ts'
 import { MEASURED_MAX, orderToMeasure } from '../core/placement.ts'
@@ -20,7 +21,6 @@ import type { LeaseState } from './lease-state.ts'
 import type { ReplicaTrouble } from './faults.ts'
 import type { RecordedVolume } from './replica-checks.ts'
 import type { VolumesConfig } from './settings.ts'
-import { unlessAborted } from './waiting.ts'
 
 /** The settings of all volume loops. The interval bounds how late a node reacts to a change. */
 export const VOLUME_LOOP = { name: 'volumes', intervalMs: 1_000, failureLevel: 'debug' } as const

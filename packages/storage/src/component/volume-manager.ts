@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import { type Fault, type NodeContext, type Offer, ReconcileLoop } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
+import { unlessAborted } from '@mycelium/interface/system'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { createEmbeddedEngine, type EmbeddedEngine } from '../embedded-engine.ts'
@@ -22,7 +23,6 @@ import type { VolumesConfig } from './settings.ts'
 import { Sockets } from './sockets.ts'
 import { Reconciler, VOLUME_LOOP } from './reconciler.ts'
 import { Sweeper } from './sweeper.ts'
-import { unlessAborted } from './waiting.ts'
 
 /** Opening a volume needs a few blocks. The rest is margin for file systems that need more. */
 const RESERVE_BYTES = 4 * 2 ** 20
