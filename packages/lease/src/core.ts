@@ -35,6 +35,7 @@ export {
   validUntil,
 } from './core/lease-messages.ts'
 export { forgettableNames, LEASE_NAMES_MAX } from './core/eviction.ts'
+export { type LeaseTerms, termsOf, tokenWith } from './core/lease-terms.ts'
 export type { LeaseEntry } from './core/lease-entry.ts'
 export {
   LEASE_WAITERS_MAX,

@@ -17,6 +17,7 @@ import type {
   LeaseHolderEffect,
   LeaseHolderInput,
 } from './core/lease-holder.ts'
+import { termsOf } from './core/lease-terms.ts'
 import {
   LeaseChangedError,
   LeaseFullError,
@@ -38,6 +39,8 @@ export interface HeldLeaseEvents {
 /** A held fencing lease, with renewal events and the message that lets a guard release it. */
 export interface HeldLease
   extends FencingLease, TypedEvents<{ renewed: { readonly validUntil: MonotonicMs } }> {
+  /** True if it was acquired with `lasts`. */
+  readonly lasts?: boolean
   /** Returns a secret message of about 200 bytes that releases this lease if sent to the server. */
   releaseMessage(): Uint8Array
 }
@@ -172,6 +175,7 @@ export class LeaseDriver extends TypedTarget<{ renewed: HeldLeaseEvents['renewed
     return {
       name,
       epoch,
+      lasts: termsOf(token).lasts,
       lost: this.#lost.signal,
       get validUntil(): MonotonicMs {
         return core.validUntil

@@ -21,6 +21,7 @@ import {
   LEASE_TTL_MS_MIN,
 } from './core/lease-messages.ts'
 import type { LeaseReply, LeaseRequest, ReleaseRequest } from './core/lease-messages.ts'
+import { tokenWith } from './core/lease-terms.ts'
 import {
   LeaseClosedError,
   LeaseFrameError,
@@ -186,7 +187,7 @@ class LinkedLeaseClient implements LeaseClient {
   async acquire(name: string, init: LeaseInit, options: AbortOptions = {}): Promise<HeldLease> {
     options.signal?.throwIfAborted()
     this.#begin(name)
-    const { ttlMs, record, expectVersion, wait = true } = init
+    const { ttlMs, record, expectVersion, wait = true, lasts = false, seize = false } = init
     checkRealRange('ttlMs', ttlMs, [LEASE_TTL_MS_MIN, LEASE_TTL_MS_MAX])
     if (!Number.isInteger(ttlMs)) throw new RangeError(`ttlMs must be an integer, got ${ttlMs}`)
     if (this.#stopBudgetMs > ttlMs / 2) {
@@ -194,6 +195,7 @@ class LinkedLeaseClient implements LeaseClient {
       throw new RangeError(`ttlMs must be at least twice stopBudgetMs (${budgetMs}), got ${ttlMs}`)
     }
     checkBytes('record', record.length, 0, LEASE_RECORD_BYTES_MAX)
+    if (seize && expectVersion === undefined) throw new RangeError('seize needs expectVersion')
     const driver = new LeaseDriver(
       {
         clock: this.#clock,
@@ -206,7 +208,7 @@ class LinkedLeaseClient implements LeaseClient {
         request: {
           name,
           holder: this.#self,
-          token: this.#random.bytes(LEASE_TOKEN_BYTES),
+          token: tokenWith({ lasts, seize }, this.#random.bytes(LEASE_TOKEN_BYTES)),
           ttlMs,
           record: record.slice(),
           wait,

@@ -4,7 +4,7 @@
  * Requests are retried until they are answered, and the grantor recognises duplicates, so a lost
  * message or connection only costs time. The holder must never consider a lease valid for longer
  * than the grantor does. Validity therefore counts from when a request was SENT, and expiry is
- * final.
+ * final, except for a lease that lasts: only the grantor's refusal ends that one.
  */
 import type { FencingEpoch, MonotonicMs, NodeId } from '@mycelium/interface'
 import { validUntil } from './lease-messages.ts'
@@ -16,6 +16,7 @@ import type {
   LeaseReply,
   LeaseRequest,
 } from './lease-messages.ts'
+import { termsOf } from './lease-terms.ts'
 
 /** The number of unanswered renewals that are tracked. Replies to older ones are ignored. */
 export const RENEWALS_IN_FLIGHT_MAX = 8
@@ -112,7 +113,7 @@ export class LeaseHolder {
   step(input: LeaseHolderInput, now: MonotonicMs): LeaseHolderEffect[] {
     this.#effects = []
     // Check expiry first: a late reply cannot revive a lease, whatever it says.
-    if (this.#isHeld() && now >= this.#validUntil) this.#lose('expired')
+    if (now >= this.#expiresAt()) this.#lose('expired')
     if (this.#state.type === 'ended') return this.#effects
     switch (input.type) {
       case 'link':
@@ -140,9 +141,14 @@ export class LeaseHolder {
       this.#isHeld() || this.#downSince === undefined
         ? Infinity
         : this.#downSince + this.#config.unavailableAfterMs
-    const validUntil = this.#isHeld() ? this.#validUntil : Infinity
     const resendAt = this.#isUp ? this.#resendAt : Infinity
-    return Math.min(unavailableAt, validUntil, resendAt)
+    return Math.min(unavailableAt, this.#expiresAt(), resendAt)
+  }
+
+  /** Returns when time ends the lease. */
+  #expiresAt(): MonotonicMs {
+    const { lasts } = termsOf(this.#config.request.token)
+    return this.#isHeld() && !lasts ? this.#validUntil : Infinity
   }
 
   #isHeld(): boolean {

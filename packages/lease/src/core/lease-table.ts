@@ -6,7 +6,8 @@
  * lease counts as renewed when the table is built (start, restart, restore). Grants, records,
  * transfers and releases are durable before anyone hears of them, so an epoch never repeats. An
  * expired lease keeps its holder until someone else acquires it. Expiry is thus not a change, and a
- * conditional acquire that waits for it stays valid.
+ * conditional acquire that waits for it stays valid. The holder of a lease that lasts may still use
+ * it after its expiry, and a conditional acquire may seize it before.
  *
  * A leader builds its table once it has applied an entry of its own term, from everything applied
  * so far. For it, durable means applied, and `persist` becomes a proposal. A reply is sent once all
@@ -29,6 +30,7 @@ import type {
   TransferRequest,
   UpdateRequest,
 } from './lease-messages.ts'
+import { termsOf } from './lease-terms.ts'
 
 /** The maximum number of waiters per lease. Typically only a few standbys wait. */
 export const LEASE_WAITERS_MAX = 64
@@ -112,6 +114,11 @@ function isSameToken(ours: Uint8Array, theirs: Uint8Array): boolean {
   let difference = 0
   for (let i = 0; i < ours.length; i++) difference |= (ours[i] ?? 0) ^ (theirs[i] ?? 0)
   return difference === 0
+}
+
+/** Returns true if a request takes a lease from its holder. The caller compares the version. */
+function isSeized({ token }: LeaseEntry, request: AcquireRequest): boolean {
+  return request.expectVersion !== undefined && termsOf(request.token).seize && termsOf(token).lasts
 }
 
 /** Returns the view for a read. An expired lease reads as free even if nobody has acquired it. */
@@ -243,7 +250,7 @@ export class LeaseTable {
       lease.waiters[waiting] = { key, request }
     } else if (request.expectVersion !== undefined && request.expectVersion !== entry.version) {
       this.#refuse(key, entry.name, 'changed')
-    } else if (entry.holder === undefined || now >= lease.expiresAt) {
+    } else if (entry.holder === undefined || now >= lease.expiresAt || isSeized(entry, request)) {
       this.#grant(lease, { key, request }, this.#nextEpoch(entry), now)
     } else if (entry.token.length === 0 && entry.holder === request.holder) {
       // A transfer from before a restore may already have been claimed with a token we never saw.
@@ -446,7 +453,8 @@ export class LeaseTable {
   #isHeld(lease: Lease, claim: LeaseClaim, now: MonotonicMs): boolean {
     const { entry } = lease
     const isCurrent = entry.holder === claim.holder && entry.epoch === claim.epoch
-    return isCurrent && isSameToken(entry.token, claim.token) && now < lease.expiresAt
+    const isInTime = now < lease.expiresAt || termsOf(entry.token).lasts
+    return isCurrent && isSameToken(entry.token, claim.token) && isInTime
   }
 
   /** Finds or creates a lease. Returns `undefined` if the name is new and the table is full. */

@@ -1,0 +1,88 @@
+import { describe, expect, test } from 'vitest'
+import { LeaseHolder } from '../../src/core/lease-holder.ts'
+import { termsOf, tokenWith } from '../../src/core/lease-terms.ts'
+import { a, acquireOf, b, c, Grantor, token, TTL_MS } from './lease-table-kit.ts'
+
+const lasting = tokenWith({ lasts: true, seize: false }, token(1))
+const seizing = (number: number) => tokenWith({ lasts: true, seize: true }, token(number))
+const claim = { name: 'x', epoch: 1n, holder: a, token: lasting }
+const LOST = { kind: 'refused', why: 'lost' }
+
+function grantedTo(held: Uint8Array): Grantor {
+  const grantor = new Grantor()
+  grantor.ask(acquireOf(a, 1, { token: held }))
+  return grantor
+}
+
+test('a token states its terms, and one without terms stays as it is', () => {
+  for (const lasts of [false, true]) {
+    for (const seize of [false, true]) {
+      expect(termsOf(tokenWith({ lasts, seize }, token(255)))).toEqual({ lasts, seize })
+    }
+  }
+  expect(tokenWith({ lasts: false, seize: false }, token(7))).toEqual(token(7))
+  expect(termsOf(new Uint8Array())).toEqual({ lasts: false, seize: false })
+})
+
+describe('a lease that lasts', () => {
+  test('reads as free after its time, and its holder can still renew and update it', () => {
+    const grantor = grantedTo(lasting)
+    grantor.elapse(10 * TTL_MS)
+    expect(grantor.reply({ op: 'read', name: 'x' })).not.toHaveProperty('view.holder')
+    const record = Uint8Array.of(9)
+    expect(grantor.reply({ op: 'update', ...claim, sequence: 1, record })?.kind).toBe('updated')
+    expect(grantor.reply({ op: 'renew', ...claim })?.kind).toBe('renewed')
+    expect(grantor.reply({ op: 'read', name: 'x' })).toHaveProperty('view.holder', a)
+  })
+
+  test('goes to a waiter when its time is over', () => {
+    const grantor = grantedTo(lasting)
+    const waiting = grantor.ask(acquireOf(b, 2))
+    grantor.elapse(TTL_MS)
+    expect(grantor.replies.get(waiting)).toEqual({ kind: 'granted', epoch: 2n })
+    expect(grantor.reply({ op: 'renew', ...claim })).toEqual(LOST)
+  })
+
+  test('is seized at once by one of two requests, also after a restart of the grantor', () => {
+    const grantor = grantedTo(lasting)
+    grantor.restart()
+    const first = acquireOf(b, 2, { token: seizing(2), expectVersion: 1n })
+    const second = acquireOf(c, 3, { token: seizing(3), expectVersion: 1n })
+    expect(grantor.reply(first)).toEqual({ kind: 'granted', epoch: 2n })
+    expect(grantor.reply(second)).toEqual({ kind: 'refused', why: 'changed' })
+    expect(grantor.reply(first)).toEqual({ kind: 'granted', epoch: 2n })
+    expect(grantor.reply({ op: 'renew', ...claim })).toEqual(LOST)
+  })
+
+  test('is not seized without a version', () => {
+    expect(grantedTo(lasting).reply(acquireOf(b, 2, { token: seizing(2) }))).toBeUndefined()
+  })
+
+  test('is held until the grantor refuses it, however late a renewal comes', () => {
+    const { op: _, ...request } = acquireOf(a, 1, { token: lasting })
+    let id = 0
+    const holder = new LeaseHolder({ request, stopBudgetMs: 0, unavailableAfterMs: 1 }, () => ++id)
+    holder.step({ type: 'link', isUp: true }, 0)
+    holder.step({ type: 'reply', id, reply: { kind: 'granted', epoch: 1n } }, 1)
+    const late = 100 * TTL_MS
+    expect(holder.step({ type: 'tick' }, late)).toMatchObject([{ request: { op: 'renew' } }])
+    expect(holder.nextDeadline()).toBeGreaterThan(late)
+    holder.step({ type: 'reply', id, reply: { kind: 'renewed' } }, late)
+    expect(holder.validUntil).toBeGreaterThan(late)
+    holder.step({ type: 'tick' }, 2 * late)
+    const effects = holder.step(
+      { type: 'reply', id, reply: { kind: 'refused', why: 'lost' } },
+      2 * late,
+    )
+    expect(effects).toEqual([{ type: 'lost', cause: 'refused' }])
+  })
+})
+
+test('a request to seize an ordinary lease waits for its time', () => {
+  const grantor = grantedTo(token(1))
+  const waiting = grantor.ask(acquireOf(b, 2, { token: seizing(2), expectVersion: 1n }))
+  grantor.elapse(TTL_MS - 1)
+  expect(grantor.replies.get(waiting)).toBeUndefined()
+  grantor.elapse(1)
+  expect(grantor.replies.get(waiting)).toEqual({ kind: 'granted', epoch: 2n })
+})
