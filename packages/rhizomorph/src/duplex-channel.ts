@@ -292,8 +292,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   }
 
   stats(): BulkStats {
-    const { rttMs, ...counts } = this.#session.counts
-    return { ...counts, ...(rttMs === undefined ? {} : { rttMs }) }
+    return this.#session.counts
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -57,4 +57,13 @@ export {
   type UnixChannelsDeps,
   type UnixChannelsInit,
 } from './unix-channels.ts'
+export type { ProbeDetectorInit } from './core/probe-detector.ts'
+export { ProbeLosses } from './core/probe-losses.ts'
+export { targetsElsewhere } from './probe-targets.ts'
+export {
+  type ProbeTarget,
+  watchMachine,
+  type WatchMachineDeps,
+  type WatchMachineInit,
+} from './watch-machine.ts'
 export { buildCertificate, type CertificateInit } from './released-x509.ts'

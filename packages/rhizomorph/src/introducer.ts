@@ -3,7 +3,12 @@ import { sessionKeyOf } from './channel-acceptor.ts'
 import { Introductions, TOKEN_MS } from './core/introductions.ts'
 import { LINKS_MAX } from './core/session-constants.ts'
 import { NotIntroducedError } from './errors.ts'
-import { decodeRequest, encodeAnswer, type IntroductionAnswer } from './introduction-wire.ts'
+import {
+  decodeRequest,
+  encodeAnswer,
+  type IntroductionAnswer,
+  PROBES_VERSION,
+} from './introduction-wire.ts'
 import {
   isSameMac,
   type LinkEnds,
@@ -73,7 +78,10 @@ export class Introducer {
     }
     switch (request.op) {
       case 'where':
-        return encodeAnswer(where)
+        return encodeAnswer({
+          ...where,
+          ...((request.version ?? 1) >= PROBES_VERSION && { probes: true }),
+        })
       case 'open': {
         const { session, purpose } = request
         if (!expects(purpose)) {

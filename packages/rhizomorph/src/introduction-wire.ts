@@ -22,6 +22,10 @@ const WEB_SOCKET_ADDRESS = /^wss?:\/\/[^\s/?#@\\]+$/
 const WEB_SOCKET_ADDRESS_CHARS_MAX = 270
 /** The protocol version. Version 1 is implicit and has no `webSockets`. */
 export const INTRODUCTION_VERSION = 2
+/** The version of a request for the ports to probe, whose response has `probes`. */
+export const PROBES_VERSION = 3
+/** The error code with which a peer rejects a request that it does not understand. */
+export const NOT_UNDERSTOOD: IntroductionError['code'] = 'ERR_RHIZOMORPH_INTRODUCTION'
 /** The highest accepted version. A newer request gets the fields that this end knows. */
 const VERSION_MAX = 255
 
@@ -45,6 +49,8 @@ export interface IntroductionAnswer {
   readonly port: number
   /** The URLs for WebSocket links, since version 2. See {@link isWebSocketAddress}. */
   readonly webSockets?: readonly string[]
+  /** Since version 3, and true if others may judge this node's machine by probing `port`. */
+  readonly probes?: boolean
 }
 
 /** Formats a host for use before a port, with brackets around an IPv6 address. */
@@ -101,12 +107,13 @@ export function decodeAnswer(bytes: Uint8Array): IntroductionAnswer {
   if (typeof port !== 'number' || !Number.isInteger(port) || port < 0 || port > 65_535) {
     throw new IntroductionError('an invalid port')
   }
-  noOther(map, ['token', 'hosts', 'port', 'webSockets'])
+  noOther(map, ['token', 'hosts', 'port', 'webSockets', 'probes'])
   return {
     ...('token' in map && { token: bytesIn(map, 'token', TOKEN_BYTES) }),
     hosts,
     port,
     ...('webSockets' in map && { webSockets: textsIn(map, 'webSockets', isWebSocketAddress) }),
+    ...('probes' in map && { probes: map['probes'] === true }),
   }
 }
 

@@ -29,6 +29,7 @@ import {
   decodeRequest,
   encodeRequest,
   INTRODUCTION_VERSION,
+  NOT_UNDERSTOOD,
   type IntroductionAnswer,
   type IntroductionRequest,
 } from './introduction-wire.ts'
@@ -45,8 +46,6 @@ const RECHECK_MS = 5_000
 /** The maximum number of connections that have finished TLS but not sent their proof. */
 const PROOFS_MAX = 64
 const LINKS_DEFAULT = 4
-/** The error code with which a peer rejects a request that it does not understand. */
-const NOT_UNDERSTOOD: IntroductionError['code'] = 'ERR_RHIZOMORPH_INTRODUCTION'
 /**
  * The fallback starts after the connect timeout divided by this. With 5 s, that allows for one lost
  * SYN, which TCP repeats after 1 s. The first link's token must stay valid for longer.

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { unlessAborted } from '@mycelium/interface/system'
 import type { LinkSocket } from './link-socket.ts'
 import type { NodeId, Random } from '@mycelium/interface'
 import type { ChannelPath } from './channel-links.ts'
@@ -202,7 +203,7 @@ export class SessionDialler {
       return encodeLinkProof({ purpose: 'introduce', id, mac })
     }
     const secret = this.#secret
-    await orAborted(this.#established.promise, signal)
+    await unlessAborted(this.#established.promise, signal)
     const mac = macOf(secret, { purpose: 'resume', id }, { from, to }, exporter)
     return encodeLinkProof({ purpose: 'resume', id, mac })
   }
@@ -239,16 +240,4 @@ function withoutLoopback(
 ): readonly string[] {
   const outside = addresses.filter((address) => !LOOPBACK.test(hostOf(address)))
   return outside.length > 0 ? outside : addresses
-}
-
-async function orAborted(promise: Promise<void>, signal: AbortSignal): Promise<void> {
-  signal.throwIfAborted()
-  const aborted = Promise.withResolvers<never>()
-  const abort = (): void => aborted.reject(signal.reason)
-  signal.addEventListener('abort', abort)
-  try {
-    await Promise.race([promise, aborted.promise])
-  } finally {
-    signal.removeEventListener('abort', abort)
-  }
 }

@@ -1,7 +1,12 @@
 /** Creates TLS 1.3 servers and client connections, with the addon or with `node:tls`. */
 import { constants } from 'node:crypto'
 import { once } from 'node:events'
-import { connect as connectTcp, createServer as createTcpServer, type Server } from 'node:net'
+import {
+  connect as connectTcp,
+  createServer as createTcpServer,
+  type Server,
+  type Socket,
+} from 'node:net'
 import type { Duplex } from 'node:stream'
 import { connect, createServer, type SecureContextOptions, type TLSSocket } from 'node:tls'
 import { loadLinksAddon } from './addon.ts'
@@ -15,6 +20,12 @@ const ALPN = 'mycelium-bulk/2'
 
 /** AES-128 is cheaper than AES-256 and as safe here. ChaCha20 suits CPUs without AES support. */
 const CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256'
+
+/**
+ * The time within which a probe of `watchMachine` usually resets its connection. The addon takes a
+ * connection only afterwards, because its TLS state and buffers cost more than the probe itself.
+ */
+const PROBE_RESET_MS = 2
 
 /**
  * The TLS implementation: the addon's threads, or `node:tls` on the event loop. Both speak the same
@@ -117,7 +128,9 @@ function createNativeServer(
 ): Server {
   let certificate = ''
   let native: ReturnType<typeof nativeInitOf>
-  return createTcpServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
+  const take = (socket: Socket): void => {
+    // A connection that was reset has no address.
+    if (socket.remoteAddress === undefined) return refuse(socket)
     if (init.certificate !== certificate) native = nativeInitOf(init)
     certificate = init.certificate
     if (native === undefined) return refuse(socket)
@@ -130,6 +143,9 @@ function createNativeServer(
       },
       () => clearTimeout(late), // a failed handshake needs no action
     )
+  }
+  return createTcpServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
+    setTimeout(take, PROBE_RESET_MS, socket)
   })
 }
 

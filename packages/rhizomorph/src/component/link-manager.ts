@@ -6,6 +6,7 @@ import { createNodeChannels, type NodeChannels } from '../node-channels.ts'
 import { certifyNodeKey } from '../self-signed-certificate.ts'
 import { LinkAuthorization } from './link-authorization.ts'
 import { NetBenchServer } from './net-bench.ts'
+import { type NodeWatchInit, watchNode } from './watch-node.ts'
 import type { LinksConfig } from './settings.ts'
 
 /** The number of relayed links per channel. More would add little and burden other nodes. */
@@ -89,6 +90,16 @@ export class LinksPart implements AsyncDisposable {
   /** Sends an introduction request to another node on behalf of a delegate of this node. */
   async ask(to: NodeId, question: Uint8Array): Promise<Uint8Array> {
     return await this.#transport.request(to, question)
+  }
+
+  /**
+   * Calls `changed` within a fraction of a second when another node's daemon has lost its machine,
+   * its network or its life, and again when it is back. A daemon that is only busy or paused is not
+   * reported. Neither is one of an older release, or one that no probe of this watch has reached,
+   * so start the watch while the node is up.
+   */
+  watchMachine(node: NodeId, init: NodeWatchInit, changed: (isDown: boolean) => void): void {
+    watchNode({ clock: this.#deps.clock, transport: this.#transport, changed }, node, init)
   }
 
   /** The hosts on which this node listens, and those at which others reach it. */

@@ -6,7 +6,7 @@ import type { LinksConfig } from './settings.ts'
 
 /** What `needs: ['links']` provides: channels, and what a child process needs for its own links. */
 export interface NodeLinks extends Links {
-  readonly links: Pick<LinksPart, 'ask' | 'hosts' | 'standings'>
+  readonly links: Pick<LinksPart, 'ask' | 'hosts' | 'standings' | 'watchMachine'>
 }
 
 export function createLinks(

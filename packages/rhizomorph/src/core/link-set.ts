@@ -37,6 +37,15 @@ export class LinkSet {
     return this.#ready
   }
 
+  /** The shortest round trip of the ready links, and when anything last arrived on one. */
+  get timing(): { readonly rttMs?: number; readonly heardAt?: MonotonicMs } {
+    const { ready } = this
+    if (ready.length === 0) return {}
+    const times = ready.flatMap(({ roundTripMs }) => roundTripMs ?? [])
+    const heardAt = Math.max(...ready.map((link) => link.heardAt))
+    return { heardAt, ...(times.length > 0 && { rttMs: Math.min(...times) }) }
+  }
+
   get all(): readonly SessionLink[] {
     return [...this.#links.values()]
   }

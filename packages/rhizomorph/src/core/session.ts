@@ -1,4 +1,4 @@
-import type { BulkPriority, MonotonicMs } from '@mycelium/interface'
+import type { BulkStats, BulkPriority, MonotonicMs } from '@mycelium/interface'
 import { LinkSender } from './link-sender.ts'
 import { LinkSet } from './link-set.ts'
 import { SessionEnds } from './session-ends.ts'
@@ -83,10 +83,9 @@ export class Session<Message extends OutgoingMessage> {
     return this.#lanes.progress
   }
 
-  get counts(): LaneCounts & { readonly rttMs: number | undefined; readonly linksUp: number } {
-    const times = this.#links.ready.flatMap(({ roundTripMs }) => roundTripMs ?? [])
-    const rttMs = times.length === 0 ? undefined : Math.min(...times)
-    return { ...this.#lanes.counts, rttMs, linksUp: this.linkUp ? this.#links.ready.length : 0 }
+  get counts(): LaneCounts & Pick<BulkStats, 'rttMs' | 'heardAt'> & { readonly linksUp: number } {
+    const linksUp = this.linkUp ? this.#links.ready.length : 0
+    return { ...this.#lanes.counts, ...this.#links.timing, linksUp }
   }
 
   /** Returns the statistics of every ready link, oldest first. */

@@ -1,0 +1,36 @@
+import type { MonotonicMs } from '@mycelium/interface'
+
+const LOSSES_MAX = 4
+const KEPT_MS = 300_000
+/** No machine restarts in this time, so one that is back sooner had only lost its link. */
+const BRIEF_MS = 2_000
+
+/** Remembers how many probes in a row the path to a live machine has recently lost. */
+export class ProbeLosses {
+  #count = 0
+  #until: MonotonicMs = -Infinity
+  #downAt: MonotonicMs = Infinity
+
+  countAt(now: MonotonicMs): number {
+    return now < this.#until ? this.#count : 0
+  }
+
+  /** Reports that so many probes were lost before one was answered. */
+  lost(probes: number, now: MonotonicMs): void {
+    const count = Math.min(probes, LOSSES_MAX)
+    if (count <= 0 || count < this.countAt(now)) return
+    this.#count = count
+    this.#until = now + KEPT_MS
+  }
+
+  foundDown(now: MonotonicMs): void {
+    this.#downAt = now
+  }
+
+  /** Reports a sign of life. Soon after a verdict, it shows that the verdict was false. */
+  heard(at: MonotonicMs): void {
+    if (at < this.#downAt) return
+    if (at < this.#downAt + BRIEF_MS) this.lost(LOSSES_MAX, at)
+    this.#downAt = Infinity
+  }
+}
