@@ -180,6 +180,11 @@ export interface RaftMember<Result> extends Startable, TypedEvents<RaftMemberEve
   transferLeadership(to: RaftId): void
   /** Sends the commit index at once to a node that waits for the entry being applied. */
   tellCommit?(node: NodeId): void
+  /**
+   * Reports that a node seems to be down, although its connection has not ended. If it is the
+   * leader, this member campaigns early, and wins only if a majority has lost the leader too.
+   */
+  peerLost?(node: NodeId): void
   /** Campaigns now. Members that still hear from a leader deny their vote. */
   campaign(): void
   /** Adds an observer, and returns a function that removes it. */

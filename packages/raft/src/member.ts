@@ -164,7 +164,8 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     const deps = { node, storage, machine, random, ports: this.#ports() }
     this.#driver = new RaftDriver(deps, clock.now(), this.#config.driver)
     const onDown = (event: { readonly detail: { readonly peer: NodeId } }): void => {
-      this.#peerDown(event.detail.peer)
+      this.#inbox.drop(event.detail.peer)
+      this.peerLost(event.detail.peer)
     }
     transport.addEventListener('peer:down', onDown, { signal })
     this.#turnSoon()
@@ -355,9 +356,8 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#events.push(() => this.emit('changed', state))
   }
 
-  /** Reports a lost connection for every known member on that node. */
-  #peerDown(peer: NodeId): void {
-    this.#inbox.drop(peer)
+  /** Reports the loss of every known member on that node. */
+  peerLost(peer: NodeId): void {
     this.#act((driver, now) => {
       const { voters, votersOutgoing, learners } = driver.membership
       const { leader } = driver.state

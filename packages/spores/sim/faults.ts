@@ -50,6 +50,7 @@ export class Faults {
     this.#often('client pauses', 900, () => this.#pauseClient())
     this.#often('mute clients', 900, () => this.#mute())
     this.#often('lost connections', 800, () => this.#disconnect())
+    this.#often('false verdicts', 800, () => this.#misjudge())
     this.#often('transfers', 900, () => this.#transfer())
     this.#often('lost disks', 2_500, () => this.#loseDisk())
     this.#often('pins', 1_500, () => this.#pin())
@@ -228,6 +229,17 @@ export class Faults {
       [other, replica],
     ] as const) {
       if (one.process.isRunning && !one.process.isPaused) one.host?.peerDown(peer.name)
+    }
+  }
+
+  /** Has probes tell some replicas that the leader's machine is down, although it is well. */
+  #misjudge(): void {
+    const leader = this.#cluster.machineOf(this.#cluster.leader)
+    if (leader === undefined) return
+    this.#world.coverage.hit('false verdict')
+    for (const { process, host, name } of this.#cluster.replicas) {
+      const isWrong = name !== leader.name && this.#random.below(4) > 0
+      if (isWrong && process.isRunning && !process.isPaused) host?.replica?.peerDown(leader.name)
     }
   }
 

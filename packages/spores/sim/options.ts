@@ -20,6 +20,7 @@ export const FEATURES = [
   'client pauses',
   'mute clients',
   'lost connections',
+  'false verdicts',
   'transfers',
   'lost disks',
   'lost majority',

@@ -1,8 +1,8 @@
 /**
  * Simulates two machines with a witness, using the real replica. The faults are power cuts,
- * restarts, freezes, partitions, slow disks and disk rollbacks, and a witness that is slow,
- * unreachable, full, late, rolled back or unmounted. In some seeds a third machine replaces one of
- * the two.
+ * restarts, freezes, partitions, slow disks, disk rollbacks and false verdicts of probes, and a
+ * witness that is slow, unreachable, full, late, rolled back or unmounted. In some seeds a third
+ * machine replaces one of the two.
  *
  * The invariants: a term has one leader; applied entries never change; no read is stale; only the
  * run that created the newest record acts for a witness voter; and what that voter acknowledged is
@@ -31,8 +31,16 @@ const NEXT_WRITE_MS_MAX = 3_000
 
 export async function simulate(seed: number): Promise<SimulationResult> {
   const world = createWorld({ seed })
-  const has = chooseSwarm(world, ['spare', 'slow disks', 'bad network', 'place late', 'idle'])
+  const has = chooseSwarm(world, [
+    'spare',
+    'slow disks',
+    'bad network',
+    'place late',
+    'idle',
+    'machine probes',
+  ])
   const garden = new Garden(world, {
+    hasProbes: has.has('machine probes'),
     hasSpare: has.has('spare'),
     syncMsMax: has.has('slow disks') ? 100 : 5,
     loadMsMax: has.has('idle') ? 600 : 200,
@@ -45,7 +53,9 @@ export async function simulate(seed: number): Promise<SimulationResult> {
     world.network.setFaults({ delayMsMax: 150, lossPerMille: 50, reorders: true })
   }
   if (has.has('place late')) for (const place of garden.places) place.weather = 'late'
+  const endVerdicts = has.has('machine probes') ? misjudgeOften(garden) : undefined
   await befall(garden)
+  endVerdicts?.()
   await heal(garden)
   await loseOne(garden)
   world.coverage.hit('entries', garden.judge.agreed)
@@ -54,6 +64,22 @@ export async function simulate(seed: number): Promise<SimulationResult> {
 
 function anyOf<T>(random: Random, all: readonly T[]): T {
   return all[random.below(all.length)] as T
+}
+
+/** Has probes report live machines as down, until the returned function is called. */
+function misjudgeOften({ world, machines }: Garden): () => void {
+  const { clock, coverage } = world
+  const random = world.random.fork('verdicts')
+  let cancel: () => void
+  const again = (): void => {
+    cancel = clock.schedule(clock.now() + random.below(BETWEEN_FAULTS_MS_MAX), () => {
+      coverage.hit('false verdict')
+      for (const { life } of machines) if (random.below(2) === 0) life?.probes.misjudge()
+      again()
+    })
+  }
+  again()
+  return () => cancel()
 }
 
 async function befall(garden: Garden): Promise<void> {

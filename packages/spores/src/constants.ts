@@ -354,6 +354,9 @@ export const LEASE_LINK_TIMEOUT_MS = 1_600
 /** How long a client waits for a member's first response. */
 export const LEASE_WELCOME_MS = 300
 
+/** The interval of hellos to the voters that do not lead. It is well below `LEASE_SILENT_MS`. */
+export const LEASE_GREETING_MS = 3_000
+
 /** How long a client may be silent before it counts as gone and its requests are dropped. */
 export const LEASE_SILENT_MS = 10_000
 
@@ -421,6 +424,18 @@ export const GIVE_BACK_MS = 1_000
 
 /** The longest that a stopping replica waits to release the vote. */
 export const LEAVE_MS_MAX = 2_000
+
+/** How long a heartbeat or its response may be overdue before the sender's machine is probed. */
+export const MACHINE_QUIET_MS = 30
+
+/** The unanswered probes after which a machine is down: 250 ms after its last message. */
+export const MACHINE_PROBES = 3
+
+/**
+ * How long the follower of a pair waits after probes have found the leader's machine down. If only
+ * the link is cut, the leader finds the same, and takes the witness's vote in this time.
+ */
+export const LEADER_HEAD_START_MS = 100
 
 /** Messages that arrive this soon after a member's goodbye count as sent before it. */
 export const GOOD_BYE_MS = 300

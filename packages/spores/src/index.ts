@@ -97,6 +97,7 @@ export type {
 export { isInSpaceRange } from './core/spaces/space.ts'
 export type { PrimaryDeps, PrimaryInit } from './primary-init.ts'
 export type { Primary, WithKeySpaces } from './primary.ts'
+export type { ProbeElections, WatchMachine } from './peer-probes.ts'
 export type { PrimaryStatus } from './primary-status.ts'
 export {
   putRecord,

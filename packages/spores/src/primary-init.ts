@@ -2,6 +2,7 @@
 import type { Clock, Logger, MessageTransport, NodeId, Random } from '@mycelium/interface'
 import type { LeaseTransport } from './client/ports.ts'
 import type { WritePolicy } from './core/primary-server.ts'
+import type { WatchMachine } from './peer-probes.ts'
 import type { ThirdDeps } from './witness-types.ts'
 
 export interface PrimaryDeps {
@@ -27,6 +28,11 @@ export interface PrimaryDeps {
    * hands over if it leads, and is replaced like an unreachable voter.
    */
   readonly hasDiskFault?: (node: NodeId) => boolean
+  /**
+   * Probes another node's machine. With it, an election starts 250 ms after the leader's machine
+   * has failed. Without it, that takes the election timeout unless the connection ends.
+   */
+  readonly watchMachine?: WatchMachine
 }
 
 export interface PrimaryInit {

@@ -4,6 +4,7 @@ import type { PairStanding } from './core/pair-standing.ts'
 import { pairWords, describeQuorum } from './core/status-words.ts'
 import { addressOf, isWitness } from './core/witness-names.ts'
 import type { GroupName } from './group.ts'
+import type { ProbeElections } from './peer-probes.ts'
 import type { Replica } from './replica.ts'
 
 /** This node's view of the shared state and of its own role. */
@@ -29,6 +30,8 @@ export interface PrimaryStatus {
   readonly votingPlaces?: readonly string[]
   /** Set if the log has stored nothing for 5 s (`hung`), or was deleted while open (`missing`). */
   readonly logFault?: 'hung' | 'missing'
+  /** The counts since this replica started. Absent if it has no means to probe. */
+  readonly probeElections?: ProbeElections
   /** The cause of the phase `failed`. */
   readonly error?: Error
   /** A summary for people. */
@@ -53,6 +56,7 @@ export function statusOf(replica: Replica): PrimaryStatus {
     ...(pair && { pair }),
     ...(witnesses.length > 0 && { votingPlaces: witnesses.map((id) => addressOf(id).place) }),
     ...(replica.isDiskHung && { logFault: 'hung' }),
+    ...(replica.probes && { probeElections: replica.probes.elections }),
     message:
       pair === undefined
         ? describeQuorum(view, phase, (node) => replica.isFaulty(node))

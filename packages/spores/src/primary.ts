@@ -99,6 +99,7 @@ class NodePrimary implements Primary {
         logger,
         transport: transports.primary,
         nodes,
+        voters: () => this.#replica?.voters,
         local: { ask: (requests, { signal }) => this.#ask(requests, signal) },
         usesLocal: () => this.#folder !== undefined,
       },
@@ -221,7 +222,7 @@ class NodePrimary implements Primary {
     }
     const hasDiskFault = (node: NodeId): boolean =>
       (node === raft.self && this.#isLogMissing) || this.#deps.hasDiskFault?.(node) === true
-    const more = { probe, hasDiskFault, ...third }
+    const more = { probe, hasDiskFault, watchMachine: this.#deps.watchMachine, ...third }
     const replica = new Replica(
       { clock, random, logger, raft, leases, loop: this.#loop, policy, log, ...more },
       {

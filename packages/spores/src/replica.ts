@@ -31,11 +31,12 @@ import { PrimaryState, type PrimaryStateInit } from './core/primary-state.ts'
 import { LeaderSpaces, type LeaderSpacesPorts } from './core/spaces/leader-spaces.ts'
 import { Stall } from './core/stall.ts'
 import { successorOf } from './core/successor.ts'
-import { isWitness } from './core/witness-names.ts'
+import { isWitness, machinesOf } from './core/witness-names.ts'
 import { NotKeeperError } from './errors.ts'
 import type { GroupName } from './group.ts'
 import type { LeaseLoop } from './lease-loop.ts'
 import { LeaseSwitch } from './lease-switch.ts'
+import { PeerProbes, type WatchMachine } from './peer-probes.ts'
 import type { ThirdDeps } from './witness-types.ts'
 import { WitnessVoters, type WitnessVotersDeps } from './witness/witness-voters.ts'
 import { encodeCommand } from './wire.ts'
@@ -58,6 +59,8 @@ export interface ReplicaDeps {
   readonly probe?: LeaderSpacesPorts['probe']
   /** Returns whether a node's disk is faulty, according to a check or the node's own report. */
   readonly hasDiskFault?: (node: NodeId) => boolean
+  /** If absent, only timeouts and ended connections reveal that a machine is down. */
+  readonly watchMachine?: WatchMachine | undefined
   /**
    * The same as for the Raft member.
    * @default `setImmediate`
@@ -82,6 +85,7 @@ export class Replica implements LocalServer, AsyncDisposable {
   readonly raft: RaftMember<CommandResult>
   readonly state: PrimaryState
   readonly witnesses: WitnessVoters | undefined
+  readonly probes: PeerProbes | undefined
   readonly #deps: ReplicaDeps
   readonly #members: LeaderMembership
   readonly #server: PrimaryServer
@@ -89,6 +93,7 @@ export class Replica implements LocalServer, AsyncDisposable {
   readonly #waiting = new Map<number, PromiseWithResolvers<readonly PrimaryAnswer[]>>()
   readonly #ends: (() => void)[] = []
   readonly #stall = new Stall()
+  #voters: readonly NodeId[] = []
   #lastKey = 0
   #isFlushDue = false
   #planAt = 0
@@ -103,6 +108,7 @@ export class Replica implements LocalServer, AsyncDisposable {
     this.state = new PrimaryState(init.state)
     this.witnesses = this.#createWitnessVoters(init)
     this.raft = this.#createMember(init)
+    this.probes = this.#createProbes(init)
     const { state } = this
     const spaces = this.#createLeaderSpaces()
     this.#members = this.#createMembership(init, spaces)
@@ -211,6 +217,16 @@ export class Replica implements LocalServer, AsyncDisposable {
     )
   }
 
+  #createProbes({ tickMs }: ReplicaInit): PeerProbes | undefined {
+    const { clock, logger, raft: transport, watchMachine } = this.#deps
+    if (watchMachine === undefined) return undefined
+    const { raft: member, witnesses } = this
+    return new PeerProbes(
+      { clock, logger, transport, watchMachine, member, witnesses },
+      { heartbeatMs: tickMs },
+    )
+  }
+
   #createMember({
     group,
     tickMs,
@@ -258,6 +274,7 @@ export class Replica implements LocalServer, AsyncDisposable {
 
   /** Stops all activity, because nothing can be made durable any more. */
   #fail(): void {
+    this.probes?.stop()
     this.witnesses?.end()
     this.#isStopped = true
     this.#cancelTimer?.()
@@ -266,6 +283,7 @@ export class Replica implements LocalServer, AsyncDisposable {
 
   async stop(): Promise<void> {
     if (this.witnesses !== undefined) await this.witnesses.giveBack()
+    this.probes?.stop()
     this.witnesses?.end()
     this.#isStopped = true
     this.#cancelTimer?.()
@@ -306,6 +324,11 @@ export class Replica implements LocalServer, AsyncDisposable {
 
   get leader(): NodeId | undefined {
     return this.#server.leader
+  }
+
+  /** The nodes that may become the leader. */
+  get voters(): readonly NodeId[] {
+    return this.#voters
   }
 
   /** Captures the state once everything acknowledged before this call is applied here. */
@@ -375,7 +398,10 @@ export class Replica implements LocalServer, AsyncDisposable {
       const now = clock.now()
       this.#server.tick(now)
       this.witnesses?.tick()
-      this.#watchDisk(now)
+      const status = this.#status()
+      this.probes?.update(status)
+      this.#voters = machinesOf(status.membership.voters).map(nodeOf)
+      this.#watchDisk(status, now)
       if (now >= this.#planAt) {
         // Jitter avoids running in step with Raft's quorum check, right after which no member is
         // active.
@@ -387,8 +413,7 @@ export class Replica implements LocalServer, AsyncDisposable {
   }
 
   /** A leader with a faulty disk hands over: its heartbeats would keep others from leading. */
-  #watchDisk(now: number): void {
-    const status = this.#status()
+  #watchDisk(status: GroupStatus, now: number): void {
     this.#stall.tick({ stored: this.#deps.log.storage.lastIndex, due: status.lastIndex }, now)
     if (!status.isLeader || !this.isFaulty(nodeOf(status.self))) return
     // A pair hands over by the rules of its witness: see `WitnessVoters`.

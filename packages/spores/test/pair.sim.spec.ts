@@ -8,6 +8,7 @@ const SEEDS = shortOrLong(4, 16)
 /** The rare events that the seeds must cover. */
 const RARE = [
   'disk suffix lost',
+  'false verdict',
   'place: outcome unknown',
   'process paused',
   'record lost',

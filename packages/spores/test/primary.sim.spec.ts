@@ -9,6 +9,7 @@ const SEEDS = shortOrLong(8, 60)
 const RARE = [
   'clock rate changed',
   'disk lost',
+  'false verdict',
   'hand-over claimed',
   'leader terms',
   'lease lost: expired',

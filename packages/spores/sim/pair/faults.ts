@@ -65,13 +65,15 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     machine.process?.pause()
     return () => machine.process?.resume()
   },
-  cut: ({ garden: { world, machines }, machine, random }) => {
+  cut: ({ garden, machine, random }) => {
+    const { world, machines } = garden
+    garden.isParted = true
     const ways = random.below(4)
     for (const { node } of machines) {
       if (ways !== 0) world.network.cut(node, machine.node)
       if (ways !== 1) world.network.cut(machine.node, node)
     }
-    return () => world.network.heal()
+    return () => garden.mend()
   },
   clog: ({ garden: { world, machines }, machine, random }) => {
     for (const { node } of machines) world.network.clog(machine.node, node, random.below(3_000))
@@ -83,13 +85,13 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     place.answerMs = random.below(2_000)
     return () => void (place.answerMs = random.below(50))
   },
-  'place not mounted': ({ garden: { world }, place, machine }) => {
+  'place not mounted': ({ garden, place, machine }) => {
     place.unmountedAt.add(machine.node)
     // Only a machine that is cut off from the other uses the witness.
-    world.network.partition([])
+    garden.part()
     return () => {
       place.unmountedAt.delete(machine.node)
-      world.network.heal()
+      garden.mend()
     }
   },
   'place restored': restorePlace,

@@ -11,7 +11,7 @@ import { Judge } from './judge.ts'
 import { LOG_FILE, Machine, type MachineDeps } from './machine.ts'
 import { SimWitness } from './sim-witness.ts'
 
-export interface GardenInit extends Pick<MachineDeps, 'syncMsMax' | 'loadMsMax'> {
+export interface GardenInit extends Pick<MachineDeps, 'hasProbes' | 'syncMsMax' | 'loadMsMax'> {
   readonly hasSpare: boolean
 }
 
@@ -23,6 +23,8 @@ export class Garden {
   readonly places: readonly [SimWitness, SimWitness]
   /** The machines, which are not started at first. */
   readonly machines: readonly [Machine, Machine, ...Machine[]]
+  /** True while links are cut. Probes fail then, even if only one direction is cut. */
+  isParted = false
 
   constructor(world: World, init: GardenInit) {
     const judge = new Judge(world.coverage)
@@ -32,7 +34,9 @@ export class Garden {
     this.judge = judge
     this.places = [place('nas'), place('bucket')]
     const nodes: MachineDeps['nodes'] = () => this.machines.map(({ node }) => node)
-    const deps = { ...init, world, judge, places: this.places, nodes }
+    const isReachable: MachineDeps['isReachable'] = (node) =>
+      !this.isParted && this.machines.some((one) => one.node === node && one.life !== undefined)
+    const deps = { ...init, world, judge, places: this.places, nodes, isReachable }
     const founder = new Machine(deps, 1)
     this.machines = [
       founder,
@@ -59,6 +63,17 @@ export class Garden {
 
   get third(): string | undefined {
     return this.voters.find(isWitness)
+  }
+
+  /** Cuts all links between the machines. */
+  part(): void {
+    this.isParted = true
+    this.world.network.partition([])
+  }
+
+  mend(): void {
+    this.isParted = false
+    this.world.network.heal()
   }
 
   async run(ms: number): Promise<void> {

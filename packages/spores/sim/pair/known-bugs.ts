@@ -66,7 +66,7 @@ const BUGS: readonly KnownBug[] = [
   },
   {
     name: 'the place replaces a record of the vote',
-    seed: 4,
+    seed: 5,
     file: 'spores/sim/pair/sim-witness.ts',
     right: "if (this.weather === 'away')",
     wrong: `if (type === 'create' && this.weather === 'well') this.files.delete(path)

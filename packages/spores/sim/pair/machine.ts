@@ -19,6 +19,7 @@ import type { RecordBytes } from '../../src/witness/record-wire.ts'
 import { decodeRequests, encodeAnswers, encodeCommand } from '../../src/wire.ts'
 import { SimLog } from '../sim-log.ts'
 import type { Judge } from './judge.ts'
+import { SimProbes } from './probes.ts'
 import type { SimWitness } from './sim-witness.ts'
 import { SimTransport } from './transport.ts'
 
@@ -27,6 +28,10 @@ export interface MachineDeps {
   readonly judge: Judge
   readonly places: readonly SimWitness[]
   readonly nodes: () => readonly NodeId[]
+  /** Returns whether probes reach a machine. */
+  readonly isReachable: (node: NodeId) => boolean
+  /** If false, only timeouts reveal a failure, as behind a firewall. */
+  readonly hasProbes: boolean
   readonly syncMsMax: number
   /** The longest interval between two writes or reads. */
   readonly loadMsMax: number
@@ -37,6 +42,7 @@ interface Life {
   readonly replica: Replica
   readonly client: PrimaryClient
   readonly leases: PrimaryLeases
+  readonly probes: SimProbes
   readonly transports: readonly SimTransport[]
 }
 
@@ -118,12 +124,14 @@ export class Machine {
     const transports = [open(0), open(1), open(2)] as const
     const [raft, primary, leases] = transports
     const loop = new LeaseLoop()
+    const probes = new SimProbes(host, this.#deps.isReachable)
     const replica = new Replica(
       {
         ...{ clock, random, raft, leases, loop, log: this.#openLog(host) },
         logger: { log: () => {} },
         policy: { refusal: () => undefined, membersRefusal: () => undefined },
         nextTurn: (callback) => clock.schedule(clock.now(), callback),
+        ...(this.#deps.hasProbes && !this.isOld && { watchMachine: probes.watchMachine }),
         ...(!this.isOld && { third: this.#thirdOf(host, primary) }),
       },
       REPLICA,
@@ -131,9 +139,16 @@ export class Machine {
     primary.handle(async (from, message, { signal }) =>
       encodeAnswers(await replica.serve(from, decodeRequests(message), signal)),
     )
-    const client = createPrimaryClient({ clock, random, transport: primary, nodes, local: replica })
+    const client = createPrimaryClient({
+      clock,
+      random,
+      transport: primary,
+      nodes,
+      voters: () => replica.voters,
+      local: replica,
+    })
     const link = { clock, random, transport: leases, leaders: client.leaders, loop }
-    const life = { host, replica, client, leases: createPrimaryLeases(link), transports }
+    const life = { host, replica, client, leases: createPrimaryLeases(link), probes, transports }
     this.life = life
     this.#watch(life)
     void replica.start().then(() => {

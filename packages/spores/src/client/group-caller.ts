@@ -169,6 +169,10 @@ export class GroupCaller implements LeaderSource {
     return () => void this.#followers.delete(own)
   }
 
+  voters(): readonly NodeId[] {
+    return this.#deps.voters?.() ?? this.#finder.voters
+  }
+
   refused(node: NodeId, leader: NodeId | undefined): void {
     this.#finder.refused(node, leader)
     this.#pump()
@@ -376,7 +380,8 @@ export class GroupCaller implements LeaderSource {
     const answer = await this.askOne(node, { type: 'members' }, signal)
     if (answer.type !== 'members') return undefined
     const { leader, members } = answer.view
-    const news = { members: members.map((member) => member.node) }
+    const voters = members.filter(({ role }) => role !== 'learner').map((member) => member.node)
+    const news = { members: members.map((member) => member.node), voters }
     return leader === undefined ? news : { ...news, leader }
   }
 

@@ -7,6 +7,7 @@ export interface GroupNews {
   /** Absent if the replica knows of no leader. */
   readonly leader?: NodeId
   readonly members: readonly NodeId[]
+  readonly voters: readonly NodeId[]
 }
 
 export interface FinderDeps {
@@ -34,6 +35,7 @@ export class LeaderFinder {
   readonly #silent = new Set<NodeId>()
   #told: NodeId | undefined
   #members: readonly NodeId[] = []
+  #voters: readonly NodeId[] = []
   #isClosed = false
 
   constructor(deps: FinderDeps) {
@@ -50,6 +52,11 @@ export class LeaderFinder {
     const nodes = this.#deps.nodes()
     const members = nodes.filter((node) => this.#members.includes(node))
     return members.length > 0 ? members : nodes
+  }
+
+  /** The voters according to the latest response. */
+  get voters(): readonly NodeId[] {
+    return this.#voters
   }
 
   get knowsMembers(): boolean {
@@ -117,6 +124,7 @@ export class LeaderFinder {
       const news = await ask(node, late.signal)
       if (news !== undefined) {
         this.#members = news.members
+        this.#voters = news.voters
         this.#silent.clear()
       } else this.#members = this.#members.filter((member) => member !== node)
       this.#search.named(node, news?.leader, clock.now())

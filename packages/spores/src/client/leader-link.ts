@@ -11,6 +11,7 @@ import {
   type LeaseServerMessage,
 } from '../lease-wire.ts'
 import type { LeaderSource, LeaseTransport } from './ports.ts'
+import { GREETING_LINK, VoterGreetings } from './voter-greetings.ts'
 
 export interface LeaderLinkDeps {
   readonly clock: Clock
@@ -40,13 +41,15 @@ const LINKS = 2 ** 32
 /**
  * A lease client's link to the leader, which grants leases. It is up once a member has sent a
  * welcome. It goes down when that member redirects it or is silent, or a frame is lost, and then
- * reconnects, possibly to another member.
+ * reconnects, possibly to another member. It also greets the other voters, so that a new leader
+ * welcomes it at once.
  */
 export class LeaderLink implements LeaseLink {
   readonly #deps: LeaderLinkDeps
   readonly #handlers: LeaseLinkHandlers
   readonly #ended = new AbortController()
   readonly #endLoop: (() => void) | undefined
+  readonly #greetings = new VoterGreetings()
   /** The established session. */
   #session: LinkSession | undefined
   /** A session that awaits its welcome. Until then the established one continues. */
@@ -145,7 +148,18 @@ export class LeaderLink implements LeaseLink {
       beat: session.beat,
     })
     if (!isSent) this.#later(() => this.#failed(session))
+    if (session === this.#session) this.#greetVoters(now)
     this.#arm()
+  }
+
+  /** Greets the voters without a session, because a hello with another link id would end one. */
+  #greetVoters(now: MonotonicMs): void {
+    const others = (this.#deps.leaders.voters?.() ?? []).filter(
+      (node) => node !== this.#session?.node && node !== this.#next?.node,
+    )
+    this.#greetings.greet(others, now, (node) =>
+      this.#transmit(node, { type: 'hello', link: GREETING_LINK, beat: 1 }),
+    )
   }
 
   // ---- incoming messages
@@ -176,6 +190,7 @@ export class LeaderLink implements LeaseLink {
     if (this.#unfollow === undefined) return
     const now = this.#deps.clock.now()
     const session = this.#session
+    const isNewLeader = this.#greetings.welcomed(from)
     if (this.#next?.node === from && this.#next.link === welcome.link) {
       const next = this.#next
       this.#next = undefined
@@ -184,9 +199,15 @@ export class LeaderLink implements LeaseLink {
       this.#session = next
       this.#arm()
       this.#handlers.onUp()
+      this.#greetVoters(now)
+      // The search may still presume a leader whose machine is down.
+      const { leader } = this.#deps.leaders
+      if (leader !== undefined && leader === session?.node && leader !== from) {
+        this.#deps.leaders.refused(leader, from)
+      }
     } else if (session?.node !== from || session.link !== welcome.link) {
       // The sender has started to grant leases, and knows this node from an earlier hello.
-      this.#turnTo(from)
+      if (isNewLeader || session === undefined || welcome.link !== GREETING_LINK) this.#turnTo(from)
     } else {
       session.until = now + LEASE_LINK_TIMEOUT_MS
       const isLost = welcome.received !== session.sentBefore || welcome.sent !== session.received
@@ -203,6 +224,9 @@ export class LeaderLink implements LeaseLink {
   }
 
   #refused(from: NodeId, leader: NodeId | undefined): void {
+    this.#greetings.refused(from)
+    const isAsked = from === this.#session?.node || from === this.#next?.node
+    if (this.isUp && !isAsked) return // It only responds to a greeting.
     if (this.#next?.node === from) this.#next = undefined
     if (this.#session?.node === from) this.#goDown()
     this.#arm()
@@ -217,6 +241,7 @@ export class LeaderLink implements LeaseLink {
   }
 
   #lost(node: NodeId): void {
+    this.#greetings.forget(node)
     if (this.#next?.node === node) this.#next = undefined
     if (this.#session?.node === node) this.#goDown()
     if (this.#next === undefined) this.#turnToLeader()

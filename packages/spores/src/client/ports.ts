@@ -41,6 +41,11 @@ export interface PrimaryClientDeps {
   readonly transport: PrimaryTransport
   /** Returns the known nodes to try, likely leaders first. It is called for each leader search. */
   readonly nodes: () => readonly NodeId[]
+  /**
+   * Returns the current voters, if this node knows them.
+   * @default those that the last leader search found
+   */
+  readonly voters?: () => readonly NodeId[] | undefined
   readonly local?: LocalServer
   /**
    * Returns whether `local` is in use, on a node that can start or stop being a replica.
@@ -83,6 +88,8 @@ export interface LeaderSource {
    * if it is the same again. Returns an idempotent function that unsubscribes.
    */
   follow(listener: (leader: NodeId) => void): () => void
+  /** Returns the nodes that may become the leader. */
+  voters?(): readonly NodeId[]
   /** Reports that a node denies being the leader, with the leader that it named, if any. */
   refused(node: NodeId, leader: NodeId | undefined): void
   /** Reports that a node is unreachable or has timed out. */

@@ -41,6 +41,11 @@ export const primaryStatus = z.lazy(() =>
     /** The revision, in decimal. */
     revision: z.string().optional(),
     pair: pairStanding.optional(),
+    /**
+     * The elections that this node has called for because the leader's machine did not answer
+     * probes, and those after which the leader turned out to be alive.
+     */
+    probeElections: z.object({ started: z.int(), needless: z.int() }).optional(),
     /** A summary for people. */
     message: z.string(),
   }),

@@ -9,6 +9,8 @@ import { STATE_WORDS } from './words.ts'
 /** The component that provides the shared state, fencing leases and the service directory. */
 export const stateComponent: Component = defineComponent({
   name: 'state',
+  // Links provide the probes. Their port must answer for as long as this node may lead.
+  needs: ['links'],
   starts: 'always',
   settings: { shape: STATE_SETTINGS },
   commands: STATE_COMMANDS,

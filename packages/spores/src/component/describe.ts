@@ -1,4 +1,5 @@
 import type { Check } from '@mycelium/component'
+import type { Metric } from '@mycelium/component/core'
 import type { PrimaryStatus } from '../primary-status.ts'
 import type { StateStatus } from './commands.ts'
 import { logFaultOf } from './state-faults.ts'
@@ -23,6 +24,7 @@ export function primaryStatusOf({
   isLeader,
   view,
   pair,
+  probeElections,
   message,
 }: PrimaryStatus): StateStatus['primary'] {
   const members = view?.members ?? []
@@ -36,6 +38,25 @@ export function primaryStatusOf({
     learners: members.length - voters,
     ...(view && { revision: String(view.revision) }),
     ...(pair && { pair: { ...pair, mayDie: [...pair.mayDie] } }),
+    ...(probeElections && { probeElections }),
     message,
   }
+}
+
+export function metricsOf({ probeElections }: PrimaryStatus): readonly Metric[] {
+  const { started = 0, needless = 0 } = probeElections ?? {}
+  return [
+    {
+      name: 'mycelium_probe_elections_total',
+      type: 'counter',
+      help: "Elections called for because the leader's machine did not answer probes.",
+      values: [{ value: started }],
+    },
+    {
+      name: 'mycelium_probe_elections_needless_total',
+      type: 'counter',
+      help: 'Those elections after which the leader turned out to be alive.',
+      values: [{ value: needless }],
+    },
+  ]
 }

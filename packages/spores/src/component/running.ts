@@ -1,13 +1,13 @@
-import type { NodeContext, RunningComponent, SharedState } from '@mycelium/component'
+import type { RunningComponent, SharedState } from '@mycelium/component'
 import type { NetworkId } from '@mycelium/identity'
 import type { Primary, WithKeySpaces } from '../primary.ts'
 import type { Registry } from '../registry.ts'
 import type { CommandResult } from './commands.ts'
-import { checkOf, primaryStatusOf } from './describe.ts'
+import { checkOf, metricsOf, primaryStatusOf } from './describe.ts'
 import { leaseList, stateHandlers } from './handlers.ts'
 import type { LeaseDoor } from './lease-listener.ts'
 import type { KeptPlaces } from './witness/cached-witnesses.ts'
-import { StateManager } from './state-manager.ts'
+import { type StateContext, StateManager } from './state-manager.ts'
 import { ServiceDirectory } from './service-directory.ts'
 import type { StateConfig } from './settings.ts'
 import { faultsOf, warningsOf } from './state-faults.ts'
@@ -35,7 +35,7 @@ export interface WithRegistry {
 }
 
 export function createState(
-  context: NodeContext,
+  context: StateContext,
   config: StateConfig,
 ): RunningComponent<typeof STATE_COMMANDS> {
   const part = new StateManager(context, config)
@@ -60,6 +60,7 @@ export function createState(
     } satisfies PrimaryState & WithKeySpaces & WithRegistry,
     checks: () => [checkOf(primary.status())],
     faults: () => faultsOf(primary.status(), context.membership.node),
+    metrics: () => metricsOf(primary.status()),
     refresh: async () => await primary.checkPlace?.(),
     status: () => {
       const status = primary.status()

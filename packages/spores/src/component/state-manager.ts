@@ -5,6 +5,7 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { NODES_PREFIX, SERVICES_PREFIX } from '../constants.ts'
 import { FactsMirror } from '../facts-mirror.ts'
 import { Mirror } from '../mirror.ts'
+import type { WatchMachine } from '../peer-probes.ts'
 import { createPrimary, type Primary, type WithKeySpaces } from '../primary.ts'
 import { type NodeRecord, Registry } from '../registry.ts'
 import { createPrimaryTransports } from '../transports.ts'
@@ -15,6 +16,11 @@ import { KeptPlaces } from './witness/cached-witnesses.ts'
 import { primaryFolder } from './primary-folder.ts'
 import { RevokedRemoval } from './revoked-removal.ts'
 import type { StateConfig } from './settings.ts'
+
+/** A node's context, with what the shared state uses of the component `links`. */
+export interface StateContext extends NodeContext {
+  readonly links: { readonly watchMachine: WatchMachine }
+}
 
 /** Runs the shared state in a daemon, with the node registry and the mirror of identity facts. */
 export class StateManager implements AsyncDisposable {
@@ -30,7 +36,7 @@ export class StateManager implements AsyncDisposable {
   #announced = ''
   #announcing: Promise<void> = Promise.resolve()
 
-  constructor(deps: NodeContext, config: StateConfig) {
+  constructor(deps: StateContext, config: StateConfig) {
     const { clock, random, logger, transport, membership, paths } = deps
     const { network } = membership.status()
     if (network === undefined) throw new TypeError('membership must be of a network')
@@ -51,6 +57,7 @@ export class StateManager implements AsyncDisposable {
         logger,
         transports: { ...transports, leases: this.leaseDoor },
         hasDiskFault: (node) => deps.hasDiskFault?.(node) ?? false,
+        watchMachine: (...watch) => deps.links.watchMachine(...watch),
         third: { signer: deps.signer, crypto, network: network.id, places },
         policy: createWritePolicy({
           crypto,

@@ -1,6 +1,6 @@
 import type { MonotonicMs } from '@mycelium/interface'
 import type { LogIndex } from '@mycelium/raft/core'
-import { GOOD_BYE_MS, TICK_GAP_MS_MAX } from '../constants.ts'
+import { GOOD_BYE_MS, LEADER_HEAD_START_MS, TICK_GAP_MS_MAX } from '../constants.ts'
 import { Stall } from './stall.ts'
 
 /**
@@ -22,6 +22,8 @@ export class Absence {
   #countedAt: MonotonicMs
   #heardAt: MonotonicMs = -Infinity
   #leftAt: MonotonicMs = -Infinity
+  /** When probes found the other machine down, if it has been silent since. */
+  #downAt: MonotonicMs = Infinity
   #silentMs = 0
   #isLeader = false
 
@@ -33,13 +35,20 @@ export class Absence {
   get isAlone(): boolean {
     const patience = this.#isLeader ? LEADER_PATIENCE : OTHERS_PATIENCE
     const isStuck = this.#disk.ms >= STUCK_PATIENCE * this.#electionMs
-    return isStuck || this.#silentMs >= patience * this.#electionMs
+    const isDown = this.#countedAt >= this.#downAt + (this.#isLeader ? 0 : LEADER_HEAD_START_MS)
+    return isStuck || isDown || this.#silentMs >= patience * this.#electionMs
   }
 
   heard(now: MonotonicMs): void {
     if (now - this.#leftAt < GOOD_BYE_MS) return
     this.#heardAt = now
     this.#silentMs = 0
+    this.#downAt = Infinity
+  }
+
+  /** Records whether probes find the other machine down. It takes effect with the next tick. */
+  probed(isDown: boolean, now: MonotonicMs): void {
+    this.#downAt = isDown ? now : Infinity
   }
 
   /** Records that the other machine has announced its shutdown. */

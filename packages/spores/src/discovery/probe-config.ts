@@ -1,4 +1,5 @@
 /** Checks the options of a health probe, and fills in their defaults. */
+import { checkRange } from '@mycelium/interface'
 import type { HealthCheck, Thresholds } from '../core/discovery/health-check.ts'
 import { quoted } from '../quoted.ts'
 
@@ -26,13 +27,12 @@ export function probeConfigOf(check: HealthCheck, endpoints: readonly string[]):
   if (unknown !== undefined) {
     throw new RangeError(`health may have ${OPTIONS.join(', ')}, got ${quoted(unknown)}`)
   }
-  return {
-    target: targetOf(check, endpoints),
-    everyMs: checkInteger('everyMs', everyMs, [100, 3_600_000]),
-    timeoutMs: checkInteger('timeoutMs', timeoutMs, [100, 60_000]),
-    failAfter: checkInteger('failAfter', failAfter, [1, 100]),
-    passAfter: checkInteger('passAfter', passAfter, [1, 100]),
-  }
+  const target = targetOf(check, endpoints)
+  checkRange('health.everyMs', everyMs, [100, 3_600_000])
+  checkRange('health.timeoutMs', timeoutMs, [100, 60_000])
+  checkRange('health.failAfter', failAfter, [1, 100])
+  checkRange('health.passAfter', passAfter, [1, 100])
+  return { target, everyMs, timeoutMs, failAfter, passAfter }
 }
 
 function targetOf({ http, tcp, command }: HealthCheck, endpoints: readonly string[]): ProbeTarget {
@@ -73,9 +73,4 @@ function tcpTarget(text: string): ProbeTarget {
     throw new RangeError(`health.tcp must be HOST:PORT, got ${quoted(text)}`)
   }
   return { kind: 'tcp', host, port }
-}
-
-function checkInteger(name: string, value: number, [min, max]: readonly [number, number]): number {
-  if (Number.isInteger(value) && value >= min && value <= max) return value
-  throw new RangeError(`health.${name} must be an integer from ${min} to ${max}, got ${value}`)
 }

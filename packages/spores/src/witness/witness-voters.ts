@@ -3,10 +3,11 @@
  * becomes a voter only after the other machine has read its first record, and each has read the
  * other's probe beside it. That proves that both share the same witness and can act for it.
  */
-import type { MonotonicMs } from '@mycelium/interface'
+import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { EntryId, Message, RaftId, RaftMember, RaftStatus, ThirdVoter } from '@mycelium/raft'
 import {
   DISK_STUCK_MS_MAX,
+  LEADER_HEAD_START_MS,
   LEAVE_MS_MAX,
   WITNESS_CHECK_MS_MAX,
   WITNESSES_MAX,
@@ -57,6 +58,7 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
   /** The callbacks to run after each tick. */
   readonly #waiting = new Set<() => void>()
   #search: Search | undefined
+  #cancelTick = (): void => {}
 
   constructor(deps: WitnessVotersDeps, init: { readonly electionMs: number }) {
     this.#deps = deps
@@ -78,6 +80,7 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
   end(): void {
     if (this.#ended.signal.aborted) return
     this.#ended.abort()
+    this.#cancelTick()
     this.#post()
     this.#keepSeats(new Map())
     for (const recheck of this.#waiting) recheck()
@@ -99,6 +102,24 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
       // During a membership change, a third machine may lead.
       if (from === pairing.other || from === member().state.leader) absence.heard(clock.now())
     }
+  }
+
+  // ---- for probes
+
+  /** Returns the other machines of this member's pairs. */
+  partners(): readonly NodeId[] {
+    return [...this.#seats.values()].map(({ pairing }) => nodeOf(pairing.other))
+  }
+
+  /** Takes in whether probes find a machine down, and acts without waiting for a regular tick. */
+  probed(node: NodeId, isDown: boolean): void {
+    const { clock } = this.#deps
+    const seats = [...this.#seats.values()].filter(({ pairing }) => nodeOf(pairing.other) === node)
+    for (const { absence } of seats) absence.probed(isDown, clock.now())
+    if (!isDown || seats.length === 0) return
+    this.#cancelTick()
+    this.#cancelTick = clock.schedule(clock.now() + LEADER_HEAD_START_MS, () => this.tick())
+    this.tick()
   }
 
   // ---- timers

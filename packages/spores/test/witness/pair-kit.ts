@@ -17,6 +17,7 @@ export interface Scene {
 
 export function planted(init: Partial<GardenInit> = {}): Garden {
   return new Garden(createWorld({ seed: 1 }), {
+    hasProbes: false,
     hasSpare: false,
     syncMsMax: 5,
     loadMsMax: 100,

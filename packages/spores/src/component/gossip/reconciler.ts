@@ -1,5 +1,5 @@
 /** Keeps this node's entry, the stored addresses and the fabric's links in step with the gossip. */
-import type { DiscoveredNode, NodeContext } from '@mycelium/component'
+import { type DiscoveredNode, type NodeContext, ReconcileLoop } from '@mycelium/component'
 import { publicKeyIn } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { AHEAD_MS_MAX, type NodeState } from '../../core/discovery/gossip-model.ts'
@@ -24,7 +24,6 @@ export class GossipReconciler implements Disposable {
   readonly #stopped = new AbortController()
   readonly #logged = new Map<NodeId, NodeState>()
   #limit: LinkLimit
-  #cancel = (): void => {}
 
   constructor(context: NodeContext, store: AddressStore, config: GossipConfig) {
     const { clock, random, logger, signer, membership, audit } = context
@@ -76,15 +75,15 @@ export class GossipReconciler implements Disposable {
 
   /** Starts polling. The fabric must be listening. */
   start(): void {
-    const { clock } = this.#context
-    this.#announce()
-    if (this.#limit !== undefined) this.#limitLinks(this.#limit)
-    this.#cancel = clock.schedule(clock.now() + POLL_INTERVAL_MS, () => this.start())
+    const init = { name: 'gossip', signal: this.#stopped.signal, intervalMs: POLL_INTERVAL_MS }
+    void new ReconcileLoop(this.#context, init).run(() => {
+      this.#announce()
+      if (this.#limit !== undefined) this.#limitLinks(this.#limit)
+    })
   }
 
   [Symbol.dispose](): void {
     this.#stopped.abort()
-    this.#cancel()
     this.gossip[Symbol.dispose]()
   }
 

@@ -1,21 +1,13 @@
-import {
-  isReachable,
-  type NodeContext,
-  NotReadyError,
-  type RunningComponent,
-  UsageError,
-} from '@mycelium/component'
+import { isReachable, type NodeContext, type RunningComponent } from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import type { PrimaryState } from '../running.ts'
 import { CachedNames } from './cached-names.ts'
 import type { NAME_COMMANDS } from './commands.ts'
+import { checkAuthority, handlersOf, NAMED_MS_MAX } from './handlers.ts'
 import { NAMES_TRANSPORT, serveClaims } from './peer-rpc.ts'
 import { NameReconciler } from './reconciler.ts'
 import { NameStore } from './store.ts'
-
-/** How long a new node, or a change of a name, waits for this node to see the name. */
-const NAMED_MS_MAX = 2_000
 
 export async function createNames(
   context: NodeContext & PrimaryState,
@@ -34,12 +26,8 @@ export async function createNames(
     ...parts,
     isReachable: (node) => isReachable(context, node),
   })
-  const checkAuthority = (): void => {
-    if (membership.status().network?.isAuthority === true) return
-    throw new NotReadyError('only an authority can name a node', { fix: 'run this on a full node' })
-  }
   const stopServing = serveClaims(transport, async (node, wanted, options) => {
-    checkAuthority()
+    checkAuthority(context)
     await store.claim(node, wanted, options)
   })
   return {
@@ -48,18 +36,7 @@ export async function createNames(
       names: () => reconciler.names,
       untilNamed: () => reconciler.until((names) => names.has(membership.node), NAMED_MS_MAX),
     },
-    handlers: {
-      'node.set': async ({ node, name }, options) => {
-        checkAuthority()
-        const isKnown = reconciler.names.has(node) || context.members().some((m) => m.node === node)
-        if (!isKnown || isRevoked(node)) {
-          throw new UsageError(`${node} is not a known member: see mycelium nodes`)
-        }
-        const formerName = await context.askState(() => store.rename(node, name, options))
-        await reconciler.until((names) => names.get(node) === name, NAMED_MS_MAX)
-        return { node, name, ...(formerName !== undefined && { formerName }) }
-      },
-    },
+    handlers: handlersOf(context, { store, reconciler, isRevoked }),
     [Symbol.asyncDispose]: async () => {
       stopServing()
       await reconciler[Symbol.asyncDispose]()

@@ -1,8 +1,8 @@
 import type { RunningComponent } from '@mycelium/component'
-import { untilPublished } from '../../discovery/record-publisher.ts'
 import type { SERVICE_COMMANDS } from './commands.ts'
 import type { ServicesContext } from './context.ts'
-import { describeInstance, metricsOf, statusOf } from './describe.ts'
+import { metricsOf, statusOf } from './describe.ts'
+import { handlersOf } from './handlers.ts'
 import { ServicesReconciler } from './reconciler.ts'
 import { Registrations } from './registrations.ts'
 import type { ServicesConfig } from './settings.ts'
@@ -20,26 +20,11 @@ export function createServices(
       await registrations.restore()
       reconciler.start(signal)
     },
-    handlers: {
-      'service.register': async (input) => {
-        const instance = await registrations.add(input)
-        await untilPublished(reconciler.publish(), context.clock)
-        return describeInstance(context, reconciler, instance)
-      },
-      'service.deregister': async (input) => {
-        await registrations.remove(input)
-        await untilPublished(reconciler.publish(), context.clock)
-        return {}
-      },
-      'service.list': () => ({
-        instances: reconciler.instances.map((one) => describeInstance(context, reconciler, one)),
-      }),
-      'service.find': async ({ service }, options) => {
-        const found = await (await import('./find.ts')).findAsMember(context, service, options)
-        droppedSeedsCount += found.dropped.length
-        return found
-      },
-    },
+    handlers: handlersOf(context, {
+      reconciler,
+      registrations,
+      onDropped: (count) => (droppedSeedsCount += count),
+    }),
     status: () => statusOf(context, reconciler, registrations.problems, droppedSeedsCount),
     metrics: () => metricsOf(context),
     [Symbol.asyncDispose]: async () => {
