@@ -226,6 +226,7 @@ export class Active {
         break
       }
       case 'in-sync':
+      case 'confirmed':
         break
       case 'stopped':
         assert.equal(grantor.record.state, 'stopped')

@@ -1,43 +1,38 @@
-import type {
-  BulkChannel,
-  BulkChannelProvider,
-  Clock,
-  FencingLease,
-  MonotonicMs,
-  NodeId,
-  VmPort,
-} from '@mycelium/interface'
+import type { BulkChannelProvider, Clock, MonotonicMs, NodeId, VmPort } from '@mycelium/interface'
 import { errorOf, messageOf } from '@mycelium/interface/errors'
-import { type BackupStatus, createPrimary, type RamPrimary } from '@mycelium/ram'
+import type { HeldLease } from '@mycelium/lease'
+import { createPrimary, type RamPrimary } from '@mycelium/ram'
 import { readBootId } from '@mycelium/storage'
-import { GUARD_LEAD_MS, PROTECTED_CHECKS_MIN } from './constants.ts'
+import { GUARD_LEAD_MS, PROTECTED_CHECKS_MIN, SAVE_MS_MAX } from './constants.ts'
 import { decodeVmRecord, type VmDeparture } from './core/vm-record.ts'
 import type { DiskSource } from './disk/disk-source.ts'
 import { CheckpointLoop, type FinalCheckpoint } from './checkpoint-loop.ts'
-import {
-  DiskError,
-  GuestEndedError,
-  NotInSyncError,
-  QmpLostError,
-  VmLeaseLostError,
-} from './errors.ts'
+import { DiskError, GuestEndedError, QmpLostError, VmLeaseLostError } from './errors.ts'
 import { giveBack, handOver } from './give-back.ts'
-import type { EndophyteEvents, EndophyteStats, MachineFault, VmConfig } from './host-types.ts'
+import type {
+  EndophyteEvents,
+  EndophyteStats,
+  MachineFault,
+  VmConfig,
+  WatchPeer,
+} from './host-types.ts'
 import type { Machine } from './machine.ts'
 import { OutputCommit } from './output-commit.ts'
-import { PeerDialer } from './peer-dialer.ts'
 import { forwardFrames } from './forward-frames.ts'
+import { sleep } from './sleep.ts'
+import { StandbyLinks } from './standby-links.ts'
 import { StatusLines } from './status-lines.ts'
 import { describeTracker } from './tiers.ts'
 import { watchFaults } from './watch-faults.ts'
 
 export interface ActiveDeps {
   readonly machine: Machine
-  readonly lease: FencingLease
+  readonly lease: HeldLease
   readonly channels: BulkChannelProvider
   readonly clock: Clock
   /** The guest's network port, already activated for this lease. */
   readonly port?: VmPort | undefined
+  readonly watchPeer?: WatchPeer | undefined
   emit<Name extends keyof EndophyteEvents>(name: Name, detail: EndophyteEvents[Name]): void
 }
 
@@ -53,12 +48,16 @@ export class ActiveVm {
   #primary: RamPrimary | undefined
   readonly #end = Promise.withResolvers<Error | undefined>()
   readonly #stopping = new AbortController()
-  readonly #dialer: PeerDialer
+  readonly #standbys: StandbyLinks
   /** The sending side of disk replication. It is set by `start` if the guest has a disk. */
   #disk: DiskSource | undefined
   readonly #epochs: CheckpointLoop
+  /** Resolves when starting has ended. Never rejects. */
+  #started: Promise<void> = Promise.resolve()
+  #isDeposed = false
   #closing: Promise<unknown> = Promise.resolve()
   #hasLeft = false
+  #kept: FinalCheckpoint | undefined
   #isShuttingDown = false
   /** How many consecutive checks found the disk's files missing while a standby was in sync. */
   #protectedChecks = 0
@@ -85,6 +84,7 @@ export class ActiveVm {
         emit,
         waiting: () => this.#epochs.wake(),
         unsettled: () => this.#disk?.unsettled,
+        blocked: () => this.#standbys.detachAll(),
         stopped: () => {
           // The lease record says `stopped`, so no standby restarts the guest from a checkpoint.
           this.#finish(new GuestEndedError('the guest has shut down'))
@@ -96,17 +96,9 @@ export class ActiveVm {
       { machine, clock, commit: this.#commit, lines: this.#lines, signal, emit },
       config,
     )
-    this.#dialer = new PeerDialer(
-      {
-        channels: deps.channels,
-        clock,
-        purpose: `vm/${config.vm}/ram/${lease.epoch}`,
-        signal,
-        isAttached: (peer) => this.#backups().some(({ id }) => id === peer),
-        attach: (channel) => this.#attach(channel),
-      },
-      config.peers,
-    )
+    const changed = (): void => this.#epochs.wake()
+    const shared = { commit: this.#commit, lines: this.#lines, signal }
+    this.#standbys = new StandbyLinks({ ...deps, ...shared, changed }, config)
   }
 
   /** Resolves when the VM no longer runs here, with the reason, or undefined after `stop`. */
@@ -116,9 +108,13 @@ export class ActiveVm {
 
   /** Resumes the guest and starts replicating it. If this rejects, everything has been stopped. */
   async start(): Promise<void> {
+    const started = this.#start()
+    this.#started = started.catch(() => {})
     try {
-      await this.#start()
+      await started
     } catch (error) {
+      // A host that was deposed meanwhile keeps the guest, and `ended` reports that.
+      if (this.#isDeposed) return
       this.#finish(errorOf(error))
       await this.stop()
       throw error
@@ -129,7 +125,7 @@ export class ActiveVm {
     this.#listenToMachine()
     const { machine, lease, port, clock } = this.#deps
     const { signal } = this.#stopping
-    const loseLease = (): void => this.#finish(this.#leaseLost())
+    const loseLease = (): void => this.#deposed()
     forwardFrames({
       machine,
       port,
@@ -152,7 +148,6 @@ export class ActiveVm {
     port?.receive((frames) => machine.deliver(frames))
     const primary = await this.#startPrimary()
     this.#primary = primary
-    this.#listenTo(primary)
     this.#deps.emit('tracker', primary.tracker)
     const tracking = describeTracker(primary.tracker, machine.pid)
     if (tracking !== undefined) this.#lines.say(tracking)
@@ -160,7 +155,7 @@ export class ActiveVm {
       // If QEMU is gone, its exit event gives the better reason.
       if (!(error instanceof QmpLostError)) this.#fail(error)
     })
-    this.#dialer.start()
+    this.#standbys.start(primary, this.#disk)
   }
 
   #emitMoved(at: MonotonicMs): void {
@@ -243,64 +238,6 @@ export class ActiveVm {
     )
   }
 
-  #listenTo(primary: RamPrimary): void {
-    const { signal } = this.#stopping
-    primary.addEventListener(
-      'backup:phase',
-      ({ detail: { id, phase } }) => {
-        this.#deps.emit('backup', { id, phase })
-        if (phase === 'in-sync') this.#lines.over(`backup ${id}`)
-        else if (phase !== 'joining') this.#commit.protect({ type: 'left', backup: id })
-        this.#epochs.wake()
-      },
-      { signal },
-    )
-    primary.addEventListener(
-      'backup:lost',
-      ({ detail: { id, reason } }) => {
-        this.#deps.emit('backup', { id, phase: 'lost', reason: reason.message })
-        this.#lines.say(`${id} is no longer a standby: ${reason.message}`, `backup ${id}`)
-        this.#commit.protect({ type: 'left', backup: id })
-        this.#dialer.redial(id)
-      },
-      { signal },
-    )
-    primary.addEventListener(
-      'acknowledged',
-      ({ detail: { name, by } }) => {
-        this.#commit.protect({ type: 'acknowledged', epoch: name.counter, by })
-      },
-      { signal },
-    )
-  }
-
-  async #attach(channel: BulkChannel): Promise<void> {
-    const disk = this.#disk
-    if (disk === undefined) {
-      this.#primary?.attach(channel)
-      return
-    }
-    const { remote } = channel
-    if (this.#commit.mustStay(remote)) {
-      const text = `${remote} may still take over, so its disk cannot be resynced yet`
-      throw new NotInSyncError(text)
-    }
-    const { signal } = this.#stopping
-    const end = (): void => channel.abort(errorOf(signal.reason))
-    signal.addEventListener('abort', end)
-    try {
-      const memory = await disk.join(channel)
-      if (!this.#dialer.isPeer(remote)) throw new NotInSyncError(`${remote} is no longer a peer`)
-      this.#primary?.attach(memory)
-    } catch (error) {
-      const text = `${remote} could not resync the guest's disk: ${messageOf(error)}`
-      if (!signal.aborted) this.#lines.say(text, `backup ${remote}`)
-      throw error
-    } finally {
-      signal.removeEventListener('abort', end)
-    }
-  }
-
   /** Handles a disk error. Returns true if a standby takes over, so the guest never sees it. */
   #diskFailed(cause: unknown): boolean {
     if (!this.#isProtected) {
@@ -328,20 +265,19 @@ export class ActiveVm {
     else if (this.#isProtected) this.#finish(reason)
   }
 
-  /** True if another host could take over. At first the record also names this host as in sync. */
+  /** True if another host could take over. Without a quorum, the record names a lost one too. */
   get #isProtected(): boolean {
-    return this.#commit.inSync.some((id) => id !== this.#config.self)
+    return this.#commit.inSync.some((id) => this.#standbys.isInSync(id))
   }
 
-  #backups(): readonly BackupStatus[] {
-    return this.#primary?.backups() ?? []
-  }
-
-  /** Sets the nodes that may be standbys. Connects to new ones and detaches removed ones. */
+  /** Sets the nodes that may be standbys. */
   setPeers(peers: readonly NodeId[]): void {
-    this.#dialer.setPeers(peers)
-    const removed = this.#backups().filter(({ id }) => !peers.includes(id))
-    for (const { id } of removed) void this.#primary?.detach(id)
+    this.#standbys.setPeers(peers)
+  }
+
+  /** Sets whether even output that the standbys have acknowledged needs a lease in time. */
+  setLeaseRequired(isOn: boolean): void {
+    this.#commit.isLeaseRequired = isOn
   }
 
   /** Sends page hashes with each checkpoint for the standbys to compare. This is slow. */
@@ -402,6 +338,14 @@ export class ActiveVm {
   }
 
   /**
+   * The state in which the guest was paused when this host was deposed, if it may still return.
+   * It is known once `ended` has resolved.
+   */
+  get kept(): FinalCheckpoint | undefined {
+    return this.#kept
+  }
+
+  /**
    * Hands the guest and its lease to a standby. Resolves once the local QEMU is gone, with the
    * final checkpoint, from which the memory left here can be resumed. If this rejects, the guest
    * keeps running.
@@ -438,6 +382,35 @@ export class ActiveVm {
     await this.#closing
   }
 
+  /** Handles the loss of the lease. Under one that lasts, the successor may fail before it runs. */
+  #deposed(): void {
+    const { lease, clock } = this.#deps
+    const isEnding = this.#isShuttingDown || this.#commit.hasEndedByItself
+    if (lease.lasts !== true || isEnding || this.#stopping.signal.aborted) {
+      return this.#finish(this.#leaseLost())
+    }
+    this.#isDeposed = true
+    this.#finish(this.#leaseLost(), async () => {
+      const late = new AbortController()
+      // A guest whose state cannot be saved ends, as it does under any other lease.
+      const saved = this.#save().catch(() => undefined)
+      const limit = sleep(clock, SAVE_MS_MAX, late.signal).then(() => undefined)
+      this.#kept = await Promise.race([saved, limit])
+      late.abort()
+    })
+  }
+
+  /** Pauses the guest of a host that is ending, and returns what is needed to resume it. */
+  async #save(): Promise<FinalCheckpoint> {
+    await Promise.resolve() // `start` may be the caller
+    await this.#started
+    await this.#primary?.stop()
+    await this.#loop
+    const state = await this.#epochs.saveState()
+    await this.#disk?.unsettled
+    return { name: { fencing: this.#deps.lease.epoch, counter: this.#commit.openEpoch }, state }
+  }
+
   #leaseLost(): VmLeaseLostError {
     const { lease } = this.#deps
     const text = `lease ${lease.epoch} on ${this.#config.vm} is lost: the guest was stopped`
@@ -445,19 +418,19 @@ export class ActiveVm {
   }
 
   /**
-   * Ends the VM after an error. Near the lease deadline the guard kills QEMU, so an error at that
-   * time is reported as a lost lease.
+   * Ends the VM after an error. Near the deadline of a lease that does not last, the guard kills
+   * QEMU, so an error at that time is reported as a lost lease.
    */
   #fail(error: unknown): void {
     const { lease, clock } = this.#deps
-    const killedAt = lease.validUntil - GUARD_LEAD_MS
+    const killedAt = lease.lasts === true ? Infinity : lease.validUntil - GUARD_LEAD_MS
     if (lease.lost.aborted || clock.now() >= killedAt) this.#finish(this.#leaseLost())
     else this.#finish(errorOf(error))
   }
 
   /**
    * Ends the VM here.
-   * @param passOn - transfers the lease of the paused guest before QEMU ends
+   * @param passOn - runs before QEMU ends, to transfer the lease or to save the guest
    */
   #finish(reason: Error | undefined, passOn?: () => Promise<void>): void {
     if (this.#stopping.signal.aborted) return

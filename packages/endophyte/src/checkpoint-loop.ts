@@ -198,6 +198,11 @@ export class CheckpointLoop {
     this.wake()
   }
 
+  /** Pauses the guest for good, and returns its device state. Call it after `run` has ended. */
+  async saveState(): Promise<DeviceState> {
+    return await this.#taker.saveState()
+  }
+
   /** Runs until the signal aborts. Rejects if QEMU or memory tracking fails. */
   async run(primary: RamPrimary, disk?: DiskSource): Promise<void> {
     this.#disk = disk

@@ -153,6 +153,13 @@ export class CheckpointTaker {
     }
   }
 
+  /** Pauses the guest outside a capture, and returns the device state that matches its memory. */
+  async saveState(): Promise<DeviceState> {
+    const { machine } = this.#deps
+    const head = this.#head ?? (await machine.saveHead())
+    return { head, tail: await machine.stopAndSaveState().state }
+  }
+
   async continue(): Promise<void> {
     try {
       await this.#deps.machine.cont()

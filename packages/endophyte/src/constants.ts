@@ -14,6 +14,9 @@ export const UPDATE_RETRY_MS = 100
 /** The timeout for releasing a lease. After it, the lease is left to expire. */
 export const RELEASE_MS_MAX = 1_000
 
+/** How long a deposed host tries to save its guest. It takes this long only if QEMU hangs. */
+export const SAVE_MS_MAX = 30_000
+
 /**
  * The bounds of the checkpoint interval. Below the minimum a guest would be paused most of the
  * time. Above the maximum its output would wait longer than any client does.

@@ -245,8 +245,10 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
       this.#deadline = lease.validUntil
       this.#guarded?.setDeadline(lease.validUntil)
     }
-    lease.addEventListener('renewed', extend, { signal })
-    extend()
+    if (lease.lasts !== true) {
+      lease.addEventListener('renewed', extend, { signal })
+      extend()
+    }
     this.#release = lease.releaseMessage()
     this.#writeWill()
   }

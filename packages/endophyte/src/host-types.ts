@@ -1,6 +1,7 @@
 /** The public types of a host that runs a VM with memory replication. */
 import type {
   AbortOptions,
+  BulkChannel,
   BulkChannelProvider,
   Clock,
   FencingEpoch,
@@ -31,6 +32,22 @@ export interface HeldLeases extends FencingLeases {
   acquire(name: string, init: LeaseInit, options?: AbortOptions): Promise<HeldLease>
 }
 
+/**
+ * Watches the machine at the other end of a channel until `signal` aborts, also after the channel
+ * has closed. It calls `changed` when that machine goes down or responds again. A wrong report
+ * costs a standby or a takeover, and is never unsafe. The `active` role should report first, so
+ * that the guest stays where it is when only the link is cut.
+ */
+export type WatchPeer = (
+  watch: {
+    readonly channel: BulkChannel
+    /** The role of this host. */
+    readonly role: 'active' | 'standby'
+    readonly signal: AbortSignal
+  },
+  changed: (isDown: boolean) => void,
+) => void
+
 /** The configuration of one VM on this host. The README explains the pacing settings. */
 export interface VmConfig extends PacerInit {
   /** The VM's name. It also names the lease, the memory region and the channels. */
@@ -41,6 +58,14 @@ export interface VmConfig extends PacerInit {
   readonly peers: readonly NodeId[]
   /** The lease's time to live. After a silent failure, a takeover waits up to this long. */
   readonly ttlMs: number
+  /**
+   * Lets the guest outlast its lease. It then keeps running while the grantor is unreachable, and
+   * keeps serving while a standby acknowledges. In return, a standby takes over as soon as
+   * `watchPeer` reports the active host. An expired lease no longer proves that the guest has
+   * ended: see `hostsThatCanEnd`. It has no effect with `outputCommit: 'best-effort'`.
+   * @default false
+   */
+  readonly outlastsLease?: boolean
   /**
    * What happens to output while no standby is in sync, at first or after the last has left. With
    * `continue` it is released, and its state is lost if this host fails. With `hold` it waits for a
@@ -198,6 +223,11 @@ export interface EndophyteHostDeps {
    * @default none
    */
   readonly port?: VmPort
+  /**
+   * The failure detector for a VM with `outlastsLease`.
+   * @default none, so that a takeover waits for the lease
+   */
+  readonly watchPeer?: WatchPeer
   /** @internal The machine that runs the guest. */
   readonly machine: GuardedMachineInit
 }
@@ -243,6 +273,11 @@ export interface EndophyteHost extends AsyncDisposable, TypedEvents<EndophyteEve
    * QEMU are dead. They release the lease if nothing on this machine is left to do so.
    */
   setHeirs(heirs: Heirs): void
+  /**
+   * While this is on, all output of a VM with `outlastsLease` needs a lease in time, and a standby
+   * waits for the lease. Set it while anything takes a free lease to mean a silent guest.
+   */
+  setLeaseRequired(isOn: boolean): void
   /** Sends page hashes with every checkpoint for standbys to compare. This lengthens each pause. */
   setHashing(isOn: boolean): void
   /** Returns replication statistics, or undefined while this host is not active. */

@@ -1,4 +1,4 @@
-import type { NodeId } from '@mycelium/interface'
+import type { FencingEpoch, NodeId } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import type { Region } from '@mycelium/ram'
@@ -20,6 +20,7 @@ import type {
 } from './host-types.ts'
 import type { Machine } from './machine.ts'
 import type { Heirs } from './machine.ts'
+import { isLasting } from './lease-request.ts'
 import { regain } from './regain.ts'
 
 /** The host's dependencies without the machine, which a factory supplies. */
@@ -43,6 +44,9 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   #backup: StandbyVm | undefined
   #peers: readonly NodeId[]
   #isHashing = false
+  #isLeaseRequired = false
+  /** The leases under which the guest has run here. */
+  readonly #epochs: FencingEpoch[] = []
   #heirs: Heirs | undefined
 
   constructor(deps: VmHostDeps, config: VmConfig, createMachine: CreateMachine) {
@@ -94,15 +98,19 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     const machine = this.#makeMachine('run')
     const before = isNew === true ? undefined : last
     await this.#openDisk(machine, before && { epoch: view.epoch, record: before }, isNew)
-    const waiting = unprotected === 'hold' ? { isWaiting: true } : {}
-    const record = encodeVmRecord({ state: 'running', inSync: [], ...waiting })
+    const lasts = isLasting(this.#config)
+    const terms = {
+      ...(unprotected === 'hold' && { isWaiting: true }),
+      ...(lasts && { isLasting: true }),
+    }
+    const record = encodeVmRecord({ state: 'running', inSync: [], ...terms })
     // If this host fails before its disk is marked as used, it may still boot from that disk.
     const inSync = machine.disk ? [self] : []
-    const named = encodeVmRecord({ state: 'running', inSync, ...waiting })
+    const named = encodeVmRecord({ state: 'running', inSync, ...terms })
     const lease = await leases.acquire(
       vm,
       // The previous hosts may have failed only just now, so wait for their lease to expire.
-      { ttlMs, record: named, expectVersion: view.version, wait: fromDisk },
+      { ttlMs, record: named, expectVersion: view.version, wait: fromDisk, lasts },
       { signal },
     )
     this.emit('lease', { epoch: lease.epoch, at: clock.now() })
@@ -147,12 +155,12 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
 
   async #startBackup(): Promise<void> {
     const machine = this.#makeMachine('wait')
-    const { leases, channels, clock, port } = this.#deps
     const emit = this.emit.bind(this)
     const createTrial = (): Machine => this.#createMachine('try', machine.region)
-    const deps = { machine, createTrial, leases, channels, clock, port, emit }
+    const deps = { ...this.#deps, machine, createTrial, emit }
     const backup = new StandbyVm(deps, this.#config)
     this.#backup = backup
+    backup.isLeaseRequired = this.#isLeaseRequired
     await backup.start()
     this.#emitMachine(machine)
     this.#continued = this.#continue(backup)
@@ -177,6 +185,12 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     this.#active?.setHashing(isOn)
   }
 
+  setLeaseRequired(isOn: boolean): void {
+    this.#isLeaseRequired = isOn
+    this.#active?.setLeaseRequired(isOn)
+    if (this.#backup) this.#backup.isLeaseRequired = isOn
+  }
+
   pressPowerButton(): void {
     if (this.#active === undefined) return
     this.#machine?.disk?.shuttingDown()
@@ -193,25 +207,39 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
       throw new NotInSyncError(`${to} is not an in-sync standby of ${this.#config.vm}`)
     }
     const last = await this.#active.handOver(to)
-    const followed = this.#follow(last, to)
+    const isBack = await this.#keep(last, new GuestEndedError(`the guest was moved to ${to}`))
+    if (isBack) throw new NotMovedError(`${to} did not resume the guest`)
+  }
+
+  /**
+   * Keeps a paused guest until it runs elsewhere, and then ends this host with `reason`.
+   * @returns true if the guest had to resume here instead
+   */
+  async #keep(last: FinalCheckpoint, reason: Error | undefined): Promise<boolean> {
+    this.#active = undefined
+    const followed = this.#follow(last, reason)
     this.#continued = followed.then(
       () => {},
       () => {},
     )
-    await followed
+    return await followed
   }
 
-  /** Waits until the guest runs elsewhere. If it has to resume here instead, this rejects. */
-  async #follow({ name: from, state }: FinalCheckpoint, to: NodeId): Promise<void> {
+  async #follow(
+    { name: from, state }: FinalCheckpoint,
+    reason: Error | undefined,
+  ): Promise<boolean> {
     const { clock, port } = this.#deps
     const { signal } = this.#stopping
     const before = this.#machine
-    const regained = await regain(this.#deps, this.#config, signal).catch((error: unknown) => {
+    const own = { epochs: this.#epochs, signal }
+    const regained = await regain(this.#deps, this.#config, own).catch((error: unknown) => {
       this.#settle(errorOf(error))
       throw error
     })
     if (regained === undefined || before === undefined) {
-      return this.#settle(new GuestEndedError(`the guest was moved to ${to}`))
+      this.#settle(reason)
+      return false
     }
     const { lease } = regained
     this.emit('lease', { epoch: lease.epoch, at: clock.now() })
@@ -226,7 +254,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
         port?.activate({ fencing: lease.epoch, from }, { signal }),
       ])
     })
-    throw new NotMovedError(`${to} did not resume the guest`)
+    return true
   }
 
   async stop(): Promise<void> {
@@ -273,18 +301,26 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     this.#stopping.signal.throwIfAborted()
     const machine = this.#machine
     if (machine === undefined) throw new TypeError('there is no machine')
-    const { channels, clock, port } = this.#deps
+    this.#epochs.push(lease.epoch)
     const emit = this.emit.bind(this)
     const active = new ActiveVm(
-      { machine, lease, channels, clock, port, emit },
+      { ...this.#deps, machine, lease, emit },
       { ...this.#config, peers: this.#peers },
       record,
     )
     this.#active = active
     active.setHashing(this.#isHashing)
+    active.setLeaseRequired(this.#isLeaseRequired)
     void active.ended.then((reason) => {
+      const { kept } = active
+      if (kept && !this.#stopping.signal.aborted) {
+        this.emit('status', {
+          text: 'the lease is lost: the guest is paused until it runs elsewhere',
+        })
+        this.#keep(kept, reason).catch(() => {}) // `ended` reports the error
+      }
       // After a handover, `#follow` decides how this host ends.
-      if (!active.hasLeft) this.#settle(reason)
+      else if (!active.hasLeft) this.#settle(reason)
     })
     await active.start()
   }

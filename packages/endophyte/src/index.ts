@@ -61,6 +61,7 @@ export {
 } from './core/host-abilities.ts'
 export { type ArmGuest, type ArmTraits, gicVersionsFor, whyCannotLoad } from './core/arm-hosts.ts'
 export type { UnprotectedPolicy } from './core/protection.ts'
+export { hostsThatCanEnd } from './core/succession.ts'
 export {
   decodeVmRecord,
   encodeVmRecord,
@@ -135,6 +136,7 @@ export type {
   MachineFault,
   StartOptions,
   VmConfig,
+  WatchPeer,
 } from './host-types.ts'
 
 /**

@@ -62,8 +62,8 @@ export interface Machine extends EventSource<MachineEvents>, Throttleable, Async
   /** Starts QEMU, paused, and its guard. */
   start(): Promise<void>
   /**
-   * Ties the guest to `lease`: the guard kills QEMU when the lease expires, and releases the lease
-   * if QEMU dies earlier. Call it before the guest runs.
+   * Ties the guest to `lease`: the guard releases the lease when QEMU dies, and kills QEMU when the
+   * lease expires, unless it lasts. Call it before the guest runs.
    */
   bind(lease: HeldLease): void
   /** Sets the remote nodes that the guard notifies when it releases the lease. */

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { Clock, FencingLease, NodeId, VmPort } from '@mycelium/interface'
+import type { Clock, NodeId, VmPort } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
+import type { HeldLease } from '@mycelium/lease'
 import { RELEASE_MS_MAX, UPDATE_RETRY_MS } from './constants.ts'
 import { type CapturedLines, OutputGate } from './core/output-gate.ts'
 import {
@@ -19,11 +20,12 @@ import {
 } from './core/vm-record.ts'
 import { NotMovedError } from './errors.ts'
 import type { EndophyteEvents } from './host-types.ts'
+import { LeaseTimer } from './lease-timer.ts'
 import { sleep } from './sleep.ts'
 import type { StatusLines } from './status-lines.ts'
 
 export interface OutputCommitDeps {
-  readonly lease: FencingLease
+  readonly lease: HeldLease
   readonly clock: Clock
   readonly lines: StatusLines
   readonly unprotected: UnprotectedPolicy
@@ -39,6 +41,8 @@ export interface OutputCommitDeps {
    * promise rejects, the guest is ended here and no more output is released.
    */
   unsettled(): Promise<void> | undefined
+  /** Called while no output can be released until the lease is renewed. */
+  blocked(): void
   /** Called once the lease record says that the guest has shut down. */
   stopped(): void
 }
@@ -56,6 +60,11 @@ export class OutputCommit {
   readonly #deps: OutputCommitDeps
   readonly #protection: ProtectionCore
   readonly #output = new OutputGate()
+  readonly leaseTimer: LeaseTimer
+  #isLeaseRequired = false
+  /** The callbacks of the channels that wait for their confirmation, by number. */
+  readonly #unconfirmed = new Map<number, () => void>()
+  #lastChannel = 0
   /** True if output must wait for the standbys, unless best-effort mode overrides that. */
   #isHeld = true
   #isBestEffort = false
@@ -81,6 +90,37 @@ export class OutputCommit {
   constructor(deps: OutputCommitDeps, record: Uint8Array) {
     this.#deps = deps
     this.#protection = new ProtectionCore(decodeVmRecord(record), deps.unprotected)
+    const { lease, clock, signal } = deps
+    this.leaseTimer = new LeaseTimer({ lease, clock, signal, changed: () => this.#leaseChanged() })
+  }
+
+  /** While this is on, even output that the standbys have acknowledged needs a lease in time. */
+  set isLeaseRequired(isOn: boolean) {
+    if (isOn === this.#isLeaseRequired) return
+    this.#isLeaseRequired = isOn
+    this.#stepLease()
+  }
+
+  /** The number of the checkpoint that the guest's latest output belongs to. */
+  get openEpoch(): number {
+    return this.#captures + 1
+  }
+
+  /** Resolves when a channel that was just opened may be used. Rejects if `signal` aborts first. */
+  async confirm(signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted()
+    const channel = ++this.#lastChannel
+    const { promise, resolve, reject } = Promise.withResolvers<void>()
+    const abort = (): void => reject(signal.reason)
+    signal.addEventListener('abort', abort)
+    this.#unconfirmed.set(channel, resolve)
+    this.protect({ type: 'opened', channel })
+    try {
+      await promise
+    } finally {
+      signal.removeEventListener('abort', abort)
+      this.#unconfirmed.delete(channel)
+    }
   }
 
   /** The committed in-sync set. */
@@ -153,11 +193,14 @@ export class OutputCommit {
   }
 
   protect(input: ProtectionInput): void {
+    this.leaseTimer.check()
     for (const effect of this.#protection.step(input)) this.#perform(effect)
+    if (this.#protection.isBlocked) this.#deps.blocked()
   }
 
   /** Accepts console lines from the guest. */
   print(lines: readonly string[]): void {
+    this.leaseTimer.check()
     this.#lastLines = [...this.#lastLines, ...lines].slice(-LAST_LINES_MAX)
     const wasFull = this.#output.isFull
     this.#show(this.#output.print(lines))
@@ -170,6 +213,7 @@ export class OutputCommit {
   /** Accepts frames from the guest's network card. */
   send(frames: Uint8Array): void {
     const { port } = this.#deps
+    this.leaseTimer.check()
     port?.send(frames)
     if (port === undefined || this.#isOpen) return
     this.#hasSent = true
@@ -192,6 +236,21 @@ export class OutputCommit {
     this.#show(this.#output.sealed(captured, epoch))
   }
 
+  #leaseChanged(): void {
+    this.#stepLease()
+    const { isInTime } = this.leaseTimer
+    this.#deps.lines.say(
+      isInTime
+        ? 'the lease is renewed again'
+        : 'the lease is not renewed: the guest runs on, but only a standby can release its output',
+    )
+  }
+
+  #stepLease(): void {
+    const { isInTime } = this.leaseTimer
+    this.protect({ type: 'lease', isInTime, isRequired: this.#isLeaseRequired })
+  }
+
   #hold(): void {
     this.#holds++
     this.#isOpen = false
@@ -202,7 +261,8 @@ export class OutputCommit {
   #open(): void {
     const holds = this.#holds
     this.#whenSettled(() => {
-      if (this.#holds !== holds) return // a standby has joined in the meantime
+      this.leaseTimer.check()
+      if (this.#holds !== holds) return // a standby has joined, or the lease is late
       this.#isOpen = true
       this.#hasSent = false
       this.#show(this.#output.open())
@@ -248,6 +308,9 @@ export class OutputCommit {
       case 'open':
         this.#isHeld = false
         this.#open()
+        break
+      case 'confirmed':
+        for (const channel of effect.channels) this.#unconfirmed.get(channel)?.()
         break
       case 'in-sync':
         this.#deps.emit('in-sync', { members: effect.members })

@@ -11,6 +11,8 @@ export interface PeerDialerDeps {
   /** No attempt starts after this signal aborts. */
   readonly signal: AbortSignal
   isAttached(peer: NodeId): boolean
+  /** Resolves when a channel may be opened. */
+  mayOpen(): Promise<void>
   /** Attaches a new channel. Rejects if that is not possible now. */
   attach(channel: BulkChannel): Promise<void>
 }
@@ -50,10 +52,11 @@ export class PeerDialer {
   }
 
   async #dial(peer: NodeId): Promise<void> {
-    const { channels, clock, purpose, signal, isAttached, attach } = this.#deps
+    const { channels, clock, purpose, signal, isAttached, mayOpen, attach } = this.#deps
     while (!signal.aborted && this.#peers.includes(peer) && !isAttached(peer)) {
       let channel: BulkChannel | undefined
       try {
+        await mayOpen()
         channel = await channels.open(peer, purpose, { signal })
         await attach(channel)
       } catch (error) {

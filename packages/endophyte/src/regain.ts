@@ -1,28 +1,32 @@
-import type { Clock } from '@mycelium/interface'
-import { TRANSIENT_REFUSALS } from './standby.ts'
-import type { TakenOver } from './standby.ts'
+import type { Clock, FencingEpoch } from '@mycelium/interface'
 import { RECONNECT_MS } from './constants.ts'
+import { mayReturn } from './core/succession.ts'
 import { decodeVmRecord } from './core/vm-record.ts'
 import type { HeldLeases, VmConfig } from './host-types.ts'
+import { requestAfter, TRANSIENT_REFUSALS } from './lease-request.ts'
 import { sleep } from './sleep.ts'
+import type { TakenOver } from './standby.ts'
 
 /**
- * Waits, after a handover, until the guest runs elsewhere or must resume here. The target may fail
- * before it resumes the guest, and this host may then take over like any in-sync standby.
+ * Waits, after a handover or the loss of the lease, until the guest runs elsewhere or must resume
+ * here. The successor may fail before it resumes the guest, and this host then returns.
  *
+ * @param epochs - the leases under which this copy of the guest has run here
  * @returns the lease, if the guest must resume here
  */
 export async function regain(
   { leases, clock }: { readonly leases: HeldLeases; readonly clock: Clock },
-  { vm, self, ttlMs }: VmConfig,
-  signal: AbortSignal,
+  config: VmConfig,
+  { epochs, signal }: { readonly epochs: readonly FencingEpoch[]; readonly signal: AbortSignal },
 ): Promise<TakenOver | undefined> {
+  const { vm, self } = config
   while (!signal.aborted) {
     try {
-      const { record, version } = await leases.read(vm, { signal })
-      if (decodeVmRecord(record).departure?.node !== self) return undefined
-      const init = { ttlMs, record, expectVersion: version, wait: true }
-      return { lease: await leases.acquire(vm, init, { signal }), record }
+      const view = await leases.read(vm, { signal })
+      const record = decodeVmRecord(view.record)
+      if (!mayReturn({ epoch: view.epoch, record }, { self, epochs })) return undefined
+      const init = requestAfter(view, record, config)
+      return { lease: await leases.acquire(vm, init, { signal }), record: init.record }
     } catch (error) {
       const { code } = error as { code?: string }
       if (signal.aborted || code === 'ERR_LEASE_CHANGED') continue

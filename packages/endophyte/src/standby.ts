@@ -8,26 +8,29 @@ import type {
 } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import type { HeldLease } from '@mycelium/lease'
-import {
-  type AppliedEpoch,
-  createBackup,
-  formatName,
-  PAGE_BYTES,
-  type RamBackup,
-} from '@mycelium/ram'
+import { type AppliedEpoch, createBackup, formatName, type RamBackup } from '@mycelium/ram'
+import { awaitChange } from './await-change.ts'
 import { RECONNECT_MS } from './constants.ts'
-import { countChangedPages, findClockCandidates } from './core/loaded-memory.ts'
 import { machineTypeIn } from './core/migration-stream.ts'
 import {
   applyStateDifference,
   decodeDeviceState,
   type DeviceState,
 } from './core/state-difference.ts'
-import { decodeVmRecord, encodeVmRecord, type VmRecord } from './core/vm-record.ts'
+import { maySeize } from './core/succession.ts'
+import { decodeVmRecord, type VmRecord } from './core/vm-record.ts'
 import type { DiskReplica } from './disk/disk-replica.ts'
 import { GuestEndedError, NotInSyncError, OtherMachineError, StateError } from './errors.ts'
 import { giveBack } from './give-back.ts'
-import type { EndophyteEvents, HeldLeases, MachineFault, VmConfig } from './host-types.ts'
+import type {
+  EndophyteEvents,
+  HeldLeases,
+  MachineFault,
+  VmConfig,
+  WatchPeer,
+} from './host-types.ts'
+import { isLasting, requestAfter, TRANSIENT_REFUSALS } from './lease-request.ts'
+import { prepareComparison } from './load-comparison.ts'
 import type { Machine } from './machine.ts'
 import { sleep } from './sleep.ts'
 import { StateTrials } from './state-trials.ts'
@@ -43,6 +46,7 @@ export interface StandbyDeps {
   readonly clock: Clock
   /** The port for the guest's network card. */
   readonly port?: VmPort | undefined
+  readonly watchPeer?: WatchPeer | undefined
   emit<Name extends keyof EndophyteEvents>(name: Name, detail: EndophyteEvents[Name]): void
 }
 
@@ -80,6 +84,12 @@ export class StandbyVm {
   #known: LeaseView | undefined
   /** The fencing epoch of the active host whose channel was attached last. */
   #followed: bigint | undefined
+  /** True while the machine of that host does not respond. */
+  #isActiveDown = false
+  /** Ends the watch of that machine. */
+  #watching: AbortController | undefined
+  /** While this is on, the active host's lease must not be cut short. */
+  isLeaseRequired = false
 
   constructor(deps: StandbyDeps, config: VmConfig) {
     this.#deps = deps
@@ -140,7 +150,10 @@ export class StandbyVm {
     void this.#accept()
     void this.#follow()
     const watching = new AbortController()
-    void this.outcome.then(() => watching.abort())
+    void this.outcome.then(() => {
+      watching.abort()
+      this.#watching?.abort()
+    })
     const { signal } = watching
     watchFaults({ ...this.#deps, signal, found: (fault, reason) => this.#faulted(fault, reason) })
   }
@@ -187,7 +200,8 @@ export class StandbyVm {
       replica === undefined ||
       this.#isTakingOver ||
       fencing === undefined ||
-      fencing < replica.fencing
+      fencing < replica.fencing ||
+      fencing < (this.#followed ?? 0n)
     ) {
       channel.abort(new NotInSyncError(`this standby does not accept ${channel.purpose}`))
       return
@@ -200,7 +214,26 @@ export class StandbyVm {
     })
     this.#onContactRestored()
     this.#followed = fencing
+    this.#watch(channel)
     await replica.attach(this.#disk?.attach(channel) ?? channel)
+  }
+
+  /** Watches the active host's machine, so that a takeover need not wait for the lease. */
+  #watch(channel: BulkChannel): void {
+    this.#watching?.abort()
+    this.#isActiveDown = false
+    if (!isLasting(this.#config)) return
+    this.#watching = new AbortController()
+    const { signal } = this.#watching
+    this.#deps.watchPeer?.({ channel, role: 'standby', signal }, (isDown) => {
+      if (this.#isTakingOver) return
+      this.#isActiveDown = isDown
+      // A request that is under way seizes the lease or waits for it, so it must be replaced.
+      const missedAt = this.#missedAt
+      this.#onContactRestored()
+      if (isDown) this.#onContactLost('its machine does not respond', missedAt)
+      else if (channel.state !== 'open') this.#onContactLost('the link is down', missedAt)
+    })
   }
 
   async #applied({ version, attachment, mismatchPages }: AppliedEpoch): Promise<void> {
@@ -225,9 +258,7 @@ export class StandbyVm {
       name: formatName(version.name),
       ...(mismatchPages !== undefined && { mismatchPages }),
     })
-    if (!this.#isRefused) return
-    this.#onContactRestored()
-    this.#onContactLost('its last checkpoint has since arrived')
+    this.#reconsider('its last checkpoint has since arrived')
   }
 
   /**
@@ -268,6 +299,20 @@ export class StandbyVm {
     this.#known = view
     const isFree = view.holder === undefined && view.epoch === this.#followed
     if (isFree) this.#onContactLost('its lease was released')
+    // A lease that lasts accepts an update however late it arrives.
+    if (this.#isRefused && this.#permits(view)) this.#reconsider('its last update has arrived')
+  }
+
+  /** Competes for the lease again if this standby had found that it may not take over. */
+  #reconsider(why: string): void {
+    if (!this.#isRefused) return
+    this.#onContactRestored()
+    this.#onContactLost(why)
+  }
+
+  #permits(view: LeaseView): boolean {
+    const record = view.record.length > 0 ? decodeVmRecord(view.record) : undefined
+    return record?.state === 'running' && this.#whyNot(record) === undefined
   }
 
   /**
@@ -275,10 +320,7 @@ export class StandbyVm {
    * safe, because `acquire` checks the version.
    */
   async #readRecord(known: LeaseView | undefined, signal: AbortSignal): Promise<LeaseView> {
-    if (known !== undefined && known.record.length > 0) {
-      const record = decodeVmRecord(known.record)
-      if (record.state === 'running' && this.#whyNot(record) === undefined) return known
-    }
+    if (known !== undefined && this.#permits(known)) return known
     return await this.#deps.leases.read(this.#config.vm, { signal })
   }
 
@@ -290,10 +332,10 @@ export class StandbyVm {
   }
 
   /** Starts competing for the lease after contact is lost. The lease decides who runs the guest. */
-  #onContactLost(why: string): void {
+  #onContactLost(why: string, at = this.#deps.clock.now()): void {
     if (this.#stopping.signal.aborted || this.#isTakingOver) return
     if (this.#contending !== undefined) return
-    this.#missedAt = this.#deps.clock.now()
+    this.#missedAt = at
     this.#lines.over('lease')
     this.#lines.say(`lost contact with the active host: ${why}`)
     const contending = new AbortController()
@@ -320,7 +362,9 @@ export class StandbyVm {
         }
         const problem = this.#whyNot(record)
         if (problem !== undefined) {
-          if (await this.#changes(view, signal)) continue
+          // The failed active host may have an update in flight that names this node.
+          if (await awaitChange(this.#deps, view, { withinMs: this.#config.ttlMs, signal }))
+            continue
           if (signal.aborted) return
           if (this.#whyNot(record) === undefined) continue
           this.#isRefused = true
@@ -358,44 +402,14 @@ export class StandbyVm {
     return undefined
   }
 
-  /**
-   * Waits up to one lease TTL for the record to change after `view`. The failed active host may
-   * have an update in flight that adds this node to the in-sync set.
-   */
-  async #changes({ version }: LeaseView, signal: AbortSignal): Promise<boolean> {
-    const { leases, clock } = this.#deps
-    const { vm, ttlMs } = this.#config
-    const waiting = new AbortController()
-    const either = AbortSignal.any([signal, waiting.signal])
-    const cancel = clock.schedule(clock.now() + ttlMs, () => {
-      waiting.abort()
-    })
-    try {
-      for await (const view of leases.watch(vm, { signal: either })) {
-        if (view.version > version) return true
-        if (view.holder === undefined) return false // without a holder it cannot change
-      }
-      return true // the lease client was stopped, which the next read reports
-    } catch (error) {
-      if (!either.aborted) throw error
-    } finally {
-      cancel()
-    }
-    return false
-  }
-
   async #takeOver(view: LeaseView, record: VmRecord, signal: AbortSignal): Promise<void> {
     const { leases, machine, clock } = this.#deps
-    const { vm, ttlMs } = this.#config
-    // The record stays as it is: its members have all released output until this host releases
-    // more. It must still name this node, which has to retry if the outcome is unknown.
-    const granted = encodeVmRecord(record)
+    const init = requestAfter(view, record, this.#config)
+    const active = { followed: this.#followed, isDown: this.#isActiveDown && !this.isLeaseRequired }
+    const seize = maySeize({ epoch: view.epoch, record }, active)
     const missedAt = this.#missedAt ?? clock.now()
-    const lease = await leases.acquire(
-      vm,
-      { ttlMs, record: granted, expectVersion: view.version, wait: true },
-      { signal },
-    )
+    // Checkpoints are still acknowledged meanwhile, and `#promote` ends that.
+    const lease = await leases.acquire(this.#config.vm, { ...init, seize }, { signal })
     const grantedAt = clock.now()
     this.#isTakingOver = true
     void this.#trials.stop()
@@ -405,7 +419,8 @@ export class StandbyVm {
       machine.bind(lease)
       const { head, tail } = this.#state ?? { head: undefined, tail: undefined }
       if (head === undefined) throw new StateError('there is no device state')
-      const compare = this.#config.verify === true ? this.#prepareComparison(tail) : undefined
+      const compare =
+        this.#config.verify === true ? prepareComparison(machine, this.#hashes, tail) : undefined
       await Promise.all([
         machine.load(head, tail),
         this.#deps.port?.activate(
@@ -430,7 +445,7 @@ export class StandbyVm {
       await giveBack(lease, clock)
       throw error
     }
-    const taken = { lease, record: granted }
+    const taken = { lease, record: init.record }
     this.#outcome.resolve(taken)
     // If QEMU ended at the last moment, nobody else would release the lease.
     if ((await this.outcome) !== taken) await giveBack(lease, clock)
@@ -449,25 +464,7 @@ export class StandbyVm {
     this.#hashes = replica.hashes()
     return version
   }
-
-  /**
-   * Call this before loading `state`. The returned function counts the pages that loading changed.
-   */
-  #prepareComparison(state: Uint8Array): () => Promise<number> {
-    const { region, accelerator } = this.#deps.machine
-    const hashes = this.#hashes
-    if (hashes === undefined) return () => Promise.resolve(region.bytes / PAGE_BYTES)
-    const checkpoint = { memory: region.buffer, hashes }
-    const clocks = accelerator === 'kvm' ? findClockCandidates(state, checkpoint) : []
-    return async () => countChangedPages(checkpoint, await region.hashPages(), clocks)
-  }
 }
-
-/** The lease error codes that are worth a retry, each with its status message. */
-export const TRANSIENT_REFUSALS: ReadonlyMap<string | undefined, string> = new Map([
-  ['ERR_LEASE_UNAVAILABLE', 'the lease server does not answer'],
-  ['ERR_LEASE_OUTCOME_UNKNOWN', 'the lease server does not know whether it granted the lease'],
-])
 
 /** Parses the fencing epoch from a channel purpose, `vm/<vm>/ram/<fencing epoch>`. */
 function fencingOf(purpose: string): bigint | undefined {

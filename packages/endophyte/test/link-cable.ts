@@ -31,6 +31,11 @@ export class LinkCable {
     await this.#cutting.promise
   }
 
+  /** Cuts the link at once. */
+  cut(): void {
+    this.#cut()
+  }
+
   mend(): void {
     this.#isCut = false
   }

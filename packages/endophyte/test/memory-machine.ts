@@ -113,7 +113,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
   bind(lease: HeldLease): void {
     this.isBound = true
     this.lastWord = lease.releaseMessage()
-    lease.lost.addEventListener('abort', () => this.die('its lease was lost'))
+    if (!lease.lasts) lease.lost.addEventListener('abort', () => this.die('its lease was lost'))
   }
 
   setHeirs(heirs: Heirs): void {

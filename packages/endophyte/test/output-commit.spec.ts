@@ -1,4 +1,5 @@
-import type { FencingLease, NodeId } from '@mycelium/interface'
+import type { NodeId } from '@mycelium/interface'
+import type { HeldLease } from '@mycelium/lease'
 import { createBoottimeClock } from '@mycelium/ram'
 import { expect, test } from 'vitest'
 import { encodeVmRecord } from '../src/core/vm-record.ts'
@@ -9,7 +10,7 @@ test('a departed standby stays in the record until flushed data is durable local
   const settled = Promise.withResolvers<void>()
   const updated = Promise.withResolvers<void>()
   let updates = 0
-  const lease: Partial<FencingLease> = {
+  const lease: Partial<HeldLease> = {
     update: async () => {
       updates++
       updated.resolve()
@@ -18,7 +19,7 @@ test('a departed standby stays in the record until flushed data is durable local
   const shown: string[] = []
   const commit = new OutputCommit(
     {
-      lease: lease as FencingLease,
+      lease: lease as HeldLease,
       clock: createBoottimeClock(),
       unprotected: 'continue',
       lines: new StatusLines(() => {}),
@@ -28,6 +29,7 @@ test('a departed standby stays in the record until flushed data is durable local
       },
       waiting: () => {},
       unsettled: () => settled.promise,
+      blocked: () => {},
       stopped: () => {},
     },
     encodeVmRecord({ state: 'running', inSync: ['b' as NodeId] }),

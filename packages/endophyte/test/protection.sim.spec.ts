@@ -1,11 +1,9 @@
 /** Runs the simulation of output commit, and checks that it finds known bugs. */
-import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
-import { stripTypeScriptTypes } from 'node:module'
 import { runSeeds } from '@mycelium/simulator'
 import { describe, expect, test } from 'vitest'
 import * as protection from '../sim/protection.sim.ts'
-import type { ProtectionCore } from '../src/core/protection.ts'
+import type * as core from '../src/core/protection.ts'
+import { type Changes, importPatched } from './patched-module.ts'
 
 const SEEDS = 200
 /** A rare bug may need more seeds than the correct core gets. The search stops at the first hit. */
@@ -42,7 +40,7 @@ test(`any standby that may take over has all released output: ${SEEDS} fault see
 })
 
 /** The known bugs, as text replacements in the core's source. */
-const BUGS: Readonly<Record<string, readonly (readonly [from: string, to: string])[]>> = {
+const BUGS: Readonly<Record<string, Changes>> = {
   'output is held only once a backup counts': [
     [`return [{ type: 'hold' }]`, `return []`],
     [`effects.push({ type: 'in-sync'`, `effects.push({ type: 'hold' }, { type: 'in-sync'`],
@@ -100,30 +98,10 @@ const BUGS: Readonly<Record<string, readonly (readonly [from: string, to: string
 
 const source = new URL('../src/core/protection.ts', import.meta.url)
 
-/** Loads a copy of the core with a bug patched in. */
-async function coreWith(
-  changes: readonly (readonly [from: string, to: string])[],
-): Promise<typeof ProtectionCore> {
-  let text = stripTypeScriptTypes(readFileSync(source, 'utf8'))
-  for (const [from, to] of changes) {
-    assert.equal(text.split(from).length, 2, `not once in the core: ${from}`)
-    text = text.replace(from, to)
-  }
-  const module = text.replaceAll(
-    /'(\.\/[^']+)'/g,
-    (_, path: string) => `'${new URL(path, source)}'`,
-  )
-  const address = `data:text/javascript,${encodeURIComponent(module)}`
-  const { ProtectionCore: Core } = (await import(/* @vite-ignore */ address)) as {
-    readonly ProtectionCore: typeof ProtectionCore
-  }
-  return Core
-}
-
 describe('the simulation detects the injected bug', () => {
   for (const [name, changes] of Object.entries(BUGS)) {
     test(name, async () => {
-      const Core = await coreWith(changes)
+      const { ProtectionCore: Core } = await importPatched<typeof core>(source, changes)
       const simulation = { name, simulate: (seed: number) => protection.simulate(seed, Core) }
       const run = runSeeds(simulation, { packageName: 'endophyte', seeds: SEEDS_TO_FIND })
       await expect(run).rejects.toMatchObject({ code: 'ERR_SIMULATION_FAILED' })

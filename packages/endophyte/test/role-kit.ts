@@ -63,6 +63,11 @@ export class RoleNode {
   onSend: (to: NodeId) => Promise<void> | undefined = () => undefined
   /** Called synchronously with each event. */
   onEvent: (name: EventName) => void = () => {}
+  /** Reports, as a failure detector would, on the peer that this host watched last. */
+  reportPeer: (isDown: boolean) => void = () => assert.fail(`${this.id} watches no peer`)
+  watches = 0
+  /** Awaited before each update of the record. */
+  onUpdate: () => Promise<void> | undefined = () => undefined
 
   constructor(
     world: RoleWorld,
@@ -72,7 +77,8 @@ export class RoleNode {
   ) {
     this.id = id as NodeId
     const { clock, server } = world
-    this.leases = createLeaseClient({ clock }, { self: this.id, socketPath: server.socketPath })
+    const socketPath = world.leaseSockets.get(id) ?? server.socketPath
+    this.leases = createLeaseClient({ clock }, { self: this.id, socketPath })
     this.channels = createUnixChannels(
       { clock, random: createSystemRandom() },
       { local: this.id, folder, keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 },
@@ -100,6 +106,10 @@ export class RoleNode {
         leases,
         channels: delayChannels(channels, (_, to) => this.onSend(to)),
         clock,
+        watchPeer: (_, changed) => {
+          this.watches++
+          this.reportPeer = changed
+        },
         ...(this.port && { port: this.port }),
       },
       {
@@ -239,6 +249,7 @@ export class RoleNode {
 
   #wrap(lease: HeldLease): HeldLease {
     const update: HeldLease['update'] = async (record, options) => {
+      await this.onUpdate()
       if (this.failingUpdates !== 'not done') await lease.update(record, options)
       if (this.failingUpdates === 'none') return
       this.failedUpdates++
@@ -256,6 +267,8 @@ export class RoleWorld {
   readonly nodes: RoleNode[] = []
   readonly cables: LinkCable[] = []
   readonly shown: string[] = []
+  /** The sockets through which hosts reach the lease server, if not directly. */
+  readonly leaseSockets = new Map<string, string>()
   /** The first tick after each takeover. */
   readonly #resumed = new Set<number>()
   /** The configuration of hosts that are created from now on. */
@@ -333,6 +346,21 @@ export class RoleWorld {
     await active.protectedBy('b')
     await active.shows(5)
     return { active, backup, cable }
+  }
+
+  /** Connects a host that is created later to the lease server by a cable that can be cut. */
+  async leaseCable(id: string): Promise<LinkCable> {
+    const cable = new LinkCable(this.server.socketPath)
+    const path = `${this.folder}-leases-of-${id}`
+    this.cables.push(cable)
+    this.leaseSockets.set(id, path)
+    await cable.listen(path)
+    return cable
+  }
+
+  /** Accepts a gap in the output after the host that showed the last line has returned. */
+  resumedAt(count: number): void {
+    this.#resumed.add(count + 1)
   }
 
   async firstToTakeOver(nodes: readonly RoleNode[]): Promise<RoleNode> {

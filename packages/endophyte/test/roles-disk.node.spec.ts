@@ -177,4 +177,20 @@ describe('a guest with a disk', () => {
     await world.takenOverBy(backup)
     world.checkOutput()
   })
+
+  test('sees a disk error if its standby is gone, although the record still names it', async () => {
+    const world = await makeDiskWorld()
+    world.config = { ...world.config, outlastsLease: true }
+    const cable = await world.leaseCable('a')
+    const { active, backup } = await world.pair()
+    cable.cut()
+    await backup.crash()
+    await active.until('the loss', () => active.told('backup').at(-1)?.phase === 'lost')
+    const image = await open(`${world.diskOf('a')?.folder}/volume/image`, 'r+')
+    await image.write(Buffer.alloc(4_096, 7), 0, 4_096, 8_192)
+    await image.close()
+    await expect(active.machine.disk?.volume.read(8_192, new Uint8Array(4_096))).rejects.toThrow()
+    cable.mend()
+    await active.shows(5)
+  })
 })

@@ -12,6 +12,10 @@
  *   covers all output that passed before.
  * - `hold`: the record keeps naming the last in-sync standbys, and output waits until it names one
  *   that is in sync now. So released output always survives a failure of the active host.
+ *
+ * A standby that the committed record names stops acknowledging before any other copy of the guest
+ * runs. So output that it acknowledges needs no lease. All other output waits while the lease is
+ * late.
  */
 import type { NodeId } from '@mycelium/interface'
 import {
@@ -27,7 +31,7 @@ import {
 export type UnprotectedPolicy = 'continue' | 'hold'
 
 export type ProtectionInput =
-  /** The first input, sent once the guest runs. */
+  /** Sent once the guest runs. A `lease` input before it has no effect until then. */
   | { readonly type: 'begin' }
   /**
    * Checkpoint `epoch` (1, 2, ...) was acknowledged by all of `by`, and by no other attached
@@ -45,6 +49,13 @@ export type ProtectionInput =
       /** True if the last checkpoint contains everything that the guest did. */
       readonly isCaptured: boolean
     }
+  /**
+   * The state of the lease has changed. At first it is in time, and not required. While it is
+   * required, even acknowledged output needs it.
+   */
+  | { readonly type: 'lease'; readonly isInTime: boolean; readonly isRequired: boolean }
+  /** A channel to a standby was opened. Nothing may be sent on it until it is `confirmed`. */
+  | { readonly type: 'opened'; readonly channel: number }
   /** The requested update was committed. */
   | { readonly type: 'updated' }
   /** The update failed or its outcome is unknown. Both versions count until one is committed. */
@@ -59,6 +70,11 @@ export type ProtectionEffect =
   | { readonly type: 'release'; readonly epoch: number }
   /** Release all output, and let later output pass at once. */
   | { readonly type: 'open' }
+  /**
+   * This host still had the lease after these channels were opened. Without that proof, a deposed
+   * host could collect acknowledgements from a standby that has restarted and forgotten it.
+   */
+  | { readonly type: 'confirmed'; readonly channels: readonly number[] }
   /** The committed in-sync set has changed. */
   | { readonly type: 'in-sync'; readonly members: readonly NodeId[] }
   /** The record now says `stopped`, so no standby takes over. An `open` effect accompanies this. */
@@ -71,6 +87,9 @@ export class ProtectionCore {
   #isDoubtful = false
   /** The members named by updates with unknown outcome. */
   #doubtful: ReadonlySet<NodeId> = new Set()
+  /** True if the committed record, or an update since then, names no standby. */
+  #mayNameNobody: boolean
+  #hasBegun = false
   /** The attached standbys that have the newest acknowledged checkpoint. */
   #holders: readonly NodeId[] = []
   #state: VmState = 'running'
@@ -82,16 +101,29 @@ export class ProtectionCore {
   #releasedEpoch = 0
   /** The first checkpoint captured after buffering began. Undefined while output passes. */
   #heldFrom: number | undefined = 0
+  /** True if output that would pass at once is buffered, because the lease is late. */
+  #isSuspended = false
+  #lease = { isInTime: true, isRequired: false }
+  /** The channels that the next update confirms, and those that the pending one does. */
+  #opened: readonly number[] = []
+  #confirming: readonly number[] = []
   readonly #mustHold: boolean
 
   /** @param record - the record as committed with the grant of the lease */
   constructor(record: VmRecord, unprotected: UnprotectedPolicy) {
     this.#committed = record
+    this.#mayNameNobody = record.inSync.length === 0
     this.#mustHold = unprotected === 'hold'
   }
 
   get inSync(): readonly NodeId[] {
     return holdersIn(this.#committed)
+  }
+
+  /** True if the lease is late, and no output can be released until the grantor responds. */
+  get isBlocked(): boolean {
+    if (this.#lease.isInTime) return false
+    return !this.#isGuarded() || this.#mayTakeOver().some((id) => !this.#holders.includes(id))
   }
 
   /** True once the departure is committed. This host or any in-sync standby may then resume. */
@@ -111,6 +143,7 @@ export class ProtectionCore {
 
   step(input: ProtectionInput): ProtectionEffect[] {
     const effects = this.#apply(input)
+    if (input.type === 'lease' && !this.#hasBegun) return effects
     effects.push(...this.#update())
     effects.push(...this.#release())
     return effects
@@ -119,6 +152,7 @@ export class ProtectionCore {
   #apply(input: ProtectionInput): ProtectionEffect[] {
     switch (input.type) {
       case 'begin':
+        this.#hasBegun = true
         return []
       case 'acknowledged':
         return this.#acknowledge(input.epoch, input.by)
@@ -134,6 +168,12 @@ export class ProtectionCore {
       case 'shutdown':
         this.#state = 'stopped'
         this.#isCaptured = input.isCaptured
+        return []
+      case 'lease':
+        this.#lease = input
+        return []
+      case 'opened':
+        this.#opened = [...this.#opened, input.channel]
         return []
       case 'updated':
         return this.#commit()
@@ -151,6 +191,7 @@ export class ProtectionCore {
     this.#holders = by
     if (by.length === 0 || this.#heldFrom !== undefined) return []
     this.#heldFrom = epoch + 1
+    this.#isSuspended = false
     return [{ type: 'hold' }]
   }
 
@@ -162,7 +203,10 @@ export class ProtectionCore {
     this.#pending = undefined
     this.#isDoubtful = false
     this.#doubtful = new Set()
+    this.#mayNameNobody = this.#committed.inSync.length === 0
     const effects: ProtectionEffect[] = []
+    if (this.#confirming.length > 0) effects.push({ type: 'confirmed', channels: this.#confirming })
+    this.#confirming = []
     const { inSync } = this
     if (!sameMembers(inSync, before)) effects.push({ type: 'in-sync', members: inSync })
     if (this.#committed.state !== stateBefore) effects.push({ type: 'stopped' })
@@ -180,8 +224,12 @@ export class ProtectionCore {
     // The record of a stopped guest is final.
     if (this.#pending !== undefined || this.#committed.state === 'stopped') return []
     const record = this.#record()
-    if (sameRecord(record, this.#committed) && !this.#isDoubtful) return []
+    const isCurrent = sameRecord(record, this.#committed) && !this.#isDoubtful
+    if (isCurrent && this.#opened.length === 0) return []
+    this.#confirming = [...this.#confirming, ...this.#opened]
+    this.#opened = []
     this.#pending = record
+    this.#mayNameNobody ||= record.inSync.length === 0
     return [{ type: 'update', record }]
   }
 
@@ -191,8 +239,9 @@ export class ProtectionCore {
     const inSync = this.#eligible()
     if (state === 'stopped') return { state, inSync: this.#isCaptured ? inSync : [] }
     const departure = this.#departure && { departure: this.#departure }
-    if (inSync.length > 0 || !this.#mustHold) return { state, inSync, ...departure }
-    return { state, inSync: this.#committed.inSync, isWaiting: true }
+    const lasting = this.#committed.isLasting === true && { isLasting: true }
+    if (inSync.length > 0 || !this.#mustHold) return { state, inSync, ...departure, ...lasting }
+    return { state, inSync: this.#committed.inSync, isWaiting: true, ...departure, ...lasting }
   }
 
   #mayTakeOver(): readonly NodeId[] {
@@ -200,8 +249,26 @@ export class ProtectionCore {
     return [...this.#committed.inSync, ...(this.#pending?.inSync ?? []), ...this.#doubtful]
   }
 
+  /**
+   * Returns true if acknowledgements fence the output, so that it needs no lease. A VM whose stored
+   * record names nobody is written off as soon as its lease has expired.
+   */
+  #isGuarded(): boolean {
+    return !this.#mayNameNobody && !this.#lease.isRequired
+  }
+
+  /** Buffers output that passes at once while the lease is late, and lets it pass again. */
+  #suspend(isLate: boolean): ProtectionEffect[] {
+    if (isLate === this.#isSuspended) return []
+    this.#isSuspended = isLate
+    return [{ type: isLate ? 'hold' : 'open' }]
+  }
+
   #release(): ProtectionEffect[] {
-    if (this.#heldFrom === undefined) return []
+    // After the guest's end is committed, nothing can contradict its last output.
+    const isLate = !this.#lease.isInTime && this.#committed.state === 'running'
+    if (this.#heldFrom === undefined) return this.#suspend(isLate)
+    if (isLate && !this.#isGuarded()) return []
     const candidates = this.#mayTakeOver()
     const mayEnter =
       this.#committed.state === 'running' && (this.#mustHold || this.#holders.length > 0)

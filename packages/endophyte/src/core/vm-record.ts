@@ -30,6 +30,17 @@ export interface VmRecord {
   readonly isWaiting?: boolean
   /** Set during a migration. The first host to resume the guest removes it. */
   readonly departure?: VmDeparture
+  /**
+   * True if time does not end the guest. While `inSync` names a host, the guest may be serving even
+   * though its lease has expired. Hosts of older versions drop this field.
+   * @default false
+   */
+  readonly isLasting?: boolean
+  /**
+   * The lease epoch, in decimal, of a host that was deposed and may still return. The first update
+   * of its successor removes it.
+   */
+  readonly formerEpoch?: string
   /** The last console lines of a guest that shut down by itself. */
   readonly lastLines?: readonly string[]
   /** For a VM that fails over by rebooting, the host that runs it or ran it last. */
@@ -76,11 +87,14 @@ export function decodeVmRecord(bytes: Uint8Array): VmRecord {
   }
   if (!isVmRecord(value)) throw new RecordError('the record of the VM has another form')
   const { state, inSync, isWaiting, departure, lastLines, runner, successor } = value
+  const { isLasting, formerEpoch } = value
   return {
     state,
     inSync,
     ...(isWaiting === true && { isWaiting }),
     ...(isDeparture(departure) && { departure }),
+    ...(isLasting === true && { isLasting }),
+    ...(typeof formerEpoch === 'string' && { formerEpoch }),
     ...(isLines(lastLines) && { lastLines }),
     ...(typeof runner === 'string' && { runner }),
     ...(typeof successor === 'string' && { successor }),
@@ -118,5 +132,6 @@ export function sameMembers(one: readonly NodeId[], other: readonly NodeId[]): b
 export function sameRecord(one: VmRecord, other: VmRecord): boolean {
   const isSameState = one.state === other.state && one.isWaiting === other.isWaiting
   const isSameDeparture = one.departure?.stoppedAt === other.departure?.stoppedAt
-  return isSameState && isSameDeparture && sameMembers(one.inSync, other.inSync)
+  const isSameFormer = one.formerEpoch === other.formerEpoch
+  return isSameState && isSameDeparture && isSameFormer && sameMembers(one.inSync, other.inSync)
 }

@@ -1,0 +1,39 @@
+/** What the roles may use of their host process, and what that may use of its machine. */
+import type { Clock, NodeId } from '@mycelium/interface'
+import type { LastLease } from '../../src/core/disk-state.ts'
+import type { VmRecord } from '../../src/core/vm-record.ts'
+import type { Disk } from './disk.ts'
+import type { Guest } from './judge.ts'
+import type { Acquisition, Lease, LeaseClient } from './lease-client.ts'
+import type { ChannelEnd } from './network.ts'
+import type { Scenario } from './scenario.ts'
+
+export interface HostMachine {
+  readonly id: NodeId
+  readonly disk: Disk | undefined
+  readonly peers: ReadonlyMap<NodeId, HostMachine>
+  readonly isOn: boolean
+  readonly isPaused: boolean
+  readonly process: Host | undefined
+  endProcess(isExcused: boolean): void
+}
+
+export interface Host {
+  readonly scenario: Scenario
+  readonly machine: HostMachine
+  readonly id: NodeId
+  readonly clock: Clock
+  readonly leases: LeaseClient
+  readonly isReleased: boolean
+  readonly lasts: boolean
+  readonly isLeaseRequired: boolean
+  readonly isResponsive: boolean
+  readonly standby: { listen(channel: ChannelEnd): void } | undefined
+  active: object | undefined
+  hasMemory: boolean
+  requestAfter(last: LastLease, expectVersion: bigint): Omit<Acquisition, 'granted' | 'refused'>
+  holds(lease: Lease): void
+  run(guest: Guest, lease: Lease, record: VmRecord): void
+  regain(guest: Guest): void
+  end(reason: string): void
+}

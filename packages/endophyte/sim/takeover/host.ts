@@ -1,0 +1,179 @@
+/** The VM's host process on one machine. It mirrors host.ts, regain.ts and lease-request.ts. */
+import type { Clock, FencingEpoch, NodeId } from '@mycelium/interface'
+import { holdsAll, type LastLease } from '../../src/core/disk-state.ts'
+import type { VmRecord } from '../../src/core/vm-record.ts'
+import { Active } from './active.ts'
+import type { KnownLease } from './grantor.ts'
+import type { Host, HostMachine } from './host-types.ts'
+import { type Guest, NEW_GUEST } from './judge.ts'
+import { type Acquisition, type Lease, LeaseClient } from './lease-client.ts'
+import { after, note } from './events.ts'
+import type { Scenario } from './scenario.ts'
+import { Standby } from './standby.ts'
+
+/** The longest time between two steps of the guest, and between two checks of any role. */
+const POLL_MS_MAX = 50
+
+export class HostProcess implements Host {
+  readonly scenario: Scenario
+  readonly machine: HostMachine
+  readonly id: NodeId
+  readonly clock: Clock
+  readonly leases: LeaseClient
+  readonly isReleased: boolean
+  /** True if it asks for leases that last. */
+  readonly lasts: boolean
+  readonly isLeaseRequired: boolean
+  active: Active | undefined
+  standby: Standby | undefined
+  /** What it has told its daemon, which answers the authority. */
+  hasMemory = false
+  /** The lease that it got last. */
+  lease: Lease | undefined
+  #guest: Guest | undefined
+  readonly #epochs: FencingEpoch[] = []
+  #isEnding = false
+
+  constructor(scenario: Scenario, machine: HostMachine, clock: Clock) {
+    const { setup, code } = scenario
+    this.scenario = scenario
+    this.machine = machine
+    this.id = machine.id
+    this.clock = clock
+    this.leases = new LeaseClient(scenario, machine.id, clock)
+    this.isReleased = setup.releasedHosts.includes(machine.id)
+    const isGuarded = !setup.isBestEffort || code.shellBug === 'a best-effort active host is seized'
+    this.lasts = !this.isReleased && isGuarded
+    const hasReleasedHost =
+      setup.releasedHosts.length > 0 &&
+      code.shellBug !== 'output needs no lease beside a released standby'
+    this.isLeaseRequired = !this.isReleased && (setup.hasReleasedAuthority || hasReleasedHost)
+  }
+
+  get isResponsive(): boolean {
+    return this.machine.process === this && !this.machine.isPaused
+  }
+
+  start(bootEpoch: FencingEpoch): void {
+    this.leases.read((view) => this.#chooseRole(view, bootEpoch))
+    this.#poll()
+  }
+
+  /** Returns the request for the lease of a running guest. A released host drops newer fields. */
+  requestAfter(last: LastLease, expectVersion: bigint): Omit<Acquisition, 'granted' | 'refused'> {
+    const { isLasting: _, formerEpoch: __, ...older } = last.record
+    const { lasts, isReleased } = this
+    const record = isReleased ? older : this.scenario.code.recordOfSuccessor(last, lasts)
+    return { record, expectVersion, lasts, seize: false, mayDiscard: isReleased }
+  }
+
+  holds(lease: Lease): void {
+    this.lease = lease
+    this.hasMemory = true
+  }
+
+  run(guest: Guest, lease: Lease, record: VmRecord): void {
+    const { disk } = this.machine
+    this.standby = undefined
+    this.#guest = guest
+    this.#epochs.push(lease.epoch)
+    this.scenario.judge.runs(guest, lease.epoch)
+    if (disk) disk.state = { kind: 'used', fencing: lease.epoch }
+    this.active = new Active(this, guest, lease, record)
+    this.active.start()
+  }
+
+  /** Keeps a paused guest until it runs elsewhere, or resumes it. */
+  regain(guest: Guest): void {
+    const { scenario, id: self } = this
+    this.leases.read(({ epoch, version, record }) => {
+      const own = { self, epochs: this.#epochs }
+      const mayReturn = this.isReleased
+        ? record?.departure?.node === self
+        : record !== undefined && scenario.code.mayReturn({ epoch, record }, own)
+      if (record === undefined || !mayReturn) return this.end('the guest runs elsewhere')
+      const request = this.requestAfter({ epoch, record }, version)
+      const granted = (lease: Lease): void => {
+        note(scenario, self, `return: ${reasonToReturn({ epoch, record }, this.#epochs)}`)
+        this.holds(lease)
+        after(this.clock, scenario.network.delayMs(), () => this.run(guest, lease, request.record))
+      }
+      this.leases.acquire({ ...request, granted, refused: () => this.regain(guest) })
+    })
+  }
+
+  /** Ends the VM here, because the operator has stopped it. */
+  shutDown(): void {
+    this.#isEnding = true
+    if (this.active) this.active.shutDown()
+    else this.end('the VM is stopped')
+  }
+
+  /** Ends the process of its own accord. */
+  end(reason: string): void {
+    if (this.machine.process !== this) return
+    note(this.scenario, this.id, `end: ${reason}`)
+    this.machine.endProcess(this.#isEnding)
+  }
+
+  /** Does what the kernel and the guard do after the end of the process. */
+  cleanUp(isExcused: boolean): void {
+    if (this.#guest) this.scenario.judge.ends(this.#guest, isExcused)
+    this.active?.finish()
+    if (!this.machine.isOn) return
+    this.standby?.close()
+    this.lease?.sendRelease()
+  }
+
+  #poll(): void {
+    after(this.clock, 1 + this.scenario.world.random.below(POLL_MS_MAX), () => {
+      this.#poll()
+      // The role goes first, because a process that was paused may see output before any timer.
+      this.active?.poll()
+      this.standby?.poll()
+      if (this.machine.process === this) this.leases.poll()
+    })
+  }
+
+  #chooseRole({ epoch, version, record }: KnownLease, bootEpoch: FencingEpoch): void {
+    const { disk } = this.machine
+    const mayBoot = record
+      ? disk !== undefined && holdsAll(disk.state, { epoch, record }, this.id)
+      : this.id === this.scenario.setup.hosts[0]
+    if (epoch === bootEpoch && mayBoot) this.#boot(version, bootEpoch)
+    else this.standby = new Standby(this)
+  }
+
+  #boot(expectVersion: bigint, bootEpoch: FencingEpoch): void {
+    const { scenario, id: host, lasts } = this
+    const { disk } = this.machine
+    const record: VmRecord = {
+      state: 'running',
+      inSync: [],
+      ...(scenario.setup.unprotected === 'hold' && { isWaiting: true }),
+      ...(lasts && { isLasting: true }),
+    }
+    this.leases.acquire({
+      ...{ expectVersion, lasts, seize: false, mayDiscard: true },
+      record: { ...record, inSync: disk ? [host] : [] },
+      granted: (lease) => {
+        note(scenario, host, expectVersion > 0n ? 'boot from disk' : 'first boot')
+        this.holds(lease)
+        this.run({ host, lasts, memory: disk?.flushed ?? NEW_GUEST }, lease, record)
+      },
+      refused: (why) => {
+        if (why !== 'changed') this.end('the grantor is away')
+        else if (scenario.code.shellBug === 'a late update ends an attempt to boot') {
+          this.standby = new Standby(this)
+        } else this.leases.read((view) => this.#chooseRole(view, bootEpoch))
+      },
+    })
+  }
+}
+
+function reasonToReturn({ epoch, record }: LastLease, epochs: readonly FencingEpoch[]): string {
+  if (record.departure !== undefined) return 'after a failed move'
+  if (epochs.includes(epoch)) return 'after a released leader refused a renewal'
+  const isLatest = String(epochs.at(-1)) === record.formerEpoch
+  return isLatest ? 'after its successor failed' : 'under an earlier epoch'
+}

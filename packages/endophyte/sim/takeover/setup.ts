@@ -1,0 +1,69 @@
+/** The code, the VM and the network that one seed of the takeover simulation tests. */
+import type { NodeId } from '@mycelium/interface'
+import type { LeaseTable } from '@mycelium/lease/core'
+import type { World } from '@mycelium/simulator'
+import type { ProtectionCore, UnprotectedPolicy } from '../../src/core/protection.ts'
+import type * as succession from '../../src/core/succession.ts'
+import { pick } from './events.ts'
+
+export const VM = 'vm'
+
+/** The known bugs of the I/O shells, which are switches in the simulated shells. */
+export type ShellBug =
+  | 'output does not wait for the own flush'
+  | 'the winner goes on acknowledging'
+  | 'a best-effort active host is seized'
+  | 'the guard kills at the deadline'
+  | 'a deposed host ends at once'
+  | 'a VM with a disk is stopped without a write'
+  | 'an order to boot is never withdrawn'
+  | 'a late update ends an attempt to boot'
+  | 'output needs no lease beside a released standby'
+  | 'a standby seizes beside released nodes'
+
+/** The code under test. A test replaces one part to put a known bug back. */
+export interface Code extends Readonly<typeof succession> {
+  readonly ProtectionCore: typeof ProtectionCore
+  readonly LeaseTable: typeof LeaseTable
+  readonly shellBug?: ShellBug
+}
+
+/** The VM and its network. "Released" means the last release, whose leases only time ends. */
+export interface Setup {
+  readonly hosts: readonly NodeId[]
+  readonly hasDisk: boolean
+  readonly unprotected: UnprotectedPolicy
+  readonly isBestEffort: boolean
+  readonly ttlMs: number
+  readonly flushMsMax: number
+  readonly releasedHosts: readonly NodeId[]
+  readonly hasReleasedLeaders: boolean
+  readonly hasReleasedAuthority: boolean
+}
+
+/** The fields of the VM's definition that its hosts follow. */
+export interface Definition {
+  readonly bootEpoch: bigint
+  readonly isStopped: boolean
+}
+
+export function chooseSetup({ random, coverage }: World): Setup {
+  const oneIn = (count: number): boolean => random.below(count) === 0
+  const hosts = (oneIn(2) ? ['a', 'b'] : ['a', 'b', 'c']) as NodeId[]
+  const isMixed = oneIn(3)
+  const setup: Setup = {
+    hosts,
+    hasDisk: oneIn(2),
+    unprotected: oneIn(3) ? 'hold' : 'continue',
+    isBestEffort: oneIn(12),
+    ttlMs: pick(random, [200, 400, 1_000]),
+    flushMsMax: pick(random, [3, 30, 150]),
+    releasedHosts: hosts.filter(() => isMixed && oneIn(2)),
+    hasReleasedLeaders: isMixed && oneIn(2),
+    hasReleasedAuthority: isMixed && oneIn(3),
+  }
+  const disks = setup.hasDisk ? 'with' : 'without'
+  coverage.hit(`setup: ${hosts.length} hosts ${disks} disks, ${setup.unprotected}`)
+  if (setup.isBestEffort) coverage.hit('setup: best effort')
+  return setup
+}

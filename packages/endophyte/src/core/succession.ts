@@ -1,0 +1,62 @@
+/**
+ * The rules by which a running guest passes from one lease to the next, without I/O.
+ * `docs/explanation/adr/0079-a-standby-fences-the-active-host.md` has the reasons.
+ */
+import type { FencingEpoch, NodeId } from '@mycelium/interface'
+import type { LastLease } from './disk-state.ts'
+import type { VmRecord } from './vm-record.ts'
+
+/**
+ * Returns the record with which a host asks for the lease of a running guest. Its members stay,
+ * because they have all released output until that host releases more. They include a standby that
+ * asks, which has to retry if the outcome is unknown.
+ *
+ * @param lasts - whether the new lease lasts
+ */
+export function recordOfSuccessor({ epoch, record }: LastLease, lasts: boolean): VmRecord {
+  const { isLasting, ...rest } = record
+  const former = isLasting === true && { formerEpoch: record.formerEpoch ?? String(epoch) }
+  return { ...rest, ...former, ...(lasts && { isLasting: true }) }
+}
+
+/**
+ * Returns true if a standby may ask for the lease without waiting for it to expire. It never
+ * deposes a host that it has not followed, such as another standby that was quicker. Nor does it
+ * depose one that waits for a standby: that host has outlived their link, and has the newer memory.
+ */
+export function maySeize(
+  { epoch, record }: LastLease,
+  active: { readonly followed: FencingEpoch | undefined; readonly isDown: boolean },
+): boolean {
+  return active.isDown && epoch === active.followed && record.isWaiting !== true
+}
+
+/**
+ * Returns true if a host that has given up or lost the lease, and has kept the guest, may take the
+ * lease back. That is so until a successor has committed an update, before which it releases
+ * nothing.
+ *
+ * @param epochs - the leases under which this copy of the guest has run on the host
+ */
+export function mayReturn(
+  { epoch, record }: LastLease,
+  { self, epochs }: { readonly self: NodeId; readonly epochs: readonly FencingEpoch[] },
+): boolean {
+  if (record.state === 'stopped') return false
+  if (record.departure?.node === self) return true
+  return epochs.some((held) => held === epoch || String(held) === record.formerEpoch)
+}
+
+/**
+ * Returns the hosts of which one must have ended its process before a VM whose lease has expired
+ * counts as ended. The guest may be serving until then. If there is none, the expiry is enough.
+ *
+ * @param holder - the node that got the lease last, unless it has released it
+ */
+export function hostsThatCanEnd(record: VmRecord, holder: NodeId | undefined): readonly NodeId[] {
+  const { state, isLasting, inSync, formerEpoch } = record
+  if (state === 'stopped' || isLasting !== true || inSync.length === 0) return []
+  if (holder !== undefined) return [...new Set([holder, ...inSync])]
+  // A host releases its lease once its guest is gone. The guest of a former host may still run.
+  return formerEpoch === undefined ? [] : inSync
+}

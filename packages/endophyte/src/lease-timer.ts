@@ -1,0 +1,73 @@
+import type { Clock } from '@mycelium/interface'
+import type { HeldLease } from '@mycelium/lease'
+
+export interface LeaseTimerDeps {
+  readonly lease: HeldLease
+  readonly clock: Clock
+  readonly signal: AbortSignal
+  /** Called when the lease becomes late, and when it is in time again. */
+  changed(isInTime: boolean): void
+}
+
+/**
+ * Tracks whether a lease that lasts has been renewed in time. Any other lease always counts as in
+ * time, because the guard ends its guest first.
+ */
+export class LeaseTimer {
+  readonly #deps: LeaseTimerDeps
+  #isInTime = true
+  #late = new AbortController()
+  #renewed = Promise.withResolvers<void>()
+  #cancel = (): void => {}
+
+  constructor(deps: LeaseTimerDeps) {
+    this.#deps = deps
+    const { lease, signal } = deps
+    if (lease.lasts !== true) return
+    lease.addEventListener('renewed', () => this.#follow(), { signal })
+    signal.addEventListener('abort', () => {
+      this.#cancel()
+      this.#renewed.resolve()
+    })
+    this.#arm()
+  }
+
+  get isInTime(): boolean {
+    return this.#isInTime
+  }
+
+  /** A signal that aborts when the lease is late, or that has aborted if it is late now. */
+  get late(): AbortSignal {
+    return this.#late.signal
+  }
+
+  /** Resolves when the lease is in time, or the signal has aborted. */
+  async untilInTime(): Promise<void> {
+    if (!this.#isInTime) await this.#renewed.promise
+  }
+
+  /** Reads the clock. Call it before each output, because a paused process runs no timers. */
+  check(): void {
+    const { lease, clock, changed } = this.#deps
+    const isInTime = lease.lasts !== true || clock.now() < lease.validUntil
+    if (isInTime === this.#isInTime) return
+    this.#isInTime = isInTime
+    if (isInTime) {
+      this.#late = new AbortController()
+      this.#renewed.resolve()
+      this.#renewed = Promise.withResolvers()
+    } else this.#late.abort(new Error('the lease was not renewed in time'))
+    changed(isInTime)
+  }
+
+  #follow(): void {
+    this.check()
+    this.#arm()
+  }
+
+  #arm(): void {
+    const { lease, clock } = this.#deps
+    this.#cancel()
+    if (this.#isInTime) this.#cancel = clock.schedule(lease.validUntil, () => this.#follow())
+  }
+}

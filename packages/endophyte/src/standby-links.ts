@@ -1,0 +1,162 @@
+import type { BulkChannel, BulkChannelProvider, Clock, NodeId } from '@mycelium/interface'
+import { errorOf, messageOf } from '@mycelium/interface/errors'
+import type { HeldLease } from '@mycelium/lease'
+import type { RamPrimary } from '@mycelium/ram'
+import type { DiskSource } from './disk/disk-source.ts'
+import { NotInSyncError } from './errors.ts'
+import type { EndophyteEvents, VmConfig, WatchPeer } from './host-types.ts'
+import type { OutputCommit } from './output-commit.ts'
+import { PeerDialer } from './peer-dialer.ts'
+import type { StatusLines } from './status-lines.ts'
+
+export interface StandbyLinksDeps {
+  readonly lease: HeldLease
+  readonly channels: BulkChannelProvider
+  readonly clock: Clock
+  readonly watchPeer?: WatchPeer | undefined
+  readonly commit: OutputCommit
+  readonly lines: StatusLines
+  /** Aborts when the guest no longer runs here. */
+  readonly signal: AbortSignal
+  /** Called when a standby has changed its phase. */
+  changed(): void
+  emit(name: 'backup', detail: EndophyteEvents['backup']): void
+}
+
+/** The active host's connections to its standbys: it opens, watches and ends them. */
+export class StandbyLinks {
+  readonly #deps: StandbyLinksDeps
+  readonly #dialer: PeerDialer
+  #primary: RamPrimary | undefined
+  #disk: DiskSource | undefined
+
+  constructor(deps: StandbyLinksDeps, { vm, peers }: VmConfig) {
+    this.#deps = deps
+    const { channels, clock, lease, signal, commit } = deps
+    this.#dialer = new PeerDialer(
+      {
+        ...{ channels, clock, signal },
+        purpose: `vm/${vm}/ram/${lease.epoch}`,
+        isAttached: (peer) => this.#attached().includes(peer),
+        // A new channel keeps a standby from taking over, and a late host could not use it.
+        mayOpen: () => commit.leaseTimer.untilInTime(),
+        attach: (channel) => this.#attach(channel),
+      },
+      peers,
+    )
+  }
+
+  /** Starts connecting. `disk` is absent if the guest has none. */
+  start(primary: RamPrimary, disk: DiskSource | undefined): void {
+    this.#primary = primary
+    this.#disk = disk
+    this.#listenTo(primary)
+    this.#dialer.start()
+  }
+
+  /** Sets the nodes that may be standbys. Connects to new ones and detaches removed ones. */
+  setPeers(peers: readonly NodeId[]): void {
+    this.#dialer.setPeers(peers)
+    for (const id of this.#attached()) if (!peers.includes(id)) void this.#primary?.detach(id)
+  }
+
+  /** Disconnects all standbys, so that one of them takes over if it can reach the grantor. */
+  detachAll(): void {
+    // The caller may be handling an event of the primary, which is not reentrant.
+    queueMicrotask(() => {
+      for (const id of this.#attached()) void this.#primary?.detach(id)
+    })
+  }
+
+  /** Returns true if this standby is connected and has acknowledged a checkpoint. */
+  isInSync(peer: NodeId): boolean {
+    return (
+      this.#primary?.backups().some(({ id, phase }) => id === peer && phase === 'in-sync') === true
+    )
+  }
+
+  #attached(): readonly NodeId[] {
+    return this.#primary?.backups().map(({ id }) => id) ?? []
+  }
+
+  #listenTo(primary: RamPrimary): void {
+    const { commit, lines, signal, changed, emit } = this.#deps
+    primary.addEventListener(
+      'backup:phase',
+      ({ detail: { id, phase } }) => {
+        emit('backup', { id, phase })
+        if (phase === 'in-sync') lines.over(`backup ${id}`)
+        else if (phase !== 'joining') commit.protect({ type: 'left', backup: id })
+        changed()
+      },
+      { signal },
+    )
+    primary.addEventListener(
+      'backup:lost',
+      ({ detail: { id, reason } }) => {
+        emit('backup', { id, phase: 'lost', reason: reason.message })
+        lines.say(`${id} is no longer a standby: ${reason.message}`, `backup ${id}`)
+        commit.protect({ type: 'left', backup: id })
+        this.#dialer.redial(id)
+      },
+      { signal },
+    )
+    primary.addEventListener(
+      'acknowledged',
+      ({ detail: { name, by } }) =>
+        commit.protect({ type: 'acknowledged', epoch: name.counter, by }),
+      { signal },
+    )
+  }
+
+  async #attach(channel: BulkChannel): Promise<void> {
+    const { commit, lease } = this.#deps
+    const { remote } = channel
+    if (this.#disk !== undefined && commit.mustStay(remote)) {
+      throw new NotInSyncError(`${remote} may still take over, so its disk cannot be resynced yet`)
+    }
+    if (lease.lasts === true) await this.#watchAndConfirm(channel)
+    const memory = this.#disk === undefined ? channel : await this.#resync(this.#disk, channel)
+    if (!this.#dialer.isPeer(remote)) throw new NotInSyncError(`${remote} is no longer a peer`)
+    this.#primary?.attach(memory)
+  }
+
+  /** Ends the channel as soon as its machine is down. Resolves when the channel may be used. */
+  async #watchAndConfirm(channel: BulkChannel): Promise<void> {
+    const { commit, watchPeer, lines } = this.#deps
+    if (channel.state === 'closed') throw new NotInSyncError(`${channel.remote} has refused`)
+    const closed = new AbortController()
+    channel.addEventListener('closed', () => closed.abort(new Error('the channel was closed')))
+    const signal = AbortSignal.any([closed.signal, this.#deps.signal])
+    let isStillDown = false
+    const drop = (): void => {
+      if (!isStillDown || signal.aborted) return
+      const text = `the machine of ${channel.remote} does not respond`
+      lines.say(text)
+      channel.abort(new NotInSyncError(text))
+    }
+    watchPeer?.({ channel, role: 'active', signal }, (isDown) => {
+      isStillDown = isDown
+      // Under a late lease, output needs this standby and no new channel could replace this one.
+      if (isDown) void commit.leaseTimer.untilInTime().then(drop)
+    })
+    await commit.confirm(AbortSignal.any([signal, commit.leaseTimer.late]))
+  }
+
+  /** Resyncs the standby's disk, and returns the channel for its memory. */
+  async #resync(disk: DiskSource, channel: BulkChannel): Promise<BulkChannel> {
+    const { lines, signal } = this.#deps
+    const { remote } = channel
+    const end = (): void => channel.abort(errorOf(signal.reason))
+    signal.addEventListener('abort', end)
+    try {
+      return await disk.join(channel)
+    } catch (error) {
+      const text = `${remote} could not resync the guest's disk: ${messageOf(error)}`
+      if (!signal.aborted) lines.say(text, `backup ${remote}`)
+      throw error
+    } finally {
+      signal.removeEventListener('abort', end)
+    }
+  }
+}
