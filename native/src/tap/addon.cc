@@ -11,6 +11,7 @@
 
 #include "ram/js_error.h"
 #include "tap/card.h"
+#include "tap/socket_pair.h"
 #include "tap/tap.h"
 
 namespace mycelium {
@@ -153,9 +154,21 @@ Napi::Value OpenCard(const Napi::CallbackInfo& info) {
   return Open<Card>(info, parameters);
 }
 
+// openSocketPair({ bytes })
+Napi::Value OpenPair(const Napi::CallbackInfo& info) {
+  const Napi::Env env = info.Env();
+  if (!info[0].IsObject()) throw Napi::TypeError::New(env, "init must be an object");
+  const int bytes = ReadInteger(info[0].As<Napi::Object>(), "bytes", 1, 1 << 30);
+  auto pair = OrThrowJs(env, [bytes] { return OpenSocketPair(bytes); });
+  Napi::Array descriptors = Napi::Array::New(env, pair.size());
+  for (uint32_t at = 0; at < pair.size(); at++) descriptors.Set(at, pair[at].release());
+  return descriptors;
+}
+
 Napi::Object Init(Napi::Env env, Napi::Object exports) {
   exports.Set("openTap", Napi::Function::New<OpenTap>(env, "openTap"));
   exports.Set("openCard", Napi::Function::New<OpenCard>(env, "openCard"));
+  exports.Set("openSocketPair", Napi::Function::New<OpenPair>(env, "openSocketPair"));
   return exports;
 }
 

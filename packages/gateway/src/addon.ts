@@ -1,4 +1,4 @@
-/** Loads the native addon for TAP interfaces and packet sockets. */
+/** Loads the native addon for TAP interfaces, packet sockets and socket pairs. */
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { AddonMissingError } from './errors.ts'
@@ -23,6 +23,11 @@ export interface TapAddon {
     init: { readonly name: string; readonly mac: Uint8Array; readonly isDhcp?: boolean },
     deliver: (frames: Uint8Array | undefined, error?: Error) => void,
   ): NativeTap
+  /**
+   * Returns the descriptors of two connected stream sockets. The second can queue `bytes` for the
+   * first, or without root as many as `net.core.wmem_max` allows.
+   */
+  openSocketPair(init: { readonly bytes: number }): readonly [number, number]
 }
 
 export interface NativeTapInit {

@@ -20,9 +20,9 @@ export const KEPT_FRAMES_MAX = 16_384
 export const UNDERWAY_BYTES_MAX: number = 10 * 1024 * 1024
 
 /**
- * How long a host waits for its gateways during a takeover. A working gateway responds within a
- * round trip. Without a response the guest resumes anyway, and has its network as soon as a gateway
- * is reachable.
+ * How long a host waits for the first of its gateways during a takeover. A working gateway responds
+ * within a round trip. Without a response the guest resumes anyway, and has its network as soon as
+ * a gateway is reachable.
  */
 export const AGREEMENT_MS_MAX = 300
 

@@ -7,7 +7,7 @@ import { framesIn } from './core/frame-batch.ts'
 import { finishedFrames } from './core/offload.ts'
 import { addressOf } from './core/packet.ts'
 import type { DoorSegment } from './virtual-ip-segment.ts'
-import type { Door, DoorInit } from './virtual-ip.ts'
+import { type Door, type DoorInit, standingOf } from './virtual-ip.ts'
 
 /** How often the virtual IP is checked for a conflict. */
 const POLL_INTERVAL_MS = 250
@@ -27,7 +27,7 @@ export interface DhcpVirtualIpDeps {
 }
 
 /** The settings of a virtual IP whose address comes from DHCP. */
-export interface DhcpVirtualIpInit extends Omit<DoorInit, 'address'> {
+export interface DhcpVirtualIpInit extends Omit<DoorInit, 'address' | 'endsAt'> {
   /** The name under which the router lists it: one DNS label. */
   readonly hostName: string
   /** The DHCP lease of the previous holder. Until it ends, it is used without any server. */
@@ -42,7 +42,7 @@ export interface DhcpVirtualIp {
   readonly dhcpLease: DhcpLease | undefined
   /** True if no server has granted or extended the lease for 20 s, despite requests. */
   readonly isUnanswered: boolean
-  /** True after `close` or `release`, or after its interface went down. */
+  /** True after `close` or `release`, after its interface went down, or after a newer holder. */
   readonly isClosed: boolean
   /** Stops using the address, and leaves its DHCP lease to the next holder. Idempotent. */
   close(): void
@@ -72,6 +72,8 @@ class CardDhcpVirtualIp implements DhcpVirtualIp {
   /** The client's lease as it was last seen. */
   #binding: Binding | undefined
   #virtualIp: Door | undefined
+  /** The address that needs no ARP probes, until the first one is opened. */
+  #heldAddress: string | undefined
   #cancelTick = (): void => {}
   dhcpLease: DhcpLease | undefined
   isClosed = false
@@ -86,6 +88,7 @@ class CardDhcpVirtualIp implements DhcpVirtualIp {
     this.#client = new DhcpClient(random, { mac, hostName, subnet, known }, clock.now())
     this.#binding = this.#client.lease
     this.dhcpLease = init.known
+    this.#heldAddress = init.wasHeld ? this.#binding?.address : undefined
     const card = { name: link.name, mac: parseMac(mac), isDhcp: true }
     this.#card = loadAddon().openCard(card, (batch) => {
       if (batch === undefined) return this.close()
@@ -97,7 +100,7 @@ class CardDhcpVirtualIp implements DhcpVirtualIp {
   }
 
   get address(): string | undefined {
-    const isHeld = !this.isClosed && this.#virtualIp?.state.is === 'held'
+    const isHeld = this.#virtualIp?.isClosed === false && this.#virtualIp.state.is === 'held'
     return isHeld ? this.#binding?.address : undefined
   }
 
@@ -119,8 +122,8 @@ class CardDhcpVirtualIp implements DhcpVirtualIp {
   }
 
   #send(frame: Uint8Array | undefined): void {
-    const { lost, validUntil } = this.#init.lease
-    if (frame && !lost.aborted && this.#deps.clock.now() < validUntil) this.#card.send(frame)
+    if (frame === undefined || this.#virtualIp?.isClosed) return
+    if (standingOf(this.#init, this.#deps.clock.now()) !== 'silent') this.#card.send(frame)
   }
 
   #tick(): void {
@@ -155,18 +158,22 @@ class CardDhcpVirtualIp implements DhcpVirtualIp {
   }
 
   #open(address: string): void {
-    const { link, mac, lease: fence } = this.#init
-    const endsAt = (): number => (this.#binding ? endOfDhcpLease(this.#binding) : -Infinity)
+    const { link, mac, lease, lasts } = this.#init
     // Both leases are checked before each frame, since timers are late in a frozen process.
-    const lease = {
-      lost: fence.lost,
-      get validUntil(): number {
-        return Math.min(fence.validUntil, endsAt())
-      },
-    }
+    const endsAt = (): number => (this.#binding ? endOfDhcpLease(this.#binding) : -Infinity)
+    const wasHeld = address === this.#heldAddress
+    this.#heldAddress = undefined
     this.#deps.assigned(address)
     try {
-      this.#virtualIp = this.#deps.virtualIps.open({ link, address, mac, lease })
+      this.#virtualIp = this.#deps.virtualIps.open({
+        link,
+        address,
+        mac,
+        lease,
+        lasts,
+        wasHeld,
+        endsAt,
+      })
     } catch {
       this.close() // the interface has gone since the card was opened on it
     }

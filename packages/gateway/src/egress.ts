@@ -1,6 +1,6 @@
-import { formatIpv4 } from '@mycelium/interface/ipv4'
+import { formatIpv4, isUnicast } from '@mycelium/interface/ipv4'
 import { validFrames, selectFrames } from './core/frame-batch.ts'
-import { ICMP, isUnicast, networkOf, readPacket } from './core/packet.ts'
+import { ICMP, networkOf, readPacket } from './core/packet.ts'
 import type { PasstWay } from './passt-types.ts'
 import type { Segment } from './tap.ts'
 

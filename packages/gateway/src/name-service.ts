@@ -23,10 +23,11 @@ export interface NameServiceInit {
   readonly ask?: (question: Uint8Array) => Promise<Uint8Array | undefined>
   /**
    * Returns the response for a name that the gateway knows itself. Other queries go to `ask`.
+   * `asker` is the IPv4 address of the guest.
    *
    * @default no name is known
    */
-  readonly answerLocally?: (question: Uint8Array) => Uint8Array | undefined
+  readonly answerLocally?: (question: Uint8Array, asker: string) => Uint8Array | undefined
 }
 
 async function askOwnServers(question: Uint8Array): Promise<Uint8Array | undefined> {
@@ -48,7 +49,7 @@ class DnsSegment implements StandInSegment {
   readonly #segment: StandInSegment
   readonly #mac: Uint8Array
   readonly #own: string
-  readonly #ask: NonNullable<NameServiceInit['ask']>
+  readonly #ask: (question: Uint8Array, asker: string) => Promise<Uint8Array | undefined>
   #addresses: ReadonlySet<string>
   #deliver: (frames: Uint8Array) => void = () => {}
   #questions = 0
@@ -59,7 +60,7 @@ class DnsSegment implements StandInSegment {
     this.#mac = parseMac(mac)
     this.#own = ipv4Bytes(address).join('.')
     this.#addresses = new Set([this.#own])
-    this.#ask = async (question) => answerLocally?.(question) ?? (await ask(question))
+    this.#ask = async (question, asker) => answerLocally?.(question, asker) ?? (await ask(question))
   }
 
   standInFor(addresses: readonly string[]): void {
@@ -99,7 +100,7 @@ class DnsSegment implements StandInSegment {
   async #answer({ from, to, payload }: Datagram): Promise<void> {
     this.#questions++
     try {
-      const answer = (await this.#ask(payload)) ?? failureOf(payload)
+      const answer = (await this.#ask(payload, from.address.join('.'))) ?? failureOf(payload)
       const fitting = answer.length <= PAYLOAD_BYTES_MAX ? answer : truncated(answer)
       this.#deliver(datagramFrame({ from: to, to: from, payload: fitting }))
     } finally {

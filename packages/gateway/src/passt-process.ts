@@ -1,21 +1,18 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readFileSync } from 'node:fs'
-import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { closeSync, existsSync, readFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
 import type { Clock, Logger } from '@mycelium/interface'
-import { batchOf, framesIn, LENGTH_BYTES, wholeFrames } from './core/frame-batch.ts'
+import { batchOf, framesIn } from './core/frame-batch.ts'
 import { arpFrame } from './core/ethernet.ts'
 import { runAsArguments } from './core/passt-user.ts'
 import { Switchboard, SWITCHED_PORT } from './core/switchboard.ts'
+import { PasstSocket } from './passt-socket.ts'
 import type { LeadPort, PasstGuest, PasstInit, PasstLine } from './passt-types.ts'
 
 export const PASST = 'passt'
 /** The delay before passt is started again after it exited or one of its ports was in use. */
 const RETRY_MS = 1_000
-/** The most bytes queued for passt. Further frames are dropped, as on a congested link. */
-const UNSENT_BYTES_MAX: number = 4 * 1024 * 1024
-/** The largest frame that passt can send, which exceeds what the gateway forwards. */
-const PASST_FRAME_BYTES_MAX = 65_535 + 14
 const STDERR_BYTES_MAX = 4_096
 /** It is missing where the kernel has no user namespaces, without which passt does not run. */
 const GID_MAP = '/proc/self/gid_map'
@@ -41,6 +38,7 @@ export class PasstProcess {
   #linePort: number | undefined
   #isEnded = false
   #child: ChildProcess | undefined
+  #socket: PasstSocket | undefined
   #cancelRetry: (() => void) | undefined
   #problem: string | undefined
 
@@ -80,10 +78,8 @@ export class PasstProcess {
   }
 
   send(frames: Uint8Array): void {
-    const socket = this.#child?.stdio[3] as Socket | undefined
-    if (socket?.writable !== true || socket.writableLength > UNSENT_BYTES_MAX) return
     const board = this.#switchboard
-    socket.write(
+    this.#socket?.send(
       board.isUsed ? batchOf([...framesIn(frames)].map((one) => board.fromGuest(one))) : frames,
     )
   }
@@ -107,7 +103,7 @@ export class PasstProcess {
     const args = [...this.#args, '--tcp-ports', list === '' ? 'none' : `${reachedAt}/${list}`]
     let child: ChildProcess
     try {
-      child = spawn(PASST, args, { stdio: ['ignore', 'ignore', 'pipe', 'pipe'] })
+      child = this.#spawn(args)
     } catch (error) {
       return this.#failed((error as Error).message)
     }
@@ -122,27 +118,28 @@ export class PasstProcess {
       const last = code === null ? undefined : lastLineOf(stderr)
       if (this.#child === child) this.#failed(last ?? 'its passt process has exited')
     })
-    this.#receive(child.stdio[3] as Socket)
     this.send(this.#introduction)
   }
 
-  #receive(socket: Socket): void {
-    let rest: Uint8Array = new Uint8Array()
-    socket.on('error', () => {}) // the child's 'close' event reports this
-    socket.on('data', (chunk: Buffer) => {
-      this.#problem = undefined // passt has replied, so it works
-      const bytes = rest.length === 0 ? chunk : Buffer.concat([rest, chunk])
-      const end = wholeFrames(bytes)
-      rest = bytes.subarray(end)
-      for (const frame of framesIn(bytes.subarray(0, end))) this.#switchboard.toGuest(frame)
-      if (end > 0) this.#deps.deliver(bytes.subarray(0, end))
-      // The stream has lost its framing.
-      if (rest.length > LENGTH_BYTES + PASST_FRAME_BYTES_MAX) socket.destroy()
-    })
+  #receive(frames: Uint8Array): void {
+    this.#problem = undefined // passt has replied, so it works
+    for (const frame of framesIn(frames)) this.#switchboard.toGuest(frame)
+    this.#deps.deliver(frames)
+  }
+
+  #spawn(args: readonly string[]): ChildProcess {
+    this.#socket = new PasstSocket((frames) => this.#receive(frames))
+    const { descriptor } = this.#socket
+    try {
+      return spawn(PASST, args, { stdio: ['ignore', 'ignore', 'pipe', descriptor] })
+    } finally {
+      closeSync(descriptor)
+    }
   }
 
   #failed(why: string): void {
     this.#child = undefined
+    this.#socket?.close()
     if (this.#isEnded) return
     const { clock, logger } = this.#deps
     const { address } = this.#guest

@@ -4,6 +4,7 @@ import { framesIn, validFrames, selectFrames } from './core/frame-batch.ts'
 import { addressOf, readPacket } from './core/packet.ts'
 import { type PublishedPort, Nat } from './core/nat.ts'
 import type { OutgoingRoute } from './core/outgoing-routes.ts'
+import { TcpConnections } from './core/tcp-prompts.ts'
 import { CardVirtualIp, type Door, type DoorInit } from './virtual-ip.ts'
 import type { Segment } from './tap.ts'
 
@@ -18,8 +19,8 @@ export interface DoorSegment extends Segment {
    */
   publish(ports: readonly PublishedPort[], outgoing?: readonly OutgoingRoute[]): void
   /**
-   * Claims a virtual IP as soon as ARP probes find it free. Throws the system's error in the cases
-   * that `whyNoDoor` reports.
+   * Claims a virtual IP as soon as ARP probes find it free, and prompts the clients of its TCP
+   * connections to send again. Throws the system's error in the cases that `whyNoDoor` reports.
    */
   open(init: DoorInit): Door
 }
@@ -37,6 +38,7 @@ class NatSegment implements DoorSegment {
   readonly #segment: Segment
   readonly #clock: Clock
   readonly #nat = new Nat()
+  readonly #connections = new TcpConnections()
   readonly #virtualIps = new Map<number, CardVirtualIp>()
   #deliver: (frames: Uint8Array) => void = () => {}
 
@@ -55,7 +57,8 @@ class NatSegment implements DoorSegment {
     for (const [other, { isClosed }] of this.#virtualIps)
       if (isClosed) this.#virtualIps.delete(other)
     const deliver = (frames: Uint8Array): void => this.#deliver(frames)
-    const virtualIp = new CardVirtualIp({ clock: this.#clock, nat: this.#nat, deliver }, init)
+    const deps = { clock: this.#clock, nat: this.#nat, connections: this.#connections, deliver }
+    const virtualIp = new CardVirtualIp(deps, init)
     this.#virtualIps.set(address, virtualIp)
     return virtualIp
   }
@@ -87,7 +90,9 @@ class NatSegment implements DoorSegment {
     const packet = readPacket(sent)
     const isHeld = (address: number): boolean => this.#virtualIps.get(address)?.isHeld === true
     const outgoing = packet && this.#nat.fromGuest(packet, isHeld)
-    for (const { from, to, frame } of outgoing ?? []) this.#virtualIps.get(from)?.send(to, frame)
-    return outgoing !== undefined
+    if (packet === undefined || outgoing === undefined) return false
+    this.#connections.note(packet)
+    for (const { from, to, frame } of outgoing) this.#virtualIps.get(from)?.send(to, frame)
+    return true
   }
 }

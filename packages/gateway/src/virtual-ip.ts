@@ -1,7 +1,9 @@
 import { existsSync } from 'node:fs'
-import type { Clock, FencingLease } from '@mycelium/interface'
+import type { Clock, FencingEpoch, FencingLease, MonotonicMs } from '@mycelium/interface'
+import { isUnicast } from '@mycelium/interface/ipv4'
 import { loadAddon, type NativeTap } from './addon.ts'
-import { AddressClaim, type ClaimState } from './core/address-claim.ts'
+import type { ClaimState } from './core/address-claim.ts'
+import { AddressHolder, type Standing } from './core/address-holder.ts'
 import { DHCP_CLIENT_PORT, DHCP_SERVER_PORT } from './core/dhcp-message.ts'
 import { isGroup, parseMac, readArp } from './core/ethernet.ts'
 import { FRAME_BYTES_MAX } from './constants.ts'
@@ -10,8 +12,12 @@ import { batchOf, framesIn } from './core/frame-batch.ts'
 import { tooLong } from './core/icmp.ts'
 import { type HouseLink, Neighbours } from './core/neighbours.ts'
 import { finishedFrames } from './core/offload.ts'
-import { addressOf, IP_AT, isUnicast, readPacket } from './core/packet.ts'
+import { addressOf, IP_AT, readPacket } from './core/packet.ts'
 import type { Nat } from './core/nat.ts'
+import { type TcpConnections, TcpPrompts } from './core/tcp-prompts.ts'
+
+/** How often a holder whose lease is late checks whether it may still act, or may act again. */
+const LATE_POLL_MS = 100
 
 /** The settings of one virtual IP. */
 export interface DoorInit {
@@ -25,6 +31,31 @@ export interface DoorInit {
    * ended.
    */
   readonly lease: Pick<FencingLease, 'validUntil' | 'lost'>
+  /**
+   * Set it for a lease that lasts. The address is then served after `validUntil` too, as long as
+   * `reachesGuest` returns true. It closes when a holder with a higher `epoch` announces itself.
+   */
+  readonly lasts?: { readonly epoch: FencingEpoch; reachesGuest(): boolean } | undefined
+  /**
+   * True if another gateway has held the address until now, so that it needs no ARP probes.
+   * @default false
+   */
+  readonly wasHeld?: boolean | undefined
+  /**
+   * Returns when the address itself may go to another device. Nothing is sent from then on.
+   * @default never
+   */
+  readonly endsAt?: () => MonotonicMs
+}
+
+/** Returns what a holder may do at this time. */
+export function standingOf(
+  { lease, lasts }: Pick<DoorInit, 'lease' | 'lasts'>,
+  now: MonotonicMs,
+): Standing {
+  if (lease.lost.aborted) return 'silent'
+  if (now < lease.validUntil) return 'timely'
+  return lasts?.reachesGuest() ? 'late' : 'silent'
 }
 
 /**
@@ -33,7 +64,7 @@ export interface DoorInit {
  */
 export interface Door {
   readonly state: ClaimState
-  /** True after `close`, or after its interface went down. */
+  /** True after `close`, after its interface went down, or after a newer holder was heard. */
   readonly isClosed: boolean
   /** Gives up the address. Idempotent. */
   close(): void
@@ -42,6 +73,7 @@ export interface Door {
 export interface VirtualIpDeps {
   readonly clock: Clock
   readonly nat: Nat
+  readonly connections: TcpConnections
   /** Receives length-prefixed frames for guests. */
   deliver(frames: Uint8Array): void
 }
@@ -71,21 +103,25 @@ export function whyNoDoor({ name, mac }: HouseLink): string | undefined {
 /** A virtual IP on a virtual network card. It handles ARP itself and passes packets to the NAT. */
 export class CardVirtualIp implements Door {
   readonly #deps: VirtualIpDeps
-  readonly #lease: DoorInit['lease']
+  readonly #init: DoorInit
   readonly #address: number
   readonly #mtu: number
-  readonly #claim: AddressClaim
+  readonly #holder: AddressHolder
   readonly #neighbours: Neighbours
   readonly #card: NativeTap
+  /** The prompts since it last began to serve. There are none while it does not serve. */
+  #prompts: TcpPrompts | undefined
+  #tickAt: MonotonicMs = Infinity
   #cancelTick = (): void => {}
   isClosed = false
 
-  constructor(deps: VirtualIpDeps, { link, address, mac, lease }: DoorInit) {
+  constructor(deps: VirtualIpDeps, init: DoorInit) {
+    const { link, address, mac, lasts, wasHeld } = init
     this.#deps = deps
-    this.#lease = lease
+    this.#init = init
     this.#address = addressOf(address)
     this.#mtu = link.mtu ?? Infinity
-    this.#claim = new AddressClaim({ mac, address })
+    this.#holder = new AddressHolder({ mac, address }, { epoch: lasts?.epoch, wasHeld })
     this.#neighbours = new Neighbours({ mac, address }, link)
     this.#card = loadAddon().openCard({ name: link.name, mac: parseMac(mac) }, (frames) => {
       if (frames) this.#receive(frames)
@@ -95,11 +131,12 @@ export class CardVirtualIp implements Door {
   }
 
   get state(): ClaimState {
-    return this.#claim.state
+    return this.#holder.state
   }
 
   get isHeld(): boolean {
-    return this.state.is === 'held' && this.#mayAct
+    const now = this.#deps.clock.now()
+    return this.state.is === 'held' && this.#isOpen(now) && standingOf(this.#init, now) !== 'silent'
   }
 
   send(to: number, frame: Uint8Array): void {
@@ -108,18 +145,16 @@ export class CardVirtualIp implements Door {
   }
 
   close(): void {
+    if (this.isClosed) return
+    // A deposed holder may owe its successor a last announcement.
+    if (this.#init.lease.lost.aborted) this.#put([])
     this.isClosed = true
     this.#cancelTick()
     this.#card.close()
   }
 
-  /**
-   * True while the lease is valid. It reads the clock, because a process that was frozen sees
-   * waiting frames before its timers fire.
-   */
-  get #mayAct(): boolean {
-    const { lost, validUntil } = this.#lease
-    return !this.isClosed && !lost.aborted && this.#deps.clock.now() < validUntil
+  #isOpen(now: MonotonicMs): boolean {
+    return !this.isClosed && now < (this.#init.endsAt?.() ?? Infinity)
   }
 
   /** Fits a frame to the MTU as a router does: it is fragmented, or the guest is told the MTU. */
@@ -134,14 +169,37 @@ export class CardVirtualIp implements Door {
     return []
   }
 
-  #put(frames: readonly (Uint8Array | undefined)[]): void {
-    for (const frame of frames) if (frame && this.#mayAct) this.#card.send(frame)
+  /**
+   * Sends what the holder lets pass. It reads the clock, because a process that was frozen sees
+   * waiting frames before its timers fire.
+   */
+  #put(frames: readonly Uint8Array[]): void {
+    const now = this.#deps.clock.now()
+    if (!this.#isOpen(now)) return
+    for (const frame of this.#holder.send(frames, standingOf(this.#init, now), now))
+      this.#card.send(frame)
+    this.#wakeAt(this.#holder.nextDeadline())
   }
 
   #tick(): void {
-    const { clock } = this.#deps
-    this.#put([this.#claim.tick(clock.now())])
-    this.#cancelTick = clock.schedule(this.#claim.nextDeadline(), () => this.#tick())
+    const { clock, connections, nat } = this.#deps
+    const { validUntil } = this.#init.lease
+    this.#tickAt = Infinity
+    this.#put([])
+    const now = clock.now()
+    this.#prompts = this.isHeld
+      ? (this.#prompts ?? new TcpPrompts({ connections, nat }, this.#address, now))
+      : undefined
+    for (const { to, frame } of this.#prompts?.tick(now) ?? []) this.send(to, frame)
+    this.#wakeAt(this.#prompts?.nextDeadline() ?? Infinity)
+    this.#wakeAt(now < validUntil ? validUntil : now + LATE_POLL_MS)
+  }
+
+  #wakeAt(at: MonotonicMs): void {
+    if (this.isClosed || at >= this.#tickAt) return
+    this.#cancelTick()
+    this.#tickAt = at
+    this.#cancelTick = this.#deps.clock.schedule(at, () => this.#tick())
   }
 
   #receive(batch: Uint8Array): void {
@@ -158,7 +216,8 @@ export class CardVirtualIp implements Door {
     const now = this.#deps.clock.now()
     const arp = readArp(frame)
     if (arp) {
-      this.#put([this.#claim.hear(arp, now)])
+      this.#put(this.#holder.hear(frame, standingOf(this.#init, now), now))
+      if (this.#holder.isDeposed) this.close()
       this.#put(this.#neighbours.learn(addressOf(arp.by.address), parseMac(arp.by.mac), now))
       return undefined
     }

@@ -13,9 +13,11 @@ import {
 } from '../src/constants.ts'
 import { LEASE_SECONDS_MIN } from '../src/core/dhcp-client.ts'
 import { ORIGINS_MAX } from '../src/core/gateway-port.ts'
+import { PROMPTED_MAX } from '../src/core/tcp-prompts.ts'
 import * as errors from '../src/errors.ts'
 import * as api from '../src/index.ts'
 import { QUESTIONS_MAX } from '../src/name-service.ts'
+import { QUEUED_BYTES_MAX } from '../src/passt-socket.ts'
 
 const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
 const mebibyte = 2 ** 20
@@ -33,7 +35,10 @@ it('the limits in the README match the constants', () => {
     'the same; the oldest is evicted',
     `${UNDERWAY_BYTES_MAX / mebibyte} MiB; the excess is dropped`,
     `${AGREEMENT_MS_MAX} ms, then the guest runs without them`,
+    `the ${PROMPTED_MAX} that were active last`,
     `at least ${LEASE_SECONDS_MIN} s, in the subnet of \`link\`; others are ignored`,
+    `${QUEUED_BYTES_MAX / mebibyte} MiB, and without root at most \`net.core.wmem_max\`; ` +
+      'passt drops the excess',
     `${QUESTIONS_MAX}; more are dropped`,
     `${ORIGINS_MAX}, then what was held before them is dropped`,
   ])

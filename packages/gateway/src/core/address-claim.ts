@@ -35,8 +35,10 @@ export class AddressClaim {
   #defendedAt = -Infinity
   #deadline: MonotonicMs = 0
 
-  constructor(self: Station) {
+  /** @param wasHeld - skips the first probes, because another gateway has defended the address */
+  constructor(self: Station, wasHeld = false) {
     this.#self = self
+    if (wasHeld) this.#probes = PROBES
   }
 
   get state(): ClaimState {

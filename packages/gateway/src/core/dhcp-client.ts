@@ -1,5 +1,6 @@
 /** The state machine of a DHCP client (RFC 2131, 4.4). */
 import type { MonotonicMs, Random } from '@mycelium/interface'
+import { isUnicast } from '@mycelium/interface/ipv4'
 import {
   checkIdentity,
   dhcpFrame,
@@ -8,7 +9,7 @@ import {
   type DhcpRequest,
   readDhcpReply,
 } from './dhcp-message.ts'
-import { addressOf, isUnicast, networkOf } from './packet.ts'
+import { addressOf, networkOf } from './packet.ts'
 
 /** The lease time that means "for ever" (RFC 2131, 3.3). */
 const INFINITE_SECONDS = 0xffff_ffff

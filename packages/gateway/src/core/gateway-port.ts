@@ -75,6 +75,11 @@ export interface GatewayPortStats {
   readonly repeated: number
   /** Inbound frames that were evicted from the full buffer before a checkpoint contained them. */
   readonly forgotten: number
+  /**
+   * Attempts of a deposed host to release output that its successor does not know. They are
+   * refused. Any of them means that output commit has failed to fence that host.
+   */
+  readonly contradictions: number
   /** The outbound frames (`heldFrames`) and inbound frames (`keptFrames`) that are buffered now. */
   readonly heldFrames: number
   readonly keptFrames: number
@@ -102,7 +107,9 @@ export class GatewayPort {
   readonly #kept = new FrameStore<Arrived>()
   #nextSequence: number
   #givenUpTo: number
-  #counts = { passed: 0, undone: 0, overflowed: 0, repeated: 0, forgotten: 0 }
+  #counts = { passed: 0, undone: 0, overflowed: 0, repeated: 0, forgotten: 0, contradictions: 0 }
+  /** The checkpoint from which the current host resumed, if it did not boot. */
+  #resumedFrom: CheckpointName | undefined
 
   /** @param firstSequence - must exceed every number that an earlier port of this VM used here */
   constructor(firstSequence: number) {
@@ -143,6 +150,7 @@ export class GatewayPort {
   #told(host: HostId, message: HostMessage): GatewayPortEffect[] {
     const { fencing } = message
     if (fencing < this.#fencing) {
+      if (this.#contradicts(message)) this.#counts.contradictions++
       return [{ type: 'tell', host, message: { type: 'fenced', fencing: this.#fencing } }]
     }
     if (message.type === 'activate') return this.#activate(host, message)
@@ -162,6 +170,13 @@ export class GatewayPort {
         this.#isOpen = true
         return this.#release(Infinity)
     }
+  }
+
+  /** Returns true if a message of the former host would release what the current one lacks. */
+  #contradicts(message: HostMessage): boolean {
+    if (message.fencing !== this.#resumedFrom?.fencing) return false
+    if (message.type === 'release') return message.checkpoint > this.#resumedFrom.counter
+    return message.type === 'open'
   }
 
   #activate(
@@ -192,6 +207,7 @@ export class GatewayPort {
     if (from !== undefined) this.#origins.set(fencing, from)
     // A freshly booted guest must not receive frames that were meant for its predecessor.
     else this.#kept.takeWhile(() => true)
+    this.#resumedFrom = from
     this.#fencing = fencing
     this.#isOpen = false
   }

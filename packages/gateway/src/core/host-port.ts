@@ -53,10 +53,12 @@ export class HostPort<Gateway> {
   #checkpoint = 1
   #isOpen = false
 
-  /** True if at least one gateway is connected and all connected ones have acknowledged. */
+  /**
+   * True if a connected gateway has acknowledged. One is enough, because another may have died with
+   * the former host. One that is only late gets the same messages in order, and loses nothing.
+   */
   get isAgreed(): boolean {
-    const connected = [...this.#connections.values()].filter(({ isConnected }) => isConnected)
-    return connected.length > 0 && connected.every(({ hasAgreed }) => hasAgreed)
+    return [...this.#connections.values()].some(({ hasAgreed }) => hasAgreed)
   }
 
   step(input: HostPortInput<Gateway>): HostPortEffect<Gateway>[] {

@@ -12,6 +12,7 @@ import {
 
 const ECHO_REPLY = 0
 const UNREACHABLE = 3
+const NO_SUCH_HOST = 1
 const NO_SUCH_PORT = 3
 const FRAGMENTATION_NEEDED = 4
 const ECHO = 8
@@ -36,6 +37,11 @@ export function answerTo(packet: Packet): Uint8Array | undefined {
 export function tooLong(packet: Packet, mtu: number): Uint8Array {
   const head = [UNREACHABLE, FRAGMENTATION_NEEDED, 0, 0, 0, 0, mtu >> 8, mtu & 0xff]
   return replyTo(packet, head, quoteOf(packet))
+}
+
+/** Returns the error that tells the sender of a packet that its destination was unreachable. */
+export function hostUnreachable(packet: Packet): Uint8Array {
+  return replyTo(packet, [UNREACHABLE, NO_SUCH_HOST, 0, 0, 0, 0, 0, 0], quoteOf(packet))
 }
 
 function quoteOf({ frame, bodyAt }: Packet): Uint8Array {

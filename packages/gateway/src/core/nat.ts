@@ -3,6 +3,7 @@
  * port, so the published ports determine the whole translation and any gateway can continue a
  * connection. The state kept here is learned again from the client's next packet.
  */
+import { isUnicast } from '@mycelium/interface/ipv4'
 import { parseMac } from './ethernet.ts'
 import { isOpening } from './firewall.ts'
 import { answerTo, undelivered, undeliveredFor } from './icmp.ts'
@@ -11,7 +12,6 @@ import {
   addressOf,
   type End,
   ICMP,
-  isUnicast,
   networkOf,
   type Packet,
   TCP,

@@ -58,15 +58,6 @@ export function networkOf(text: string): (address: number) => boolean {
   return (address) => Math.floor(address / size) === own
 }
 
-/**
- * Returns true for a unicast address: not "this network", loopback, multicast or broadcast (RFC
- * 1122, 3.2.1.3).
- */
-export function isUnicast(address: number): boolean {
-  const first = address >>> 24
-  return first !== 0 && first !== 127 && first < 224
-}
-
 /** Parses a frame. Returns undefined unless it holds an untruncated ICMP, TCP or UDP packet. */
 export function readPacket(frame: Uint8Array): Packet | undefined {
   const view = viewOf(frame)

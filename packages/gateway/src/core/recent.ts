@@ -12,6 +12,11 @@ export class Recent<Key, Value> {
     return this.#young.get(key) ?? this.#old.get(key)
   }
 
+  /** Returns the values in no particular order. */
+  values(): Value[] {
+    return [...new Map([...this.#old, ...this.#young]).values()]
+  }
+
   set(key: Key, value: Value): void {
     if (this.#young.set(key, value).size < this.#count) return
     this.#old = this.#young

@@ -128,3 +128,15 @@ test.each([
   harness.release(BigInt(takeovers) + 1n)
   expect(marksIn(harness.seen)).toEqual(expected)
 })
+
+test('a deposed host is counted if it releases what its successor lacks', () => {
+  const harness = new Harness()
+  harness.activate(5n, 1)
+  harness.activate(6n, 2)
+  harness.send(5n, marked(1))
+  harness.release(5n)
+  expect(harness.port.stats.contradictions).toBe(0)
+  harness.tell({ type: 'release', fencing: 5n, checkpoint: 2, received: 0 })
+  harness.tell({ type: 'open', fencing: 5n })
+  expect(harness.port.stats).toMatchObject({ contradictions: 2, passed: 0 })
+})

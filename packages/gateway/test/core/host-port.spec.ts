@@ -38,7 +38,7 @@ function active(...gateways: readonly string[]): Harness {
   return harness
 }
 
-test('activation is agreed when all connected gateways have confirmed it', () => {
+test('activation is agreed when one connected gateway has confirmed it', () => {
   const port = new HostPort<string>()
   expect(port.isAgreed).toBe(false)
   port.step({ type: 'connected', gateway: 'a' })
@@ -47,15 +47,31 @@ test('activation is agreed when all connected gateways have confirmed it', () =>
   const agree = (gateway: string, fencing: bigint): void => {
     port.step({ type: 'told', gateway, message: { type: 'activated', fencing } })
   }
-  agree('a', 7n)
   agree('b', 6n) // This responds to an earlier activation.
   expect(port.isAgreed).toBe(false)
-  port.step({ type: 'gone', gateway: 'b' })
+  agree('a', 7n)
   expect(port.isAgreed).toBe(true)
-  port.step({ type: 'connected', gateway: 'b' })
+  port.step({ type: 'gone', gateway: 'a' })
   expect(port.isAgreed).toBe(false)
-  agree('b', 7n)
-  expect(port.isAgreed).toBe(true)
+})
+
+test('a gateway that agrees late has been sent everything, and keeps the input until then', () => {
+  const harness = new Harness()
+  for (const gateway of ['a', 'late']) harness.step({ type: 'connected', gateway })
+  harness.step({ type: 'activate', fencing: 7n })
+  harness.agree('a')
+  harness.step({ type: 'send', frames })
+  for (const checkpoint of [1, 2]) {
+    harness.step({ type: 'capture' })
+    harness.step({ type: 'release', checkpoint })
+  }
+  expect(harness.told['late']).toEqual(harness.told['a'])
+  expect(harness.last('late')).toMatchObject({ type: 'release', received: 0 })
+  harness.agree('late')
+  const message = { type: 'arrived', sequence: 5, frames } as const
+  expect(harness.port.step({ type: 'told', gateway: 'late', message })).toEqual([
+    { type: 'deliver', frames },
+  ])
 })
 
 test('sends nothing before it is activated', () => {

@@ -75,9 +75,10 @@ const virtualIps = withDoors({
   receive: () => {},
   close: () => {},
 })
+let isGuestAway = false
 virtualIps.receive((frames) => {
   wrong.tooLong += [...framesIn(frames)].filter(({ length }) => length > 1_514).length
-  tap.send(frames)
+  if (!isGuestAway) tap.send(frames)
 }, assert.ifError)
 tap.receive((frames) => virtualIps.send(frames), assert.ifError)
 function publishAt(address: string): void {
@@ -126,6 +127,50 @@ for (const length of [0, 1, 1_472, 9_001]) {
 }
 echo.send('first', 7, '198.51.100.7')
 await once(asker, 'message')
+
+console.log('undoes the backoff of a client whose frames were lost with the previous holder')
+const kept = await laptop.get<Socket>({ kind: 'connection', host, port: 80 })
+const echoed = async (): Promise<string> => String((await once(kept, 'data'))[0])
+kept.write('before')
+assert.equal(await echoed(), 'before')
+virtualIp.close()
+kept.write('during')
+/** Returns the client's timeouts in a row, and how many doublings of its pause are in effect. */
+function backoff(): { timeouts: number; doublings: number } {
+  const args = [`--net=/proc/${laptop.pid}/ns/net`, 'ss', '-tino', 'state', 'established']
+  const said = execFileSync('nsenter', args, { encoding: 'utf8' })
+  const [timeouts, doublings] = [/timer:\(on,[^,]*,(\d+)\)/, /backoff:(\d+)/].map((pattern) =>
+    Number(pattern.exec(said)?.[1] ?? 0),
+  )
+  return { timeouts: timeouts ?? 0, doublings: doublings ?? 0 }
+}
+await until(() => backoff().doublings > 0)
+// Without an acknowledgement, only the errors can make the two numbers differ.
+isGuestAway = true
+const init = { link, address: host, mac: '02:00:00:00:00:f0', lease, wasHeld: true }
+const successor = virtualIps.open(init)
+assert.equal(successor.state.is, 'held')
+await until(() => {
+  const { timeouts, doublings } = backoff()
+  return doublings < timeouts
+})
+isGuestAway = false
+assert.equal(await echoed(), 'during')
+
+console.log('serves under a late lease that lasts, while it reaches the guest')
+const reachesGuest = (): boolean => true
+const late = { validUntil: 0, lost: lease.lost }
+const lasting = virtualIps.open({ ...init, lease: late, lasts: { epoch: 1n, reachesGuest } })
+kept.write('late')
+assert.equal(await echoed(), 'late')
+
+console.log('gives way to a holder with a newer lease')
+const elsewhere = withDoors({ send: () => {}, receive: () => {}, close: () => {} })
+elsewhere.open({ ...init, lasts: { epoch: 2n, reachesGuest } })
+await until(() => lasting.isClosed)
+elsewhere.close()
+kept.destroy()
+virtualIps.open(init)
 
 console.log('fits streams and datagrams to a smaller MTU, whatever the client announces')
 const narrowHost = '192.0.2.241'
