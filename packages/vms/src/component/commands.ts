@@ -345,7 +345,11 @@ export const VM_COMMANDS = {
     waitsFor: 'the VM to shut down',
     // A host that does not answer is waited for.
     silenceMs: 90_000,
-    input: z.object({ name: vmName }),
+    input: z.object({
+      name: vmName,
+      /** Counts the guest as ended even if none of its hosts answers. */
+      force: z.boolean().optional(),
+    }),
     output: z.object({ vm }),
   },
   'vm.change': {

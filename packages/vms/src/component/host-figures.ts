@@ -68,4 +68,6 @@ export const vmTraffic = z.object({
    * full.
    */
   packetsDropped: z.int(),
+  /** How often this gateway heard a deposed copy of the guest release output. It should be 0. */
+  secondCopies: z.int().exactOptional(),
 })

@@ -37,6 +37,8 @@ const hostState = z.object({
   boot: vmBoot.optional(),
   /** The number of in-sync standbys. Only the active host reports it. */
   backupCount: z.int().optional(),
+  /** Whether this process has memory from which the guest runs or could resume. */
+  hasMemory: z.boolean().exactOptional(),
   /** The migration attempt that failed, and why. */
   notMoved: z.object({ attempt: z.string(), why: z.string() }).optional(),
   /** QEMU's reason why the guest cannot resume here. */
@@ -153,6 +155,8 @@ const surroundings = z.object({
   keepers: z.array(node),
   /** The VM's gateways. If absent, those of the setup apply. */
   gateways: z.array(node).optional(),
+  /** False while a full node or a host is of a version that ends a VM without asking its hosts. */
+  areHostsAsked: z.boolean().optional(),
 })
 export type Surroundings = z.output<typeof surroundings>
 

@@ -1,6 +1,6 @@
 import { codeOf, NotReadyError } from '@mycelium/component'
-import { decodeVmRecord, encodeVmRecord } from '@mycelium/endophyte'
-import type { AbortOptions, Clock } from '@mycelium/interface'
+import { encodeVmRecord, type VmRecord } from '@mycelium/endophyte'
+import type { AbortOptions, Clock, LeaseView } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { type VmView, vmViewOf } from './vm-view.ts'
@@ -15,6 +15,13 @@ const WRITE_OFF_TTL_MS = 1_000
 
 type VmLeasesDeps = Pick<PrimaryState, 'primary'> & { readonly clock: Clock }
 
+export interface WriteOffInit {
+  /** True if the hosts have copies of a disk, of which the record says which are complete. */
+  readonly hasDisk: boolean
+  /** Resolves when the expiry of that lease proves that the guest is silent. Absent, it does. */
+  readonly untilEnded?: ((view: LeaseView, signal: AbortSignal) => Promise<void>) | undefined
+}
+
 /** Lets a daemon read the leases of VMs and wait for them to change. */
 export class VmLeases {
   readonly #deps: VmLeasesDeps
@@ -28,6 +35,17 @@ export class VmLeases {
   /** Reads a VM's lease, and rejects if that fails. */
   async view(name: string): Promise<VmView> {
     return vmViewOf(await this.#deps.primary.leases.read(name, { signal: this.#stopped }))
+  }
+
+  /** Like {@link view}, but it names the last holder even if the lease has expired. */
+  async lastGrant(name: string): Promise<LeaseView> {
+    const { leases } = this.#deps.primary
+    const { version } = await leases.read(name, { signal: this.#stopped })
+    const signal = AbortSignal.any([this.#stopped, AbortSignal.timeout(WRITE_OFF_MS)])
+    for await (const view of leases.watch(name, { signal })) {
+      if (view.version >= version) return view
+    }
+    throw new NotReadyError('the node stops')
   }
 
   /** Waits until a VM's lease satisfies `isSo`. Rejects with `ERR_NODE_NOT_READY` on timeout. */
@@ -59,16 +77,18 @@ export class VmLeases {
   }
 
   /**
-   * Records that a VM which no node runs has ended, so that its standbys' state is discarded. It
-   * settles at once if the guest has exited by itself or its host ends it.
+   * Records that a VM which no node runs has ended, so that its standbys' state is discarded and no
+   * host can resume it. It settles at once if the guest has exited by itself or its host ends it.
    */
-  async writeOff(name: string): Promise<void> {
+  async writeOff(name: string, { hasDisk, untilEnded }: WriteOffInit): Promise<void> {
     const signal = AbortSignal.any([this.#stopped, AbortSignal.timeout(WRITE_OFF_MS)])
     const { leases } = this.#deps.primary
     for await (const view of leases.watch(name, { signal })) {
-      if (view.record.length === 0 || decodeVmRecord(view.record).state === 'stopped') return
-      const record = encodeVmRecord({ state: 'stopped', inSync: [] })
+      const ended = recordOfEnded(vmViewOf(view), hasDisk)
+      if (ended === undefined) return
+      await untilEnded?.(view, signal)
       try {
+        const record = encodeVmRecord(ended)
         const init = { ttlMs: WRITE_OFF_TTL_MS, record, expectVersion: view.version }
         const lease = await leases.acquire(name, init, { signal })
         return await lease.release({ signal })
@@ -78,4 +98,15 @@ export class VmLeases {
     }
     throw new NotReadyError('the node stops')
   }
+}
+
+/** Returns the record that writes a VM off, or undefined if none is needed. */
+function recordOfEnded({ record, active: holder }: VmView, hasDisk: boolean): VmRecord | undefined {
+  if (record === undefined || record.state === 'stopped') return undefined
+  if (!hasDisk) return { state: 'stopped', inSync: [] }
+  const mayResume = record.isLasting === true && (holder ?? record.formerEpoch) !== undefined
+  // The holder's disk counted as complete by its lease epoch, which this write ends.
+  const inSync = [...new Set([...record.inSync, ...(holder ? [holder] : [])])].sort()
+  // A record without members would leave no disk that may boot.
+  return mayResume && inSync.length > 0 ? { state: 'stopped', inSync } : undefined
 }

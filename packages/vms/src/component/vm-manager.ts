@@ -20,6 +20,7 @@ import { Consoles } from './consoles.ts'
 import { VMS_PREFIX } from '../constants.ts'
 import { isSameNetwork, parseIpv4Interface } from '../core/ipv4.ts'
 import { chooseLeaseServers } from '../core/lease-servers.ts'
+import { NodeVersions } from '../core/node-versions.ts'
 import type { GatewayOffer } from '../core/plan-vm-network.ts'
 import { conflictOf } from '../core/vm-gateways.ts'
 import { afterEnd, usedBy, type VmDefinition } from './definition.ts'
@@ -32,6 +33,7 @@ import { gatewaysIn, type ServiceGateway } from './gateway/service-gateway.ts'
 import { VmHealth } from './health/vm-health.ts'
 import { acceptHosts } from './host-channels.ts'
 import { listenForReleases } from './host-folder.ts'
+import { HostSurvey } from './host-survey.ts'
 import { DAEMON, type Surroundings } from './host-wire.ts'
 import type { HostingOfNode } from './hosting.ts'
 import type { ImageManager } from './images/image-manager.ts'
@@ -73,6 +75,8 @@ export class VmManager implements AsyncDisposable {
   readonly volumes: VmVolumes
   readonly own: OwnGateway
   readonly health: VmHealth
+  readonly survey: HostSurvey
+  readonly #versions = new NodeVersions()
   readonly #deps: VmManagerDeps
   readonly #init: VmManagerInit
   readonly #self: NodeId
@@ -100,6 +104,13 @@ export class VmManager implements AsyncDisposable {
     this.own = new OwnGateway({ ...deps, channels, self: this.#self })
     this.images = deps.images
     this.leases = new VmLeases(deps, this.#stopped.signal)
+    this.survey = this.#ends.use(
+      new HostSurvey({
+        clock,
+        transport: deps.transport('vm-hosts'),
+        holdingOf: async (vm) => (await this.#hosts?.holdingOf(vm)) ?? 'unknown',
+      }),
+    )
     this.volumes = new VmVolumes({
       volumes: deps.volumes,
       resize: (name, sizeBytes, options) =>
@@ -327,6 +338,7 @@ export class VmManager implements AsyncDisposable {
         self: this.#self,
         isReachable: (node) => isReachable(this.#deps, node),
         view: (name) => this.leases.view(name),
+        ask: ({ name, hosts }) => this.survey.ask(name, hosts),
         plan: (definition, lost) => this.placement.plan(definition, lost),
         unfitFor: (definition) => this.placement.unfitFor(definition),
         canBoot: (definition) => this.health.canBoot(definition),
@@ -388,7 +400,8 @@ export class VmManager implements AsyncDisposable {
   }
 
   #surroundingsOf({ hosts, gateways }: VmDefinition): Surroundings {
-    const { links, mesh } = this.#deps
+    const { links, mesh, membership, directory } = this.#deps
+    const { authorities = [] } = membership.status().network ?? {}
     const voters = this.#voters
     if (voters.length > 0) this.#knownVoters = voters
     const keepers = chooseLeaseServers({
@@ -404,6 +417,7 @@ export class VmManager implements AsyncDisposable {
       connected: [...others].filter((node) => node !== this.#self && isReachable(this.#deps, node)),
       keepers: [...keepers],
       gateways: [...gateways],
+      areHostsAsked: this.#versions.areNew([...authorities, ...hosts], directory),
     }
   }
 

@@ -47,7 +47,8 @@ export interface Goal {
 /**
  * The steps, with their effects:
  *
- * - `undo`, `begin`, `boot`, `switch`: none
+ * - `begin`, `boot`, `switch`: none
+ * - `undo`: checks that the host with the scratch disk, if there is one, is up
  * - `stop`: waits until the guest has ended
  * - `fill-volume`: creates the attempt's volume, and copies the replicated disk to it
  * - `fill-folders`: copies the volume to the attempt's directory on every host

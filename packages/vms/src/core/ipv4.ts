@@ -1,4 +1,4 @@
-import { formatIpv4, parseIpv4 } from '@mycelium/interface/ipv4'
+import { formatIpv4, isUnicast, parseIpv4 } from '@mycelium/interface/ipv4'
 
 /** An IPv4 address with its prefix length, such as `10.77.0.2/24`. */
 export interface Ipv4Interface {
@@ -12,9 +12,6 @@ export interface Ipv4Interface {
  */
 const PREFIX_MIN = 8
 const PREFIX_MAX = 30
-const LOOPBACK = 127
-/** Addresses from 224.0.0.0 on are multicast or reserved. */
-const MULTICAST = 224
 
 /** @returns undefined unless the text is a valid host address in a subnet with room for others */
 export function parseIpv4Interface(text: string): Ipv4Interface | undefined {
@@ -23,8 +20,7 @@ export function parseIpv4Interface(text: string): Ipv4Interface | undefined {
   const prefixLength = /^\d{1,2}$/.test(prefix) ? Number(prefix) : 0
   if (host === undefined || more.length > 0) return undefined
   if (prefixLength < PREFIX_MIN || prefixLength > PREFIX_MAX) return undefined
-  const first = host >>> 24
-  if (first === 0 || first === LOOPBACK || first >= MULTICAST) return undefined
+  if (!isUnicast(host)) return undefined
   const one = { host, prefixLength }
   return isHostOf(one, host) ? one : undefined
 }

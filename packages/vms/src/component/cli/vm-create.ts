@@ -123,7 +123,7 @@ function addFailureOptions(create: Command): void {
     )
     .option(
       '--ttl <ms>',
-      'lease duration: how long an unresponsive host counts as alive',
+      'lease duration: how long a hung host process counts as alive',
       integer(500, 60_000),
       VM_TTL_MS,
     )

@@ -118,18 +118,24 @@ async function list(
 }
 
 function addChanges(vm: Command, act: Act): void {
-  for (const [verb, description] of [
-    ['start', 'Boot a stopped VM'],
-    ['stop', 'Stop a VM on all its hosts and discard its memory'],
-  ] as const) {
-    const command = vm.command(verb).description(description).argument('<name>', 'VM name')
-    addNodeOptions(command).action(
-      act(async (options: NodeOptions, context) => {
-        const name = checkArgument(command.args[0] ?? '', vmName)
-        return await change(`vm.${verb}`, { name }, options, context)
-      }),
-    )
-  }
+  const start = vm.command('start').description('Boot a stopped VM').argument('<name>', 'VM name')
+  addNodeOptions(start).action(
+    act(async (options: NodeOptions, context) => {
+      const name = checkArgument(start.args[0] ?? '', vmName)
+      return await change('vm.start', { name }, options, context)
+    }),
+  )
+  const stop = vm
+    .command('stop')
+    .description('Stop a VM on all its hosts and discard its memory')
+    .argument('<name>', 'VM name')
+    .option('--force', 'stop it even if no host answers; a host that is cut off may serve on')
+  addNodeOptions(stop).action(
+    act(async ({ force, ...options }: NodeOptions & { readonly force?: true }, context) => {
+      const name = checkArgument(stop.args[0] ?? '', vmName)
+      return await change('vm.stop', { name, ...(force && { force }) }, options, context)
+    }),
+  )
   const protect = vm
     .command('protect')
     .description('Change the number of standbys of a running VM')

@@ -19,6 +19,7 @@ import { versionOf, type VmDefinition } from '../definition.ts'
 import { checkHosts, prepareGrowth, vmChange } from '../handlers/change.ts'
 import { definitionOf, startAgain, stoppedOn } from '../handlers/lifecycle.ts'
 import { checkSurvival } from '../volume/plan-survival.ts'
+import { needsScratchHost } from './scratch-host.ts'
 import { perform, type StepDeps } from './steps.ts'
 
 /** How long after its daemon has died an attempt is undone. It outlasts an election. */
@@ -197,13 +198,12 @@ async function undoAfter(
     const vm = await definitionOf(deps.vms, name)
     if (!isUnsettled(vm) && !vm.startsAgain) return cause
     await drive(deps, name, { id: newId() }, signal)
-    const reached = (await deps.vms.placement.hosts(vm)).map(({ node }) => node)
-    const mayBeEmpty = vm.survive === 'restart' && vm.hosts.some((host) => !reached.includes(host))
-    const data = mayBeEmpty ? 'may have lost its volumes with a host' : 'keeps its data'
-    const kept = `${name} ${data}, and has --survive ${survivalOf(vm)}`
+    const kept = `${name} keeps its data, and has --survive ${survivalOf(vm)}`
     return new NotReadyError(`${kept}, because the change failed: ${withRemedy(cause)}`, { cause })
-  } catch {
-    return cause // the background loop undoes it once the lock is free
+  } catch (error) {
+    // The background loop undoes it once the lock is free, and the hosts that it needs are up.
+    const vm = deps.vms.definitions.get(name)
+    return vm && needsScratchHost(vm) && error instanceof NotReadyError ? error : cause
   }
 }
 

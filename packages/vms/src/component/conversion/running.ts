@@ -1,4 +1,4 @@
-/** Wires the conversions of VMs into a daemon. */
+/** Sets up conversions in a daemon. A conversion changes a VM's `--survive` mode. */
 import type { NodeId } from '@mycelium/interface'
 import { diskFolderOf } from '../folders.ts'
 import type { VmManager, VmManagerDeps } from '../vm-manager.ts'

@@ -3,10 +3,11 @@ import { ConflictError, NotReadyError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import type { Step } from '../../core/conversion.ts'
 import type { VmDefinition } from '../definition.ts'
-import { startAgain } from '../handlers/lifecycle.ts'
+import { startAgain, writeOff } from '../handlers/lifecycle.ts'
 import type { VmManager } from '../vm-manager.ts'
 import type { VmView } from '../vm-view.ts'
 import type { Job } from './jobs.ts'
+import { checkScratchHost, needsScratchHost, scratchHostAway } from './scratch-host.ts'
 
 /** What the guest prints when its volumes are safe. The other end is its `volumes.sh`. */
 const GATHERED = 'guest: the volumes are on the data disk'
@@ -29,12 +30,15 @@ export async function perform(
   const { name, conversion: { id = '' } = {} } = vm
   switch (step) {
     case 'undo':
+      return await reachScratchHost(deps, vm, signal)
     case 'begin':
     case 'boot':
     case 'switch':
       return
     case 'stop':
       await vms.leases.until(name, ({ active }) => active === undefined, { signal })
+      // A guest that came back after its disk was copied would lose what it writes then.
+      if (vm.disk) await writeOff(vms, vm)
       return
     case 'fill-volume':
       return await untilUndone(vms, vm, signal, (own) => fillVolume(deps, vm, id, own))
@@ -54,6 +58,21 @@ export async function perform(
     case 'discard':
       return await discard(deps, vm, signal)
   }
+}
+
+/** Asks the host too, because one that has just died still counts as reachable. */
+async function reachScratchHost(
+  { vms, askHost }: StepDeps,
+  vm: VmDefinition,
+  signal: AbortSignal,
+): Promise<void> {
+  if (!needsScratchHost(vm)) return
+  await checkScratchHost(vms, vm)
+  const job = { type: 'fetch-image', image: vm.image } as const
+  await askHost(vm.hosts[0]!, job, signal).catch((cause: unknown) => {
+    signal.throwIfAborted()
+    throw scratchHostAway(vm, cause)
+  })
 }
 
 /** Ends a copy when another command undoes the attempt, since the guest then needs its disk. */

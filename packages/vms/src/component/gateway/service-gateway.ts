@@ -27,6 +27,7 @@ import {
   isSameNetwork,
   parseIpv4Interface,
 } from '../../core/ipv4.ts'
+import { addressesFor, type NamedVm } from '../../core/lan/guest-names.ts'
 import { unicastAnswerTo } from '../../core/lan/mdns.ts'
 import type { GatewayOffer } from '../../core/plan-vm-network.ts'
 import { carriesBetween, conflictOf, routersToStandInFor } from '../../core/vm-gateways.ts'
@@ -108,8 +109,8 @@ export class ServiceGateway implements AsyncDisposable {
   readonly virtualIps: VirtualIpSegment
   /** The segment by which the VMs reach their own LAN addresses. */
   readonly hairpin: HairpinSegment
-  /** The LAN addresses of published VMs by their `.local` names, which guests can resolve. */
-  names: ReadonlyMap<string, string> = new Map()
+  /** The published VMs, whose `.local` names guests can resolve. */
+  named: readonly NamedVm[] = []
   #published: ReadonlyMap<string, readonly OpenPort[]> = new Map()
   #served: ReadonlyMap<string, VmDefinition> = new Map()
   /** The firewalls, keyed by their VM's address. */
@@ -143,7 +144,8 @@ export class ServiceGateway implements AsyncDisposable {
     const { prefixLength } = parsed
     const isAnswer = (guest: string, frame: Uint8Array): boolean =>
       this.#firewalls.get(`${guest}/${prefixLength}`)?.isAnswer(frame) ?? true
-    const answerLocally = (question: Uint8Array) => unicastAnswerTo(question, this.names)
+    const answerLocally = (question: Uint8Array, asker: string) =>
+      unicastAnswerTo(question, addressesFor(asker, this.named))
     const { segment, mac, passt, egress } = openUplink(deps, { address, isAnswer, answerLocally })
     this.#isAutomatic = isAutomatic ?? false
     this.#egress = egress

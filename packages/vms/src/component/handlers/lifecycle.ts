@@ -5,11 +5,13 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from '../commands.ts'
 import { undone } from '../../core/conversion.ts'
 import { describeLack, hasRoom, whyNotNew } from '../../core/plan-vm-hosts.ts'
+import { checkScratchHost } from '../conversion/scratch-host.ts'
 import { versionOf, type VmDefinition } from '../definition.ts'
 import { standbysIn, describeVm, fixOfLost } from '../describe.ts'
 import { fixOfLostDisk, isDiskLost } from '../health/describe-files.ts'
 import { planBoot } from '../host/plan-boot.ts'
 import { stateOf, type VmView } from '../vm-view.ts'
+import type { WriteOffInit } from '../vm-leases.ts'
 import type { VmManager } from '../vm-manager.ts'
 import { checkStopped } from '../volume/vm-volumes.ts'
 
@@ -63,17 +65,18 @@ export async function vmConsole(
 function trafficOf(vms: VmManager, name: string): Pick<CommandResult<'vm.show'>, 'traffic'> {
   const stats = vms.gateway?.stats(name)
   if (stats === undefined) return {}
-  return {
-    traffic: { packetsReleased: stats.passed, packetsDropped: stats.undone + stats.overflowed },
-  }
+  const { passed, undone, overflowed, contradictions: secondCopies } = stats
+  return { traffic: { packetsReleased: passed, packetsDropped: undone + overflowed, secondCopies } }
 }
 
 export async function vmStop(
   vms: VmManager,
-  { name }: CommandInput<'vm.stop'>,
+  { name, force = false }: CommandInput<'vm.stop'>,
   options: AbortOptions,
 ): Promise<CommandResult<'vm.stop'>> {
   await definitionOf(vms, name)
+  // This refuses before anything has changed, if no host answers.
+  if (!force) await vms.survey.isEnded(await vms.leases.lastGrant(name))
   const { active } = await vms.leases.view(name)
   const definition = await vms.definitions.change(
     name,
@@ -83,11 +86,22 @@ export async function vmStop(
         : stoppedOn(undone(now), active),
     options,
   )
-  if (definition.disk === undefined) await vms.leases.writeOff(name)
+  if (definition.disk === undefined) await writeOff(vms, definition, force)
   if (definition.disk ?? definition.volume) {
     await vms.leases.until(name, ({ active }) => active === undefined, options)
   }
+  if (definition.disk) await writeOff(vms, definition, force)
   return { vm: await describeNow(vms, definition) }
+}
+
+/** Makes sure that no host resumes a stopped VM. Unless forced, one of its hosts must agree. */
+export async function writeOff(
+  { leases, survey }: VmManager,
+  { name, disk }: VmDefinition,
+  force = false,
+): Promise<void> {
+  const untilEnded: WriteOffInit['untilEnded'] = (view, signal) => survey.untilEnded(view, signal)
+  await leases.writeOff(name, { hasDisk: disk !== undefined, ...(!force && { untilEnded }) })
 }
 
 /**
@@ -119,6 +133,7 @@ export async function vmStart(
   { isAgain = false, ...options }: AbortOptions & { readonly isAgain?: boolean },
 ): Promise<CommandResult<'vm.start'>> {
   const before = await definitionOf(vms, name)
+  await checkScratchHost(vms, before)
   const now = await vms.leases.view(name)
   if (before.isStopped && now.active !== undefined) {
     throw new NotReadyError(`${name} is still being stopped`, { fix: 'try again' })

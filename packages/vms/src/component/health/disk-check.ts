@@ -107,8 +107,10 @@ export class DiskCheck {
     if (this.#isReading) return
     this.#isReading = true
     const known = this.#known
-    // The lease of a VM that has stopped does not change until its definition does.
-    const isFinal = known?.vm === vm && vm.isStopped && known.now.active === undefined
+    // The lease of a VM that has stopped does not change until its definition does. One that
+    // lasts may still be written off.
+    const isFree = known?.now.active === undefined && known?.now.record?.isLasting !== true
+    const isFinal = known?.vm === vm && vm.isStopped && isFree
     const now = isFinal ? known.now : await this.#deps.view(vm.name).catch(() => undefined)
     this.#isReading = false
     if (now === undefined) return

@@ -15,7 +15,7 @@ export interface HostedGuest {
     EndophyteHost,
     'addEventListener' | 'stop' | 'shutDown' | 'handOver' | 'pressPowerButton'
   > &
-    Partial<Pick<EndophyteHost, 'setPeers'>>
+    Partial<Pick<EndophyteHost, 'setPeers' | 'setLeaseRequired'>>
   /** Returns true if another host could take over. */
   readonly hasStandby: () => boolean
   /** Compares its memory with its standbys. Absent if its memory is not replicated. */

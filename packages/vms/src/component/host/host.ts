@@ -28,10 +28,11 @@ import { ReplicaLinks } from './replica-links.ts'
 import { hostWithMemory } from './memory-role.ts'
 import { RelayedTransport } from './relayed-transport.ts'
 import { LeaseRelease } from './lease-release.ts'
+import { createWatchPeer, PEER_KEEP_ALIVE_MS } from './watch-peer.ts'
 
 /**
- * A standby is dropped after one second of silence plus the grace period, and output is held for
- * that long. Shorter stalls of a machine are tolerated.
+ * A standby whose kernel answers is dropped after one second of silence plus the grace period, and
+ * output is held for that long. Shorter stalls of a process are tolerated.
  */
 const CHANNEL_TIMES = {
   ...{ keepAliveMs: 200, silenceMs: 1_000, graceMs: 1_000 },
@@ -221,6 +222,8 @@ class HostProcess implements AsyncDisposable {
     // This host has no role yet. If it waited, the VM might be started again meanwhile and then be
     // ended by mistake.
     if (this.#running === undefined) return this.end()
+    // A standby without memory has nothing to keep, and `vm stop` may be waiting for it to end.
+    if (this.#setup?.survive === undefined && !this.#reporter.hasMemory) return this.end()
     await this.#askToShutDown()
     if (this.#epoch === undefined && this.#setup?.survive === undefined) {
       await pause(BACKUP_END_MS, this.#ended.signal, this.#deps.clock)
@@ -305,6 +308,7 @@ class HostProcess implements AsyncDisposable {
     this.#leaseRelease?.setPeers(surroundings.peers)
     if (surroundings.gateways?.length) this.#port?.setGateways(surroundings.gateways)
     this.#guest?.host.setPeers?.(surroundings.peers)
+    this.#guest?.host.setLeaseRequired?.(surroundings.areHostsAsked !== true)
   }
 
   #begin(): void {
@@ -353,7 +357,8 @@ class HostProcess implements AsyncDisposable {
         : undefined
     this.#port = port
     const machine = await machineOf(setup, this.#deps.near.socketPath('release' as NodeId))
-    const deps = { clock, leases, channels: hosts, machine, ...(port && { port }) }
+    const watchPeer = createWatchPeer(clock, leaseRelease)
+    const deps = { clock, leases, channels: hosts, machine, watchPeer, ...(port && { port }) }
     this.#surround(this.#surroundings ?? surroundings)
     if (this.#ended.signal.aborted) return undefined
     return await ROLES[setup.survive ?? 'memory'](deps, {
@@ -363,6 +368,7 @@ class HostProcess implements AsyncDisposable {
         // `run` stops only the guest that it knows, so nothing would stop one adopted after that.
         this.#ended.signal.throwIfAborted()
         this.#guest = guest
+        this.#surround(this.#surroundings ?? surroundings)
         guest.host.addEventListener('lease', ({ detail }) => {
           this.#epoch = String(detail.epoch)
         })
@@ -399,7 +405,7 @@ class HostProcess implements AsyncDisposable {
     )
     const hosts = createNodeChannels(
       { clock, random, trust, transport: transports.vm },
-      { ...init, listen: { hosts: listen, port: 0 } },
+      { ...init, keepAliveMs: PEER_KEEP_ALIVE_MS, listen: { hosts: listen, port: 0 } },
     )
     this.#parts.use(far)
     this.#parts.use(hosts)

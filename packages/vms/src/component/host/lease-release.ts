@@ -1,28 +1,17 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
-import { createServer, isIP, type AddressInfo, type Server } from 'node:net'
-import * as z from 'zod'
+import { createServer, type AddressInfo, type Server } from 'node:net'
 import type { Heirs, SocketPlace } from '@mycelium/endophyte'
 import type { BulkChannel, BulkChannelProvider, Clock, NodeId } from '@mycelium/interface'
 import { takeMessages } from '../short-messages.ts'
 import { PersistentChannels } from '../persistent-channels.ts'
+import { decodeOffer, encodeOffer, LISTED_MAX } from './offered-ports.ts'
 
 const CIPHER = 'aes-256-gcm'
 const KEY_BYTES = 32
 const NONCE_BYTES = 12
 const TAG_BYTES = 16
-/** The most addresses per peer. Few machines have more. */
-const ADDRESSES_MAX = 4
 /** The most addresses of all peers together that a guard accepts. */
 const HEIRS_MAX = 16
-
-const places = z
-  .array(
-    z.object({
-      host: z.string().refine((host) => isIP(host) > 0),
-      port: z.int().min(1).max(65_535),
-    }),
-  )
-  .max(ADDRESSES_MAX)
 
 export interface LeaseReleaseInit {
   readonly purpose: string
@@ -53,6 +42,8 @@ export class LeaseRelease implements AsyncDisposable {
   /** The keys of the hosts whose release messages may arrive here. */
   readonly #keys = new Map<NodeId, Uint8Array>()
   readonly #heirs = new Map<NodeId, Heir>()
+  /** Where each peer listened last. A peer whose channel has ended is still probed there. */
+  readonly #places = new Map<NodeId, readonly SocketPlace[]>()
   #changed: (heirs: Heirs) => void = () => {}
 
   constructor(
@@ -90,6 +81,11 @@ export class LeaseRelease implements AsyncDisposable {
     return [...this.#heirs.keys()]
   }
 
+  /** Returns the ports on which the host process of a peer listens, as far as they are known. */
+  placesOf(peer: NodeId): readonly SocketPlace[] {
+    return this.#places.get(peer) ?? []
+  }
+
   /** Calls `changed` now and whenever the heirs change. */
   follow(changed: (heirs: Heirs) => void): void {
     this.#changed = changed
@@ -106,13 +102,8 @@ export class LeaseRelease implements AsyncDisposable {
 
   /** Tells a peer where to send its release message, and receives the key that encrypts it. */
   async #offer(channel: BulkChannel): Promise<void> {
-    const ports = this.#servers.map((server) => (server.address() as AddressInfo).port)
-    const offered = this.#init
-      .reachable()
-      .filter((host) => isIP(host) > 0)
-      .flatMap((host) => ports.map((port) => ({ host, port })))
-      .slice(0, ADDRESSES_MAX)
-    await channel.send(Buffer.from(JSON.stringify(offered)))
+    const listening = this.#servers.map((server) => server.address() as AddressInfo)
+    await channel.send(encodeOffer(this.#init.reachable(), listening))
     // The key outlives the channel, because the message arrives after its sender has died.
     for await (const { bytes } of channel.receive()) this.#keys.set(channel.remote, bytes)
   }
@@ -142,8 +133,9 @@ export class LeaseRelease implements AsyncDisposable {
     await channel.send(this.#key)
     try {
       for await (const { bytes } of channel.receive()) {
-        const offered = places.parse(JSON.parse(Buffer.from(bytes).toString()))
-        this.#heirs.set(remote, { channel, places: offered })
+        const offered = decodeOffer(bytes)
+        this.#places.set(remote, offered)
+        this.#heirs.set(remote, { channel, places: offered.slice(0, LISTED_MAX) })
         this.#tell()
       }
     } finally {

@@ -1,23 +1,30 @@
+import { codeOf } from '@mycelium/component'
 import { createEndophyteHost, type EndophyteHostDeps, OtherMachineError } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import type { GuestRole, RoleContext } from './guest-role.ts'
 import { verifyMemory } from './verify-memory.ts'
 
 /** The error codes which mean that another host runs the guest or has newer state. */
-const ELSEWHERE: ReadonlySet<string> = new Set([
-  'ERR_ENDOPHYTE_NOT_IN_SYNC',
-  'ERR_LEASE_HELD',
-  'ERR_LEASE_CHANGED',
-])
+const ELSEWHERE: ReadonlySet<string> = new Set(['ERR_ENDOPHYTE_NOT_IN_SYNC', 'ERR_LEASE_HELD'])
 
 /** Runs a guest with replicated memory, or acts as its standby. */
 export const hostWithMemory: GuestRole = async (deps, context) => {
   const { isFirst, disk, isNew } = context.setup
-  if (isFirst || (disk && !isNew)) {
-    const ended = await runRole(deps, context, 'active')
-    if (ended !== 'elsewhere') return ended
+  const ended = isFirst || (disk && !isNew) ? await boot(deps, context) : 'elsewhere'
+  return ended === 'elsewhere' ? await wait(deps, context) : ended
+}
+
+/**
+ * Boots and runs the guest. If the lease changes meanwhile, this decides anew: the change may be a
+ * late update by the failed host, after which no other host boots the guest.
+ */
+async function boot(deps: EndophyteHostDeps, context: RoleContext): ReturnType<typeof runRole> {
+  try {
+    return await runRole(deps, context, 'active')
+  } catch (error) {
+    if (codeOf(error) !== 'ERR_LEASE_CHANGED') throw error
+    return await boot(deps, context)
   }
-  return await wait(deps, context)
 }
 
 /**
@@ -48,7 +55,7 @@ async function runRole(
   const { self, ttlMs, unprotected, pacing, bootEpoch, isNew, disk } = setup
   const holderOf = (node: NodeId): NodeId => `${node}/${vm}` as NodeId
   const options = { ...pacing, vm, self, peers: peers(), ttlMs, unprotected, holderOf }
-  const host = createEndophyteHost(deps, options)
+  const host = createEndophyteHost(deps, { ...options, outlastsLease: true })
   adopt({
     host,
     hasStandby: () => (host.stats()?.inSync.length ?? 0) > 0,
@@ -65,8 +72,7 @@ async function runRole(
     }
   } catch (error) {
     await host.stop()
-    const { code = '' } = error as { code?: string }
-    if (role === 'active' && ELSEWHERE.has(code)) return 'elsewhere'
+    if (role === 'active' && ELSEWHERE.has(codeOf(error))) return 'elsewhere'
     throw error
   }
   reporter.has(role)

@@ -28,7 +28,7 @@ export interface ReplicaLinksInit {
 
 /**
  * Connects a VM's host process to all voters, so that it can renew its lease without its own
- * daemon. It finds the leader by trying the voters in turn.
+ * daemon. It finds the leader by trying the voters in turn, unless a new leader welcomes it first.
  */
 export class ReplicaLinks
   extends TypedTarget<MessageTransportEvents>
@@ -80,6 +80,10 @@ export class ReplicaLinks
     this.#followers.add(listener)
     this.#search()
     return () => void this.#followers.delete(listener)
+  }
+
+  voters(): readonly NodeId[] {
+    return this.peers()
   }
 
   refused(node: NodeId, leader: NodeId | undefined): void {

@@ -2,6 +2,7 @@ import { withRemedy } from '@mycelium/component'
 import { diskRefusalOf } from '@mycelium/disk'
 import { type EndophyteHost, MachineStateError } from '@mycelium/endophyte'
 import type { Clock } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
 import type { FromHost, HostState, Takeover } from '../host-wire.ts'
 
 type Pace = NonNullable<HostState['pace']>
@@ -14,13 +15,18 @@ const FIGURES_MS = 1_000
  */
 export class StateReporter {
   readonly #tell: (message: FromHost) => void
-  #state: HostState = { role: 'starting', text: 'starting' }
+  #state: HostState = { role: 'starting', text: 'starting', hasMemory: false }
   #machine: Extract<FromHost, { readonly type: 'machine' }> | undefined
   #takeover: Takeover | undefined
   #toldAt = 0
 
   constructor(tell: (message: FromHost) => void) {
     this.#tell = tell
+  }
+
+  /** True if this process has memory from which the guest runs or could resume. */
+  get hasMemory(): boolean {
+    return this.#state.hasMemory === true
   }
 
   tellAll(): void {
@@ -43,7 +49,7 @@ export class StateReporter {
   /** @param reason - undefined if the VM was stopped here */
   ended(reason: unknown): void {
     if (diskRefusalOf(reason)) return this.failed(withRemedy(reason))
-    const text = reason instanceof Error ? reason.message : String(reason ?? 'the VM was stopped')
+    const text = messageOf(reason ?? 'the VM was stopped')
     const unfit = reason instanceof MachineStateError ? { unfit: lineOf(reason.reason) } : {}
     this.#change({ role: 'ended', text, ...unfit })
   }
@@ -88,6 +94,12 @@ export class StateReporter {
 
   listenToEpochs(host: EndophyteHost, clock: Clock): void {
     host.addEventListener('tracker', ({ detail: { tier } }) => this.#change({ tier }))
+    const hasMemory = (isSo: boolean) => (): void => {
+      if (isSo !== this.#state.hasMemory) this.#change({ hasMemory: isSo })
+    }
+    host.addEventListener('lease', hasMemory(true))
+    host.addEventListener('applied', hasMemory(true))
+    host.addEventListener('refused-takeover', hasMemory(false))
     host.addEventListener('pacing', ({ detail }) => {
       if (detail.state !== (this.#state.pace?.state ?? 'normal')) {
         this.#change({ pace: paceOf(detail) })

@@ -5,7 +5,7 @@ import { HOUSE_COMMANDS, LAN_KEY } from './commands.ts'
 /** The LAN component, which gives VMs virtual IPs and mDNS names. Its released name is `house`. */
 export const lan: Component = defineComponent({
   name: 'house',
-  needs: ['state', 'vms'],
+  needs: ['links', 'state', 'vms'],
   records: LAN_KEY,
   commands: HOUSE_COMMANDS,
   cli: addLan,

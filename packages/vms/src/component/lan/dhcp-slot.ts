@@ -6,27 +6,24 @@ import {
   type LanLink,
   openDhcpVirtualIp,
 } from '@mycelium/gateway'
-import type { FencingLease, FencingLeases, MonotonicMs } from '@mycelium/interface'
+import type { MonotonicMs } from '@mycelium/interface'
 import { parseIpv4 } from '@mycelium/interface/ipv4'
 import { pause } from '@mycelium/interface/system'
 import { isOnLink } from '../../core/lan/links.ts'
-import { type DhcpStatus, statusCodec } from './gateway-state.ts'
+import { type DhcpStatus, statusCodec, type VirtualIpStatus } from './gateway-state.ts'
+import type { Bid } from './lease-contest.ts'
 
 /** How long a gateway in another subnet leaves a leased address to the gateways of its LAN. */
 const DEFER_MS = 5_000
 /** How long a holder asks in vain for an address. Then a gateway with a better link may try. */
 const TURN_MS = DHCP_UNANSWERED_MS + 12_000
 
-export interface DhcpSlotDeps extends DhcpVirtualIpDeps {
-  readonly leases: FencingLeases
-}
-
 /**
  * The DHCP part of one gateway's competition for a virtual IP. The DHCP lease is kept in the record
  * of the fencing lease, where only the holder can change it and each holder passes it on.
  */
 export class DhcpSlot {
-  readonly #deps: DhcpSlotDeps
+  readonly #deps: DhcpVirtualIpDeps
   readonly #link: LanLink
   #virtualIp: DhcpVirtualIp | undefined
   /** When this holder last had an address, or began to ask for one. */
@@ -34,7 +31,7 @@ export class DhcpSlot {
   /** What the record contains or, on the holder, should contain. */
   status: DhcpStatus = {}
 
-  constructor(deps: DhcpSlotDeps, link: LanLink) {
+  constructor(deps: DhcpVirtualIpDeps, link: LanLink) {
     this.#deps = deps
     this.#link = link
   }
@@ -51,25 +48,19 @@ export class DhcpSlot {
     return isWithout && this.status.unansweredOn !== undefined
   }
 
-  /**
-   * Acquires the fencing lease together with the DHCP lease in its record. Rejects with
-   * `ERR_LEASE_CHANGED` if the record changes meanwhile, and otherwise like `leases.acquire`.
-   */
-  async acquire(name: string, ttlMs: number, signal: AbortSignal): Promise<FencingLease> {
-    const { clock, leases } = this.#deps
-    const view = await leases.read(name, { signal })
-    this.status = statusCodec.decode(view.record, name)?.dhcp ?? {}
+  /** Returns a bid for the fencing lease that passes on the DHCP lease in its record. */
+  async bidFor(found: VirtualIpStatus | undefined, signal: AbortSignal): Promise<Bid> {
+    this.status = found?.dhcp ?? {}
     this.#virtualIp = undefined
     const { address } = this.status.lease ?? {}
     const isElsewhere = address !== undefined && !isOnLink(this.#link, parseIpv4(address))
-    if (isElsewhere) await pause(DEFER_MS, signal, clock)
+    if (isElsewhere) await pause(DEFER_MS, signal, this.#deps.clock)
     const record = statusCodec.encode({ planAt: 0, problems: [], dhcp: this.status })
-    const init = { ttlMs, record, expectVersion: view.version, wait: !isElsewhere }
-    return await leases.acquire(name, init, { signal })
+    return { record, wait: !isElsewhere }
   }
 
-  /** Opens the virtual IP with the DHCP lease that `acquire` has found. */
-  open(init: Pick<DhcpVirtualIpInit, 'mac' | 'hostName' | 'lease'>): DhcpVirtualIp {
+  /** Opens the virtual IP with the DHCP lease that `bidFor` has found. */
+  open(init: Omit<DhcpVirtualIpInit, 'link' | 'known'>): DhcpVirtualIp {
     const known = this.status.lease
     this.#servedAt = this.#deps.clock.now()
     this.#virtualIp = openDhcpVirtualIp(this.#deps, { ...init, link: this.#link, known })

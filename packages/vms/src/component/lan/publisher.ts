@@ -7,6 +7,7 @@ import {
   whyNoVirtualIp,
 } from '@mycelium/gateway'
 import type { MonotonicMs } from '@mycelium/interface'
+import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { VM_TTL_MS } from '../commands.ts'
 import { CutOff } from '../../core/lan/cut-off.ts'
@@ -33,6 +34,7 @@ import {
 import { linksTo } from './link.ts'
 import { DHCP_REMEDY } from './describe.ts'
 import { type Ability, cutOffAt, gatewaysWith, offerOf } from './gateway-state.ts'
+import { MachineWatches } from './machine-watches.ts'
 import { type Relay, Relays } from './relays.ts'
 import { SlotAddresses } from './slot-addresses.ts'
 import type { DatedPlan } from './store.ts'
@@ -40,7 +42,7 @@ import type { DatedPlan } from './store.ts'
 /** How long a gateway that can offer only its own ports waits for one that can hold virtual IPs. */
 const DEFER_MS = 3_000
 
-export interface LanDeps extends NodeContext, PrimaryState {
+export interface LanDeps extends NodeContext, NodeLinks, PrimaryState {
   readonly vms: VmManager
 }
 
@@ -76,6 +78,7 @@ export class Publisher implements AsyncDisposable {
   readonly #gateway: ServiceGateway
   readonly #local: Relays
   readonly #addresses: SlotAddresses
+  readonly #machines: MachineWatches
   /** The virtual IP leases, keyed by the JSON of their init. */
   readonly #addressLeases = new Map<string, VirtualIpLease>()
   readonly #stopped = new AbortController()
@@ -98,6 +101,7 @@ export class Publisher implements AsyncDisposable {
     this.#gateway = gateway
     this.#local = new Relays(deps.clock)
     this.#addresses = new SlotAddresses(deps)
+    this.#machines = new MachineWatches(deps.links)
     this.#running = new ReconcileLoop(deps, {
       name: 'LAN',
       intervalMs: POLL_INTERVAL_MS,
@@ -177,11 +181,12 @@ export class Publisher implements AsyncDisposable {
     this.#gateway.hairpin.publish(
       found.flatMap(({ one, address }) => publishedPortsOf(one, address)),
     )
-    this.#gateway.names = new Map(
-      found.flatMap(({ one, address }) =>
-        namesIn(this.#deps, one.vm).map((name) => [name, address]),
-      ),
-    )
+    this.#gateway.named = found.map(({ one, address }) => ({
+      names: namesIn(this.#deps, one.vm),
+      lanAddress: address,
+      vmAddress: hostOf(one.definition.network?.address ?? ''),
+      ports: eachPort(one.ports.filter((port) => !isLocal(port))),
+    }))
     this.#shownToGuests = key
   }
 
@@ -283,7 +288,10 @@ export class Publisher implements AsyncDisposable {
       this.#translate()
     }
     const { virtualIps } = this.#gateway
-    return new VirtualIpLease({ ...this.#deps, virtualIps, ttlMs, assigned }, init, duty)
+    const reaches = (vm: string): boolean => this.#gateway.reaches(vm)
+    const contest = { self: this.#deps.membership.node, machines: this.#machines, ttlMs }
+    const deps = { ...this.#deps, ...contest, virtualIps, assigned, reaches }
+    return new VirtualIpLease(deps, init, duty)
   }
 
   /** Sets the NAT rules. */

@@ -1,11 +1,11 @@
 import { hash } from 'node:crypto'
-import { codeOf } from '@mycelium/component'
-import type { DhcpVirtualIp, LanLink, VirtualIp } from '@mycelium/gateway'
+import type { DhcpVirtualIp, DhcpVirtualIpDeps, LanLink, VirtualIp } from '@mycelium/gateway'
 import type { FencingLease, Logger } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { dhcpNameOf } from '../../core/lan/plan.ts'
 import { hostOf } from '../definition.ts'
-import { DhcpSlot, type DhcpSlotDeps } from './dhcp-slot.ts'
+import { DhcpSlot } from './dhcp-slot.ts'
+import { LeaseContest, type LeaseContestDeps, type Won } from './lease-contest.ts'
 import { NameResponder } from './name-responder.ts'
 import { type DhcpStatus, leaseNameOf, type VirtualIpStatus, statusCodec } from './gateway-state.ts'
 import { type Relay, Relays } from './relays.ts'
@@ -17,11 +17,12 @@ const RELEASE_MS_MAX = 1_000
 /** The most problems that fit into a lease record. */
 const PROBLEMS_MAX = 24
 
-export interface VirtualIpLeaseDeps extends DhcpSlotDeps {
+export interface VirtualIpLeaseDeps extends DhcpVirtualIpDeps, LeaseContestDeps {
   readonly logger: Logger
   /** The network's id. */
   readonly network: string
-  ttlMs(): number
+  /** Returns true if the VM's active host is connected to this gateway. */
+  reaches(vm: string): boolean
 }
 
 export interface VirtualIpLeaseInit {
@@ -47,12 +48,17 @@ export interface Duty {
 /**
  * Competes for the lease on one virtual IP, serves the address while it holds the lease, and then
  * competes again.
+ *
+ * The lease lasts, so the address is served without a quorum. That is safe because hosts release
+ * only frames that no takeover can undo. A holder whose lease is late and that reaches none of its
+ * VMs is useless and may have a successor, so it falls silent.
  */
 export class VirtualIpLease {
   readonly #deps: VirtualIpLeaseDeps
   readonly #init: VirtualIpLeaseInit
   readonly #stopped = new AbortController()
   readonly #dhcp: DhcpSlot | undefined
+  readonly #contest: LeaseContest
   readonly #running: Promise<void>
   #isUnpublished = false
   duty: Duty
@@ -62,6 +68,7 @@ export class VirtualIpLease {
     this.#init = init
     this.duty = duty
     this.#dhcp = dhcpNameOf(init.slot) ? new DhcpSlot(deps, init.link) : undefined
+    this.#contest = new LeaseContest(deps, leaseNameOf(init.slot))
     this.#running = this.#run()
   }
 
@@ -95,72 +102,90 @@ export class VirtualIpLease {
     const { signal } = this.#stopped
     while (!signal.aborted) {
       try {
-        await this.#holdOnce(signal)
+        // A deposed holder waits for the lease at once, because its successor may fail too.
+        if ((await this.#holdOnce(signal)) === 'lost') continue
       } catch (error) {
-        // The holder has written a newer DHCP lease, or has released the address.
-        if (codeOf(error) === 'ERR_LEASE_CHANGED') continue
         logger.log('debug', 'lease of a virtual IP failed', { address, error: String(error) })
       }
       await pause(RETRY_MS, signal, clock)
     }
   }
 
-  async #holdOnce(signal: AbortSignal): Promise<void> {
-    const { leases, logger } = this.#deps
+  async #holdOnce(signal: AbortSignal): Promise<'lost' | 'released'> {
+    const { logger } = this.#deps
     const { slot: address } = this.#init
-    const [name, ttlMs, record] = [leaseNameOf(address), this.#deps.ttlMs(), new Uint8Array()]
-    await using lease = await (this.#dhcp?.acquire(name, ttlMs, signal) ??
-      leases.acquire(name, { ttlMs, record }, { signal }))
-    await this.#serve(lease, AbortSignal.any([signal, lease.lost])).catch((error: unknown) => {
+    const record = new Uint8Array()
+    const won = await this.#contest.win(
+      (status) => this.#dhcp?.bidFor(status, signal) ?? { record },
+      signal,
+    )
+    await using lease = won.lease
+    await this.#serve(won, signal).catch((error: unknown) => {
       logger.log('warn', 'a virtual IP cannot be held', { address, error: String(error) })
     })
+    if (lease.lost.aborted) return 'lost'
     const options = { signal: AbortSignal.timeout(RELEASE_MS_MAX) }
     // A later publication under the same name must not use the released DHCP lease.
     if (this.#dhcp && this.#isUnpublished) await lease.update(record, options)
     await lease.release(options)
+    return 'released'
   }
 
-  async #serve(lease: FencingLease, signal: AbortSignal): Promise<void> {
+  async #serve(won: Won, stopped: AbortSignal): Promise<void> {
     const { clock, logger } = this.#deps
     const { link, whyPorts } = this.#init
-    const mayAct = (): boolean => !signal.aborted && clock.now() < lease.validUntil
-    using relays = new Relays(clock)
-    using responder = new NameResponder({ clock, logger, mayAct }, { own: link.address })
-    const virtualIp = this.#open(lease)
+    const { lease } = won
+    const ended = new AbortController()
+    const signal = AbortSignal.any([stopped, lease.lost, ended.signal])
+    const virtualIp = this.#open(won)
+    const isOver = (): boolean => signal.aborted || virtualIp?.isClosed === true
+    const mayAct = (): boolean => !isOver() && (clock.now() < lease.validUntil || this.#reachesVm())
+    let told: VirtualIpStatus | undefined
+    /** The write that is under way. Without a quorum it takes long, so the loop does not wait. */
+    let telling: Promise<void> | undefined
     try {
-      let told: VirtualIpStatus | undefined
-      while (!signal.aborted && virtualIp?.isClosed !== true) {
+      using relays = new Relays(clock)
+      using responder = new NameResponder({ clock, logger, mayAct }, { own: link.address })
+      while (!isOver()) {
         const { planAt, names, relays: wanted } = this.duty
-        await relays.set(wanted)
+        await relays.set(mayAct() ? wanted : [])
         const where = this.#where(virtualIp)
-        responder.answerFor([...names.values()].flat(), where.address)
+        responder.answerFor([...names.values()].flat(), mayAct() ? where.address : undefined)
         const { problem } = responder
         const unnamed = problem
           ? [...names.keys()].map((vm): [string, string] => [vm, problem])
           : []
         const problems = [...relays.problems, ...unnamed].slice(0, PROBLEMS_MAX)
-        told = await this.#tell(
-          lease,
-          { now: { planAt, ...where, whyPorts, problems, dhcp: this.#dhcp?.refresh() }, told },
-          signal,
-        )
+        const now = { planAt, ...where, whyPorts, problems, dhcp: this.#dhcp?.refresh() }
+        telling ??= this.#tell(lease, { now, told }, signal).then((status) => {
+          told = status
+          telling = undefined
+        })
         if (this.#dhcp?.hasHadItsTurn) return
         await pause(POLL_INTERVAL_MS, signal, clock)
       }
     } finally {
       if (this.#isUnpublished && virtualIp && 'release' in virtualIp) virtualIp.release()
       virtualIp?.close()
+      ended.abort()
+      await telling
     }
   }
 
-  #open(lease: FencingLease): VirtualIp | DhcpVirtualIp | undefined {
+  #reachesVm(): boolean {
+    return [...this.duty.names.keys()].some((vm) => this.#deps.reaches(vm))
+  }
+
+  #open({ lease, heldAddress }: Won): VirtualIp | DhcpVirtualIp | undefined {
     const { virtualIps, network } = this.#deps
     const { slot, link, whyPorts, isOwn } = this.#init
     if (whyPorts !== undefined || isOwn) return undefined
-    const [mac, hostName = ''] = [macIn(network, slot), dhcpNameOf(slot)]
+    const lasts = { epoch: lease.epoch, reachesGuest: () => this.#reachesVm() }
+    const wasHeld = heldAddress === (this.#dhcp?.status.lease?.address ?? slot)
+    const init = { mac: macIn(network, slot), lease, lasts, wasHeld }
     return (
-      this.#dhcp?.open({ mac, hostName, lease }) ??
-      virtualIps.open({ link, address: slot, mac, lease })
+      this.#dhcp?.open({ ...init, hostName: dhcpNameOf(slot) ?? '' }) ??
+      virtualIps.open({ ...init, link, address: slot })
     )
   }
 

@@ -20,6 +20,7 @@ import type { VmDefinition } from '../definition.ts'
 import { spawnHost } from '../host-folder.ts'
 import { setupOf } from '../host-setup.ts'
 import { type FromHost, hostSocketName, type HostState, type Surroundings } from '../host-wire.ts'
+import type { Holding } from '../host-survey.ts'
 import { LocalHost } from '../local-host.ts'
 import { partsOf } from '../purposes.ts'
 import type { FailedStarts } from '../failed-starts.ts'
@@ -140,6 +141,15 @@ export class LocalHosts implements AsyncDisposable {
 
   get(vm: string): LocalHost | undefined {
     return this.#attached.get(vm)
+  }
+
+  /** Returns what this node holds of a VM. */
+  async holdingOf(vm: string): Promise<Holding> {
+    // A host process that outlived the previous daemon may not have reconnected yet.
+    const isRunning = await isAnswering(this.#deps.near.socketPath(hostSocketName(vm)))
+    if (!isRunning && !this.#attached.has(vm)) return this.#wanted.has(vm) ? 'nothing' : 'ended'
+    const hasMemory = this.#attached.get(vm)?.state.hasMemory
+    return hasMemory === undefined ? 'unknown' : hasMemory ? 'memory' : 'nothing'
   }
 
   /** Serves a channel from the host of a VM on this machine. */

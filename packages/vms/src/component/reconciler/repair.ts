@@ -2,6 +2,7 @@ import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
 import { isUnsettled } from '../../core/conversion.ts'
 import { GATEWAYS_MAX } from '../../core/plan-vm-network.ts'
 import type { VmDefinition } from '../definition.ts'
+import type { Holding } from '../host-survey.ts'
 import { stateOf, type VmView } from '../vm-view.ts'
 
 /**
@@ -10,8 +11,8 @@ import { stateOf, type VmView } from '../vm-view.ts'
  */
 const REPLACE_MS = 15_000
 /**
- * How long a VM may run nowhere before its memory counts as lost. A standby takes over within
- * seconds.
+ * How long a VM may run nowhere before its memory counts as lost, if one of its hosts does not say.
+ * A standby takes over within seconds.
  */
 const LOST_MS = 60_000
 /** The interval of the slower checks, such as whether a VM is lost. */
@@ -23,6 +24,8 @@ export interface HostRepairDeps {
   readonly self: NodeId
   readonly isReachable: (node: NodeId) => boolean
   readonly view: (name: string) => Promise<VmView>
+  /** Asks the hosts of a VM what they hold of it. */
+  readonly ask: (definition: VmDefinition) => Promise<readonly (Holding | undefined)[]>
   /** Returns the nodes that should host a VM, avoiding the lost ones. */
   readonly plan: (definition: VmDefinition, lost: ReadonlySet<NodeId>) => Promise<readonly NodeId[]>
   /** Returns the nodes that cannot take over a VM. */
@@ -100,7 +103,8 @@ export class HostRepair implements AsyncDisposable {
           await this.#deps.resume(definition)
         // A stopped VM's disk needs as many copies as a running one's.
         if (isStopped && isPollDue && definition.disk) await this.#replace(definition, lost, true)
-        if (isStopped) continue
+        // A guest that runs for a conversion needs the scratch disk of its first host.
+        if (isStopped || definition.conversion) continue
         await this.#addGateways(definition)
         await this.#replace(definition, lost, isPollDue)
         if (isPollDue && definition.disk) await this.#boot(definition)
@@ -160,18 +164,36 @@ export class HostRepair implements AsyncDisposable {
 
   /** Boots a VM from its disk if its memory is lost. */
   async #boot(definition: VmDefinition): Promise<void> {
-    const { clock, view, change, logger } = this.#deps
+    const { clock, view, ask, change, logger } = this.#deps
     const { name, id } = definition
     const found = await view(name)
     if (stateOf(definition, found) !== 'lost') {
       this.#lost.delete(id)
-      return
+      return await this.#withdrawBoot(definition, found)
     }
     const since = this.#lost.get(id) ?? clock.now()
     this.#lost.set(id, since)
-    if (clock.now() < since + LOST_MS) return
+    const answers = await ask(definition)
+    if (answers.includes('memory')) return
+    // A guest that has shut down follows its restart policy instead.
+    const isGone = found.record?.state === 'running' && answers.every((one) => one === 'nothing')
+    if (!isGone && clock.now() < since + LOST_MS) return
     const bootEpoch = String(found.view.epoch)
     await change(name, (now) => (now.id === id ? { ...now, isNew: false, bootEpoch } : undefined))
     logger.log('warn', 'all hosts of a VM have failed: it boots from its disk', { vm: name })
+  }
+
+  /** Withdraws the order to boot a VM whose guest has come back under the lease that it had. */
+  async #withdrawBoot(definition: VmDefinition, { active, view }: VmView): Promise<void> {
+    const { ask, change, logger } = this.#deps
+    const { name, bootEpoch } = definition
+    if (active === undefined || view.epoch !== BigInt(bootEpoch)) return
+    // A new leader treats every lease as renewed, so only a host knows whether the guest is there.
+    if (!(await ask(definition)).includes('memory')) return
+    const before = String(view.epoch - 1n)
+    await change(name, (now) =>
+      now.bootEpoch === bootEpoch ? { ...now, bootEpoch: before } : undefined,
+    )
+    logger.log('info', 'a VM is back with its memory: it does not boot', { vm: name })
   }
 }

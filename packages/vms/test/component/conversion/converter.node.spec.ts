@@ -292,11 +292,35 @@ it.each(['background', 'stop', 'change'])('a dead daemon is followed by a %s', a
   expect(await failing).toContain('dead')
   expect(await site.vm()).toMatchObject({ version: 6, conversion: { stage: 'stopped' } })
   if (next === 'change') await site.change({ survive: 'disk' })
-  if (next === 'stop') await vmStop(site.vms, { name: 'db' }, {})
+  if (next === 'stop') await vmStop(site.vms, { name: 'db', force: true }, {})
   await resume(site.daemon, await site.vm())
   expect((await site.vm()).isStopped).toBe(next === 'stop')
   await vmStart(site.vms, { name: 'db' }, {})
   await site.expectWhole(next === 'change' ? 'disk' : 'memory')
+})
+
+it.each(['returns', 'is given up'])('waits for the scratch disk until its host %s', async (end) => {
+  const site = await siteWithVm()
+  await site.change({ survive: 'restart' })
+  const { leases } = site.vms
+  const until = leases.until.bind(leases)
+  leases.until = (...args) => {
+    site.reached = [B]
+    return until(...args)
+  }
+  const message = /db stays stopped, .* volumes are on a, .*mycelium stop db/
+  await expect(site.change({ survive: 'disk' })).rejects.toThrow(message)
+  leases.until = until
+  await expect(resume(site.daemon, await site.vm())).rejects.toThrow(message)
+  await expect(vmStart(site.vms, { name: 'db' }, {})).rejects.toThrow(message)
+  if (end === 'returns') {
+    site.reached = [A, B]
+    await resume(site.daemon, await site.vm())
+  } else {
+    await vmStop(site.vms, { name: 'db' }, {})
+    await vmStart(site.vms, { name: 'db' }, {})
+  }
+  await site.expectWhole('restart')
 })
 
 it('a host removes no directory that the definition does not list as unused', async () => {

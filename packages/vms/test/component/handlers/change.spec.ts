@@ -20,6 +20,7 @@ const vms = {
   },
   leases: {
     view: () => ({ active, view: { epoch: 5n } }),
+    writeOff: nothing,
     until: async () => {
       await whileItEnds.pop()?.()
       active = undefined
@@ -51,7 +52,7 @@ it('a memory change reboots the VM from its disk, and repeating it does not', as
 })
 
 it('the VM stays stopped if it is stopped during the change', async () => {
-  whileItEnds.push(() => vmStop(vms, vm, {}))
+  whileItEnds.push(() => vmStop(vms, { ...vm, force: true }, {}))
   await change({ cpus: 2 })
   expect(vm).toMatchObject({ cpus: 2, isStopped: true, startsAgain: undefined })
 })

@@ -3,6 +3,7 @@ import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { VmDefinition } from '../../../src/component/definition.ts'
+import type { Holding } from '../../../src/component/host-survey.ts'
 import { HostRepair } from '../../../src/component/reconciler/repair.ts'
 import { someVm } from '../../some-vm.ts'
 
@@ -18,6 +19,7 @@ let repairing: HostRepair
 let gateways: readonly NodeId[]
 let unfit: readonly NodeId[]
 let canBoot: boolean
+let answers: readonly (Holding | undefined)[]
 
 beforeEach(() => {
   clock = createVirtualClock()
@@ -25,6 +27,7 @@ beforeEach(() => {
   gateways = []
   unfit = []
   canBoot = true
+  answers = ['nothing', undefined]
   holder = `${OTHER}/db` as NodeId
   record = { state: 'running', inSync: [SELF] }
   definition = someVm({ hosts: [SELF, OTHER], bootEpoch: '4', disk: { bytes: 4_096 } })
@@ -47,6 +50,7 @@ beforeEach(() => {
     },
     unfitFor: async () => await Promise.resolve(new Set(unfit)),
     canBoot: () => canBoot,
+    ask: () => Promise.resolve(answers),
     placeVolume: () => Promise.resolve(),
     resume: () => {
       definition = { ...definition, isStopped: false }
@@ -138,6 +142,38 @@ describe('a VM whose hosts have all failed', () => {
     expect(definition.bootEpoch).toBe('4')
     await pass(15)
     expect(definition).toMatchObject({ bootEpoch: '7', isNew: false, isStopped: false })
+  })
+
+  it('reboots at once when all its hosts have said that they hold no memory', async () => {
+    holder = undefined
+    answers = ['nothing', 'unknown']
+    await pass(20)
+    expect(definition.bootEpoch).toBe('4')
+    answers = ['nothing', 'nothing']
+    await pass(5)
+    expect(definition.bootEpoch).toBe('7')
+  })
+
+  it('is not rebooted while a host has its memory, or has just shut it down', async () => {
+    holder = undefined
+    answers = ['nothing', 'nothing']
+    record = { state: 'stopped', inSync: [] }
+    await pass(20)
+    record = { state: 'running', inSync: [SELF] }
+    answers = ['memory', undefined]
+    await pass(120)
+    expect(definition.bootEpoch).toBe('4')
+  })
+
+  it('is not rebooted if its guest comes back before that has happened', async () => {
+    holder = undefined
+    await pass(70)
+    holder = `${OTHER}/db` as NodeId
+    await pass(10)
+    expect(definition.bootEpoch).toBe('7')
+    answers = ['nothing', 'memory']
+    await pass(5)
+    expect(definition.bootEpoch).toBe('6')
   })
 
   it('is not rebooted if a standby takes over meanwhile', async () => {

@@ -66,8 +66,18 @@ const assigned: string[] = []
 const followed = new SlotAddresses({ clock: real, leases: reader, logger: { log: () => {} } })
 followed.follow([slot])
 
+/** Reports the state of the holder's machine to the gateway that waits. */
+let report: ((isDown: boolean) => void) | undefined
+const machines = {
+  watch: (_: NodeId, changed: (isDown: boolean) => void): Disposable => {
+    report = changed
+    return { [Symbol.dispose]: () => (report = undefined) }
+  },
+}
+
 async function gateway(number: number): Promise<VirtualIpLease> {
-  const leases = createLeaseClient({ clock }, { self: `gateway-${number}` as NodeId, socketPath })
+  const self = `gateway-${number}` as NodeId
+  const leases = createLeaseClient({ clock }, { self, socketPath })
   await leases.ready()
   const segment = { send: () => {}, receive: () => {}, close: () => {} }
   const mac = `02:00:00:00:00:0${number}`
@@ -76,6 +86,7 @@ async function gateway(number: number): Promise<VirtualIpLease> {
     {
       ...{ clock, leases, random: createSystemRandom(), logger: { log: () => {} } },
       ...{ network: 'test', ttlMs: () => 60_000, virtualIps: withVirtualIps(segment, { clock }) },
+      ...{ self, machines, reaches: () => true },
       assigned: (address) => void assigned.push(address),
     },
     { slot, link, whyPorts: undefined, isOwn: false },
@@ -148,6 +159,19 @@ dnsmasq = await serve('10.0.0.200')
 await held(2, '10.0.0.200')
 assert.deepEqual(assigned, ['10.0.0.101', '10.0.0.200'])
 await until(() => isListed('10.0.0.200'))
+
+console.log('is seized with its DHCP lease when the holder seems down, and needs no probes')
+const third = await gateway(3)
+await until(() => report)
+for await (const { holder, record } of reader.watch(name)) {
+  if (holder === 'gateway-2') report?.(true)
+  const { planAt, address } = statusCodec.decode(record, name) ?? {}
+  if (holder !== 'gateway-3' || planAt !== 1) continue
+  assert.equal(address, '10.0.0.200')
+  break
+}
+await third.stop('handed over')
+await held(2, '10.0.0.200')
 
 console.log('releases the address when it is unpublished')
 await first.stop('unpublished')
