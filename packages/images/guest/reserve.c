@@ -9,7 +9,7 @@
  *
  * Overlayfs never uses that capability, and the engine prepares a new container through overlayfs.
  * So new layers inherit a project without a limit, and a container's layer moves to project 0 just
- * before its program starts. See ADR 76.
+ * before its program starts. The layers of Mycelium's own containers do not move. See ADR 76.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -28,6 +28,9 @@
 #define LAYERS "/var/lib/docker/overlay2"
 /* The engine names each container's layer in the file ID/mount-id of this directory. */
 #define MOUNTS "/var/lib/docker/image/overlay2/layerdb/mounts"
+#define CONTAINERS "/var/lib/docker/containers"
+/* How the engine's record of a container names the image of Mycelium's own. */
+#define TOOLS_IMAGE "\"Image\":\"mycelium-tools\""
 /* Has a file for each disk with its reserve in bytes and inodes, which `ps` reads. */
 #define REPORTS "/run/mycelium-reserve"
 
@@ -39,6 +42,8 @@ enum { RESERVE_DIVISOR = 10, RESERVE_BYTES_MAX = 512 << 20, RESERVE_INODES_MAX =
 /* The unit of the block limits of quotactl(2). */
 enum { QUOTA_BLOCK_BYTES = 1024 };
 enum { WALK_DESCRIPTORS_MAX = 16 };
+/* The records of Mycelium's own containers name their image well within this many bytes. */
+enum { RECORD_BYTES_MAX = 16384 };
 
 struct disk {
   const char *device, *folder, *report;
@@ -142,16 +147,29 @@ static void copy_up_mount_points(const char *layer) {
   }
 }
 
+/* Reads the start of a file into a text that is filled with zeroes. */
+static void read_start(const char *path, char *text, size_t size) {
+  int file = open(path, O_RDONLY | O_CLOEXEC);
+  if (file < 0) return;
+  if (read(file, text, size - 1) < 0) *text = 0;
+  close(file);
+}
+
+/* Files are copied through these containers, for which the engine writes to their layers. */
+static int is_tool(const char *container) {
+  char path[PATH_MAX], record[RECORD_BYTES_MAX] = "";
+  snprintf(path, sizeof path, CONTAINERS "/%s/config.v2.json", container);
+  read_start(path, record, sizeof record);
+  return strstr(record, TOOLS_IMAGE) != NULL;
+}
+
 /* Moves a container's layer to project 0. Its top directory moves last, and marks it as done. */
 static void limit_layer(const char *container) {
   char path[PATH_MAX], layer[NAME_MAX] = "";
   snprintf(path, sizeof path, MOUNTS "/%s/mount-id", container);
-  int file = open(path, O_RDONLY | O_CLOEXEC);
-  if (file < 0) return;
-  ssize_t length = read(file, layer, sizeof layer - 1);
-  close(file);
+  read_start(path, layer, sizeof layer);
   snprintf(path, sizeof path, LAYERS "/%s", layer);
-  if (length <= 0 || project_of(path) != LAYERS_PROJECT) return;
+  if (!*layer || project_of(path) != LAYERS_PROJECT || is_tool(container)) return;
   copy_up_mount_points(layer);
   nftw(path, limit_entry, WALK_DESCRIPTORS_MAX, FTW_DEPTH | FTW_MOUNT | FTW_PHYS);
 }

@@ -1,6 +1,7 @@
 /** Adds the use of disk and memory to a project's status, and explains a lack of memory. */
 import { within } from '@mycelium/interface/system'
-import { sizeText, usageWarnings } from '../core/usage.ts'
+import { silentShareNotes } from '../core/shares/silent-shares.ts'
+import { hasFullDisk, type ProjectUsage, sizeText, usageWarnings } from '../core/usage.ts'
 import type { Call } from './call.ts'
 import type { ProjectView } from './commands.ts'
 import type { Context } from './context.ts'
@@ -9,6 +10,16 @@ import type { ProjectRecord } from './store.ts'
 
 /** The timeout for a measurement, which may have to start a container in an emulated guest. */
 const MEASURE_MS_MAX = 30_000
+
+export async function measure(
+  context: Context,
+  record: ProjectRecord,
+  signal: AbortSignal,
+): Promise<ProjectUsage> {
+  return await withEngine(context, record, (engine) =>
+    within(MEASURE_MS_MAX, signal, (signal) => engine.usage({ signal })),
+  )
+}
 
 /** Measures a project whose engine has just listed its containers. Nothing is cached. */
 export async function addUsage(
@@ -19,17 +30,22 @@ export async function addUsage(
 ): Promise<ProjectView> {
   if (view.services.every(({ containerId }) => containerId === undefined)) return view
   try {
-    const { containerMemoryBytes, ...usage } = await withEngine(context, record, (engine) =>
-      within(MEASURE_MS_MAX, signal, (signal) => engine.usage({ signal })),
-    )
+    const { containerMemoryBytes, silentShares, ...usage } = await measure(context, record, signal)
+    const isUp = view.state === 'running' || view.state === 'starting'
+    const isHindered = hasFullDisk(usage) || Object.keys(silentShares).length > 0
     return {
       ...view,
+      state: isUp && isHindered ? 'degraded' : view.state,
       usage,
       services: view.services.map((one) => {
         const memoryBytes = containerMemoryBytes[one.containerId ?? '']
         return memoryBytes === undefined ? one : { ...one, memoryBytes }
       }),
-      notes: [...usageWarnings(view.name, usage), ...view.notes],
+      notes: [
+        ...silentShareNotes(silentShares, view.services),
+        ...usageWarnings(view.name, usage),
+        ...view.notes,
+      ],
     }
   } catch (error) {
     signal.throwIfAborted()

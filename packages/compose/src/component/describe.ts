@@ -8,7 +8,7 @@ import {
   type ProjectState,
   stateBy,
 } from '../core/project-health.ts'
-import { mergeRestarts } from '../core/restarts.ts'
+import { keepsRestarting, mergeRestarts, QUIET_MS } from '../core/restarts.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
 import type { Call } from './call.ts'
 import type { ProjectView } from './commands.ts'
@@ -97,7 +97,9 @@ export async function describeSettled(
       signal,
     })
     const awaited = awaitedOf(context, view)
-    if (awaited === undefined || clock.now() >= until) return view
+    // A crash shortly before the timeout gets its full quiet time.
+    const extraMs = view.state === 'degraded' ? QUIET_MS : 0
+    if (awaited === undefined || clock.now() >= until + extraMs) return view
     waitFor(awaited)
   }
 }
@@ -122,6 +124,18 @@ function awaitedOf(
   if (state === 'starting') {
     const starting = services.filter(({ condition }) => condition === 'starting')
     return `${starting.map((one) => one.name).join(', ') || name} to be ready`
+  }
+  if (state === 'degraded') {
+    // One or two crashes are usual while a service waits for its database.
+    const troubled = services.filter(({ condition }) => isTroubled(condition))
+    const mayRecover = troubled.every(
+      ({ condition, restarts }) =>
+        condition === 'restarting' && restarts && !keepsRestarting(restarts),
+    )
+    const names = [...new Set(troubled.map((one) => one.name))].join(', ')
+    return mayRecover
+      ? `${names} to run for ${QUIET_MS / 1_000} s without another crash`
+      : undefined
   }
   if (state !== 'running' || vm === undefined) return undefined
   const filled = emptyStandbysOf(context, vm).filter(({ obstacle }) => obstacle === undefined)
@@ -190,7 +204,10 @@ function notesOf(
 ): string[] {
   const { name, stage } = record
   if (stage === 'removing') return [halfRemoved(record)]
-  if (vm?.convertsTo) return ['If its deploy was interrupted, it soon boots as it was before.']
+  if (vm?.convertsTo) {
+    const when = vm.survive === 'restart' ? `, once ${vm.hosts[0]} with its volumes is up` : ''
+    return [`If its deploy was interrupted, it soon boots as it was before${when}.`]
+  }
   const notes = Object.entries(conditions ?? {})
     .filter(([, condition]) => isTroubled(condition) && condition !== 'waiting')
     .map(([service]) => `To see what is wrong with ${service}: mycelium logs ${name} ${service}`)

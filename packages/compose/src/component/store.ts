@@ -1,12 +1,9 @@
 import { nodeId, UsageError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import {
-  jsonCodec,
-  SignedRecordStore,
-  type SignedRecordStoreDeps,
-} from '@mycelium/spores/component'
+import type { SignedRecordStoreDeps } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { PROJECTS_PREFIX } from './commands.ts'
+import { NamedStore } from './named-store.ts'
 
 /** The schema is loose, so that an update preserves the fields of later versions. */
 const schema = z.looseObject({
@@ -37,30 +34,9 @@ const schema = z.looseObject({
 export type ProjectRecord = z.output<typeof schema>
 
 /** Stores the network's project records, signed by full nodes. */
-export class ProjectStore {
-  readonly #records: SignedRecordStore<ProjectRecord>
-
+export class ProjectStore extends NamedStore<ProjectRecord> {
   constructor(deps: SignedRecordStoreDeps) {
-    this.#records = new SignedRecordStore(deps, { codec: jsonCodec(schema) })
-  }
-
-  /** Keeps {@link all} up to date until the result is disposed of. */
-  follow(): AsyncDisposable {
-    return this.#records.follow({ prefix: PROJECTS_PREFIX })
-  }
-
-  /** The locally cached records, which may be stale. */
-  get all(): readonly ProjectRecord[] {
-    return this.#records.values
-  }
-
-  /** Reads the current records, skipping those that this version cannot parse. */
-  async list(options: AbortOptions): Promise<ProjectRecord[]> {
-    return await this.#records.list(PROJECTS_PREFIX, options)
-  }
-
-  async find(name: string, options: AbortOptions): Promise<ProjectRecord | undefined> {
-    return (await this.#records.read(PROJECTS_PREFIX + name, options))?.value
+    super(deps, PROJECTS_PREFIX, schema)
   }
 
   /** Reads a record. Rejects with `ERR_NODE_USAGE` if it does not exist. */
@@ -70,7 +46,7 @@ export class ProjectStore {
 
   /** Stores a record unless its name is taken, and returns the stored one. */
   async create(record: ProjectRecord, options: AbortOptions): Promise<ProjectRecord> {
-    return await this.#replace(record.name, (now) => now ?? record, options)
+    return await this.replace(record.name, (now) => now ?? record, options)
   }
 
   async change(
@@ -80,23 +56,11 @@ export class ProjectStore {
   ): Promise<ProjectRecord> {
     const changed = (now?: ProjectRecord): ProjectRecord =>
       now?.id === id ? { ...now, ...change(now) } : refuseUnknown(name)
-    return await this.#replace(name, changed, options)
+    return await this.replace(name, changed, options)
   }
 
   async delete({ name, id }: ProjectRecord, options: AbortOptions): Promise<void> {
-    await this.#replace(name, (now) => (now?.id === id ? undefined : now), options)
-  }
-
-  async #replace<After extends ProjectRecord | undefined>(
-    name: string,
-    by: (now?: ProjectRecord) => After,
-    options: AbortOptions,
-  ): Promise<After> {
-    const decide = (now?: ProjectRecord) => {
-      const value = by(now)
-      return { value, isUnchanged: JSON.stringify(value) === JSON.stringify(now) }
-    }
-    return (await this.#records.update(PROJECTS_PREFIX + name, decide, options)).value
+    await this.replace(name, (now) => (now?.id === id ? undefined : now), options)
   }
 }
 

@@ -1,5 +1,14 @@
 /** Decides and describes what a deploy changes about the disk of an existing project. */
 import type { Survival } from './read/survival-costs.ts'
+import { type ProjectUsage, sizeText } from './usage.ts'
+
+const MEBIBYTE = 2 ** 20
+/** The part of added space that services get. The reserve and ext4's tables take the rest. */
+const USABLE_SHARE = 0.85
+/** mke2fs creates one inode for this much space. */
+const BYTES_PER_INODE = 16_384
+/** A suggested size leaves the disk this full, which is below the warning of `ps`. */
+const SUGGESTED_FILL = 0.75
 
 interface DiskSettings {
   readonly survive?: Survival | undefined
@@ -62,5 +71,25 @@ export function needsConfirmation(name: string, now: DiskSettings, wanted: DiskS
   return [
     `${name} has --survive ${now.survive ?? 'memory'}, and with --survive restart a host failure ` +
       'would empty its volumes: leave that option out, or confirm the change with --yes',
+  ]
+}
+
+/** Returns the refusal of a change from `restart` whose volumes do not fit on the disk. */
+export function lacksRoom(
+  { disk, volumesDisk }: Pick<ProjectUsage, 'disk' | 'volumesDisk'>,
+  { diskMebibytes: now = 0 }: DiskSettings,
+  { diskMebibytes: wanted = now }: DiskSettings,
+): string[] {
+  if (volumesDisk === undefined) return []
+  const sizeFor = (fill: number): number => {
+    const bytes = (disk.usedBytes + volumesDisk.usedBytes) / fill - disk.totalBytes
+    const inodes = (disk.usedInodes + volumesDisk.usedInodes) / fill - disk.totalInodes
+    return now + Math.ceil(Math.max(bytes, inodes * BYTES_PER_INODE) / USABLE_SHARE / MEBIBYTE)
+  }
+  if (wanted >= sizeFor(1)) return []
+  return [
+    `the volumes (${sizeText(volumesDisk.usedBytes)} in ${volumesDisk.usedInodes} files) do not ` +
+      `fit on a disk of ${wanted} MiB beside the images and the project's files: ` +
+      `add --disk ${sizeFor(SUGGESTED_FILL)}, or remove files with mycelium data rm`,
   ]
 }

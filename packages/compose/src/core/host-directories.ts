@@ -8,6 +8,8 @@ export interface HostRecord extends Pick<HostDirectory, 'path' | 'guestPath'> {
   /** How it got its first contents. `importing` means that the import may not have finished. */
   readonly origin: 'empty' | 'importing' | 'imported'
   readonly isMounted: boolean
+  /** For `importing`: where the uploaded files are until they move to `guestPath`. */
+  readonly staged?: string
 }
 
 export interface SettledDirectories {
@@ -21,7 +23,27 @@ export interface SettledDirectories {
 }
 
 /**
+ * Replaces the records of interrupted imports by their outcome.
+ * @param stillStaged - the `staged` paths that exist, whose files have therefore not moved
+ */
+export function concludeImports(
+  records: readonly HostRecord[],
+  stillStaged: readonly string[],
+): HostRecord[] {
+  const moved = records.filter(
+    ({ staged }) => staged !== undefined && !stillStaged.includes(staged),
+  )
+  const isReplaced = ({ guestPath }: HostRecord): boolean =>
+    moved.some((one) => one.guestPath === guestPath)
+  return [
+    ...records.filter((one) => one.origin !== 'importing' && !isReplaced(one)),
+    ...moved.map(({ staged: _, ...one }): HostRecord => ({ ...one, origin: 'imported' })),
+  ]
+}
+
+/**
  * Compares the directories of a source with those that the guest has.
+ * @param before - the result of {@link concludeImports}
  * @throws {ProjectRefusedError} if one that has files would start empty
  */
 export function settleHostDirectories(
@@ -29,7 +51,7 @@ export function settleHostDirectories(
   before: readonly HostRecord[],
 ): SettledDirectories {
   const recordOf = ({ guestPath }: HostDirectory): HostRecord | undefined =>
-    before.find((one) => one.origin !== 'importing' && isWithin(guestPath, one.guestPath))
+    before.find((one) => isWithin(guestPath, one.guestPath))
   const unknown = directories.filter((one) => !recordOf(one))
   const lost = unknown.filter(({ hasFiles, imported }) => hasFiles && !imported)
   if (lost.length > 0) throw refusalOf(lost, startsEmpty)

@@ -29,10 +29,11 @@ export const PROJECT_STATES = [
 export type ProjectState = (typeof PROJECT_STATES)[number]
 
 export function conditionOf(service: ServiceStatus): Condition {
-  const { state, health, exitCode, isStopped, waitsFor, restarts } = service
+  const { state, health, exitCode, isStopped, waitsFor, restarts, hasJustCrashed } = service
   if (waitsFor) return waitsFor.problem === undefined ? 'starting' : 'waiting'
   switch (state) {
     case 'running':
+      if (hasJustCrashed) return 'restarting'
       return restarts && keepsRestarting(restarts) ? 'restarting' : (health ?? state)
     case 'paused':
     case 'restarting':

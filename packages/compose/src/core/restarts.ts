@@ -2,7 +2,9 @@
 
 /** Restarts are counted over this time. */
 export const RESTART_WINDOW_MS = 600_000
-/** This many restarts make a service troubled. Fewer are usual while it waits for a database. */
+/** A service is troubled for this long after a crash. It is short, since commands wait for it. */
+export const QUIET_MS = 60_000
+/** This many restarts make a service troubled for as long as they are counted. */
 const TROUBLED_RESTARTS_MIN = 3
 /** An exit this long after a kill for memory is blamed on it, as a shutdown takes time. */
 const OUT_OF_MEMORY_MS_MAX = 30_000
@@ -74,6 +76,11 @@ export function mergeRestarts(own: Restarts, watched: Restarts | undefined): Res
   if (watched === undefined || watched.totalCount > own.totalCount) return own
   const count = Math.max(own.count, watched.count)
   return { ...(own.reason === 'unknown' ? watched : own), count, totalCount: own.totalCount }
+}
+
+/** True if the last restart followed a failure, and the container has not been quiet since. */
+export function hasJustCrashed({ exitCode }: Restarts, sinceExitMs: number): boolean {
+  return exitCode !== 0 && sinceExitMs < QUIET_MS
 }
 
 export function keepsRestarting({ count, reason }: Restarts): boolean {

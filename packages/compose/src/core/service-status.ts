@@ -19,6 +19,8 @@ export interface ServiceStatus {
   readonly waitsFor?: { readonly share: string; readonly problem?: string }
   /** Present if its restart policy has restarted it in the last 10 minutes. */
   readonly restarts?: Restarts
+  /** True if its restart policy has restarted it after a failure in the last minute. */
+  readonly hasJustCrashed?: boolean
   /** True if one of its processes has been killed for lack of memory since its last start. */
   readonly isOutOfMemory?: boolean
   readonly memoryLimitBytes?: number

@@ -3,6 +3,9 @@ import { EngineRefusedError } from '../errors.ts'
 
 /** The share of a disk or of the memory from which the owner is warned. */
 const WARNING_PERCENT_MIN = 80
+/** A disk with less room is full. PostgreSQL already stops when it cannot have 16 MiB at once. */
+const FREE_BYTES_MIN = 32 * 2 ** 20
+const FREE_INODES_MIN = 32
 
 /** The use of a disk. The totals are what services can have, and so exclude the reserve. */
 export interface DiskUsage {
@@ -25,6 +28,8 @@ export interface ProjectUsage {
   readonly memory: { readonly usedBytes: number; readonly totalBytes: number }
   /** The memory of each running container, by its id. */
   readonly containerMemoryBytes: Readonly<Record<string, number>>
+  /** The problem of each share whose server does not answer the guest, by the share's name. */
+  readonly silentShares: Readonly<Record<string, string>>
 }
 
 /** The probe's mounts. The guest's `reserve.c` writes a file for each disk into the last one. */
@@ -89,7 +94,7 @@ export function sizeText(bytes: number): string {
 }
 
 type Share = ProjectUsage['memory']
-type GuestUsage = Omit<ProjectUsage, 'containerMemoryBytes'>
+type GuestUsage = Omit<ProjectUsage, 'containerMemoryBytes' | 'silentShares'>
 
 function percentOf({ usedBytes, totalBytes }: Share): number {
   return totalBytes === 0 ? 0 : Math.round((100 * usedBytes) / totalBytes)
@@ -104,6 +109,15 @@ export function usageText({ disk, volumesDisk, imagesBytes, memory }: GuestUsage
     ...(volumesDisk ? [`volumes: ${share(volumesDisk)}`] : []),
     `memory: ${share(memory)}`,
   ].join('; ')
+}
+
+/** True if one of the guest's disks has no room left for its services. */
+export function hasFullDisk({ disk, volumesDisk = disk }: GuestUsage): boolean {
+  return [disk, volumesDisk].some(
+    (one) =>
+      one.totalBytes - one.usedBytes < FREE_BYTES_MIN ||
+      one.totalInodes - one.usedInodes < FREE_INODES_MIN,
+  )
 }
 
 /** Returns a warning with a remedy for each disk that is nearly full, and for the memory. */

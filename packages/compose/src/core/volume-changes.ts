@@ -86,6 +86,18 @@ export function volumeChanges(project: Project, guest: GuestVolumes): string[] {
   ]
 }
 
+/** Warns of each service that writes to a volume which `--survive restart` does not keep. */
+export function lostVolumeWarnings({ services, volumes: declared = {} }: ComposeModel): string[] {
+  return Object.entries(services).flatMap(([name, { volumes = [] }]) => {
+    // A volume with a device shows a directory, which is kept as a bind mount is.
+    const isAtRisk = volumes.some(
+      ({ type, source = '', read_only }) =>
+        type === 'volume' && !read_only && !declared[source]?.driver_opts?.['device'],
+    )
+    return isAtRisk ? `the volumes of ${name} are lost when its host fails` : []
+  })
+}
+
 /** Returns the model with its external volumes as ordinary ones, which Compose creates. */
 export function withOwnVolumes(model: ComposeModel): ComposeModel {
   if (model.volumes === undefined) return model

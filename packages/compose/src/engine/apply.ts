@@ -134,7 +134,7 @@ export async function preview(api: EngineApi, given: ProjectSource): Promise<Pro
 export async function apply(api: EngineApi, applying: Applying): Promise<ProjectChanges> {
   const seen = await readNotes(api)
   const { source, passwords, kept } = await settle(api, applying.source, seen)
-  const host = settleIn(source, seen)
+  const host = await settleIn(api, source, seen)
   const archives = await fetchImages(api, { ...applying, source }, seen)
   const isKnown =
     host.changes.length === 0 &&

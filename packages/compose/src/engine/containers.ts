@@ -14,6 +14,8 @@ export interface ContainerMount {
   readonly Type: string
   /** The name of a volume. */
   readonly Name?: string
+  /** The path in the guest. */
+  readonly Source?: string
   readonly Destination: string
   readonly RW: boolean
 }

@@ -58,7 +58,7 @@ async function readThrough(found: FoundPath, read: (id: string) => Promise<void>
       if (helper.isStarted || !(error instanceof EngineRefusedError)) throw error
     }
   }
-  await read(found.containerId)
+  await found.withReadable(read)
 }
 
 export async function copyIn(api: EngineApi, request: CopyInRequest): Promise<void> {

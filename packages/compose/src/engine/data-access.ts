@@ -8,10 +8,12 @@
 import { join } from 'node:path/posix'
 import { type DataPath, describePath } from '../core/copy-plan.ts'
 import { isWithin } from '../core/file-merge.ts'
+import { SHARES_FOLDER } from '../core/shares/share-mount.ts'
 import { DataRefusedError, EngineRefusedError } from '../errors.ts'
 import { type Container, containerOf } from './containers.ts'
 import { type EngineApi, parseAnswer } from './engine-api.ts'
 import { type Job, TOOLS_IMAGE, withShell } from './job.ts'
+import { withReadable } from './stand-in.ts'
 import { findVolume, mountsLike, TEMPORARY_LABEL } from './volumes.ts'
 
 /** Where a helper has the guest's statically linked BusyBox. No service mounts anything there. */
@@ -21,6 +23,7 @@ const VOLUME_ROOT = '/volume'
 /** The bits of Go's `fs.FileMode` in which the engine reports a file's type. */
 const MODE_DIRECTORY = 2 ** 31
 const MODE_SYMLINK = 2 ** 27
+const STAT_ATTEMPTS_MAX = 3
 
 export interface Helper {
   readonly id: string
@@ -36,7 +39,11 @@ export interface FoundPath {
   readonly containerId: string
   /** The paths at which volumes and bind mounts are mounted. */
   readonly mounts: readonly string[]
+  /** Those of them that show a share. */
+  readonly shares: readonly string[]
   readonly withHelper: <T>(work: (helper: Helper) => Promise<T>) => Promise<T>
+  /** Gives the id of a container that shows all the files, and that is only for reading. */
+  readonly withReadable: <T>(read: (id: string) => Promise<T>) => Promise<T>
 }
 
 /** @param place - `isFollowed` says whether a symlink at the end of the path is resolved too */
@@ -48,10 +55,12 @@ export async function withPath<T>(
   if (place.kind === 'service') {
     const container = await containerOf(api, place.owner)
     return await work({
-      ...(await resolve(api, container.Id, { ...place, root: '/' })),
+      ...(await withReadable(api, container, (id) => resolve(api, id, { ...place, root: '/' }))),
       containerId: container.Id,
       mounts: mountPathsOf(container),
+      shares: sharePathsOf(container),
       withHelper: (inner) => withHelper(api, mountsLike(container), inner),
+      withReadable: (read) => withReadable(api, container, read),
     })
   }
   const { Name } = await findVolume(api, place.owner)
@@ -65,7 +74,9 @@ export async function withPath<T>(
       ...found,
       containerId: helper.id,
       mounts,
+      shares: [],
       withHelper: (use) => use(helper),
+      withReadable: (read) => read(helper.id),
     })
   })
 }
@@ -80,6 +91,11 @@ export function noSuchPath(place: DataPath): DataRefusedError {
 
 function mountPathsOf({ Mounts }: Container): string[] {
   return Mounts.filter(({ Type }) => Type !== 'tmpfs').map(({ Destination }) => Destination)
+}
+
+function sharePathsOf({ Mounts }: Container): string[] {
+  const shares = Mounts.filter(({ Source = '' }) => isWithin(Source, SHARES_FOLDER))
+  return shares.map(({ Destination }) => Destination)
 }
 
 async function withHelper<T>(
@@ -136,7 +152,12 @@ interface PathStat {
   readonly linkTarget: string
 }
 
-async function stat(api: EngineApi, id: string, path: string): Promise<PathStat | undefined> {
+async function stat(
+  api: EngineApi,
+  id: string,
+  path: string,
+  attemptsLeft = STAT_ATTEMPTS_MAX,
+): Promise<PathStat | undefined> {
   const route = `/containers/${id}/archive` as const
   const ask = { query: { path } }
   try {
@@ -151,6 +172,8 @@ async function stat(api: EngineApi, id: string, path: string): Promise<PathStat 
       .until(asked.signal)
       .stream(`GET ${route}`, ask)
       .finally(() => asked.abort())
+    // The cause has passed, as when a full disk has room for a moment.
+    if (attemptsLeft > 1) return await stat(api, id, path, attemptsLeft - 1)
     throw error
   }
 }

@@ -1,6 +1,7 @@
 /** Lists and removes files in volumes and bind mounts. It needs no program of the service. */
 import { basename } from 'node:path/posix'
 import { type DataPath, describePath, namesDirectory, sourceNameOf } from '../core/copy-plan.ts'
+import { isWithin } from '../core/file-merge.ts'
 import { DataRefusedError, EngineRefusedError } from '../errors.ts'
 import { type FoundPath, isMounted, noSuchPath, withPath } from './data-access.ts'
 import type { EngineApi } from './engine-api.ts'
@@ -75,6 +76,14 @@ export async function removeFiles(
     checkMounted(found, place)
     if (kind === 'directory' && !place.isRecursive)
       throw new DataRefusedError(`${describePath(place)} is a directory. To do: give --recursive`)
+    const share = found.shares.find((one) => isWithin(one, path))
+    if (share !== undefined) {
+      throw new DataRefusedError(
+        `${describePath(place)} ${share === path ? 'is' : `contains ${share},`} the mount of a ` +
+          'share, whose files would be deleted from the NAS. To do: name the files or ' +
+          'directories that you mean, or delete them on the NAS',
+      )
+    }
     const inner = mounts.find((mount) => mount.startsWith(`${path}/`))
     if (inner !== undefined) {
       throw new DataRefusedError(

@@ -1,5 +1,7 @@
 /** Creates the guest's directories that stand for host paths, and imports files into them. */
 import {
+  concludeImports,
+  type HostRecord,
   occupiedError,
   type SettledDirectories,
   settleHostDirectories,
@@ -28,8 +30,26 @@ const FIND_DATA = '[ ! -e "$1" ] || find "$1" ! -type d -size +0c -print -quit'
 /** Moves the second path to the first, which has no data. */
 const REPLACE = 'umask 022; mkdir -p "${1%/*}" && rm -rf "$1" && mv "$2" "$1"'
 
-export function settleIn(source: ProjectSource, notes: Notes): SettledDirectories {
-  return settleHostDirectories(source.hostDirectories ?? [], notes.hostDirectories ?? [])
+export async function settleIn(
+  api: EngineApi,
+  source: ProjectSource,
+  { hostDirectories: stored = [] }: Notes,
+): Promise<SettledDirectories> {
+  const records = stored.some(isImporting)
+    ? await withJob(api, 'reads', (job) => conclude(job, stored))
+    : stored
+  return settleHostDirectories(source.hostDirectories ?? [], records)
+}
+
+const isImporting = ({ origin }: HostRecord): boolean => origin === 'importing'
+
+async function conclude(job: Job, records: readonly HostRecord[]): Promise<HostRecord[]> {
+  const staged = records.flatMap((one) => one.staged ?? [])
+  const kinds = await job.run('kinds', ...staged)
+  return concludeImports(
+    records,
+    staged.filter((_, index) => kinds[index] !== 'none'),
+  )
 }
 
 /** Predicts {@link prepareHostDirectories}, and rejects where it would. */
@@ -38,10 +58,10 @@ export async function previewHostDirectories(
   source: ProjectSource,
   notes: Notes,
 ): Promise<SettledDirectories> {
-  const settled = settleIn(source, notes)
+  const settled = await settleIn(api, source, notes)
   if (settled.toImport.length > 0) {
     await withJob(api, 'reads', async (job) => {
-      for (const directory of settled.toImport) await needsFiles(job, directory, notes)
+      for (const directory of settled.toImport) await checkEmpty(job, directory)
     })
   }
   return settled
@@ -58,20 +78,24 @@ export async function prepareHostDirectories(
   notes: Notes,
 ): Promise<SettledDirectories> {
   const { source, open, onProgress } = applying
-  const settled = settleIn(source, notes)
   let records = notes.hostDirectories ?? []
+  const save = async (hostDirectories: readonly HostRecord[]): Promise<void> => {
+    await job.save({ notes: JSON.stringify({ ...notes, hostDirectories }) })
+    records = hostDirectories
+  }
+  // The next upload removes the staged files, which alone show that they have not moved.
+  if (records.some(isImporting)) await save(await conclude(job, records))
+  const settled = settleHostDirectories(source.hostDirectories ?? [], records)
   for (const directory of settled.toImport) {
     const { path, guestPath, imported = [] } = directory
-    if (!(await needsFiles(job, directory, notes))) continue
+    await checkEmpty(job, directory)
     onProgress(`importing ${path}`)
-    const stage = await stageFiles(job, imported, open)
+    const staged = `${await stageFiles(job, imported, open)}/${imported[0]?.path}`
     await stopUsersOf(job.api, source, guestPath)
     // Check again, because the upload can take long, and services kept running meanwhile.
-    if (!(await needsFiles(job, directory, notes))) throw occupiedError(directory)
-    const others = records.filter((one) => one.guestPath !== guestPath)
-    records = [...others, { path, guestPath, origin: 'importing', isMounted: true }]
-    await job.save({ notes: JSON.stringify({ ...notes, hostDirectories: records }) })
-    await job.run('sh', '-c', REPLACE, 'sh', guestPath, `${stage}/${imported[0]?.path}`)
+    await checkEmpty(job, directory)
+    await save([...records, { path, guestPath, origin: 'importing', isMounted: true, staged }])
+    await job.run('sh', '-c', REPLACE, 'sh', guestPath, staged)
   }
   const wanted = (source.hostDirectories ?? []).flatMap(({ guestPath, kind, mode, uid, gid }) => [
     ...[guestPath, kind, mode.toString(8), `${uid}:${gid}`],
@@ -80,16 +104,10 @@ export async function prepareHostDirectories(
   return settled
 }
 
-/**
- * Returns false if an interrupted import has already put the files in place.
- * @throws {ProjectRefusedError} if the directory has other data
- */
-async function needsFiles(job: Job, directory: HostDirectory, notes: Notes): Promise<boolean> {
-  const { guestPath } = directory
-  if ((await job.run('sh', '-c', FIND_DATA, 'sh', guestPath)).length === 0) return true
-  const record = notes.hostDirectories?.find((one) => one.guestPath === guestPath)
-  if (record?.origin === 'importing') return false
-  throw occupiedError(directory)
+/** @throws {ProjectRefusedError} if the directory has data */
+async function checkEmpty(job: Job, directory: HostDirectory): Promise<void> {
+  const found = await job.run('sh', '-c', FIND_DATA, 'sh', directory.guestPath)
+  if (found.length > 0) throw occupiedError(directory)
 }
 
 /** Stops the containers that would keep seeing the empty directory. The apply starts them. */

@@ -19,6 +19,7 @@ import { type EngineApi, unless } from './engine-api.ts'
 /** An empty image that the guest has. */
 export const TOOLS_IMAGE = 'mycelium-tools'
 const WRITER = 'mycelium-job'
+const LAYERS_FOLDER = '/var/lib/docker/overlay2'
 /** How many of the last lines of a command's output are kept. */
 export const JOB_LINES_MAX = 256
 
@@ -31,11 +32,12 @@ interface Outcome {
  * Runs `work` with a shell container. A `writes` job kills the previous one, whose caller has died
  * or given up, so there is one writer and no lock to go stale. An abandoned job ends after its
  * current command. A `configures` job may also change the engine's files and signal it. What
- * a `mounts` job mounts in the directory of shares stays mounted in the guest.
+ * a `mounts` job mounts in the directory of shares stays mounted in the guest. A `layers` job sees
+ * the layers of images and containers.
  */
 export async function withJob<T>(
   api: EngineApi,
-  kind: 'reads' | 'writes' | 'configures' | 'mounts',
+  kind: 'reads' | 'writes' | 'configures' | 'mounts' | 'layers',
   work: (job: Job) => Promise<T>,
 ): Promise<T> {
   if (kind === 'writes') await remove(api, WRITER)
@@ -52,6 +54,7 @@ export async function withJob<T>(
           ...['/srv', '/run/docker.sock', TURN_FOLDER].map((path) => `${path}:${path}`),
           ...guestPaths.map((path) => `${path}:${GUEST_ROOT}${path}`),
           ...(kind === 'mounts' ? [`${MOUNTED_FOLDER}:${MOUNTED_FOLDER}:rshared`] : []),
+          ...(kind === 'layers' ? [`${LAYERS_FOLDER}:${LAYERS_FOLDER}`] : []),
         ],
         ...(kind === 'configures' && { PidMode: 'host' }),
         ...(kind === 'mounts' && { CapAdd: ['SYS_ADMIN'] }),

@@ -1,12 +1,19 @@
 /** Reports the state of services together with their recent restarts, once or continuously. */
 import { setTimeout } from 'node:timers/promises'
-import { type ContainerEvent, RESTART_WINDOW_MS, restartsOf } from '../core/restarts.ts'
+import {
+  type ContainerEvent,
+  hasJustCrashed,
+  RESTART_WINDOW_MS,
+  restartsOf,
+} from '../core/restarts.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
 import { containerChanges, listContainers, servicesOf } from './containers.ts'
 import type { EngineApi } from './engine-api.ts'
 
 /** While a service has recent restarts, a watch looks again this often, to see them expire. */
 const EXPIRY_POLL_INTERVAL_MS = 60_000
+/** It looks this often while a service has just crashed, to see it recover. */
+const QUIET_POLL_INTERVAL_MS = 10_000
 /** The most events that a watch remembers. The engine itself keeps its last 256, of all kinds. */
 const EVENTS_MAX = 4096
 
@@ -39,7 +46,9 @@ export async function servicesWithRestarts(
       events: [...history.values()].filter(({ containerId }) => containerId === Id),
     }
     const restarts = service.isStopped ? undefined : restartsOf(facts, nowMs)
-    return restarts ? { ...service, restarts } : service
+    if (restarts === undefined) return service
+    const isRecent = hasJustCrashed(restarts, nowMs - facts.finishedAtMs)
+    return { ...service, restarts, ...(isRecent && { hasJustCrashed: true }) }
   })
 }
 
@@ -75,8 +84,10 @@ export async function* watchServices(api: EngineApi): AsyncGenerator<ServiceStat
       if (text !== last) yield services
       last = text
       changed ??= changes.next()
+      const hasCrash = services.some((one) => one.hasJustCrashed)
+      const pollMs = hasCrash ? QUIET_POLL_INTERVAL_MS : EXPIRY_POLL_INTERVAL_MS
       const expiry = services.some(({ restarts }) => restarts)
-        ? [setTimeout(EXPIRY_POLL_INTERVAL_MS, undefined, { ref: false })]
+        ? [setTimeout(pollMs, undefined, { ref: false })]
         : []
       if (await Promise.race([changed, ...expiry])) changed = undefined
     }

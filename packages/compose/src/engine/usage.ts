@@ -4,6 +4,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import { FrameReader, LineReader } from '../core/engine-output.ts'
+import { SHARES_PROBE, silentSharesIn } from '../core/shares/silent-shares.ts'
 import { parseProbe, PROBE_BINDS, PROBE_SCRIPT, type ProjectUsage } from '../core/usage.ts'
 import { EngineUnreachableError } from '../errors.ts'
 import { type EngineApi, unless } from './engine-api.ts'
@@ -48,6 +49,7 @@ export async function measureUsage(api: EngineApi): Promise<ProjectUsage> {
     ...parseProbe(lines),
     imagesBytes: LayersSize,
     containerMemoryBytes: await containerMemory(api),
+    silentShares: silentSharesIn(lines),
   }
 }
 
@@ -59,7 +61,7 @@ async function askProbe(api: EngineApi, id: string): Promise<string[] | undefine
   try {
     await api.call(`POST /containers/${id}/start`).catch(failing('the probe cannot start'))
     const mark = randomUUID()
-    stream.write(`echo ${mark}; ${PROBE_SCRIPT}; echo ${mark}\n`)
+    stream.write(`echo ${mark}; ${PROBE_SCRIPT}; ${SHARES_PROBE}; echo ${mark}\n`)
     const [frames, reader] = [new FrameReader(), new LineReader()]
     let answer: string[] | undefined
     for await (const chunk of api.read(stream)) {

@@ -6,44 +6,48 @@ import {
   isNode,
   isScalar,
   isSeq,
-  LineCounter,
   type Pair,
-  parseAllDocuments,
 } from 'yaml'
 import { indentContinuations } from '../core/read/continuation-lines.ts'
 import { EXPANDED_LENGTH_MAX } from '../core/read/expansion.ts'
 import type { KeyPath, OutlineEntry, TextRange } from '../core/read/outline.ts'
 import { ProjectRefusedError } from '../errors.ts'
+import { parseInSlices } from './parse-yaml.ts'
 
 /**
  * Limits alias expansion, which can turn a few bytes into gigabytes. 70 services take about 5,000.
  */
 const STEPS_MAX = 100_000
 const DEPTH_MAX = 64
-/** The most keys in one mapping. Compose's time grows with the square of their number. */
-const KEYS_MAX = 5_000
-const TOO_MANY_KEYS = `a mapping has at most ${KEYS_MAX} keys. To do: move settings to an env_file`
 /** Line breaks that Compose's parser accepts and ours does not, so they could hide keys from us. */
 const OTHER_LINE_END = /\r(?!\n)|[\u0085\u2028\u2029]/
 const MERGE_TAG = 'tag:yaml.org,2002:merge'
+const TOO_MANY_ENTRIES =
+  `a file has at most about ${STEPS_MAX} keys and values, on ${DEPTH_MAX} levels. ` +
+  'To do: move settings to an env_file'
 const TOO_LARGE = 'with its aliases it is too large. To do: split the project'
-/** The parser would compare each key with all others, so {@link findTargets} checks them. */
-const PARSE_OPTIONS = { prettyErrors: false, uniqueKeys: false }
 
 /** Returns a text that means the same to Compose, and that our parser accepts if it can. */
-export function inStandardYaml(text: string): string {
+export async function inStandardYaml(
+  text: string,
+  signal: AbortSignal | undefined,
+): Promise<string> {
   const indented = indentContinuations(text)
-  const isValid = (): boolean =>
-    parseAllDocuments(text, PARSE_OPTIONS).every(({ errors }) => errors.length === 0)
-  return indented === text || isValid() ? text : indented
+  if (indented === text) return text
+  const { documents } = await parseInSlices(text, signal)
+  return documents.every(({ errors }) => errors.length === 0) ? text : indented
 }
 
 /**
  * Flattens YAML into entries with line numbers.
  * @throws {ProjectRefusedError} if it is invalid or too large
  */
-export function outlineYaml(text: string, file: string): OutlineEntry[] {
-  const lineCounter = new LineCounter()
+export async function outlineYaml(
+  text: string,
+  file: string,
+  signal?: AbortSignal,
+): Promise<OutlineEntry[]> {
+  const { documents, lineCounter } = await parseInSlices(text, signal)
   const entries: OutlineEntry[] = []
   const refuse = (offset: number, message: string): never => {
     const { line } = lineCounter.linePos(offset)
@@ -53,7 +57,8 @@ export function outlineYaml(text: string, file: string): OutlineEntry[] {
   let [steps, length] = [0, 0]
   const resolve = (node: unknown, depth: number): unknown => {
     const [start] = rangeOf(node)
-    if (++steps > STEPS_MAX || depth > DEPTH_MAX) refuse(start, TOO_LARGE)
+    if (++steps > STEPS_MAX || depth > DEPTH_MAX)
+      refuse(start, targets.size > 0 ? TOO_LARGE : TOO_MANY_ENTRIES)
     if (!isAlias(node)) return node
     return targets.get(node) ?? refuse(start, 'this * names no anchor. To do: put a text in quotes')
   }
@@ -91,7 +96,7 @@ export function outlineYaml(text: string, file: string): OutlineEntry[] {
       visit(pair.value, [...path, name], pair.key)
     }
   }
-  for (const document of parseAllDocuments(text, { ...PARSE_OPTIONS, lineCounter })) {
+  for (const document of documents) {
     // Compose accepts a comment directly after a quote.
     const error = document.errors.find(({ message }) => !message.startsWith('Comments must'))
     // Drop what follows a colon in the message, because it quotes the file.
@@ -122,7 +127,7 @@ function findTargets(
         const name = isScalar(key) ? key.value : key
         if (keys.has(name))
           refuse(rangeOf(key)[0], 'this is not valid YAML: Map keys must be unique')
-        if (keys.add(name).size > KEYS_MAX) refuse(rangeOf(key)[0], TOO_MANY_KEYS)
+        keys.add(name)
       }
     },
   })

@@ -16,7 +16,7 @@ import {
   isFileName,
   withGuestPaths,
 } from '../core/read/host-paths.ts'
-import { isSystemPath } from '../core/read/move-paths.ts'
+import { ELSEWHERE, isSystemPath } from '../core/read/move-paths.ts'
 import { locatorOf, type RemarksAt } from '../core/read/outline.ts'
 import { literal } from '../core/read/variables.ts'
 import { SHARES_FOLDER } from '../core/shares/share-mount.ts'
@@ -142,7 +142,8 @@ function describerFor({
       const found = await stat(path)
       if (!found.isDirectory() && !found.isFile())
         return refuse(
-          `${path} is a socket, pipe or device of one machine. To do: remove this mount`,
+          `${path} is a socket, pipe or device of one machine. ` +
+            `To do: remove the mount if the service also works without it; ${ELSEWHERE}`,
         )
       const hasFiles = found.isFile() ? found.size > 0 : await hasFilesIn(path)
       const { mode, uid, gid } = found

@@ -39,19 +39,21 @@ export function pathInside(folder: string, path: string): string | undefined {
 }
 
 function realPathOf(path: string): string | undefined {
+  if (!isThere(path)) {
+    const above = realPathOf(dirname(path))
+    return above && join(above, basename(path))
+  }
   try {
     return realpathSync.native(path)
   } catch {
-    const above = isThere(path) ? undefined : realPathOf(dirname(path))
-    return above && join(above, basename(path))
+    return undefined
   }
 }
 
 /** True if the path exists, even as a dangling symlink. */
 export function isThere(path: string): boolean {
   try {
-    lstatSync(path)
-    return true
+    return lstatSync(path, { throwIfNoEntry: false }) !== undefined
   } catch {
     return false
   }

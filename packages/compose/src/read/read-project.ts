@@ -3,14 +3,19 @@ import { dirname } from 'node:path'
 import { ENGINE_PORT, hostArchitecture } from '@mycelium/images'
 import { createSystemClock } from '@mycelium/interface/system'
 import type { ComposeModel, OpenContent, ProjectSource } from '../core/project-source.ts'
-import { blaming, type Gap, gapsIn, lacksPart } from '../core/read/empty-variables.ts'
+import {
+  blaming,
+  type Gap,
+  gapsIn,
+  lacksPart,
+  openPortWarning,
+} from '../core/read/empty-variables.ts'
 import { adaptModel } from '../core/read/adapt-model.ts'
 import { fixPorts } from '../core/read/fix-ports.ts'
 import { checkModel } from '../core/read/check-model.ts'
 import { deliverMadeFiles } from '../core/read/made-files.ts'
 import { movePaths } from '../core/read/move-paths.ts'
 import {
-  entriesAt,
   type Finding,
   inReadingOrder,
   locatorOf,
@@ -18,6 +23,7 @@ import {
   remarksOn,
 } from '../core/read/outline.ts'
 import { withVariables } from '../core/read/placeholders.ts'
+import { remarkOnProfiles } from '../core/read/profiles.ts'
 import { type FilledTemplate, fillTemplate } from '../core/read/template.ts'
 import { projectNameOf, tidyModel } from '../core/read/tidy-model.ts'
 import { settingsIn, usesIn } from '../core/read/variables.ts'
@@ -29,15 +35,13 @@ import { createContents } from './contents.ts'
 import { findImages } from './find-images.ts'
 import { findShares } from './find-shares.ts'
 import { findGivenPasswords } from './given-passwords.ts'
+import { heedSignal } from './heed-signal.ts'
 import { placePaths } from './place-paths.ts'
 import { pathInside, reasonOf } from './project-folder.ts'
 import type { ReadProjectInit } from './read-init.ts'
 import { type ConfigInit, Stage } from './stage.ts'
 import { stageProject } from './stage-files.ts'
 import { readStoreTemplate } from './store-template.ts'
-
-/** The most variables that a deploy fills in. Compose gets them all in its environment. */
-const FILLED_VARIABLES_MAX = 1_000
 
 export interface ReadProject {
   readonly source: ProjectSource
@@ -66,19 +70,20 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   const { files: merged, text } = await stageProject(stage, init, found.isDirectory())
   const { outline, findings } = stage
   const { dialect, variables } = await readStoreTemplate(stage, { text, isInline: !!init.inline })
+  await heedSignal(init.signal)
   const template = fillTemplate({ outline, variables }, stage.environment, findings)
-  if (Object.keys(template.values).length > FILLED_VARIABLES_MAX) {
-    const message = `a project has at most ${FILLED_VARIABLES_MAX} unset passwords and addresses`
-    stage.refuse({ file: stage.firstFile }, `${message}. To do: set them in .env`)
-  }
-  const at = remarksIn(stage, template)
+  await heedSignal(init.signal)
   const { values } = template
+  const gaps = gapsIn(outline, { ...stage.environment, ...values })
+  const at = remarksIn(stage, gaps)
   const { additions = {} } = dialect
   const read = await configure(stage, { values, additions, files: merged, name: init.name })
   const name = String(read['name'])
   const mayGuess = init.mayGuessPorts ?? true
   const { model, added } = adaptModel(read, { dialect, outline, mayGuess, at })
-  remarkOnChoices(stage, model, at)
+  remarkOnProfiles(stage, model, init.profiles ?? [])
+  remarkOnChoices(stage, model, { gaps, at })
+  await heedSignal(init.signal)
   checkModel(model, hostArchitecture(), at)
   const { model: published, ports } = fixPorts(model, { enginePort: ENGINE_PORT, added }, at)
   const project = { name, folder, model: published, at }
@@ -86,6 +91,7 @@ export async function readProject(init: ReadProjectInit): Promise<ReadProject> {
   const placed = await placePaths(mounted, { stage, dialect, values, at })
   const { model: inGuest, named } = movePaths(placed, (path) => pathInside(folder, path), at)
   const { model: moved, uploads } = deliverMadeFiles(inGuest, placed.madeFiles, at)
+  await heedSignal(init.signal)
   const environment = await secretValuesOf(stage, model, template, at)
   const given = await findGivenPasswords(stage, model, template)
   // Remove the copies now: they contain secrets, and hashing a large directory takes minutes.
@@ -118,10 +124,9 @@ async function configure(stage: Stage, init: ConfigInit): Promise<ComposeModel> 
   return name === first['name'] ? first : await run(name)
 }
 
-function remarksIn(stage: Stage, { values }: FilledTemplate): RemarksAt {
+function remarksIn(stage: Stage, gaps: readonly Gap[]): RemarksAt {
   const { outline, findings, firstFile: file } = stage
   const locate = locatorOf(outline)
-  const gaps = gapsIn(outline, { ...stage.environment, ...values })
   const gapOf = new Map(gaps.map((gap) => [gap.entry, gap]))
   // Locate lazily, since most paths never get a finding.
   return (path, hint) => ({
@@ -148,11 +153,12 @@ function variablesLeftIn(model: ComposeModel): Set<string | undefined> {
 function remarkOnChoices(
   { outline, environment, findings }: Stage,
   { services }: ComposeModel,
-  at: RemarksAt,
+  { gaps, at }: { readonly gaps: readonly Gap[]; readonly at: RemarksAt },
 ): void {
-  for (const { path, value } of entriesAt(outline, 'services.*.profiles.0')) {
-    const [, name = ''] = path
-    if (!(name in services)) at(path).warn(`${name} does not run without --profile ${value}`)
+  for (const gap of gaps) {
+    const warning = openPortWarning(gap)
+    if (warning && Object.hasOwn(services, gap.entry.path[1] ?? ''))
+      remarksOn(gap.entry, findings).warn(warning)
   }
   if (Object.keys(services).length === 0) at(['services']).refuse('there is no service to run')
   const uses = [

@@ -60,6 +60,10 @@ export async function runConfig(
         child.kill(killSignal)
       })
     }, MEMORY_POLL_INTERVAL_MS)
+  }).catch((error: unknown): ConfigRun => {
+    if ((error as NodeJS.ErrnoException).code !== 'E2BIG') throw error
+    const exceeded = "the space that this system has for a program's variables"
+    return { stdout: '', stderr: '', failure: 'Compose cannot start', exceeded }
   })
   place.signal?.throwIfAborted()
   return run

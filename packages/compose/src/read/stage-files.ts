@@ -14,6 +14,7 @@ import {
   type TextRange,
 } from '../core/read/outline.ts'
 import { assignmentsIn, literal } from '../core/read/variables.ts'
+import { heedSignal } from './heed-signal.ts'
 import { inStandardYaml, outlineYaml } from './outline-yaml.ts'
 import {
   isThere,
@@ -23,6 +24,7 @@ import {
   usualFilesIn,
 } from './project-folder.ts'
 import type { ReadProjectInit } from './read-init.ts'
+import { withSplitMappings } from './split-mappings.ts'
 import type { Stage } from './stage.ts'
 
 const ENV_FILES = ['env_file', 'env_file.*', 'env_file.*.path', 'label_file', 'label_file.*']
@@ -137,8 +139,9 @@ async function stageText(
 ): Promise<void> {
   const { stage, base } = walk
   const { path, file } = source
-  const text = inStandardYaml(source.text)
-  const outline = outlineYaml(text, file)
+  const text = await inStandardYaml(source.text, stage.signal)
+  const outline = await outlineYaml(text, file, stage.signal)
+  await heedSignal(stage.signal)
   stage.addOutline(outline)
   const odd = outline.find(({ path, value, keyRange }) =>
     path.length === 0 ? value : path.length === 1 && !keyRange,
@@ -187,7 +190,7 @@ async function stageText(
     // Compose would look for variables in the content of a file.
     if (valueRange) replace(valueRange, '')
   }
-  const edited = withEdits(text, edits)
+  const edited = await withSplitMappings(withEdits(text, edits), { outline, signal: stage.signal })
   // Compose rejects an empty document, which a trailing `---` also starts.
   await stage.write(path, outline.length > 1 ? edited.replace(/\n---\s*$/, '\n') : 'services: {}')
 }

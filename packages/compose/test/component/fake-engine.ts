@@ -112,11 +112,11 @@ export class StandInEngine {
     for (const watcher of this.#watchers) watcher.write('{}\n')
   }
 
-  /** Acts as if the kernel had killed a service, and its restart policy had started it again. */
-  restartOutOfMemory(service: string): void {
+  /** Acts as if a service had been killed, and its restart policy had started it again. */
+  crash(service: string, { isOutOfMemory = false } = {}): void {
     const container = this.containers.get(service)!
     const Actor = { ID: container.Id, Attributes: { exitCode: '137' } }
-    for (const Action of ['oom', 'die', 'start'])
+    for (const Action of [...(isOutOfMemory ? ['oom'] : []), 'die', 'start'])
       this.events.push({ Action, Actor, timeNano: (Date.now() + ++this.#count) * 1e6 })
     container.RestartCount++
     this.change(service, { FinishedAt: new Date().toISOString() })

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { settleHostDirectories } from '../../src/core/host-directories.ts'
+import { concludeImports, settleHostDirectories } from '../../src/core/host-directories.ts'
 import type { HostDirectory } from '../../src/core/project-source.ts'
 
 const at = (path: string, rest: Partial<HostDirectory> = {}): HostDirectory => ({
@@ -9,12 +9,16 @@ const at = (path: string, rest: Partial<HostDirectory> = {}): HostDirectory => (
 const FULL = at('/a', { hasFiles: true })
 const IMPORTED = { ...FULL, imported: [] }
 
-it('refuses to replace files by an empty directory, also after an interrupted import', () => {
+it('refuses to replace files by an empty directory', () => {
   const message = /^compose.yaml:4: \/a has data here.*--import \/a, .*--share \/a=NAME$/
   expect(() => settleHostDirectories([FULL], [])).toThrow(message)
-  const record = { ...FULL, origin: 'importing', isMounted: true } as const
-  expect(() => settleHostDirectories([FULL], [record])).toThrow(message)
-  expect(settleHostDirectories([IMPORTED], [record]).toImport).toEqual([IMPORTED])
+})
+
+it('counts an interrupted import only if its files have left the stage', () => {
+  const empty = { path: '/a', guestPath: FULL.guestPath, origin: 'empty', isMounted: true } as const
+  const records = [empty, { ...empty, origin: 'importing', staged: '/stage/a' } as const]
+  expect(concludeImports(records, ['/stage/a'])).toEqual([empty])
+  expect(concludeImports(records, [])).toEqual([{ ...empty, origin: 'imported' }])
 })
 
 it('imports once, and keeps the data with or without the option and the files', () => {

@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest'
 import {
   type ContainerEvent,
+  hasJustCrashed,
   keepsRestarting,
   mergeRestarts,
+  QUIET_MS,
   RESTART_WINDOW_MS,
   type Restarts,
   restartsOf,
@@ -66,4 +68,11 @@ it.each([
 ] as const)('judges and describes %i restarts: %s', (count, reason, isTroubled, text) => {
   const restarts = { count, totalCount: count, reason, exitCode: 7 }
   expect([keepsRestarting(restarts), restartsText(restarts)]).toEqual([isTroubled, text])
+})
+
+it('counts a failure as a recent crash for a minute, and a successful exit never', () => {
+  const after = (exitCode: number | undefined, ms: number): boolean =>
+    hasJustCrashed({ count: 1, totalCount: 1, reason: 'exited', exitCode }, ms)
+  expect([after(1, QUIET_MS - 1), after(undefined, 0)]).toEqual([true, true])
+  expect([after(1, QUIET_MS), after(0, 0)]).toEqual([false, false])
 })

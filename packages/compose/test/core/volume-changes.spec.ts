@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { ComposeMount } from '../../src/core/project-source.ts'
-import { volumeChanges } from '../../src/core/volume-changes.ts'
+import { lostVolumeWarnings, volumeChanges } from '../../src/core/volume-changes.ts'
 
 const ANONYMOUS = 'a'.repeat(64)
 const LEFT: unknown = expect.stringMatching(/^volume a{12} of db:\/data: left behind/)
@@ -27,4 +27,19 @@ it('names an anonymous volume that the new container does not inherit', () => {
 
 it('does not call a share empty', () => {
   expect(changesOf('db', [{ type: 'volume', source: 'share', target: '/m' }], true)).toEqual([])
+})
+
+it('says that volumes are lost only of a service that writes to one', () => {
+  const mounting = (type: 'bind' | 'volume', source: string) => ({
+    volumes: [{ type, source, target: '/data' }],
+  })
+  const services = {
+    db: mounting('volume', 'data'),
+    bound: mounting('bind', '/srv/project/data'),
+    shown: mounting('volume', 'folder'),
+  }
+  const volumes = { data: {}, folder: { driver_opts: { o: 'bind', device: '/srv/project/a' } } }
+  expect(lostVolumeWarnings({ services, volumes })).toEqual([
+    'the volumes of db are lost when its host fails',
+  ])
 })

@@ -5,7 +5,7 @@ import { PassThrough, Readable } from 'node:stream'
 import { EndedError } from '@mycelium/component'
 import { packTar } from '@mycelium/interface/tar'
 import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { ComposeMount, ImageArchive, ProjectSource } from '../../src/core/project-source.ts'
 import { EngineApi, EngineConnections } from '../../src/engine/engine-api.ts'
 import { createProjectEngine, type ProjectEngine } from '../../src/index.ts'
@@ -201,6 +201,21 @@ describe.skipIf(lack)(`a project's data${lack}`, { timeout: 300_000 }, () => {
     ended.abort(new EndedError('SIGINT'))
     expect(await copying).toBeInstanceOf(EndedError)
     expect(notes.at(-1)).toMatch(/^The copy was interrupted/)
+    await untilTidy()
+  })
+
+  it('copies out of a service in whose layer the engine can create nothing', async () => {
+    const { local, mycelium } = await startCommands(native)
+    await sh('ln -s /tmp/renamed /own; rm /bin/yes')
+    const { containerId } = (await engine.services())[0]!
+    type Inspected = { GraphDriver: { Data: { UpperDir: string } } }
+    const { GraphDriver } = await api.json<Inspected>(`GET /containers/${containerId}/json`)
+    const chattr = (flag: string) => native.run('/usr/bin/chattr', flag, GraphDriver.Data.UpperDir)
+    await chattr('+i')
+    onTestFinished(async () => void (await chattr('-i')))
+    await mycelium('cp', '-L', 'shop/db:/own', local('own'))
+    expect(fs.readFileSync(local('own'), 'utf8')).toBe('text\n')
+    await expect(mycelium('cp', 'shop/db:/bin/yes', local('x'))).rejects.toThrow('does not exist')
     await untilTidy()
   })
 

@@ -36,6 +36,13 @@ it.skipIf(lack)(
     await expect(engine.preview(importing)).rejects.toThrow('already has data in the guest')
     await expect(apply(importing)).rejects.toThrow('already has data in the guest')
     expect(await sh('web', 'cat /data/rows; rm /data/rows')).toBe('new\n')
+    // The last step of an import fails on an immutable directory, which leaves what a kill would.
+    await native.run('/usr/bin/chattr', '+i', guestPath)
+    await expect(apply(importing)).rejects.toThrow('cannot store')
+    await native.run('/usr/bin/chattr', '-i', guestPath)
+    await native.run('cp', '/etc/resolv.conf', `${guestPath}/rows`)
+    await expect(apply(importing)).rejects.toThrow('already has data in the guest')
+    await native.run('rm', `${guestPath}/rows`)
     expect((await apply(importing)).changes).toContain('host path /old/data: imported')
     expect(await sh('web', 'ls /data; cat /data/rows; echo newer > /data/rows')).toBe(
       'b\nrows\nold',

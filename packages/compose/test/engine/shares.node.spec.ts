@@ -52,6 +52,16 @@ describe.skipIf(lack)(`a project with a share${lack}`, { timeout: 400_000 }, () 
     expect(stdout).toContain('nas /media tmpfs')
   })
 
+  it('removes a directory on the share, but never empties it', async () => {
+    await execute(engine, { service: 'film', command: ['mkdir', '/media/old', '/media/new'] })
+    const remove = (owner: string, path: string): Promise<void> =>
+      engine.removeFiles({ kind: 'service', owner, path, isRecursive: true })
+    await expect(remove('film', '/media')).rejects.toThrow('is the mount of a share')
+    await expect(remove('heir', '/media/.')).rejects.toThrow('is the mount of a share')
+    await remove('film', '/media/old')
+    expect(await native.run('ls', mountPointOf(key))).toBe('new\n')
+  })
+
   it('starts its other services after a boot without the share, and this one later', async () => {
     const booted = native.reboot()
     await vi.waitFor(async () => {
@@ -62,8 +72,12 @@ describe.skipIf(lack)(`a project with a share${lack}`, { timeout: 400_000 }, () 
       share: 'media',
       problem: '127.0.0.1 does not answer on port 2049',
     })
+    expect((await engine.usage()).silentShares).toEqual({
+      media: '127.0.0.1 does not answer on port 2049',
+    })
     await startServer()
     await booted
+    expect((await engine.usage()).silentShares).toEqual({})
     expect(await conditions()).toEqual({ film: 'running', heir: 'running', other: 'running' })
   })
 

@@ -77,6 +77,11 @@ describe('Compose is killed', () => {
     expect(await runConfig(command, place, { ...limits, ...limit })).toMatchObject({ exceeded })
   })
 
+  it('or not started, if its variables are too large for the system', async () => {
+    const env = { LONG: 'x'.repeat(4_000_000) }
+    expect((await runConfig(ENDLESS, { ...place, env })).exceeded).toContain('variables')
+  })
+
   it('by an abort', async () => {
     const end = new AbortController()
     const run = runConfig(ENDLESS, { ...place, signal: end.signal })
@@ -85,15 +90,19 @@ describe('Compose is killed', () => {
   })
 })
 
-it('refuses a mapping at one key past the limit', () => {
-  const text = Array.from({ length: 5_000 }, (_, at) => `k${at}: v\n`).join('')
-  expect(outlineYaml(text, 'a.yaml')).toHaveLength(5_001)
-  expect(() => outlineYaml(`${text}last: v`, 'a.yaml')).toThrow(
-    /^a.yaml:5001: .* at most 5000 keys/,
-  )
+it('refuses a file that is nested too deeply', async () => {
+  const nested = (depth: number): string => '['.repeat(depth) + ']'.repeat(depth)
+  expect(await outlineYaml(nested(65), 'a.yaml')).toHaveLength(65)
+  await expect(outlineYaml(nested(66), 'a.yaml')).rejects.toThrow(/^a.yaml:1: .* on 64 levels/)
 })
 
-it('refuses aliases that repeat a long text', () => {
+it('stops parsing a large file after an abort', async () => {
+  const end = new AbortController()
+  setImmediate(() => end.abort(new Error('ended')))
+  await expect(outlineYaml('- a\n'.repeat(200_000), 'a.yaml', end.signal)).rejects.toThrow('ended')
+})
+
+it('refuses aliases that repeat a long text', async () => {
   const text = `a: &a ${'x'.repeat(500_000)}\nb: [${'*a,'.repeat(40)}]`
-  expect(() => outlineYaml(text, 'a.yaml')).toThrow(/^a.yaml:2: with its aliases it is too large/)
+  await expect(outlineYaml(text, 'a.yaml')).rejects.toThrow(/^a.yaml:2: with its aliases it is too/)
 })

@@ -29,6 +29,9 @@ it.each<[string[], RegExp, string?]>([
   [['cpus: ${CPUS}'], /^compose.yaml:3: CPUS is not set/],
   [['image: web:${TAG}'], /^compose.yaml:3: TAG is not set/],
   [['image: ${IMAGE}'], /^compose.yaml:3: IMAGE is not set/],
+  [['environment: A=1'], /^compose.yaml:3: .*To do: write each entry as "- NAME=value"/],
+  [['volumes: [data/logs:/logs]'], /^compose.yaml:3: .*To do: write \.\/ before the path/],
+  [['runtime: wasm'], /^compose.yaml:3: .*ordinary container; otherwise .* run it with Docker$/],
   [['restart: Always'], /^compose.yaml:3: restart: this is not a policy/],
   [['user: a', 'user: b'], /^compose.yaml:4: this is not valid YAML: Map keys must be unique/],
   [
@@ -39,6 +42,22 @@ it.each<[string[], RegExp, string?]>([
   await expect(read(keys, variables)).rejects.toThrow(message)
 })
 
+it('warns of a port whose address is an empty variable', async () => {
+  const ports = ['${A}:1:1', '${SET}:2:2', '${A}:3', '{target: 4, published: 4, host_ip: $B}']
+  const { findings } = await read(['ports:', ...ports.map((one) => `- ${one}`)], 'A=\nSET=0.0.0.0')
+  expect(findings.map(findingLine).filter((line) => line.includes('whole LAN'))).toEqual([
+    expect.stringMatching(/^compose.yaml:4: A is not set, or empty, so this port of web is open/),
+    expect.stringMatching(/^compose.yaml:7: B is not set/),
+  ])
+})
+
+it('warns of a profile that no service has, and names those that exist', async () => {
+  const { findings } = await read(['profiles: [debug, tools]'], 'COMPOSE_PROFILES=tools,debgu')
+  expect(findings.map(findingLine)).toEqual([
+    'COMPOSE_PROFILES: no service has the profile debgu. To do: name one of debug, tools',
+  ])
+})
+
 it('refuses variables that multiply, and names the line', async () => {
   const lines = Array.from({ length: 9 }, (_, at) => `V${at + 1}=${`$V${at}`.repeat(10)}`)
   await expect(read(['command: ${V9}'], ['V0=xxxxxxxxxx', ...lines].join('\n'))).rejects.toThrow(
@@ -46,11 +65,9 @@ it('refuses variables that multiply, and names the line', async () => {
   )
 })
 
-it('generates at most 1,000 passwords', async () => {
-  const using = (length: number): Promise<ReadProject> =>
-    read([`command: ${Array.from({ length }, (_, at) => `$A${at}_PW`).join(' ')}`])
-  expect((await using(1_000)).source.passwords).toHaveLength(1_000)
-  await expect(using(1_001)).rejects.toThrow('at most 1000 unset passwords')
+it('generates any number of passwords', async () => {
+  const command = Array.from({ length: 1_001 }, (_, at) => `$A${at}_PW`).join(' ')
+  expect((await read([`command: ${command}`])).source.passwords).toHaveLength(1_001)
 })
 
 it('leaves the secret of an outside service to the guest, with a warning', async () => {

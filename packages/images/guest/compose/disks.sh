@@ -52,9 +52,7 @@ mount_disks() {
   bind /data/srv /srv
   mkdir -p /srv/project
   mkdir -p -m 700 /srv/mycelium /data/guest
-  [ -b /dev/vdc ] || return 0
-  mount_disk /dev/vdc /scratch
-  place_volumes
+  [ ! -b /dev/vdc ] || mount_disk /dev/vdc /scratch
 }
 
 # Keeps a part of each disk for the engine. ../reserve.c explains why it wraps the runtimes.

@@ -4,6 +4,7 @@
 set -u
 . /etc/guest/disks.sh
 . /etc/guest/engine.sh
+. /etc/guest/memory.sh
 . /etc/guest/volumes.sh
 
 # The console is public, and trusted: the project's output must never reach it.
@@ -88,7 +89,9 @@ write_boot_files
 mount_disks
 say 'disks are mounted'
 keep_reserve
+[ ! -b /dev/vdc ] || place_volumes
 make_identity
+watch_memory &
 start_engine
 start_project &
 project=$!

@@ -14,12 +14,20 @@ copy_volumes() {
   return 1
 }
 
+# Root's copy would not stop at the reserve, so this compares bytes and inodes beforehand.
+has_room_for_volumes() {
+  set -- $(stat -f -c '%S %b %f %c %d' /scratch) $(stat -f -c '%S %a %d' /data) \
+    $(cat /run/mycelium-reserve/data 2> /dev/null || echo 0 0)
+  [ $(($1 * ($2 - $3))) -le $(($6 * $7 - $9)) ] && [ $(($4 - $5)) -le $(($8 - ${10})) ]
+}
+
 # Ends the guest once its volumes are on the data disk. The daemon reads the outcome on the console.
 gather_volumes() {
   if ! has_kept_volumes; then
     uuid=$(superblock /dev/vdc 104 16)
     [ "$uuid" = "$(cat /data/guest/scratch 2> /dev/null || echo "$uuid")" ] ||
       fail 'cannot copy its volumes, because they are on another host'
+    has_room_for_volumes || fail 'cannot fit its volumes on its disk: add a larger --disk'
     copy_volumes /scratch/volumes $kept.new && mv -T $kept.new $kept && sync -f $kept ||
       fail "cannot copy its volumes, which may need a larger --disk: $(head -n 1 /run/check)"
   fi

@@ -18,6 +18,7 @@ import {
   textEntry,
   writeEntries,
 } from './root-folder.ts'
+import { ADMINER_CONFIG, adminerPackages, keepAdminer } from './sample-adminer.ts'
 import { keepPostgres, POSTGRES_CONFIG, postgresPackages } from './sample-postgres.ts'
 
 export interface ContainerArchiveInit extends GuestImageInit {
@@ -55,6 +56,7 @@ const SAMPLES = {
     config: { Cmd: ['nginx', '-g', 'daemon off;'], ExposedPorts: { '80/tcp': {} } },
   },
   postgres: { packages: [], programs: [], entries: [], config: POSTGRES_CONFIG },
+  adminer: { packages: [], programs: [], entries: [], config: ADMINER_CONFIG },
 } as const
 
 /**
@@ -65,7 +67,7 @@ const SAMPLES = {
  * Rejects with `ERR_IMAGES_GUEST` and a suggested fix.
  */
 export async function prepareContainerArchive(
-  kind: 'busybox' | 'redis' | 'nginx' | 'postgres',
+  kind: 'busybox' | 'redis' | 'nginx' | 'postgres' | 'adminer',
   { tag = `mycelium-${kind}:1`, ...init }: ContainerArchiveInit = {},
 ): Promise<{ readonly archivePath: string; readonly tag: string }> {
   await using build = await openBuildContext(init)
@@ -91,12 +93,14 @@ async function fetchRoot(
   await mkdir(tree)
   const { files } = await build.apt.download(kind, tree, async (known) => {
     if (kind === 'postgres') return [await postgresPackages(known)]
+    if (kind === 'adminer') return [await adminerPackages(known)]
     const graph = packages.length === 0 ? '' : await known.depends(...packages)
     return [withLibraries(['busybox-static', ...packages], graph)]
   })
   await unpackPackages(files, tree, build)
   await keepPrograms({ tree, paths: programs, kept }, build)
   if (kind === 'postgres') await keepPostgres({ tree, kept }, build)
+  if (kind === 'adminer') await keepAdminer({ tree, kept }, build)
   await writeEntries(kept, [...baseEntries(), ...busyboxEntries(), ...entries])
   // Debian 13 and Ubuntu 24.04 have moved /bin into /usr.
   const from = (await exists(join(tree, 'bin/busybox'))) ? 'bin' : 'usr/bin'

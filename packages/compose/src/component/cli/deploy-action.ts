@@ -98,7 +98,8 @@ export async function deployPath(
       }
       const next = (flags: string): string =>
         `Give it to kubectl. Or write it as a Compose file, then: mycelium deploy ${flags}`
-      return advise({ kind: 'kubernetes', ...readKubernetes(text, file), next }, options, context)
+      const manifest = await readKubernetes(text, file)
+      return advise({ kind: 'kubernetes', ...manifest, next }, options, context)
     }
     case undefined:
       parseYaml(file, text)

@@ -13,12 +13,12 @@ import { outlineYaml } from '../../read/outline-yaml.ts'
 
 const PODS = ['spec', 'spec.template.spec', 'spec.jobTemplate.spec.template.spec']
 
-export function readKubernetes(
+export async function readKubernetes(
   text: string,
   file: string,
-): { readonly workloads: readonly Workload[]; readonly findings: readonly Finding[] } {
+): Promise<{ readonly workloads: readonly Workload[]; readonly findings: readonly Finding[] }> {
   const findings: Finding[] = []
-  const workloads = partsAt(outlineYaml(text, file), '')
+  const workloads = partsAt(await outlineYaml(text, file), '')
     .flatMap((one) => (textAt(one, 'kind')?.endsWith('List') ? partsAt(one, 'items.*') : [one]))
     .flatMap((object) => workloadsIn(object, findings))
   if (workloads.length === 0)

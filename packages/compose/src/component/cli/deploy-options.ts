@@ -50,7 +50,7 @@ export function addProjectOptions(command: Command): Command {
       )
       .option(
         '--ttl <ms>',
-        'lease duration: how long an unresponsive host counts as alive',
+        'lease duration: how long a hung host process counts as alive',
         integer(500, 60_000),
       )
       .option('--shared', 'publish ports on the LAN address that VMs share')

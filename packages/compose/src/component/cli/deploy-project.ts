@@ -17,6 +17,7 @@ import {
   type Workload,
   workloadsOf,
 } from '../../core/read/select-model.ts'
+import { lostVolumeWarnings } from '../../core/volume-changes.ts'
 import { ProjectRefusedError } from '../../errors.ts'
 import type { ReadProjectInit } from '../../read/read-init.ts'
 import { type ReadProject, readProject } from '../../read/read-project.ts'
@@ -30,7 +31,7 @@ import { choiceLines, counted, rows, summaryLines, summaryOf, warningLine } from
 import { loginFinder, namedLogin } from './deploy-logins.ts'
 import type { ProjectOptions } from './deploy-options.ts'
 import { CERTS_DIRECTORY, findRegistrySettings } from './deploy-registries.ts'
-import { shareFinder, shareLines } from './deploy-shares.ts'
+import { shareFinder, shareLines, uncheckedLines } from './deploy-shares.ts'
 
 export const DEPLOY_SCHEMA = 'mycelium.deploy/1'
 
@@ -43,8 +44,6 @@ interface Order {
   /** True if the user is asked, or has said yes by an option. A script may have done neither. */
   readonly isConfirmed: boolean
 }
-
-const NO_NODE = 'no node runs here, so the capacity of the hosts was not checked'
 
 export async function planAndDeploy(
   { reading, consent, isConfirmed, memoryFlag = '--memory' }: Order,
@@ -61,7 +60,7 @@ export async function planAndDeploy(
   const hosted = await planOnHosts(select(options.memory), ask, !options.plan)
   const { defaults, found } = hosted
   const deployment = { ...wanted, defaults }
-  const { isNew, hosts = [], changes = [], lacks = [NO_NODE] } = found ?? {}
+  const { isNew, hosts = [], changes = [], lacks = uncheckedLines(source, options) } = found ?? {}
   if (isNew !== false) checkNoDataIsLeft(source)
   const settings = { ...deployment.defaults, ...given(found?.settings ?? deployment.wishes) }
   // An existing project keeps its memory, so the advice must be for that size.
@@ -74,6 +73,7 @@ export async function planAndDeploy(
     ...findings.map(findingLine),
     ...reachWarnings(source, reading.mayGuessPorts === false ? 'run' : 'compose'),
     ...checkSize(workloads, settings),
+    ...(settings.survive === 'restart' ? lostVolumeWarnings(source.model) : []),
     ...(found?.warnings ?? []),
     ...(isOutgrown
       ? [`its guest keeps its size; a new one would get ${selection.memoryMebibytes} MiB`]
@@ -194,13 +194,13 @@ function checkNoDataIsLeft({ hostDirectories = [] }: ProjectSource): void {
   settleHostDirectories(hostDirectories, [])
 }
 
-/** Checks the workloads against the guest's size and failover mode, and returns warnings. */
+/** Checks the workloads against the guest's size, and returns warnings. */
 function checkSize(
   workloads: readonly Workload[],
-  { cpus, memoryMebibytes, survive }: GuestSettings,
+  { cpus, memoryMebibytes }: GuestSettings,
 ): string[] {
   return workloads.flatMap((wanted) => {
-    const { name, data } = wanted
+    const { name } = wanted
     // The engine would refuse to create this container.
     if (wanted.cpus > cpus) {
       throw new UsageError(
@@ -208,11 +208,6 @@ function checkSize(
           `To do: give --cpus ${Math.ceil(wanted.cpus)}`,
       )
     }
-    return [
-      ...memoryWarningsOf(wanted, memoryMebibytes),
-      ...(survive === 'restart' && data === 'kept'
-        ? [`the volumes of ${name} are lost when its host fails`]
-        : []),
-    ]
+    return memoryWarningsOf(wanted, memoryMebibytes)
   })
 }

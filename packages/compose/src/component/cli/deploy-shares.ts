@@ -4,6 +4,7 @@ import { type CommandContext, pathsOf } from '@mycelium/component/cli'
 import type { ProjectSource } from '../../core/project-source.ts'
 import type { Survival } from '../../core/read/survival-costs.ts'
 import { parseShareUrl } from '../../core/shares/share-location.ts'
+import { ownAddressNeeded } from '../../core/shares/share-mount.ts'
 import type { ReadProjectInit } from '../../read/read-init.ts'
 import { SHARE_COMMANDS } from '../shares/commands.ts'
 import { rows } from './deploy-lines.ts'
@@ -59,4 +60,22 @@ export function shareLines(
     `their data has no replicas, and ${project} waits while the NAS is unreachable`,
     ...costs,
   ])
+}
+
+/** Says what a plan could not check without a node. */
+export function uncheckedLines(
+  { name, shares = [] }: ProjectSource,
+  { shared }: Pick<ProjectOptions, 'shared'>,
+): string[] {
+  const names = [...new Set(shares.map((one) => one.name))].join(', ')
+  return [
+    'no node runs here, so the capacity of the hosts was not checked',
+    names !== '' &&
+      `it was also not checked that these shares have been added, and that the LAN has an ` +
+        `address for ${name} to reach them from: ${names}`,
+    shared === true &&
+      (names === ''
+        ? 'it was also not checked that the LAN has a shared address with these ports free'
+        : ownAddressNeeded(name)),
+  ].filter((line) => line !== false)
 }

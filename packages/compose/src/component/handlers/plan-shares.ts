@@ -3,6 +3,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import {
   ENTRY_BYTES_MAX,
   mountOf,
+  ownAddressNeeded,
   type ShareMount,
   type ShareUse,
 } from '../../core/shares/share-mount.ts'
@@ -39,8 +40,7 @@ export async function surveyShares(
         'To do: mycelium lan range dhcp',
     )
   }
-  if (uses.length > 0 && isShared)
-    lacks.push(`${name} needs a LAN address of its own for its shares. To do: give --no-shared`)
+  if (uses.length > 0 && isShared) lacks.push(ownAddressNeeded(name))
   const servers = mounts
     .map(({ address, port }) => ({ address, port }))
     .filter((one, index, all) => all.findIndex((other) => isSame(one, other)) === index)

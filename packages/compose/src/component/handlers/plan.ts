@@ -12,6 +12,7 @@ import { isUnreachable, withEngine } from '../engine-access.ts'
 import { findVm, halfRemoved, isGuestOf, newVmOf } from '../guest.ts'
 import { similarWarnings } from '../similar-projects.ts'
 import type { ProjectRecord } from '../store.ts'
+import { surveyRoom } from './plan-room.ts'
 import { type SharesSurvey, surveyShares } from './plan-shares.ts'
 
 /** The host name of a project that has no LAN address. */
@@ -106,6 +107,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   if (record.stage === 'removing') lacks.push(halfRemoved(record))
   const shares = await surveyShares(context, input, { lan, isShared: settings.isShared }, call)
   lacks.push(...shares.lacks)
+  if (vm) lacks.push(...(await surveyRoom(context, { record, vm, settings }, call)))
   const changes = vm ? changesOf(vm, settings, ports, typedPortsOf(sourceOf(input, ''))) : []
   if (lan.range === 'dhcp' && ports.host === undefined)
     changes.push('address: from the DHCP server of the LAN')

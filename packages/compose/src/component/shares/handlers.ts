@@ -8,6 +8,7 @@ import {
   UsageError,
 } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
+import { isUnicast, parseIpv4 } from '@mycelium/interface/ipv4'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { formatShareUrl, parseShareUrl } from '../../core/shares/share-location.ts'
 import { checkFullNode } from '../project-ca.ts'
@@ -38,7 +39,9 @@ export async function add(
   const location = parseShareUrl(url)
   if (typeof location === 'string') throw new UsageError(location)
   if (login && location.protocol === 'nfs')
-    throw new UsageError("NFS has no log-in: leave out --user, and allow the project's address")
+    throw new UsageError(
+      "NFS takes no credentials: leave out --user, and allow the project's address",
+    )
   const address = await resolveServer(location.host)
   const revision = randomBytes(4).toString('hex')
   const open: ShareRecord = { version: 1, name, revision, ...location, address, keys: {} }
@@ -80,8 +83,7 @@ async function resolveServer(host: string): Promise<string> {
   const { address } = await lookup(host, { family: 4 }).catch((cause: unknown) => {
     throw new UsageError(`${host} has no IPv4 address here. To do: give the address`, { cause })
   })
-  const first = Number(address.split('.')[0])
-  if (first !== 0 && first !== 127 && first < 224) return address
+  if (isUnicast(parseIpv4(address) ?? 0)) return address
   throw new UsageError(`a guest cannot reach ${address}. To do: give the server's LAN address`)
 }
 

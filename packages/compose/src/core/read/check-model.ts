@@ -2,15 +2,26 @@
  * Finds the settings that fail or behave differently in a single guest that moves between hosts.
  */
 import type { ComposeModel, ComposeService } from '../project-source.ts'
+import { ELSEWHERE } from './move-paths.ts'
 import { type RemarksAt, valueAt } from './outline.ts'
 
-const DEVICE = 'a device of one machine cannot move to another. To do: remove it'
+const DEVICE =
+  'a device of one machine cannot move to another. ' +
+  `To do: remove it if the service also works without it; ${ELSEWHERE}`
 const SPREAD = 'all containers of a project run together on one machine. To do: remove it'
 const FOREIGN = 'belongs to another project, and each project has an engine of its own'
 const TOO_NEW = "the guest's Compose would not run it. To do: move it into the entrypoint"
 const JOIN_PROJECTS =
   'put both projects into one Compose file; or remove external, publish the ports that one needs ' +
   'of the other, and connect to the address that mycelium vm show NAME prints'
+const DRIVER_REMEDIES = {
+  volume:
+    'remove driver and driver_opts, and copy the data in with mycelium cp; ' +
+    'or use a volume of type nfs or cifs',
+  network: 'remove driver, driver_opts and ipam, and list the ports that the LAN needs under ports',
+  secret: 'give a file instead',
+  config: 'give a file instead',
+}
 const SWARM = 'only Swarm uses it'
 
 /** The service keys that are refused, each with the reason. */
@@ -29,7 +40,7 @@ const REFUSED: Readonly<Record<string, string>> = {
   post_start: TOO_NEW,
   pre_stop: TOO_NEW,
   credential_spec: 'it is for Windows. To do: remove it',
-  storage_opt: "the guest's disk has no quotas. To do: remove it",
+  storage_opt: "the guest's disk has no quotas. To do: remove it, and set the size by --disk",
   'build.ssh': 'your SSH keys stay here. To do: build it here, and give --archive',
 }
 const WARNED: Readonly<Record<string, string>> = {
@@ -52,14 +63,17 @@ export function checkModel(
   architecture: 'x86_64' | 'aarch64',
   at: RemarksAt,
 ): void {
-  const containers = Object.values(model.services).map((service) => service['container_name'])
+  const containers = new Set(Object.values(model.services).map((one) => one['container_name']))
   for (const [name, service] of Object.entries(model.services)) {
     const within: RemarksAt = (path, hint) => at(['services', name, ...path], hint)
     checkKeys(service, within)
     checkSharing(service, containers, within)
     const [platform] = textsAt(service, 'platform')
     if (platform?.includes('/') && !PLATFORMS[architecture].test(platform)) {
-      within(['platform']).refuse(`${platform} does not run on ${architecture}. To do: remove it`)
+      within(['platform']).refuse(
+        `${platform} does not run on ${architecture}. To do: remove platform if the image ` +
+          `also exists for Linux on ${architecture}; ${ELSEWHERE}`,
+      )
     }
   }
   for (const kind of ['volume', 'network', 'secret', 'config'] as const) {
@@ -76,7 +90,8 @@ export function checkModel(
         )
       } else if (driver !== undefined && !['local', 'bridge', 'default'].includes(driver)) {
         at([`${kind}s`, name, 'driver']).refuse(
-          `the ${kind} ${name} cannot have the driver ${driver} in a guest. To do: remove it`,
+          `the ${kind} ${name} cannot have the driver ${driver} in a guest. ` +
+            `To do: ${DRIVER_REMEDIES[kind]}`,
         )
       }
     }
@@ -106,13 +121,17 @@ function checkKeys(service: ComposeService, at: RemarksAt): void {
   if (!textsAt(service, 'restart').every((policy) => RESTART_POLICY.test(policy)))
     refuse('restart', 'this is not a policy. To do: write no, always, on-failure or unless-stopped')
   if (valueAt(service, 'deploy.mode') === 'global') refuse('deploy.mode', SPREAD)
-  for (const [key, known] of Object.entries({
-    runtime: ['crun', 'runc'],
-    'logging.driver': LOG_DRIVERS,
-  })) {
-    const [value] = textsAt(service, key)
-    if (value && !known.includes(value)) refuse(key, `the guest has no ${value}. To do: remove it`)
+  const [runtime] = textsAt(service, 'runtime')
+  if (runtime && !['crun', 'runc'].includes(runtime)) {
+    const remedy = `remove runtime if the image also runs as an ordinary container; ${ELSEWHERE}`
+    refuse('runtime', `the guest has no ${runtime}. To do: ${remedy}`)
   }
+  const [driver] = textsAt(service, 'logging.driver')
+  if (driver && !LOG_DRIVERS.includes(driver))
+    refuse(
+      'logging.driver',
+      `the guest has no ${driver}. To do: remove logging, and use mycelium logs`,
+    )
   if (replicasOf(service) > 1) {
     at('scale' in service ? ['scale'] : ['deploy', 'replicas']).warn(
       `all ${replicasOf(service)} replicas run on one machine, and move together`,
@@ -122,7 +141,7 @@ function checkKeys(service: ComposeService, at: RemarksAt): void {
 
 function checkSharing(
   service: ComposeService,
-  containers: readonly unknown[],
+  containers: ReadonlySet<unknown>,
   at: RemarksAt,
 ): void {
   for (const key of ['network_mode', 'pid', 'ipc', 'volumes_from']) {
@@ -130,7 +149,7 @@ function checkSharing(
       const [kind = '', name = kind] = value.split(':')
       const isNetwork =
         key === 'network_mode' && !/^(?:host|none|bridge|default|service|container)$/.test(kind)
-      if (isNetwork || (kind === 'container' && !containers.includes(name))) {
+      if (isNetwork || (kind === 'container' && !containers.has(name))) {
         at([key], name).refuse(`${key}: ${name} ${FOREIGN}. To do: put both into one Compose file`)
       }
     }

@@ -29,11 +29,24 @@ const MESSAGE_LENGTH_MAX = 400
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/required variable/, 'set it in .env'],
   [/invalid interpolation/, 'write $$ for a $'],
+  [/undefined volume [^\s/]*\//, "write ./ before the path, since a volume's name has no slash"],
   [/undefined (?:volume|network|secret|config)/, 'declare it at the top level of the file'],
   [/project name/, 'give --name'],
   [/"app_proxy" has neither/, "it stands for Umbrel's proxy: remove it, and give the app ports"],
   [/property content/, 'save the content as the file that source names'],
   [/Additional property/, 'check its spelling and its indentation'],
+  [
+    /(?:environment|labels|args|sysctls) must be a/,
+    'write each entry as "- NAME=value", or each as "NAME: value"',
+  ],
+  [/must be a (?:list|array)/, 'begin each entry with "- ", on a line of its own'],
+  [/must be a mapping/, 'write each entry as "key: value", indented below this key'],
+  [
+    /must be an? (?:string|number|integer|boolean)/,
+    'check its indentation, and put a text in quotes',
+  ],
+  [/depends on undefined service/, 'add that service, or enable its profile with --profile'],
+  [/neither an image/, 'give it image or build'],
   [/env file .* not found/, 'create it; projects often have an example beside it'],
 ]
 

@@ -49,3 +49,13 @@ export function blaming({ names }: Gap, message: string): string {
   const cause = message.replace(/\. To do: .*/s, '')
   return `${names.join(', ')} ${verb} not set, or empty: ${cause}. To do: set ${pronoun} in .env`
 }
+
+/** Returns a warning if the gap is the address of a port, which is then open to the whole LAN. */
+export function openPortWarning({ entry: { path }, names, rest }: Gap): string | undefined {
+  const isAddress = path[4] === 'host_ip' ? rest === '' : /^(?:\[\])?:[^:]*:[^:]+$/.test(rest)
+  if (path[2] !== 'ports' || !isAddress) return undefined
+  return (
+    `${names.join(', ')} is not set, or empty, so this port of ${path[1]} is open to the whole ` +
+    `LAN. To do: set ${names[0]} in .env, to 127.0.0.1 to close it or to 0.0.0.0 to keep it open`
+  )
+}

@@ -8,7 +8,7 @@ const ANY_PORT = [32_768, 60_999] as const
 /** The maximum number of ports that one VM can publish on the LAN. */
 const PORTS_MAX = 1_024
 
-interface Wish extends ComposePort {
+interface PortRequest extends ComposePort {
   readonly service: string
 }
 
@@ -25,12 +25,14 @@ export function fixPorts(
 ): { readonly model: ComposeModel; readonly ports: readonly ProjectPort[] } {
   const { enginePort } = known
   const fixed = new Map<string, Fixed>()
-  for (const wish of wishesOf(model, at)) {
-    const { service, target, published } = wish
-    const remarks = at(['services', service, 'ports'], isExact(wish) ? published : `${target}`)
-    const protocol = wish.protocol?.toLowerCase() ?? 'tcp'
-    const address = wish.host_ip?.replace(/^(?:0\.0\.0\.0|::)$/, '').replace(/^::1$/, '127.0.0.1')
-    const port = choose(wish, (one) => one !== enginePort && !fixed.has(`${one}/${protocol}`))
+  for (const request of requestsOf(model, at)) {
+    const { service, target, published } = request
+    const remarks = at(['services', service, 'ports'], isExact(request) ? published : `${target}`)
+    const protocol = request.protocol?.toLowerCase() ?? 'tcp'
+    const address = request.host_ip
+      ?.replace(/^(?:0\.0\.0\.0|::)$/, '')
+      .replace(/^::1$/, '127.0.0.1')
+    const port = choose(request, (one) => one !== enginePort && !fixed.has(`${one}/${protocol}`))
     const key = `${port}/${protocol}`
     const other = fixed.get(key)
     if ((protocol !== 'tcp' && protocol !== 'udp') || address?.includes(':')) {
@@ -53,7 +55,7 @@ export function fixPorts(
       if (other.address !== (address || undefined))
         remarks.warn(`port ${key} is published only on its first address`)
     } else {
-      if (!isExact(wish))
+      if (!isExact(request))
         remarks.warn(
           `port ${target} is published as ${port}, where Docker would choose a random port`,
         )
@@ -65,15 +67,17 @@ export function fixPorts(
       fixed.set(key, { service, port, protocol, target, ...(address && { address }) })
     }
   }
-  const services = Object.entries(model.services).map(([name, { ports: wished, ...service }]) => {
-    const ports = [...fixed.values()]
-      .filter((one) => one.service === name)
-      .map(({ port, target, protocol }) => ({ target, published: `${port}`, protocol }))
-    return [
-      name,
-      wished && service['network_mode'] !== 'host' ? { ...service, ports } : service,
-    ] as const
-  })
+  const services = Object.entries(model.services).map(
+    ([name, { ports: requested, ...service }]) => {
+      const ports = [...fixed.values()]
+        .filter((one) => one.service === name)
+        .map(({ port, target, protocol }) => ({ target, published: `${port}`, protocol }))
+      return [
+        name,
+        requested && service['network_mode'] !== 'host' ? { ...service, ports } : service,
+      ] as const
+    },
+  )
   return {
     model: { ...model, services: Object.fromEntries(services) },
     ports: [...fixed.values()].map(({ target: _, ...one }) =>
@@ -82,11 +86,11 @@ export function fixPorts(
   }
 }
 
-const isExact = ({ published = '0' }: Wish): boolean => !/^0?$|-/.test(published)
+const isExact = ({ published = '0' }: PortRequest): boolean => !/^0?$|-/.test(published)
 
 /** Returns the requested ports, those with an exact number first. */
-function wishesOf({ services }: ComposeModel, at: RemarksAt): Wish[] {
-  const wishes = Object.entries(services).flatMap(([name, service]) => {
+function requestsOf({ services }: ComposeModel, at: RemarksAt): PortRequest[] {
+  const requests = Object.entries(services).flatMap(([name, service]) => {
     const { ports = [] } = service
     if (ports.length > 0 && replicasOf(service) > 1) {
       at(['services', name, 'ports']).refuse(
@@ -100,10 +104,13 @@ function wishesOf({ services }: ComposeModel, at: RemarksAt): Wish[] {
       ...(isBare && { published: `${port.target}` }),
     }))
   })
-  return [...wishes.filter(isExact), ...wishes.filter((wish) => !isExact(wish))]
+  return [...requests.filter(isExact), ...requests.filter((request) => !isExact(request))]
 }
 
-function choose({ target, published = '' }: Wish, isFree: (port: number) => boolean): number {
+function choose(
+  { target, published = '' }: PortRequest,
+  isFree: (port: number) => boolean,
+): number {
   const isAny = Number(published) === 0
   if (isAny && isFree(target)) return target
   const [first = 0, last = first] = isAny ? ANY_PORT : published.split('-').map(Number)

@@ -52,6 +52,9 @@ const UNPLANNED =
   '. Containers that are started through it get no published ports, ' +
   'and no memory is planned for them'
 
+/** The remedy for a service that cannot do without a part of its machine. */
+export const ELSEWHERE = 'otherwise take the service out of this file, and run it with Docker'
+
 /** True if a path is part of a system, and does not hold an application's data. */
 export function isSystemPath(path: string): boolean {
   return [...OF_MACHINE, ...GUESTS_OWN.map(([own]) => own)].some((pattern) => pattern.test(path))
@@ -127,7 +130,8 @@ function moveMount(mount: ComposeMount, take: Take, remarks: Remarks): ComposeMo
   if (isSystemPath(source)) {
     remarks.refuse(
       `${source} is part of one machine's system, and the project moves between machines. ` +
-        'To do: remove this mount, or mount only the directory that has your data',
+        'To do: mount only the directory that has your data, or remove the mount if the ' +
+        `service also works without it; ${ELSEWHERE}`,
     )
     return mount
   }

@@ -40,11 +40,16 @@ export function unescaped(text: string): string {
   return text.split('$$').join('$')
 }
 
+const spotOf = ({ file, line }: Spot): Spot => (line === undefined ? { file } : { file, line })
+
 export function usesIn(outline: Outline): VariableUse[] {
-  return outline.flatMap(({ value = '', path, ...spot }): VariableUse[] => {
+  return outline.flatMap((entry): VariableUse[] => {
+    const { value = '', path } = entry
+    const spot = spotOf(entry)
     if (/^(?:secrets|configs)$/.test(path[0] ?? '') && path[2] === 'environment') {
       if (/^\w+$/.test(value)) return [{ ...spot, name: value, form: 'needed', isAccident: false }]
     }
+    if (!value.includes('$')) return []
     return [...value.matchAll(USE)].flatMap(({ 1: braced, 2: sign, 3: bare, index }) => {
       const name = braced ?? bare
       if (name === undefined) return []
@@ -52,7 +57,7 @@ export function usesIn(outline: Outline): VariableUse[] {
       const isAccident =
         !braced &&
         (/[a-z]/.test(name) || (/\w/.test(value[index - 1] ?? '') && !name.includes('_')))
-      return { ...spot, name, form, isAccident }
+      return { name, form, isAccident, ...spot }
     })
   })
 }
@@ -73,11 +78,13 @@ export interface Setting extends Spot {
 
 /** Returns the `environment` entries of all services, in list or mapping form. */
 export function settingsIn(outline: Outline): Setting[] {
-  return outline.flatMap(({ path, value, keyRange, ...spot }) => {
+  return outline.flatMap((entry) => {
+    const { path, value, keyRange } = entry
     const [section, service = '', part, key] = path
     if (section !== 'services' || part !== 'environment' || key === undefined) return []
+    if (keyRange) return { service, name: key, value, ...spotOf(entry) }
     const [, name = '', given] = /^([^=]*)(?:=(.*))?$/s.exec(value ?? '') ?? []
-    return { ...spot, service, ...(keyRange ? { name: key, value } : { name, value: given }) }
+    return { service, name, value: given, ...spotOf(entry) }
   })
 }
 

@@ -9,19 +9,27 @@ const MOUNT_SECONDS_MAX = 90
 
 /**
  * Returns a script that mounts what is not mounted yet, and prints `KEY PROBLEM` for each failure.
- * The options go through a file, so that a password appears in no process's arguments.
+ * The options go through a file, so that a password appears in no process's arguments. With the
+ * argument `check`, it mounts nothing, and prints such a line for each server that does not answer.
  */
 export function sharesScript(mounts: readonly ShareMount[]): string {
   const calls = mounts.map(
     ({ key, address, port, entry }) =>
       `attach ${quoted(key, mountPointOf(key), address, `${port}`)} <<'ENTRY'\n${entry}\nENTRY`,
   )
-  return `attach() {
-  [ ! -L "${MOUNTED_FOLDER}/$1" ] || return 0
-  if ! nc.openbsd -z -w ${CONNECT_SECONDS_MAX} "$3" "$4" < /dev/null > /dev/null 2>&1; then
-    echo "$1 $3 does not answer on port $4"
+  return `mode=\${1-}
+answers() {
+  nc.openbsd -z -w ${CONNECT_SECONDS_MAX} "$3" "$4" < /dev/null > /dev/null 2>&1 && return
+  echo "$1 $3 does not answer on port $4"
+  return 1
+}
+attach() {
+  if [ "$mode" = check ]; then
+    answers "$@" &
     return
   fi
+  [ ! -L "${MOUNTED_FOLDER}/$1" ] || return 0
+  answers "$@" || return 0
   mkdir -p "$2"
   table=$(mktemp "${MOUNTED_FOLDER}/.table.XXXXXX")
   cat > "$table"
@@ -33,7 +41,8 @@ export function sharesScript(mounts: readonly ShareMount[]): string {
   fi 2> /dev/null
   rm -f "$table"
 }
-${calls.join('\n')}`
+${calls.join('\n')}
+wait`
 }
 
 /** Parses what {@link sharesScript} prints into the problem of each key. */

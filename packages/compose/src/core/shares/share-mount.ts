@@ -87,3 +87,8 @@ function loginOptions(login: ShareLogin | undefined): string[] {
 function escaped(field: string): string {
   return field.replace(/[ \t\n\\]/g, (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`)
 }
+
+/** Explains why a project with shares cannot use the address that VMs share. */
+export function ownAddressNeeded(project: string): string {
+  return `${project} needs a LAN address of its own for its shares. To do: give --no-shared`
+}

@@ -49,7 +49,7 @@ export function placeOfVolume(
   if (share === undefined) {
     const user = wanted.protocol === 'smb' ? ' --user USER' : ''
     remarks.refuse(
-      'this volume is on a share that has not been added. ' +
+      'this volume is on a share that has not been added, or no node runs here to ask. ' +
         `To do: mycelium share add NAME ${formatShareUrl(wanted)}${user}`,
     )
     return undefined

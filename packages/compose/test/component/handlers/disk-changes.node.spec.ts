@@ -63,6 +63,21 @@ describe('--survive', () => {
     expect(kit.changes).toEqual(['vm.protect', 'vm.change'])
   })
 
+  it.each([
+    ['bytes', '1000 100 100 64000 63000', 1_730],
+    ['inodes', '1000 990 990 64000 100', 1_439],
+  ])('is refused if the volumes have too many %s for the disk', async (_, figures, suggested) => {
+    const kit = await deployed(SHOP, { survive: 'restart', diskMebibytes: 1_024 })
+    kit.engine.probeLines = [
+      ...['/disk 1048576 1000 700 700 64000 63000', `/volumes 1048576 ${figures}`],
+      ...['device/disk 1', 'device/volumes 2', 'MemTotal: 2 kB', 'MemAvailable: 1 kB'],
+    ]
+    await expect(kit.deploy(SHOP, { survive: 'disk' })).rejects.toThrow(`add --disk ${suggested},`)
+    expect(kit.changes).toEqual([])
+    await kit.deploy(SHOP, { survive: 'disk', diskMebibytes: suggested })
+    expect(kit.changes).toEqual(['vm.change'])
+  })
+
   it('is shown as unfinished if interrupted, and undone by a deploy without it', async () => {
     const kit = await deployed()
     kit.changeVm({ state: 'stopped', convertsTo: 'disk' })

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { projectLines } from '../../../src/component/project-lines.ts'
+import { QUIET_MS } from '../../../src/core/restarts.ts'
 import { deployed, name, type ProjectsKit, useSharedState } from '../projects-kit.ts'
 
 useSharedState()
@@ -12,7 +13,7 @@ async function ps(kit: ProjectsKit): Promise<string> {
 it('ps shows the usage that the guest reports, or says that it is unknown', async () => {
   const kit = await deployed()
   kit.engine.probeLines = [
-    ...['/disk 1048576 1000 100 100 10 9', 'device/disk 1', 'device/volumes 1'],
+    ...['/disk 1048576 1000 100 100 100 90', 'device/disk 1', 'device/volumes 1'],
     ...['MemTotal: 1048576 kB', 'MemAvailable: 524288 kB'],
   ]
   const text = await ps(kit)
@@ -20,6 +21,11 @@ it('ps shows the usage that the guest reports, or says that it is unknown', asyn
   expect(text).toContain('disk: 900 MiB of 1000 MiB (90 %), of which images 7 MiB; memory: 512')
   expect(text).toContain('Its disk is 90 % full')
   expect((await kit.view()).usage).toBeUndefined()
+  expect(text).toContain('shop is running')
+  for (const full of ['1000 31 31 100 90', '1000 100 100 100 0']) {
+    kit.engine.probeLines[0] = `/disk 1048576 ${full}`
+    expect(await ps(kit)).toMatch(/^shop is degraded[^]*Its disk .*--disk/)
+  }
   kit.engine.probeLines = []
   expect(await ps(kit)).toContain('Its use of disk and memory is unknown: ')
 })
@@ -27,7 +33,7 @@ it('ps shows the usage that the guest reports, or says that it is unknown', asyn
 it('ps shows restarts that only the watcher remembers, also without the engine', async () => {
   const kit = await deployed()
   await kit.component.start?.({ signal: new AbortController().signal })
-  for (let count = 0; count < 3; count++) kit.engine.restartOutOfMemory('db')
+  for (let count = 0; count < 3; count++) kit.engine.crash('db', { isOutOfMemory: true })
   const offers = (): unknown => kit.component.offers?.()[1]?.details?.['restarts']
   await kit.until(() => expect(offers()).toEqual(['db 3 3 out-of-memory 137']))
   kit.offers = (kit.component.offers?.() ?? []).map((one) => ({
@@ -39,4 +45,23 @@ it('ps shows restarts that only the watcher remembers, also without the engine',
   expect(await ps(kit)).toMatch(told)
   kit.isEngineReached = false
   expect(await ps(kit)).toMatch(told)
+})
+
+it('a project is degraded after one crash, and a deploy waits for it to stay quiet', async () => {
+  const kit = await deployed()
+  kit.engine.crash('db')
+  expect(await ps(kit)).toMatch(
+    /^shop is degraded[^]*restarted once in 10 min, last: exit code 137/,
+  )
+  const done = kit.deploy()
+  await kit.untilSaid('waiting for db to run for 60 s without another crash')
+  kit.engine.change('db', { FinishedAt: new Date(Date.now() - 2 * QUIET_MS).toISOString() })
+  expect((await kit.finish(done)).project.state).toBe('running')
+  expect(await ps(kit)).toMatch(/^shop is running[^]*restarted once/)
+})
+
+it('a deploy does not wait for a service that keeps crashing', async () => {
+  const kit = await deployed()
+  for (let count = 0; count < 3; count++) kit.engine.crash('db')
+  expect((await kit.deploy()).project.state).toBe('degraded')
 })

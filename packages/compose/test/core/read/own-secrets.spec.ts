@@ -6,7 +6,10 @@ import { outlineYaml } from '../../../src/read/outline-yaml.ts'
 /** The settings of each service, whose name is also its image. `NAME` alone is `NAME=${NAME}`. */
 type Services = Readonly<Record<string, string>>
 
-function ownersOf(services: Services, given: Record<string, string> = {}): SecretOwners {
+async function ownersOf(
+  services: Services,
+  given: Record<string, string> = {},
+): Promise<SecretOwners> {
   const entries = Object.entries(services).map(([name, settings]) => {
     const words = settings.split(' ')
     const isOption = words[0]?.startsWith('--') === true
@@ -14,7 +17,10 @@ function ownersOf(services: Services, given: Record<string, string> = {}): Secre
     const image = `example/${name.replace(/\d$/, '')}:1`
     return [name, { image, ...(isOption ? { command: words } : { environment }) }] as const
   })
-  const outline = outlineYaml(JSON.stringify({ services: Object.fromEntries(entries) }), 'a.yaml')
+  const outline = await outlineYaml(
+    JSON.stringify({ services: Object.fromEntries(entries) }),
+    'a.yaml',
+  )
   return new SecretOwners(outline, new Map(Object.entries(given)))
 }
 
@@ -38,8 +44,8 @@ it.each<[string, Services]>([
   ['DB_PASSWORD', { desk: 'DB_PASSWORD DB_HOST=store:5432' }],
   ['DB_PASSWORD', { desk: 'DB_PASSWORD DB_HOST=${DB_HOST:-store}' }],
   ['DB_PASSWORD', { desk: 'URL=sql://me:${DB_PASSWORD}@store/desk' }],
-])('%s is generated for %j', (name, services) => {
-  expect(ownersOf(services).passwordFor(name)).toMatchObject({ name })
+])('%s is generated for %j', async (name, services) => {
+  expect((await ownersOf(services)).passwordFor(name)).toMatchObject({ name })
 })
 
 it.each<[string, Services, Record<string, string>?]>([
@@ -58,12 +64,12 @@ it.each<[string, Services, Record<string, string>?]>([
   ['ACME_API_KEY', { desk: 'ACME_API_KEY', jobs: 'ACME_API_KEY' }],
   ['DROPBOX_APP_KEY', { desk: 'DROPBOX_APP_KEY' }],
   ['ALLOW_EMPTY_PASSWORD', { desk: 'ALLOW_EMPTY_PASSWORD' }],
-])('%s is not generated for %j', (name, services, given) => {
-  expect(ownersOf(services, given).passwordFor(name)).toBeUndefined()
+])('%s is not generated for %j', async (name, services, given) => {
+  expect((await ownersOf(services, given)).passwordFor(name)).toBeUndefined()
 })
 
-it('a key gets the form that it needs, or a remedy that names a command', () => {
-  const owners = ownersOf({ desk: 'APP_KEY=base64:${A} FERNET_KEY B_MASTERKEY' })
+it('a key gets the form that it needs, or a remedy that names a command', async () => {
+  const owners = await ownersOf({ desk: 'APP_KEY=base64:${A} FERNET_KEY B_MASTERKEY' })
   expect(['A', 'FERNET_KEY', 'B_MASTERKEY'].map((name) => owners.passwordFor(name))).toMatchObject([
     { form: 'base64', length: 32 },
     { form: 'base64', length: 32 },

@@ -59,12 +59,12 @@ function routesOf(
   port: number,
 ): Route[] {
   const picker = new PortPicker(outline)
-  const wishes = declared.flatMap((setting) => {
+  const requests = declared.flatMap((setting) => {
     const [, , id, digits] = ADDRESS.exec(setting.name) ?? []
     return id === undefined ? [] : { ...setting, id, digits }
   })
-  const numbered = new Set(wishes.filter(({ digits }) => digits).map(({ id }) => id))
-  const routes = wishes
+  const numbered = new Set(requests.filter(({ digits }) => digits).map(({ id }) => id))
+  const routes = requests
     .filter(({ id, digits }) => digits ?? !numbered.has(id))
     .map(({ id, digits, service, name, value: path = '' }) => {
       const target = Number(digits ?? port)

@@ -93,8 +93,11 @@ function checkDependencies({ outline, variables, on }: Template, manifest: strin
   )
   const needs = `the app needs Umbrel's ${apps.join(' and ')}, which this project does not include`
   const names = [...new Set(missing.map(({ name }) => name))].join(', ')
+  const sharing = names.includes('_DATA_DIR')
+    ? '. For a _DATA_DIR, export that directory by NFS or SMB, and give --share PATH=NAME'
+    : ''
   if (missing[0])
-    on(missing[0]).refuse(`${needs}. To do: run that elsewhere, and set ${names} in .env`)
+    on(missing[0]).refuse(`${needs}. To do: run that elsewhere, and set ${names} in .env${sharing}`)
   else on({ file: MANIFEST }).warn(needs)
 }
 

@@ -1,0 +1,19 @@
+import { expect, it } from 'vitest'
+import { silentShareNotes, silentSharesIn } from '../../../src/core/shares/silent-shares.ts'
+
+const problem = '192.0.2.5 does not answer on port 445'
+const silent = silentSharesIn([
+  'MemTotal: 1024 kB',
+  `share:papers.r1 ${problem}`,
+  `share:papers.r1.uid1000 ${problem}`,
+])
+
+it('names a silent share once, however often it is mounted', () => {
+  expect(silentShareNotes(silent, [{}])).toEqual([
+    `The share papers is unreachable: ${problem}. Reads and writes wait until it is back.`,
+  ])
+})
+
+it('leaves out a share that a service waits for', () => {
+  expect(silentShareNotes(silent, [{ waitsFor: { share: 'papers' } }])).toEqual([])
+})
