@@ -60,6 +60,7 @@ const OF_OWN_VM = [
   'ttl',
   'delay',
   'mbit',
+  'loss',
   'qemu',
 ]
 
@@ -175,9 +176,10 @@ function addFailover(drill: Command, act: Act): void {
         .conflicts('running'),
     )
     .option('--delay <ms>', 'one-way network delay between machines', integer(0, 1_000), 0)
+    .option('--loss <percent>', 'share of packets lost between machines', integer(1, 50))
     .option(
       '--mbit <count>',
-      'bandwidth of each machine in Mbit/s; applies with --delay',
+      'bandwidth of each machine in Mbit/s; applies with --delay or --loss',
       integer(1, 1_000),
       100,
     )
@@ -268,8 +270,18 @@ async function failover(options: FailoverOptions, context: CommandContext): Prom
 }
 
 async function reboot(options: FailoverOptions, context: CommandContext): Promise<number> {
-  const { deaths = DEATHS_OF_DISK, running, two, ttl, delay, qemu, dataDir, configDir } = options
-  if (running || two || ttl || delay > 0 || qemu.length > 0 || (dataDir ?? configDir)) {
+  const {
+    deaths = DEATHS_OF_DISK,
+    running,
+    two,
+    ttl,
+    delay,
+    loss,
+    qemu,
+    dataDir,
+    configDir,
+  } = options
+  if (running || two || ttl || loss || delay > 0 || qemu.length > 0 || (dataDir ?? configDir)) {
     throw new UsageError('--survive disk takes only --kills, --deaths, --seconds and --standbys')
   }
   if (deaths.some((death) => !DEATHS_OF_DISK.includes(death))) {
@@ -279,7 +291,7 @@ async function reboot(options: FailoverOptions, context: CommandContext): Promis
 }
 
 /** Rejects options that would kill or slow down the machines of a network that is in use. */
-function checkRunning({ deaths, delay, qemu }: FailoverInit): void {
+function checkRunning({ deaths, delay, loss, qemu }: FailoverInit): void {
   const other = deaths.find((death) => !DEATHS_OF_RUNNING.includes(death))
   if (other !== undefined) {
     const possible = DEATHS_OF_RUNNING.join(' and ')
@@ -287,6 +299,7 @@ function checkRunning({ deaths, delay, qemu }: FailoverInit): void {
   }
   if (qemu.length > 0) throw new UsageError('--qemu cannot be used with --running')
   if (delay > 0) throw new UsageError('--delay cannot be used with --running')
+  if (loss) throw new UsageError('--loss cannot be used with --running')
 }
 
 /** The name that users type for a key. Reports keep the released key `backup`. */

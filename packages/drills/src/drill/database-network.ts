@@ -14,21 +14,23 @@ const GATEWAY_ADDRESS = '10.77.0.1/24'
 
 type Vm = CommandResult<'vm.show'>['vm']
 
-/** A test network for a PostgreSQL VM. The first machine is the gateway, the others are hosts. */
+/** A test network for a PostgreSQL VM. The first machine is the gateway. All but one are hosts. */
 export class DatabaseNetwork implements AsyncDisposable {
   readonly formation: Formation
   /** The VM's gateway. */
   readonly gateway: DrillNode
   readonly #gatewayPrefix: readonly string[]
 
+  /** `withoutVms` is the index of the machine that is no host. By default it is the gateway. */
   constructor(
-    { slack }: { readonly slack: number },
+    { slack, withoutVms = 0 }: { readonly slack: number; readonly withoutVms?: number },
     deps: Pick<FailoverDeps, 'signal' | 'folder' | 'note'>,
     { places }: Wire,
   ) {
     const { signal, folder, note: progress } = deps
     const nodes = places.map((place, at) => {
-      const args = at === 0 ? ['--gateway', GATEWAY_ADDRESS, '--no-vms'] : []
+      const args = at === 0 ? ['--gateway', GATEWAY_ADDRESS] : []
+      if (at === withoutVms) args.push('--no-vms')
       return new DrillNode({ name: `node-${at + 1}`, place, folder, signal, args })
     })
     const [gateway] = nodes

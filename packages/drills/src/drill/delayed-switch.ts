@@ -1,5 +1,5 @@
 import type { Segment } from '@mycelium/gateway'
-import type { Clock, MonotonicMs } from '@mycelium/interface'
+import type { Clock, MonotonicMs, Random } from '@mycelium/interface'
 
 /** The properties of a link between two machines. */
 export interface DelayedLine {
@@ -7,6 +7,8 @@ export interface DelayedLine {
   readonly delayMs: number
   /** The rate at which each machine can send, in Mbit/s. */
   readonly megabits: number
+  /** The percentage of frames that are lost at random. @default 0 */
+  readonly lossPercent?: number
 }
 
 /** The queue limit, in milliseconds of sending. Further frames are dropped, as on any link. */
@@ -29,16 +31,22 @@ interface Port {
   isConnected: boolean
 }
 
-/** A user-space Ethernet switch whose links add latency and limit bandwidth. */
+/** A user-space Ethernet switch whose links add latency, limit bandwidth and lose frames. */
 export class DelayedSwitch {
   readonly #clock: Clock
+  readonly #random: Random
   readonly #line: DelayedLine
   readonly #ports: readonly Port[]
   /** The port of each learnt MAC address. */
   readonly #places = new Map<string, Port>()
 
-  constructor({ clock }: { readonly clock: Clock }, line: DelayedLine, all: readonly Segment[]) {
+  constructor(
+    { clock, random }: { readonly clock: Clock; readonly random: Random },
+    line: DelayedLine,
+    all: readonly Segment[],
+  ) {
     this.#clock = clock
+    this.#random = random
     this.#line = line
     this.#ports = all.map((segment) => {
       return { segment, queue: [], busyUntil: -Infinity, isConnected: true }
@@ -69,7 +77,7 @@ export class DelayedSwitch {
   #enqueue(from: Port, frame: Uint8Array): void {
     const now = this.#clock.now()
     const begin = Math.max(now, from.busyUntil)
-    if (begin - now > QUEUE_MS) return
+    if (begin - now > QUEUE_MS || this.#random.below(100) < (this.#line.lossPercent ?? 0)) return
     const bits = (frame.length - LENGTH_BYTES) * BITS_PER_BYTE
     from.busyUntil = begin + bits / (this.#line.megabits * KILO)
     from.queue.push({ at: from.busyUntil + this.#line.delayMs, frame })

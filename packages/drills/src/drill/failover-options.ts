@@ -13,13 +13,21 @@ export const DEATHS = {
   backup: 'SIGKILL to the host process and QEMU of a standby, in the middle of its work',
   loss: 'the machine of a standby loses power, and stays off until another has replaced it',
   both: 'SIGKILL to the host processes and QEMUs of the VM and of one of its standbys',
+  switch: 'all links of all machines are cut for 30 s',
+  voters: 'SIGKILL to the daemons of all its hosts, which leaves no majority for 60 s',
 } as const
 
 export type Death = keyof typeof DEATHS
 
-/** The failures that one standby is enough to tolerate. */
+/** The duration of each failure that hits the whole network. They run only on request. */
+export const OUTAGES_MS: Readonly<Partial<Record<Death, number>>> = {
+  switch: 30_000,
+  voters: 60_000,
+}
+
+/** The failures of one machine or process that one standby is enough to tolerate. */
 export const DEATHS_OF_PAIR: readonly Death[] = (Object.keys(DEATHS) as Death[]).filter(
-  (death) => death !== 'both',
+  (death) => death !== 'both' && !(death in OUTAGES_MS),
 )
 
 /** The failures that may be injected into a network that is in use. */
@@ -65,8 +73,10 @@ export interface FailoverInit {
   readonly ttl?: number
   /** The one-way delay between machines in milliseconds, or 0 for none. */
   readonly delay: number
-  /** Each machine's bandwidth in Mbit/s. It applies only with a delay. */
+  /** Each machine's bandwidth in Mbit/s. It applies only with a delay or loss. */
   readonly mbit: number
+  /** The percentage of packets between machines that are lost. @default 0 */
+  readonly loss?: number
   /** The directories of other QEMUs. The hosts use these and the one on $PATH in rotation. */
   readonly qemu: readonly string[]
   /** Use two voters and a witness, and fail either voter. The gateway is a light node. */

@@ -1,12 +1,13 @@
 import { median } from '../demo/statistics.ts'
 import { type Death, MEMORY_MIB } from './failover-options.ts'
+import { describeAlarms, type FalseAlarms } from './false-alarms.ts'
 
 /** One failure that a VM survived. */
 export interface DeathReport {
   readonly how: Death
   /** True if the machine also led the shared state, so that an election had to come first. */
   readonly ledPrimary: boolean
-  /** Set with `--two`. False if the standby failed, and the active guest had to keep running. */
+  /** Set if the victims rotate. False if the standby failed, and the guest had to keep running. */
   readonly ranVm?: boolean
   /**
    * The time until a standby detected the failure. This and the next two are null if the VM stayed
@@ -45,7 +46,7 @@ export interface FailoverReport {
   readonly duplicated: number | null
   /** True if the client's single TCP connection survived all failures. */
   readonly connectionSurvived: boolean | null
-  /** How often an old guest was seen running after a takeover. Null if that was not checked. */
+  /** How often the gateway heard an old guest after a takeover. Null if that was not checked. */
   readonly secondCopies: number | null
   /** The client's longest wait in each failure. */
   readonly clientGapMs: readonly number[]
@@ -58,6 +59,8 @@ export interface FailoverReport {
   /** The largest replication backlog that was sampled. */
   readonly backlogBytesMax: number | null
   readonly kills: readonly DeathReport[]
+  /** What happened under load while nothing failed. It is absent if that was not watched. */
+  readonly falseAlarms?: FalseAlarms
   /** The reasons why the drill failed. */
   readonly failures: readonly string[]
 }
@@ -87,6 +90,7 @@ export function reportOf(
 /** Formats the report for the terminal. */
 export function describeFailovers(report: FailoverReport): readonly string[] {
   const { ok, kills, clientGapMs, acknowledged, missing, duplicated, failures } = report
+  const { falseAlarms: alarms } = report
   const deaths = kills.length === 1 ? '1 failure' : `${kills.length} failures`
   return [
     ...(acknowledged === null
@@ -99,6 +103,9 @@ export function describeFailovers(report: FailoverReport): readonly string[] {
             `${Math.max(...clientGapMs)} ms at most`,
         ]),
     ...gapsByKind(kills),
+    ...(alarms && (kills.length === 0 || Object.values(alarms).some(Boolean))
+      ? [describeAlarms(alarms)]
+      : []),
     ok ? 'ok: nothing was lost, and the connection never ended' : `FAILED: ${failures.join('; ')}`,
   ]
 }

@@ -4,7 +4,6 @@ import type { Clock } from '@mycelium/interface'
 import { PAGE_BYTES } from '@mycelium/ram'
 import { median, round } from '../demo/statistics.ts'
 import type { CommandResult } from '../node-client.ts'
-import { SplitBrainWatch } from './split-brain-watch.ts'
 import { DrillNode } from './drill-node.ts'
 import {
   BOOT_MS_MAX,
@@ -12,16 +11,19 @@ import {
   DEATHS,
   type FailoverInit,
   MEMORY_MIB,
+  OUTAGES_MS,
   PROTECTED_MS_MAX,
   REDIS_PORT,
   TAKEOVER_MS_MAX,
 } from './failover-options.ts'
 import { type DeathReport, type FailoverReport, reportOf, UNSEEN } from './failover-report.ts'
+import { NO_ALARMS, type VmSighting, withAlarms } from './false-alarms.ts'
 import { Formation } from './formation.ts'
 import { injectFailure, killHost } from './inject-failure.ts'
 import { DrillFailedError } from './until.ts'
+import { hostsOfThree, turnOf, TURNS, type TwoHosts } from './victim-turns.ts'
 import { VM_IMAGES } from './vm-images.ts'
-import { PAIR_TURNS, VmPair } from './vm-pair.ts'
+import { VmPair } from './vm-pair.ts'
 import { createWire, type Wire } from './wire.ts'
 import { WriterProcess } from './writer-process.ts'
 
@@ -54,8 +56,8 @@ export async function drillFailover(
   init: FailoverInit,
   deps: FailoverDeps,
 ): Promise<FailoverReport> {
-  const { backups, deaths, kills, delay: delayMs, mbit: megabits } = init
-  const line = delayMs > 0 ? { delayMs, megabits } : undefined
+  const { backups, deaths, kills, delay: delayMs, mbit: megabits, loss: lossPercent = 0 } = init
+  const line = delayMs > 0 || lossPercent > 0 ? { delayMs, megabits, lossPercent } : undefined
   const spares = deaths.slice(0, kills).includes('loss') ? 1 : 0
   const hosts = Math.max(backups + 1 + spares, init.qemu.length + 1)
   // The extra machine is the gateway, which never fails.
@@ -69,15 +71,17 @@ class FailoverDrill implements AsyncDisposable {
   readonly #init: FailoverInit
   readonly #formation: Formation
   readonly #pair: VmPair | undefined
+  /** Set if the failures hit each combination of roles in turn. */
+  readonly #rotated: TwoHosts | undefined
   readonly #gateway: DrillNode
   readonly #gatewayPrefix: readonly string[]
   readonly #deaths: DeathReport[] = []
   readonly #pausesMs: number[] = []
   readonly #lagsMs: number[] = []
   #backlogPagesMax: number | undefined
-  #secondCopies = 0
   readonly #unable = new Set<string>()
   #accelerator = ''
+  #alarms = NO_ALARMS
 
   constructor(
     deps: FailoverDeps,
@@ -100,6 +104,8 @@ class FailoverDrill implements AsyncDisposable {
     this.#gatewayPrefix = place.prefix
     this.#formation = new Formation({ signal, progress }, { nodes, slack: init.slack })
     this.#pair = init.two ? new VmPair(this.#formation) : undefined
+    const isPlugOfThree = nodes.length === 3 && init.deaths.join() === 'plug'
+    this.#rotated = this.#pair ?? (isPlugOfThree ? hostsOfThree(this.#formation) : undefined)
   }
 
   async run(): Promise<FailoverReport> {
@@ -125,16 +131,18 @@ class FailoverDrill implements AsyncDisposable {
       note(`a client writes numbered keys to ${address}:${REDIS_PORT}, over one connection`)
       for (let number = 0; number < this.#init.kills; number++) {
         await this.#work(writer, this.#init.seconds * 1_000)
-        if (this.#pair) await this.#surviveEither(this.#pair, number, writer)
+        if (this.#rotated) await this.#surviveEither(this.#rotated, number, writer)
+        else if (this.#deathOf(number) in OUTAGES_MS)
+          await this.#endure(this.#deathOf(number), writer)
         else await this.#survive(this.#deathOf(number), writer)
       }
       await this.#work(writer, this.#init.seconds * 1_000)
       const verdict = await writer.conclude(runId, this.#init.slack)
       const { traffic } = await this.#show(this.#gateway)
-      const copies = this.#secondCopies
+      const copies = traffic?.secondCopies ?? 0
       const failures = [
         ...verdict.failures,
-        ...(copies > 0 ? [`${copies} times two copies ran`] : []),
+        ...(copies > 0 ? [`${copies} times a second copy was heard`] : []),
       ]
       return this.#report({ ...verdict, ...traffic, failures })
     } catch (error) {
@@ -171,15 +179,16 @@ class FailoverDrill implements AsyncDisposable {
     return deaths[number % deaths.length] ?? 'host'
   }
 
-  async #surviveEither(pair: VmPair, number: number, writer: WriterProcess): Promise<void> {
-    const { victim, host } = await pair.turn(number)
+  async #surviveEither(pair: TwoHosts, number: number, writer: WriterProcess): Promise<void> {
+    await pair.waitHealthy()
+    const { victim, host } = turnOf(number, pair, await this.#formation.leader())
     if ((await this.#show(host)).vm.node !== host.id) {
-      await pair.authority.command('vm.migrate', { name: VM })
+      await host.command('vm.migrate', { name: VM })
       await this.#waitProtected()
       await pair.waitHealthy()
     }
     const before = await this.#show(host)
-    const how = this.#deathOf(Math.floor(number / PAIR_TURNS.length))
+    const how = this.#deathOf(Math.floor(number / TURNS.length))
     await this.#survive(how, writer, victim !== host)
     if (victim === host) return
     const { vm, here } = await this.#show(host)
@@ -207,9 +216,8 @@ class FailoverDrill implements AsyncDisposable {
     const hasStayed = how === 'daemon' || hitsBackup
     if (hitsBackup) await this.#missBackup(victim)
     const times = hasStayed ? UNSEEN : await this.#takeover(victim, diedAt)
-    using copy = new SplitBrainWatch(hasStayed ? undefined : here.here)
     const { gapMs, problem } = await writer.report(this.#bound(TAKEOVER_MS_MAX))
-    const ran = this.#pair && { ranVm: !hitsBackup }
+    const ran = this.#rotated && { ranVm: !hitsBackup }
     this.#deaths.push({ how, ledPrimary, ...ran, ...times, clientGapMs: gapMs })
     note(
       problem === undefined
@@ -220,8 +228,28 @@ class FailoverDrill implements AsyncDisposable {
     if (how === 'freeze') await setTimeout(FREEZE_MS, undefined, { signal: this.#deps.signal })
     await recover()
     await this.#waitProtected()
-    if (copy.hasRun) this.#secondCopies++
     if (how === 'daemon') await this.#expectSameHost(victim, here)
+  }
+
+  /** Injects a failure of the whole network, after which the same guest must answer. */
+  async #endure(how: Death, writer: WriterProcess): Promise<void> {
+    const { note, signal } = this.#deps
+    const [asker, formation] = [this.#gateway, this.#formation]
+    const shown = await this.#show(asker)
+    const hosts = formation.nodes.filter((node) => node !== asker)
+    await writer.report(this.#bound(TAKEOVER_MS_MAX))
+    const victim = this.#nodeOf(shown.vm.node)
+    const recover = await injectFailure(how, { victim, shown, asker, hosts })
+    note(DEATHS[how])
+    await setTimeout(OUTAGES_MS[how], undefined, { signal })
+    // Without a majority the guest must answer throughout. Without links it cannot.
+    if (how === 'switch') await recover()
+    const { gapMs } = await writer.report(this.#bound(TAKEOVER_MS_MAX))
+    if (how !== 'switch') await recover()
+    this.#deaths.push({ how, ledPrimary: true, ...UNSEEN, clientGapMs: gapMs })
+    note(`the client waited ${gapMs} ms for one answer`)
+    await formation.waitVoters()
+    await this.#waitProtected()
   }
 
   /** Waits until the standby is out of sync. Until then the VM wrongly counts as protected. */
@@ -310,12 +338,16 @@ class FailoverDrill implements AsyncDisposable {
     const { clock, signal, show } = this.#deps
     const until = clock.now() + ms
     let before = { at: clock.now(), acknowledged: 0 }
+    let seen: VmSighting | undefined
+    const electionsBefore = await this.#formation.probeElections()
     while (clock.now() < until) {
       await setTimeout(POLL_INTERVAL_MS, undefined, { signal })
       const { acknowledged, problem } = await writer.report(this.#bound(TAKEOVER_MS_MAX))
       if (problem !== undefined) throw new DrillFailedError(`the connection ended: ${problem}`)
       const { vm } = await this.#show(this.#gateway)
       if (vm.node === undefined) continue
+      this.#alarms = withAlarms(this.#alarms, seen ?? vm, vm)
+      seen = vm
       const active = this.#nodeOf(vm.node)
       const { here } = await this.#show(active)
       if (here?.pauseMs !== undefined) this.#pausesMs.push(here.pauseMs)
@@ -334,6 +366,8 @@ class FailoverDrill implements AsyncDisposable {
       }
       before = { at: now, acknowledged }
     }
+    const elections = Math.max(0, (await this.#formation.probeElections()) - electionsBefore)
+    this.#alarms = { ...this.#alarms, elections: this.#alarms.elections + elections }
   }
 
   #report(found: Partial<FailoverReport> & Pick<FailoverReport, 'failures'>): FailoverReport {
@@ -345,7 +379,7 @@ class FailoverDrill implements AsyncDisposable {
       backlogBytesMax:
         this.#backlogPagesMax === undefined ? null : this.#backlogPagesMax * PAGE_BYTES,
       kills: this.#deaths,
-      secondCopies: this.#secondCopies,
+      falseAlarms: this.#alarms,
       ...found,
     })
   }

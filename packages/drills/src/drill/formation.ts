@@ -68,6 +68,12 @@ export class Formation {
     return found
   }
 
+  /** Returns how many elections the running daemons have called for after unanswered probes. */
+  async probeElections(): Promise<number> {
+    const all = await Promise.all(this.nodes.map((node) => node.look()))
+    return all.reduce((sum, status) => sum + (status?.primary.probeElections?.started ?? 0), 0)
+  }
+
   /** Waits until as many nodes as possible are active voters. Returns the milliseconds taken. */
   async waitVoters(): Promise<number> {
     return await this.wait(

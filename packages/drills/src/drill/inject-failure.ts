@@ -11,12 +11,14 @@ export interface Target {
   readonly shown: Shown
   /** A surviving node through which commands are sent. */
   readonly asker: DrillNode
+  /** The VM's hosts, for a failure that hits them all. @default the victim */
+  readonly hosts?: readonly DrillNode[]
 }
 
 /** Injects a failure, and returns the function that undoes it. */
 export async function injectFailure(
   how: Death,
-  { victim, shown, asker }: Target,
+  { victim, shown, asker, hosts = [victim] }: Target,
 ): Promise<() => Promise<void>> {
   const start = (): Promise<void> => Promise.resolve(victim.up())
   switch (how) {
@@ -56,6 +58,16 @@ export async function injectFailure(
     case 'mute':
       await victim.setHeard(false)
       return () => victim.setHeard(true)
+    case 'switch': {
+      const setAll = async (isConnected: boolean): Promise<void> => {
+        await Promise.all([asker, ...hosts].map((node) => node.setConnected(isConnected)))
+      }
+      await setAll(false)
+      return () => setAll(true)
+    }
+    case 'voters':
+      await Promise.all(hosts.map((node) => node.killDaemon()))
+      return () => Promise.resolve(hosts.forEach((node) => node.up()))
   }
 }
 

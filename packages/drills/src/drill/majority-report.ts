@@ -2,9 +2,9 @@
 export interface MajorityReport {
   readonly ok: boolean
   readonly accel: string
-  /** The TTL of the VM's lease, which is how long the guest may run without a renewal. */
+  /** The TTL of the VM's lease: how long a guest without a standby may answer after a renewal. */
   readonly ttlMs: number
-  /** The time from the loss of the majority until the guest was stopped. */
+  /** The time from the loss of the majority until the guest's last answer. */
   readonly stopMs: number | null
   /** The number of rows that the database acknowledged as durable. */
   readonly acknowledged: number | null
@@ -20,8 +20,10 @@ export function describeMajority(report: MajorityReport): readonly string[] {
   return [
     ...(stopMs === null
       ? []
-      : [`the guest was stopped after ${stopMs} ms; its lease was good for ${ttlMs} ms`]),
+      : [`the guest fell silent after ${stopMs} ms; its lease was good for ${ttlMs} ms`]),
     ...(missing === null ? [] : [`${acknowledged} rows acknowledged, ${missing} missing`]),
-    ok ? 'ok: the guest did not run without a majority, and no row was lost' : failures.join('; '),
+    ok
+      ? 'ok: the unguarded guest was silent without a majority, and no row was lost'
+      : failures.join('; '),
   ]
 }

@@ -31,6 +31,10 @@ export async function drillPrimary(
   return await drill.run()
 }
 
+async function probeElectionsOf(node: DrillNode): Promise<number> {
+  return (await node.look())?.primary.probeElections?.started ?? 0
+}
+
 class PrimaryDrill implements AsyncDisposable {
   readonly #context: Pick<CommandContext, 'signal' | 'progress'>
   readonly #init: PrimaryDrillInit
@@ -40,6 +44,7 @@ class PrimaryDrill implements AsyncDisposable {
   readonly #formation: Formation
   #lost = 0
   readonly #faults: { what: string; writeAgainMs: number }[] = []
+  readonly #probeElections: Record<string, number> = {}
 
   constructor(
     context: Pick<CommandContext, 'signal' | 'progress'>,
@@ -64,6 +69,7 @@ class PrimaryDrill implements AsyncDisposable {
       ...this.#history.counts,
       lost: this.#lost,
       faults: this.#faults,
+      probeElections: this.#probeElections,
       ...skipped,
     })
     try {
@@ -121,6 +127,8 @@ class PrimaryDrill implements AsyncDisposable {
     fail: (leader: DrillNode) => Promise<() => void | Promise<void>>,
   ): Promise<void> {
     const leader = await this.#formation.leader()
+    const followers = this.#nodes.filter((node) => node !== leader)
+    const before = await Promise.all(followers.map(probeElectionsOf))
     using burst = await clients.burst()
     const again = clients.nextWrite()
     const recover = await fail(leader)
@@ -133,6 +141,8 @@ class PrimaryDrill implements AsyncDisposable {
     await until(check, { signal, timeoutMs, what })
     burst[Symbol.dispose]()
     this.#faults.push({ what, writeAgainMs: writeAgainMs ?? 0 })
+    const after = await Promise.all(followers.map(probeElectionsOf))
+    this.#probeElections[what] = after.filter((count, at) => count > (before[at] ?? 0)).length
     this.#context.progress(`${what} (${leader.name}): writes again after ${writeAgainMs ?? 0} ms`)
     await recover()
     await this.#formation.waitVoters()

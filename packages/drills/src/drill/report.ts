@@ -43,6 +43,8 @@ export interface PrimaryReport {
   readonly lost: number
   /** Each fault, with the time from its start until the next acknowledged write. */
   readonly faults: readonly { readonly what: string; readonly writeAgainMs: number }[]
+  /** For each fault, how many followers called for an election because probes failed. */
+  readonly probeElections?: Readonly<Record<string, number>>
   /** The step that was not possible here, if any. */
   readonly skipped?: string
   /** The guarantee that was violated, if any. */

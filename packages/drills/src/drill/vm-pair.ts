@@ -1,32 +1,25 @@
 import { mkdir } from 'node:fs/promises'
 import type { DrillNode } from './drill-node.ts'
 import type { Formation } from './formation.ts'
-
-/** The victim's roles in rotation, the hardest first: it leads Raft, it runs the VM. */
-export const PAIR_TURNS = [
-  { leads: true, runs: true },
-  { leads: true, runs: false },
-  { leads: false, runs: true },
-  { leads: false, runs: false },
-] as const
+import type { TwoHosts } from './victim-turns.ts'
 
 /** Two voters that host a VM, a witness directory, and a light node as the gateway. */
-export class VmPair {
+export class VmPair implements TwoHosts {
   readonly #formation: Formation
-  readonly #voters: readonly [DrillNode, DrillNode]
+  readonly hosts: readonly [DrillNode, DrillNode]
   readonly #gateway: DrillNode
 
   constructor(formation: Formation) {
     const [one, other, gateway] = formation.nodes
     if (!one || !other || !gateway) throw new TypeError('formation must have three nodes')
     this.#formation = formation
-    this.#voters = [one, other]
+    this.hosts = [one, other]
     this.#gateway = gateway
   }
 
   /** A node that may create and migrate VMs, which the gateway may not. */
   get authority(): DrillNode {
-    return this.#voters[0]
+    return this.hosts[0]
   }
 
   /**
@@ -46,24 +39,10 @@ export class VmPair {
     await this.waitHealthy()
   }
 
-  /** Waits for a healthy pair. Returns this turn's victim, and the node that must run the VM. */
-  async turn(number: number): Promise<{ readonly victim: DrillNode; readonly host: DrillNode }> {
-    const { leads, runs } = PAIR_TURNS[number % PAIR_TURNS.length] ?? PAIR_TURNS[0]
-    await this.waitHealthy()
-    const leader = await this.#formation.leader()
-    const victim = leads ? leader : this.#otherThan(leader)
-    return { victim, host: runs ? victim : this.#otherThan(victim) }
-  }
-
-  #otherThan(node: DrillNode): DrillNode {
-    const [one, other] = this.#voters
-    return node === one ? other : one
-  }
-
   /** Waits until both machines report that the failure of either is tolerated. */
   async waitHealthy(): Promise<void> {
     await this.#formation.wait(async () => {
-      for (const node of this.#voters) {
+      for (const node of this.hosts) {
         const { pair, message = 'no answer' } = (await node.look())?.primary ?? {}
         if (pair?.mayDie.length !== 2) return `${node.name}: ${message}`
       }

@@ -1,4 +1,5 @@
 import { openTap } from '@mycelium/gateway'
+import { createSystemRandom } from '@mycelium/interface/system'
 import { createBoottimeClock } from '@mycelium/ram'
 import { type DelayedLine, DelayedSwitch } from '../drill/delayed-switch.ts'
 import { aborted, tellParent, untilParentGone } from './parent.ts'
@@ -18,7 +19,11 @@ export interface SwitchInit extends DelayedLine {
 export async function runDelayedSwitch(init: SwitchInit, signal: AbortSignal): Promise<number> {
   const ended = untilParentGone(signal)
   const taps = Array.from({ length: init.ports }, (_, port) => openTap({ name: `port${port}` }))
-  const made = new DelayedSwitch({ clock: createBoottimeClock() }, init, taps)
+  const made = new DelayedSwitch(
+    { clock: createBoottimeClock(), random: createSystemRandom() },
+    init,
+    taps,
+  )
   process.on('message', ({ port, isConnected }: SwitchCommand) => {
     made.setConnected(port, isConnected)
     tellParent({ type: 'ready' })

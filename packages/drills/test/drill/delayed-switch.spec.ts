@@ -1,5 +1,5 @@
 import type { Segment } from '@mycelium/gateway'
-import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
+import { createWorld, createVirtualClock, type VirtualClock } from '@mycelium/simulator'
 import { beforeEach, expect, it } from 'vitest'
 import { DelayedSwitch } from '../../src/drill/delayed-switch.ts'
 
@@ -42,11 +42,12 @@ class Machine implements Segment {
 let clock: VirtualClock
 let machines: [Machine, Machine, Machine]
 let made: DelayedSwitch
+const { random } = createWorld({ seed: 1 })
 beforeEach(() => {
   clock = createVirtualClock()
   machines = [new Machine(0), new Machine(1), new Machine(2)]
   // At this rate, sending a frame takes a millisecond.
-  made = new DelayedSwitch({ clock }, { delayMs: 60, megabits: 10 }, machines)
+  made = new DelayedSwitch({ clock, random }, { delayMs: 60, megabits: 10 }, machines)
 })
 
 const heard = () => machines.map((machine) => machine.heard.splice(0))
@@ -83,4 +84,15 @@ it('disconnects a machine, and drops the frames in transit to it', async () => {
   two.say(EVERYBODY, 3)
   await clock.advance(100)
   expect(heard()).toEqual([[[1, 3]], [], [[1, 3]]])
+})
+
+it('loses the given share of frames', async () => {
+  const [one, two] = [new Machine(0), new Machine(1)]
+  made = new DelayedSwitch({ clock, random }, { delayMs: 0, megabits: 1_000, lossPercent: 10 }, [
+    one,
+    two,
+  ])
+  one.say(EVERYBODY, 1, 2_000)
+  await clock.advance(100)
+  expect(two.heard.length / 2_000).toBeCloseTo(0.9, 1)
 })

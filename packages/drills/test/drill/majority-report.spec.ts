@@ -5,7 +5,7 @@ const REPORT = { ok: true, accel: 'tcg', ttlMs: 3_000, stopMs: 2_100, failures: 
 
 test('a passed drill compares the stop with the lease', () => {
   expect(describeMajority({ ...REPORT, acknowledged: 40, missing: 0 })).toEqual([
-    'the guest was stopped after 2100 ms; its lease was good for 3000 ms',
+    'the guest fell silent after 2100 ms; its lease was good for 3000 ms',
     '40 rows acknowledged, 0 missing',
     expect.stringMatching(/^ok: /),
   ])

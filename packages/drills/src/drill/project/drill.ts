@@ -1,5 +1,4 @@
 import { setTimeout } from 'node:timers/promises'
-import { SplitBrainWatch } from '../split-brain-watch.ts'
 import type { DrillNode } from '../drill-node.ts'
 import {
   BOOT_MS_MAX,
@@ -123,7 +122,6 @@ export class ProjectDrill {
     const pageMs = await clients.browser.open(TAKEOVER_MS_MAX)
     // Before this, the victim may still count as alive, and responses may predate the failure.
     await this.#waitMissed(how, victim)
-    using copy = new SplitBrainWatch(part.ranGuest && how !== 'daemon' ? shown.here : undefined)
     const clientGapMs = await this.#gapOf(clients.writer)
     this.#note(
       `the connection goes on after ${inSeconds(clientGapMs)}, ` +
@@ -132,7 +130,8 @@ export class ProjectDrill {
     )
     await recover()
     await house.waitProtected(SHOP)
-    if (copy.hasRun) throw new DrillFailedError('two copies of the guest ran')
+    const { traffic } = await survivor.command('vm.show', { name: SHOP })
+    if (traffic?.secondCopies) throw new DrillFailedError('a second copy of the guest was heard')
   }
 
   /** Picks the victim, and migrates the guest so that the victim has this turn's roles. */
