@@ -57,10 +57,11 @@ export async function deployShop(
   network: Network,
   node: string,
   edition: number,
+  options: readonly string[] = [],
 ): Promise<Deployed> {
   const project = join(DIRECTORY, SHOP)
   await writeShop(project, edition)
   const archive = await prepareShop({ signal: new AbortController().signal, onProgress: () => {} })
-  const line = ['deploy', project, '--archive', archive, '-o', 'json']
+  const line = ['deploy', project, '--archive', archive, ...options, '-o', 'json']
   return JSON.parse(await network.run(node, line)) as Deployed
 }

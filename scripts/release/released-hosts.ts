@@ -4,6 +4,8 @@
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { REDIS_PORT } from '../../packages/drills/src/drill/failover-options.ts'
 import { KeyWriter, type WriterEvent } from '../../packages/drills/src/drill/key-writer.ts'
@@ -11,10 +13,11 @@ import { readPage } from '../../packages/drills/src/drill/project/page-reader.ts
 import { PAGE, SHOP, WEB_PORT } from '../../packages/drills/src/drill/project/shop.ts'
 import type { CommandResult } from '../../packages/drills/src/testing.ts'
 import { deployShop, exitWith, isolateWithGuests, LAN_RANGE } from './released-guests.ts'
-import { eventually, type Network, withNetwork } from './released-network.ts'
+import { DIRECTORY, eventually, type Network, withNetwork } from './released-network.ts'
 
 /** Bounds a wait for a guest, which is emulated where there is no KVM. */
 const GUEST_MS_MAX = 300_000
+const NOTE = 'written to a guest of the release'
 
 type Shown = CommandResult<'vm.show'>
 type Report = Extract<WriterEvent, { readonly type: 'report' }>
@@ -58,6 +61,30 @@ async function failOver(guest: Guest): Promise<void> {
   await network.run('1', ['vm', 'failover', name])
   await eventually('the takeover', async () => assert.notEqual(await active(), before))
   await protectedHosts(guest)
+}
+
+/** Moves the guest to a node, cuts that machine off, and returns how long the takeover took. */
+async function cutOff(guest: Guest, victim: string, survivor: string): Promise<number> {
+  const { network, name } = guest
+  const show = (node: string): Promise<Shown> => network.ask<Shown>(node, ['vm', 'show', name])
+  const { node } = await network.ask<CommandResult<'identity.show'>>(victim, ['identity', 'show'])
+  if ((await show(victim)).vm.node !== node) {
+    await network.run('1', ['vm', 'migrate', name, '--to', node])
+    await protectedHosts(guest)
+  }
+  const cutAt = performance.now()
+  network.setConnected(victim, false)
+  await eventually('the takeover', async () => {
+    const { vm } = await show(survivor)
+    assert.ok(vm.state === 'running' && vm.node !== node, vm.message)
+  })
+  const ms = Math.round(performance.now() - cutAt)
+  network.setConnected(victim, true)
+  await eventually('its return as a standby', async () => {
+    assert.equal((await show(victim)).here?.role, 'backup')
+  })
+  await protectedHosts(guest)
+  return ms
 }
 
 async function untilHostsEnd({ network, nodes, name }: Guest): Promise<void> {
@@ -107,6 +134,24 @@ class ShopClient {
   }
 }
 
+/** Runs the commands that the release lacks against its guest, and returns the output of `ps`. */
+async function useData(network: Network): Promise<string> {
+  const file = join(DIRECTORY, 'note')
+  writeFileSync(file, NOTE)
+  await network.run('1', ['cp', file, `${SHOP}/db:/data`])
+  await assertNoteKept(network)
+  const oneOff = ['exec', '--one-off', SHOP, 'db', 'cat', '/data/note']
+  assert.equal(await network.run('1', oneOff), NOTE)
+  assert.match(await network.run('1', ['data', 'volumes', SHOP]), /shop_data .*db:\/data/)
+  const status = await network.run('2', ['ps', SHOP])
+  assert.match(status, /disk: .* of which images/)
+  return status
+}
+
+async function assertNoteKept(network: Network): Promise<void> {
+  assert.ok((await network.run('2', ['cp', `${SHOP}/volume/data:/note`, '-'])).includes(NOTE))
+}
+
 test('a VM of the release runs on under daemons of this build', () =>
   withNetwork(async (network) => {
     const guest: Guest = { network, nodes: ['1', '2', '3'], name: 'cache' }
@@ -118,6 +163,23 @@ test('a VM of the release runs on under daemons of this build', () =>
       await network.update(node)
       assert.deepEqual(await protectedHosts(guest), hosts)
     }
+    await failOver(guest)
+    await network.run('1', ['vm', 'stop', guest.name])
+    await untilHostsEnd(guest)
+  }))
+
+test('a node of the release leads, hosts and stops a VM beside nodes of this build', (context) =>
+  withNetwork(async (network) => {
+    const guest: Guest = { network, nodes: ['1', '2', '3'], name: 'cache' }
+    await network.enroll(guest.nodes, released)
+    for (const node of ['2', '3']) await network.update(node)
+    const options = ['--image', 'redis', '--memory', '128', '--no-network', '--backups', '2']
+    await network.run('1', ['vm', 'create', guest.name, ...options])
+    await protectedHosts(guest)
+    const { primary } = await network.ask<CommandResult<'status'>>('1', ['status'])
+    assert.ok(primary.isLeader, 'the node of the release does not lead')
+    context.diagnostic(`a new host is replaced after ${await cutOff(guest, '2', '1')} ms`)
+    context.diagnostic(`the old host is replaced after ${await cutOff(guest, '1', '2')} ms`)
     await failOver(guest)
     await network.run('1', ['vm', 'stop', guest.name])
     await untilHostsEnd(guest)
@@ -147,12 +209,16 @@ test('a project of the release keeps its client', { skip: lacksProjects }, (cont
     assert.deepEqual((await deployShop(network, '2', 2)).changes, ['service web: replaced'])
     assert.deepEqual(await protectedHosts(guest), hosts)
     await assertServed('deploy by this build')
+    context.diagnostic(await useData(network))
     // The old standby takes over and gets a standby of this build, which then takes over from it.
     for (const step of ['takeover by an old host', 'takeover by a new host']) {
       await failOver(guest)
       await assertServed(step)
     }
     context.diagnostic(`${await client.assertNothingLost()} acknowledged writes, none lost`)
+    // This change also gives the release's disk the system of this build.
+    await deployShop(network, '1', 2, ['--survive', 'restart', '--yes'])
+    await assertNoteKept(network)
     await network.run('1', ['stop', SHOP])
     await untilHostsEnd(guest)
   }),

@@ -161,6 +161,16 @@ export class Network implements AsyncDisposable {
     this.#daemons.delete(node)
   }
 
+  /** Cuts or restores the link of a machine. */
+  setConnected(node: string, isConnected: boolean): void {
+    execFileSync('ip', [
+      'link',
+      'set',
+      `port${node}`,
+      ...(isConnected ? ['master', 'lan'] : ['nomaster']),
+    ])
+  }
+
   /** Replaces the daemon of a node with that of this checkout. */
   async update(node: string): Promise<void> {
     await this.stop(node, 'SIGTERM')
@@ -207,7 +217,9 @@ export class Network implements AsyncDisposable {
   #lineOf(node: string, words: readonly string[]): string[] {
     const program = this.#programs.get(node) ?? assert.fail(`there is no node ${node}`)
     const data = ['--data-dir', join(DIRECTORY, node)]
-    return [`--net=/run/netns/${node}`, process.execPath, program, ...words, ...data]
+    // `exec` passes all words after the service's name to the container.
+    const line = words[0] === 'exec' ? words.toSpliced(1, 0, ...data) : [...words, ...data]
+    return [`--net=/run/netns/${node}`, process.execPath, program, ...line]
   }
 
   #execute(node: string, words: readonly string[], input: string): Promise<Outcome> {

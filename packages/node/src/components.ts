@@ -26,13 +26,13 @@ import { vmComponents } from '@mycelium/vms'
  */
 export const COMPONENTS: readonly Component[] = [
   gossipComponent,
+  linksComponent,
   stateComponent,
   placesComponent,
   seedsComponent,
   namesComponent,
   nodeTypesComponent,
   consensusComponent,
-  linksComponent,
   servicesComponent,
   endpointsComponent,
   tasksComponent,

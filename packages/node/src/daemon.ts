@@ -203,7 +203,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     const { membership } = parts
     if (membership.status().network === undefined) {
       throw new NotReadyError('this node is a member of no network', {
-        fix: 'mycelium init --name NAME to create one, or mycelium join --token-file FILE',
+        fix: 'mycelium up --create to create one, or mycelium join CODE',
       })
     }
     const codes = this.#ends.use(new JoinCodes({ clock, logger, parts }))

@@ -21,7 +21,7 @@ export function configuredPeers({ config }: EffectiveConfig): readonly KnownPeer
 }
 
 /**
- * Returns the fabric as components see it. They take its peers for the reachable members, and
+ * Returns the fabric as components see it. They treat its peers as the reachable members, and
  * would move work away from any other. So a live member whose link opens on demand is a peer too.
  */
 export function fabricOfComponents(fabric: Fabric): NodeContext['fabric'] {
@@ -48,6 +48,7 @@ export interface MeshControlDeps {
   readonly components: () => Pick<ComponentHost, 'partners' | 'management' | 'discovery'>
 }
 
+/** Returns the controls with which gossip limits this node's links. */
 export function createMeshControl(deps: MeshControlDeps): MeshControl {
   const { fabric, effective, components } = deps
   let isPartial = false

@@ -11,11 +11,12 @@ const NOT_TRIED = IS_LONG_FORM
   : ' (not tried: only in npm run test:long)'
 
 it.skipIf(NOT_TRIED)(
-  `a template of each app store answers from a guest${NOT_TRIED}`,
+  `a template of each app store, and Adminer with PostgreSQL, answer from a guest${NOT_TRIED}`,
   { timeout: 2_400_000 },
   async ({ signal }) => {
     await prepareShop({ signal, onProgress: () => {} })
-    await prepareContainerArchive('busybox', { signal })
+    for (const kind of ['busybox', 'postgres', 'adminer'] as const)
+      await prepareContainerArchive(kind, { signal })
     console.log(await runContained('app-stores', signal))
   },
 )

@@ -260,8 +260,8 @@ describe('up', () => {
       [
         'without a network',
         () => ['up', ...at('new')],
-        'this node is a member of no network. To do: mycelium init --name NAME to create one, ' +
-          'or mycelium join --token-file FILE',
+        'this node is a member of no network. To do: mycelium up --create to create one, ' +
+          'or mycelium join CODE',
       ],
     ]),
     ...table(EXIT_CONFLICT, 'ERR_NODE_ALREADY_RUNNING', [

@@ -96,6 +96,7 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
       duplicated: 0,
       connectionSurvived: true,
       secondCopies: 0,
+      falseAlarms: { takeovers: figure, standbys: figure, elections: figure },
       clientGapMs: deaths.map(() => figure),
       packetsReleased: figure,
       packetsDropped: figure,
@@ -195,7 +196,7 @@ describe.skipIf(why !== '')(name, { timeout: TIMEOUT_MS }, () => {
     expect({ code, files }).toEqual({ code: 0, files: [] })
   })
 
-  it('stops when a majority of nodes fails, and reboots with all flushed data', async () => {
+  it('is silent without a majority, goes on afterwards, and keeps flushed data', async () => {
     const { code, report, progress, files } = await mycelium<MajorityReport>(['drill', 'majority'])
     expect(report, progress).toEqual({
       schema: 'mycelium.drill.majority/1',

@@ -79,7 +79,8 @@ describe('deploy --plan', () => {
   })
 
   it('applies the files and options from the command line', async () => {
-    const more = place.put('more.json', '{"services":{"web":{"image":"web","profiles":["all"]}}}')
+    const web = { image: 'web', profiles: ['all'], volumes: ['/cache'] }
+    const more = place.put('more.json', JSON.stringify({ services: { web } }))
     const files = ['-f', `${shop}/compose.yaml`, '-f', more, '--env-file', place.put('e', 'PORT=1')]
     const login = ['--login', 'a@b.c@docker.io', '--password-file', place.put('word', 'hunter2')]
     const flags = '--profile all --name x --survive restart --memory 4G --cpus 3'.split(' ')
@@ -91,7 +92,7 @@ describe('deploy --plan', () => {
       memoryMebibytes: 4096,
       cpus: 3,
       selection: { survive: 'disk' },
-      warnings: expect.arrayContaining([expect.stringMatching(/volumes of db are lost/)]),
+      warnings: expect.arrayContaining([expect.stringMatching(/volumes of web are lost/)]),
     })
   })
 

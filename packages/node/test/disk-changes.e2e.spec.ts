@@ -8,7 +8,10 @@ const NOT_TRIED = NOT_CONTAINED || (IS_LONG_FORM ? '' : ' (not tried: only in th
 
 it
   .skipIf(NOT_TRIED)
-  .for(['memory fill disk fill restart fill memory', 'memory restart disk kill memory failover'])(
+  .for([
+    'memory fill disk fill restart fill memory',
+    'memory restart crowd outage disk kill memory failover',
+  ])(
   `a project keeps its data through: %s${NOT_TRIED}`,
   { timeout: 3_600_000 },
   async (steps, { signal }) => {

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { type ClientCall, type PrimaryReport, unexplainedKey } from '@mycelium/drills/testing'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { expect, it, onTestFinished } from 'vitest'
 import { BUNDLE, NO_CACHE } from './bundle.ts'
 
@@ -37,6 +38,12 @@ it(
     const cut = report.skipped === undefined ? ['leader cut off'] : []
     const faults = ['leader killed', 'leader frozen', ...cut, 'follower killed']
     expect(report.faults.map(({ what }) => what)).toEqual(faults)
+    // The kernel of a paused daemon answers probes.
+    expect(report.probeElections?.['leader frozen']).toBe(0)
+    // On a saturated machine, stalled followers may reach their election timeout first.
+    if (IS_LONG_FORM && cut.length > 0) {
+      expect(report.probeElections?.['leader cut off']).toBeGreaterThan(0)
+    }
     const calls = readFileSync(history, 'utf8')
       .trim()
       .split('\n')

@@ -23,7 +23,10 @@ export const DEVICE: string = join(import.meta.dirname, 'programs/lan-device.ts'
 
 /** The page that every project serves. It takes many packets. */
 const PAGE = randomBytes(300_000)
-export const PAGE_HASH: string = createHash('sha256').update(PAGE).digest('hex')
+const sha256Of = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex')
+export const PAGE_HASH: string = sha256Of(PAGE)
+/** How often the file `long` repeats the page. It is longer than any TCP window. */
+const LONG_PAGES = 30
 /** The parts of a TXT record that fits into 1,500 bytes, but not into 1,400. */
 export const LONG_TEXT: readonly string[] = ['a', 'b', 'c', 'd', 'e', 'f'].map((one) =>
   one.repeat(230),
@@ -74,46 +77,43 @@ export async function upload(address: string, mebibytes: number): Promise<number
   return mebibytes / (ms / 1_000)
 }
 
-/** Fetches the page from inside a project's container. */
-export async function fetchInside(at: DrillNode, project: string, host: string): Promise<void> {
-  await talkInside(at, project, host, String.raw`printf 'GET /page HTTP/1.0\r\n\r\n'; tail -c $0`)
+/** Fetches a file from inside a project's container. The client waits for the server's FIN. */
+export async function fetchInside(
+  at: DrillNode,
+  project: string,
+  host: string,
+  file: 'page' | 'long' = 'page',
+): Promise<void> {
+  const content = file === 'page' ? PAGE : Buffer.alloc(PAGE.length * LONG_PAGES, PAGE)
+  const script = String.raw`printf 'GET /${file} HTTP/1.0\r\n\r\n'; tail -c $0`
+  await talkInside(at, project, host, { script, content })
+}
+
+/** Adds the file `long` to those that a project serves. */
+export async function addLongFile(at: DrillNode, project: string): Promise<void> {
+  const pages = Array.from({ length: LONG_PAGES }, () => '/app/page')
+  await at.type(['exec', project, 'app', 'sh', '-c', 'cat "$@" > /tmp/long', 'sh', ...pages])
 }
 
 /** Sends the page from inside a project's container to an echo server. */
 export async function echoInside(at: DrillNode, project: string, host: string): Promise<void> {
-  await talkInside(at, project, host, 'cat /app/page & head -c $0')
+  await talkInside(at, project, host, { script: 'cat /app/page & head -c $0', content: PAGE })
 }
 
 /**
- * Runs a script on a connection, and checks that it has received the page. BusyBox's wget is of no
+ * Runs a script on a connection, and checks that it has received `content`. BusyBox's wget is of no
  * use here: it closes its half of the connection, after which Debian 12's passt corrupts the rest.
  */
 async function talkInside(
   at: DrillNode,
   project: string,
   host: string,
-  script: string,
+  { script, content }: { readonly script: string; readonly content: Buffer },
 ): Promise<void> {
-  const talk = [
-    'nc',
-    ...host.split(':'),
-    '-e',
-    'sh',
-    '-c',
-    `${script} | sha256sum >&3`,
-    `${PAGE.length}`,
-  ]
-  const printed = await at.type([
-    'exec',
-    project,
-    'app',
-    'sh',
-    '-c',
-    'timeout 120 "$@" 3>&1',
-    'sh',
-    ...talk,
-  ])
-  assert.equal(printed, `${PAGE_HASH}  -\n`, `${project} does not reach ${host}`)
+  const client = ['sh', '-c', `${script} | sha256sum >&3`, `${content.length}`]
+  const bounded = ['sh', '-c', 'timeout 300 "$@" 3>&1', 'sh', 'nc', ...host.split(':'), '-e']
+  const printed = await at.type(['exec', project, 'app', ...bounded, ...client])
+  assert.equal(printed, `${sha256Of(content)}  -\n`, `${project} does not reach ${host}`)
 }
 
 /**
@@ -132,7 +132,8 @@ export function writeProject(name: string, ports: readonly string[]): void {
   )
   writeFileSync(
     join(files, 'start'),
-    `httpd -h /app
+    `ln -s /app/page /tmp/page
+    httpd -h /tmp
     /app/ld-* --library-path /app /app/dnsmasq --no-daemon --no-resolv --edns-packet-max=4096 \\
       --txt-record=short.test,hello --txt-record=long.test,${LONG_TEXT.join()} &
     while :; do nc -l -p 9000 -e sh /app/store; done`,

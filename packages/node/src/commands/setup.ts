@@ -183,7 +183,8 @@ async function offerService(
     return answer === true || (await confirm(question, context))
   }
   if (answer === true) throw new NotReadyError(`--systemd: ${obstacle}`)
-  context.note(`The node will run in this terminal, because ${obstacle}.`)
+  if (situation.isAttended) context.note(`The node will run in this terminal, because ${obstacle}.`)
+  else context.note(`The node will not run as a service, because ${obstacle}.`)
   return false
 }
 

@@ -7,6 +7,8 @@
  * - a mode: changes to it
  * - `fill`: fills the guest's disks completely, and grows them
  * - `kill`: kills the daemon while it changes the project to `memory`
+ * - `crowd`: tries to leave `restart` with volumes that do not fit on the disk
+ * - `outage`: cuts the power of the machine with the volumes during a change from `restart`
  * - `failover`: makes the standby take over
  */
 import assert from 'node:assert/strict'
@@ -66,8 +68,9 @@ const failures: unknown[] = []
 // A boot is expensive, so one failure does not end the run.
 for (const step of steps) {
   note(`step: ${step}`)
-  await takeStep(step).catch((error: unknown) => {
-    note(`failed: ${String(error)}`)
+  await takeStep(step).catch(async (error: unknown) => {
+    const said = await other.type(['vm', 'console', NAME]).catch(String)
+    note(`failed: ${String(error)}\n${said}`)
     failures.push(error)
   })
 }
@@ -79,6 +82,8 @@ process.exit(0)
 async function takeStep(step: string): Promise<void> {
   if (step === 'fill') await fillAndGrow()
   else if (step === 'kill') await killDuringChange()
+  else if (step === 'crowd') await refuseCrowded()
+  else if (step === 'outage') await cutPowerDuringChange()
   else if (step === 'failover') await one.command('vm.failover', { name: NAME })
   else await convert(step)
   assert.equal((await house.waitProtected(NAME)).address, address)
@@ -132,6 +137,38 @@ async function killDuringChange(): Promise<void> {
   // The change was undone, unless it was faster than the kill.
   const { survive = 'memory' } = (await other.command('vm.show', { name: NAME })).vm
   note(`it has booted with --survive ${survive}`)
+}
+
+/** The daemon refuses while the guest runs. Otherwise the guest does, when it boots to copy. */
+async function refuseCrowded(): Promise<void> {
+  const half = `${diskMebibytes * 2 ** 19}`
+  await inside('for one in /named /; do busybox fallocate -l $0 $one/filler; done', half)
+  await assert.rejects(deploy('--survive', 'disk'), /do not fit .* add --disk \d+/)
+  await one.type(['stop', NAME])
+  await assert.rejects(deploy('--survive', 'disk'), /keeps its data.*add a larger --disk/)
+  await one.type(['start', NAME])
+  await inside('rm /named/filler /filler')
+}
+
+/** The project must wait for that machine, and then boot there without a command. */
+async function cutPowerDuringChange(): Promise<void> {
+  await inside('sync')
+  const { runner } = await house.waitProtected(NAME)
+  const survivor = runner === one ? other : one
+  const line = ['deploy', project, '--archive', archivePath, '--survive', 'disk']
+  const refusal = survivor.type(line).catch(String)
+  const hasBegun = async (): Promise<string | undefined> =>
+    (await survivor.command('vm.show', { name: NAME })).vm.convertsTo ? undefined : 'not yet'
+  await house.formation.wait(hasBegun, 'the change', WAIT_MS_MAX)
+  await runner.pullPlug()
+  try {
+    assert.match(await refusal, /stays stopped.*its volumes are on/)
+    await assert.rejects(survivor.type(['data', 'volumes', NAME]), /stays stopped/)
+    note(await survivor.type(['ps', NAME]))
+  } finally {
+    await runner.restorePower()
+  }
+  await until('the project', () => fetchPage() !== '')
 }
 
 /** Checks that every copy has the full size, and that no old one is left. */

@@ -1,7 +1,7 @@
 /**
  * usage: full-guest.ts BUNDLE FOLDER, as the first process of a PID and a network namespace
  *
- * Lets a service that runs as root take all of a guest's memory, and then all of its disk. It fails
+ * Lets a service that runs as root take all of a guest's disk, and then all of its memory. It fails
  * if `ps` does not tell, or if a command that the owner needs stops working.
  */
 import assert from 'node:assert/strict'
@@ -88,11 +88,45 @@ async function checkFull(): Promise<void> {
 /** The console tells if the engine has died, or if a disk has no reserve. */
 async function checkConsole(): Promise<void> {
   const { lines } = await node.command('vm.console', { name: 'shop' })
+  note(lines.filter((line) => line.includes('memory')).join('\n'))
   assert.doesNotMatch(lines.join('\n'), /guest: .*(?:ended with|cannot|no reserve)/)
 }
 
 await deploy('first', '--disk', '256m', '--memory', '512', '--cpus', '1', '--standbys', '0')
-await sh('mkdir /data/many; echo kept > /data/row; touch /data/leak')
+await sh('mkdir /data/many; echo kept > /data/row')
+await sh('echo in the layer > /own; echo in the volume > /data/saved')
+await sh('cd /data/many; touch $(seq 13000) ../greedy')
+await checkFull()
+const failures: unknown[] = []
+/** A boot is expensive, so one failure does not end the run. */
+async function check(step: Promise<unknown>, output?: RegExp): Promise<void> {
+  try {
+    const said = await step
+    if (output) assert.match(String(said), output)
+  } catch (error) {
+    note(`failed: ${String(error)}`)
+    failures.push(error)
+  }
+}
+await check(mycelium('cp', 'shop/db:/version/name', '-'), /first/)
+await check(mycelium('cp', 'shop/db:/own', '-'), /in the layer/)
+await check(mycelium('cp', 'shop/volume/data:/saved', '-'), /in the volume/)
+await check(mycelium('data', 'ls', 'shop/db:/data'), /greedy/)
+await check(mycelium('stop', 'shop', 'db'))
+await check(mycelium('cp', 'shop/db:/own', '-'), /in the layer/)
+await check(mycelium('start', 'shop'))
+await check(deploy('second'))
+await check(mycelium('exec', '--one-off', 'shop', 'db', 'cat', '/version/name'), /^second$/)
+await check(mycelium('restart', 'shop'))
+await check(mycelium('stop', 'shop'))
+await check(mycelium('start', 'shop'))
+await check(checkFull())
+await check(mycelium('stop', 'shop', 'db'))
+await check(mycelium('data', 'rm', '-r', 'shop/volume/data:/'))
+await waitUntil('room', ({ notes, usage }) => usage !== undefined && notes.length === 0)
+
+await mycelium('start', 'shop')
+await sh('touch /data/leak')
 await waitUntil(
   'a restart for lack of memory',
   ({ state, services, notes }) =>
@@ -101,21 +135,7 @@ await waitUntil(
     notes.some((line) => line.includes('larger --memory than 512 MiB')),
 )
 await checkConsole()
-
-await sh('cd /data/many; touch $(seq 13000) ../greedy')
-await checkFull()
-assert.match(await mycelium('cp', 'shop/db:/version/name', '-'), /first/)
-await deploy('second')
-const oneOff = ['exec', '--one-off', 'shop', 'db', 'cat', '/version/name']
-assert.equal(await mycelium(...oneOff), 'second')
-await mycelium('restart', 'shop')
-await mycelium('stop', 'shop')
-await mycelium('start', 'shop')
-await mycelium('stop', 'shop', 'db')
-await mycelium('data', 'rm', '-r', 'shop/volume/data:/')
-await waitUntil('room', ({ notes, usage }) => usage !== undefined && notes.length === 0)
-
-await checkConsole()
+assert.deepEqual(failures, [])
 note('all held')
 // Exiting ends the PID namespace, and with it every process that was started.
 process.exit(0)

@@ -16,6 +16,8 @@ const [bundle = '', folder = ''] = process.argv.slice(2)
 process.argv[1] = bundle
 const signal = AbortSignal.timeout(560_000)
 const ADDRESS = '10.203.0.5'
+/** Several leases of the virtual IP, and less than that of the VM, which has no standby. */
+const NO_MAJORITY_MS = 15_000
 const WITHOUT_RIGHTS = ['setpriv', '--bounding-set=-net_admin,-net_raw', '--']
 
 const [one, two, three, laptop] = (await createWire(4, signal)).places
@@ -133,8 +135,9 @@ const FAULTS: Readonly<Record<string, (node: DrillNode, isOn: boolean) => unknow
   frozen: (node, isOn) => node.freeze(isOn),
   'cut off': (node, isOn) => node.setConnected(!isOn),
   killed: (node, isOn) => (isOn ? node.failMachine() : node.up()),
+  unplugged: (node, isOn) => (isOn ? node.pullPlug() : node.restorePower()),
 }
-const faults = Object.entries(FAULTS).filter(([name]) => IS_LONG_FORM || name !== 'killed')
+const faults = Object.entries(FAULTS).slice(0, IS_LONG_FORM ? undefined : 2)
 for (const [index, [name, inflict]] of faults.entries()) {
   const node = await holder()
   await inflict(node, true)
@@ -143,6 +146,16 @@ for (const [index, [name, inflict]] of faults.entries()) {
   console.log(`${node.name} ${name}: waited ${Math.round(performance.now() - startedAt)} ms`)
   assert.equal(await answerAt(laptop, 'name', 'cache-drill.local', laptop.address), ADDRESS)
   await inflict(node, false)
+}
+if (IS_LONG_FORM) {
+  const node = await holder()
+  const majority = [host, ...gateways].filter((other) => other !== node)
+  for (const other of majority) other.freeze(true)
+  for (const until = performance.now() + NO_MAJORITY_MS; performance.now() < until;)
+    assert.equal(await writer.ask('PING'), '+PONG')
+  assert.equal(await answerAt(laptop, 'name', 'cache-drill.local', laptop.address), ADDRESS)
+  console.log(`${node.name} answered without a majority`)
+  for (const other of majority) other.freeze(false)
 }
 await (await holder()).stopDaemon()
 assert.equal(await writer.ask('LPUSH news it'), ':1')

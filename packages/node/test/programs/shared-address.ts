@@ -8,6 +8,7 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
+  addLongFile,
   configureAll,
   deploy,
   DEVICE,
@@ -47,6 +48,19 @@ await step("a client in Docker's first pool is answered", async () => {
 })
 for (const host of [address, ...names])
   await step(`a container reaches ${host}`, () => fetchInside(one, 'shop', `${host}:8080`))
+await addLongFile(other, 'blog')
+const vmAddressOf = async (name: string): Promise<string | undefined> =>
+  (await one.command('vm.show', { name })).vm.address?.replace(/\/.*/, '')
+await step('projects reach each other at their VM addresses', async () => {
+  const ofBlog = `${await vmAddressOf('blog')}:8081`
+  await fetchInside(one, 'shop', ofBlog)
+  await fetchInside(other, 'blog', `${await vmAddressOf('shop')}:8080`)
+  await fetchInside(one, 'shop', ofBlog, 'long')
+})
+await step('projects reach each other by name', async () => {
+  await fetchInside(one, 'shop', `${blog.names[1]}:8081`, 'long')
+  await fetchInside(other, 'blog', `${names[0]}:8080`)
+})
 await step('DNS on UDP port 53 answers the LAN and the container itself', async () => {
   assert.match(await device('askText', address, 'short.test'), /hello/)
   const inside = ['exec', 'shop', 'app', 'nslookup', '-type=txt', 'short.test', address]

@@ -2,7 +2,7 @@
  * usage: shares.ts BUNDLE FOLDER boot|deaths, as the first process of a PID and a network namespace
  *
  * Deploys a project on two machines that appends numbered lines to an NFS and an SMB share. Then it
- * boots the guest without the NAS, or fails the machines 20 times.
+ * runs and boots the guest without the NAS, or fails the machines 20 times.
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -124,6 +124,18 @@ async function fail(number: number): Promise<void> {
   await recover()
 }
 
+async function runWithoutNas(): Promise<void> {
+  const isShown = (state: RegExp, count: number) => async (): Promise<boolean> => {
+    const shown = await other.type(['ps'])
+    return state.test(shown) && shown.split(/The share \w+ is unreachable/).length === count + 1
+  }
+  await nas.setConnected?.(false)
+  await until('the report of both unreachable shares', isShown(/film is degraded/, 2))
+  await nas.setConnected?.(true)
+  await untilWritten()
+  await until('the end of that report', isShown(/film is running.*memory: /s, 0))
+}
+
 async function bootWithoutNas(): Promise<void> {
   await one.command('vm.stop', { name })
   await nas.setConnected?.(false)
@@ -170,6 +182,7 @@ if (part === 'boot') {
   assert.equal((await deploy(other)).outcome, 'unchanged')
   await assert.rejects(one.type(['share', 'remove', 'media']), /is used by film/)
   checkPasswordIsSealed()
+  await runWithoutNas()
   checkLines()
   await bootWithoutNas()
 } else {
