@@ -3,23 +3,29 @@ import { execFileSync } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { prepareContainerArchive } from '../../src/index.ts'
 import { lacking } from '../lacking.ts'
 
 const lack = lacking('apt-get', 'unshare')
 
-it.skipIf(lack)(
-  `PHP starts in the image of Adminer, with its driver for PostgreSQL${lack}`,
-  { timeout: 300_000 },
-  async () => {
-    const root = await mkdtemp(join(tmpdir(), 'sample-'))
-    onTestFinished(() => rm(root, { recursive: true }))
-    const { archivePath } = await prepareContainerArchive('adminer')
-    execFileSync('tar', ['-C', root, '-xf', archivePath, 'layer.tar'])
-    execFileSync('tar', ['-C', root, '-xf', join(root, 'layer.tar')])
-    const php = ['/usr/bin/php', '-dextension=pgsql', '-m']
-    const modules = execFileSync('unshare', ['--map-root-user', `--root=${root}`, ...php])
-    expect(modules.toString().split('\n')).toContain('pgsql')
-  },
-)
+/** Unpacks a sample image, and returns what a command prints in it. */
+async function runIn(kind: 'adminer' | 'postgres', ...command: string[]): Promise<string> {
+  const root = await mkdtemp(join(tmpdir(), 'sample-'))
+  onTestFinished(() => rm(root, { recursive: true }))
+  const { archivePath } = await prepareContainerArchive(kind)
+  execFileSync('tar', ['-C', root, '-xf', archivePath, 'layer.tar'])
+  execFileSync('tar', ['-C', root, '-xf', join(root, 'layer.tar')])
+  return execFileSync('unshare', ['--map-root-user', `--root=${root}`, ...command]).toString()
+}
+
+describe.skipIf(lack)(`a sample image${lack}`, { timeout: 300_000 }, () => {
+  it('of Adminer starts PHP, with its driver for PostgreSQL', async () => {
+    const modules = await runIn('adminer', '/usr/bin/php', '-dextension=pgsql', '-m')
+    expect(modules.split('\n')).toContain('pgsql')
+  })
+
+  it('of PostgreSQL starts the server program', async () => {
+    expect(await runIn('postgres', '/usr/bin/postgres', '--version')).toContain('(PostgreSQL)')
+  })
+})
