@@ -22,6 +22,7 @@ const pairStanding = z.lazy(() =>
         why: z.string(),
         node: nodeId.optional(),
         since: z.number().optional(),
+        unreachable: nodeId.optional(),
         error: z.string().optional(),
       })
       .optional(),

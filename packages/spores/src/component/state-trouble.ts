@@ -28,12 +28,14 @@ export function describeFailure(error: Error): string {
   )
 }
 
-type Standing = Pick<PrimaryStatus, 'phase' | 'leader' | 'message' | 'error'>
+type Standing = Pick<PrimaryStatus, 'phase' | 'leader' | 'message' | 'error' | 'pair'>
 
-function troubleOf({ phase, leader, message, error }: Standing): string | undefined {
+function troubleOf({ phase, leader, message, error, pair }: Standing): string | undefined {
   if (error !== undefined) return describeFailure(error)
   // A node that is no replica knows only that nothing responds.
   if (phase !== 'member' || leader !== undefined) return undefined
+  if (pair?.limit?.unreachable !== undefined && pair.limit.why.startsWith('place-'))
+    return `${message}. To do: bring back the other machine or the witness`
   return (
     `${message}. To do: start the other voters (mycelium members), or, if most are ` +
     'permanently lost and will stay off, stop this node and run mycelium kv restore --from-disk'

@@ -58,6 +58,8 @@ export interface PairStanding {
     readonly node?: NodeId
     /** When the vote was taken, by the clock of `node`. */
     readonly since?: UnixMs
+    /** The other machine, if it is unreachable while `node` has a problem of its own. */
+    readonly unreachable?: NodeId
     /** The error message from the witness. */
     readonly error?: string
   }
@@ -140,7 +142,8 @@ function ofOne({ node, report }: PairSide, missed: NodeId): Verdict {
   const since = newest && { since: newest.at }
   if (isHolding(report)) return { mayDie: [], limit: { why: 'alone', node, ...since } }
   if (vote === 'theirs') return { mayDie: [], limit: { why: 'waiting', node: missed, ...since } }
-  return { mayDie: [], limit: trouble ? { ...trouble, node } : { why: 'silent', node: missed } }
+  if (trouble) return { mayDie: [], limit: { ...trouble, node, unreachable: missed } }
+  return { mayDie: [], limit: { why: 'silent', node: missed } }
 }
 
 function ofBoth(sides: readonly [HeardSide, HeardSide], servedBy: NodeId | undefined): Verdict {

@@ -47,7 +47,8 @@ export function pairWords(
     place === undefined
       ? '1 voter, the witness has no vote yet'
       : `2 voters and a witness, ${tolerance}`
-  const why = limit === undefined ? '' : `: ${describeLimit(limit, nameOf)}`
+  const away = limit?.unreachable ? `${nameOf(limit.unreachable)} is unreachable, and ` : ''
+  const why = limit === undefined ? '' : `: ${away}${describeLimit(limit, nameOf)}`
   const error = limit?.error === undefined ? '' : ` (${limit.error})`
   const slow =
     leaseTtlMs === undefined ? '' : `; the witness is slow, leases need a TTL of ${leaseTtlMs} ms`

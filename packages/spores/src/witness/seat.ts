@@ -33,6 +33,8 @@ export interface SeatDeps extends ThirdDeps {
 }
 
 const NAME_BYTES = 12
+/** How long a new witness voter may lack its first record before that is logged. */
+const FOUNDING_MS = 3_000
 
 /** Returns a random name for a witness voter or a run. */
 export function randomName(random: Random): string {
@@ -54,6 +56,7 @@ export class Seat {
   #newest: StoredRecord | undefined
   #isSettled = false
   #isSplit = false
+  #logged: Trouble['why'] | undefined = 'forming'
   /**
    * The last time of trouble. Earlier calls may have waited for a process, a connection or an
    * outage, so their latency is ignored.
@@ -181,8 +184,7 @@ export class Seat {
   }
 
   async #visit(visit: Visit): Promise<void> {
-    const { clock, logger } = this.#deps
-    const before = this.visits.trouble(visit.at)?.why
+    const { clock } = this.#deps
     const { asked } = this.probes.theirs
     const { newest, trouble, isReplaced } = await this.#find(visit)
     if (this.#ended.signal.aborted) return
@@ -190,12 +192,19 @@ export class Seat {
     if (newest !== undefined) this.#learn(newest)
     if (visit.type !== 'look') this.probes.did({ answered: asked })
     this.visits.ended(visit, trouble, clock.now())
-    if (trouble?.why !== before) {
-      const fields = { third: this.pairing.third, ...trouble }
-      if (trouble === undefined) logger.log('info', 'the witness works', fields)
-      else logger.log('warn', 'the witness is failing', fields)
-    }
+    this.#logChange(trouble)
     this.#deps.visited()
+  }
+
+  #logChange(trouble: Trouble | undefined): void {
+    const { clock, logger } = this.#deps
+    // The other machine may still be creating the first record of a new witness voter.
+    const isNew = this.#newest === undefined && this.visits.troubleMs(clock.now()) < FOUNDING_MS
+    if (trouble?.why === this.#logged || (isNew && trouble?.why === 'place-empty')) return
+    this.#logged = trouble?.why
+    const fields = { third: this.pairing.third, ...trouble }
+    if (trouble === undefined) logger.log('info', 'the witness works', fields)
+    else logger.log('warn', 'the witness is failing', fields)
   }
 
   async #find({ type }: Visit): Promise<Finding> {

@@ -25,6 +25,12 @@ describe('the error message when the shared state is unavailable', () => {
     expect(told.cause).toBe(error)
   })
 
+  it('suggests no restore if the witness or the other machine only has to return', () => {
+    const pair = { mayDie: [], limit: { why: 'place-away', unreachable: leader } } as const
+    const told = explained(new KeyValueUnavailableError('late'), { ...noMajority, pair }) as Error
+    expect(told.message).toMatch(/To do: bring back the other machine or the witness$/)
+  })
+
   it('is unchanged if there is a leader, if this node is a client, or for other errors', () => {
     const error = new KeyValueUnavailableError('too much waits')
     expect(explained(error, { ...noMajority, leader })).toBe(error)

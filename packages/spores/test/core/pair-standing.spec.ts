@@ -63,9 +63,13 @@ it.each<[Said, Said, string]>([
   [
     { trouble: { why: 'place-lost' } },
     undefined,
-    'tolerates 0 failures: A finds that the witness has lost',
+    'tolerates 0 failures: B is unreachable, and A finds that the witness has lost',
   ],
-  [{ trouble: { why: 'behind' } }, undefined, 'tolerates 0 failures: the log of A is older'],
+  [
+    { trouble: { why: 'behind' } },
+    undefined,
+    'tolerates 0 failures: B is unreachable, and the log of A is older',
+  ],
 ])('%j and %j: %s', (a, b, expected) => {
   expect(words(a, b)).toContain(`2 voters and a witness, ${expected}`)
 })
