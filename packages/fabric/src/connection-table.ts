@@ -8,6 +8,7 @@ import {
   type LinksEffect,
   type LinksInput,
 } from './core/links.ts'
+import { PeerChecks } from './peer-checks.ts'
 import { pingConnection } from './ping.ts'
 import type { TwinPair } from './duplicate-identity.ts'
 
@@ -38,6 +39,7 @@ export interface ConnectionTableListener {
 
 /** Tracks libp2p connections and executes the effects of `core/links.ts` on them. */
 export class ConnectionTable {
+  readonly checks: PeerChecks
   readonly #deps: ConnectionTableDeps
   readonly #config: ConnectionTableConfig
   readonly #links: Links
@@ -61,6 +63,8 @@ export class ConnectionTable {
     this.#config = config
     this.#listener = listener
     this.#links = createLinks(deps, config)
+    const ping = (connection: Connection) => pingConnection(connection, deps, config.pingTimeoutMs)
+    this.checks = new PeerChecks({ clock: deps.clock, ping })
   }
 
   get peers(): readonly NodeId[] {
@@ -204,6 +208,7 @@ export class ConnectionTable {
         this.#deps,
         this.#config.pingTimeoutMs,
       )
+      this.checks.heard(connection)
       this.#step({ type: 'pong', connection: name, ...pong })
       if (unixMs !== undefined && this.used(peer) === connection) this.#listener.time(peer, unixMs)
     } catch (error) {

@@ -42,6 +42,9 @@ export const HEARTBEAT_MS = 5_000
 /** The timeout of a ping. */
 export const PING_TIMEOUT_MS = 5_000
 
+/** A peer that does not answer a check within this time is reported as silent. */
+export const CHECK_MS_MAX = 1_500
+
 /** This many failed pings in a row end a connection. One suffices if another connection works. */
 export const MISSES_MAX = 2
 

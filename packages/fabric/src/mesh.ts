@@ -114,6 +114,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
         isOutbound,
         isRelayed,
         ...(roundTripMs !== undefined && { roundTripMs }),
+        ...(this.#table.checks.isSilent(connection) && { isSilent: true }),
       }
     })
   }
@@ -234,6 +235,17 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
     return this.#table.used(peer) !== undefined || this.#isOnDemand(peer)
   }
 
+  async checkPeers(peers: readonly NodeId[] = this.#table.peers): Promise<readonly NodeId[]> {
+    const { checks } = this.#table
+    const checked = peers.map(async (peer) => {
+      const connection = this.#table.used(peer)
+      if (connection === undefined) return []
+      await checks.check(connection)
+      return checks.isSilent(connection) ? [peer] : []
+    })
+    return (await Promise.all(checked)).flat()
+  }
+
   roundTripMs(peer: NodeId): number | undefined {
     return this.#table.roundTripMs(peer)
   }
@@ -248,6 +260,7 @@ export abstract class Mesh extends TypedTarget<FabricEvents> implements FabricSe
 
   /** In a partial mesh, what a peer sends replaces most heartbeats, which saves CPU time. */
   #heard(connection: Connection): void {
+    this.#table.checks.heard(connection)
     if (this.#demand.isLimited) this.#table.heard(connection)
   }
 

@@ -40,6 +40,8 @@ export interface PeerView {
   readonly address: string
   readonly isOutbound: boolean
   readonly isRelayed: boolean
+  /** True if the peer did not answer {@link Fabric.checkPeers}, and has sent nothing since. */
+  readonly isSilent?: boolean
 }
 
 /** A node's connections to its peers. It can be started and stopped only once. */
@@ -90,6 +92,11 @@ export interface Fabric extends TypedEvents<FabricEvents>, Startable {
   hurry(): void
   /** Returns true if the peer is connected or is one of {@link onDemand}, in constant time. */
   isReachable?(peer: NodeId): boolean
+  /**
+   * Pings connected peers now, by default all, and returns those that do not answer within 1.5 s.
+   * Their connections stay open until the heartbeats fail too.
+   */
+  checkPeers?(peers?: readonly NodeId[]): Promise<readonly NodeId[]>
   roundTripMs(peer: NodeId): number | undefined
   /**
    * Reads a peer's clock without a full connection, in at most 5 s. Returns `undefined` if the peer

@@ -67,3 +67,24 @@ describe('five nodes, one of them in a separate process', () => {
     await fabric.stop()
   })
 })
+
+it('a check reports a paused peer that is still connected, until it answers', async () => {
+  const fabric = await newFabric({ heartbeatMs: 60_000, pingTimeoutMs: 600_000 })
+  await fabric.start()
+  const peers = [{ peer: fabric.nodeId, addresses: fabric.addresses }]
+  const init = { key: await newKey(), listen: ['/ip4/127.0.0.1/tcp/0'], peers }
+  await using child = await NodeProcess.start({ ...init, heartbeatMs: 60_000 })
+  const untilAnswering = () =>
+    expect.poll(() => fabric.checkPeers?.(), { timeout: 30_000 }).toEqual([])
+  await whenever([fabric], () => fabric.peers.length === 1)
+  await expect.poll(() => fabric.roundTripMs(child.nodeId), { timeout: 30_000 }).toBeDefined()
+  await untilAnswering()
+  child.signal('SIGSTOP')
+  // The signal takes effect a moment later.
+  await expect.poll(() => fabric.checkPeers?.(), { timeout: 30_000 }).toEqual([child.nodeId])
+  expect(fabric.peers).toMatchObject([{ peer: child.nodeId, isSilent: true }])
+  child.signal('SIGCONT')
+  await untilAnswering()
+  expect(fabric.peers[0]).not.toHaveProperty('isSilent')
+  await fabric.stop()
+})

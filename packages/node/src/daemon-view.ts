@@ -194,7 +194,7 @@ export class DaemonView {
         isAuthority: authorities.has(node),
         state,
         ...(gossip && { gossip }),
-        ...(peer?.roundTripMs !== undefined && { rttMs: peer.roundTripMs }),
+        ...answerOf(peer),
         ...(clockAheadMs !== undefined && { clockAheadMs }),
         ...(points !== undefined && { trust: points }),
         ...(rank === 'barred' && { isBarred: true }),
@@ -262,6 +262,11 @@ function diskCheckOf({ kind, fault }: DiskWatch): Check {
   }
 }
 
+function answerOf(peer: PeerView | undefined): Pick<MemberStatus, 'isSilent' | 'rttMs'> {
+  if (peer?.isSilent) return { isSilent: true }
+  return peer?.roundTripMs === undefined ? {} : { rttMs: peer.roundTripMs }
+}
+
 function connectionInWords(
   state: MemberStatus['state'],
   peer: PeerView | undefined,
@@ -270,6 +275,7 @@ function connectionInWords(
   if (isSelf) return state === 'degraded' ? 'certificate expired' : 'this node'
   if (state === 'away') return 'not connected'
   if (peer === undefined) return 'connects on demand'
+  if (peer.isSilent) return 'does not answer'
   const how = peer.isRelayed ? 'through a relay' : 'directly'
   return state === 'degraded' ? `certificate expired, connected ${how}` : `connected ${how}`
 }

@@ -166,6 +166,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       status: () => this.view.status(),
       names: () => this.view.names(),
       refresh: async () => void (await Promise.all([components.refresh(), disk.refresh()])),
+      checkMembers: async () => void (await fabric.checkPeers?.()),
       irreplaceable: () => components.irreplaceable(),
       lostWith: (node, options) => components.lostWith(node, options),
       isRevoked: () => this.isRevoked,

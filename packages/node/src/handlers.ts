@@ -40,6 +40,8 @@ export interface Executor {
   names?(): NodeNames
   /** Lets components refresh their status. */
   refresh?(): Promise<void>
+  /** Checks whether the connected members still answer. */
+  checkMembers?(): Promise<void>
   /** Executes a component's command. */
   call(owner: Component, command: NodeCommand, options: AbortOptions): Promise<unknown>
   /** Lists what the network may lose without this node, according to its components. */
@@ -127,10 +129,13 @@ export const NODE_HANDLERS: NodeHandlers = {
     return {}
   },
   status: async (executor) => {
-    await executor.refresh?.()
+    await Promise.all([executor.refresh?.(), executor.checkMembers?.()])
     return statusOf(executor)
   },
-  nodes: async (executor) => ({ members: statusOf(executor).members }),
+  nodes: async (executor) => {
+    await executor.checkMembers?.()
+    return { members: statusOf(executor).members }
+  },
   revoke: async (executor, { node, reason }) => {
     // The revocation does not wait for the answer: the node may be compromised.
     const losses = findLosses((options) => [executor.lostWith?.(node as NodeId, options)])

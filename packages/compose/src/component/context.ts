@@ -11,6 +11,11 @@ export type ProjectsDeps = NodeContext & PrimaryState & VmsOfNode
 /** The dependencies that all parts of the component share. */
 export interface Context extends Omit<ProjectsDeps, 'call'> {
   readonly records: ProjectStore
+  /**
+   * The error of each project's last deploy from this node, if it failed. It is not in the shared
+   * state, because it may quote the Compose file.
+   */
+  readonly failedDeploys: Map<string, string>
   readonly call: <Name extends keyof Below>(
     name: Name,
     input: OptionsOf<Below[Name]>,

@@ -49,7 +49,9 @@ export async function addUsage(
     }
   } catch (error) {
     signal.throwIfAborted()
-    const note = `Its use of disk and memory is unknown: ${(error as Error).message}`
+    const note =
+      `Its use of disk and memory is unknown: ${(error as Error).message}. The guest may be ` +
+      `overloaded, or its disk full. Try again, or see: mycelium data volumes ${view.name}`
     return { ...view, notes: [note, ...view.notes] }
   }
 }

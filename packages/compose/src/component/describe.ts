@@ -60,6 +60,7 @@ export async function describe(
       ...{ name, condition },
       ...(watched.has(name) && { restarts: watched.get(name) }),
     }))
+  const isEmpty = record.stage !== 'deployed' && containers?.length === 0
   return {
     name,
     state: stateOf(record, vm, conditions),
@@ -69,13 +70,14 @@ export async function describe(
     notes: [
       ...(containers ?? []).flatMap(waitingNote),
       ...outOfMemoryNotes({ services, vm }),
+      ...failureNote(context, record),
       ...notesOf(record, vm, conditions),
       ...(vm && standbyTroubleOf(context, vm) ? [NO_STANDBY] : []),
       ...(vm?.noWayOut ? [vm.noWayOut] : []),
       ...(published?.notes ?? []),
       ...(runs && record.lacksAddress ? [noAddressNote(lan)] : []),
     ],
-    message: vm ? guestStatusMessage(context, vm) : 'it has no guest',
+    message: vm ? guestStatusMessage(context, vm, isEmpty) : 'it has no guest',
   }
 }
 
@@ -110,6 +112,7 @@ function stateOf(
   conditions: Conditions | undefined,
 ): ProjectState {
   if (vm === undefined || stage === 'removing' || vm.convertsTo) return 'unfinished'
+  if (vm.startsAgain) return 'starting'
   if (vm.state !== 'running') return vm.state
   if (stage !== 'deployed') return 'unfinished'
   // After a failover, such a guest removes its containers, and then creates them again.
@@ -149,7 +152,8 @@ function emptyStandbysOf(
   { state, node: active, hosts, backups, protectedBy, unable = [] }: Vm,
 ): { readonly node: string; readonly obstacle: string | undefined }[] {
   if (state !== 'running' || backups === 0 || protectedBy.length > 0) return []
-  const reached = new Set<string>([fabric.nodeId, ...fabric.peers.map(({ peer }) => peer)])
+  const answering = fabric.peers.filter(({ isSilent }) => !isSilent)
+  const reached = new Set<string>([fabric.nodeId, ...answering.map(({ peer }) => peer)])
   return hosts
     .filter((node) => node !== active)
     .map((node) => {
@@ -183,12 +187,15 @@ async function askEngine(
   }
 }
 
-function guestStatusMessage(context: Context, vm: Vm): string {
+/** @param isEmpty - true if no deploy has created a service yet */
+function guestStatusMessage(context: Context, vm: Vm, isEmpty: boolean): string {
   const { state, node, backups, hosts, survive = 'memory', message } = vm
   if (vm.convertsTo) return message
+  if (vm.startsAgain) return 'its guest reboots for a change'
   if (state === 'stopped') return 'its data is kept'
   if (state !== 'running') return `its guest: ${message}`
   const where = `on ${node === context.fabric.nodeId ? 'this machine' : node}`
+  if (isEmpty) return `its guest runs ${where}, and has no services`
   if (vm.isProtected) return `${where}; survives a host failure ${SURVIVES[survive]}`
   if (backups === 0) return `${where}, without a standby: it does not survive a host failure`
   const trouble = standbyTroubleOf(context, vm)
@@ -213,10 +220,16 @@ function notesOf(
     .map(([service]) => `To see what is wrong with ${service}: mycelium logs ${name} ${service}`)
   if (stage !== 'deployed' || vm === undefined)
     notes.push('Its last deploy is not finished. If none is running, deploy it again.')
-  else if (vm.state === 'stopped') notes.push(`To start it: mycelium start ${name}`)
+  else if (vm.state === 'stopped' && !vm.startsAgain)
+    notes.push(`To start it: mycelium start ${name}`)
   else if (vm.state === 'running' && conditions === undefined)
     notes.push(`Its engine does not answer yet. If this persists: mycelium vm console ${name}`)
   return notes
+}
+
+function failureNote({ failedDeploys }: Context, { name, stage }: ProjectRecord): string[] {
+  const cause = stage === 'new' || stage === 'deploying' ? failedDeploys.get(name) : undefined
+  return cause === undefined ? [] : [`The last deploy from this node failed: ${cause}`]
 }
 
 function waitingNote({ name, waitsFor }: ServiceStatus): string[] {

@@ -22,7 +22,8 @@ type Work<Given, Answer> = (context: Context, input: Given, call: Call) => Promi
 export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
   const records = new ProjectStore(deps)
   // SAFETY: a command's result follows its specification.
-  const context: Context = { ...deps, records, call: deps.call as Context['call'] }
+  const call = deps.call as Context['call']
+  const context: Context = { ...deps, records, call, failedDeploys: new Map() }
   const reconciler = new Reconciler(context)
   const stopped = new AbortController()
   const ends = new AsyncDisposableStack()

@@ -113,7 +113,9 @@ function renderStatus(status: NodeStatus, parts: readonly StatusPart[]): readonl
   const { networkName, network, node, name, phase, uptimeMs, rssBytes, listening, members } = status
   const self = name === undefined ? node : `${name} (${node})`
   const mebibytes = Math.round(rssBytes / 2 ** 20)
-  const connected = members.filter(({ isSelf, state }) => !isSelf && state !== 'away').length
+  const connected = members.filter(
+    ({ isSelf, state, isSilent }) => !isSelf && state !== 'away' && !isSilent,
+  ).length
   return [
     `network  ${networkName} (${network})`,
     `node     ${self}, ${phase}, up ${renderDuration(uptimeMs)}, ${mebibytes} MiB`,
@@ -154,7 +156,11 @@ async function showNodes(options: NodeOptions, context: CommandContext): Promise
   return EXIT_OK
 }
 
-function stateLabel(state: MemberStatus['state'], gossip: MemberStatus['gossip']): string {
+function stateLabel(
+  state: MemberStatus['state'],
+  { gossip, isSilent }: Pick<MemberStatus, 'gossip' | 'isSilent'>,
+): string {
+  if (isSilent) return 'silent'
   if (state === 'away') return gossip === 'offline' ? gossip : 'unreachable'
   return gossip === 'alive' ? gossip : state
 }
@@ -174,7 +180,7 @@ function renderMembers(
     nodeTypeLabel(nodeType),
     isAuthority ? 'yes' : '',
     ...ifTrust(`${rest.trust ?? ''} ${rest.isBarred ? 'barred' : ''}`.trim()),
-    stateLabel(state, rest.gossip),
+    stateLabel(state, rest),
     rttMs === undefined ? '' : `${rttMs.toFixed(1)} ms`,
     rest.message + promotionNoteOf(rest),
   ])

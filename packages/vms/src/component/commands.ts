@@ -158,6 +158,8 @@ const vm = z.lazy(() =>
     survive: survival.optional(),
     /** The mode to which it is being changed. */
     convertsTo: survival.optional(),
+    /** True if it is stopped for a change, after which its hosts boot it again. */
+    startsAgain: z.boolean().optional(),
     /** Its volume, if only its disk survives. */
     volume: z.object({ name: z.string(), mebibytes: z.int(), isEncrypted: z.boolean() }).optional(),
     accelerator: z.enum(['kvm', 'tcg']),

@@ -104,8 +104,9 @@ function describeAppliance(
   vm: VmDefinition,
   offers: VmManager['gateways'],
 ): Partial<CommandResult<'vm.create'>['vm']> {
-  const { image, belongsTo, privatePorts, gateways, conversion } = vm
+  const { image, belongsTo, privatePorts, gateways, conversion, startsAgain } = vm
   return {
+    ...(startsAgain && { startsAgain }),
     ...(conversion && { convertsTo: conversion.to }),
     ...(isAppliance(vm) && { imageDigest: image.digest }),
     ...(belongsTo && { belongsTo }),

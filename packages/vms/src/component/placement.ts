@@ -17,7 +17,7 @@ const HOLDERS_MS = 5_000
 export interface PlacementDeps extends Pick<PrimaryState, 'directory' | 'listLeases'> {
   readonly clock: Clock
   readonly trust: Pick<Trust, 'standingOf'>
-  readonly fabric: Pick<Fabric, 'nodeId' | 'roundTripMs'>
+  readonly fabric: Pick<Fabric, 'nodeId' | 'roundTripMs' | 'checkPeers'>
   /** Returns the reachable nodes' offers for a service. */
   readonly offersOf: (service: string) => readonly KnownOffer[]
   /** Returns the gateways. */
@@ -64,6 +64,11 @@ export class Placement {
       const found = { ...(unfit && { unfit }), ...(failure && { failure }) }
       return { ...candidate, ...found, ...(files && { files }) }
     })
+  }
+
+  /** Returns those of the nodes that are still connected, but do not answer now. */
+  async silentAmong(nodes: readonly NodeId[]): Promise<readonly NodeId[]> {
+    return (await this.#deps.fabric.checkPeers?.(nodes)) ?? []
   }
 
   /** Returns the VM's other reachable hosts that report a good copy of its disk. */

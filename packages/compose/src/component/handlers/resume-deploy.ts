@@ -3,6 +3,7 @@
  * and elections fail without any fault, and a first deploy is what overloads it.
  */
 import { codeOf } from '@mycelium/component'
+import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import { Progress } from '../../core/progress.ts'
 import { type Call, contentsOf, notingProgress } from '../call.ts'
@@ -31,12 +32,17 @@ export async function deployResuming(
     try {
       return await withProjectLock(context, input.name, watched, (own) => {
         hasBegun = true
+        context.failedDeploys.delete(input.name)
         return deploy(context, input, own, open)
       })
     } catch (error) {
       call.signal.throwIfAborted()
       if (progress.count > before) attempts = 1
-      if (!hasBegun || attempts === ATTEMPTS_MAX || !isOutage(error)) throw error
+      if (!hasBegun) throw error
+      if (attempts === ATTEMPTS_MAX || !isOutage(error)) {
+        context.failedDeploys.set(input.name, messageOf(error).replace(/\n.*/s, ''))
+        throw error
+      }
     }
     call.onProgress(`the shared state did not answer in time; continuing with ${input.name}`)
     await pause(RETRY_MS, call.signal, context.clock)

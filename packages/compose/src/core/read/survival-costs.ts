@@ -15,7 +15,7 @@ export const SURVIVAL_COSTS: Readonly<Record<Survival, SurvivalWords>> = {
   memory: {
     outcome: 'continues on a standby with its memory and open connections',
     traffic: 'all changes of memory and disk; measured when idle: 130 kB/s',
-    waiting: 'measured: 20 ms more for each response; 1 to 10 s for a failover',
+    waiting: 'measured: 20 ms more for each response; about 1 s for a failover',
   },
   disk: {
     outcome: 'reboots on a standby with all flushed data',

@@ -98,7 +98,13 @@ describe('a later deploy', () => {
     await expect(kit.deploy(next)).rejects.toThrow(/cannot reach the registry.*; install passt$/)
     expect(await kit.view()).toMatchObject({
       state: 'unfinished',
-      notes: [expect.stringContaining('deploy it again'), 'install passt'],
+      notes: [
+        expect.stringMatching(
+          /^The last deploy from this node failed: .*cannot reach the registry/,
+        ),
+        expect.stringContaining('deploy it again'),
+        'install passt',
+      ],
     })
     kit.engine.onCompose = () => undefined
     expect((await kit.plan(next)).changes).toEqual([
@@ -106,6 +112,13 @@ describe('a later deploy', () => {
       'service cache: added',
     ])
     expect((await kit.deploy(next)).project.state).toBe('running')
+  })
+
+  it('shows a guest that reboots for a change as starting', async () => {
+    const kit = await deployed()
+    kit.changeVm({ state: 'stopped', startsAgain: true })
+    const message = 'its guest reboots for a change'
+    expect(await kit.view()).toMatchObject({ state: 'starting', message, notes: [] })
   })
 
   it('retries when the engine disconnects, for at most three attempts', async () => {

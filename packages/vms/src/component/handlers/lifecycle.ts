@@ -127,17 +127,30 @@ export async function startAgain(
   await vmStart(vms, { name }, { ...options, isAgain: true })
 }
 
+/** Reads a VM's definition and lease. If its guest is shutting down, it first waits for that. */
+async function afterShutdown(
+  vms: VmManager,
+  name: string,
+  options: AbortOptions,
+): Promise<{ readonly before: VmDefinition; readonly now: VmView }> {
+  for (;;) {
+    const before = await definitionOf(vms, name)
+    const now = await vms.leases.view(name)
+    if (!before.isStopped || now.active === undefined) return { before, now }
+    // One of its hosts may boot it again between two reads of the lease.
+    const hasEnded = ({ active, view }: VmView): boolean =>
+      active === undefined || view.epoch !== now.view.epoch || !vms.definitions.get(name)?.isStopped
+    await vms.leases.until(name, hasEnded, options)
+  }
+}
+
 export async function vmStart(
   vms: VmManager,
   { name }: CommandInput<'vm.start'>,
   { isAgain = false, ...options }: AbortOptions & { readonly isAgain?: boolean },
 ): Promise<CommandResult<'vm.start'>> {
-  const before = await definitionOf(vms, name)
+  const { before, now } = await afterShutdown(vms, name, options)
   await checkScratchHost(vms, before)
-  const now = await vms.leases.view(name)
-  if (before.isStopped && now.active !== undefined) {
-    throw new NotReadyError(`${name} is still being stopped`, { fix: 'try again' })
-  }
   if (stateOf(before, now) === 'lost' && before.survive === undefined) {
     throw new NotReadyError(`no node runs ${name}, and it was not stopped`, {
       fix: fixOfLost(before),
@@ -322,13 +335,13 @@ export async function describeNow(
 ): Promise<CommandResult<'vm.create'>['vm']> {
   const candidates = await vms.placement.candidates(definition)
   const disk = await vms.volumes.show(definition)
-  return describeVm(
-    vms,
-    definition,
-    now ?? (await vms.leases.view(definition.name)),
-    candidates,
-    disk,
-  )
+  const view = now ?? (await vms.leases.view(definition.name))
+  // A host that is not in sync may be syncing, or may have lost power a moment ago.
+  const inSync = [view.active, ...standbysIn(view)]
+  const others = view.active ? definition.hosts.filter((node) => !inSync.includes(node)) : []
+  const silent = others.length > 0 ? await vms.placement.silentAmong(others) : []
+  const reached = candidates.filter(({ node }) => !silent.includes(node))
+  return describeVm(vms, definition, view, reached, disk)
 }
 
 /** Reads a VM's definition. Rejects with `ERR_NODE_USAGE` if there is no such VM. */

@@ -142,10 +142,11 @@ class Site {
     const volumes = { volumes: this.#volumes, resize: unused, imagePath: unused }
     return {
       definitions,
-      leases: { view, until, writeOff: unused },
+      leases: { view, until, writeOff: unused, lastGrant: unused },
+      survey: { isEnded: unused },
       volumes: new VmVolumes({ ...volumes, definitions: () => definitions }),
       placement: {
-        ...{ hosts, candidates: hosts, unableToGrow: () => [] },
+        ...{ hosts, candidates: hosts, unableToGrow: () => [], silentAmong: () => [] },
         isReadByAll: () => this.isReadByAll,
       },
       images: { findSystem: () => ({ ref: { name: 'compose', digest: 'e'.repeat(64) } }) },

@@ -4,7 +4,12 @@ import type { NodeId } from '@mycelium/interface'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 import type { KnownHost } from '../../../src/component/fit-hosts.ts'
-import { vmFailover, vmMigrate, vmStart } from '../../../src/component/handlers/lifecycle.ts'
+import {
+  describeNow,
+  vmFailover,
+  vmMigrate,
+  vmStart,
+} from '../../../src/component/handlers/lifecycle.ts'
 import type { VmView } from '../../../src/component/vm-view.ts'
 import type { VmManager } from '../../../src/component/vm-manager.ts'
 import { someVm } from '../../some-vm.ts'
@@ -21,11 +26,13 @@ let now: VmView
 /** The views that the lease will report next, in order. */
 let later: VmView[]
 let candidates: Partial<KnownHost>[]
+let silent: NodeId[]
 
 const vms = {
   voterCount: 3,
   definitions: {
     find: () => vm,
+    get: () => vm,
     change: (_: string, to: (now: VmDefinition) => VmDefinition | undefined) => (vm = to(vm) ?? vm),
     until: () => new Promise(() => {}),
   },
@@ -33,11 +40,16 @@ const vms = {
     view: () => now,
     until: (_: string, isSo: (view: VmView) => boolean) => {
       const found = [now, ...later].find(isSo)
+      now = found ?? now
       return found ? Promise.resolve(found) : Promise.reject(new NotReadyError('too late'))
     },
   },
-  placement: { candidates: () => candidates },
-  volumes: { show: () => {}, follow: () => {} },
+  placement: {
+    candidates: () => candidates,
+    hosts: () => candidates,
+    silentAmong: (nodes: NodeId[]) => nodes.filter((node) => silent.includes(node)),
+  },
+  volumes: { show: () => {}, follow: () => {}, prepare: () => {} },
 } as unknown as VmManager
 
 beforeEach(() => {
@@ -45,6 +57,7 @@ beforeEach(() => {
   now = viewOf(a, 5n, b)
   later = []
   candidates = []
+  silent = []
 })
 
 describe('a failover', () => {
@@ -94,11 +107,28 @@ describe('a migration', () => {
   })
 })
 
-it('a VM is not started while it is stopping, or while a standby may take over', async () => {
+describe('a start', () => {
   const start = () => vmStart(vms, { name: 'db' }, {})
-  vm = someVm({ isStopped: true })
-  await expect(start()).rejects.toThrow('still being stopped')
-  vm = someVm()
-  now = viewOf(undefined, 5n, b)
-  await expect(start()).rejects.toThrow('no node runs db, and it was not stopped')
+
+  it('waits until a guest that is shutting down has ended', async () => {
+    vm = someVm({ isStopped: true })
+    await expect(start()).rejects.toThrow('too late')
+    expect(vm.isStopped).toBe(true)
+    later = [viewOf(undefined, 5n)]
+    await start()
+    expect(vm).toMatchObject({ isStopped: false, bootEpoch: '5' })
+  })
+
+  it('is refused while a standby may take over', async () => {
+    now = viewOf(undefined, 5n, b)
+    await expect(start()).rejects.toThrow('no node runs db, and it was not stopped')
+  })
+})
+
+it('a standby is only said to be syncing if its node answers', async () => {
+  now = viewOf(a, 5n)
+  candidates = [{ node: a }, { node: b }]
+  expect((await describeNow(vms, vm)).message).toBe('unprotected: its standby is syncing')
+  silent = [b]
+  expect((await describeNow(vms, vm)).message).toBe('unprotected: b cannot be reached')
 })
