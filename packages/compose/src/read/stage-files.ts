@@ -2,7 +2,7 @@
  * Finds and stages all files that Compose will read, following `include`, `extends` and `env_file`.
  */
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import { COOLIFY_KEYS } from '../core/read/dialects/coolify.ts'
+import { coolifyEntriesIn } from '../core/read/dialects/coolify.ts'
 import { outsideMessage } from '../core/read/move-paths.ts'
 import {
   entriesAt,
@@ -185,7 +185,7 @@ async function stageText(
     if (named) await stageFile({ ...walk, base: dirname(named) }, named, entry)
   }
   await stageIncludes(walk, outline, followOrEnd)
-  for (const { path, keyRange, valueRange } of entriesAt(outline, ...COOLIFY_KEYS)) {
+  for (const { path, keyRange, valueRange } of coolifyEntriesIn(outline)) {
     if (keyRange) replace(keyRange, `x-${path.at(-1)}`)
     // Compose would look for variables in the content of a file.
     if (valueRange) replace(valueRange, '')

@@ -152,6 +152,7 @@ services:
       - type: bind
         source: ./etc/start.sh
         target: /start.sh
+        mode: "0755"
         content: |
           #!/bin/sh
           echo \${1 $HOME
@@ -163,6 +164,12 @@ services:
     expect(source.files).toMatchObject([{ path: 'etc' }, { mode: 0o755 }, { path: 'mine.conf' }])
     expect(await textOf('etc/start.sh')).toBe('#!/bin/sh\necho ${1 $HOME\n')
     expect(await textOf('mine.conf')).toBe('mine')
+  })
+
+  it('is refused if a mount without content has a mode, which would have no effect', async () => {
+    const mount = '{type: volume, source: a, target: /a, mode: ro}'
+    const text = `# slogan: Keeps.\nservices:\n  a: {image: a, volumes: [${mount}]}`
+    await expect(read({ 'compose.yaml': text })).rejects.toThrow('mode')
   })
 
   it('gets a host name without a port where it needs one', async () => {

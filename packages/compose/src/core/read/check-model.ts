@@ -115,7 +115,7 @@ function checkKeys(service: ComposeService, at: RemarksAt): void {
     const text =
       typeof device === 'string' ? device : textsAt(device as ComposeService, 'source')[0]
     const [source = ''] = (text ?? '').split(':')
-    if (source === '') at(['devices'], '').refuse('a device has no path. To do: remove it')
+    if (source === '') at(['devices'], '').refuse(`a device has no path, and ${DEVICE}`)
     else if (!VIRTUAL_DEVICE.test(source)) at(['devices'], source).refuse(`${source}: ${DEVICE}`)
   }
   if (!textsAt(service, 'restart').every((policy) => RESTART_POLICY.test(policy)))

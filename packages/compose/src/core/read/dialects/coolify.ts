@@ -4,7 +4,7 @@
  */
 import type { ComposeModel } from '../../project-source.ts'
 import { mapValues } from '../move-paths.ts'
-import { entriesAt, type Outline, partsAt } from '../outline.ts'
+import { entriesAt, type Outline, type OutlineEntry, partsAt } from '../outline.ts'
 import { authorityOf, HOST_MARK } from '../placeholders.ts'
 import { GENERATED, isPasswordName } from '../secret-names.ts'
 import { type Setting, settingsIn, usesIn } from '../variables.ts'
@@ -12,12 +12,23 @@ import { HTTP_PORT, PortPicker, type WebPort } from '../web-ports.ts'
 import type { Dialect, MadeFile, Template } from './dialect.ts'
 
 /** The keys of a service that Coolify adds, and that Compose would reject. */
-export const COOLIFY_KEYS: readonly string[] = [
+const COOLIFY_KEYS: readonly string[] = [
   'exclude_from_hc',
   'volumes.*.is_directory',
   'volumes.*.isDirectory',
   'volumes.*.content',
 ].map((key) => `services.*.${key}`)
+
+/**
+ * Returns the entries that must be hidden from Compose. A `mode` counts only beside `content`,
+ * because elsewhere it may be a user's attempt to make a mount read-only.
+ */
+export function coolifyEntriesIn(outline: Outline): OutlineEntry[] {
+  const modes = partsAt(outline, 'services.*.volumes.*').flatMap((mount) =>
+    entriesAt(mount, 'content').length > 0 ? entriesAt(mount, 'mode') : [],
+  )
+  return [...entriesAt(outline, ...COOLIFY_KEYS), ...modes]
+}
 
 const ADDRESS = /^SERVICE_(URL|FQDN)_(\w+?)(?:_(\d{2,5}))?$/
 
