@@ -14,8 +14,18 @@ export function ownCpuSeconds(): number {
  * Returns the CPU time of another process, including exited threads, to a hundredth of a second.
  */
 export function cpuSecondsOf(pid: number): number {
+  return secondsAt(pid, 14)
+}
+
+/** Returns the CPU time of all children that this process has waited for. */
+export function childrenCpuSeconds(): number {
+  return secondsAt(process.pid, 16)
+}
+
+/** Returns the sum of a user time in a process's `stat` and the system time that follows it. */
+function secondsAt(pid: number, field: number): number {
   const line = readFileSync(`/proc/${pid}/stat`, 'latin1')
-  const [, ...fields] = line.slice(line.lastIndexOf(')') + 1).split(' ')
-  // utime and stime are the 14th and 15th field; the first after the name is the third.
-  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND
+  // The first field after the name is the third.
+  const fields = line.slice(line.lastIndexOf(')') + 2).split(' ')
+  return (Number(fields[field - 3]) + Number(fields[field - 2])) / TICKS_PER_SECOND
 }

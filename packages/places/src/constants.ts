@@ -22,3 +22,7 @@ export const RACE_NAMES_DEFAULT = 50
 export const RACE_WRITERS_COUNT = 2
 /** The number of names raced for at once, so that each writer has its own connection. */
 export const RACE_LANES_COUNT = 8
+/** The default timeout of a call to a file store: enough for 16 MiB at 30 kB/s. */
+export const STORE_TIMEOUT_MS_DEFAULT = 600_000
+/** The most bytes that a file store reads or writes in one call, and the size of a listing. */
+export const STORE_FILE_BYTES_MAX: number = 512 * 2 ** 20

@@ -30,12 +30,28 @@ export interface OpenedPlace extends Place {
   isServedHere(options?: AbortOptions): Promise<boolean>
 }
 
+/** A range of a file, in bytes. */
+export interface FilePart {
+  readonly offset: number
+  readonly length: number
+}
+
 /** One kind of witness. Its arguments are already checked, and `signal` aborts on timeout. */
 export interface Backend {
   create(file: PlaceFile, beside: readonly PlaceFile[], signal: AbortSignal): Promise<boolean>
   read(path: string, signal: AbortSignal): Promise<Uint8Array | undefined>
   write(file: PlaceFile, signal: AbortSignal): Promise<void>
   remove(path: string, signal: AbortSignal): Promise<void>
+  /** Reads a written file, or a part of it, up to the limit of a file store. */
+  readLarge(
+    path: string,
+    part: FilePart | undefined,
+    signal: AbortSignal,
+  ): Promise<Uint8Array | undefined>
+  /** Writes a file so that no reader ever sees a part of it. */
+  writeAtomically(file: PlaceFile, signal: AbortSignal): Promise<void>
+  /** Returns the names of the files in a directory. */
+  list(folder: string, signal: AbortSignal): Promise<readonly string[]>
   isServedHere(signal: AbortSignal): Promise<boolean>
   close(): void
 }

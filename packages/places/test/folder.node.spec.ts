@@ -8,7 +8,7 @@ import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { placeCases } from '@mycelium/interface/testing'
 import { afterAll, expect, it, vi } from 'vitest'
 import { openPlace, provePlace } from '../src/index.ts'
-import { scratch } from './server-process.ts'
+import { scratch } from '@mycelium/test-support/server-process'
 
 const data = Uint8Array.of(1)
 const beside = [{ path: 'vote/1', data }]

@@ -6,7 +6,7 @@ import { afterAll, expect, it } from 'vitest'
 import { FileProcess } from '../src/folder/file-process.ts'
 import { OpenedFolder } from '../src/folder/opened-folder.ts'
 import { openPlace } from '../src/index.ts'
-import { scratch } from './server-process.ts'
+import { scratch } from '@mycelium/test-support/server-process'
 
 const data = Uint8Array.of(1)
 const stack = new AsyncDisposableStack()

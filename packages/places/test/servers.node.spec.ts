@@ -3,9 +3,10 @@ import { existsSync } from 'node:fs'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { placeCases } from '@mycelium/interface/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { openPlace, provePlace } from '../src/index.ts'
-import * as real from './real-servers.ts'
-import type { Stack } from './server-process.ts'
+import { openFileStore, openPlace, provePlace } from '../src/index.ts'
+import { checkFileStore } from './check-file-store.ts'
+import * as real from '@mycelium/test-support/place-servers'
+import type { Stack } from '@mycelium/test-support/server-process'
 import { startS3StandIn } from './stand-ins.ts'
 
 const { login } = real
@@ -39,6 +40,11 @@ function isFit(newPlace: real.NewPlace): void {
   it.each(placeCases)('$name', ({ run }) => {
     const url = newPlace()
     return run(async () => ({ one: openPlace(url, init), other: openPlace(url, init) }))
+  })
+
+  it('stores large files', async () => {
+    await using store = openFileStore(newPlace(), init)
+    await checkFileStore(store)
   })
 
   it('passes the race test', async () => {

@@ -4,9 +4,9 @@ import { createServer } from 'node:http'
 import type { RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
-import { bucketAt, login } from './real-servers.ts'
-import type { NewPlace } from './real-servers.ts'
-import type { Stack } from './server-process.ts'
+import { bucketAt, login } from '@mycelium/test-support/place-servers'
+import type { NewPlace } from '@mycelium/test-support/place-servers'
+import type { Stack } from '@mycelium/test-support/server-process'
 
 /** Starts an HTTP server on loopback and returns its port. */
 export async function serve(stack: Stack, listener: RequestListener): Promise<number> {
@@ -16,9 +16,22 @@ export async function serve(stack: Stack, listener: RequestListener): Promise<nu
   return (server.address() as AddressInfo).port
 }
 
-/**
- * Starts a fake with the part of S3 that a witness uses. Only the real servers check signatures.
- */
+/** Answers ListObjectsV2, with two keys on a page. */
+function listingOf(paths: readonly string[], url: string): string {
+  const query = new URLSearchParams(url.slice(url.indexOf('?')))
+  const prefix = query.get('prefix') ?? ''
+  const keys = paths
+    .map((path) => decodeURIComponent(path.slice('/garden/'.length)))
+    .filter((key) => key.startsWith(prefix) && !key.includes('/', prefix.length))
+  const start = Number(query.get('continuation-token'))
+  return [
+    `<IsTruncated>${start + 2 < keys.length}</IsTruncated>`,
+    `<NextContinuationToken>${start + 2}</NextContinuationToken>`,
+    ...keys.slice(start, start + 2).map((key) => `<Contents><Key>${key}</Key></Contents>`),
+  ].join('')
+}
+
+/** Starts a fake with the part of S3 that we use. Only the real servers check signatures. */
 export async function startS3StandIn(stack: Stack, heedsCondition = true): Promise<NewPlace> {
   const objects = new Map<string, Buffer>()
   const port = await serve(stack, (request, response) => {
@@ -29,6 +42,7 @@ export async function startS3StandIn(stack: Stack, heedsCondition = true): Promi
       if (!headers.authorization?.includes(`=${login.user}/`)) return refuse(403, 'AccessDenied')
       if (!url.startsWith('/garden/')) return refuse(404, 'NoSuchBucket')
       const found = objects.get(url)
+      if (url.startsWith('/garden/?')) return response.end(listingOf([...objects.keys()], url))
       if (method === 'GET') return found ? response.end(found) : refuse(404, 'NoSuchKey')
       const isTaken = found && heedsCondition && headers['if-none-match'] === '*'
       if (isTaken) return refuse(412, 'PreconditionFailed')

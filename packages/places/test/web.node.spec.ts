@@ -7,7 +7,7 @@ import { afterAll, describe, expect, it, vi } from 'vitest'
 import { BUSY_TRIES_MAX, CALLS_MAX } from '../src/constants.ts'
 import { openPlace } from '../src/index.ts'
 import type { PlaceInit } from '../src/index.ts'
-import { login } from './real-servers.ts'
+import { login } from '@mycelium/test-support/place-servers'
 import { serve } from './stand-ins.ts'
 
 const S3 = 's3://garden?endpoint=http://HOST'

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 
-/** The calls that the child process offers: `node:fs` functions, and `head` for a file's start. */
+/** The calls that the child process offers: `node:fs` functions, `part` and `files`. */
 interface Calls {
   open(path: string, flags: number): number
   close(descriptor: number): void
@@ -14,7 +14,10 @@ interface Calls {
   rmdir(path: string): void
   unlink(path: string): void
   writeFile(path: string, data: Uint8Array, options: { mode: number; flush: true }): void
-  head(path: string, bytesMax: number): Uint8Array
+  /** Reads a range of a file, or as much of it as exists. */
+  part(path: string, offset: number, length: number): Uint8Array
+  /** Lists the entries of a directory that are not directories. */
+  files(path: string): string[]
 }
 
 /**
@@ -24,13 +27,16 @@ interface Calls {
  */
 const PROGRAM = `// accesses the directory of a witness
 const fs = require('node:fs')
-const head = (path, bytesMax, done) =>
-  fs.createReadStream(path, { end: bytesMax - 1 }).toArray()
+const part = (path, at, length, done) =>
+  fs.createReadStream(path, { start: at || undefined, end: at + length - 1 }).toArray()
     .then((parts) => done(null, Buffer.concat(parts)), done)
+const files = (path, done) =>
+  fs.promises.readdir(path, { withFileTypes: true })
+    .then((all) => done(null, all.filter((one) => !one.isDirectory()).map((one) => one.name)), done)
 const end = () => process.kill(process.pid, 'SIGKILL')
 process.umask(0)
 process.on('disconnect', end).on('uncaughtException', end).on('message', ([id, name, args]) => {
-  const call = name === 'head' ? head : fs[name]
+  const call = { part, files }[name] ?? fs[name]
   call(...args, (error, value) => process.send([id, error && String(error.code), value]))
 })`
 

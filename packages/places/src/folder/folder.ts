@@ -12,7 +12,7 @@ import { serverOf } from '../core/mounts.ts'
 import { checkKnown } from '../known-files.ts'
 import { createdFile, folderNamesOf } from '../layout.ts'
 import { isOwnHost } from '../own-host.ts'
-import type { Backend } from '../types.ts'
+import type { Backend, FilePart } from '../types.ts'
 import { FileProcess } from './file-process.ts'
 import { OpenedFolder } from './opened-folder.ts'
 
@@ -57,6 +57,22 @@ export class Folder implements Backend {
 
   remove(path: string, signal: AbortSignal): Promise<void> {
     return this.#opened(signal, (root) => root.remove(path))
+  }
+
+  readLarge(
+    path: string,
+    part: FilePart | undefined,
+    signal: AbortSignal,
+  ): Promise<Uint8Array | undefined> {
+    return this.#opened(signal, (root) => root.findLarge(path, part))
+  }
+
+  writeAtomically(file: PlaceFile, signal: AbortSignal): Promise<void> {
+    return this.write(file, signal)
+  }
+
+  list(folder: string, signal: AbortSignal): Promise<readonly string[]> {
+    return this.#opened(signal, (root) => root.list(folder))
   }
 
   async isServedHere(signal: AbortSignal): Promise<boolean> {

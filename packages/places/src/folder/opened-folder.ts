@@ -1,7 +1,9 @@
 import { constants } from 'node:fs'
 import { basename } from 'node:path/posix'
 import { PLACE_FILE_BYTES_MAX } from '@mycelium/interface'
+import { STORE_FILE_BYTES_MAX } from '../constants.ts'
 import { CONTENT, createdFile, createdFolder, folderNamesOf, unfinishedName } from '../layout.ts'
+import type { FilePart } from '../types.ts'
 import type { FileProcess } from './file-process.ts'
 
 /** An open directory, unaffected by later mounts, unmounts and renames. */
@@ -62,12 +64,30 @@ export class OpenedFolder {
     }).catch(unless('ENOENT'))
   }
 
-  async read(path: string): Promise<Uint8Array | undefined> {
-    const data = await this.#files
-      .call('head', this.#at(path), PLACE_FILE_BYTES_MAX + 1)
-      .catch(unless('ENOENT'))
-    if (data === undefined || data.length <= PLACE_FILE_BYTES_MAX) return data
-    throw new Error(`${path} has more than ${PLACE_FILE_BYTES_MAX} bytes`)
+  /** Reads a written file of a file store, or a part of it. */
+  findLarge(path: string, part: FilePart | undefined): Promise<Uint8Array | undefined> {
+    const name = basename(path)
+    return this.within(folderNamesOf(path), (folder) =>
+      part ? folder.#readPart(name, part) : folder.read(name, STORE_FILE_BYTES_MAX),
+    ).catch(unless('ENOENT'))
+  }
+
+  async read(
+    path: string,
+    bytesMax: number = PLACE_FILE_BYTES_MAX,
+  ): Promise<Uint8Array | undefined> {
+    const data = await this.#readPart(path, { offset: 0, length: bytesMax + 1 })
+    if (data === undefined || data.length <= bytesMax) return data
+    throw new Error(`${path} has more than ${bytesMax} bytes`)
+  }
+
+  #readPart(path: string, { offset, length }: FilePart): Promise<Uint8Array | undefined> {
+    return this.#files.call('part', this.#at(path), offset, length).catch(unless('ENOENT'))
+  }
+
+  async list(path: string): Promise<readonly string[]> {
+    const list = (folder: OpenedFolder) => this.#files.call('files', folder.#path)
+    return (await this.within(path.split('/'), list).catch(unless('ENOENT'))) ?? []
   }
 
   async create(name: string, data: Uint8Array): Promise<boolean> {

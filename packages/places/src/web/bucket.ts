@@ -3,11 +3,13 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { PlaceFullError } from '@mycelium/interface'
 import type { PlaceFile } from '@mycelium/interface'
 import { AwsV4Signer } from 'aws4fetch'
-import { BUSY_TRIES_MAX } from '../constants.ts'
+import { BUSY_TRIES_MAX, STORE_FILE_BYTES_MAX } from '../constants.ts'
+import { readBucketPage } from '../core/listings.ts'
 import { checkKnown } from '../known-files.ts'
-import type { Backend, PlaceLogin } from '../types.ts'
+import type { Backend, FilePart, PlaceLogin } from '../types.ts'
 import { isSuccess, HttpClient } from './http-client.ts'
 import type { HttpResponse, HttpRequest, WebAddress } from './http-client.ts'
+import { contentOf, largeGet } from './large-files.ts'
 
 /** The pause before the first retry, about one small upload. It doubles with each retry. */
 const RETRY_PAUSE_MS = 50
@@ -48,7 +50,20 @@ export class Bucket implements Backend {
 
   async read(path: string, signal: AbortSignal): Promise<Uint8Array | undefined> {
     const response = await this.#fetch({ method: 'GET', path }, signal)
-    if (response.status === 200) return response.body
+    return response.status === 200 ? response.body : this.#checkMissing(response)
+  }
+
+  async readLarge(
+    path: string,
+    part: FilePart | undefined,
+    signal: AbortSignal,
+  ): Promise<Uint8Array | undefined> {
+    const response = await this.#fetch(largeGet(path, part), signal)
+    return contentOf(response, part) ?? this.#checkMissing(response)
+  }
+
+  /** Throws unless the response says that the object does not exist. */
+  #checkMissing(response: HttpResponse): undefined {
     if (codeOf(response) === 'NoSuchKey') return undefined
     if (codeOf(response) !== 'AccessDenied') throw this.#failure(response)
     // Amazon also says this for a missing object, if the key may not list the bucket.
@@ -61,6 +76,28 @@ export class Bucket implements Backend {
   async write({ path, data: body }: PlaceFile, signal: AbortSignal): Promise<void> {
     const response = await this.#fetch({ method: 'PUT', path, body }, signal)
     if (!isSuccess(response)) throw this.#failure(response)
+  }
+
+  writeAtomically(file: PlaceFile, signal: AbortSignal): Promise<void> {
+    return this.write(file, signal)
+  }
+
+  async list(folder: string, signal: AbortSignal): Promise<readonly string[]> {
+    // The request goes to the bucket itself, and has the rest of the path as its prefix.
+    const own = new URL(this.#address.url).pathname.slice(1)
+    const base = this.#address.base.slice(0, own === '' ? undefined : -own.length - 1)
+    const prefix = `${own === '' ? '' : `${own}/`}${folder}/`.replaceAll('/', '%2F')
+    const query = `delimiter=%2F&list-type=2&prefix=${prefix}`
+    const names: string[] = []
+    for (let token = ''; ;) {
+      const request = { method: 'GET', base, path: `?${token}${query}` }
+      const response = await this.#fetch({ ...request, bytesMax: STORE_FILE_BYTES_MAX }, signal)
+      const page = isSuccess(response) ? readBucketPage(response.body.toString()) : undefined
+      if (page === undefined) throw this.#failure(response)
+      for (const name of page.names) names.push(name)
+      if (page.next === undefined) return names
+      token = `continuation-token=${encodeURIComponent(page.next)}&`
+    }
   }
 
   async remove(path: string, signal: AbortSignal): Promise<void> {
@@ -88,11 +125,11 @@ export class Bucket implements Backend {
 
   async #fetchOnce(message: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
     if (this.#login === undefined) return this.#client.fetch(message, signal)
-    const { method, path, body = '' } = message
+    const { method, path, body = '', base = this.#address.base } = message
     const hash = createHash('sha256').update(body).digest('hex')
     const { headers } = await new AwsV4Signer({
       method,
-      url: this.#address.base + path,
+      url: base + path,
       headers: { ...message.headers, 'x-amz-content-sha256': hash },
       accessKeyId: this.#login.user,
       secretAccessKey: this.#login.password,

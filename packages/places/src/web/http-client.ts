@@ -23,6 +23,13 @@ export interface HttpRequest {
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: Uint8Array
+  /** A URL of the same origin that replaces the base URL. */
+  readonly base?: string
+  /**
+   * The size limit of the response.
+   * @default PLACE_FILE_BYTES_MAX
+   */
+  readonly bytesMax?: number
 }
 
 export interface HttpResponse {
@@ -53,13 +60,12 @@ export class HttpClient {
 
   async fetch(message: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
     const response = await this.#send(message, signal, TRIES_MAX)
+    const { bytesMax = PLACE_FILE_BYTES_MAX } = message
     const parts: Buffer[] = []
     let bytes = 0
     for await (const part of response as AsyncIterable<Buffer>) {
       bytes += part.length
-      if (bytes > PLACE_FILE_BYTES_MAX) {
-        throw new Error(`${message.path} has more than ${PLACE_FILE_BYTES_MAX} bytes`)
-      }
+      if (bytes > bytesMax) throw new Error(`${message.path} has more than ${bytesMax} bytes`)
       parts.push(part)
     }
     return {
@@ -88,12 +94,12 @@ export class HttpClient {
   }
 
   #send(message: HttpRequest, signal: AbortSignal, tries: number): Promise<http.IncomingMessage> {
-    const { method, path, body } = message
+    const { method, path, body, base = this.#address.base } = message
     const headers = { 'user-agent': 'mycelium', 'cache-control': 'no-cache', ...message.headers }
     return new Promise((resolve, reject) => {
       signal.throwIfAborted()
       const options = { method, headers, agent: this.#agent }
-      const request = this.#protocol.request(this.#address.base + path, options)
+      const request = this.#protocol.request(base + path, options)
       // The `signal` option is unsuitable: it stays with the connection, which later calls reuse.
       const abort = (): void => void request.destroy()
       signal.addEventListener('abort', abort)

@@ -1,10 +1,16 @@
 import { PlaceDeniedError, PlaceFullError } from '@mycelium/interface'
 import type { PlaceFile } from '@mycelium/interface'
+import { STORE_FILE_BYTES_MAX } from '../constants.ts'
+import { readWebDavListing } from '../core/listings.ts'
 import { checkKnown } from '../known-files.ts'
 import { CONTENT, createdFile, createdFolder, foldersOf, unfinishedName } from '../layout.ts'
-import type { Backend, PlaceLogin } from '../types.ts'
+import type { Backend, FilePart, PlaceLogin } from '../types.ts'
 import { isSuccess, HttpClient } from './http-client.ts'
 import type { HttpResponse, HttpRequest, WebAddress } from './http-client.ts'
+import { contentOf, largeGet } from './large-files.ts'
+
+/** The body of a PROPFIND that only asks which entries are directories. */
+const LISTING = Buffer.from('<propfind xmlns="DAV:"><prop><resourcetype/></prop></propfind>')
 
 /** A read-only witness: a directory or public bucket served over HTTP. */
 export class WebFolder implements Backend {
@@ -32,6 +38,25 @@ export class WebFolder implements Backend {
   }
 
   remove(_path: string, _signal: AbortSignal): Promise<void> {
+    return this.#refuse()
+  }
+
+  async readLarge(
+    path: string,
+    part: FilePart | undefined,
+    signal: AbortSignal,
+  ): Promise<Uint8Array | undefined> {
+    const response = await this.fetch(largeGet(path, part), signal)
+    const content = contentOf(response, part)
+    if (content === undefined && response.status !== 404) throw this.client.failure(response)
+    return content
+  }
+
+  writeAtomically(_file: PlaceFile, _signal: AbortSignal): Promise<void> {
+    return this.#refuse()
+  }
+
+  list(_folder: string, _signal: AbortSignal): Promise<readonly string[]> {
     return this.#refuse()
   }
 
@@ -104,6 +129,23 @@ export class WebDav extends WebFolder {
   override async write({ path, data: body }: PlaceFile, signal: AbortSignal): Promise<void> {
     await this.#makeFolders(path, signal)
     await this.#change({ method: 'PUT', path, body }, signal)
+  }
+
+  /** Uploads under another name first, because some servers keep what an aborted PUT has sent. */
+  override async writeAtomically({ path, data }: PlaceFile, signal: AbortSignal): Promise<void> {
+    const unfinished = `${foldersOf(path).at(-1) ?? ''}${unfinishedName()}`
+    const headers = { destination: this.address.base + path, overwrite: 'T' }
+    await this.write({ path: unfinished, data }, signal)
+    await this.#change({ method: 'MOVE', path: unfinished, headers }, signal)
+  }
+
+  override async list(folder: string, signal: AbortSignal): Promise<readonly string[]> {
+    const headers = { depth: '1', 'content-type': 'application/xml' }
+    const request = { method: 'PROPFIND', path: `${folder}/`, headers, body: LISTING }
+    const response = await this.fetch({ ...request, bytesMax: STORE_FILE_BYTES_MAX }, signal)
+    if (response.status === 404) return []
+    if (response.status !== 207) throw this.client.failure(response)
+    return readWebDavListing(response.body.toString())
   }
 
   override async remove(path: string, signal: AbortSignal): Promise<void> {

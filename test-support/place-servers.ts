@@ -8,17 +8,19 @@ import { createHash, randomBytes } from 'node:crypto'
 import { chmodSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { AwsClient } from 'aws4fetch'
-import type { PlaceLogin } from '../src/index.ts'
 import { freePorts, scratch, startServer } from './server-process.ts'
 import type { Stack } from './server-process.ts'
 
 export const APACHE = '/usr/sbin/apache2'
-/** The directory of `minio`, `weed` and `garage`. `npm run place-servers` sets it. */
+/** The directory of the programs from conda-forge. `npm run place-servers` sets it. */
 export const PROGRAMS: string = process.env['MYCELIUM_PLACE_SERVERS'] ?? ''
 
 const hex = (bytes: number): string => randomBytes(bytes).toString('hex')
 /** Credentials in the format that Garage requires. */
-export const login: PlaceLogin = { user: `GK${hex(12)}`, password: hex(32) }
+export const login: Readonly<Record<'user' | 'password', string>> = {
+  user: `GK${hex(12)}`,
+  password: hex(32),
+}
 
 /** Returns the URL of a new, empty witness. */
 export type NewPlace = () => string

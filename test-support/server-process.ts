@@ -6,10 +6,12 @@ import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { vi } from 'vitest'
 
-export type Stack = InstanceType<typeof AsyncDisposableStack>
+/** Collects what must be undone at the end of a test, as an `AsyncDisposableStack` does. */
+export interface Stack {
+  defer(undo: () => void | PromiseLike<void>): void
+}
 
 export function scratch(stack: Stack): string {
   const folder = mkdtempSync(join(tmpdir(), 'places-'))

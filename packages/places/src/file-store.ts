@@ -1,0 +1,76 @@
+import { type AbortOptions, checkPlaceCall, checkRange } from '@mycelium/interface'
+import { Connection } from './connection.ts'
+import { STORE_FILE_BYTES_MAX, STORE_TIMEOUT_MS_DEFAULT } from './constants.ts'
+import type { FilePart, PlaceLogin } from './types.ts'
+
+/**
+ * Large files that keep their own names, so that other programs can use them too. Paths, errors and
+ * the outcome of a rejected change are those of a `Place`. Calls may run concurrently.
+ */
+export interface FileStore extends AsyncDisposable {
+  /** The normalised URL, which contains no secret. */
+  readonly url: string
+  /** Reads a whole file. Resolves to `undefined` if there is none. */
+  read(path: string, options?: AbortOptions): Promise<Uint8Array | undefined>
+  /** Reads a part of a file, which is shorter if the file ends before it. */
+  readPart(path: string, part: FilePart, options?: AbortOptions): Promise<Uint8Array | undefined>
+  /** Creates or replaces a file atomically, and creates its parent directories. */
+  write(path: string, data: Uint8Array, options?: AbortOptions): Promise<void>
+  /** Removes a file if it exists. */
+  remove(path: string, options?: AbortOptions): Promise<void>
+  /** Returns the names of the files in a directory, in any order. A missing one has none. */
+  list(folder: string, options?: AbortOptions): Promise<readonly string[]>
+}
+
+export interface FileStoreInit {
+  /**
+   * The credentials. They are never taken from a variable, file or service.
+   * @default none
+   */
+  readonly login?: PlaceLogin | undefined
+  /**
+   * The time after which a call rejects with `ERR_PLACE_UNAVAILABLE`.
+   * @default 600_000
+   */
+  readonly timeoutMs?: number
+}
+
+/**
+ * Opens a directory, an S3 bucket or a WebDAV directory as a store for large files. It takes the
+ * URLs of `openPlace`, and does no I/O before the first call.
+ *
+ * @throws {RangeError} `url` or a value of `init` is invalid
+ */
+export function openFileStore(url: string, init: FileStoreInit = {}): FileStore {
+  const { login, timeoutMs = STORE_TIMEOUT_MS_DEFAULT } = init
+  const connection = new Connection(url, login, timeoutMs)
+  const { backend } = connection
+  const run = async <Result>(
+    path: string,
+    options: AbortOptions | undefined,
+    work: (signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result> => {
+    checkPlaceCall(path)
+    return await connection.run(work, options)
+  }
+  return {
+    url: connection.url,
+    read: (path, options) => run(path, options, (own) => backend.readLarge(path, undefined, own)),
+    readPart: async (path, part, options) => {
+      checkRange('offset', part.offset, [0, Number.MAX_SAFE_INTEGER])
+      checkRange('length', part.length, [1, STORE_FILE_BYTES_MAX])
+      return await run(path, options, (own) => backend.readLarge(path, part, own))
+    },
+    write: async (path, data, options) => {
+      checkRange('data.length', data.length, [0, STORE_FILE_BYTES_MAX])
+      await run(path, options, (own) => backend.writeAtomically({ path, data }, own))
+    },
+    remove: (path, options) => run(path, options, (own) => backend.remove(path, own)),
+    list: async (folder, options) => {
+      const names = await run(folder, options, (own) => backend.list(folder, own))
+      // This leaves out unfinished files, and those that no path can name.
+      return names.filter((name) => /^[\w.-]+$/.test(name))
+    },
+    [Symbol.asyncDispose]: async () => connection.close(),
+  }
+}
