@@ -34,3 +34,21 @@ export const EXTENT_REGIONS_MAX = 1_024
 
 /** The shortest run worth punching a hole for, which costs as much as writing 1 MiB of zeroes. */
 export const HOLE_BYTES_MIN: number = 2 ** 20
+
+/**
+ * The unit in which a snapshot saves old data. Larger chunks copy more for a small write, and
+ * smaller ones need more flushes and a larger table.
+ */
+export const CHUNK_BYTES: number = 64 * 1024
+
+/** The number of chunks whose entries fill one page of a snapshot's table. */
+export const TABLE_PAGE_CHUNKS = 1_024
+
+/** The part of a volume that one page of that table describes: 64 MiB. */
+export const TABLE_PAGE_BYTES: number = TABLE_PAGE_CHUNKS * CHUNK_BYTES
+
+/** The most chunks that are saved with one pair of flushes: 16 MiB. */
+export const SAVED_CHUNKS_MAX = 256
+
+/** The most snapshots of a volume. Each has two open files, and slows reads of the older ones. */
+export const SNAPSHOTS_MAX = 64

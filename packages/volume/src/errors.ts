@@ -22,7 +22,7 @@ export class VolumeNotFoundError extends KnownError<typeof VolumeNotFoundError> 
   }
 }
 
-/** The volume's header is unreadable or has another version. */
+/** A file of the volume is unreadable or has another version, or it has snapshots to protect. */
 export class VolumeFormatError extends KnownError<typeof VolumeFormatError> {
   static readonly kind = { name: 'VolumeFormatError', code: 'ERR_VOLUME_FORMAT' } as const
   readonly path: string
@@ -30,5 +30,29 @@ export class VolumeFormatError extends KnownError<typeof VolumeFormatError> {
   constructor(path: string, why: string, options?: ErrorOptions) {
     super(`${path} cannot be used: ${why}`, options)
     this.path = path
+  }
+}
+
+/** The volume already has a snapshot of that name. */
+export class SnapshotExistsError extends KnownError<typeof SnapshotExistsError> {
+  static readonly kind = {
+    name: 'SnapshotExistsError',
+    code: 'ERR_VOLUME_SNAPSHOT_EXISTS',
+  } as const
+
+  constructor(volume: string, snapshot: string) {
+    super(`volume ${volume} already has a snapshot ${snapshot}`)
+  }
+}
+
+/** The snapshot never existed, was removed, or was dropped for lack of space. */
+export class SnapshotNotFoundError extends KnownError<typeof SnapshotNotFoundError> {
+  static readonly kind = {
+    name: 'SnapshotNotFoundError',
+    code: 'ERR_VOLUME_SNAPSHOT_NOT_FOUND',
+  } as const
+
+  constructor(volume: string, snapshot: string) {
+    super(`volume ${volume} has no snapshot ${snapshot}`)
   }
 }

@@ -3,15 +3,12 @@ import {
   type BlockVolume,
   type Bytes,
   checkBlockRange,
-  CodedError,
   type FencingEpoch,
   type FencingLease,
   VOLUME_EXTENTS_MAX,
   VolumeClosedError,
   VolumeCorruptError,
   VolumeFencedError,
-  VolumeFullError,
-  VolumeIoError,
   VolumeReadOnlyError,
 } from '@mycelium/interface'
 import { matchesSum, HOLE, LOST, sumOf, ZERO } from './block-sums.ts'
@@ -29,6 +26,7 @@ import { SharedSync } from './shared-sync.ts'
 import { regionOf, Span } from './span.ts'
 import type { StoredFile } from './stored-file.ts'
 import { SumStore } from './sum-store.ts'
+import { volumeErrorOf } from './volume-error.ts'
 
 /** The authority to write: a {@link FencingLease}, or any object with an epoch. */
 export type VolumeWriter = Pick<FencingLease, 'epoch'> & Partial<Pick<FencingLease, 'lost'>>
@@ -262,18 +260,10 @@ export class FileVolume implements BlockVolume {
     try {
       return await operation()
     } catch (error) {
-      throw this.#errorOf(error)
+      throw volumeErrorOf(this.id, error)
     } finally {
       if (--this.#inFlight === 0) this.#onIdle?.()
     }
-  }
-
-  /** Converts a system error to the matching `BlockVolume` error. */
-  #errorOf(cause: unknown): unknown {
-    if (cause instanceof CodedError || cause instanceof RangeError) return cause
-    const { code, message } = cause as NodeJS.ErrnoException
-    if (code === 'ENOSPC' || code === 'EDQUOT') return new VolumeFullError(this.id, { cause })
-    return new VolumeIoError(this.id, message, { cause })
   }
 
   #blocksOf(offset: number, length: number): Blocks {

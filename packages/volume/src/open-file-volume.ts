@@ -11,9 +11,10 @@ import {
 import { type BlockVolume, VolumeFencedError } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { BLOCK_BYTES, PAGE_BYTES, REGION_BYTES } from './constants.ts'
-import { VolumeLockedError, VolumeNotFoundError } from './errors.ts'
+import { VolumeFormatError, VolumeLockedError, VolumeNotFoundError } from './errors.ts'
 import { FileVolume, type FileVolumeInit, type VolumeWriter } from './file-volume.ts'
 import type { ImageLoan } from './image-loan.ts'
+import { snapshotFilesIn } from './snapshots/snapshot-files.ts'
 import { createStoredFile } from './stored-file.ts'
 import { decodeHeader, encodeHeader, HEADER_BYTES_MAX, type VolumeHeader } from './volume-header.ts'
 
@@ -42,7 +43,7 @@ const LOCK_PURPOSE = 'mycelium-volume'
  *
  * @throws {VolumeLockedError} `ERR_VOLUME_LOCKED`
  * @throws {VolumeNotFoundError} `ERR_VOLUME_NOT_FOUND`
- * @throws {VolumeFormatError} `ERR_VOLUME_FORMAT`
+ * @throws {VolumeFormatError} `ERR_VOLUME_FORMAT`, also for a writer if it has snapshots
  * @throws {VolumeFencedError} `ERR_VOLUME_FENCED`: there was a newer writer
  * @throws {UnsafePathError} `ERR_DISK_UNSAFE_PATH`: other users have access
  * @throws {RangeError} `sizeBytes` is not a multiple of the block size
@@ -51,7 +52,14 @@ export async function openFileVolume(
   folder: string,
   options: FileVolumeOptions = {},
 ): Promise<BlockVolume> {
-  return new FileVolume(await openVolumeFiles(folder, options))
+  await using stack = new AsyncDisposableStack()
+  const volume = stack.use(new FileVolume(await openVolumeFiles(folder, options)))
+  const { entries = [], rollback } = (await snapshotFilesIn(folder).readCatalog()) ?? {}
+  // A write would change the snapshots too, and a read would show half of a rollback.
+  if (options.writer ? entries.length > 0 : rollback !== undefined)
+    throw new VolumeFormatError(folder, 'it has snapshots, so open it with openSnapshotVolume')
+  stack.move()
+  return volume
 }
 
 /**

@@ -11,6 +11,8 @@ it('errors, exports and the README table match', () => {
     new volume.VolumeLockedError('/a'),
     new volume.VolumeNotFoundError('/a'),
     new volume.VolumeFormatError('/a', 'why', { cause: new Error('EIO') }),
+    new volume.SnapshotExistsError('a', 'b'),
+    new volume.SnapshotNotFoundError('a', 'b'),
   ]
   const rows = [...readme.matchAll(/^\| `(ERR_\w+)` \| `(\w+)` \|/gm)].map(([, ...row]) => row)
   expect(rows).toEqual(errors.map(({ code, name }) => [code, name]))
@@ -28,5 +30,6 @@ it('all exports and limits are in the README tables', () => {
   expect(api).toContain(`| operations at once | ${VOLUME_OPERATIONS_MAX} |`)
   expect(api).toContain(`| memory for checksums | ${(REGIONS_MAX * PAGE_BYTES) / 2 ** 20} MiB`)
   expect(api).toContain(`given back to the filesystem | ${HOLE_BYTES_MIN / 2 ** 20} MiB |`)
+  expect(api).toContain(`| snapshots of a volume | ${constants.SNAPSHOTS_MAX} |`)
   expect(api).toContain(`for ${QUIET_MS / 1e3} seconds`)
 })

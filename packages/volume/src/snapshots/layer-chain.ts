@@ -1,0 +1,128 @@
+import type { CatalogEntry } from './catalog.ts'
+import { fileNamesOf, Layer } from './layer.ts'
+import type { SnapshotFiles } from './snapshot-files.ts'
+import type { SnapshotInfo } from './types.ts'
+
+/** A snapshot with its open files. */
+export interface Link extends CatalogEntry {
+  readonly layer: Layer
+}
+
+export const infoOf = ({ name, time, sizeBytes }: SnapshotInfo): SnapshotInfo => ({
+  name,
+  time,
+  sizeBytes,
+})
+
+const entriesOf = (links: readonly Link[]): CatalogEntry[] =>
+  links.map(({ layer: _, ...entry }) => entry)
+
+/**
+ * The layers of a volume, and their catalog. A snapshot has each chunk in the first layer from its
+ * own on that has saved it, or else in the volume. So it needs all later layers, and no earlier
+ * one. Changes must not overlap each other, or any use of the layers.
+ */
+export class LayerChain {
+  /** The snapshots, oldest first, including removed ones that are not merged yet. */
+  links: readonly Link[] = []
+  /** The number of the snapshot to which an unfinished rollback leads. */
+  rollback: number | undefined
+  readonly #files: SnapshotFiles
+  #lastNumber = 0
+
+  constructor(files: SnapshotFiles) {
+    this.#files = files
+  }
+
+  /** Opens the layers. Returns the snapshots that are lost because a file is missing. */
+  async load(): Promise<readonly CatalogEntry[]> {
+    const { entries = [], rollback } = (await this.#files.readCatalog()) ?? {}
+    this.rollback = rollback
+    this.#lastNumber = entries.at(-1)?.number ?? 0
+    for (const entry of entries.toReversed()) {
+      const layer = await Layer.open(this.#files, entry.number)
+      if (layer === undefined) break
+      this.links = [{ ...entry, layer }, ...this.links]
+    }
+    return entries.slice(0, entries.length - this.links.length)
+  }
+
+  /** Deletes the files that belong to no snapshot, which a crash may have left. */
+  async sweep(): Promise<void> {
+    if ((await this.#files.readCatalog()) === undefined) return
+    const used = this.links.flatMap(({ number }) => fileNamesOf(number))
+    for (const name of await this.#files.list())
+      if (!used.includes(name)) await this.#files.remove(name)
+  }
+
+  find(name: string): Link | undefined {
+    return this.links.find((link) => link.name === name && !link.isRemoved)
+  }
+
+  /** Returns the layers of the snapshots from `first` on, and before `end`. */
+  layersFrom(first: number, end: number = Infinity): Layer[] {
+    return this.links.flatMap(({ number, layer }) => (number >= first && number < end ? layer : []))
+  }
+
+  async add(info: SnapshotInfo): Promise<void> {
+    const number = ++this.#lastNumber
+    const layer = await Layer.create(this.#files, number)
+    try {
+      await this.#replace([...this.links, { ...info, number, isRemoved: false, layer }])
+    } catch (error) {
+      // The catalog may name it after all, but without its table it counts as lost. That loses the
+      // older snapshots too, unless the catalog can be written back first.
+      await layer.close()
+      await this.save().catch(() => {})
+      await this.#deleteFiles(number)
+      throw error
+    }
+  }
+
+  async markRemoved(number: number): Promise<void> {
+    await this.#replace(
+      this.links.map((link) => (link.number === number ? { ...link, isRemoved: true } : link)),
+    )
+  }
+
+  /** Deletes a layer whose chunks its predecessor has. */
+  async deleteMerged({ number, layer }: Link): Promise<void> {
+    await this.#replace(this.links.filter((link) => link.number !== number))
+    await layer.close()
+    await this.#deleteFiles(number)
+  }
+
+  /** Deletes the oldest layer. Its files go first, because a full disk may refuse the catalog. */
+  async deleteOldest(): Promise<void> {
+    const [oldest, ...rest] = this.links
+    if (oldest === undefined) return
+    await this.#deleteFiles(oldest.number)
+    this.links = rest
+    await oldest.layer.close()
+    await this.save().catch(() => {}) // `load` leaves out an entry without files.
+  }
+
+  /** Records a rollback or its end. After a failure it counts as unfinished, to be safe. */
+  async setRollback(number: number | undefined): Promise<void> {
+    this.rollback ??= number
+    await this.#files.writeCatalog({ entries: entriesOf(this.links), rollback: number })
+    this.rollback = number
+  }
+
+  save(): Promise<void> {
+    return this.#replace(this.links)
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.links.map(({ layer }) => layer.close()))
+  }
+
+  async #replace(links: readonly Link[]): Promise<void> {
+    await this.#files.writeCatalog({ entries: entriesOf(links) })
+    this.links = links
+  }
+
+  async #deleteFiles(number: number): Promise<void> {
+    for (const name of fileNamesOf(number)) await this.#files.remove(name)
+  }
+}

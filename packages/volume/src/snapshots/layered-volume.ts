@@ -1,0 +1,313 @@
+import {
+  type AbortOptions,
+  type BlockVolume,
+  type Bytes,
+  checkBlockRange,
+  type FencingEpoch,
+  VolumeClosedError,
+  VolumeFencedError,
+  VolumeFullError,
+  VolumeIoError,
+  VolumeReadOnlyError,
+} from '@mycelium/interface'
+import { SAVED_CHUNKS_MAX, SNAPSHOTS_MAX, TABLE_PAGE_BYTES } from '../constants.ts'
+import { SnapshotExistsError, SnapshotNotFoundError } from '../errors.ts'
+import { RangeQueue } from '../range-queue.ts'
+import { volumeErrorOf } from '../volume-error.ts'
+import { isSnapshotName } from './catalog.ts'
+import { ChunkSaver } from './chunk-saver.ts'
+import { infoOf, LayerChain, type Link } from './layer-chain.ts'
+import { rangesOf, savedChunks } from './read-layers.ts'
+import { checkRollback, finishRollback, type RollbackDeps } from './roll-back.ts'
+import type { SnapshotFiles } from './snapshot-files.ts'
+import { createSnapshotView } from './snapshot-view.ts'
+import type { SnapshotInfo, SnapshotVolume } from './types.ts'
+
+export interface LayeredVolumeInit {
+  readonly live: BlockVolume
+  readonly files: SnapshotFiles
+  /** Aborts when the writer has lost its lease. */
+  readonly lost?: AbortSignal | undefined
+  readonly onDropped?: ((snapshot: SnapshotInfo) => void) | undefined
+}
+
+type WriteOptions = AbortOptions & { readonly fua?: boolean; readonly unmap?: boolean }
+
+/** Adds snapshots to a volume, by saving each chunk before it is first overwritten. */
+export class LayeredVolume implements SnapshotVolume {
+  readonly id: string
+  readonly blockBytes: number
+  readonly writer?: FencingEpoch
+  readonly #init: LayeredVolumeInit
+  readonly #live: BlockVolume
+  readonly #chain: LayerChain
+  readonly #parts: RollbackDeps
+  /** I/O shares this lock. A change of the chain, or a rollback, holds it alone. */
+  readonly #gate = new RangeQueue()
+  #merging: Promise<void> = Promise.resolve()
+  #closing: Promise<void> | undefined
+
+  private constructor(init: LayeredVolumeInit) {
+    const { live, files } = init
+    this.id = live.id
+    this.blockBytes = live.blockBytes
+    if (live.writer !== undefined) this.writer = live.writer
+    this.#init = init
+    this.#live = live
+    this.#chain = new LayerChain(files)
+    this.#parts = { live, chain: this.#chain, saver: new ChunkSaver(live, this.#chain) }
+  }
+
+  /** Opens the snapshots, and finishes what a crash has interrupted. It owns `live` from now on. */
+  static async open(init: LayeredVolumeInit): Promise<LayeredVolume> {
+    const volume = new LayeredVolume(init)
+    await volume.#recover().catch(async (error: unknown) => {
+      await volume[Symbol.asyncDispose]()
+      throw volumeErrorOf(volume.id, error)
+    })
+    return volume
+  }
+
+  async #recover(): Promise<void> {
+    const chain = this.#chain
+    const lost = await chain.load()
+    for (const entry of lost) if (!entry.isRemoved) this.#init.onDropped?.(infoOf(entry))
+    if (chain.rollback !== undefined) {
+      const link = chain.links.find(({ number }) => number === chain.rollback)
+      if (link === undefined || this.writer === undefined) throw this.#unfinished()
+      await finishRollback(this.#parts, link)
+    }
+    if (this.writer === undefined) return
+    await chain.sweep()
+    // A full disk must not keep the volume from opening, and neither step is needed for its use.
+    if (lost.length > 0) await chain.save().catch(() => {})
+    this.#mergeRemoved().catch(() => {})
+  }
+
+  get sizeBytes(): number {
+    return this.#live.sizeBytes
+  }
+
+  get snapshots(): readonly SnapshotInfo[] {
+    return this.#chain.links.filter(({ isRemoved }) => !isRemoved).map(infoOf)
+  }
+
+  // ---- the live volume
+
+  read(offset: number, target: Uint8Array, options?: AbortOptions): Promise<void> {
+    return this.#run('shared', options, () => this.#live.read(offset, target, options))
+  }
+
+  extents(
+    offset: number,
+    length: number,
+    options?: AbortOptions,
+  ): ReturnType<BlockVolume['extents']> {
+    return this.#run('shared', options, () => this.#live.extents(offset, length, options))
+  }
+
+  flush(options?: AbortOptions): Promise<void> {
+    return this.#run('shared', options, () => this.#live.flush(options))
+  }
+
+  resize(sizeBytes: number, options?: AbortOptions): Promise<void> {
+    return this.#run('shared', options, () => this.#live.resize(sizeBytes, options))
+  }
+
+  write(offset: number, source: Bytes, options?: WriteOptions): Promise<void> {
+    const bytes = source instanceof Uint8Array ? source : Buffer.concat([...source])
+    return this.#change(offset, bytes.length, options, async () => {
+      await this.#parts.saver.beforeWrite(offset, bytes.length)
+      await this.#live.write(offset, bytes, options)
+    })
+  }
+
+  writeZeroes(offset: number, length: number, options?: WriteOptions): Promise<void> {
+    return this.#change(offset, length, options, async () => {
+      await this.#parts.saver.beforeZeroing(offset, length)
+      await this.#live.writeZeroes(offset, length, options)
+    })
+  }
+
+  discard(offset: number, length: number, options?: AbortOptions): Promise<void> {
+    return this.#change(offset, length, options, async () => {
+      await this.#parts.saver.beforeZeroing(offset, length)
+      await this.#live.discard(offset, length, options)
+    })
+  }
+
+  /** Runs a change. While it fails for lack of space, snapshots are dropped, oldest first. */
+  async #change(
+    offset: number,
+    length: number,
+    options: AbortOptions | undefined,
+    work: () => Promise<void>,
+  ): Promise<void> {
+    for (;;) {
+      let oldest: Link | undefined
+      try {
+        return await this.#run('shared', options, async () => {
+          this.#checkWriter()
+          checkBlockRange(this, offset, length)
+          oldest = this.#chain.links[0]
+          await work()
+        })
+      } catch (error) {
+        if (!(error instanceof VolumeFullError) || oldest === undefined) throw error
+      }
+      await this.#dropOldest(oldest)
+    }
+  }
+
+  /** Drops that snapshot, unless another write has done so already. */
+  async #dropOldest({ number }: Link): Promise<void> {
+    await this.#run('alone', undefined, async () => {
+      const [oldest] = this.#chain.links
+      if (oldest?.number !== number) return
+      await this.#chain.deleteOldest()
+      if (!oldest.isRemoved) this.#init.onDropped?.(infoOf(oldest))
+    })
+  }
+
+  // ---- snapshots
+
+  takeSnapshot(name: string): Promise<SnapshotInfo> {
+    return this.#run('alone', undefined, async () => {
+      this.#checkWriter()
+      if (!isSnapshotName(name)) {
+        const rule = '1 to 64 letters, digits, ".", "_" and "-"'
+        throw new RangeError(`name must have ${rule}, got ${JSON.stringify(name)}`)
+      }
+      if (this.#chain.find(name)) throw new SnapshotExistsError(this.id, name)
+      if (this.snapshots.length >= SNAPSHOTS_MAX)
+        throw new RangeError(`snapshots must be at most ${SNAPSHOTS_MAX}: remove one first`)
+      await this.#live.flush()
+      const info = { name, time: Date.now(), sizeBytes: this.sizeBytes }
+      await this.#chain.add(info)
+      return info
+    })
+  }
+
+  openSnapshot(name: string): BlockVolume {
+    const link = this.#find(name)
+    return createSnapshotView(this.#live, link, (options, work) =>
+      this.#run('shared', options, () => work(this.#chain.layersFrom(this.#same(link).number))),
+    )
+  }
+
+  async changesSince(
+    from: string,
+    { to, ...options }: AbortOptions & { readonly to?: string } = {},
+  ): ReturnType<SnapshotVolume['changesSince']> {
+    const [first, last] = [this.#find(from), to === undefined ? undefined : this.#find(to)]
+    if (last && last.number < first.number)
+      throw new RangeError(`to must be no older than ${from}, got ${last.name}`)
+    const chunks: number[] = []
+    for (let page = 0; page * TABLE_PAGE_BYTES < first.sizeBytes; page++) {
+      await this.#run('shared', options, async () => {
+        const layers = this.#chain.layersFrom(this.#same(first).number, last?.number)
+        chunks.push(...(await savedChunks(layers, page)))
+      })
+    }
+    const grown = { offset: first.sizeBytes, length: (last ?? this).sizeBytes - first.sizeBytes }
+    return [...rangesOf(chunks, first.sizeBytes), ...(grown.length > 0 ? [grown] : [])]
+  }
+
+  rollBack(name: string): Promise<void> {
+    return this.#run('alone', undefined, async () => {
+      this.#checkWriter()
+      const link = this.#find(name)
+      await checkRollback(this.#parts, link)
+      await this.#chain.setRollback(link.number)
+      await finishRollback(this.#parts, link)
+    })
+  }
+
+  async removeSnapshot(name: string): Promise<void> {
+    await this.#run('alone', undefined, async () => {
+      this.#checkWriter()
+      const link = this.#find(name)
+      // Removing the oldest needs no space, and so is the way out of a full disk.
+      if (link === this.#chain.links[0]) await this.#chain.deleteOldest()
+      else await this.#chain.markRemoved(link.number)
+    })
+    await this.#mergeRemoved()
+  }
+
+  /** Merges each removed layer into its predecessor. The volume stays in use meanwhile. */
+  #mergeRemoved(): Promise<void> {
+    const merging = this.#merging.then(async () => {
+      for (let link; (link = this.#chain.links.find(({ isRemoved }) => isRemoved));) {
+        await this.#merge(link)
+      }
+    })
+    this.#merging = merging.catch(() => {})
+    return merging
+  }
+
+  async #merge(link: Link): Promise<void> {
+    const { number, layer } = link
+    // A full disk may drop the predecessor at any time, and then the layer itself.
+    const predecessor = () => this.#chain.links.findLast((one) => one.number < number)
+    for (let page = 0; page * TABLE_PAGE_BYTES < (predecessor()?.sizeBytes ?? 0); page++) {
+      const list = async () => (predecessor() ? await savedChunks([layer], page) : [])
+      const chunks = await this.#run('shared', undefined, list)
+      while (chunks.length > 0) {
+        await this.#run('shared', undefined, async () => {
+          const batch = chunks.splice(0, SAVED_CHUNKS_MAX)
+          await predecessor()?.layer.save(batch, (chunk, target) => layer.read(chunk, target))
+        })
+      }
+    }
+    await this.#run('alone', undefined, async () => {
+      if (predecessor()) await this.#chain.deleteMerged(link)
+      else if (this.#chain.links[0]?.number === number) await this.#chain.deleteOldest()
+    })
+  }
+
+  /** Closes the volume. A merge that is still running continues at the next open. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await (this.#closing ??= this.#gate.run([0, 1], true, async () => {
+      await this.#chain.close().finally(() => this.#live[Symbol.asyncDispose]())
+    }))
+  }
+
+  async #run<Result>(
+    use: 'shared' | 'alone',
+    options: AbortOptions | undefined,
+    work: () => Promise<Result>,
+  ): Promise<Result> {
+    if (this.#closing !== undefined) throw new VolumeClosedError(this.id)
+    options?.signal?.throwIfAborted()
+    return await this.#gate.run([0, 1], use === 'alone', async () => {
+      if (this.#chain.rollback !== undefined) throw this.#unfinished()
+      return await work().catch((error: unknown) => {
+        options?.signal?.throwIfAborted()
+        throw volumeErrorOf(this.id, error)
+      })
+    })
+  }
+
+  #unfinished(): Error {
+    const remedy = 'open it for writing, with its snapshots, to finish it'
+    return new VolumeIoError(this.id, `a rollback is unfinished: ${remedy}`)
+  }
+
+  #checkWriter(): void {
+    const { lost } = this.#init
+    if (this.writer === undefined) throw new VolumeReadOnlyError(this.id)
+    if (lost?.aborted) throw new VolumeFencedError(this.id, { cause: lost.reason })
+  }
+
+  #find(name: string): Link {
+    const link = this.#chain.find(name)
+    if (link === undefined) throw new SnapshotNotFoundError(this.id, name)
+    return link
+  }
+
+  /** Checks that a snapshot still exists, and has not been replaced by another of its name. */
+  #same(link: Link): Link {
+    if (this.#chain.find(link.name)?.number === link.number) return link
+    throw new SnapshotNotFoundError(this.id, link.name)
+  }
+}

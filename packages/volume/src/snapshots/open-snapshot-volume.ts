@@ -1,0 +1,27 @@
+import { FileVolume } from '../file-volume.ts'
+import { type FileVolumeOptions, openVolumeFiles } from '../open-file-volume.ts'
+import { LayeredVolume } from './layered-volume.ts'
+import { snapshotFilesIn } from './snapshot-files.ts'
+import type { SnapshotInfo, SnapshotVolume } from './types.ts'
+
+export interface SnapshotVolumeOptions extends FileVolumeOptions {
+  /**
+   * Called for each snapshot that is lost: because a write needed its space, or because its files
+   * are missing when the volume is opened.
+   */
+  readonly onDropped?: (snapshot: SnapshotInfo) => void
+}
+
+/**
+ * Opens a file volume together with its snapshots, and finishes an interrupted rollback. Any volume
+ * of `openFileVolume` can be opened so. Rejects like that function, and with the errors of a write.
+ */
+export async function openSnapshotVolume(
+  folder: string,
+  options: SnapshotVolumeOptions = {},
+): Promise<SnapshotVolume> {
+  const { writer, onDropped } = options
+  const live = new FileVolume(await openVolumeFiles(folder, options))
+  const files = snapshotFilesIn(folder)
+  return await LayeredVolume.open({ live, files, lost: writer?.lost, onDropped })
+}

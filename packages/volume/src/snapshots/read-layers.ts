@@ -1,0 +1,98 @@
+/** Reads a snapshot from its layers, oldest first, and from the live volume behind them. */
+import { type BlockVolume, VolumeCorruptError } from '@mycelium/interface'
+import { CHUNK_BYTES, TABLE_PAGE_BYTES, TABLE_PAGE_CHUNKS } from '../constants.ts'
+import { type Layer, UNSAVED, ZEROES } from './layer.ts'
+
+type Extent = Awaited<ReturnType<BlockVolume['extents']>>[number]
+
+export const chunkOf = (offset: number): number => Math.floor(offset / CHUNK_BYTES)
+
+/** Returns the first of the layers that has saved a chunk. */
+export async function holderOf(
+  layers: readonly Layer[],
+  chunk: number,
+): Promise<Layer | undefined> {
+  for (const layer of layers) if ((await layer.entry(chunk)) !== UNSAVED) return layer
+  return undefined
+}
+
+/** Returns the chunks of one table page that any of the layers has saved, in ascending order. */
+export async function savedChunks(layers: readonly Layer[], page: number): Promise<number[]> {
+  const saved = new Set<number>()
+  for (const layer of layers) {
+    const entries = await layer.page(page)
+    for (let at = 0; at < TABLE_PAGE_CHUNKS; at++)
+      if (entries[at] !== UNSAVED) saved.add(page * TABLE_PAGE_CHUNKS + at)
+  }
+  return [...saved].sort((one, other) => one - other)
+}
+
+/** Rejects with `ERR_VOLUME_CORRUPT`, and with the errors of the files. */
+export async function readLayers(
+  live: BlockVolume,
+  layers: readonly Layer[],
+  offset: number,
+  target: Uint8Array,
+): Promise<void> {
+  const buffer = Buffer.allocUnsafe(CHUNK_BYTES)
+  for (let done = 0; done < target.length;) {
+    const [at, chunk] = [offset + done, chunkOf(offset + done)]
+    const within = at - chunk * CHUNK_BYTES
+    const part = target.subarray(done, done + CHUNK_BYTES - within)
+    if ((await holderOf(layers, chunk)) === undefined) await live.read(at, part)
+    // A write saves the chunk first. So if it is still not saved, what was read is the old content.
+    const holder = await holderOf(layers, chunk)
+    if (holder !== undefined) {
+      if (!(await holder.read(chunk, buffer))) throw new VolumeCorruptError(live.id, at)
+      buffer.copy(part, 0, within)
+    }
+    done += part.length
+  }
+}
+
+/** Returns extents from `offset` on, at most to the end of its table page. */
+export async function extentsOfLayers(
+  live: BlockVolume,
+  layers: readonly Layer[],
+  offset: number,
+  length: number,
+): Promise<readonly Extent[]> {
+  const page = Math.floor(offset / TABLE_PAGE_BYTES)
+  const now = await live.extents(offset, Math.min(length, (page + 1) * TABLE_PAGE_BYTES - offset))
+  // As in a read, the layers are asked last.
+  const kinds = new Map<number, Extent['kind']>()
+  for (const chunk of await savedChunks(layers, page)) {
+    const entry = await (await holderOf(layers, chunk))?.entry(chunk)
+    kinds.set(chunk, entry === ZEROES ? 'hole' : 'data')
+  }
+  const extents: { length: number; readonly kind: Extent['kind'] }[] = []
+  let at = offset
+  for (const extent of now) {
+    for (const end = at + extent.length; at < end;) {
+      const [last, kind] = [extents.at(-1), kinds.get(chunkOf(at)) ?? extent.kind]
+      const length = Math.min(end, (chunkOf(at) + 1) * CHUNK_BYTES) - at
+      if (last?.kind === kind) last.length += length
+      else extents.push({ length, kind })
+      at += length
+    }
+  }
+  return extents
+}
+
+/** Joins ascending chunks to ranges that end within `sizeBytes`. */
+export function rangesOf(
+  chunks: readonly number[],
+  sizeBytes: number,
+  lengthMax: number = Infinity,
+): { readonly offset: number; length: number }[] {
+  const ranges: ReturnType<typeof rangesOf> = []
+  for (const chunk of chunks) {
+    const [last, offset] = [ranges.at(-1), chunk * CHUNK_BYTES]
+    const length = Math.min(CHUNK_BYTES, sizeBytes - offset)
+    if (length <= 0) break
+    if (last && last.offset + last.length === offset && last.length < lengthMax)
+      last.length += length
+    else ranges.push({ offset, length })
+  }
+  return ranges
+}
