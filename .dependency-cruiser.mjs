@@ -3,7 +3,7 @@ const layers = [
   ['interface'],
   ['disk', 'grpc', 'simulator'],
   ['identity', 'raft', 'lease', 'images', 'places', 'volume'],
-  ['fabric'],
+  ['fabric', 'backup'],
   ['component'],
   ['rhizomorph', 'consensus'],
   ['ram', 'spores', 'tasks', 'endpoints', 'gateway', 'nbd'],

@@ -30,6 +30,28 @@ importers:
         specifier: 24.21.0
         version: 24.21.0
 
+  packages/backup:
+    dependencies:
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@mycelium/places':
+        specifier: workspace:^
+        version: link:../places
+      '@noble/ciphers':
+        specifier: ^2.0.0
+        version: 2.5.0
+    devDependencies:
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+      '@mycelium/volume':
+        specifier: workspace:^
+        version: link:../volume
+      fast-check:
+        specifier: 4.10.2
+        version: 4.10.2
+
   packages/cni:
     dependencies:
       '@mycelium/disk':
@@ -703,6 +725,10 @@ importers:
       aws4fetch:
         specifier: ^1.0.20
         version: 1.0.20
+    devDependencies:
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
 
   packages/raft:
     dependencies:
@@ -1030,7 +1056,11 @@ importers:
         specifier: 5.1.0
         version: 5.1.0(@types/node@22.18.13)(vite@8.3.8(@types/node@22.18.13)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
 
-  test-support: {}
+  test-support:
+    dependencies:
+      aws4fetch:
+        specifier: ^1.0.20
+        version: 1.0.20
 
 packages:
 
@@ -1412,6 +1442,10 @@ packages:
     peerDependencies:
       '@emnapi/core': ^1.7.1 || 2.0.0-beta.2 || 2.0.0-beta.3
       '@emnapi/runtime': ^1.7.1 || 2.0.0-beta.2 || 2.0.0-beta.3
+
+  '@noble/ciphers@2.5.0':
+    resolution: {integrity: sha512-8GB6VZwFrAex77/Mu3UBHhoTKxod8lc0yXxoGyhhyp9uXDLBVE4LoIQCJyOcQInmU7s7GcT0jqa3Vm7aTu7Xww==}
+    engines: {node: '>= 20.19.0'}
 
   '@noble/curves@2.4.0':
     resolution: {integrity: sha512-P4/62zrgfH33CneE3Dn4WhJVA22YUU0eR51wKIan4NVRvwsA0YnPTwWGpNbpuacSujmSFLvyzpyuR30+fbq2Ew==}
@@ -4218,6 +4252,8 @@ snapshots:
       '@emnapi/runtime': 1.11.2
       '@tybys/wasm-util': 0.10.5
     optional: true
+
+  '@noble/ciphers@2.5.0': {}
 
   '@noble/curves@2.4.0':
     dependencies:

@@ -13,6 +13,7 @@ const libraries = [
   'images',
   'places',
   'volume',
+  'backup',
   'fabric',
   'component',
   'rhizomorph',

@@ -1,7 +1,7 @@
 /**
- * Tests `places` against the S3 servers that Debian does not package. They are installed from
- * conda-forge into the checkout, and listen on loopback while their tests run. Exits with 3 if they
- * cannot be installed.
+ * Tests `places` and `backup` against the S3 servers that Debian does not package, and `backup`
+ * against a recent restic. They are installed from conda-forge into the checkout, and the servers
+ * listen on loopback while their tests run. Exits with 3 if they cannot be installed.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -11,6 +11,7 @@ const PACKAGES = {
   minio: 'minio-server=2025.01.20.14.49.07',
   weed: 'seaweedfs=4.18',
   garage: 'garage=2.2.0',
+  restic: 'restic=0.18.1',
 }
 
 const root = join(import.meta.dirname, '../..')
@@ -27,7 +28,8 @@ if (!Object.keys(PACKAGES).every((name) => existsSync(join(programs, name)))) {
   }
 }
 
-const tests = ['node_modules/vitest/vitest.mjs', 'run', 'packages/places/test/servers']
+const files = ['packages/places/test/servers', 'packages/backup/test/restic']
+const tests = ['node_modules/vitest/vitest.mjs', 'run', ...files]
 const env = { ...process.env, MYCELIUM_PLACE_SERVERS: programs }
 const { status } = spawnSync(process.execPath, tests, { cwd: root, env, stdio: 'inherit' })
 process.exitCode = status ?? 1

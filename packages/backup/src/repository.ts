@@ -1,0 +1,72 @@
+import { type FileStore, openFileStore } from '@mycelium/places'
+import { checkId, listBackups } from './catalog.ts'
+import { BackupTargetError } from './errors.ts'
+import { initialize, unlock } from './master-key.ts'
+import { saveBackup } from './save-backup.ts'
+import { openBackup } from './stored-backup.ts'
+import { pathOf, Target } from './target.ts'
+import type { Repository, RepositoryInit } from './types.ts'
+
+/**
+ * Creates a repository in an existing directory or bucket, and opens it. Rejects with
+ * `ERR_BACKUP_EXISTS`, `ERR_BACKUP_TARGET`, or a `RangeError` for an invalid URL or passphrase.
+ *
+ * @param target - a URL of `openFileStore`, or a store, which the repository then disposes of
+ */
+export function createRepository(
+  target: string | FileStore,
+  init: RepositoryInit,
+): Promise<Repository> {
+  return connect(target, init, initialize)
+}
+
+/**
+ * Opens a repository that this package or restic has created. Rejects with `ERR_BACKUP_NOT_FOUND`,
+ * `ERR_BACKUP_PASSPHRASE`, `ERR_BACKUP_TARGET`, `ERR_BACKUP_DAMAGED` or `ERR_BACKUP_FORMAT`.
+ *
+ * @param target - a URL of `openFileStore`, or a store, which the repository then disposes of
+ */
+export function openRepository(
+  target: string | FileStore,
+  init: RepositoryInit,
+): Promise<Repository> {
+  return connect(target, init, unlock)
+}
+
+async function connect(
+  where: string | FileStore,
+  { passphrase, login, ...options }: RepositoryInit,
+  findMasterKey: typeof unlock,
+): Promise<Repository> {
+  if (typeof passphrase !== 'string') throw new TypeError('passphrase must be a string')
+  const store = typeof where === 'string' ? openFileStore(where, { login }) : where
+  const target = new Target(store)
+  const cipher = await findMasterKey(target, passphrase, options).catch(async (error: unknown) => {
+    await store[Symbol.asyncDispose]()
+    throw error
+  })
+  const unlocked = { target, cipher }
+  const closed = new AbortController()
+  const saving = new Set<Promise<unknown>>()
+  return {
+    url: target.url,
+    save: async (name, volume, { signal: given, ...rest } = {}) => {
+      const signal = AbortSignal.any([closed.signal, ...(given ? [given] : [])])
+      const saved = saveBackup(unlocked, name, volume, { ...rest, signal })
+      saving.add(saved)
+      return await saved.finally(() => saving.delete(saved))
+    },
+    list: (options = {}) => listBackups(unlocked, options),
+    open: (id, options = {}) => openBackup(unlocked, id, options),
+    remove: async (id, options = {}) => {
+      checkId(id)
+      await target.remove(pathOf('snapshots', id), options)
+    },
+    [Symbol.asyncDispose]: async () => {
+      closed.abort(new BackupTargetError('unavailable', `the repository ${target.url} was closed`))
+      // Running backups still need the store, to remove their locks.
+      await Promise.allSettled(saving)
+      await store[Symbol.asyncDispose]()
+    },
+  }
+}

@@ -1,0 +1,69 @@
+/** The files of a repository on its target, before decryption. */
+import { hash } from 'node:crypto'
+import { type AbortOptions, CodedError } from '@mycelium/interface'
+import { messageOf } from '@mycelium/interface/errors'
+import type { FileStore } from '@mycelium/places'
+import { BackupTargetError } from './errors.ts'
+import type { ByteRange } from './types.ts'
+
+/** The directories in which each file is named by the SHA-256 of its content. */
+export type FileKind = 'keys' | 'locks' | 'index' | 'snapshots' | 'data'
+
+const REASONS: Readonly<Record<string, BackupTargetError['reason']>> = {
+  ERR_PLACE_UNAVAILABLE: 'unavailable',
+  ERR_PLACE_CLOSED: 'unavailable',
+  ERR_PLACE_DENIED: 'denied',
+  ERR_PLACE_FULL: 'full',
+}
+
+export const isId = (text: string): boolean => /^[0-9a-f]{64}$/.test(text)
+export const idOf = (bytes: Uint8Array): string => hash('sha256', bytes)
+
+export function pathOf(kind: FileKind, id: string): string {
+  return kind === 'data' ? `data/${id.slice(0, 2)}/${id}` : `${kind}/${id}`
+}
+
+/** Adapts a file store: it returns buffers, and rejects with `ERR_BACKUP_TARGET`. */
+export class Target {
+  readonly url: string
+  readonly #store: FileStore
+
+  constructor(store: FileStore) {
+    this.url = store.url
+    this.#store = store
+  }
+
+  async list(kind: Exclude<FileKind, 'data'>, options: AbortOptions): Promise<string[]> {
+    return (await this.#store.list(kind, options).catch(explain)).filter(isId)
+  }
+
+  async read(path: string, options: AbortOptions, part?: ByteRange): Promise<Buffer | undefined> {
+    const store = this.#store
+    const reading = part ? store.readPart(path, part, options) : store.read(path, options)
+    const bytes = await reading.catch(explain)
+    return bytes && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  }
+
+  async write(path: string, bytes: Uint8Array, options: AbortOptions): Promise<void> {
+    await this.#store.write(path, bytes, options).catch(explain)
+  }
+
+  /** Stores a file under its hash, and returns that. */
+  async add(kind: FileKind, bytes: Uint8Array, options: AbortOptions): Promise<string> {
+    const id = idOf(bytes)
+    await this.write(pathOf(kind, id), bytes, options)
+    return id
+  }
+
+  async remove(path: string, options: AbortOptions): Promise<void> {
+    await this.#store.remove(path, options).catch(explain)
+  }
+}
+
+function explain(cause: unknown): never {
+  const reason = cause instanceof CodedError ? REASONS[cause.code as string] : undefined
+  if (reason === undefined) throw cause
+  const message = messageOf(cause)
+  // The messages of a file store call every target a witness.
+  throw new BackupTargetError(reason, message.replace(/^witness/, 'the target'), { cause })
+}

@@ -1,0 +1,114 @@
+import type { AbortOptions, BlockVolume, UnixMs } from '@mycelium/interface'
+import type { PlaceLogin } from '@mycelium/places'
+
+export interface RepositoryInit extends AbortOptions {
+  /** Nothing else opens the backups. restic calls it the password. */
+  readonly passphrase: string
+  /**
+   * The credentials of S3 or WebDAV, if the target is given as a URL.
+   * @default none
+   */
+  readonly login?: PlaceLogin | undefined
+}
+
+/** An open repository. Calls may run concurrently, also from several machines. */
+export interface Repository extends AsyncDisposable {
+  /** The normalised URL of the target, which contains no secret. */
+  readonly url: string
+  /**
+   * Backs up a volume, and sends only what the repository lacks. The volume must not change until
+   * the call settles, so pass a snapshot of one that is in use. Errors of the volume pass through.
+   *
+   * @param name - 1 to 64 letters, digits, `.`, `_` and `-`. restic shows it as the host.
+   */
+  save(name: string, volume: BlockVolume, options?: SaveOptions): Promise<SaveResult>
+  /**
+   * Lists the backups, oldest first. `damaged` has the ids of those whose description cannot be
+   * read. Snapshots that other programs have made are left out.
+   */
+  list(
+    options?: AbortOptions,
+  ): Promise<{ readonly backups: readonly BackupInfo[]; readonly damaged: readonly string[] }>
+  /** Opens a backup. Reading takes no lock, so it needs no write access. */
+  open(id: string, options?: AbortOptions): Promise<StoredBackup>
+  /** Removes a backup if it exists. Its data takes space until `restic prune` runs. */
+  remove(id: string, options?: AbortOptions): Promise<void>
+}
+
+export interface BackupInfo {
+  /** The id of the restic snapshot: 64 hexadecimal digits. */
+  readonly id: string
+  readonly name: string
+  /** The moment that the backup shows. */
+  readonly time: UnixMs
+}
+
+export interface ByteRange {
+  readonly offset: number
+  readonly length: number
+}
+
+export interface Progress {
+  /** The part of the disk that is finished, including empty and unchanged parts. */
+  readonly doneBytes: number
+  readonly totalBytes: number
+}
+
+export interface ReadOptions extends AbortOptions {
+  readonly onProgress?: (progress: Progress) => void
+}
+
+export interface SaveOptions extends ReadOptions {
+  /**
+   * What may have changed since an earlier backup of the same name. Nothing else is read, so the
+   * backup has old data wherever the ranges miss a change. If that backup is gone or damaged, all
+   * stored data is read.
+   * @default all stored data is read
+   */
+  readonly changed?: { readonly since: string; readonly ranges: Iterable<ByteRange> } | undefined
+  /**
+   * Any JSON value that a restore will need, such as the settings of a VM.
+   * @default null
+   */
+  readonly manifest?: unknown
+  /**
+   * The moment that the volume shows.
+   * @default now
+   */
+  readonly time?: UnixMs
+  /**
+   * The average upload rate. Each pack is still sent at full speed.
+   * @default unlimited
+   */
+  readonly bytesPerSecondMax?: number
+}
+
+export interface SaveResult extends BackupInfo {
+  /** The bytes that were read from the volume. */
+  readonly readBytes: number
+  /** The bytes of the uploaded packs, after compression. */
+  readonly sentBytes: number
+  /** The damaged files that this backup did without. Older backups may need them. */
+  readonly damaged: readonly string[]
+}
+
+export interface RestoreOptions extends ReadOptions {
+  /**
+   * Whether to replace the content of a volume that has data, instead of refusing it.
+   * @default false
+   */
+  readonly overwrite?: boolean
+}
+
+/** A backup that can be read for as long as its repository is open. */
+export interface StoredBackup extends BackupInfo {
+  readonly sizeBytes: number
+  readonly manifest: unknown
+  /**
+   * Writes the disk to the start of a volume that is at least as large, and flushes it. After a
+   * rejection the volume holds a part of the disk, and must not be used.
+   */
+  restoreTo(volume: BlockVolume, options?: RestoreOptions): Promise<void>
+  /** Downloads all of the disk and checks its hashes. Rejects with `ERR_BACKUP_DAMAGED`. */
+  verify(options?: ReadOptions): Promise<void>
+}
