@@ -3,7 +3,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import type { BlobIndex, BlobType } from './blob-index.ts'
 import { FORMAT_TAG } from './constants.ts'
 import { decodeTree, type DiskTree, MISSING } from './disk-tree.ts'
-import { readDocument, readDocuments, type Unlocked } from './documents.ts'
+import { checkPresent, readDocument, readDocuments, type Unlocked } from './documents.ts'
 import { BackupDamagedError, BackupFormatError } from './errors.ts'
 import { readBlobs } from './pack-reader.ts'
 import { isId } from './target.ts'
@@ -37,13 +37,15 @@ export async function listBackups(
     if (value === undefined) damaged.push(id)
     else if (isBackup(value)) backups.push(infoOf(id, value))
   }
+  await checkPresent(repository, options)
   const sorted = backups.toSorted((a, b) => a.time - b.time || (a.id < b.id ? -1 : 1))
   return { backups: sorted, damaged }
 }
 
-/** @throws {RangeError} if `id` cannot be that of a backup */
-export function checkId(id: string): void {
-  if (!isId(id)) throw new RangeError(`id must be 64 hexadecimal digits, got ${JSON.stringify(id)}`)
+/** @throws {RangeError} if the argument `name` cannot be the id of a backup */
+export function checkId(name: string, id: string): void {
+  if (isId(id)) return
+  throw new RangeError(`${name} must be the 64 digits of a backup's id, got ${JSON.stringify(id)}`)
 }
 
 /** Reads the snapshot file of a backup. Rejects with `ERR_BACKUP_FORMAT` for any other snapshot. */
@@ -86,6 +88,7 @@ export async function readBlob(
 /** Returns the error for a backup that needs a blob which the index lacks. */
 export function incompleteIndex({ target }: Unlocked, index: BlobIndex): BackupDamagedError {
   const [path] = index.damaged
+  const remedy = 'Run restic rebuild-index, and then make a new backup'
   const why = path === undefined ? 'lacks a part of this backup' : 'has changed'
-  return new BackupDamagedError(target.url, path ?? 'index', `${why}. Try: restic rebuild-index`)
+  return new BackupDamagedError(target.url, path ?? 'index', `${why}. ${remedy}`)
 }

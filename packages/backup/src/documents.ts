@@ -3,9 +3,9 @@ import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import type { AbortOptions } from '@mycelium/interface'
 import type { Cipher } from './cipher.ts'
 import { DOWNLOADS_MAX } from './constants.ts'
-import { BackupDamagedError } from './errors.ts'
+import { BackupDamagedError, BackupTargetError } from './errors.ts'
 import { prefetch } from './prefetch.ts'
-import { idOf, pathOf, type Target } from './target.ts'
+import { CONFIG, idOf, pathOf, type Target } from './target.ts'
 
 /** A target together with its master key. */
 export interface Unlocked {
@@ -17,6 +17,19 @@ type DocumentKind = 'locks' | 'index' | 'snapshots'
 
 /** The first byte of a compressed document. An uncompressed one begins with its JSON. */
 const COMPRESSED = 2
+
+/**
+ * Checks that the target still has the repository. An unmounted share looks like an empty one, and
+ * would take a backup that nobody can open. Rejects with `ERR_BACKUP_TARGET`.
+ */
+export async function checkPresent(
+  { target, cipher }: Unlocked,
+  options: AbortOptions,
+): Promise<void> {
+  if (cipher.open((await target.read(CONFIG, options)) ?? new Uint8Array())) return
+  const why = 'its file config is gone or has changed. Is it still mounted?'
+  throw new BackupTargetError('unavailable', `the target ${target.url} is not available: ${why}`)
+}
 
 export function sealDocument(cipher: Cipher, value: object): Buffer {
   const compressed = zstdCompressSync(JSON.stringify(value))

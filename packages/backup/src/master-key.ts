@@ -12,9 +12,8 @@ import {
   BackupPassphraseError,
 } from './errors.ts'
 import { encodeKeyFile, openKeyFile } from './key-file.ts'
-import { idOf, pathOf, type Target } from './target.ts'
+import { CONFIG, idOf, pathOf, type Target } from './target.ts'
 
-const CONFIG = 'config'
 /** The version of restic's format that has compression. restic reads it from 0.14 on. */
 const VERSION = 2
 

@@ -16,6 +16,8 @@ const REQUEST_BLOBS_MAX = 1_024
 /** The largest gap that is downloaded too, because that is faster than another request. */
 const GAP_BYTES_MAX = 2 ** 20
 
+const CHANGED = 'has changed. Delete it, run restic rebuild-index, and then make a new backup'
+
 /** A range of a pack, and the blobs in it. */
 interface Request {
   readonly pack: string
@@ -46,7 +48,7 @@ export async function* readBlobs(
       if (plain && uncompressedLength > 0)
         plain = zstdDecompressSync(plain, { chunkSize: 2 * BLOB_BYTES })
       if (!plain || !hash('sha256', plain, 'buffer').equals(table.idOf(blob)))
-        throw new BackupDamagedError(target.url, found.path, `has changed after byte ${offset}`)
+        throw new BackupDamagedError(target.url, found.path, CHANGED)
       yield plain
     }
   }

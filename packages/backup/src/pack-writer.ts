@@ -10,11 +10,11 @@ import {
   PACK_BLOBS_MAX,
   PACK_BYTES,
 } from './constants.ts'
-import { sealDocument, type Unlocked } from './documents.ts'
+import { checkPresent, type Unlocked } from './documents.ts'
 import type { SharedLock } from './shared-lock.ts'
 
 export interface PackWriterInit {
-  readonly lock: Pick<SharedLock, 'renew'>
+  readonly lock: Pick<SharedLock, 'publish'>
   readonly signal: AbortSignal
   readonly bytesPerSecondMax: number
 }
@@ -94,6 +94,7 @@ export class PackWriter implements AsyncDisposable {
     const waitMs = this.#nextUploadAt - performance.now()
     if (waitMs > 0) await pause(waitMs, signal)
     this.#nextUploadAt = performance.now() + (1_000 * bytes.length) / bytesPerSecondMax
+    await checkPresent(this.#repository, { signal })
     const id = await this.#repository.target.add('data', bytes, { signal })
     this.sentBytes += bytes.length
     this.#unindexed.push({ id, blobs })
@@ -103,13 +104,10 @@ export class PackWriter implements AsyncDisposable {
   }
 
   async #writeIndex(signal: AbortSignal): Promise<void> {
-    const { target, cipher } = this.#repository
     // They are taken first: a failed write may have succeeded, and a pack must be listed only once.
     const packs = this.#unindexed.splice(0)
     if (packs.length === 0) return
-    // Without the lock, a prune may have deleted them, and later backups would rely on them.
-    await this.#init.lock.renew({ signal })
-    await target.add('index', sealDocument(cipher, { packs }), { signal })
+    await this.#init.lock.publish('index', { packs }, { signal })
     this.#indexedAt = performance.now()
   }
 }

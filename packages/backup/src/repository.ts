@@ -1,5 +1,6 @@
 import { type FileStore, openFileStore } from '@mycelium/places'
 import { checkId, listBackups } from './catalog.ts'
+import { checkPresent } from './documents.ts'
 import { BackupTargetError } from './errors.ts'
 import { initialize, unlock } from './master-key.ts'
 import { saveBackup } from './save-backup.ts'
@@ -59,7 +60,8 @@ async function connect(
     list: (options = {}) => listBackups(unlocked, options),
     open: (id, options = {}) => openBackup(unlocked, id, options),
     remove: async (id, options = {}) => {
-      checkId(id)
+      checkId('id', id)
+      await checkPresent(unlocked, options)
       await target.remove(pathOf('snapshots', id), options)
     },
     [Symbol.asyncDispose]: async () => {

@@ -4,7 +4,7 @@ import { type BlobIndex, loadIndex } from './blob-index.ts'
 import { checkId, infoOf, readSnapshot, readTree, type Snapshot } from './catalog.ts'
 import { BLOB_BYTES, DISK_BYTES_MAX, FORMAT_TAG, MANIFEST_BYTES_MAX } from './constants.ts'
 import { EMPTY, encodeTree, MISSING, PATHS, pieceCountOf } from './disk-tree.ts'
-import { sealDocument, type Unlocked } from './documents.ts'
+import type { Unlocked } from './documents.ts'
 import { BackupDamagedError } from './errors.ts'
 import { ExtentCursor } from './extent-cursor.ts'
 import { PackWriter } from './pack-writer.ts'
@@ -52,15 +52,13 @@ export async function saveBackup(
   const treeBytes = await encodeTree({ sizeBytes, pieces, manifest, time }, index.data, store)
   const tree = index.tree.idOf(await packs.add('tree', treeBytes)).toString('hex')
   await packs.finish()
-  await lock.renew({ signal })
 
   const snapshot: Snapshot = {
     time: new Date(time).toISOString(),
     ...(changed && parent?.pieces && { parent: changed.since }),
     ...{ tree, paths: PATHS, hostname: name, tags: [FORMAT_TAG] },
   }
-  const { target, cipher } = repository
-  const id = await target.add('snapshots', sealDocument(cipher, snapshot), { signal })
+  const id = await lock.publish('snapshots', snapshot, { signal })
   const damaged = [...new Set([...index.damaged, ...(parent?.damaged ?? [])])]
   return { ...infoOf(id, snapshot), readBytes, sentBytes: packs.sentBytes, damaged }
 }
@@ -70,7 +68,7 @@ function markChanged(
   { since, ranges }: NonNullable<SaveOptions['changed']>,
   sizeBytes: number,
 ): Uint8Array {
-  checkId(since)
+  checkId('since', since)
   const flags = new Uint8Array(pieceCountOf(sizeBytes))
   for (const { offset, length } of ranges) {
     checkRange('the offset of a range', offset, [0, sizeBytes])

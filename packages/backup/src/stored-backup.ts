@@ -4,7 +4,7 @@ import { loadIndex } from './blob-index.ts'
 import { checkId, incompleteIndex, infoOf, readBlob, readSnapshot, readTree } from './catalog.ts'
 import { BLOB_BYTES } from './constants.ts'
 import { EMPTY, MISSING } from './disk-tree.ts'
-import type { Unlocked } from './documents.ts'
+import { checkPresent, type Unlocked } from './documents.ts'
 import { BackupExistsError, BackupNotFoundError } from './errors.ts'
 import { ExtentCursor } from './extent-cursor.ts'
 import { readBlobs } from './pack-reader.ts'
@@ -18,7 +18,8 @@ export async function openBackup(
   id: string,
   options: AbortOptions,
 ): Promise<StoredBackup> {
-  checkId(id)
+  checkId('id', id)
+  await checkPresent(repository, options)
   // The snapshot file is written last, so it must be read before the index.
   const snapshot = await readSnapshot(repository, id, options)
   if (snapshot === undefined) throw new BackupNotFoundError(`backup ${id}`, repository.target.url)

@@ -9,6 +9,9 @@ import type { ByteRange } from './types.ts'
 /** The directories in which each file is named by the SHA-256 of its content. */
 export type FileKind = 'keys' | 'locks' | 'index' | 'snapshots' | 'data'
 
+/** The path of the file that makes a directory a repository. */
+export const CONFIG = 'config'
+
 const REASONS: Readonly<Record<string, BackupTargetError['reason']>> = {
   ERR_PLACE_UNAVAILABLE: 'unavailable',
   ERR_PLACE_CLOSED: 'unavailable',

@@ -1,7 +1,7 @@
 /** Tests a repository in a real directory, with wrong input, damage and a failing target. */
-import { globSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { globSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { PlaceFullError } from '@mycelium/interface'
+import { PlaceFullError, PlaceUnavailableError } from '@mycelium/interface'
 import { openFileStore } from '@mycelium/places'
 import { openFileVolume } from '@mycelium/volume'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -86,7 +86,7 @@ it('refuses wrong input, and names what is wrong', async () => {
     [() => repository.save('web', disk, { manifest: 'x'.repeat(2 ** 23) }), 'manifest must'],
     [() => repository.save('web', disk, { bytesPerSecondMax: 0 }), 'bytesPerSecondMax must'],
     [() => repository.open('0'.repeat(64)), 'there is no backup 000'],
-    [() => repository.remove('../config'), 'id must be'],
+    [() => repository.remove('../config'), 'id must be the 64 digits'],
     [() => backup.restoreTo(blankDisk(MEBIBYTE)), 'volume must have at least'],
     [() => backup.restoreTo(disk), 'has data at byte 4096'],
   ]
@@ -174,7 +174,44 @@ it('holds its second pack back for the rate limit, until the repository is close
   expect([files('snapshots/*').length, packs().length, files('locks/*')]).toEqual([1, 3, []])
 })
 
+it('takes no backup into the empty directory of an unmounted share', async () => {
+  const { folder, repository, files } = await newRepository()
+  const { id } = await repository.save('web', await sampleDisk(1))
+  for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true })
+  const calls = [
+    async () => await repository.save('web', await sampleDisk(1)),
+    ...[() => repository.list(), () => repository.open(id), () => repository.remove(id)],
+  ]
+  for (const call of calls) await expect(call()).rejects.toThrow('Is it still mounted?')
+  expect(files('*')).toEqual([])
+})
+
 describe('locks', () => {
+  it.each(['locks', 'index'])('an abort during a write to %s outlasts that write', async (kind) => {
+    const { hooks, repository, files } = await newRepository()
+    const stop = new AbortController()
+    let locksAtWrite: number | undefined
+    hooks.before = async (path) => {
+      if (!path.startsWith(kind) || stop.signal.aborted) return
+      stop.abort(new Error('stopped'))
+      // These round trips give a premature removal the time to happen.
+      for (let round = 0; round < 5; round++) await repository.list()
+      locksAtWrite = files('locks/*').length
+    }
+    const saving = repository.save('web', await sampleDisk(1), { signal: stop.signal })
+    await expect(saving).rejects.toThrow('stopped')
+    expect([locksAtWrite, files('locks/*')]).toEqual([kind === 'index' ? 1 : 0, []])
+  })
+
+  it('stays if a write got no response, since that may still arrive', async () => {
+    const { folder, hooks, repository, files } = await newRepository()
+    hooks.before = (path) => {
+      if (path.startsWith('index')) throw new PlaceUnavailableError(folder, 'no response')
+    }
+    await expect(repository.save('web', await sampleDisk(1))).rejects.toThrow('no response')
+    expect(files('locks/*')).toHaveLength(1)
+  })
+
   it.each(['before', 'just after'])(
     'an exclusive one taken %s ours refuses a backup',
     async (when) => {

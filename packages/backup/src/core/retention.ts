@@ -36,12 +36,15 @@ const monthOf = (time: UnixMs): number =>
  * itself, and always keeps its newest backup. Periods are in UTC. The current time plays no part,
  * so nothing expires while no backups are made.
  *
- * @throws {RangeError} a number of periods is negative or no integer
+ * @throws {RangeError} a field is unknown, or a number of periods is negative or no integer
  */
 export function selectExpired<Backup extends Dated>(
   backups: readonly Backup[],
-  { days = 7, weeks = 4, months = 6, keep = [] }: RetentionPolicy = {},
+  { days = 7, weeks = 4, months = 6, keep = [], ...others }: RetentionPolicy = {},
 ): Backup[] {
+  // A misspelt field would let backups expire that its author meant to keep.
+  const [unknown] = Object.keys(others)
+  if (unknown) throw new RangeError(`policy must have days, weeks, months or keep, got ${unknown}`)
   for (const [name, count] of Object.entries({ days, weeks, months }))
     checkRange(name, count, [0, Number.MAX_SAFE_INTEGER])
   const rules = [

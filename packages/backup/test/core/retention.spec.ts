@@ -24,6 +24,7 @@ it('always keeps the newest of each name, however old, and those that it is told
   expect(keptOf([...YEAR.toReversed(), deleted], policy)).toBe('12-31 03-01 old')
 })
 
-it('refuses a negative number of periods', () => {
+it('refuses a negative number of periods, and a misspelt field', () => {
+  expect(() => selectExpired(YEAR, { daily: 30 } as RetentionPolicy)).toThrow('got daily')
   expect(() => selectExpired(YEAR, { weeks: -1 })).toThrow('weeks must be')
 })

@@ -135,8 +135,13 @@ export class WebDav extends WebFolder {
   override async writeAtomically({ path, data }: PlaceFile, signal: AbortSignal): Promise<void> {
     const unfinished = `${foldersOf(path).at(-1) ?? ''}${unfinishedName()}`
     const headers = { destination: this.address.base + path, overwrite: 'T' }
-    await this.write({ path: unfinished, data }, signal)
-    await this.#change({ method: 'MOVE', path: unfinished, headers }, signal)
+    try {
+      await this.write({ path: unfinished, data }, signal)
+      await this.#change({ method: 'MOVE', path: unfinished, headers }, signal)
+    } catch (error) {
+      await this.fetch({ method: 'DELETE', path: unfinished }, signal).catch(() => {})
+      throw error
+    }
   }
 
   override async list(folder: string, signal: AbortSignal): Promise<readonly string[]> {

@@ -1,3 +1,4 @@
+import { FolderSyncError } from '@mycelium/disk'
 import type { CatalogEntry } from './catalog.ts'
 import { fileNamesOf, Layer } from './layer.ts'
 import type { SnapshotFiles } from './snapshot-files.ts'
@@ -102,11 +103,21 @@ export class LayerChain {
     await this.save().catch(() => {}) // `load` leaves out an entry without files.
   }
 
-  /** Records a rollback or its end. After a failure it counts as unfinished, to be safe. */
-  async setRollback(number: number | undefined): Promise<void> {
-    this.rollback ??= number
-    await this.#files.writeCatalog({ entries: entriesOf(this.links), rollback: number })
-    this.rollback = number
+  async beginRollback(number: number): Promise<void> {
+    try {
+      await this.#files.writeCatalog({ entries: entriesOf(this.links), rollback: number })
+      this.rollback = number
+    } catch (error) {
+      // Only after this error is the new catalog in place, so that the next open acts on it.
+      if (error instanceof FolderSyncError) this.rollback = number
+      throw error
+    }
+  }
+
+  /** Records the end of a rollback. Until that succeeds, the next open would undo new writes. */
+  async endRollback(): Promise<void> {
+    await this.save()
+    this.rollback = undefined
   }
 
   save(): Promise<void> {

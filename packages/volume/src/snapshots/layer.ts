@@ -125,6 +125,12 @@ export class Layer {
     }
   }
 
+  /** Frees the space from the first to the last of these chunks, which nobody may read again. */
+  async free(chunks: readonly number[]): Promise<void> {
+    const [first = 0, last = 0] = [chunks[0], chunks.at(-1)]
+    await this.#chunks.punchHole(first * CHUNK_BYTES, (last - first + 1) * CHUNK_BYTES)
+  }
+
   async close(): Promise<void> {
     await Promise.all([this.#table.close(), this.#chunks.close()])
   }

@@ -10,6 +10,7 @@ import {
   VolumeIoError,
   VolumeReadOnlyError,
 } from '@mycelium/interface'
+import { errorOf } from '@mycelium/interface/errors'
 import { SAVED_CHUNKS_MAX, SNAPSHOTS_MAX, TABLE_PAGE_BYTES } from '../constants.ts'
 import { SnapshotExistsError, SnapshotNotFoundError } from '../errors.ts'
 import { RangeQueue } from '../range-queue.ts'
@@ -32,6 +33,11 @@ export interface LayeredVolumeInit {
 }
 
 type WriteOptions = AbortOptions & { readonly fua?: boolean; readonly unmap?: boolean }
+
+/** Returns true if freeing space may help. It cannot after a failed flush, which is permanent. */
+const needsSpace = (error: unknown): boolean =>
+  error instanceof VolumeFullError &&
+  (error.cause as NodeJS.ErrnoException | undefined)?.syscall !== 'fdatasync'
 
 /** Adds snapshots to a volume, by saving each chunk before it is first overwritten. */
 export class LayeredVolume implements SnapshotVolume {
@@ -75,7 +81,11 @@ export class LayeredVolume implements SnapshotVolume {
     if (chain.rollback !== undefined) {
       const link = chain.links.find(({ number }) => number === chain.rollback)
       if (link === undefined || this.writer === undefined) throw this.#unfinished()
-      await finishRollback(this.#parts, link)
+      await finishRollback(this.#parts, link).catch((cause: unknown) => {
+        const error = errorOf(volumeErrorOf(this.id, cause))
+        error.message += `, so its rollback to ${link.name} cannot finish`
+        throw error
+      })
     }
     if (this.writer === undefined) return
     await chain.sweep()
@@ -153,7 +163,7 @@ export class LayeredVolume implements SnapshotVolume {
           await work()
         })
       } catch (error) {
-        if (!(error instanceof VolumeFullError) || oldest === undefined) throw error
+        if (!needsSpace(error) || oldest === undefined) throw error
       }
       await this.#dropOldest(oldest)
     }
@@ -217,8 +227,8 @@ export class LayeredVolume implements SnapshotVolume {
     return this.#run('alone', undefined, async () => {
       this.#checkWriter()
       const link = this.#find(name)
-      await checkRollback(this.#parts, link)
-      await this.#chain.setRollback(link.number)
+      await checkRollback(this.#parts, link, await this.#init.files.freeBytes())
+      await this.#chain.beginRollback(link.number)
       await finishRollback(this.#parts, link)
     })
   }
@@ -253,9 +263,14 @@ export class LayeredVolume implements SnapshotVolume {
       const list = async () => (predecessor() ? await savedChunks([layer], page) : [])
       const chunks = await this.#run('shared', undefined, list)
       while (chunks.length > 0) {
+        const batch = chunks.splice(0, SAVED_CHUNKS_MAX)
         await this.#run('shared', undefined, async () => {
-          const batch = chunks.splice(0, SAVED_CHUNKS_MAX)
           await predecessor()?.layer.save(batch, (chunk, target) => layer.read(chunk, target))
+        })
+        // Freeing each batch keeps a merge from filling the disk. Its last readers must end first.
+        await this.#run('alone', undefined, async () => {})
+        await this.#run('shared', undefined, async () => {
+          if (predecessor()) await layer.free(batch)
         })
       }
     }

@@ -96,3 +96,17 @@ export function rangesOf(
   }
   return ranges
 }
+
+/** Yields all extents of a range, with their offsets. */
+export async function* extentsIn(
+  volume: BlockVolume,
+  start: number,
+  length: number,
+): AsyncGenerator<Extent & { readonly offset: number }> {
+  for (let offset = start; offset < start + length;) {
+    for (const extent of await volume.extents(offset, start + length - offset)) {
+      yield { ...extent, offset }
+      offset += extent.length
+    }
+  }
+}

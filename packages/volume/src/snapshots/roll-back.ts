@@ -1,12 +1,15 @@
 /** Returns a volume to a snapshot, by writing back every chunk that was saved since. */
-import type { BlockVolume } from '@mycelium/interface'
-import { TABLE_PAGE_BYTES } from '../constants.ts'
+import { type BlockVolume, VolumeFullError } from '@mycelium/interface'
+import { CHUNK_BYTES, TABLE_PAGE_BYTES } from '../constants.ts'
 import type { ChunkSaver } from './chunk-saver.ts'
 import type { LayerChain, Link } from './layer-chain.ts'
-import { rangesOf, readLayers, savedChunks } from './read-layers.ts'
+import { extentsIn, rangesOf, readLayers, savedChunks } from './read-layers.ts'
 
 /** The most bytes that are written back at once. */
 const RUN_BYTES_MAX = 4 * 2 ** 20
+
+/** The space that a rollback needs for the catalog, tables and checksums. */
+const MARGIN_BYTES = 2 ** 20
 
 export interface RollbackDeps {
   readonly live: BlockVolume
@@ -14,9 +17,31 @@ export interface RollbackDeps {
   readonly saver: ChunkSaver
 }
 
-/** Reads all that a rollback needs. Rejects with `ERR_VOLUME_CORRUPT` if it could not finish. */
-export async function checkRollback(deps: RollbackDeps, link: Link): Promise<void> {
-  await forEachRun(deps, link, async () => {})
+/**
+ * Reads all that a rollback needs, and adds up the space that it takes at most. Rejects with
+ * `ERR_VOLUME_CORRUPT` or `ERR_VOLUME_FULL` if it could not finish.
+ */
+export async function checkRollback(
+  deps: RollbackDeps,
+  link: Link,
+  freeBytes: number,
+): Promise<void> {
+  const { live, saver } = deps
+  let neededBytes = MARGIN_BYTES
+  const add = async (start: number, bytes: number, fillsHoles: boolean): Promise<void> => {
+    for await (const { offset, length, kind } of extentsIn(live, start, bytes)) {
+      if (kind === 'data')
+        neededBytes += (await saver.unsavedIn(offset, length)).length * CHUNK_BYTES
+      else if (fillsHoles) neededBytes += length
+    }
+  }
+  await forEachRun(deps, link, (offset, bytes) => add(offset, bytes.length, true))
+  await add(link.sizeBytes, live.sizeBytes - link.sizeBytes, false)
+  if (neededBytes <= freeBytes) return
+  const error = new VolumeFullError(live.id)
+  const mebibytes = Math.ceil((neededBytes - freeBytes) / 2 ** 20)
+  error.message += `: free ${mebibytes} MiB for this rollback. Nothing has changed`
+  throw error
 }
 
 /**
@@ -35,7 +60,7 @@ export async function finishRollback(deps: RollbackDeps, link: Link): Promise<vo
   await saver.beforeZeroing(...grown)
   await live.writeZeroes(...grown)
   await live.flush()
-  await chain.setRollback(undefined)
+  await chain.endRollback()
 }
 
 /** Calls `visit` with the snapshot's content for each run of saved chunks. */

@@ -1,5 +1,5 @@
 /** The directory `snapshots` of a volume. */
-import { readdir } from 'node:fs/promises'
+import { readdir, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
   createWholeFile,
@@ -25,6 +25,8 @@ export interface SnapshotFiles {
   create(name: string): Promise<StoredFile>
   open(name: string): Promise<StoredFile | undefined>
   remove(name: string): Promise<void>
+  /** Returns the free space of their file system. */
+  freeBytes(): Promise<number>
 }
 
 /** Returns the files of a volume's snapshots. Their directory is created with the first one. */
@@ -47,5 +49,6 @@ export function snapshotFilesIn(volumeFolder: string): SnapshotFiles {
       return file && createStoredFile(file)
     },
     remove: (name) => removeFile(join(folder, name)),
+    freeBytes: () => statfs(folder).then(({ bavail, bsize }) => bavail * bsize),
   }
 }

@@ -13,8 +13,8 @@ export interface SnapshotVolume extends BlockVolume {
   /** The snapshots, oldest first. */
   readonly snapshots: readonly SnapshotInfo[]
   /**
-   * Flushes the volume, and durably keeps its present state. That includes every write that was
-   * started before the call, and none that is started after it. Rejects with
+   * Flushes the volume, and durably keeps its present state. That includes every write that has
+   * finished before the call, and none that is started after it. Rejects with
    * `ERR_VOLUME_SNAPSHOT_EXISTS`.
    *
    * @param name - 1 to 64 letters, digits, `.`, `_` and `-`
@@ -35,8 +35,9 @@ export interface SnapshotVolume extends BlockVolume {
   ): Promise<readonly { readonly offset: number; readonly length: number }[]>
   /**
    * Returns the volume to a snapshot, and keeps all snapshots. Other calls wait meanwhile. The size
-   * stays, and what lies beyond that of the snapshot becomes zeroes. If the snapshot is damaged,
-   * nothing changes. After a crash or any other failure, the next open finishes the rollback.
+   * stays, and what lies beyond that of the snapshot becomes zeroes. If the snapshot is damaged or
+   * space is short, nothing changes. A rollback that has begun and fails is finished by the next
+   * open.
    */
   rollBack(name: string): Promise<void>
   /**

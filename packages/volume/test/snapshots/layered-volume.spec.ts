@@ -81,7 +81,25 @@ describe('on a full disk', () => {
     expect([machine.dropped, namesIn(machine)]).toEqual([[], 'bc'])
   })
 
-  it('a rollback blocks the volume, and the next open finishes it', async () => {
+  it('a flush that fails drops nothing, because free space would not help', async () => {
+    const machine = await withThreeSnapshots()
+    machine.live.image.sync = () =>
+      Promise.reject(Object.assign(noSpace(), { syscall: 'fdatasync' }))
+    await expect(machine.volume.write(0, block(9), { fua: true })).rejects.toThrow('no space left')
+    expect(namesIn(machine)).toBe('abc')
+  })
+
+  it('a rollback that lacks space is refused, and leaves the volume usable', async () => {
+    const machine = await withThreeSnapshots()
+    machine.freeBytes = 2 ** 20 + CHUNK_BYTES
+    await expect(machine.volume.rollBack('a')).rejects.toThrow('free 1 MiB for this rollback')
+    machine.freeBytes += CHUNK_BYTES
+    fill(machine, 'never')
+    await expect(machine.volume.rollBack('a')).rejects.toThrow(/no space left$/)
+    expect(await valuesIn(machine)).toEqual([3])
+  })
+
+  it('a rollback that has begun blocks the volume, and the next open finishes it', async () => {
     const machine = await withThreeSnapshots()
     machine.opened.get('3.chunks')!.isFull = true
     await expect(machine.volume.rollBack('a')).rejects.toMatchObject({ code: 'ERR_VOLUME_FULL' })

@@ -14,6 +14,7 @@ export class Machine {
   readonly dropped: string[] = []
   /** Runs before each change of the directory, and may throw. */
   beforeChange: (what: string) => void = () => {}
+  freeBytes: number = Infinity
   live!: Opened
   volume!: LayeredVolume
   readonly #liveFiles = memoryFiles()
@@ -61,6 +62,7 @@ export class Machine {
       create: (name) =>
         change(name, () => (this.stored.set(name, createMemoryFile()), open(name)!)),
       open: async (name) => open(name),
+      freeBytes: async () => this.freeBytes,
       remove: (name) => change(`remove ${name}`, () => void this.stored.delete(name)),
     }
   }
