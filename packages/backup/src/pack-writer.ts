@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { zstdCompressSync } from 'node:zlib'
+import { constants, zstdCompressSync } from 'node:zlib'
 import { pause } from '@mycelium/interface/system'
 import type { BlobIndex, BlobType, IndexedBlob, IndexedPack } from './blob-index.ts'
 import {
@@ -12,6 +12,12 @@ import {
 } from './constants.ts'
 import { checkPresent, type Unlocked } from './documents.ts'
 import type { SharedLock } from './shared-lock.ts'
+
+/** Compression takes most of a backup's CPU time, and level 1 needs far less than the default. */
+const COMPRESSION = {
+  chunkSize: 2 * BLOB_BYTES,
+  params: { [constants.ZSTD_c_compressionLevel]: 1 },
+}
 
 export interface PackWriterInit {
   readonly lock: Pick<SharedLock, 'publish'>
@@ -52,7 +58,7 @@ export class PackWriter implements AsyncDisposable {
     const isFull = this.#packBytes >= PACK_BYTES || this.#blobs.length === PACK_BLOBS_MAX
     // The format keeps data and trees in separate packs.
     if (isFull || this.#blobs[0]?.type !== type) await this.#closePack()
-    const compressed = zstdCompressSync(plain, { chunkSize: 2 * BLOB_BYTES })
+    const compressed = zstdCompressSync(plain, COMPRESSION)
     const isSmaller = compressed.length < plain.length
     const sealed = this.#repository.cipher.seal(isSmaller ? compressed : plain)
     const place = { offset: this.#packBytes, length: sealed.length }

@@ -3,6 +3,7 @@ import { globSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } 
 import { join, relative } from 'node:path'
 import { PlaceFullError, PlaceUnavailableError } from '@mycelium/interface'
 import { openFileStore } from '@mycelium/places'
+import { shortOrLong } from '@mycelium/test-support/long-form'
 import { openFileVolume } from '@mycelium/volume'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { BLOB_BYTES } from '../src/constants.ts'
@@ -41,29 +42,30 @@ function flipBit(path = '', offset = 40): void {
   writeFileSync(path, bytes)
 }
 
-it('backs up a disk of 1 TiB, and then reads only what has changed', async () => {
+it('backs up a large, sparse disk, and then reads only what has changed', async () => {
+  const sizeBytes = shortOrLong(2 ** 34, 2 ** 40)
   const { repository, files } = await newRepository()
-  const options = { sizeBytes: 2 ** 40, writer: { epoch: 1n } }
+  const options = { sizeBytes, writer: { epoch: 1n } }
   await using disk = await openFileVolume(join(newFolder(), 'disk'), options)
-  await disk.write(2 ** 39, noise(1, MEBIBYTE))
+  await disk.write(sizeBytes / 2, noise(1, MEBIBYTE))
   const first = await repository.save('web', disk, { time: 1_000 })
-  await disk.write(2 ** 40 - 4_096, noise(2, 4_096))
-  const changed = { since: first.id, ranges: [{ offset: 2 ** 40 - 4_096, length: 4_096 }] }
+  await disk.write(sizeBytes - 4_096, noise(2, 4_096))
+  const changed = { since: first.id, ranges: [{ offset: sizeBytes - 4_096, length: 4_096 }] }
   const progress: Progress[] = []
   const onProgress = (now: Progress): void => void progress.push(now)
   const second = await repository.save('web', disk, { changed, manifest: [1], onProgress })
   expect([first.readBytes, second.readBytes]).toEqual([MEBIBYTE, BLOB_BYTES])
   expect(second.sentBytes).toBeLessThan(100_000)
-  expect(progress.at(-1)).toEqual({ doneBytes: 2 ** 40, totalBytes: 2 ** 40 })
+  expect(progress.at(-1)).toEqual({ doneBytes: sizeBytes, totalBytes: sizeBytes })
   expect((await repository.list()).backups).toMatchObject([{ name: 'web', time: 1_000 }, {}])
   expect(files('locks/*')).toEqual([])
 
   const backup = await repository.open(second.id)
-  expect(backup).toMatchObject({ sizeBytes: 2 ** 40, manifest: [1] })
-  const copy = blankDisk(2 ** 40)
+  expect(backup).toMatchObject({ sizeBytes, manifest: [1] })
+  const copy = blankDisk(sizeBytes)
   await backup.restoreTo(copy, { overwrite: false })
   const found = Buffer.alloc(MEBIBYTE)
-  await copy.read(2 ** 39, found)
+  await copy.read(sizeBytes / 2, found)
   expect(found.equals(noise(1, MEBIBYTE))).toBe(true)
 }, 300_000)
 

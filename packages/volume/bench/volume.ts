@@ -1,6 +1,7 @@
 /**
- * Measures a file volume's CPU overhead over a plain file, and the cost of checksums alone. Runs
- * alternate and use the page cache, where the overhead matters most. The files are in `TMPDIR`.
+ * Measures a file volume's CPU overhead over a plain file, the cost of checksums alone, and that of
+ * a snapshot. Runs alternate and use the page cache, where the overhead matters most. The files are
+ * in `TMPDIR`.
  */
 import { read, write } from 'node:fs'
 import { mkdtemp, open, rm } from 'node:fs/promises'
@@ -8,9 +9,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { median, spread } from '@mycelium/test-support/statistics'
 import { sumOf } from '../src/block-sums.ts'
-import { openFileVolume } from '../src/index.ts'
+import { CHUNK_BYTES } from '../src/constants.ts'
+import { openFileVolume, openSnapshotVolume } from '../src/index.ts'
 
 const SAMPLES = 21
+const SNAPSHOT_SAMPLES = 7
 /** The duration of one sample. */
 const SAMPLE_MS = 100
 const SIZE_BYTES = 2 ** 28
@@ -67,6 +70,38 @@ function sumUs(): number {
   return (user + system) / (100 * blocks.length)
 }
 
+/** Measures the time of a 4 KiB write to each chunk, without a snapshot and twice after one. */
+async function snapshotFigures(folder: string): Promise<object[]> {
+  const options = { sizeBytes: SIZE_BYTES, writer: { epoch: 1n } }
+  await using volume = await openSnapshotVolume(folder, options)
+  await volume.write(0, Buffer.alloc(SIZE_BYTES, 7))
+  const chunks = SIZE_BYTES / CHUNK_BYTES
+  const passUs = async (): Promise<number> => {
+    await volume.flush()
+    const startedAt = performance.now()
+    let done = 0
+    const worker = async (): Promise<void> => {
+      const buffer = new Uint8Array(4_096).fill(9)
+      // An odd step visits every chunk once.
+      while (done < chunks) await volume.write(((done++ * 1_237) % chunks) * CHUNK_BYTES, buffer)
+    }
+    await Promise.all(Array.from({ length: 16 }, worker))
+    return (1_000 * (performance.now() - startedAt)) / chunks
+  }
+  const found: Record<'peer' | 'first' | 'later', number[]> = { peer: [], first: [], later: [] }
+  for (let sample = 0; sample < SNAPSHOT_SAMPLES; sample++) {
+    found.peer.push(await passUs())
+    await volume.takeSnapshot('held')
+    found.first.push(await passUs())
+    found.later.push(await passUs())
+    await volume.removeSnapshot('held')
+  }
+  return (['first', 'later'] as const).map((pass) => {
+    const samples = { ours: found[pass], peer: found.peer }
+    return figureOf(`a ${pass} write to a chunk after a snapshot`, samples, 'without a snapshot')
+  })
+}
+
 export async function bench(): Promise<readonly object[]> {
   const folder = await mkdtemp(join(tmpdir(), 'mycelium-volume-bench-'))
   const options = { sizeBytes: SIZE_BYTES, writer: { epoch: 1n } }
@@ -108,7 +143,7 @@ export async function bench(): Promise<readonly object[]> {
       sums.peer.push(await costUs(PATTERNS[0], bareWrite))
     }
     figures.push(figureOf('the sum of 4 KiB', sums, 'writing them to the bare file'))
-    return figures
+    return [...figures, ...(await snapshotFigures(join(folder, 'snapshots')))]
   } finally {
     await volume[Symbol.asyncDispose]()
     await file.close()

@@ -116,6 +116,8 @@ describe('on a full disk', () => {
     await machine.volume.write(0, block(9))
     machine.opened.get('3.chunks')!.isFull = true
     await expect(machine.volume.removeSnapshot('d')).rejects.toThrow('no space left')
+    machine.opened.get('3.chunks')!.isFull = false
+    await machine.volume.write(0, block(8))
     expect([namesIn(machine), await valuesIn(machine, 'c')]).toEqual(['abc', [3]])
     await machine.losePower()
     await machine.open()
@@ -132,6 +134,18 @@ it('stays blocked if the end of a rollback is not recorded, as it would repeat',
   }
   await expect(machine.volume.rollBack('a')).rejects.toThrow('no space left')
   await expect(machine.volume.write(0, block(9))).rejects.toThrow('a rollback is unfinished')
+})
+
+it('a read of a snapshot is not fooled by a write that overtakes it', async () => {
+  const machine = await withThreeSnapshots()
+  const live = machine.live.volume
+  const read = live.read.bind(live)
+  live.read = async (...args) => {
+    live.read = read
+    await machine.volume.write(0, block(9))
+    await read(...args)
+  }
+  expect(await valuesIn(machine, 'c')).toEqual([3])
 })
 
 describe('damage', () => {
