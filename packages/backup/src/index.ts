@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 export { selectExpired } from './core/retention.ts'
-export type { RetentionPolicy } from './core/retention.ts'
+export type { Dated, RetentionPolicy } from './core/retention.ts'
 export {
   BackupDamagedError,
   BackupExistsError,

@@ -16,7 +16,8 @@ export interface RetentionPolicy {
   readonly keep?: readonly string[]
 }
 
-interface Dated {
+/** What retention needs to know of a backup. */
+export interface Dated {
   readonly id: string
   readonly name: string
   readonly time: UnixMs
