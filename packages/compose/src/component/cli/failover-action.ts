@@ -28,6 +28,8 @@ function verdictOf({ ok, waitMs, urls, failures, project }: Result<'project.fail
     urls.length > 0
       ? `Responding as before: ${urls.join(', ')}`
       : 'No port was tested, because none is reachable from this machine.',
-    'A power failure takes a few seconds longer, since the lease must expire. Test one next.',
+    project.survive === 'memory'
+      ? 'A power failure takes a little longer. Test one next.'
+      : 'A power failure takes a few seconds longer, since the lease must expire. Test one next.',
   ]
 }
