@@ -9,11 +9,11 @@ import { lacking } from '../lacking.ts'
 
 const lack = lacking('apt-get', 'unshare')
 
-/** Unpacks a sample image, and returns what a command prints in it. */
+/** Builds a sample image in an empty cache, and returns what a command prints in it. */
 async function runIn(kind: 'adminer' | 'postgres', ...command: string[]): Promise<string> {
   const root = await mkdtemp(join(tmpdir(), 'sample-'))
   onTestFinished(() => rm(root, { recursive: true }))
-  const { archivePath } = await prepareContainerArchive(kind)
+  const { archivePath } = await prepareContainerArchive(kind, { cacheFolder: join(root, 'cache') })
   execFileSync('tar', ['-C', root, '-xf', archivePath, 'layer.tar'])
   execFileSync('tar', ['-C', root, '-xf', join(root, 'layer.tar')])
   return execFileSync('unshare', ['--map-root-user', `--root=${root}`, ...command]).toString()
