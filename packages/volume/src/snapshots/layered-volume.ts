@@ -50,6 +50,8 @@ export class LayeredVolume implements SnapshotVolume {
   readonly #parts: RollbackDeps
   /** I/O shares this lock. A change of the chain, or a rollback, holds it alone. */
   readonly #gate = new RangeQueue()
+  /** Keeps overlapping changes in call order, although some must save chunks first. */
+  readonly #order = new RangeQueue()
   #merging: Promise<void> = Promise.resolve()
   #closing: Promise<void> | undefined
 
@@ -146,8 +148,18 @@ export class LayeredVolume implements SnapshotVolume {
     })
   }
 
+  #change(
+    offset: number,
+    length: number,
+    options: AbortOptions | undefined,
+    work: () => Promise<void>,
+  ): Promise<void> {
+    const inTurn = (): Promise<void> => this.#changeWithRoom(offset, length, options, work)
+    return this.#order.run([offset, offset + length], true, inTurn)
+  }
+
   /** Runs a change. While it fails for lack of space, snapshots are dropped, oldest first. */
-  async #change(
+  async #changeWithRoom(
     offset: number,
     length: number,
     options: AbortOptions | undefined,

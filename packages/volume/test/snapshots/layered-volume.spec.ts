@@ -187,3 +187,12 @@ it('refuses wrong names, writes to a snapshot, and one snapshot too many', async
   for (let at = 3; at < SNAPSHOTS_MAX; at++) await volume.takeSnapshot(`${at}`)
   await expect(volume.takeSnapshot('more')).rejects.toThrow('remove one first')
 })
+
+it('applies overlapping writes in call order, if only the first must save a chunk', async () => {
+  const machine = new Machine(2 * CHUNK_BYTES)
+  await using volume = await machine.open()
+  await volume.takeSnapshot('a')
+  await volume.write(0, block(1))
+  await Promise.all([volume.write(0, Buffer.alloc(2 * CHUNK_BYTES, 2)), volume.write(0, block(3))])
+  expect((await contentOf(volume))[0]).toBe(3)
+})
