@@ -3,6 +3,14 @@
  *
  * @packageDocumentation
  */
+export {
+  type Call,
+  CallClient,
+  type CallHandler,
+  type CallMessage,
+  type CallPipe,
+  serveCalls,
+} from './call-channel.ts'
 export type { Act, Action, AddCommand, CommandContext } from './cli/context.ts'
 export { isAnswering } from './client/answering.ts'
 export { ask, askCommand, type AskOptions, type HttpAnswer } from './client/ask.ts'

@@ -1,6 +1,35 @@
 /** The node component of this package. It needs the optional peer dependencies. */
 export { VOLUME_COMMANDS, type VolumeView } from './commands.ts'
 export { volumesComponent } from './component.ts'
+export {
+  keptSnapshots,
+  type SnapshotEntry,
+  type SnapshotList,
+  type SnapshotReason,
+  takenSnapshots,
+} from '../core/snapshot-list.ts'
+export {
+  findSnapshot,
+  newSnapshotId,
+  withNewSnapshot,
+  withoutSnapshot,
+  withTakenSnapshot,
+} from './snapshots/entries.ts'
+export {
+  createRemoteDisk,
+  type DiskRequest,
+  diskRequest,
+  performDiskRequest,
+  type RemoteDiskInit,
+} from './snapshots/remote-disk.ts'
+export {
+  snapshotId,
+  snapshotListFields,
+  snapshotName,
+  type SnapshotView,
+  snapshotView,
+} from './snapshots/schemas.ts'
+export type { FillDisk, NewSnapshot, OpenSnapshot, Snapshots } from './snapshots/types.ts'
 export type {
   AttachOptions,
   NewVolume,
