@@ -76,7 +76,8 @@ Value TakeWants(Loop& loop, Info info) {
 
 void Grant(Loop& loop, Info info) {
   Named<Loan>(loop, info[0])
-      ->Grant(static_cast<uint32_t>(WholeOf(info[1])), SpanOf<uint32_t>(info[2]));
+      ->Grant(static_cast<uint32_t>(WholeOf(info[1])), SpanOf<uint32_t>(info[2]),
+              SpanOf<uint32_t>(info[3]));
 }
 
 bool EndLoan(Loop& loop, Info info) {

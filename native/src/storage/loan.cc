@@ -26,14 +26,20 @@ void Loan::Ask(Order order) {
   Wake();
 }
 
-void Loan::Grant(uint32_t want, std::span<const uint32_t> sums) {
-  if (want % kWants != kMark) {
+void Loan::Grant(uint32_t want, std::span<const uint32_t> sums, std::span<const uint32_t> unsaved) {
+  if (want % kWants <= kToWrite) {
     if (sums.size() != kPageBlocks) throw std::invalid_argument("sums must be those of a page");
     const auto [page, is_new] = pages_.try_emplace(want / kWants);
     if (is_new) std::copy(sums.begin(), sums.end(), page->second.begin());
     asked_[want - want % kWants + kToRead] = true;
   }
   asked_[want] = true;
+  unsaved_.insert(unsaved.begin(), unsaved.end());
+  // Ask for the chunks of all queued writes now, so that they are saved with the same flushes.
+  for (const Job& job : waiting_) {
+    if (unsaved.empty()) break;
+    if (job.kind == Order::kWrite) IsGranted(job);
+  }
   Wake();
 }
 
@@ -46,6 +52,7 @@ bool Loan::IsGranted(const Order& order) {
   bool is_granted = true;
   const auto need = [&](Want kind, uint64_t unit) {
     for (uint64_t at = order.offset / unit; at * unit < order.offset + order.length; at++) {
+      if (kind == kSave && !unsaved_.contains(static_cast<uint32_t>(at))) continue;
       const auto [want, is_new] = asked_.try_emplace(static_cast<uint32_t>(at * kWants + kind));
       is_granted &= want->second;
       if (!is_new) continue;
@@ -55,6 +62,7 @@ bool Loan::IsGranted(const Order& order) {
   };
   need(order.kind == Order::kWrite ? kToWrite : kToRead, kPageBytes);
   if (order.kind == Order::kWrite) need(kMark, kMarkBytes);
+  if (order.kind == Order::kWrite && !unsaved_.empty()) need(kSave, kChunkBytes);
   return is_granted;
 }
 

@@ -1,12 +1,14 @@
 // A replica's disk image while JavaScript has lent it to the native thread. It reads only where
 // JavaScript has granted the checksums, and writes only where both kinds of dirty marks are on
-// disk, so it touches no other file. After the first error, it rejects all requests.
+// disk and no snapshot needs the old data, so it touches no other file. After the first error, it
+// rejects all requests.
 #pragma once
 
 #include <list>
 #include <span>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 
 #include "storage/keeper.h"
 #include "storage/loop.h"
@@ -15,11 +17,13 @@ namespace mycelium::storage {
 
 // The number of block checksums in one page: REGION_BLOCKS of packages/volume.
 inline constexpr size_t kPageBlocks = 1023;
+// The unit in which a snapshot saves old data: CHUNK_BYTES of packages/volume.
+inline constexpr uint64_t kChunkBytes = 64 << 10;
 
 class Loan : public Actor, public Keeper {
  public:
-  // The kinds of grants. A grant is requested as (page or mark number) * `kWants` + kind.
-  enum Want : uint32_t { kToRead, kToWrite, kMark, kWants };
+  // The kinds of grants. A grant is requested as (page, mark or chunk) * `kWants` + kind.
+  enum Want : uint32_t { kToRead, kToWrite, kMark, kSave, kWants };
   using Page = std::array<uint32_t, kPageBlocks>;
 
   Loan(Loop& loop, UniqueFd image, uint64_t size_bytes, std::string copy);
@@ -30,8 +34,9 @@ class Loan : public Actor, public Keeper {
   void Ask(Order order) override;
   // Returns the newly needed grants. JavaScript is notified of them, and when it `is_over`.
   std::vector<uint32_t> TakeWants() { return std::exchange(wants_, {}); }
-  // Grants a request. `sums` are the page's checksums, and are empty for a mark.
-  void Grant(uint32_t want, std::span<const uint32_t> sums);
+  // Grants a request. `sums` are the page's checksums, and are empty for a mark or a chunk.
+  // `unsaved` are the chunks of a page to write, for each of which `kSave` must be granted too.
+  void Grant(uint32_t want, std::span<const uint32_t> sums, std::span<const uint32_t> unsaved = {});
   void Close() override;
 
   // True once the kernel has finished with the image, so the checksum pages are final.
@@ -58,6 +63,8 @@ class Loan : public Actor, public Keeper {
   std::unordered_map<uint32_t, Page> pages_;
   // The requested grants, and whether each has been given.
   std::unordered_map<uint32_t, bool> asked_;
+  // The chunks whose old data a snapshot needed when their page was granted.
+  std::unordered_set<uint32_t> unsaved_;
   std::vector<uint32_t> wants_;
   std::list<Job> waiting_;
   std::list<Job> running_;

@@ -39,6 +39,24 @@ TEST("loan: nothing is written before both marks, and a flush waits for it") {
   }
 }
 
+TEST("loan: a chunk that a snapshot needs is not written before it is saved") {
+  Rig rig;
+  const auto loan = rig.Add<Loan>(NewImage(), kSizeBytes, "copy");
+  const auto free = Ask(*loan, Order::kWrite, 0, rig.Filled(kBlockBytes, 1));
+  const auto first = Ask(*loan, Order::kWrite, kChunkBytes, rig.Filled(kBlockBytes, 1));
+  const auto second = Ask(*loan, Order::kWrite, 3 * kChunkBytes, rig.Filled(kBlockBytes, 1));
+  loan->TakeWants();
+  loan->Grant(Loan::kMark, {});
+  loan->Grant(Loan::kToWrite, Loan::Page{}, std::vector<uint32_t>{1, 2, 3});
+  const std::vector<uint32_t> saves{Loan::kWants + Loan::kSave, 3 * Loan::kWants + Loan::kSave};
+  CHECK_EQ(loan->TakeWants(), saves);
+  CHECK(IsDone(rig, free));
+  loan->Grant(saves[0], {});
+  CHECK(IsDone(rig, first));
+  loan->Close();
+  CHECK(!IsDone(rig, second));
+}
+
 TEST("loan: orders that overlap take effect in turn, and a flush comes after them") {
   Rig rig;
   const auto loan = rig.Add<Loan>(NewImage(), kSizeBytes, "copy");

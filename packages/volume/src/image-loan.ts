@@ -2,7 +2,10 @@ import type { FileHandle } from 'node:fs/promises'
 import { REGIONS_MAX } from './constants.ts'
 import type { Region, SumStore } from './sum-store.ts'
 
-/** The file `image`, lent to native code. Do not use or close the volume until `end`. */
+/**
+ * The file `image`, lent to native code. Do not use or close the volume until `end`. Its snapshots
+ * may be read, compared and removed meanwhile.
+ */
 export interface ImageLoan {
   /** A descriptor opened for this loan, so that its flushes report every lost write. */
   readonly fd: number
@@ -13,6 +16,13 @@ export interface ImageLoan {
    * @returns the blocks' checksums, which a writer must update before `end`
    */
   pin(region: number, use: 'read' | 'write'): Promise<Uint32Array>
+  /**
+   * Returns the numbers of the 64 KiB chunks that overlap a region, and whose content a snapshot
+   * still needs. Each must be saved before any of its blocks is written.
+   */
+  unsavedIn(region: number): Promise<readonly number[]>
+  /** Durably saves a chunk for the snapshots. Unlike a write, it drops none on a full disk. */
+  save(chunk: number): Promise<void>
   /**
    * Ends the loan. Call it once, with no I/O in flight. After a failed flush, all later ones fail.
    */
@@ -36,6 +46,8 @@ export function createImageLoan(file: FileHandle, store: SumStore, fail: () => v
       }
       return region.page.subarray(1)
     },
+    unsavedIn: async () => [],
+    save: async () => {},
     end: async ({ hasFlushFailed }) => {
       if (hasFlushFailed) fail()
       for (const region of written) store.endWrite(region)

@@ -14,6 +14,7 @@ import { BLOCK_BYTES, PAGE_BYTES, REGION_BYTES } from './constants.ts'
 import { VolumeFormatError, VolumeLockedError, VolumeNotFoundError } from './errors.ts'
 import { FileVolume, type FileVolumeInit, type VolumeWriter } from './file-volume.ts'
 import type { ImageLoan } from './image-loan.ts'
+import { LayeredVolume } from './snapshots/layered-volume.ts'
 import { snapshotFilesIn } from './snapshots/snapshot-files.ts'
 import { createStoredFile } from './stored-file.ts'
 import { decodeHeader, encodeHeader, HEADER_BYTES_MAX, type VolumeHeader } from './volume-header.ts'
@@ -63,12 +64,14 @@ export async function openFileVolume(
 }
 
 /**
- * Flushes a writable volume from {@link openFileVolume}, and lends out its image.
+ * Flushes a writable volume from {@link openFileVolume} or `openSnapshotVolume`, and lends out its
+ * image.
  *
  * @throws {TypeError} it is another kind of volume
  */
 export async function lendImage(volume: BlockVolume): Promise<ImageLoan> {
-  const loan = volume instanceof FileVolume ? await volume.lend() : undefined
+  const canLend = volume instanceof FileVolume || volume instanceof LayeredVolume
+  const loan = canLend ? await volume.lend() : undefined
   if (loan === undefined) throw new TypeError(`volume must be a file volume, got ${volume.id}`)
   return loan
 }

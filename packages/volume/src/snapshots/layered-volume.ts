@@ -11,8 +11,16 @@ import {
   VolumeReadOnlyError,
 } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
-import { SAVED_CHUNKS_MAX, SNAPSHOTS_MAX, TABLE_PAGE_BYTES } from '../constants.ts'
+import {
+  CHUNK_BYTES,
+  REGION_BYTES,
+  SAVED_CHUNKS_MAX,
+  SNAPSHOTS_MAX,
+  TABLE_PAGE_BYTES,
+} from '../constants.ts'
 import { SnapshotExistsError, SnapshotNotFoundError } from '../errors.ts'
+import { FileVolume } from '../file-volume.ts'
+import type { ImageLoan } from '../image-loan.ts'
 import { RangeQueue } from '../range-queue.ts'
 import { volumeErrorOf } from '../volume-error.ts'
 import { isSnapshotName } from './catalog.ts'
@@ -189,6 +197,19 @@ export class LayeredVolume implements SnapshotVolume {
       await this.#chain.deleteOldest()
       if (!oldest.isRemoved) this.#init.onDropped?.(infoOf(oldest))
     })
+  }
+
+  async lend(): Promise<ImageLoan | undefined> {
+    const { live, saver } = this.#parts
+    const shared = <Result>(work: () => Promise<Result>) => this.#run('shared', undefined, work)
+    const loan = live instanceof FileVolume ? await shared(() => live.lend()) : undefined
+    return (
+      loan && {
+        ...loan,
+        unsavedIn: (region) => shared(() => saver.unsavedIn(region * REGION_BYTES, REGION_BYTES)),
+        save: (chunk) => shared(() => saver.beforeWrite(chunk * CHUNK_BYTES, CHUNK_BYTES)),
+      }
+    )
   }
 
   // ---- snapshots

@@ -39,7 +39,12 @@ export async function readLayers(
     const [at, chunk] = [offset + done, chunkOf(offset + done)]
     const within = at - chunk * CHUNK_BYTES
     const part = target.subarray(done, done + CHUNK_BYTES - within)
-    if ((await holderOf(layers, chunk)) === undefined) await live.read(at, part)
+    if ((await holderOf(layers, chunk)) === undefined) {
+      await live.read(at, part).catch(async (error: unknown) => {
+        // What the borrower of an image has just written does not match the checksums here.
+        if ((await holderOf(layers, chunk)) === undefined) throw error
+      })
+    }
     // A write saves the chunk first. So if it is still not saved, what was read is the old content.
     const holder = await holderOf(layers, chunk)
     if (holder !== undefined) {
