@@ -95,4 +95,28 @@ export const MISTAKES: readonly Mistake[] = [
     'survivors.length < record.copiesMin',
     'false',
   ),
+  mistake(
+    '10: a joining copy takes a snapshot',
+    'snapshot',
+    "takers = state.sessions('current')",
+    "takers = state.sessions('joining', 'current')",
+  ),
+  mistake(
+    '10: a snapshot is sent again after later writes',
+    'snapshot',
+    'const nodes = takers',
+    `for (const { node } of takers.filter((one) => one.isEnded)) {
+      const next = () => state.sessions('current').find((one) => one.node === node)
+      yield () => next() !== undefined
+      yield* next().ask({ type: 'snapshot', snapshot })
+    }
+    const nodes = takers`,
+  ),
+  mistake('10: writes pass a snapshot', 'copy', "  'snapshot',\n])", '])'),
+  mistake(
+    '10: a snapshot is not flushed',
+    'copy',
+    'flushed = yield* this.#flush(job)',
+    'flushed = DONE',
+  ),
 ]

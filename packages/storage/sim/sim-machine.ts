@@ -60,6 +60,8 @@ export class SimMachine {
   readonly rotten: Set<number> = new Set()
   readonly sessions: Map<number, { reply(id: number, reply: Reply): void; lose(): void }> =
     new Map()
+  /** The content of each snapshot. A block that was damaged when it was taken is undefined. */
+  readonly snapshots: Map<string, readonly (number | undefined)[]> = new Map()
   header: CopyHeader | undefined
   marks: Set<number> = new Set()
   boot = 'boot'
@@ -143,7 +145,7 @@ export class SimMachine {
   wipe(): void {
     this.header = undefined
     for (const blocks of [this.cache, this.platter]) blocks.fill(0)
-    for (const set of [this.marks, this.rotten, this.#dirty]) set.clear()
+    for (const set of [this.marks, this.rotten, this.#dirty, this.snapshots]) set.clear()
   }
 
   #losePower(): void {
@@ -164,13 +166,20 @@ export class SimMachine {
       : blocks.map((at) => this.cache[at]!)
   }
 
+  /** A snapshot shares the blocks of the image, so it holds only what is durable there. */
+  #snapshot(id: string): Reply {
+    const tags = [...this.platter].map((tag, block) => (this.rotten.has(block) ? undefined : tag))
+    this.snapshots.set(id, tags)
+    return DONE
+  }
+
   #do(operation: DiskOperation): DiskResult {
     const { clock, coverage, random } = this.#stage
     const isFull = clock.now() < this.fullUntil
     switch (operation.type) {
       case 'open':
         this.header ??= { disk: `disk${++this.#lastName}`, promised: 0n, failedBoot: '' }
-        return { type: 'opened', header: this.header, marks: [...this.marks] }
+        return { type: 'opened', header: this.header, marks: [...this.marks], keepsSnapshots: true }
       case 'save':
         if (isFull) return faultOf('full')
         this.header = operation.header
@@ -217,6 +226,8 @@ export class SimMachine {
         this.#lent = undefined
         return { type: 'marked', regions }
       }
+      case 'snapshot':
+        return isFull ? faultOf('full') : this.#snapshot(operation.snapshot)
       case 'extents':
       case 'grow':
       case 'close':

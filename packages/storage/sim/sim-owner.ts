@@ -3,8 +3,8 @@ import type { NodeId } from '@mycelium/interface'
 import { Alarm } from '../src/alarm.ts'
 import type { Delegation, Outcome, OwnerEffect } from '../src/core/owner-state.ts'
 import { type Operation, Owner, type OwnerInput } from '../src/core/owner.ts'
+import type { Request } from '../src/core/messages.ts'
 import type { VolumeRecord } from '../src/core/record.ts'
-import type { Line } from '../src/data-path.ts'
 import { SimFastPath, type SimLane } from './sim-fast-path.ts'
 import { type DeputyOrder, type SimMachine, SIZES, type Stage } from './sim-machine.ts'
 import type { StorageOracle } from './storage-oracle.ts'
@@ -17,6 +17,11 @@ export interface Cluster extends Stage {
   epoch: bigint
   grantorAwayUntil: number
   lastSession: number
+}
+
+interface Line {
+  send(id: number, request: Request): void
+  close(): void
 }
 
 const isOrdinary = (operation: Operation): operation is DeputyOrder =>

@@ -7,6 +7,11 @@ export function demand(holds: boolean, what: string): void {
   if (!holds) throw new Error(`violated: ${what}`)
 }
 
+interface SeenSnapshot {
+  readonly tags: (number | undefined)[]
+  readonly machines: Set<SimMachine>
+}
+
 /**
  * Identifies writes by their tags. Time is counted in calls, so that all events are totally
  * ordered.
@@ -25,6 +30,8 @@ export class StorageOracle {
    */
   #answered: number[] = new Array<number>(BLOCKS_MAX).fill(0)
   #flushed: number[] = [...this.#answered]
+  /** For each snapshot, its blocks as they were first seen, and the machines that were checked. */
+  readonly #snapshots = new Map<string, SeenSnapshot>()
   #time = 0
 
   constructor(machines: ReadonlyMap<NodeId, SimMachine>, record: VolumeRecord) {
@@ -68,6 +75,18 @@ export class StorageOracle {
       )
   }
 
+  snapshot(id: string): (nodes: readonly NodeId[]) => void {
+    const before = [...this.#answered]
+    return (nodes) => {
+      this.#checkSnapshots()
+      if (nodes.length === 0) return
+      const isFresh = (tag: number | undefined, block: number): boolean =>
+        tag === undefined || this.#isFresh(block, tag, before)
+      const tags = this.#snapshots.get(id)?.tags ?? []
+      demand(tags.every(isFresh), '10, a snapshot lacks an answered write')
+    }
+  }
+
   obeyed({ node, header }: SimMachine, epoch: bigint): void {
     const key = `${node} ${header?.disk}`
     demand(!header || epoch >= (this.#promised.get(key) ?? 0n), '2, a copy obeyed an old epoch')
@@ -102,6 +121,7 @@ export class StorageOracle {
   }
 
   check(): void {
+    this.#checkSnapshots()
     this.#checkCaches('1, a copy in sync lacks an answered write')
     for (const { machine } of this.inSync()) {
       demand(
@@ -118,6 +138,20 @@ export class StorageOracle {
         .filter(({ rotten }) => !rotten.has(block))
         .map(({ cache }) => cache[block])
       demand(new Set(tags).size <= 1, what)
+    }
+  }
+
+  #checkSnapshots(): void {
+    for (const machine of this.#machines.values()) {
+      for (const [id, tags] of machine.snapshots) {
+        const seen = this.#snapshots.get(id) ?? { tags: [...tags], machines: new Set() }
+        if (seen.machines.has(machine)) continue
+        this.#snapshots.set(id, seen)
+        seen.machines.add(machine)
+        const isEqual = (tag: number | undefined, block: number): boolean =>
+          tag === undefined || tag === (seen.tags[block] ??= tag)
+        demand(tags.every(isEqual), '10, a snapshot differs between copies')
+      }
     }
   }
 

@@ -2,7 +2,7 @@
  * Simulates one volume on some of four machines. It runs I/O under faults, then heals them all and
  * expects the volume to recover.
  */
-import type { NodeId } from '@mycelium/interface'
+import type { NodeId, Random } from '@mycelium/interface'
 import {
   chooseSwarm,
   createCoverage,
@@ -48,12 +48,16 @@ class Run {
   /** The blocks that were corrupted on any replica. */
   readonly #rotted = new Set<number>()
   readonly #hasDeputies: boolean
+  /** Snapshots have their own random numbers, so a seed without them runs as it always did. */
+  readonly #snapshotRandom: Random | undefined
   #owner: SimOwner
   #zombie: SimOwner | undefined
   #lastTag = 0
+  #lastSnapshot = 0
 
   constructor(seed: number) {
     this.#hasDeputies = seed % 2 === 0
+    this.#snapshotRandom = seed % 3 === 0 ? createSeededRandom(seed, 'snapshots') : undefined
     const random = createSeededRandom(seed, name)
     const stage = {
       random,
@@ -89,6 +93,8 @@ class Run {
       if (faults.length > 0 && random.below(calm) === 0) this.#inflict(this.#pick(faults))
       if (this.#owner.isOpen && this.#owner.unanswered < 12) this.#work(this.#owner)
       if (this.#zombie?.isOpen && this.#zombie.unanswered < 12) this.#work(this.#zombie)
+      if (this.#snapshotRandom?.below(6) === 0) this.#snapshot(this.#owner)
+      if (this.#zombie && this.#snapshotRandom?.below(24) === 0) this.#snapshot(this.#zombie)
       clock.advanceSync(random.below(40) === 0 ? 2 * SLOW_MS : random.below(this.#pick([1, 30])))
       oracle.check()
     }
@@ -119,6 +125,18 @@ class Run {
       const cancel = this.#write(owner, range)
       if (random.below(30) === 0) clock.schedule(clock.now() + random.below(20), cancel)
     }
+  }
+
+  #snapshot(owner: SimOwner): void {
+    const { oracle, coverage } = this.#cluster
+    if (!owner.isOpen || owner.unanswered >= 12) return
+    const snapshot = `snapshot${++this.#lastSnapshot}`
+    const judge = oracle.snapshot(snapshot)
+    owner.begin({ type: 'snapshot', snapshot }, (outcome) => {
+      const nodes = outcome.type === 'taken' ? outcome.nodes : []
+      coverage.hit(`a snapshot on ${nodes.length < oracle.record.copies.length ? 'some' : 'all'}`)
+      judge(nodes)
+    })
   }
 
   #write(owner: SimOwner, range: Range): () => void {

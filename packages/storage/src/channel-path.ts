@@ -15,7 +15,7 @@ import { LANE_PURPOSE } from './native/invitation.ts'
 import { LaneListener } from './native/lane-listener.ts'
 import { decodeReply, decodeRequest, encodeFrame, FRAME_BYTES_MAX } from './wire.ts'
 
-interface ChannelPathDeps extends ReplicaHostDeps {
+export interface ChannelPathDeps extends ReplicaHostDeps {
   readonly channels: BulkChannelProvider
 }
 

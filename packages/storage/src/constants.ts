@@ -20,6 +20,8 @@ export const PIECE_BYTES: number = 2 ** 19
  * The most that one request may zero. A disk without holes writes this well within {@link SLOW_MS}.
  */
 export const ZEROES_BYTES: number = 2 ** 24
+/** The most of a volume that one request for changes covers. Its chunks' bits fill a message. */
+export const CHANGES_BYTES: number = 2 ** 38
 /** The maximum size of an owner's log of unflushed writes. The owner flushes at half of it. */
 export const LOG_BYTES_MAX: number = 32 * 2 ** 20
 /**

@@ -15,7 +15,13 @@ import {
   VolumeCorruptError,
   VolumeIoError,
 } from '@mycelium/interface'
-import { type FileVolumeOptions, isImageTruncated, lendImage } from '@mycelium/volume'
+import {
+  type FileVolumeOptions,
+  isImageTruncated,
+  lendImage,
+  type SnapshotVolume,
+  type SnapshotVolumeOptions,
+} from '@mycelium/volume'
 import { CHUNK_BYTES, readChunk, sumOfChunk } from './chunks.ts'
 import type { CopyHeader, DiskOperation, DiskResult } from './core/copy.ts'
 import { REGION_BYTES } from './core/disk-history.ts'
@@ -29,7 +35,7 @@ import type { NativeThread } from './native/thread.ts'
 import { RegionMarks } from './region-marks.ts'
 import { isDiskFull, type Reserve } from './reserve.ts'
 
-/** Opens the block store of a replica, as `openFileVolume` does. */
+/** Opens the block store of a replica, as `openSnapshotVolume` does. It need not have snapshots. */
 export type OpenBlocks = (folder: string, options: FileVolumeOptions) => Promise<BlockVolume>
 
 export interface CopyFolderDeps {
@@ -38,6 +44,8 @@ export interface CopyFolderDeps {
   readonly thread?: NativeThread | undefined
   readonly reserve?: Reserve
   readonly logger?: Logger
+  /** Called when the replica of that name has taken a snapshot, or has lost one. */
+  readonly onSnapshot?: (name: string, snapshot: string, change: 'taken' | 'dropped') => void
 }
 
 /** The format version of `copy.json` and of the marks beside it. */
@@ -50,6 +58,8 @@ const MARKS_FILES = ['marks', 'marks.2']
 const HEADER_FILE = 'copy.json'
 /** The name that `@mycelium/volume` gives the file of blocks. */
 export const IMAGE_FILE = 'image'
+/** The name that `@mycelium/volume` gives the directory of snapshots. */
+const SNAPSHOTS_FOLDER = 'snapshots'
 const HEADER_BYTES_MAX = 1024
 /**
  * A fixed epoch for the block store. The real one is in `copy.json`, because it changes while the
@@ -70,6 +80,8 @@ export class CopyFolder {
   #wanted = new Set<number>()
   #loan: BorrowedImage | undefined
   #openDisk: string | undefined
+  /** Opening and closing take turns, because readers of snapshots do both besides the core. */
+  #turn: Promise<unknown> = Promise.resolve()
 
   constructor(deps: CopyFolderDeps, folder: string) {
     this.#deps = deps
@@ -95,6 +107,47 @@ export class CopyFolder {
     }
   }
 
+  /**
+   * Returns the volume with the replica's snapshots, or undefined if it can have none. It opens the
+   * files if no owner has. An owner that comes or goes closes the result.
+   */
+  openSnapshots(): Promise<SnapshotVolume | undefined> {
+    return this.#inTurn(async () => {
+      if (this.#blocks === undefined && (await mayHaveSnapshots(this.#folder)))
+        this.#blocks = await this.#openBlocks({})
+      return this.#snapshots
+    })
+  }
+
+  /** Closes the files, unless an owner has them open. */
+  closeSnapshots(): Promise<void> {
+    return this.#inTurn(async () => {
+      if (this.#openDisk === undefined) await this.#close()
+    })
+  }
+
+  #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+    const working = this.#turn.then(work)
+    this.#turn = working.catch(() => {}) // The caller gets the error.
+    return working
+  }
+
+  get #snapshots(): SnapshotVolume | undefined {
+    // SAFETY: no other kind of volume has this method.
+    return this.#blocks && 'takeSnapshot' in this.#blocks
+      ? (this.#blocks as SnapshotVolume)
+      : undefined
+  }
+
+  #openBlocks(size: Pick<FileVolumeOptions, 'sizeBytes'>): Promise<BlockVolume> {
+    const options: SnapshotVolumeOptions = {
+      ...size,
+      writer,
+      onDropped: ({ name }) => this.#deps.onSnapshot?.(basename(this.#folder), name, 'dropped'),
+    }
+    return this.#deps.openBlocks(this.#folder, options)
+  }
+
   get #volume(): BlockVolume {
     if (this.#blocks === undefined) throw new StorageClosedError()
     return this.#blocks
@@ -111,7 +164,7 @@ export class CopyFolder {
   async #perform(operation: DiskOperation): Promise<DiskResult | void> {
     switch (operation.type) {
       case 'open':
-        return await this.#open(operation.sizeBytes)
+        return await this.#inTurn(() => this.#open(operation.sizeBytes))
       case 'save':
         return await this.#save(operation.header)
       case 'write':
@@ -151,14 +204,22 @@ export class CopyFolder {
         this.#loan = undefined
         return { type: 'marked', regions: (await ending) ?? [] }
       }
+      case 'snapshot':
+        if (this.#snapshots === undefined) return faultOf('broken')
+        await this.#snapshots.takeSnapshot(operation.snapshot)
+        return this.#deps.onSnapshot?.(basename(this.#folder), operation.snapshot, 'taken')
       case 'close':
-        return await this.#close()
+        return await this.#inTurn(() => this.#close())
       case 'erase':
-        await this.#close()
-        // Remove the header first, so whatever a crash leaves behind is not a replica.
-        await removeFile(this.#headerPath)
-        return await rm(this.#folder, { recursive: true })
+        return await this.#inTurn(() => this.#erase())
     }
+  }
+
+  async #erase(): Promise<void> {
+    await this.#close()
+    // Remove the header first, so whatever a crash leaves behind is not a replica.
+    await removeFile(this.#headerPath)
+    await rm(this.#folder, { recursive: true })
   }
 
   async #open(sizeBytes: number): Promise<DiskResult> {
@@ -169,10 +230,9 @@ export class CopyFolder {
     if (found) await Promise.all(this.#marksPaths.map((path) => access(path)))
     // Files that were deleted, or hidden by a mount, must not pass for those of this header.
     if (found === undefined || found.disk !== this.#openDisk) await this.#close()
-    this.#blocks ??= await this.#deps.openBlocks(
-      this.#folder,
-      found ? { writer } : { writer, sizeBytes },
-    )
+    // Snapshots that an interrupted erasure has left would read from another image.
+    if (!found) await rm(join(this.#folder, SNAPSHOTS_FOLDER), { recursive: true, force: true })
+    this.#blocks ??= await this.#openBlocks(found ? {} : { sizeBytes })
     for (const path of this.#marksPaths.slice(this.#marks.length)) {
       this.#marks.push(await RegionMarks.open(path, this.#blocks.sizeBytes, StorageFormatError))
       this.#wanted = new Set(this.#marks.flatMap(({ map }) => [...map]))
@@ -182,7 +242,8 @@ export class CopyFolder {
     await this.#saveMarks()
     await (found ? syncFolder(this.#folder) : this.#save(header))
     this.#openDisk = header.disk
-    return { type: 'opened', header, marks: [...this.#wanted] }
+    const keepsSnapshots = this.#snapshots !== undefined
+    return { type: 'opened', header, marks: [...this.#wanted], keepsSnapshots }
   }
 
   async #lend(loan: number, marks: ReadonlySet<number>): Promise<void> {
@@ -270,6 +331,11 @@ export async function inspectCopy(
   const names = await readdir(folder)
   const hasFiles = [IMAGE_FILE, ...MARKS_FILES].every((one) => names.includes(one))
   return { ...header, isComplete: hasFiles && !(await isImageTruncated(folder)) }
+}
+
+async function mayHaveSnapshots(folder: string): Promise<boolean> {
+  if ((await inspectCopy(folder))?.isComplete !== true) return false
+  return (await readdir(folder)).includes(SNAPSHOTS_FOLDER)
 }
 
 function decodeHeader(path: string, bytes: Buffer): CopyHeader {

@@ -3,7 +3,7 @@
  * files. The fast path, which bypasses it during a delegation, is in `native/`.
  */
 import type { NodeId } from '@mycelium/interface'
-import type { Reply, Request } from './core/messages.ts'
+import type { Reply, Request, SnapshotRequest } from './core/messages.ts'
 
 /** The data path that an engine uses. */
 export interface DataPathChoice {
@@ -33,7 +33,7 @@ export interface LanesInit {
 
 /** A connection to one replica. Requests arrive in order, or it is lost. No method throws. */
 export interface Line {
-  send(id: number, request: Request): void
+  send(id: number, request: Request | SnapshotRequest): void
   close(): void
 }
 
@@ -65,7 +65,7 @@ export const isCopyName = (name: string): boolean => /^[\w-]{1,64}[.][0-9a-f]{32
 /** Sends one request on a connection of its own. */
 export async function askOnce(
   connect: (listener: LineListener) => Line,
-  request: Request,
+  request: Request | SnapshotRequest,
   signal: AbortSignal,
 ): Promise<Reply> {
   signal.throwIfAborted()

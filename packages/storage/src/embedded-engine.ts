@@ -17,9 +17,9 @@ import {
 } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { createUptimeClock, withClockAndRandom, withTimeout } from '@mycelium/interface/system'
-import { openFileVolume } from '@mycelium/volume'
+import { openSnapshotVolume } from '@mycelium/volume'
 import { readBootId } from './boot-id.ts'
-import { ChannelPath } from './channel-path.ts'
+import { ChannelPath, type ChannelPathDeps } from './channel-path.ts'
 import { choosePath } from './choose-path.ts'
 import { blockKeyOf } from './cipher.ts'
 import { SLOW_MS } from './constants.ts'
@@ -45,6 +45,8 @@ import { attachByNbd } from './nbd-attachment.ts'
 import { type EmbeddedEngineEvents, OwnerDriver } from './owner-driver.ts'
 import { OwnedVolume, type ReplicatedVolume } from './replicated-volume.ts'
 import { Reserve } from './reserve.ts'
+import { EngineSnapshots } from './snapshots/engine-snapshots.ts'
+import type { ReplicaSnapshots } from './snapshots/types.ts'
 import type {
   AcquireOptions,
   OpenOptions,
@@ -63,7 +65,7 @@ export interface EmbeddedEngineDeps {
   /** The clock of `leases`, against which `validUntil` is checked. Both have the same default. */
   readonly clock: Clock
   readonly random: Random
-  /** @default openFileVolume */
+  /** @default openSnapshotVolume */
   readonly openBlocks?: OpenBlocks
   readonly logger?: Logger
 }
@@ -114,6 +116,7 @@ export interface EmbeddedEngine extends VolumeEngine, Startable, TypedEvents<Emb
   readonly dataPath: DataPathChoice
   /** The number of NBD requests that the native thread has served without JavaScript. */
   readonly nativeRequests: number
+  readonly snapshots: ReplicaSnapshots
   open(
     id: string,
     init: { readonly writer?: FencingLease },
@@ -159,6 +162,7 @@ const OPERATION_TIMEOUT_MS = 15_000
 
 class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine {
   readonly dataPath: DataPathChoice
+  readonly snapshots: EngineSnapshots
   readonly #thread: NativeThread | undefined
   readonly #deps: EmbeddedEngineDeps
   readonly #init: Config
@@ -182,6 +186,14 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     const isNative = typeof chosen !== 'string'
     this.dataPath = isNative ? { kind: 'native' } : { kind: 'typescript', reason: chosen }
     this.#thread = isNative ? new NativeThread(chosen) : undefined
+    this.snapshots = new EngineSnapshots({
+      ...init,
+      clock: deps.clock,
+      opened: this.#opened,
+      connect: (...given) => this.#path.connect(...given),
+      withRecord: (id, options, work) =>
+        this.#call(options, async (signal) => work(await this.status(id, { signal }), signal)),
+    })
   }
 
   get nativeRequests(): number {
@@ -201,13 +213,13 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
     const unlock = await this.#reserve.use(() => lockFolder(folder, 'mycelium-storage'))
     if (unlock === undefined) throw new StorageBusyError(`the directory ${folder}`)
     try {
-      const { openBlocks = openFileVolume } = this.#deps
-      const onMissing = (name: string, disk: string): void =>
-        void this.emit('missing', { id: name.slice(0, name.indexOf('.')), disk })
-      const deps = {
+      const idOf = (name: string): string => name.slice(0, name.indexOf('.'))
+      const deps: ChannelPathDeps = {
         ...this.#deps,
-        openBlocks,
-        onMissing,
+        openBlocks: this.#deps.openBlocks ?? openSnapshotVolume,
+        onMissing: (name, disk) => void this.emit('missing', { id: idOf(name), disk }),
+        onSnapshot: (name, snapshot, change) =>
+          void this.emit('snapshot', { id: idOf(name), snapshot, change }),
         thread: this.#thread,
         reserve: this.#reserve,
       }
@@ -304,6 +316,7 @@ class Engine extends TypedTarget<EmbeddedEngineEvents> implements EmbeddedEngine
         driver,
         close,
         key: options?.key,
+        readSnapshot: (...given) => this.snapshots.read(driver, ...given),
       })
       this.#opened.add(volume)
       return volume

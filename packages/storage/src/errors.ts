@@ -69,6 +69,17 @@ export class StorageKeyError extends KnownError<typeof StorageKeyError> {
   }
 }
 
+/** A snapshot cannot be taken or read at present. */
+export class StorageSnapshotError extends KnownError<typeof StorageSnapshotError> {
+  static readonly kind = { name: 'StorageSnapshotError', code: 'ERR_STORAGE_SNAPSHOT' } as const
+  readonly volume: string
+
+  constructor(volume: string, why: string, options?: ErrorOptions) {
+    super(why, options)
+    this.volume = volume
+  }
+}
+
 /** `dataPath` is `native`, but the native data path is not available here. */
 export class StorageNoNativeError extends KnownError<typeof StorageNoNativeError> {
   static readonly kind = { name: 'StorageNoNativeError', code: 'ERR_STORAGE_NO_NATIVE' } as const

@@ -8,6 +8,7 @@ export { CHUNK_BYTES, chunksOf, groupChunks, readChunks, sumOfChunk } from './ch
 export type { OpenBlocks } from './copy-folder.ts'
 export type { DiskMap, Refusal } from './core/disk-map.ts'
 export type { DiskWrite } from './core/disk-write.ts'
+export type { Range } from './core/messages.ts'
 export type { ScrubResult, WaitReason } from './core/owner-state.ts'
 export { placeCopies, placeCopies as placeReplicas } from './core/placement.ts'
 export type { DataClass, PlacementWish, StorageCandidate, StorageTrust } from './core/placement.ts'
@@ -26,11 +27,18 @@ export {
   StorageNoNativeError,
   StorageNotFoundError,
   StoragePlacementError,
+  StorageSnapshotError,
   StorageWritesLostError,
 } from './errors.ts'
 export type { EmbeddedEngineEvents } from './owner-driver.ts'
 export { RegionMarks } from './region-marks.ts'
 export type { ReplicatedVolume } from './replicated-volume.ts'
+export type {
+  ReplicaOptions,
+  ReplicaSnapshots,
+  SnapshotDisk,
+  VolumeSnapshot,
+} from './snapshots/types.ts'
 export type {
   AcquireOptions,
   OpenOptions,

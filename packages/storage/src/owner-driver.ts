@@ -17,7 +17,8 @@ import { encodeRecord, type VolumeRecord } from './core/record.ts'
 import { copyName, type DataPath, type Line } from './data-path.ts'
 
 /**
- * The engine's events. All but `missing` are about volumes that are open, or being opened, here.
+ * The engine's events. All but `missing` and `snapshot` are about volumes that are open, or being
+ * opened, here.
  */
 export interface EmbeddedEngineEvents {
   /** The volume's record was updated. */
@@ -28,6 +29,8 @@ export interface EmbeddedEngineEvents {
   damaged: { readonly id: string; readonly offset: number }
   /** An owner on any node asked this node for the replica `disk`, and its files were not here. */
   missing: { readonly id: string; readonly disk: string }
+  /** This node's replica has taken a snapshot, or has lost one, usually to a full disk. */
+  snapshot: { readonly id: string; readonly snapshot: string; readonly change: 'taken' | 'dropped' }
 }
 
 /** A fast path that serves reads and writes during a delegation. */

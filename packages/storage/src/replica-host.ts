@@ -4,7 +4,9 @@ import { Alarm } from './alarm.ts'
 import { CopyFolder, type CopyFolderDeps, inspectCopy } from './copy-folder.ts'
 import { Copy, type CopyInput } from './core/copy.ts'
 import { REGION_BYTES } from './core/disk-history.ts'
+import { isSnapshotRequest } from './core/messages.ts'
 import { askOnce, type Line, type LineListener } from './data-path.ts'
+import { serveSnapshots } from './snapshots/serve-snapshots.ts'
 
 export interface ReplicaHostDeps extends CopyFolderDeps {
   readonly clock: Clock
@@ -23,9 +25,14 @@ interface Kept {
   readonly files: CopyFolder
   readonly alarm: Alarm
   readonly sessions: Map<number, LineListener>
+  /** The number of running operations that bypass the core, which are those on snapshots. */
+  bypassing: number
 }
 
-/** Serves this node's replicas. Each is open while an owner is connected to it. */
+/**
+ * Serves this node's replicas. Each is open while an owner or a reader of its snapshots is
+ * connected to it.
+ */
 export class ReplicaHost {
   readonly #deps: ReplicaHostDeps
   readonly #init: ReplicaHostInit
@@ -45,10 +52,13 @@ export class ReplicaHost {
       files: new CopyFolder(this.#deps, join(this.#init.folder, name)),
       alarm: new Alarm(this.#deps.clock, () => this.#step(kept, { type: 'tick' })),
       sessions: new Map(),
+      bypassing: 0,
     }
     const session = ++this.#lastSession
     this.#kept.set(name, kept)
     let wantedDisk = ''
+    // The core never hears of a reader, because any input takes the disk back from the fast path.
+    let isReader = true
     kept.sessions.set(session, {
       onLost,
       onReply: (id, reply) => {
@@ -59,11 +69,23 @@ export class ReplicaHost {
     })
     return {
       send: (id, request) => {
+        if (!kept.sessions.has(session)) return
+        if (isSnapshotRequest(request)) {
+          const serving = serveSnapshots(kept.files, request, this.#deps.logger)
+          const replying = serving.then((reply) => kept.sessions.get(session)?.onReply(id, reply))
+          return this.#bypass(
+            kept,
+            replying.then(() => this.#closeIfUnused(kept)),
+          )
+        }
+        isReader = false
         if (request.type === 'hello') wantedDisk = request.disk
-        if (kept.sessions.has(session)) this.#step(kept, { type: 'request', session, id, request })
+        this.#step(kept, { type: 'request', session, id, request })
       },
       close: () => {
-        if (kept.sessions.delete(session)) this.#step(kept, { type: 'ended', session })
+        if (!kept.sessions.delete(session)) return
+        if (isReader) this.#bypass(kept, this.#closeIfUnused(kept))
+        else this.#step(kept, { type: 'ended', session })
       },
     }
   }
@@ -105,6 +127,27 @@ export class ReplicaHost {
       this.#working.add(work)
     }
     kept.alarm.set(core.nextDeadline())
-    if (sessions.size === 0 && core.isIdle && !core.hasFailed) this.#kept.delete(kept.name)
+    this.#forgetIfUnused(kept)
+  }
+
+  #bypass(kept: Kept, operation: Promise<void>): void {
+    kept.bypassing++
+    const work = operation.then(() => {
+      this.#working.delete(work)
+      kept.bypassing--
+      this.#forgetIfUnused(kept)
+    })
+    this.#working.add(work)
+  }
+
+  async #closeIfUnused({ name, sessions, files }: Kept): Promise<void> {
+    if (sessions.size > 0) return
+    await files.closeSnapshots().catch((error: unknown) => {
+      this.#deps.logger?.log('warn', 'storage:disk', { name, error: String(error) })
+    })
+  }
+
+  #forgetIfUnused({ name, sessions, core, bypassing }: Kept): void {
+    if (sessions.size + bypassing === 0 && core.isIdle && !core.hasFailed) this.#kept.delete(name)
   }
 }

@@ -16,8 +16,11 @@ import { partsOf } from './core/messages.ts'
 import type { Outcome, ScrubResult } from './core/owner-state.ts'
 import type { Operation } from './core/owner.ts'
 import { checkNodes, checkSize } from './core/record.ts'
-import { StorageBusyError } from './errors.ts'
+import { StorageBusyError, StorageSnapshotError } from './errors.ts'
 import type { OwnerDriver } from './owner-driver.ts'
+import { checkSnapshotId } from './snapshots/engine-snapshots.ts'
+import type { ReplicaOptions, SnapshotDisk, VolumeSnapshot } from './snapshots/types.ts'
+import { writeBack } from './snapshots/write-back.ts'
 
 /**
  * An open volume of the embedded engine. An aborted change may still be applied, fully or partly,
@@ -35,6 +38,29 @@ export interface ReplicatedVolume extends BlockVolume {
    * the next owner continues the move. Rejects with `ERR_STORAGE_BUSY` if a later call replaces it.
    */
   moveTo(nodes: readonly NodeId[], options?: AbortOptions): Promise<void>
+  /**
+   * Takes a snapshot on the replicas that are in sync, and resolves with those that have it. It
+   * holds every write that has finished before the call, and none that starts after its end.
+   * Rejects with `ERR_STORAGE_SNAPSHOT` if none could take it, or if one is of an older release.
+   *
+   * @param id - 1 to 36 letters, digits, `_` and `-`. Never use one twice, even after a failure:
+   *   some replica may have taken the first attempt.
+   */
+  takeSnapshot(
+    id: string,
+    options?: AbortOptions,
+  ): Promise<VolumeSnapshot & { readonly nodes: readonly NodeId[] }>
+  /**
+   * Writes a snapshot's content back and flushes it. It needs no key. The size stays, and no
+   * earlier user can resume. After a failure the volume is partly rolled back: call it again.
+   *
+   * @param options - `undo` is a snapshot since which only this rollback has written. With it, only
+   *   the chunks that changed between the two are compared.
+   */
+  rollBack(
+    snapshot: VolumeSnapshot,
+    options?: ReplicaOptions & { readonly undo?: string },
+  ): Promise<void>
 }
 
 interface OwnedVolumeInit {
@@ -42,6 +68,8 @@ interface OwnedVolumeInit {
   readonly writer: FencingEpoch | undefined
   readonly driver: OwnerDriver
   readonly key: Uint8Array | undefined
+  /** Opens a snapshot without decrypting it. */
+  readonly readSnapshot: (snapshot: VolumeSnapshot, options?: ReplicaOptions) => SnapshotDisk
   /** Called once, when no operation is pending. */
   readonly close: () => Promise<void>
 }
@@ -177,6 +205,35 @@ export class OwnedVolume implements ReplicatedVolume {
     checkNodes(nodes, driver.record.copiesMin)
     const outcome = await driver.run({ type: 'move', nodes: [...nodes] }, options?.signal)
     if (outcome.type !== 'done') throw new StorageBusyError(`volume ${this.id}, by another move,`)
+  }
+
+  takeSnapshot(id: string, options?: AbortOptions): ReturnType<ReplicatedVolume['takeSnapshot']> {
+    return this.#run(options, async (ask) => {
+      checkSnapshotId(id)
+      const outcome = await ask({ type: 'snapshot', snapshot: id })
+      if (outcome.type === 'taken' && outcome.nodes.length > 0)
+        return { id, sizeBytes: outcome.sizeBytes, nodes: outcome.nodes }
+      throw new StorageSnapshotError(
+        this.id,
+        outcome.type === 'unsupported'
+          ? `${outcome.node} has a replica, and is too old for snapshots: update it`
+          : 'no replica could take the snapshot: their disks may be full',
+      )
+    })
+  }
+
+  rollBack(...[target, options]: Parameters<ReplicatedVolume['rollBack']>): Promise<void> {
+    return this.#change(options, async (ask) => {
+      await using snapshot = this.#init.readSnapshot(target, options)
+      const end = Math.min(target.sizeBytes, this.sizeBytes)
+      const changes =
+        options?.undo === undefined ? undefined : await snapshot.changesSince(options.undo, options)
+      const grown = { offset: end, length: this.sizeBytes - end }
+      await ask({ type: 'end-continuity' })
+      const ranges = [...(changes ?? [{ offset: 0, length: end }]), grown]
+      await writeBack({ snapshot, ask, options }, ranges)
+      await ask({ type: 'flush' })
+    })
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

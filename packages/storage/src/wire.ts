@@ -12,10 +12,17 @@
  * | 24 | 8 | length, or size |
  */
 import { VOLUME_EXTENTS_MAX } from '@mycelium/interface'
-import { BLOCK_BYTES, LOAN_MIN, PIECE_BYTES, VOLUME_BYTES_MAX, ZEROES_BYTES } from './constants.ts'
+import {
+  BLOCK_BYTES,
+  CHANGES_BYTES,
+  LOAN_MIN,
+  PIECE_BYTES,
+  VOLUME_BYTES_MAX,
+  ZEROES_BYTES,
+} from './constants.ts'
 import { REGION_BYTES } from './core/disk-history.ts'
 import { DiskMap } from './core/disk-map.ts'
-import type { Extent, Reply, Request } from './core/messages.ts'
+import type { Extent, Reply, Request, SnapshotRequest } from './core/messages.ts'
 import { StorageFormatError } from './errors.ts'
 
 export type Crc32 = (bytes: Uint8Array) => number
@@ -42,14 +49,37 @@ const REQUESTS = [
   'erase',
   'destroy',
   'lend',
+  'snapshot',
+  'snapshot-list',
+  'snapshot-remove',
+  'snapshot-read',
+  'snapshot-extents',
+  'snapshot-changes',
 ] as const
-const REPLIES = ['done', 'welcome', 'data', 'layout', 'hashed', 'marked', 'fault'] as const
+const REPLIES = [
+  'done',
+  'welcome',
+  'data',
+  'layout',
+  'hashed',
+  'marked',
+  'fault',
+  'listed',
+] as const
 const FIRST_REPLY = 128
-const FAULTS = ['fenced', 'full', 'failed', 'damaged', 'broken'] as const
+const FAULTS = ['fenced', 'full', 'failed', 'damaged', 'broken', 'missing'] as const
 const KINDS = ['data', 'zero', 'hole'] as const
-const LENGTHS_MAX = { read: PIECE_BYTES, hashes: REGION_BYTES, extents: VOLUME_BYTES_MAX }
-/** The pattern of disk ids, boot ids and hashes. */
+const LENGTHS_MAX = {
+  read: PIECE_BYTES,
+  hashes: REGION_BYTES,
+  extents: VOLUME_BYTES_MAX,
+  'snapshot-read': PIECE_BYTES,
+  'snapshot-extents': VOLUME_BYTES_MAX,
+}
+/** The pattern of disk ids, boot ids, snapshot ids and hashes. */
 export const WORD: RegExp = /^[\w-]{0,36}$/
+
+type AnyRequest = Request | SnapshotRequest
 
 interface Fields {
   readonly flag: number
@@ -58,7 +88,7 @@ interface Fields {
   readonly bytes: Uint8Array
 }
 
-export function encodeFrame({ id, message }: Frame<Request | Reply>, crc32: Crc32): Uint8Array {
+export function encodeFrame({ id, message }: Frame<AnyRequest | Reply>, crc32: Crc32): Uint8Array {
   const { flag = 0, offset = 0, length = 0, bytes = [] } = fieldsOf(message)
   const asked = REQUESTS.findIndex((type) => type === message.type)
   const frame = new Uint8Array(HEAD_BYTES + bytes.length)
@@ -74,7 +104,7 @@ export function encodeFrame({ id, message }: Frame<Request | Reply>, crc32: Crc3
   return frame
 }
 
-function fieldsOf(message: Request | Reply): Partial<Fields> {
+function fieldsOf(message: AnyRequest | Reply): Partial<Fields> {
   switch (message.type) {
     case 'hello': {
       const { isNew, epoch, sizeBytes, disk } = message
@@ -97,7 +127,19 @@ function fieldsOf(message: Request | Reply): Partial<Fields> {
     case 'marked':
       return encodeRegions(message.regions)
     case 'welcome':
-      return { bytes: encodeWords([message.disk, message.boot]) }
+      return {
+        flag: Number(message.keepsSnapshots),
+        bytes: encodeWords([message.disk, message.boot]),
+      }
+    case 'snapshot':
+    case 'snapshot-remove':
+    case 'snapshot-read':
+    case 'snapshot-extents':
+      return { ...message, bytes: encodeWords([message.snapshot]) }
+    case 'snapshot-changes':
+      return { ...message, bytes: encodeWords([message.snapshot, message.since]) }
+    case 'listed':
+      return { bytes: encodeWords(message.snapshots) }
     case 'hashed':
       return { bytes: encodeWords(message.hashes) }
     case 'layout':
@@ -108,13 +150,14 @@ function fieldsOf(message: Request | Reply): Partial<Fields> {
     case 'marks':
     case 'erase':
     case 'destroy':
+    case 'snapshot-list':
     case 'done':
       return {}
   }
 }
 
 /** @throws {StorageFormatError} `ERR_STORAGE_FORMAT` */
-export function decodeRequest(frame: Uint8Array, crc32: Crc32): Frame<Request> {
+export function decodeRequest(frame: Uint8Array, crc32: Crc32): Frame<AnyRequest> {
   const head = decodeHead(frame, crc32)
   return { id: head.id, message: requestOf(oneOf(REQUESTS, head.type), head) }
 }
@@ -144,27 +187,30 @@ function decodeHead(frame: Uint8Array, crc32: Crc32): Fields & { id: number; typ
   }
 }
 
-function requestOf(type: Request['type'], fields: Fields): Request {
+function requestOf(type: AnyRequest['type'], fields: Fields): AnyRequest {
   const { flag, offset, length, bytes } = fields
+  const word = (index: number): string => oneOf(decodeWords(bytes), index)
+  const range = (max: number) => ({ offset: inBlocks(offset), length: inBlocks(length, max) })
   switch (type) {
-    case 'hello': {
-      const disk = oneOf(decodeWords(bytes), 0)
-      return { type, epoch: BigInt(offset), sizeBytes: length, disk, isNew: flag === 1 }
-    }
+    case 'hello':
+      return { type, epoch: BigInt(offset), sizeBytes: length, disk: word(0), isNew: flag === 1 }
     case 'write':
       if (length !== bytes.length) throw new StorageFormatError('a write of another length')
       return { type, offset: inBlocks(offset), length, bytes }
     case 'zero':
-      return {
-        type,
-        offset: inBlocks(offset),
-        length: inBlocks(length, ZEROES_BYTES),
-        mayUnmap: flag === 1,
-      }
+      return { type, ...range(ZEROES_BYTES), mayUnmap: flag === 1 }
     case 'read':
     case 'extents':
     case 'hashes':
-      return { type, offset: inBlocks(offset), length: inBlocks(length, LENGTHS_MAX[type]) }
+      return { type, ...range(LENGTHS_MAX[type]) }
+    case 'snapshot':
+    case 'snapshot-remove':
+      return { type, snapshot: word(0) }
+    case 'snapshot-read':
+    case 'snapshot-extents':
+      return { type, ...range(LENGTHS_MAX[type]), snapshot: word(0) }
+    case 'snapshot-changes':
+      return { type, ...range(CHANGES_BYTES), snapshot: word(0), since: word(1) }
     case 'grow':
       return { type, sizeBytes: length }
     case 'lend':
@@ -177,6 +223,7 @@ function requestOf(type: Request['type'], fields: Fields): Request {
     case 'marks':
     case 'erase':
     case 'destroy':
+    case 'snapshot-list':
       return { type }
   }
 }
@@ -188,8 +235,10 @@ function replyOf(type: Reply['type'], fields: Fields): Reply {
       return { type }
     case 'welcome': {
       const words = decodeWords(bytes)
-      return { type, disk: oneOf(words, 0), boot: oneOf(words, 1) }
+      return { type, disk: oneOf(words, 0), boot: oneOf(words, 1), keepsSnapshots: flag === 1 }
     }
+    case 'listed':
+      return { type, snapshots: bytes.length === 0 ? [] : decodeWords(bytes) }
     case 'data':
       return { type, bytes }
     case 'layout':

@@ -25,6 +25,8 @@ test(`${SEEDS} seeds keep the invariants and cover the rare events`, async () =>
     'a deputy came too late',
     'a flush of a deputy failed',
     'handed back unanswered',
+    'a snapshot on some',
+    'a snapshot on all',
   ]
   assertReached(coverage, rare)
   expect(coverage['whole again']).toBeGreaterThan(SEEDS * 0.9)

@@ -51,11 +51,17 @@ export type DiskOperation =
    * flush fails too.
    */
   | { readonly type: 'recall' }
+  | { readonly type: 'snapshot'; readonly snapshot: string }
   | { readonly type: 'flush' | 'close' | 'erase' }
 
 export type DiskResult =
   | Reply
-  | { readonly type: 'opened'; readonly header: CopyHeader; readonly marks: readonly number[] }
+  | {
+      readonly type: 'opened'
+      readonly header: CopyHeader
+      readonly marks: readonly number[]
+      readonly keepsSnapshots: boolean
+    }
 
 export type CopyInput =
   | {
@@ -87,6 +93,7 @@ const ALONE = new Set<Job['request']['type']>([
   'erase',
   'destroy',
   'lend',
+  'snapshot',
 ])
 const isAlone = ({ type }: Job['request']): boolean => ALONE.has(type)
 const isWriting = ({ type }: Job['request']): boolean =>
@@ -217,6 +224,8 @@ export class Copy {
         return yield* this.#grow(job, request.sizeBytes)
       case 'flush':
         return yield* this.#flush(job)
+      case 'snapshot':
+        return yield* this.#snapshot(job, request.snapshot)
       case 'lend':
         yield* this.#ask({ ...request, marks: this.#marks })
         return DONE
@@ -252,7 +261,15 @@ export class Copy {
     }
     if (reply.type !== 'done') return reply
     this.#session = job.session
-    return { type: 'welcome', disk, boot: this.#boot }
+    return { type: 'welcome', disk, boot: this.#boot, keepsSnapshots: opened.keepsSnapshots }
+  }
+
+  /** Takes a snapshot. A replica that cannot, as on a full disk, goes on without it. */
+  *#snapshot(job: Job, snapshot: string): Procedure<Reply> {
+    const flushed = yield* this.#flush(job)
+    if (flushed.type !== 'done') return flushed
+    const taken = yield* this.#ask({ type: 'snapshot', snapshot })
+    return { type: 'listed', snapshots: taken.type === 'done' ? [snapshot] : [] }
   }
 
   *#erase(job: Job): Procedure<Reply> {

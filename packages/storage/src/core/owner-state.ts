@@ -40,7 +40,13 @@ export interface ScrubResult {
   readonly lostBytes: number
 }
 
-export type Outcome = Reply | ({ readonly type: 'scrubbed' } & ScrubResult)
+export type Outcome =
+  | Reply
+  | ({ readonly type: 'scrubbed' } & ScrubResult)
+  /** The replicas on these nodes have taken the snapshot. There may be none. */
+  | { readonly type: 'taken'; readonly nodes: readonly NodeId[]; readonly sizeBytes: number }
+  /** No snapshot was taken, because the replica on this node cannot keep any. */
+  | { readonly type: 'unsupported'; readonly node: NodeId }
 
 /** The terms of a delegation to the fast path. See `delegation.ts`. */
 export interface Delegation {

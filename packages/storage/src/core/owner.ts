@@ -33,6 +33,7 @@ import { type Procedure, Procedures } from './procedures.ts'
 import { copyOn, isInSync, type VolumeRecord } from './record.ts'
 import { anyEnded, askAll, type Session } from './session.ts'
 import { endLaggards, maintainReplica } from './replica-lifecycle.ts'
+import { endContinuity, takeSnapshot } from './snapshot.ts'
 import { unmark, unmarkQuiet } from './unmark.ts'
 
 /**
@@ -42,7 +43,9 @@ import { unmark, unmarkQuiet } from './unmark.ts'
 export type Operation =
   | Change
   | Query
-  | { readonly type: 'open' | 'flush' | 'scrub' | 'close' }
+  | { readonly type: 'open' | 'flush' | 'scrub' | 'close' | 'end-continuity' }
+  /** Takes a snapshot. Its id must never have been used before, even by a failed attempt. */
+  | { readonly type: 'snapshot'; readonly snapshot: string }
   /** Delegates to the fast path. The `lend` effect comes with the answer or not at all. */
   | { readonly type: 'lend'; readonly loan: number }
   | { readonly type: 'move'; readonly nodes: readonly NodeId[] }
@@ -280,6 +283,10 @@ export class Owner {
         return this.#query(operation)
       case 'lend':
         return this.#borrow(operation.loan)
+      case 'snapshot':
+        return takeSnapshot(this.#state, operation.snapshot)
+      case 'end-continuity':
+        return endContinuity(this.#state)
       case 'scrub':
         return this.#scrub()
       case 'move':

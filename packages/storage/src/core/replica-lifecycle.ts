@@ -70,6 +70,7 @@ function* greet(state: OwnerState, peer: Peer, session: Session): Procedure {
   peer.trouble = undefined
   session.disk = reply.disk
   session.boot = reply.boot
+  session.keepsSnapshots = reply.keepsSnapshots
   session.phase = 'greeted'
 }
 

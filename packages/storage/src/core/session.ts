@@ -33,6 +33,7 @@ const ANSWERS: Partial<Record<Request['type'], Reply['type']>> = {
   extents: 'layout',
   hashes: 'hashed',
   marks: 'marked',
+  snapshot: 'listed',
 }
 
 /**
@@ -52,6 +53,7 @@ export class Session {
   round = 0
   disk = ''
   boot = ''
+  keepsSnapshots = false
   readonly #host: Host
   readonly #sent = new Map<number, Call>()
   readonly #queued: Call[] = []

@@ -53,7 +53,7 @@ export interface NativeLoop {
 
   addLoan(name: number, fd: number, sizeBytes: number, copy: string): void
   takeWants(loan: number): number[]
-  grant(loan: number, want: number, sums: Uint32Array): void
+  grant(loan: number, want: number, sums: Uint32Array, unsaved: Uint32Array): void
   /**
    * Ends a loan.
    * @returns whether the kernel is done with the image; if not, it notifies later

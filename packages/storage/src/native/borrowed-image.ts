@@ -2,8 +2,8 @@ import type { ImageLoan } from '@mycelium/volume'
 import type { NativeThread } from './thread.ts'
 
 /** The values of `Loan::Want` in native/src/storage/loan.h. */
-const WANTS = ['read', 'write', 'mark'] as const
-const NO_SUMS = new Uint32Array()
+const WANTS = ['read', 'write', 'mark', 'save'] as const
+const NONE = new Uint32Array()
 
 interface LoanInit {
   readonly loan: number
@@ -17,8 +17,8 @@ interface LoanInit {
 }
 
 /**
- * A replica's image while it is lent to the native thread. Marks and checksum pages are still
- * written here.
+ * A replica's image while it is lent to the native thread. Marks, checksum pages and the chunks
+ * of snapshots are still written here.
  */
 export class BorrowedImage {
   readonly #thread: NativeThread
@@ -73,8 +73,10 @@ export class BorrowedImage {
       await mark(index)
       this.#marked.push(index)
     }
-    const sums = use === 'mark' ? NO_SUMS : await image.pin(index, use)
-    this.#thread.loop.grant(loan, want, sums)
+    if (use === 'save') await image.save(index)
+    const unsaved = use === 'write' ? Uint32Array.from(await image.unsavedIn(index)) : NONE
+    const sums = use === 'read' || use === 'write' ? await image.pin(index, use) : NONE
+    this.#thread.loop.grant(loan, want, sums, unsaved)
     if (use === 'write') this.#written.set(index, sums)
   }
 }

@@ -1,0 +1,111 @@
+import type { AbortOptions, Clock, NodeId } from '@mycelium/interface'
+import { withTimeout } from '@mycelium/interface/system'
+import { blockKeyOf } from '../cipher.ts'
+import { isFault, type Reply, type SnapshotRequest } from '../core/messages.ts'
+import type { VolumeRecord } from '../core/record.ts'
+import { askOnce, copyName, type DataPath } from '../data-path.ts'
+import { StorageSnapshotError } from '../errors.ts'
+import { WORD } from '../wire.ts'
+import { ReplicaClient } from './replica-client.ts'
+import { SnapshotReader } from './snapshot-reader.ts'
+import type { ReplicaOptions, ReplicaSnapshots, SnapshotDisk, VolumeSnapshot } from './types.ts'
+
+/** How long a replica may take for a read, in units of `slowMs`. Comparing tables takes longest. */
+const READ_PATIENCE = 4
+
+interface EngineSnapshotsDeps {
+  readonly clock: Clock
+  readonly self: NodeId
+  readonly slowMs: number
+  /** What the engine closes when it stops. */
+  readonly opened: Set<AsyncDisposable>
+  readonly connect: DataPath['connect']
+  /** Runs `work` with the volume's record, as a call that ends when the engine stops. */
+  withRecord<Result>(
+    id: string,
+    options: AbortOptions | undefined,
+    work: (record: VolumeRecord, signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result>
+}
+
+/** @throws {RangeError} */
+export function checkSnapshotId(id: string): void {
+  if (typeof id === 'string' && id !== '' && WORD.test(id)) return
+  throw new RangeError(`snapshot must be 1 to 36 letters, digits, _ and -, got ${id}`)
+}
+
+/** Reaches the snapshots of replicas without an owner. */
+export class EngineSnapshots implements ReplicaSnapshots {
+  readonly #deps: EngineSnapshotsDeps
+
+  constructor(deps: EngineSnapshotsDeps) {
+    this.#deps = deps
+  }
+
+  list(id: string, options?: ReplicaOptions): ReturnType<ReplicaSnapshots['list']> {
+    const { clock, slowMs: ms } = this.#deps
+    return this.#deps.withRecord(id, options, async (record, signal) => {
+      const asking = this.#nodesOf(record, options).map(async (node) => {
+        const reply = await withTimeout({ clock, ms, signal }, (until) =>
+          this.#ask(node, copyName(id, record), { type: 'snapshot-list' }, until),
+        ).catch(() => signal.throwIfAborted())
+        return reply?.type === 'listed' ? [[node, reply.snapshots] as const] : []
+      })
+      return new Map((await Promise.all(asking)).flat())
+    })
+  }
+
+  open(...[id, snapshot, options]: Parameters<ReplicaSnapshots['open']>): Promise<SnapshotDisk> {
+    return this.#deps.withRecord(id, options, async (record) =>
+      this.read({ id, record }, snapshot, options, blockKeyOf(id, record, options?.key)),
+    )
+  }
+
+  remove(id: string, snapshot: string, options?: ReplicaOptions): Promise<void> {
+    return this.#deps.withRecord(id, options, async (record, signal) => {
+      checkSnapshotId(snapshot)
+      const request = { type: 'snapshot-remove', snapshot } as const
+      const asking = this.#nodesOf(record, options).map(async (node) => {
+        const reply = await this.#ask(node, copyName(id, record), request, signal).catch(() =>
+          signal.throwIfAborted(),
+        )
+        return reply && (reply.type === 'done' || isFault(reply, 'missing')) ? [] : [node]
+      })
+      const failed = (await Promise.all(asking)).flat().join(' and ')
+      if (failed === '') return
+      throw new StorageSnapshotError(id, `the snapshot ${id}@${snapshot} may remain on ${failed}`)
+    })
+  }
+
+  /** Opens a snapshot. Without `blockKey`, it returns the blocks as they are stored. */
+  read(
+    { id, record }: { readonly id: string; readonly record: VolumeRecord },
+    snapshot: VolumeSnapshot,
+    options: ReplicaOptions | undefined,
+    blockKey?: Uint8Array,
+  ): SnapshotDisk {
+    const { clock, slowMs, opened, connect } = this.#deps
+    checkSnapshotId(snapshot.id)
+    // New replicas get no old snapshots, so these nodes are all that can ever have it.
+    const replicas = this.#nodesOf(record, options).map(
+      (node) => new ReplicaClient((listener) => connect(node, copyName(id, record), listener)),
+    )
+    const reader: SnapshotReader = new SnapshotReader({
+      ...{ clock, volume: id, snapshot, replicas, blockKey },
+      timeoutMs: READ_PATIENCE * slowMs,
+      onClosed: () => opened.delete(reader),
+    })
+    opened.add(reader)
+    return reader
+  }
+
+  #nodesOf({ copies }: VolumeRecord, options: ReplicaOptions | undefined): readonly NodeId[] {
+    const isOwn = (node: NodeId): number => Number(node === this.#deps.self)
+    const nodes = copies.map(({ node }) => node)
+    return options?.on ?? nodes.sort((one, other) => isOwn(other) - isOwn(one))
+  }
+
+  #ask(node: NodeId, name: string, request: SnapshotRequest, signal: AbortSignal): Promise<Reply> {
+    return askOnce((listener) => this.#deps.connect(node, name, listener), request, signal)
+  }
+}
