@@ -44,6 +44,7 @@ export const volumesComponent: Component = defineComponent({
       ERR_STORAGE_WRITES_LOST: EXIT_CONFLICT,
       ERR_STORAGE_PLACEMENT: EXIT_NOT_READY,
       ERR_STORAGE_COPY: EXIT_NOT_READY,
+      ERR_STORAGE_SNAPSHOT: EXIT_NOT_READY,
     },
     remedyOf: (error) => REMEDIES[codeOf(error)],
     sentences: {

@@ -13,6 +13,7 @@ import {
 import * as z from 'zod'
 import { COPIES_MAX } from '../constants.ts'
 import { DATA_CLASSES, scrubResult, volumeName } from './commands.ts'
+import { snapshotListFields } from './snapshots/schemas.ts'
 
 /** The schema is loose, so fields that a later version adds survive an update by this one. */
 const schema = z.looseObject({
@@ -29,6 +30,9 @@ const schema = z.looseObject({
   /** The key of an encrypted volume, sealed for each node that may use it, in base64. */
   keys: z.record(nodeId, z.string()).optional(),
   scrub: scrubResult.unwrap().extend({ at: z.int() }).optional(),
+  /** True until the first content of a clone or a restored volume has been written. */
+  isFilling: z.boolean().optional(),
+  ...snapshotListFields(),
 })
 
 export type VolumeDefinition = z.output<typeof schema>

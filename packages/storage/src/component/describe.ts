@@ -26,7 +26,18 @@ const TROUBLES: Readonly<Record<CopyState, readonly string[]>> = {
 
 /** Builds a volume's status from its definition, its lease and the replica checks. */
 export function describeVolume(
-  { name, id, copies, dataClass, keys, allow, belongsTo, scrub }: VolumeDefinition,
+  {
+    name,
+    id,
+    copies,
+    dataClass,
+    keys,
+    allow,
+    belongsTo,
+    scrub,
+    isFilling,
+    rollback,
+  }: VolumeDefinition,
   { record, holder, isUsed, isOpening, dataPath, waitsFor }: LeaseState & PeerResponse<'use'>,
   replicas: Pick<ReplicaChecks, 'checked'>,
 ): VolumeView {
@@ -57,6 +68,14 @@ export function describeVolume(
     })),
   }
   const [state, message] = judge(facts, checked)
+  if (record === undefined || state === 'unavailable') return { ...facts, state, message }
+  if (isFilling) {
+    const remedy = `if that was cut off: mycelium volume delete ${name}`
+    return { ...facts, state: 'incomplete', message: `its content is being written; ${remedy}` }
+  }
+  // This must not count as `incomplete`, because the owners of such volumes replace them.
+  if (rollback && holder === undefined)
+    return { ...facts, state: 'waiting', message: 'its users wait for an unfinished rollback' }
   return { ...facts, state, message }
 }
 

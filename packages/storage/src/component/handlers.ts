@@ -1,18 +1,25 @@
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import {
+  codeOf,
   ConflictError,
-  NEEDS_FULL_NODE,
   NotReadyError,
   type ResultOf,
   UsageError,
 } from '@mycelium/component'
-import type { AbortOptions, Clock, Logger, NodeId, Random } from '@mycelium/interface'
+import type { AbortOptions, Clock, FencingLease, Logger, NodeId, Random } from '@mycelium/interface'
+import { unlessAborted } from '@mycelium/interface/system'
 import { chooseFit, COPIES_DEFAULT } from '../core/placement.ts'
 import type { ScrubResult } from '../core/owner-state.ts'
 import { isInSync, type VolumeRecord } from '../core/record.ts'
 import type { EmbeddedEngine } from '../embedded-engine.ts'
-import { StorageNotFoundError, StoragePlacementError, StorageWritesLostError } from '../errors.ts'
+import {
+  StorageExistsError,
+  StorageNotFoundError,
+  StoragePlacementError,
+  StorageWritesLostError,
+} from '../errors.ts'
+import { asAuthority, findVolume, holdVolume, refuseUnfilled, signalOf } from './access.ts'
 import { findCandidates } from './candidates.ts'
 import type { PeerRpc } from './peer-rpc.ts'
 import { scrubResult, VOLUME_COMMANDS, type VolumeView } from './commands.ts'
@@ -25,6 +32,8 @@ import { promoteStaleReplica, lostWith } from './losses.ts'
 import type { Members } from './members.ts'
 import type { ReplicaChecks } from './replica-checks.ts'
 import { renderSize } from './sizes.ts'
+import { afterRollback, refuseRollingBack } from './snapshots/rollback.ts'
+import type { FillDisk } from './snapshots/types.ts'
 import type { AttachOptions, NewVolume, UsedVolume, VolumeChange, Volumes } from './volumes.ts'
 
 /**
@@ -58,9 +67,32 @@ export class Handlers implements Volumes {
     this.#deps = deps
   }
 
-  async create({ belongsTo, ...given }: NewVolume, options?: AbortOptions): Promise<VolumeView> {
+  async create(given: NewVolume, options?: AbortOptions): Promise<VolumeView> {
+    const signal = asAuthority(this.#deps, options)
+    return await this.#viewOfNew(await this.#create(given, undefined, signal), signal)
+  }
+
+  /** See `VolumesOfNode.createVolumeFrom`. */
+  async createFrom(given: NewVolume, fill: FillDisk, options?: AbortOptions): Promise<VolumeView> {
+    const signal = asAuthority(this.#deps, options)
+    const found = (await this.#deps.definitions.list({ signal })).find(
+      ({ name }) => name === given.name,
+    )
+    if (found?.isFilling) {
+      // A filler that is alive has the volume in use.
+      await this.#remove(found, signal).catch((error: unknown) => {
+        throw codeOf(error) === 'ERR_NODE_CONFLICT' ? new StorageExistsError(found.name) : error
+      })
+    }
+    return await this.#viewOfNew(await this.#create(given, fill, signal), signal)
+  }
+
+  async #create(
+    { belongsTo, ...given }: NewVolume,
+    fill: FillDisk | undefined,
+    signal: AbortSignal,
+  ): Promise<VolumeDefinition> {
     const { clock, definitions, engine, members } = this.#deps
-    const signal = this.#asAuthority(options)
     const input = VOLUME_COMMANDS['volume.create'].input.parse(given)
     const { name, sizeBytes, copiesMin, dataClass, on = [], allow = [] } = input
     const needed = input.copies ?? Math.max(copiesMin, members.copiesLeast)
@@ -85,11 +117,12 @@ export class Handlers implements Volumes {
     const isSecret = input.encrypt || dataClass === 'critical' || dataClass === 'sensitive'
     const key = isSecret ? randomBytes(KEY_BYTES) : undefined
     const volume = key ? sealedFor(plain, key, members.usersOf(plain)) : plain
-    await definitions.create(volume, { signal })
+    await definitions.create({ ...volume, ...(fill && { isFilling: true }) }, { signal })
     try {
       const nodes = await this.#place(volume, { sizeBytes, needed }, signal)
       await engine.create(id, { sizeBytes, copiesMin, ...(key && { key }) }, nodes, { signal })
       if (await definitions.wasDeleted(id, { signal })) throw new StorageNotFoundError(name)
+      if (fill) await this.#fill(volume, fill, signal)
     } catch (error) {
       await this.#remove(volume, this.#deps.stopped).catch((why: unknown) =>
         this.#deps.logger.log('warn', 'a partly created volume was not removed', {
@@ -99,11 +132,19 @@ export class Handlers implements Volumes {
       )
       throw error
     }
-    return await this.#viewOfNew(volume, signal)
+    return volume
+  }
+
+  async #fill(volume: VolumeDefinition, fill: FillDisk, signal: AbortSignal): Promise<void> {
+    const key = keyOf(volume, this.#deps)
+    await using held = await holdVolume(this.#deps, volume, { ...(key && { key }), signal })
+    await unlessAborted(fill(held.volume), signal)
+    await held.volume.flush({ signal })
+    await this.#deps.definitions.change(volume, ({ isFilling: _, ...now }) => now, { signal })
   }
 
   async list(options: AbortOptions): Promise<VolumeView[]> {
-    const signal = this.#signal(options)
+    const signal = signalOf(this.#deps, options)
     const views: VolumeView[] = []
     const silent = new Set<NodeId>()
     for (const volume of await this.#deps.definitions.list({ signal }))
@@ -112,15 +153,15 @@ export class Handlers implements Volumes {
   }
 
   async show(name: string, options?: AbortOptions): Promise<VolumeView> {
-    const signal = this.#signal(options)
+    const signal = signalOf(this.#deps, options)
     return await this.#view(await this.#deps.definitions.find(name, { signal }), signal)
   }
 
   async change(name: string, change: VolumeChange, options?: AbortOptions): Promise<void> {
     const { self, definitions, members } = this.#deps
-    const signal = this.#asAuthority(options)
+    const signal = asAuthority(this.#deps, options)
     const input = VOLUME_COMMANDS['volume.change'].input.parse({ ...change, name })
-    const { volume, record } = await this.#find(name, signal, { needsCopy: false })
+    const { volume, record } = await findVolume(this.#deps, name, signal, { needsCopy: false })
     this.#check(input, record.copiesMin)
     if (input.allow) await this.#refuseLockOut({ ...volume, allow: input.allow }, signal)
     const changed = (now: VolumeDefinition): VolumeDefinition => {
@@ -134,8 +175,8 @@ export class Handlers implements Volumes {
   }
 
   async resize(name: string, sizeBytes: number, options: AbortOptions): Promise<VolumeView> {
-    const signal = this.#asAuthority(options)
-    const { volume, record } = await this.#find(name, signal)
+    const signal = asAuthority(this.#deps, options)
+    const { volume, record } = await findVolume(this.#deps, name, signal)
     if (sizeBytes < record.sizeBytes) {
       throw new UsageError(`volume ${name} has ${renderSize(record.sizeBytes)}, and can only grow`)
     }
@@ -145,8 +186,8 @@ export class Handlers implements Volumes {
   }
 
   async scrub(name: string, options: AbortOptions): Promise<ScrubResult> {
-    const signal = this.#asAuthority(options)
-    const { volume } = await this.#find(name, signal)
+    const signal = asAuthority(this.#deps, options)
+    const { volume } = await findVolume(this.#deps, name, signal)
     const { scrubbed } = await this.#deps.holders.performWithRetry(
       volume,
       { type: 'scrub' },
@@ -159,8 +200,8 @@ export class Handlers implements Volumes {
     { name, from }: { readonly name: string; readonly from?: string | undefined },
     options: AbortOptions,
   ): Promise<ResultOf<(typeof VOLUME_COMMANDS)['volume.accept-loss']>> {
-    const signal = this.#asAuthority(options)
-    const { volume } = await this.#find(name, signal, { needsCopy: false })
+    const signal = asAuthority(this.#deps, options)
+    const { volume } = await findVolume(this.#deps, name, signal, { needsCopy: false })
     const { node, behind } = await promoteStaleReplica(this.#deps, { volume, from }, signal)
     this.#deps.logger.log('warn', 'a loss of writes was accepted', {
       volume: name,
@@ -171,14 +212,17 @@ export class Handlers implements Volumes {
   }
 
   async remove(name: string, options?: AbortOptions): Promise<void> {
-    const signal = this.#asAuthority(options)
+    const signal = asAuthority(this.#deps, options)
     await this.#remove(await this.#deps.definitions.find(name, { signal }), signal)
   }
 
   async attach(name: string, options: AttachOptions = {}): Promise<UsedVolume> {
-    const { self, holders, openVolumes, members } = this.#deps
-    const signal = this.#signal(options)
-    const { volume, record } = await this.#find(name, signal, { needsCopy: options.wait !== true })
+    const { self, engine, holders, openVolumes, members } = this.#deps
+    const signal = signalOf(this.#deps, options)
+    const { volume, record } = await findVolume(this.#deps, name, signal, {
+      needsCopy: options.wait !== true,
+    })
+    refuseUnfilled(volume)
     if (!members.usersOf(volume).includes(self)) {
       const allow = [...volume.allow, self].join()
       throw new NotReadyError(`this node may not use volume ${name}`, {
@@ -188,11 +232,15 @@ export class Handlers implements Volumes {
     if ((options.resume ?? record.continuity) !== record.continuity)
       throw new StorageWritesLostError(name)
     const key = keyOf(volume, this.#deps)
-    return await openVolumes.attach(volume, (until) => holders.acquire(volume, options, until), {
-      ...options,
-      ...(key && { key }),
-      signal,
-    })
+    const acquire = (until: AbortSignal) => holders.acquire(volume, options, until)
+    const open = async (lease: FencingLease, until: AbortSignal): Promise<UsedVolume> => {
+      await refuseRollingBack(this.#deps, volume, until)
+      const opening = { ...options, ...(key && { key }), signal: until }
+      return { ...(await engine.attach(volume.id, lease, opening)), lease }
+    }
+    return await afterRollback(this.#deps, volume, { wait: options.wait === true, signal }, () =>
+      openVolumes.use(volume, { acquire, open }, signal),
+    )
   }
 
   /** Rejects if the volume belongs to another resource, such as a VM. */
@@ -207,7 +255,7 @@ export class Handlers implements Volumes {
   /** Lists the data and keys that this node has and no other reachable node has. */
   async irreplaceable(options: AbortOptions): Promise<string[]> {
     const { self, definitions, holders, members } = this.#deps
-    const signal = this.#signal(options)
+    const signal = signalOf(this.#deps, options)
     const isOtherReachable = (node: NodeId): boolean => node !== self && members.isReached(node)
     const found: string[] = []
     for (const { id, name, keys = {} } of await definitions.list({ signal })) {
@@ -226,7 +274,7 @@ export class Handlers implements Volumes {
   }
 
   lostWith(node: NodeId, options: AbortOptions): Promise<string[]> {
-    return lostWith(this.#deps, node, this.#signal(options))
+    return lostWith(this.#deps, node, signalOf(this.#deps, options))
   }
 
   /** Returns a new volume's status, with a warning for each node whose disk is overcommitted. */
@@ -310,26 +358,6 @@ export class Handlers implements Volumes {
     )
   }
 
-  async #find(
-    name: string,
-    signal: AbortSignal,
-    { needsCopy } = { needsCopy: true },
-  ): Promise<{ volume: VolumeDefinition; record: VolumeRecord }> {
-    const { definitions, holders, openVolumes, replicas } = this.#deps
-    const volume = await definitions.find(name, { signal })
-    const leaseState = await holders.leaseState(volume.id, signal)
-    if (leaseState.record && needsCopy)
-      await replicas.findOne({ id: volume.id, record: leaseState.record }, signal)
-    const { state, message } = describeVolume(
-      volume,
-      { ...leaseState, ...openVolumes.useOf(volume.id) },
-      replicas,
-    )
-    if (leaseState.record && !(needsCopy && state === 'unavailable'))
-      return { volume, record: leaseState.record }
-    throw new NotReadyError(`volume ${name} is ${state}: ${message}`)
-  }
-
   /** @param silent - nodes that did not answer, and are not waited for again */
   async #view(
     volume: VolumeDefinition,
@@ -365,14 +393,5 @@ export class Handlers implements Volumes {
     )
     if (unknownNode !== undefined)
       throw new UsageError(`${unknownNode} is not a known member: see mycelium nodes`)
-  }
-
-  #asAuthority(options: AbortOptions | undefined): AbortSignal {
-    if (this.#deps.members.authorities.includes(this.#deps.self)) return this.#signal(options)
-    throw new NotReadyError('only full nodes change volumes', { fix: NEEDS_FULL_NODE })
-  }
-
-  #signal({ signal }: AbortOptions = {}): AbortSignal {
-    return AbortSignal.any([this.#deps.stopped, ...(signal ? [signal] : [])])
   }
 }

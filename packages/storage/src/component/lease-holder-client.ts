@@ -9,9 +9,10 @@ import type { VolumeStore } from './store.ts'
 import { type LeaseState, leaseStateOf } from './lease-state.ts'
 import type { AttachOptions } from './volumes.ts'
 
-const AGAIN_MS = 500
+/** The delay before a holder is asked again. */
+export const AGAIN_MS = 500
 /** How long to wait for a holder. It exceeds every lease TTL, so a holder that remains is alive. */
-const PATIENCE_MS = 70_000
+export const PATIENCE_MS = 70_000
 
 interface LeaseHolderClientDeps {
   readonly self: NodeId

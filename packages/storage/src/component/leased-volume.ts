@@ -2,15 +2,15 @@ import type { FencingLease, Logger } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { giveUp } from '../volume-leases.ts'
 
-interface LeasedVolumeInit<Opened> {
+export interface LeasedVolumeInit<Opened> {
   /**
    * The time allowed for a clean close. Then the lease is released anyway, which the volume
    * tolerates like a crash.
    */
   readonly closeMs: number
   readonly logger: Logger
-  acquire(signal: AbortSignal): Promise<FencingLease>
-  open(lease: FencingLease, signal: AbortSignal): Promise<Opened>
+  readonly acquire: (signal: AbortSignal) => Promise<FencingLease>
+  readonly open: (lease: FencingLease, signal: AbortSignal) => Promise<Opened>
 }
 
 /** A volume's lease together with what is opened under it. It can be ended at any stage. */

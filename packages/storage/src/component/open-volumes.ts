@@ -1,15 +1,13 @@
 import { ConflictError } from '@mycelium/component'
-import type { FencingLease, Logger, NodeId } from '@mycelium/interface'
+import type { Logger, NodeId } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
 import type { WaitReason } from '../core/owner-state.ts'
 import type { EmbeddedEngine } from '../embedded-engine.ts'
-import { StorageBusyError } from '../errors.ts'
+import { StorageBusyError, StorageSnapshotError } from '../errors.ts'
 import type { ReplicatedVolume } from '../replicated-volume.ts'
-import type { OpenOptions } from '../volume-engine.ts'
 import type { PeerResponse, VolumeJob } from './peer-rpc.ts'
 import type { VolumeDefinition } from './definition.ts'
-import { LeasedVolume } from './leased-volume.ts'
-import type { UsedVolume } from './volumes.ts'
+import { LeasedVolume, type LeasedVolumeInit } from './leased-volume.ts'
 
 /** The lease TTL for maintenance, which is how long a user waits if the maintaining node fails. */
 const MAINTENANCE_TTL_MS = 4_000
@@ -21,6 +19,10 @@ interface OpenVolumesDeps {
   readonly engine: EmbeddedEngine
 }
 
+export interface InUse extends AsyncDisposable {
+  readonly volume: ReplicatedVolume
+}
+
 interface Maintained {
   readonly leased: LeasedVolume<ReplicatedVolume>
   jobCount: number
@@ -29,7 +31,7 @@ interface Maintained {
 /** The volumes that this node has open, either for a user or while maintenance jobs run. */
 export class OpenVolumes implements AsyncDisposable {
   readonly #deps: OpenVolumesDeps
-  readonly #used = new Map<string, LeasedVolume<UsedVolume>>()
+  readonly #used = new Map<string, LeasedVolume<InUse>>()
   readonly #maintained = new Map<string, Maintained>()
   readonly #waiting = new Map<string, WaitReason | undefined>()
 
@@ -51,19 +53,25 @@ export class OpenVolumes implements AsyncDisposable {
     const path = this.#deps.engine.dataPath
     const dataPath = path.kind === 'native' ? path.kind : `${path.kind}: ${path.reason}`
     const isOpening = isUsed && !leased.isOpen
-    return { isUsed, dataPath, ...(isOpening && { isOpening }), ...(waitsFor && { waitsFor }) }
+    return {
+      isUsed,
+      dataPath,
+      knowsSnapshots: true,
+      ...(isOpening && { isOpening }),
+      ...(waitsFor && { waitsFor }),
+    }
   }
 
   async giveWay(id: string): Promise<void> {
     await this.#maintained.get(id)?.leased.end(new Error('a user wants the volume'))
   }
 
-  async attach(
+  /** Opens a volume for its one user on this node. Disposing of the result releases the lease. */
+  async use<Opened extends InUse>(
     { id, name }: VolumeDefinition,
-    acquire: (signal: AbortSignal) => Promise<FencingLease>,
-    options: OpenOptions & { readonly signal: AbortSignal },
-  ): Promise<UsedVolume> {
-    const { engine, logger } = this.#deps
+    { acquire, open }: Pick<LeasedVolumeInit<Opened>, 'acquire' | 'open'>,
+    signal: AbortSignal,
+  ): Promise<Opened> {
     const before = this.#used.get(id)
     if (before?.signal.aborted) await before.ended
     if (this.#used.has(id)) {
@@ -71,26 +79,23 @@ export class OpenVolumes implements AsyncDisposable {
         `volume ${name} is in use on this node. To do: mycelium volume unmount ${name}`,
       )
     }
-    options.signal.throwIfAborted()
-    const leased = new LeasedVolume<UsedVolume>({
-      logger,
+    signal.throwIfAborted()
+    const leased = new LeasedVolume<Opened>({
+      logger: this.#deps.logger,
       closeMs: CLOSE_MS.use,
-      acquire: (signal) => this.giveWay(id).then(() => acquire(signal)),
-      open: async (lease, signal) => ({
-        ...(await engine.attach(id, lease, { ...options, signal })),
-        lease,
-      }),
+      acquire: (until) => this.giveWay(id).then(() => acquire(until)),
+      open,
     })
     this.#used.set(id, leased)
     void leased.ended.then(() => this.#forget(this.#used, id))
-    const abort = (): void => void leased.end(options.signal.reason)
-    options.signal.addEventListener('abort', abort)
+    const abort = (): void => void leased.end(signal.reason)
+    signal.addEventListener('abort', abort)
     try {
       const used = await leased.opened
       leased.signal.throwIfAborted()
       return { ...used, [Symbol.asyncDispose]: () => leased.end() }
     } finally {
-      options.signal.removeEventListener('abort', abort)
+      signal.removeEventListener('abort', abort)
     }
   }
 
@@ -150,6 +155,13 @@ async function execute(
   switch (job.type) {
     case 'scrub':
       return { scrubbed: await volume.scrub({ signal }) }
+    case 'snapshot':
+      try {
+        return { taken: await volume.takeSnapshot(job.id, { signal }) }
+      } catch (error) {
+        if (error instanceof StorageSnapshotError) return { notTaken: error.message }
+        throw error
+      }
     case 'move':
       await volume.moveTo(job.nodes as readonly NodeId[], { signal })
       return {}

@@ -7,6 +7,7 @@ import { COPIES_MAX } from '../constants.ts'
 import { encodeJson } from '../core/record.ts'
 import { isCopyName } from '../data-path.ts'
 import { scrubResult, waitReason } from './commands.ts'
+import { snapshotId } from './snapshots/schemas.ts'
 
 const PURPOSE = 'volumes/1'
 /**
@@ -24,6 +25,7 @@ const errand = z.discriminatedUnion('type', [
   z.object({ type: z.literal('move'), nodes: z.array(nodeId).max(COPIES_MAX).readonly() }),
   z.object({ type: z.literal('resize'), sizeBytes: z.int() }),
   z.object({ type: z.literal('scrub') }),
+  z.object({ type: z.literal('snapshot'), id: snapshotId }),
 ])
 const request = z.discriminatedUnion('type', [
   z.object({ type: z.literal('figures') }),
@@ -39,6 +41,8 @@ const use = z.object({
   isOpening: z.boolean().optional(),
   dataPath: z.string(),
   waitsFor: waitReason.optional(),
+  /** Absent for an older release, which takes no snapshots and overlooks unfinished rollbacks. */
+  knowsSnapshots: z.boolean().optional(),
 })
 const RESPONSES = {
   figures: z.object({
@@ -52,7 +56,12 @@ const RESPONSES = {
   copy: z.object({ disk: z.string().optional(), promised: z.string().regex(/^\d+$/) }),
   use,
   'give-way': use,
-  errand: z.object({ scrubbed: scrubResult.optional() }),
+  errand: z.object({
+    scrubbed: scrubResult.optional(),
+    taken: z.object({ sizeBytes: z.int(), nodes: z.array(nodeId).readonly() }).optional(),
+    /** Why no snapshot was taken, if another attempt would not help. */
+    notTaken: z.string().optional(),
+  }),
 }
 const refusal = z.object({ refusal: z.string() })
 

@@ -7,7 +7,7 @@ import { volumeMetrics } from './metrics.ts'
 import { listCopies, VOLUMES_PREFIX } from './paths.ts'
 import type { VolumesConfig } from './settings.ts'
 import type { VolumeManager, VolumeManagerDeps } from './volume-manager.ts'
-import type { Volumes, VolumesOfNode } from './volumes.ts'
+import type { VolumesOfNode } from './volumes.ts'
 
 /** The delay before retrying a failed start, such as one on a full disk. */
 const RETRY_MS = 5_000
@@ -93,21 +93,36 @@ class LazyManager implements AsyncDisposable {
   }
 }
 
+function providedBy(lazy: LazyManager): VolumesOfNode {
+  return {
+    volumes: {
+      create: (...given) => lazy.use(({ handlers }) => handlers.create(...given)),
+      show: (...given) => lazy.use(({ handlers }) => handlers.show(...given)),
+      change: (...given) => lazy.use(({ handlers }) => handlers.change(...given)),
+      remove: (...given) => lazy.use(({ handlers }) => handlers.remove(...given)),
+      attach: (...given) => lazy.use(({ handlers }) => handlers.attach(...given)),
+    },
+    volumeSnapshots: {
+      list: (...given) => lazy.use(({ snapshots }) => snapshots.list(...given)),
+      take: (...given) => lazy.use(({ snapshots }) => snapshots.take(...given)),
+      remove: (...given) => lazy.use(({ snapshots }) => snapshots.remove(...given)),
+      open: (...given) => lazy.use(({ snapshots }) => snapshots.open(...given)),
+      rollBack: (...given) => lazy.use(({ snapshots }) => snapshots.rollBack(...given)),
+    },
+    createVolumeFrom: (...given) => lazy.use(({ handlers }) => handlers.createFrom(...given)),
+  }
+}
+
 export function createVolumes(
   context: VolumeManagerDeps,
   config: VolumesConfig,
 ): RunningComponent<typeof VOLUME_COMMANDS> {
   const lazy = new LazyManager(context, config)
-  const volumes: Volumes = {
-    create: (...given) => lazy.use(({ handlers }) => handlers.create(...given)),
-    show: (...given) => lazy.use(({ handlers }) => handlers.show(...given)),
-    change: (...given) => lazy.use(({ handlers }) => handlers.change(...given)),
-    remove: (...given) => lazy.use(({ handlers }) => handlers.remove(...given)),
-    attach: (...given) => lazy.use(({ handlers }) => handlers.attach(...given)),
-  }
+  const provides = providedBy(lazy)
+  const { volumes } = provides
   return {
     start: () => lazy.start(),
-    provides: { volumes } satisfies VolumesOfNode,
+    provides,
     handlers: {
       'volume.create': (input, options) => volumes.create(input, options),
       'volume.list': (_, options) =>

@@ -20,6 +20,8 @@ import { Members } from './members.ts'
 import { copiesFolderOf } from './paths.ts'
 import { ReplicaChecks } from './replica-checks.ts'
 import type { VolumesConfig } from './settings.ts'
+import { SnapshotKeeper } from './snapshots/snapshot-keeper.ts'
+import { VolumeSnapshots } from './snapshots/volume-snapshots.ts'
 import { Sockets } from './sockets.ts'
 import { Reconciler, VOLUME_LOOP } from './reconciler.ts'
 import { Sweeper } from './sweeper.ts'
@@ -33,8 +35,10 @@ export type VolumeManagerDeps = NodeContext & NodeLinks & PrimaryState
 export class VolumeManager implements AsyncDisposable {
   readonly handlers: Handlers
   readonly sockets: Sockets
+  readonly snapshots: VolumeSnapshots
   readonly #deps: HandlersDeps & { readonly folder: string }
   readonly #sweeper: Sweeper
+  readonly #snapshotKeeper: SnapshotKeeper
   readonly #local: LocalReplicas
   readonly #probe: DiskProbe
   readonly #reconcilers = new Map<string, Reconciler>()
@@ -89,6 +93,8 @@ export class VolumeManager implements AsyncDisposable {
     this.#probe = new DiskProbe(base)
     this.handlers = new Handlers(this.#deps)
     this.sockets = new Sockets(this.handlers)
+    this.snapshots = new VolumeSnapshots(this.#deps)
+    this.#snapshotKeeper = new SnapshotKeeper(this.#deps)
     this.#sweeper = new Sweeper(this.#deps, context.folder)
     guarded.mayOpen = (node, id) => this.#mayUse(node, id) && this.#sweeper.barred !== id
     engine.addEventListener('damaged', ({ detail }) =>
@@ -108,6 +114,7 @@ export class VolumeManager implements AsyncDisposable {
       () => unlessAborted(this.#probe.poll(), signal),
       async () => void (await this.#local.inventory()),
       () => this.#deps.replicas.prune(),
+      () => this.#snapshotKeeper.pass(this.#local.volumes),
     ]
     // Each has a loop of its own, so that a slow one does not delay the others.
     const init = { ...VOLUME_LOOP, signal }
@@ -171,6 +178,7 @@ export class VolumeManager implements AsyncDisposable {
     await this.#running
     await Promise.all([...this.#reconcilers.values()].map((reconciler) => reconciler.stop()))
     await openVolumes[Symbol.asyncDispose]()
+    await this.#snapshotKeeper.idle()
     await engine.stop()
     await definitions[Symbol.asyncDispose]()
   }

@@ -4,6 +4,7 @@ import type { AbortOptions, FencingLease } from '@mycelium/interface'
 import type { ReplicatedVolume } from '../replicated-volume.ts'
 import type { OpenOptions, VolumeAttachment } from '../volume-engine.ts'
 import type { VOLUME_COMMANDS, VolumeView } from './commands.ts'
+import type { FillDisk, Snapshots } from './snapshots/types.ts'
 
 export type NewVolume = OptionsOf<(typeof VOLUME_COMMANDS)['volume.create']> & {
   /** The owning resource, such as `VM web`. Commands neither delete nor mount an owned volume. */
@@ -44,11 +45,26 @@ export interface Volumes {
   show(name: string, options?: AbortOptions): Promise<VolumeView>
   change(name: string, change: VolumeChange, options?: AbortOptions): Promise<void>
   remove(name: string, options?: AbortOptions): Promise<void>
-  /** Attaches a volume. It waits out the lease of a failed holder, and preempts maintenance. */
+  /**
+   * Attaches a volume. It waits out the lease of a failed holder and an unfinished rollback, and
+   * preempts maintenance.
+   */
   attach(name: string, options?: AttachOptions): Promise<UsedVolume>
 }
 
 /** What a component gets with `needs: ['volumes']`. */
 export interface VolumesOfNode {
   readonly volumes: Volumes
+  /** The snapshots of volumes, including those that belong to another resource. */
+  readonly volumeSnapshots: Snapshots
+  /**
+   * Creates a volume with the content that `fill` writes. Until then it is `incomplete`, and cannot
+   * be attached. If `fill` fails, the volume is removed. If its node dies, the next call with that
+   * name replaces the volume.
+   */
+  readonly createVolumeFrom: (
+    volume: NewVolume,
+    fill: FillDisk,
+    options?: AbortOptions,
+  ) => Promise<VolumeView>
 }

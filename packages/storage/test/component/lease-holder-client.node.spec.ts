@@ -1,4 +1,4 @@
-import type { NodeId } from '@mycelium/interface'
+import type { FencingLease, NodeId } from '@mycelium/interface'
 import { expect, onTestFinished, test } from 'vitest'
 import { PeerRpc } from '../../src/component/peer-rpc.ts'
 import type { VolumeDefinition } from '../../src/component/definition.ts'
@@ -37,7 +37,9 @@ test.for([A, B])(
       .catch(String)
     await network.until('in-sync stale')
     const volume = { id: ID, name: ID } as VolumeDefinition
-    await openVolumes.attach(volume, (until) => holders.acquire(volume, {}, until), { signal })
+    const acquire = (until: AbortSignal) => holders.acquire(volume, {}, until)
+    const open = (lease: FencingLease) => network.engine(on).attach(ID, lease)
+    await openVolumes.use(volume, { acquire, open }, signal)
     expect(await maintenance).toContain('a user wants the volume')
   },
 )

@@ -36,8 +36,14 @@ export class TestNode {
   readonly #seed = randomBytes(32)
   readonly id: NodeId = nodeIdOf(createSigner(this.#seed).publicKey)
   readonly folder: string
+  readonly logged: string[] = []
   #stop: (() => Promise<void>) | undefined
   running!: Running
+  isFull = true
+  /** While this is true, the node cannot change the shared state. */
+  isReadOnly = false
+  /** Called with the text of each value that the node has written to the shared state. */
+  afterWrite: ((text: string) => void) | undefined
 
   constructor(nodes: Nodes, state: KeyValueState, folder: string) {
     this.#nodes = nodes
@@ -47,6 +53,10 @@ export class TestNode {
 
   get isUp(): boolean {
     return this.#stop !== undefined
+  }
+
+  get provides(): VolumesOfNode {
+    return this.running.provides as VolumesOfNode
   }
 
   get replica(): string {
@@ -102,7 +112,7 @@ export class TestNode {
   }
 
   attach(): Promise<UsedVolume> {
-    return (this.running.provides as VolumesOfNode).volumes.attach(NAME, { ttlMs: 60_000 })
+    return this.provides.volumes.attach(NAME, { ttlMs: 60_000 })
   }
 
   async write(data: Buffer): Promise<void> {
@@ -113,6 +123,20 @@ export class TestNode {
   async reads(data: Buffer): Promise<boolean> {
     await using used = await this.attach()
     return await holds(used.volume, 0, data)
+  }
+
+  #observedState(): KeyValueState {
+    const transact: KeyValueState['transact'] = async (transaction, options) => {
+      if (this.isReadOnly) throw new Error('the shared state is out of reach')
+      const result = await this.#state.transact(transaction, options)
+      for (const one of transaction.success ?? [])
+        if (one.type === 'put') this.afterWrite?.(Buffer.from(one.value).toString())
+      return result
+    }
+    return new Proxy(this.#state, {
+      get: (state, name: keyof KeyValueState) =>
+        name === 'transact' ? transact : state[name].bind(state),
+    })
   }
 
   #context(): object {
@@ -128,9 +152,9 @@ export class TestNode {
       seed: this.#seed,
       signer: createSigner(this.#seed),
       random: createSystemRandom(),
-      logger: { log: () => {} },
+      logger: { log: (...line: unknown[]) => void this.logged.push(JSON.stringify(line)) },
       network: 'network',
-      state: this.#state,
+      state: this.#observedState(),
       askState: (ask: () => unknown) => ask(),
       links: { hosts: { listen: ['127.0.0.1'], reachable: ['127.0.0.1'] } },
       fabric: {
@@ -140,7 +164,9 @@ export class TestNode {
         },
       },
       membership: {
-        status: () => ({ network: { authorities: all.map(({ id }) => id) } }),
+        status: () => ({
+          network: { authorities: all.filter((one) => one.isFull).map(({ id }) => id) },
+        }),
         state: { isNodeRevoked: (key: Uint8Array) => removed.has(nodeIdOf(key)) },
       },
       members: () => all.map(({ id }) => ({ node: id })),
