@@ -149,6 +149,11 @@ services:
     post_start: [{command: ls}] # refusal
     deploy:
       replicas: 2 # warning
+      update_config:
+        failure_action: rollback
+        monitor: 5s
+        order: start-first # warning
+      rollback_config: {parallelism: 1} # warning
       placement: {constraints: [node.role==worker]} # refusal
   web:
     build: https://example.invalid/web.git # refusal

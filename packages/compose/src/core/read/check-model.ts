@@ -1,6 +1,7 @@
 /**
  * Finds the settings that fail or behave differently in a single guest that moves between hosts.
  */
+import { asksForRollback } from '../failure-action.ts'
 import type { ComposeModel, ComposeService } from '../project-source.ts'
 import { ELSEWHERE } from './move-paths.ts'
 import { type RemarksAt, valueAt } from './outline.ts'
@@ -46,7 +47,6 @@ const REFUSED: Readonly<Record<string, string>> = {
 const WARNED: Readonly<Record<string, string>> = {
   privileged: "it has all rights in the project's guest, and no device of the machine",
   develop: 'files are not watched: deploy again after an edit',
-  'deploy.update_config': SWARM,
   'deploy.rollback_config': SWARM,
   'deploy.endpoint_mode': SWARM,
   'deploy.labels': SWARM,
@@ -67,6 +67,7 @@ export function checkModel(
   for (const [name, service] of Object.entries(model.services)) {
     const within: RemarksAt = (path, hint) => at(['services', name, ...path], hint)
     checkKeys(service, within)
+    checkUpdateConfig(service, within)
     checkSharing(service, containers, within)
     const [platform] = textsAt(service, 'platform')
     if (platform?.includes('/') && !PLATFORMS[architecture].test(platform)) {
@@ -136,6 +137,14 @@ function checkKeys(service: ComposeService, at: RemarksAt): void {
     at('scale' in service ? ['scale'] : ['deploy', 'replicas']).warn(
       `all ${replicasOf(service)} replicas run on one machine, and move together`,
     )
+  }
+}
+
+function checkUpdateConfig(service: ComposeService, at: RemarksAt): void {
+  const heeded = asksForRollback(service) ? ['failure_action', 'monitor'] : []
+  for (const key of Object.keys(valueAt(service, 'deploy.update_config') ?? {})) {
+    if (!heeded.includes(key))
+      at(['deploy', 'update_config', key]).warn(`deploy.update_config.${key}: ${SWARM}`)
   }
 }
 
