@@ -76,6 +76,18 @@ export class NoServiceError extends KnownError<typeof NoServiceError> {
   static readonly kind = { name: 'NoServiceError', code: 'ERR_COMPOSE_NO_SERVICE' } as const
 }
 
+/** The guest has no version to which a revert could return. Nothing was changed. */
+export class NoEarlierVersionError extends KnownError<typeof NoEarlierVersionError> {
+  static readonly kind = {
+    name: 'NoEarlierVersionError',
+    code: 'ERR_COMPOSE_NO_EARLIER_VERSION',
+  } as const
+
+  constructor(why: string) {
+    super(`the project has no earlier version: ${why}. To do: deploy the files that you want`)
+  }
+}
+
 /** A path or a volume does not exist, or does not allow the operation. Nothing was changed. */
 export class DataRefusedError extends KnownError<typeof DataRefusedError> {
   static readonly kind = { name: 'DataRefusedError', code: 'ERR_COMPOSE_DATA_REFUSED' } as const

@@ -8,6 +8,7 @@ export type { CopySource, DataPath } from './core/copy-plan.ts'
 export type { Restarts } from './core/restarts.ts'
 export type { DiskUsage, ProjectUsage } from './core/usage.ts'
 export type { OutputPiece } from './core/engine-output.ts'
+export { rollsBackOnFailure } from './core/failure-action.ts'
 export type { ProjectChanges } from './engine/apply.ts'
 export type { CopyInRequest, CopyOutRequest } from './engine/copy.ts'
 export type { FileEntry, FileListing } from './engine/data-files.ts'
@@ -29,6 +30,7 @@ export {
   DataRefusedError,
   EngineRefusedError,
   EngineUnreachableError,
+  NoEarlierVersionError,
   NoServiceError,
   PasswordMissingError,
   ProjectRefusedError,

@@ -57,7 +57,7 @@ export function foldersAbove(path: string): string[] {
   return parts.map((_, count) => parts.slice(0, count).join('/') || '.').reverse()
 }
 
-function markOf(file: ProjectFile): Mark {
+export function markOf(file: ProjectFile): Mark {
   if (file.kind === 'folder') return 'folder'
   return file.kind === 'file' ? `file ${file.sha256}` : `link ${file.target}`
 }
@@ -219,23 +219,29 @@ export function mergeFiles(sides: FileSides, guest: GuestFiles): FileMerge {
 /** The maximum number of paths that one line lists. */
 const NAMED_MAX = 20
 
+function line(paths: readonly string[], what: string): string[] {
+  if (paths.length === 0) return []
+  const more = paths.length > NAMED_MAX ? ` and ${paths.length - NAMED_MAX} more` : ''
+  const named = paths.slice(0, NAMED_MAX).join(', ')
+  return [`${paths.length > 1 ? 'files' : 'file'} ${named}${more}: ${what}`]
+}
+
+const writtenPaths = ({ put, modes }: FileMerge): string[] =>
+  [...put.filter(({ kind }) => kind !== 'folder'), ...modes].map(({ path }) => path)
+
+/** Describes the merge of an earlier version in human-readable lines. */
+export function revertLines(merge: FileMerge): string[] {
+  return [
+    ...line(writtenPaths(merge), 'restored'),
+    ...line(merge.remove, 'removed'),
+    ...line([...merge.conflicts, ...merge.left], 'not rolled back, but kept as service data'),
+  ]
+}
+
 /** Describes a merge in human-readable lines. */
 export function mergeLines(merge: FileMerge): { changes: string[]; conflicts: string[] } {
-  const line = (paths: readonly string[], what: string): string[] => {
-    if (paths.length === 0) return []
-    const more = paths.length > NAMED_MAX ? ` and ${paths.length - NAMED_MAX} more` : ''
-    const named = paths.slice(0, NAMED_MAX).join(', ')
-    return [`${paths.length > 1 ? 'files' : 'file'} ${named}${more}: ${what}`]
-  }
-  const taken = [...merge.put.filter(({ kind }) => kind !== 'folder'), ...merge.modes]
   return {
-    changes: [
-      ...line(
-        taken.map(({ path }) => path),
-        'uploaded',
-      ),
-      ...line(merge.remove, 'removed'),
-    ],
+    changes: [...line(writtenPaths(merge), 'uploaded'), ...line(merge.remove, 'removed')],
     conflicts: [
       ...line(
         merge.conflicts,

@@ -1,4 +1,5 @@
 /** Derives the model that the guest runs, and the digests that detect changes to it. */
+import { composeNameOf } from './compose-name.ts'
 import { isWithin, type TakenFile } from './file-merge.ts'
 import {
   type ComposeModel,
@@ -50,11 +51,11 @@ export function writablePaths({ services, volumes = {} }: ComposeModel): string[
 }
 
 /** Returns the image name of each service, with Compose's default name for built images. */
-export function imageNames({ name, model }: ProjectSource): Record<string, string> {
+export function imageNames(source: ProjectSource): Record<string, string> {
   return Object.fromEntries(
-    Object.entries(model.services).map(([service, { image }]) => [
+    Object.entries(source.model.services).map(([service, { image }]) => [
       service,
-      image ?? `${name}-${service}`,
+      image ?? `${composeNameOf(source)}-${service}`,
     ]),
   )
 }

@@ -55,6 +55,7 @@ MODEL`
 
 /** The inverse of {@link composeScript}. The model is JSON. */
 export function parseComposeScript(script: string): {
+  readonly name: string
   readonly modelText: string
   readonly environment: Readonly<Record<string, string>>
 } {
@@ -62,8 +63,9 @@ export function parseComposeScript(script: string): {
   const pairs = [...exports.matchAll(/'([^'=]*)=([^']*(?:'\\''[^']*)*)'/g)].map(
     ([, name = '', value = '']) => [name, value.replaceAll(`'\\''`, "'")] as const,
   )
-  const modelText = script.trimEnd().split('\n').at(-2) ?? ''
-  return { modelText, environment: Object.fromEntries(pairs) }
+  const [command = '', modelText = ''] = script.trimEnd().split('\n').slice(-3)
+  const name = / -p '([^']*)'/.exec(command)?.[1] ?? ''
+  return { name, modelText, environment: Object.fromEntries(pairs) }
 }
 
 const AS_IT_IS = ['--no-build', '--pull=never']
@@ -155,6 +157,13 @@ hash_one() { sha256sum < "$1"; }
 count_files() { find "$1" ! -type d | wc -l; }
 remove_empty() { find "$1" -depth -type d -exec rmdir {} +; }
 change_mode() { [ "$(stat -c %a "$1")" != "$2" ] || chmod "$3" "$1"; }
+link_pairs() {
+  while [ $# -gt 0 ]; do
+    [ "$1" -ef "$2" ] || ln -f "$1" "$2" || return
+    shift 2
+  done
+}
+list_names() { [ ! -d "$1" ] || ls -1 "$1"; }
 flush() { sync -f .; }
 commit() {
   flush

@@ -1,4 +1,5 @@
 /** Predicts what a deploy does to volumes, and which services it must not start yet. */
+import { composeNameOf } from './compose-name.ts'
 import { rosterOf, withDependencies } from './guest-scripts.ts'
 import type { ComposeModel, ComposeResource } from './project-source.ts'
 
@@ -34,12 +35,14 @@ export const shortVolumeName = (name: string): string =>
   isAnonymous(name) ? name.slice(0, 12) : name
 
 /** Returns the named volumes that services mount. */
-export function namedVolumes({ name: project, model }: Project): NamedVolume[] {
+export function namedVolumes(project: Project): NamedVolume[] {
+  const { model } = project
   return Object.entries(model.volumes ?? {}).flatMap(([key, resource]) => {
     const services = Object.entries(model.services)
       .filter(([, { volumes }]) => volumes?.some((one) => one.source === key))
       .map(([service]) => service)
-    const name = typeof resource['name'] === 'string' ? resource['name'] : `${project}_${key}`
+    const name =
+      typeof resource['name'] === 'string' ? resource['name'] : `${composeNameOf(project)}_${key}`
     return services.length > 0 ? [{ name, resource, services }] : []
   })
 }

@@ -3,6 +3,7 @@ import { DEFINITION_LABEL, TIES_LABEL } from '../core/guest-model.ts'
 import { checkServices, type ServiceStatus } from '../core/service-status.ts'
 import { type ExistingContainer, staleServices } from '../core/stale-services.ts'
 import { DEFAULT_BRIDGE } from '../core/subnets.ts'
+import type { ImageIds } from '../core/versions.ts'
 import { EngineUnreachableError } from '../errors.ts'
 import { type EngineApi, unless } from './engine-api.ts'
 import { failing, findImage } from './images.ts'
@@ -47,7 +48,11 @@ export interface Container {
     readonly OOMKilled: boolean
     readonly StartedAt: string
     readonly FinishedAt: string
-    readonly Health?: { readonly Status: NonNullable<ServiceStatus['health']> }
+    readonly Health?: {
+      readonly Status: NonNullable<ServiceStatus['health']>
+      /** The last checks, oldest first. */
+      readonly Log?: readonly { readonly Output: string }[] | null
+    }
   }
 }
 
@@ -108,11 +113,16 @@ export async function servicesOf(
   return await withAwaitedShares(api, services, roster)
 }
 
-/** Returns the services in `definitions` that must be replaced. */
+/**
+ * Returns the services in `definitions` that must be replaced.
+ * @param imageIds - the images that these names are about to refer to
+ */
 export async function findStale(
   api: EngineApi,
   definitions: Readonly<Record<string, string>>,
+  imageIds: ImageIds = {},
 ): Promise<string[]> {
+  const coming = new Map(Object.entries(imageIds))
   const existing: ExistingContainer[] = []
   for (const container of await listContainers(api)) {
     const { Config, Created, Image } = container
@@ -123,7 +133,7 @@ export async function findStale(
       createdMs: Date.parse(Created),
       isOutdated:
         Config.Labels[DEFINITION_LABEL] !== definitions[service] ||
-        (await findImage(api, Config.Image))?.Id !== Image ||
+        (coming.get(Config.Image) ?? (await findImage(api, Config.Image))?.Id) !== Image ||
         (await hasLostNetwork(api, container)),
       tiedTo: Config.Labels[TIES_LABEL]?.match(/\S+/g) ?? [],
     })

@@ -19,10 +19,11 @@ import { type Job, JOB_LINES_MAX } from './job.ts'
 const STAGES = `${OWN_FOLDER}/stages`
 
 /** Prefixes a path so that no program mistakes it for an option. */
-const word = (path: string): string => `./${path}`
+export const word = (path: string): string => `./${path}`
 
-function* batches(paths: readonly string[]): Generator<string[]> {
-  for (let at = 0; at < paths.length; at += JOB_LINES_MAX) yield paths.slice(at, at + JOB_LINES_MAX)
+/** Splits a list into parts for which a job keeps a line of output each. */
+export function* batches<T>(items: readonly T[]): Generator<T[]> {
+  for (let at = 0; at < items.length; at += JOB_LINES_MAX) yield items.slice(at, at + JOB_LINES_MAX)
 }
 
 /** Reads the guest's state of all paths that a merge needs. */

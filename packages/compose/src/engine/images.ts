@@ -63,10 +63,44 @@ export async function loadArchive(
   return ids
 }
 
+/** Makes a name refer to an image. */
+export async function tagImage(
+  api: EngineApi,
+  { name, id }: Record<'name' | 'id', string>,
+): Promise<void> {
+  await api.call(`POST /images/${id}/tag`, { query: { repo: withTag(name) } })
+}
+
+interface Pulling {
+  readonly logins: readonly ProjectLogin[]
+  readonly onProgress: (line: string) => void
+}
+
+/** Pulls the image that a name has in its registry, and returns its id. No tag moves. */
+export async function pullUntagged(
+  api: EngineApi,
+  image: WantedImage,
+  pulling: Pulling,
+): Promise<string> {
+  const { name } = image
+  const { Descriptor } = await api
+    .json<{ Descriptor: { digest: string } }>(
+      `GET /distribution/${encodeURIComponent(withTag(name))}/json`,
+      { headers: authHeaders(name, pulling.logins) },
+    )
+    .catch(failing(`image ${name} cannot be pulled`))
+  const reference = `${name.replace(/(?::[^/@]*)?(?:@.*)?$/, '')}@${Descriptor.digest}`
+  const found = await findImage(api, reference)
+  if (found) return found.Id
+  await pull(api, image, { ...pulling, reference })
+  return (await api.json<Image>(`GET /images/${encodeURIComponent(reference)}/json`)).Id
+}
+
+/** Pulls an image by its name, or by `reference` if that is given. */
 export async function pull(
   api: EngineApi,
   { name, platform, policy }: WantedImage,
-  { logins, onProgress }: { logins: readonly ProjectLogin[]; onProgress: (line: string) => void },
+  { logins, onProgress, reference = withTag(name) }: Pulling & { readonly reference?: string },
 ): Promise<void> {
   if (policy === 'never') {
     throw new ComposeFailedError(
@@ -74,14 +108,9 @@ export async function pull(
     )
   }
   onProgress(`pulling ${name}`)
-  const login = logins.find(({ registry }) => registry === parseImageReference(name).registry)
-  // The engine expects base64url with padding.
-  const auth = base64(JSON.stringify(login ? credentialsOf(login) : {}))
-    .replaceAll('+', '-')
-    .replaceAll('/', '_')
   const ask = {
-    query: { fromImage: withTag(name), platform },
-    headers: { 'x-registry-auth': auth },
+    query: { fromImage: reference, platform },
+    headers: authHeaders(name, logins),
   }
   let [layers, done] = [0, 0]
   try {
@@ -92,6 +121,15 @@ export async function pull(
   } catch (error) {
     failing(`image ${name} cannot be pulled`)(error)
   }
+}
+
+function authHeaders(name: string, logins: readonly ProjectLogin[]): Record<string, string> {
+  const login = logins.find(({ registry }) => registry === parseImageReference(name).registry)
+  // The engine expects base64url with padding.
+  const auth = base64(JSON.stringify(login ? credentialsOf(login) : {}))
+    .replaceAll('+', '-')
+    .replaceAll('/', '_')
+  return { 'x-registry-auth': auth }
 }
 
 /** Returns Docker's `config.json`, with which builds pull their base images. */

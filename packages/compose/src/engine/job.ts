@@ -128,6 +128,13 @@ export class Job {
     return linesOf(await this.attempt(words))
   }
 
+  /** Returns the paths of all entries of a directory, if it exists. Their names must be plain. */
+  async list(folder: string): Promise<string[]> {
+    const paths: string[] = []
+    linesOf(await this.attempt(['list_names', folder], (name) => paths.push(`${folder}/${name}`)))
+    return paths
+  }
+
   /** Writes a file with a final newline. The text appears in no process's arguments. */
   async write(path: string, text: string): Promise<void> {
     linesOf(await this.#send(`cat > ${quoted(path)} <<'${this.#mark}'\n${text}\n${this.#mark}`))

@@ -7,6 +7,7 @@ import type { HostRecord } from '../core/host-directories.ts'
 import type { DeployedImages } from '../core/old-images.ts'
 import { onlyTextOf } from '../core/pax.ts'
 import type { ComposeModel, ProjectLogin, RegistrySettings } from '../core/project-source.ts'
+import type { Versions } from '../core/versions.ts'
 import { type EngineApi, parseAnswer } from './engine-api.ts'
 import { keptContainer } from './kept-container.ts'
 
@@ -36,6 +37,10 @@ export interface Notes {
   readonly builds: Texts
   /** The keys of the mounted shares. */
   readonly shareKeys?: readonly string[]
+  /** Older releases record none, and pass them on unchanged. Read them with `versionsOf`. */
+  readonly versions?: Versions | undefined
+  /** The digest of `applied` and `files` when the current version was recorded. */
+  readonly versionsSeal?: string
   /** The digest of the source, set once it is fully applied. */
   readonly applied: string
 }
@@ -71,15 +76,18 @@ export async function readRoster(api: EngineApi): Promise<Roster> {
     : (parseAnswer(rosterTextOf(script)) as Roster)
 }
 
-/** Returns the model that Compose last ran with, or undefined before the first apply. */
-export async function readAppliedModel(api: EngineApi): Promise<AppliedModel | undefined> {
+/** Returns the name and model that Compose last ran with, or undefined before the first apply. */
+export async function readAppliedModel(
+  api: EngineApi,
+): Promise<(AppliedModel & { readonly name: string }) | undefined> {
   const script = await readOwn(api, 'compose')
   if (script === undefined) return undefined
-  const { modelText, environment } = parseComposeScript(script)
-  return { model: parseAnswer(modelText) as ComposeModel, environment }
+  const { name, modelText, environment } = parseComposeScript(script)
+  return { name, model: parseAnswer(modelText) as ComposeModel, environment }
 }
 
-async function readOwn(api: EngineApi, name: string): Promise<string | undefined> {
+/** Reads a file in `OWN_FOLDER`. Returns undefined if it does not exist. */
+export async function readOwn(api: EngineApi, name: string): Promise<string | undefined> {
   return await readGuestFile(
     api,
     { label: 'mycelium-notes', folder: '/srv' },

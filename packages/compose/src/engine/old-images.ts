@@ -40,7 +40,7 @@ export async function namedImages(
 
 /**
  * Removes the images that neither deploy names and no container uses. If the earlier deploy is
- * unknown, it removes only images without a tag.
+ * unknown, it removes only images without a tag. An id in place of a name keeps that image.
  */
 export async function removeOldImages(
   api: EngineApi,

@@ -4,15 +4,19 @@ import type { ServiceStatus } from '../core/service-status.ts'
 import type { ProjectUsage } from '../core/usage.ts'
 import { EngineUnreachableError } from '../errors.ts'
 import { apply, preview, type ProjectChanges } from './apply.ts'
+import { awaitHealthy } from './await-healthy.ts'
 import { copyIn, type CopyInRequest, copyOut, type CopyOutRequest } from './copy.ts'
 import { type FileListing, listFiles, removeFiles } from './data-files.ts'
 import { type ConnectEngine, EngineApi, EngineConnections } from './engine-api.ts'
 import { exec, type ExecRequest, type Execution } from './exec.ts'
-import { switchServices, update } from './lifecycle.ts'
+import { switchServices } from './lifecycle.ts'
 import { type LogLine, logs, type LogsRequest } from './logs.ts'
 import { type BridgeChange, prepareBridge } from './networks.ts'
 import { readNotes } from './notes.ts'
 import { type OneOffRequest, withOneOff } from './one-off.ts'
+import { previewRevert, revert } from './revert.ts'
+import { syncDisks } from './sync.ts'
+import { update, wouldUpdate } from './update.ts'
 import { listVolumes, type ProjectVolume, removeVolume } from './volumes.ts'
 import { servicesWithRestarts, watchServices } from './service-watch.ts'
 import { measureUsage } from './usage.ts'
@@ -31,9 +35,9 @@ export interface ProgressOptions extends EngineOptions {
 }
 
 /**
- * Manages the single project of a guest's Docker engine. Only one of `apply`, `update`, `restart`,
- * `stop` and `start` runs at a time: the newest call, from any process, aborts the previous one.
- * The other methods may run concurrently.
+ * Manages the single project of a guest's Docker engine. Only one of `apply`, `update`, `revert`,
+ * `restart`, `stop` and `start` runs at a time: the newest call, from any process, aborts the
+ * previous one. The other methods may run concurrently.
  */
 export interface ProjectEngine {
   ping(options?: EngineOptions): Promise<void>
@@ -94,6 +98,28 @@ export interface ProjectEngine {
   start(services: readonly string[], options?: EngineOptions): Promise<void>
   /** Pulls the registry images again, and replaces the services whose image has changed. */
   update(options?: ProgressOptions): Promise<{ changes: string[] }>
+  /**
+   * Downloads what `update` would pull, and resolves with true if that would change a service. Tags
+   * and containers stay as they are.
+   */
+  wouldUpdate(options?: ProgressOptions): Promise<boolean>
+  /**
+   * Waits until each service with `failure_action: rollback` is healthy or has failed, and resolves
+   * with a line for each that has failed. One without a health check must run for `monitor`.
+   */
+  awaitHealthy(options?: ProgressOptions): Promise<string[]>
+  /** Reports what `revert` would do, and rejects where it would. */
+  previewRevert(options?: EngineOptions): Promise<{ changes: string[] }>
+  /**
+   * Returns model, environment, uploaded files and images to what ran before the last `apply` or
+   * `update` that changed something, and keeps all data. If it is interrupted or fails, the next
+   * call completes it. Otherwise the next call undoes it, unless it has undone a failed change.
+   *
+   * Rejects with `ERR_COMPOSE_NO_EARLIER_VERSION` if the guest keeps no such version.
+   */
+  revert(options?: ProgressOptions): Promise<{ changes: string[] }>
+  /** Flushes the guest's disk, as before a snapshot. It does not disturb other operations. */
+  sync(options?: EngineOptions): Promise<void>
   /** Aborts all operations and closes all connections. The project keeps running. */
   close(): void
 }
@@ -128,6 +154,11 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
     stop: (services, options) => switchServices(api(options), 'stop', services),
     start: (services, options) => switchServices(api(options), 'start', services),
     update: (options) => update(api(options), progress(options)),
+    wouldUpdate: (options) => wouldUpdate(api(options), progress(options)),
+    awaitHealthy: (options) => awaitHealthy(api(options), progress(options)),
+    previewRevert: (options) => previewRevert(api(options)),
+    revert: (options) => revert(api(options), progress(options)),
+    sync: (options) => syncDisks(api(options)),
     close() {
       closed.abort(new EngineUnreachableError('its client is closed'))
       connections.destroy()

@@ -1,6 +1,6 @@
 /** Tests against the guest's engine, run natively. Each test applies its project over the last. */
-import { Duplex, PassThrough, Readable } from 'node:stream'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { PassThrough, Readable } from 'node:stream'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type {
   ComposeMount,
   ComposeService,
@@ -16,6 +16,7 @@ import {
   startNativeEngine,
 } from '../../src/testing.ts'
 import { busyboxArchive, contentOf, execute, filesOf, open, sourceOf } from './engine-kit.ts'
+import { mortalEngine } from './mortal-engine.ts'
 import { startRegistry } from './registry-kit.ts'
 
 const lack = nativeEngineLack()
@@ -48,38 +49,6 @@ async function foreseen(source: ProjectSource): Promise<ProjectChanges> {
   return done
 }
 
-/**
- * Creates a client that dies instead of sending the data that `isLast` matches. Its streams are not
- * sockets.
- */
-function mortalEngine(isLast: (sent: string) => boolean): ProjectEngine {
-  const mortal = createProjectEngine({
-    async connect() {
-      const socket = await native.connect()
-      const stream = new Duplex({
-        read() {},
-        write(chunk: Buffer, _, done) {
-          if (isLast(chunk.toString())) mortal.close()
-          else socket.write(chunk, done)
-        },
-        destroy(error, done) {
-          socket.destroy()
-          done(error)
-        },
-      })
-      socket
-        .on('data', (chunk) => stream.push(chunk))
-        .on('error', () => {})
-        .on('close', () => stream.push(null))
-      return stream
-    },
-  })
-  onTestFinished(() => {
-    mortal.close()
-  })
-  return mortal
-}
-
 describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
   beforeAll(async () => {
     native = await startNativeEngine()
@@ -103,7 +72,9 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     await sh('db', 'echo row > /data/rows')
     expect(await engine.preview(first)).toEqual(NOTHING)
     expect(
-      await mortalEngine((sent) => /^(?:POST|PUT|DELETE)/.test(sent)).apply(first, { open }),
+      await mortalEngine(native, (sent) => /^(?:POST|PUT|DELETE)/.test(sent)).apply(first, {
+        open,
+      }),
     ).toEqual(NOTHING)
     const changed = { db: { ...db, environment: { A: 'b' } }, web, side }
     expect((await foreseen(project(changed))).changes).toEqual([
@@ -248,9 +219,9 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
       /--detach/,
       /images\/json/,
     ]) {
-      await expect(mortalEngine((sent) => step.test(sent)).apply(next(), { open })).rejects.toThrow(
-        'closed',
-      )
+      await expect(
+        mortalEngine(native, (sent) => step.test(sent)).apply(next(), { open }),
+      ).rejects.toThrow('closed')
     }
     await finish(next())
     // Compose itself is interrupted between the steps of a replacement.

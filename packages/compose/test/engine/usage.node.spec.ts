@@ -49,15 +49,28 @@ describe.skipIf(lack)(`what a project uses${lack}`, { timeout: 300_000 }, () => 
     expect(after.volumesDisk).toBeUndefined()
   })
 
-  it('starts a service that exited while the disk was full', async () => {
+  it('flushes a full disk, and starts a service that exited meanwhile', async () => {
     const { disk } = await engine.usage()
     const resize = (bytes: number): Promise<string> =>
       native.run('mount', '-o', `remount,size=${bytes}`, '/srv')
+    const filters = JSON.stringify({ label: ['mycelium-usage'] })
+    const [probe] = await api.json<{ Id: string }[]>('GET /containers/json', { query: { filters } })
+    await api.call(`POST /containers/${probe!.Id}/stop`)
     await resize(disk.usedBytes + 4 * MIB)
-    await native.run('sh', '-c', 'cat /dev/zero > /srv/filler; killall -9 sleep; :')
+    await native.run('sh', '-c', 'cat /dev/zero > /srv/filler; :')
+    const flushes = await api.stream('GET /events', {
+      query: { filters: JSON.stringify({ event: ['exec_die'] }) },
+    })
+    await engine.sync()
+    for await (const chunk of flushes) {
+      expect(Buffer.from(chunk).toString()).toContain('"exitCode":"0"')
+      break
+    }
+    await native.run('sh', '-c', 'cat /dev/zero >> /srv/filler; killall -9 sleep; :')
     await vi.waitFor(async () => expect((await engine.services())[0]?.state).toBe('exited'), {
       timeout: 100_000,
     })
+    await engine.sync()
     await resize(disk.totalBytes)
     const query = { filters: JSON.stringify({ name: ['shop-db'] }) }
     expect(await api.json('GET /containers/json', { query })).toMatchObject([{ State: 'running' }])

@@ -1,0 +1,94 @@
+/** Updates the registry images of a deployed project. */
+import type { WantedImage } from '../core/guest-model.ts'
+import { UP } from '../core/guest-scripts.ts'
+import { serviceChanges, type ServiceStatus } from '../core/service-status.ts'
+import { afterChange, duringChange, keptImageIds, type Versions } from '../core/versions.ts'
+import { findStale, listServices } from './containers.ts'
+import type { EngineApi } from './engine-api.ts'
+import { findImage, pull, pullUntagged } from './images.ts'
+import { type Job, withJob } from './job.ts'
+import { deployedRoster } from './lifecycle.ts'
+import { type Notes, readNotes } from './notes.ts'
+import { removeOldImages } from './old-images.ts'
+import { configureRegistries } from './registries.ts'
+import { replaceStale, runCompose } from './run-compose.ts'
+import { findImageIds, pruneVersions, versionsOf } from './versions.ts'
+
+/** Prepares the engine to pull, and returns the notes and the images that come from a registry. */
+async function prepare(
+  api: EngineApi,
+  onProgress: (line: string) => void,
+): Promise<{ notes: Notes; images: WantedImage[] }> {
+  await deployedRoster(api)
+  const notes = await readNotes(api)
+  await configureRegistries(api, notes.registries)
+  const images: WantedImage[] = []
+  for (const image of notes.images) {
+    const isLocal = (await findImage(api, image.name))?.RepoDigests.length === 0
+    if (isLocal || image.policy === 'never')
+      onProgress(`${image.name} is not from a registry, so it is not updated`)
+    else images.push(image)
+  }
+  return { notes, images }
+}
+
+/** An interrupted update also leaves services that are created but not started. */
+const unstarted = (services: readonly ServiceStatus[]): string[] =>
+  services
+    .filter(({ state, isStopped }) => state === 'created' && !isStopped)
+    .map(({ name }) => name)
+
+/** Returns the versions that an update advances. It cannot complete a deploy that has failed. */
+const versionsToAdvance = (notes: Notes): Versions | undefined =>
+  notes.applied === '' ? undefined : versionsOf(notes)
+
+export async function wouldUpdate(
+  api: EngineApi,
+  onProgress: (line: string) => void,
+): Promise<boolean> {
+  const { notes, images } = await prepare(api, onProgress)
+  const imageIds: Record<string, string> = {}
+  for (const image of images)
+    imageIds[image.name] = await pullUntagged(api, image, { logins: notes.logins, onProgress })
+  const stale = await findStale(api, notes.definitions, imageIds)
+  return stale.length + unstarted(await listServices(api)).length > 0
+}
+
+export async function update(
+  api: EngineApi,
+  onProgress: (line: string) => void,
+): Promise<{ changes: string[] }> {
+  const { notes, images } = await prepare(api, onProgress)
+  for (const image of images) await pull(api, image, { logins: notes.logins, onProgress })
+  const before = await listServices(api)
+  const outdated = [...(await findStale(api, notes.definitions)), ...unstarted(before)]
+  if (outdated.length === 0 && !versionsToAdvance(notes)?.unfinished) return { changes: [] }
+  await withJob(api, 'writes', (job) => replaceServices(job, onProgress))
+  return { changes: serviceChanges({ before, after: await listServices(api) }) }
+}
+
+async function replaceServices(job: Job, onProgress: (line: string) => void): Promise<void> {
+  const { api } = job
+  const notes = await readNotes(api)
+  let versions = versionsToAdvance(notes)
+  if (versions)
+    await job.save({ notes: JSON.stringify({ ...notes, versions: duringChange(versions) }) })
+  const reporting = { onProgress, secrets: Object.values(notes.passwords) }
+  await replaceStale(job, notes.definitions, reporting)
+  const names = unstarted(await listServices(api))
+  if (names.length > 0) await runCompose(job, [...UP, '--no-deps', '--', ...names], reporting)
+  if (versions) {
+    const { key, imageIds } = versions.current
+    versions = afterChange(versions, {
+      key,
+      imageIds: await findImageIds(api, Object.keys(imageIds)),
+    })
+    await job.save({ notes: JSON.stringify({ ...notes, versions }) })
+    await pruneVersions(job, versions)
+  }
+  // Only untagged images go, since a deploy that failed may have brought others.
+  const { last = [], previous = [] } = notes.deployedImages ?? {}
+  const ids = keptImageIds(versions ?? versionsOf(notes))
+  await removeOldImages(api, { last: [...last, ...previous, ...ids] }, onProgress)
+  await job.run('flush')
+}
