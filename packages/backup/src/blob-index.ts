@@ -25,12 +25,18 @@ export interface BlobIndex extends Readonly<Record<BlobType, BlobTable>> {
   readonly damaged: readonly string[]
 }
 
-export async function loadIndex(repository: Unlocked, options: AbortOptions): Promise<BlobIndex> {
+/** @param onPack - is called for each entry of each index file */
+export async function loadIndex(
+  repository: Unlocked,
+  options: AbortOptions,
+  onPack?: (pack: IndexedPack) => unknown,
+): Promise<BlobIndex> {
   const index = { data: new BlobTable(), tree: new BlobTable(), damaged: [] as string[] }
   type File = { readonly packs: readonly IndexedPack[] | null }
   for await (const { id, value } of readDocuments<File>(repository, 'index', options)) {
     if (value === undefined) index.damaged.push(pathOf('index', id))
     for (const { id: pack, blobs } of value?.packs ?? []) {
+      onPack?.({ id: pack, blobs })
       for (const { id, type, offset, length, uncompressed_length: uncompressedLength = 0 } of blobs)
         index[type].add(Buffer.from(id, 'hex'), { pack, offset, length, uncompressedLength })
     }

@@ -88,7 +88,7 @@ export async function readBlob(
 /** Returns the error for a backup that needs a blob which the index lacks. */
 export function incompleteIndex({ target }: Unlocked, index: BlobIndex): BackupDamagedError {
   const [path] = index.damaged
-  const remedy = 'Run restic rebuild-index, and then make a new backup'
+  const remedy = 'Repair the repository, and then make a new backup'
   const why = path === undefined ? 'lacks a part of this backup' : 'has changed'
   return new BackupDamagedError(target.url, path ?? 'index', `${why}. ${remedy}`)
 }

@@ -5,6 +5,8 @@
 export const BLOB_BYTES: number = 512 * 1024
 /** The number of empty pieces that one blob of zeroes stands for: 8 MiB, restic's largest blob. */
 export const ZERO_RUN_BLOBS = 16
+/** The block size of the volumes that this package returns, and of the ext4 that it reads. */
+export const BLOCK_BYTES = 4_096
 /** The largest disk, which is that of a replicated volume. */
 export const DISK_BYTES_MAX: number = 4 * 2 ** 40
 /** The largest manifest, as JSON. It is stored as one blob. */
@@ -19,8 +21,10 @@ export const INDEX_BLOBS_MAX = 32_768
 /** The interval of index files, and so the most upload time that a killed backup loses. */
 export const INDEX_INTERVAL_MS = 60_000
 
-/** The interval at which a lock is renewed. restic calls a lock stale after 30 minutes. */
+/** The interval at which a lock is renewed. */
 export const LOCK_RENEWAL_MS = 300_000
+/** The age at which a lock counts as that of a dead run, as in restic. */
+export const LOCK_STALE_MS = 1_800_000
 /** How long the target gets to show a competing lock. restic waits as long. */
 export const LOCK_SETTLE_MS = 200
 /** How long a backup that has ended may take to index its packs, and to remove its lock. */
@@ -30,6 +34,8 @@ export const CLEANUP_MS_MAX = 10_000
 export const DOWNLOADS_MAX = 4
 /** The most key files that are tried, as in restic. Each takes a fraction of a second. */
 export const KEYS_MAX = 20
+/** The most faults that a check describes. */
+export const FAULTS_MAX = 100
 
 /** The tag of the restic snapshots that this package writes. Its number is their format version. */
 export const FORMAT_TAG = 'mycelium-disk-1'

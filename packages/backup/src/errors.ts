@@ -20,7 +20,7 @@ export class BackupNotFoundError extends KnownError<typeof BackupNotFoundError> 
   }
 }
 
-/** The call would overwrite a repository, or the data of a volume. */
+/** The call would overwrite a repository, a local file, or the data of a volume. */
 export class BackupExistsError extends KnownError<typeof BackupExistsError> {
   static readonly kind = { name: 'BackupExistsError', code: 'ERR_BACKUP_EXISTS' } as const
 }
@@ -54,4 +54,40 @@ export class BackupDamagedError extends KnownError<typeof BackupDamagedError> {
 /** The repository or a backup has a format that this version does not read. */
 export class BackupFormatError extends KnownError<typeof BackupFormatError> {
   static readonly kind = { name: 'BackupFormatError', code: 'ERR_BACKUP_FORMAT' } as const
+}
+
+/** A program that pruning and repairing need is not installed. */
+export class BackupNoResticError extends KnownError<typeof BackupNoResticError> {
+  static readonly kind = { name: 'BackupNoResticError', code: 'ERR_BACKUP_NO_RESTIC' } as const
+  readonly program: 'restic' | 'rclone'
+
+  constructor(program: BackupNoResticError['program']) {
+    super(`${program} is not installed. On Debian or Ubuntu, run: apt install ${program}`)
+    this.program = program
+  }
+}
+
+/** restic or rclone has failed. The message ends with its last lines. */
+export class BackupResticError extends KnownError<typeof BackupResticError> {
+  static readonly kind = { name: 'BackupResticError', code: 'ERR_BACKUP_RESTIC' } as const
+}
+
+/** The files of a disk cannot be read. */
+export class BackupFileSystemError extends KnownError<typeof BackupFileSystemError> {
+  static readonly kind = { name: 'BackupFileSystemError', code: 'ERR_BACKUP_FILE_SYSTEM' } as const
+  readonly reason: 'damaged' | 'unsupported'
+
+  constructor(reason: BackupFileSystemError['reason'], why: string) {
+    super(`the file system is ${reason}: ${why}. Restore the whole disk instead`)
+    this.reason = reason
+  }
+}
+
+/** A disk has no such file or directory. The message says what its parent has. */
+export class BackupNoPathError extends KnownError<typeof BackupNoPathError> {
+  static readonly kind = { name: 'BackupNoPathError', code: 'ERR_BACKUP_NO_PATH' } as const
+
+  constructor(path: string, why: string) {
+    super(`there is no ${path}: ${why}`)
+  }
 }

@@ -8,18 +8,32 @@ export type { Dated, RetentionPolicy } from './core/retention.ts'
 export {
   BackupDamagedError,
   BackupExistsError,
+  BackupFileSystemError,
   BackupFormatError,
   BackupLockedError,
+  BackupNoPathError,
+  BackupNoResticError,
   BackupNotFoundError,
   BackupPassphraseError,
+  BackupResticError,
   BackupTargetError,
 } from './errors.ts'
+export { openExt4 } from './ext4/file-tree.ts'
+export { pruneRepository, repairRepository } from './maintenance.ts'
+export { bytesAsVolume, openFileAsVolume } from './read-only-volume.ts'
 export { createRepository, openRepository } from './repository.ts'
 export type {
   BackupInfo,
   ByteRange,
+  CheckOptions,
+  CheckResult,
+  ExtractResult,
+  FileEntry,
+  FileTree,
   Progress,
+  PruneInit,
   ReadOptions,
+  RepairInit,
   Repository,
   RepositoryInit,
   RestoreOptions,

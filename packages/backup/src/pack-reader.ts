@@ -3,6 +3,7 @@ import { hash } from 'node:crypto'
 import { zstdDecompressSync } from 'node:zlib'
 import type { AbortOptions } from '@mycelium/interface'
 import type { BlobTable } from './blob-table.ts'
+import type { Cipher } from './cipher.ts'
 import { BLOB_BYTES, DOWNLOADS_MAX } from './constants.ts'
 import type { Unlocked } from './documents.ts'
 import { BackupDamagedError } from './errors.ts'
@@ -16,7 +17,7 @@ const REQUEST_BLOBS_MAX = 1_024
 /** The largest gap that is downloaded too, because that is faster than another request. */
 const GAP_BYTES_MAX = 2 ** 20
 
-const CHANGED = 'has changed. Delete it, run restic rebuild-index, and then make a new backup'
+const CHANGED = 'has changed. Repair the repository, and then make a new backup'
 
 /** A range of a pack, and the blobs in it. */
 interface Request {
@@ -44,14 +45,25 @@ export async function* readBlobs(
     for (const blob of found.blobs) {
       options.signal?.throwIfAborted()
       const { offset, length, uncompressedLength } = table.locationOf(blob)
-      let plain = cipher.open(found.bytes.subarray(offset - found.start).subarray(0, length))
-      if (plain && uncompressedLength > 0)
-        plain = zstdDecompressSync(plain, { chunkSize: 2 * BLOB_BYTES })
-      if (!plain || !hash('sha256', plain, 'buffer').equals(table.idOf(blob)))
-        throw new BackupDamagedError(target.url, found.path, CHANGED)
+      const sealed = found.bytes.subarray(offset - found.start).subarray(0, length)
+      const plain = openBlob(cipher, sealed, table.idOf(blob), uncompressedLength)
+      if (plain === undefined) throw new BackupDamagedError(target.url, found.path, CHANGED)
       yield plain
     }
   }
+}
+
+/** Decrypts and decompresses a blob. Returns undefined if it is damaged. */
+export function openBlob(
+  cipher: Cipher,
+  sealed: Buffer,
+  id: Buffer,
+  uncompressedLength = 0,
+): Buffer | undefined {
+  let plain = cipher.open(sealed)
+  if (plain && uncompressedLength > 0)
+    plain = zstdDecompressSync(plain, { chunkSize: 2 * BLOB_BYTES })
+  return plain && hash('sha256', plain, 'buffer').equals(id) ? plain : undefined
 }
 
 function* requestsFor(table: BlobTable, blobs: Iterable<number>): Generator<Request> {

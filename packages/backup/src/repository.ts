@@ -1,9 +1,11 @@
 import { type FileStore, openFileStore } from '@mycelium/places'
 import { checkId, listBackups } from './catalog.ts'
+import { checkRepository } from './check-repository.ts'
 import { checkPresent } from './documents.ts'
 import { BackupTargetError } from './errors.ts'
 import { initialize, unlock } from './master-key.ts'
 import { saveBackup } from './save-backup.ts'
+import { removeStaleLocks } from './stale-locks.ts'
 import { openBackup } from './stored-backup.ts'
 import { pathOf, Target } from './target.ts'
 import type { Repository, RepositoryInit } from './types.ts'
@@ -48,15 +50,23 @@ async function connect(
   })
   const unlocked = { target, cipher }
   const closed = new AbortController()
-  const saving = new Set<Promise<unknown>>()
+  const locking = new Set<Promise<unknown>>()
+  /** Runs a call that takes a lock, and ends it when the repository is closed. */
+  const track = <Result>(
+    given: AbortSignal | undefined,
+    call: (signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result> => {
+    const running = call(AbortSignal.any([closed.signal, ...(given ? [given] : [])]))
+    locking.add(running)
+    return running.finally(() => locking.delete(running))
+  }
   return {
     url: target.url,
-    save: async (name, volume, { signal: given, ...rest } = {}) => {
-      const signal = AbortSignal.any([closed.signal, ...(given ? [given] : [])])
-      const saved = saveBackup(unlocked, name, volume, { ...rest, signal })
-      saving.add(saved)
-      return await saved.finally(() => saving.delete(saved))
-    },
+    save: (name, volume, options = {}) =>
+      track(options.signal, (signal) => saveBackup(unlocked, name, volume, { ...options, signal })),
+    check: (options = {}) =>
+      track(options.signal, (signal) => checkRepository(unlocked, { ...options, signal })),
+    removeStaleLocks: (options = {}) => removeStaleLocks(unlocked, options),
     list: (options = {}) => listBackups(unlocked, options),
     open: (id, options = {}) => openBackup(unlocked, id, options),
     remove: async (id, options = {}) => {
@@ -66,8 +76,8 @@ async function connect(
     },
     [Symbol.asyncDispose]: async () => {
       closed.abort(new BackupTargetError('unavailable', `the repository ${target.url} was closed`))
-      // Running backups still need the store, to remove their locks.
-      await Promise.allSettled(saving)
+      // Running calls still need the store, to remove their locks.
+      await Promise.allSettled(locking)
       await store[Symbol.asyncDispose]()
     },
   }

@@ -7,7 +7,7 @@ import { BackupLockedError, BackupTargetError } from './errors.ts'
 import { type FileKind, idOf, pathOf } from './target.ts'
 
 /** The content of a lock file. */
-interface Lock {
+export interface Lock {
   readonly time: string
   readonly exclusive: boolean
   readonly hostname: string
@@ -27,6 +27,8 @@ export class SharedLock implements AsyncDisposable {
   #current = ''
   #renewing: Promise<unknown> = Promise.resolve()
   #timer: NodeJS.Timeout | undefined
+  /** `restic unlock` tests whether a lock's process lives by sending it SIGHUP, which ends Node. */
+  readonly #ignoreHangup = (): void => {}
 
   constructor(repository: Unlocked) {
     this.#repository = repository
@@ -34,13 +36,14 @@ export class SharedLock implements AsyncDisposable {
 
   /** Takes the lock, and renews it until `signal` aborts. Rejects with `ERR_BACKUP_LOCKED`. */
   async acquire(signal: AbortSignal): Promise<void> {
+    process.on('SIGHUP', this.#ignoreHangup)
     // Checking first keeps a backup that cannot start from making a starting prune fail.
     await this.#checkOthers({ signal })
     this.#current = await this.#write({ signal })
     await pause(LOCK_SETTLE_MS, signal)
     await this.#checkOthers({ signal })
     // If the lock is lost meanwhile, the last renewal of the backup fails too.
-    this.#timer = setInterval(() => void this.#renew({ signal }).catch(() => {}), LOCK_RENEWAL_MS)
+    this.#timer = setInterval(() => void this.renew({ signal }).catch(() => {}), LOCK_RENEWAL_MS)
   }
 
   /**
@@ -52,11 +55,12 @@ export class SharedLock implements AsyncDisposable {
     value: object,
     options: AbortOptions,
   ): Promise<string> {
-    await this.#renew(options)
+    await this.renew(options)
     return await this.#add(kind, sealDocument(this.#repository.cipher, value), options)
   }
 
-  #renew(options: AbortOptions): Promise<void> {
+  /** Rejects with `ERR_BACKUP_LOCKED` if the lock was removed at any time. */
+  renew(options: AbortOptions): Promise<void> {
     const { target } = this.#repository
     const renewing = this.#renewing.then(async () => {
       const [before, next] = [this.#current, await this.#write(options)]
@@ -81,6 +85,11 @@ export class SharedLock implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     clearInterval(this.#timer)
     await this.#renewing
+    await this.#remove()
+    process.off('SIGHUP', this.#ignoreHangup)
+  }
+
+  async #remove(): Promise<void> {
     const signal = AbortSignal.timeout(CLEANUP_MS_MAX)
     if (!(await unlessAborted(this.#areWritesOver, signal).catch(() => false))) return
     const { target } = this.#repository

@@ -11,6 +11,41 @@ export interface RepositoryInit extends AbortOptions {
   readonly login?: PlaceLogin | undefined
 }
 
+export interface PruneInit extends RepositoryInit {
+  /**
+   * A directory in which restic keeps encrypted copies of index files and trees between runs.
+   * @default no cache
+   */
+  readonly cacheFolder?: string | undefined
+}
+
+export interface RepairInit extends PruneInit {
+  /** The `damagedPacks` of a check. */
+  readonly packs: readonly string[]
+}
+
+export interface CheckOptions extends AbortOptions {
+  /**
+   * The number of parts into which the packs are divided. A pack always stays in its part.
+   * @default 1
+   */
+  readonly parts?: number
+  /**
+   * The part whose packs are downloaded, counted from 0.
+   * @default 0
+   */
+  readonly part?: number
+}
+
+export interface CheckResult {
+  /** The bytes of the packs that were downloaded. */
+  readonly readBytes: number
+  /** One line for each of the first 100 faults, and one that counts the rest. */
+  readonly damaged: readonly string[]
+  /** The ids of all packs that were found missing or changed, for `repairRepository`. */
+  readonly damagedPacks: readonly string[]
+}
+
 /** An open repository. Calls may run concurrently, also from several machines. */
 export interface Repository extends AsyncDisposable {
   /** The normalised URL of the target, which contains no secret. */
@@ -33,6 +68,14 @@ export interface Repository extends AsyncDisposable {
   open(id: string, options?: AbortOptions): Promise<StoredBackup>
   /** Removes a backup if it exists. Its data takes space until `restic prune` runs. */
   remove(id: string, options?: AbortOptions): Promise<void>
+  /**
+   * Checks that the index has all data of each backup, and that each pack has its size, and
+   * compares the packs of one part with their hashes. It takes the same lock as a backup, so it
+   * rejects with `ERR_BACKUP_LOCKED` while a prune runs.
+   */
+  check(options?: CheckOptions): Promise<CheckResult>
+  /** Removes the locks that are 30 minutes old, or whose process on this machine has ended. */
+  removeStaleLocks(options?: AbortOptions): Promise<void>
 }
 
 export interface BackupInfo {
@@ -109,6 +152,52 @@ export interface StoredBackup extends BackupInfo {
    * rejection the volume holds a part of the disk, and must not be used.
    */
   restoreTo(volume: BlockVolume, options?: RestoreOptions): Promise<void>
+  /**
+   * Writes the first `fileBytes` of the disk to a new sparse file with mode 0600, which gets its
+   * name only when it is complete and durable. The rest of the disk must be zeroes. Rejects with
+   * `ERR_BACKUP_EXISTS` if the path is taken.
+   */
+  restoreToFile(path: string, fileBytes: number, options?: ReadOptions): Promise<void>
+  /**
+   * Returns the disk as a read-only volume with blocks of 4,096 bytes, which downloads only what is
+   * read. Its reads reject with this package's errors, such as `ERR_BACKUP_DAMAGED`.
+   */
+  asVolume(): BlockVolume
   /** Downloads all of the disk and checks its hashes. Rejects with `ERR_BACKUP_DAMAGED`. */
   verify(options?: ReadOptions): Promise<void>
+}
+
+export interface FileEntry {
+  /** A name that is not UTF-8, or has control characters, is escaped as in `caf\xe9`. */
+  readonly name: string
+  readonly kind: 'file' | 'directory' | 'link' | 'other'
+  readonly sizeBytes: number
+  /** The time of the last change to the content. */
+  readonly time: UnixMs
+}
+
+export interface ExtractResult {
+  /** The number of files and symbolic links. */
+  readonly fileCount: number
+  /** The sum of the files' sizes, including holes. Hard links count once. */
+  readonly bytes: number
+  /** The paths that were left out: devices, sockets, pipes, and those too long for Linux. */
+  readonly skipped: string[]
+}
+
+/**
+ * The files on a disk. Paths begin at its root, may have the escaped names of `list`, and never
+ * lead through a symbolic link. Calls may run concurrently, and reject with `ERR_BACKUP_NO_PATH`,
+ * `ERR_BACKUP_FILE_SYSTEM` or an error of the volume.
+ */
+export interface FileTree {
+  /** Lists a directory, sorted by name. Anything else is listed as itself. */
+  list(path: string, options?: AbortOptions): Promise<FileEntry[]>
+  /**
+   * Copies a file or a directory tree, like `cp -aT`. The copy appears complete or not at all.
+   *
+   * @param destination - the path of the copy. Its parent must exist. If it exists itself, the call
+   *   rejects with `ERR_BACKUP_EXISTS`.
+   */
+  extract(path: string, destination: string, options?: ReadOptions): Promise<ExtractResult>
 }

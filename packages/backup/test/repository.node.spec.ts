@@ -1,11 +1,10 @@
 /** Tests a repository in a real directory, with wrong input, damage and a failing target. */
-import { globSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { globSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { PlaceFullError, PlaceUnavailableError } from '@mycelium/interface'
-import { openFileStore } from '@mycelium/places'
 import { shortOrLong } from '@mycelium/test-support/long-form'
 import { openFileVolume } from '@mycelium/volume'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { BLOB_BYTES } from '../src/constants.ts'
 import { sealDocument } from '../src/documents.ts'
 import { createRepository, openRepository, type Progress } from '../src/index.ts'
@@ -19,28 +18,9 @@ import {
   passphrase,
   restoredHashOf,
   sampleDisk,
-  watching,
 } from './backup-kit.ts'
 import { newFolder } from './folders.ts'
-
-/** Creates a repository. `hooks.before` runs ahead of each of its changes. */
-async function newRepository() {
-  const folder = newFolder()
-  const hooks = { before: (_path: string): unknown => undefined }
-  const store = watching(openFileStore(folder), (path) => hooks.before(path))
-  const repository = await createRepository(store, { passphrase })
-  onTestFinished(async () => await repository[Symbol.asyncDispose]())
-  /** Returns the paths of the matching files, largest first. */
-  const files = (pattern: string): string[] =>
-    globSync(join(folder, pattern)).toSorted((a, b) => statSync(b).size - statSync(a).size)
-  return { folder, hooks, store, repository, files }
-}
-
-function flipBit(path = '', offset = 40): void {
-  const bytes = readFileSync(path)
-  bytes[offset]! ^= 1
-  writeFileSync(path, bytes)
-}
+import { flipBit, newRepository } from './test-repository.ts'
 
 it('backs up a large, sparse disk, and then reads only what has changed', async () => {
   const sizeBytes = shortOrLong(2 ** 34, 2 ** 40)

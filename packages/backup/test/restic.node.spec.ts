@@ -2,17 +2,35 @@
 import { execFile, execFileSync, spawn } from 'node:child_process'
 import { hash } from 'node:crypto'
 import { once } from 'node:events'
-import { existsSync, globSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import {
+  existsSync,
+  globSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
+import { getPriority } from 'node:os'
+import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import type { PlaceLogin } from '@mycelium/places'
+import { openFileStore, type PlaceLogin } from '@mycelium/places'
 import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import * as real from '@mycelium/test-support/place-servers'
-import { describe, expect, it, onTestFinished } from 'vitest'
-import { createRepository, openRepository } from '../src/index.ts'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import {
+  createRepository,
+  openRepository,
+  pruneRepository,
+  repairRepository,
+} from '../src/index.ts'
 import { hashOf, MEBIBYTE, noise, passphrase, restoredHashOf, sampleDisk } from './backup-kit.ts'
 import { newFolder } from './folders.ts'
+import { flipBit, newRepository } from './test-repository.ts'
 
 /** A target, and the variables with which restic reaches it. */
 interface Site {
@@ -79,6 +97,49 @@ async function killAt({ url, login }: Site, step: number): Promise<boolean> {
   return signal !== null
 }
 
+/** Makes these programs the only ones on the PATH of this test. */
+function usePrograms(...paths: string[]): void {
+  const folder = newFolder()
+  for (const path of paths) symlinkSync(path, join(folder, basename(path)))
+  vi.stubEnv('PATH', folder)
+  onTestFinished(() => void vi.unstubAllEnvs())
+}
+
+const HELPERS = ['/usr/bin/rclone', '/usr/bin/nice', '/usr/bin/setpriv']
+
+/** Returns the processes that were started with the PATH of this test. */
+function children(): { readonly pid: number; readonly command: string }[] {
+  return readdirSync('/proc').flatMap((pid) => {
+    try {
+      const isOurs = readFileSync(`/proc/${pid}/environ`).includes(`PATH=${process.env['PATH']}\0`)
+      const command = readFileSync(`/proc/${pid}/cmdline`, 'utf8')
+      return isOurs && /^\S*\/(?:restic|rclone)\0|^rclone\0/.test(command)
+        ? { pid: Number(pid), command }
+        : []
+    } catch {
+      return []
+    }
+  })
+}
+
+it('names the program that a prune lacks, and refuses S3 without a login', async () => {
+  const lacks = (program: string) => ({ code: 'ERR_BACKUP_NO_RESTIC', program })
+  usePrograms()
+  await expect(pruneRepository(newFolder(), { passphrase })).rejects.toMatchObject(lacks('restic'))
+  const folder = newFolder()
+  symlinkSync(process.execPath, join(folder, 'restic'))
+  vi.stubEnv('PATH', folder)
+  await using server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const host = `127.0.0.1:${(server.address() as AddressInfo).port}`
+  await expect(pruneRepository(`dav://${host}/a`, { passphrase })).rejects.toMatchObject(
+    lacks('rclone'),
+  )
+  await expect(pruneRepository(`s3://a?endpoint=http://${host}`, { passphrase })).rejects.toThrow(
+    'login must',
+  )
+})
+
 const NEWEST = join(real.PROGRAMS, 'restic')
 const noWebDav = lacking(real.APACHE, 'apache2-bin') || lacking('/usr/bin/rclone', 'rclone')
 
@@ -110,6 +171,43 @@ for (const [version, program, noRestic] of [
         expect(await restoredHashOf(repository, second.id)).toBe(await hashOf(disk))
       })
 
+      it.skipIf(lack)(`is run to prune, and ends cleanly on abort ${where}${lack}`, async () => {
+        const site = await start()
+        const init = { passphrase, login: site.login }
+        await using repository = await createRepository(site.url, init)
+        await using store = openFileStore(site.url, init)
+        const first = await repository.save('web', await sampleDisk(1))
+        const second = await repository.save('web', await sampleDisk(2))
+        await repository.remove(first.id)
+        const before = await repository.check()
+        const opened = await repository.open(second.id)
+        usePrograms(program, ...HELPERS)
+
+        const stop = new AbortController()
+        const stopped = pruneRepository(site.url, { ...init, signal: stop.signal }).catch(
+          (error: unknown) => error,
+        )
+        await expect
+          .poll(() => store.list('locks'), { interval: 5, timeout: 60_000 })
+          .not.toEqual([])
+        const running = children().map(({ pid, command }) => ({ command, nice: getPriority(pid) }))
+        stop.abort(new Error('enough'))
+        expect(await stopped).toBe(stop.signal.reason)
+        expect(running[0]?.nice).toBe(19)
+        for (const secret of [passphrase, real.login.password])
+          expect(JSON.stringify(running)).not.toContain(secret)
+        expect(await store.list('locks')).toEqual([])
+        await expect.poll(children, { timeout: 60_000 }).toEqual([])
+
+        expect(await killAt(site, 2)).toBe(true)
+        await pruneRepository(site.url, { ...init, cacheFolder: newFolder() })
+        const after = await repository.check()
+        expect([before.damaged, after.damaged]).toEqual([[], []])
+        expect(after.readBytes).toBeLessThan(before.readBytes - MEBIBYTE)
+        // The prune has moved blobs of this backup since it was opened.
+        expect(await hashOf(opened.asVolume())).toBe(await hashOf(await sampleDisk(2)))
+      })
+
       if (start !== inFolder && !IS_LONG_FORM && real.PROGRAMS === '') continue
       it.skipIf(lack)(`finds no harm after a kill at each step ${where}${lack}`, async () => {
         const site = await start()
@@ -137,6 +235,76 @@ for (const [version, program, noRestic] of [
         }
       })
     }
+
+    it.each([
+      ['a flipped bit', 'data/*/*', (path: string) => flipBit(path), 0.6],
+      [
+        'a truncated pack',
+        'data/*/*',
+        (path: string) => truncateSync(path, statSync(path).size - 9),
+        0.1,
+      ],
+      ['a lost pack', 'data/*/*', (path: string) => rmSync(path), 1.2],
+      ['a changed index file', 'index/*', (path: string) => flipBit(path), 0.1],
+    ])(
+      'helps to repair %s, and the next backup heals the older one',
+      async (_, pattern, harm, sentMax) => {
+        const { folder, repository, files } = await newRepository()
+        usePrograms(program, ...HELPERS)
+        const disk = await sampleDisk(1)
+        const first = await repository.save('web', disk)
+        harm(files(pattern)[0]!)
+        const { damaged, damagedPacks: packs } = await repository.check()
+        expect(damaged).not.toEqual([])
+        await repairRepository(folder, { passphrase, packs })
+        const changed = { since: first.id, ranges: [] }
+        const second = await repository.save('web', disk, { changed })
+        expect(second.sentBytes).toBeLessThan(sentMax * MEBIBYTE)
+        await pruneRepository(folder, { passphrase })
+        expect((await repository.check()).damaged).toEqual([])
+        for (const { id } of [first, second])
+          expect(await restoredHashOf(repository, id)).toBe(await hashOf(disk))
+      },
+    )
+
+    it('leaves the intact pieces of a backup readable after a repair', async () => {
+      const { folder, repository, files } = await newRepository()
+      usePrograms(program, ...HELPERS)
+      const { id } = await repository.save('web', await sampleDisk(1))
+      flipBit(files('data/*/*')[0])
+      await repairRepository(folder, { passphrase, packs: (await repository.check()).damagedPacks })
+      expect((await repository.check()).damaged).toEqual([expect.stringContaining(id)])
+      await expect(restoredHashOf(repository, id)).rejects.toThrow('lacks a part of this backup')
+      const [volume, block] = [(await repository.open(id)).asVolume(), Buffer.alloc(4_096)]
+      await expect(volume.read(0, block)).rejects.toMatchObject({ code: 'ERR_BACKUP_DAMAGED' })
+      await volume.read(12 * MEBIBYTE, block)
+      expect(block).toEqual(noise(-1, 4_096))
+    })
+
+    it('refuses to prune after a pack was lost, and says why', async () => {
+      const { folder, repository, files } = await newRepository()
+      usePrograms(program, ...HELPERS)
+      await repository.save('web', await sampleDisk(1))
+      rmSync(files('data/*/*')[0]!)
+      await expect(pruneRepository(folder, { passphrase })).rejects.toMatchObject({
+        code: 'ERR_BACKUP_RESTIC',
+        message: expect.stringContaining('missing'),
+      })
+    })
+
+    it('neither prunes under a running backup, nor ends it with its unlock', async () => {
+      const { folder, hooks, repository } = await newRepository()
+      const restic = resticAt(program, { url: folder, env: { RESTIC_REPOSITORY: folder } })
+      usePrograms(program, ...HELPERS)
+      let refusal: unknown
+      hooks.before = async (path) => {
+        if (!path.startsWith('snapshots')) return
+        await restic('unlock')
+        refusal = await pruneRepository(folder, { passphrase }).catch((error: unknown) => error)
+      }
+      await repository.save('web', await sampleDisk(1))
+      expect(refusal).toMatchObject({ code: 'ERR_BACKUP_LOCKED' })
+    })
 
     it('creates a repository that takes backups, and repairs it after a lost pack', async () => {
       const site = await inFolder()
