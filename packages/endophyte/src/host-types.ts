@@ -24,6 +24,7 @@ import type {
   TrackerTierName,
 } from '@mycelium/ram'
 import type { UnprotectedPolicy } from './core/protection.ts'
+import type { DiskSnapshots } from './disk/disk-snapshots.ts'
 import type { GuardedMachineInit } from './guarded-machine.ts'
 import type { Heirs } from './machine.ts'
 
@@ -280,6 +281,11 @@ export interface EndophyteHost extends AsyncDisposable, TypedEvents<EndophyteEve
   setLeaseRequired(isOn: boolean): void
   /** Sends page hashes with every checkpoint for standbys to compare. This lengthens each pause. */
   setHashing(isOn: boolean): void
+  /**
+   * Returns the present snapshots of the guest's disk, or undefined while no disk is open. Only the
+   * active host can take one. Each standby that is in sync then takes it with the next checkpoint.
+   */
+  snapshots(): DiskSnapshots | undefined
   /** Returns replication statistics, or undefined while this host is not active. */
   stats(): EndophyteStats | undefined
   /**

@@ -8,6 +8,7 @@ import { holdsAll, type LastLease } from './core/disk-state.ts'
 import type { QemuRole } from './core/qemu-command.ts'
 import { decodeVmRecord, encodeVmRecord } from './core/vm-record.ts'
 import type { FinalCheckpoint } from './checkpoint-loop.ts'
+import type { DiskSnapshots } from './disk/disk-snapshots.ts'
 import { GuestEndedError, NotInSyncError, NotMovedError } from './errors.ts'
 import { giveBack } from './give-back.ts'
 import type {
@@ -174,6 +175,10 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   setHeirs(heirs: Heirs): void {
     this.#heirs = heirs
     this.#machine?.setHeirs(heirs)
+  }
+
+  snapshots(): DiskSnapshots | undefined {
+    return this.#machine?.disk?.snapshots
   }
 
   stats(): EndophyteStats | undefined {

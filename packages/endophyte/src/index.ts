@@ -28,6 +28,12 @@ export { KERNEL_ARGUMENTS_BYTES_MAX } from './core/qemu-command.ts'
 export { type DiskState, holdsAll, type LastLease } from './core/disk-state.ts'
 export { type DiskCopyOptions, exportDisk, importDisk } from './disk/disk-export.ts'
 export { readDiskState } from './disk/disk-files.ts'
+export {
+  type DiskSnapshots,
+  type IdleDisk,
+  openBlankDisk,
+  openIdleDisk,
+} from './disk/disk-snapshots.ts'
 export { receiveDisk, sendDisk } from './disk/disk-transfer.ts'
 export { writeImage } from './disk/write-image.ts'
 export { createDeadlineRegion, spawnGuarded } from './guard.ts'

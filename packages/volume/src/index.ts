@@ -5,6 +5,7 @@
  */
 export { createByteAccess } from './byte-access.ts'
 export type { ByteAccess } from './byte-access.ts'
+export { copyData, type CopyOptions } from './copy-data.ts'
 export {
   SnapshotExistsError,
   SnapshotNotFoundError,

@@ -8,7 +8,7 @@
  */
 import type { FencingEpoch } from '@mycelium/interface'
 import { DiskError } from '../errors.ts'
-import { costOf, type DiskWrite } from './disk-write.ts'
+import { costOf, type DiskWrite, type SnapshotMark } from './disk-write.ts'
 
 export type DiskReplicaInput =
   /** An active host starts a resync under this fencing epoch. */
@@ -23,6 +23,8 @@ export type DiskReplicaInput =
       /** True if the local memory is a complete checkpoint. */
       readonly isMemoryWhole: boolean
     }
+  /** The active host took a snapshot after the writes that have arrived so far. */
+  | { readonly type: 'snapshot'; readonly epoch: number; readonly name: string }
   /** The memory of checkpoint `epoch` was applied. */
   | { readonly type: 'applied'; readonly epoch: number }
   /** This standby takes over. */
@@ -36,18 +38,30 @@ export type DiskReplicaEffect =
   /** Write directly to the disk. */
   | { readonly type: 'write'; readonly writes: readonly DiskWrite[] }
   /** Write everything of this checkpoint durably and atomically. */
-  | { readonly type: 'commit'; readonly epoch: number; readonly writes: readonly DiskWrite[] }
+  | {
+      readonly type: 'commit'
+      readonly epoch: number
+      readonly writes: readonly DiskWrite[]
+      readonly snapshots?: readonly SnapshotMark[]
+    }
   /** Flush, and durably mark the disk as consistent at the end of this checkpoint. */
   | { readonly type: 'close'; readonly fencing: FencingEpoch; readonly epoch: number }
 
 /** The limit on buffered writes. An active host allows far less in one checkpoint. */
 export const WAITING_BYTES_MAX: number = 2 ** 30
 
+interface Batch {
+  readonly epoch: number
+  readonly writes: readonly DiskWrite[]
+  /** The snapshot that follows these writes. */
+  readonly snapshot?: string
+}
+
 export class DiskReplicaCore {
   /** The fencing epoch of the active host that started the latest resync. */
   #fencing: FencingEpoch | undefined
   #isWhole = false
-  #waiting: { readonly epoch: number; readonly writes: readonly DiskWrite[] }[] = []
+  #waiting: Batch[] = []
   #waitingBytes = 0
 
   /** True if the disk is consistent. It then matches the memory, if that is complete. */
@@ -67,6 +81,11 @@ export class DiskReplicaCore {
         return [{ type: 'write', writes: input.writes }]
       case 'epoch':
         return this.#epoch(input)
+      case 'snapshot':
+        // A disk that is being resynced would give the snapshot other content.
+        if (this.#isWhole)
+          this.#waiting.push({ epoch: input.epoch, writes: [], snapshot: input.name })
+        return []
       case 'applied':
         return this.#applied(input.epoch)
       case 'promoted':
@@ -107,8 +126,10 @@ export class DiskReplicaCore {
     const fencing = this.#fencing
     if (fencing === undefined)
       throw new DiskError('this VM has a disk here, but not on its active host')
+    const snapshots = marksIn(this.#waiting.filter((one) => one.epoch <= epoch))
     const writes = this.#take(epoch)
-    if (this.#isWhole) return [{ type: 'commit', epoch, writes }]
+    if (this.#isWhole)
+      return [{ type: 'commit', epoch, writes, ...(snapshots.length > 0 && { snapshots }) }]
     this.#isWhole = true
     return [
       { type: 'write', writes },
@@ -123,4 +144,12 @@ export class DiskReplicaCore {
     this.#waitingBytes -= taken.reduce((sum, write) => sum + costOf(write), 0)
     return taken
   }
+}
+
+function marksIn(batches: readonly Batch[]): SnapshotMark[] {
+  let writeCount = 0
+  return batches.flatMap(({ writes, snapshot: name }) => {
+    writeCount += writes.length
+    return name === undefined ? [] : { name, writeCount }
+  })
 }

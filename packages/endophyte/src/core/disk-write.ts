@@ -3,6 +3,13 @@ import type { DiskWrite } from '@mycelium/storage/core'
 
 export type { DiskWrite }
 
+/** The place of a snapshot among the writes of a checkpoint. */
+export interface SnapshotMark {
+  readonly name: string
+  /** How many of the writes it includes. */
+  readonly writeCount: number
+}
+
 /** Returns the most bytes that a write takes in memory or in a message. */
 export function costOf({ bytes }: DiskWrite): number {
   return WRITE_HEAD_BYTES + (bytes?.length ?? 0)

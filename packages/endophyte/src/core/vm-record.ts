@@ -37,6 +37,12 @@ export interface VmRecord {
    */
   readonly isLasting?: boolean
   /**
+   * True if the guest did not stop cleanly, so that the complete copies of its disk may differ in
+   * writes that no client has seen.
+   * @default false
+   */
+  readonly mayDiffer?: boolean
+  /**
    * The lease epoch, in decimal, of a host that was deposed and may still return. The first update
    * of its successor removes it.
    */
@@ -87,13 +93,14 @@ export function decodeVmRecord(bytes: Uint8Array): VmRecord {
   }
   if (!isVmRecord(value)) throw new RecordError('the record of the VM has another form')
   const { state, inSync, isWaiting, departure, lastLines, runner, successor } = value
-  const { isLasting, formerEpoch } = value
+  const { isLasting, mayDiffer, formerEpoch } = value
   return {
     state,
     inSync,
     ...(isWaiting === true && { isWaiting }),
     ...(isDeparture(departure) && { departure }),
     ...(isLasting === true && { isLasting }),
+    ...(mayDiffer === true && { mayDiffer }),
     ...(typeof formerEpoch === 'string' && { formerEpoch }),
     ...(isLines(lastLines) && { lastLines }),
     ...(typeof runner === 'string' && { runner }),

@@ -1,7 +1,13 @@
-import { openPrivateFolder, removeFile, replaceFile } from '@mycelium/disk'
-import type { BlockVolume, FencingEpoch } from '@mycelium/interface'
+import { rm } from 'node:fs/promises'
+import { diskRefusalOf, openPrivateFolder, removeFile, replaceFile } from '@mycelium/disk'
+import type { FencingEpoch } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
-import { type ByteAccess, createByteAccess, openFileVolume } from '@mycelium/volume'
+import {
+  type ByteAccess,
+  createByteAccess,
+  openSnapshotVolume,
+  type SnapshotVolume,
+} from '@mycelium/volume'
 import { RegionMarks } from '@mycelium/storage'
 import {
   DISK_BYTES_MAX,
@@ -14,7 +20,7 @@ import {
 } from '@mycelium/storage/core'
 import type { DiskInit } from '../core/qemu-command.ts'
 import { type DiskState, encodeDiskState } from '../core/disk-state.ts'
-import type { DiskWrite } from '../core/disk-write.ts'
+import type { DiskWrite, SnapshotMark } from '../core/disk-write.ts'
 import { DiskError } from '../errors.ts'
 import {
   type DiskPaths,
@@ -24,7 +30,7 @@ import {
   readStateFile,
   statIfThere,
 } from './disk-files.ts'
-import { Journal } from './journal.ts'
+import { Journal, type JournalEntry } from './journal.ts'
 
 /**
  * The journal size at which the disk is flushed and the journal is cleared. A larger journal takes
@@ -39,7 +45,7 @@ const WRITER = { epoch: 1n }
 export const ALL_EPOCHS: number = Number.MAX_SAFE_INTEGER
 
 interface Parts {
-  readonly volume: BlockVolume
+  readonly volume: SnapshotVolume
   readonly journal: Journal
   readonly marks: RegionMarks
   readonly paths: DiskPaths
@@ -51,7 +57,7 @@ interface Parts {
 
 /** This host's copy of a VM's disk: a raw image, its state, a journal and a dirty-region bitmap. */
 export class DiskFolder {
-  readonly volume: BlockVolume
+  readonly volume: SnapshotVolume
   /** The regions that may hold writes which the standbys lack, while a guest uses the disk. */
   readonly marks: RegionMarks
   /** Unaligned access, since earlier releases split writes inside blocks, also in journals. */
@@ -89,7 +95,7 @@ export class DiskFolder {
     if (before && !(await hasContent(init, before))) await removeFile(paths.state)
     const hasMarks = (await statIfThere(paths.marks)) !== undefined
     await using stack = new AsyncDisposableStack()
-    const volume = await openFileVolume(paths.volume, { sizeBytes, writer: WRITER })
+    const volume = await openSnapshotVolume(paths.volume, { sizeBytes, writer: WRITER })
     stack.use(volume)
     // The added part is empty on every host, so the copies stay in sync.
     if (init.earlierSizes?.includes(volume.sizeBytes)) await volume.resize(sizeBytes)
@@ -107,6 +113,14 @@ export class DiskFolder {
     await opened.#recover()
     stack.move()
     return opened
+  }
+
+  /** Like {@link open}, but first deletes the disk's content and its snapshots. */
+  static async openBlank(init: DiskInit): Promise<DiskFolder> {
+    const { state, volume } = diskPathsIn(init.folder)
+    if (await statIfThere(state)) await removeFile(state)
+    await rm(volume, { recursive: true, force: true })
+    return await DiskFolder.open(init)
   }
 
   get state(): DiskState {
@@ -174,13 +188,35 @@ export class DiskFolder {
   }
 
   /** Writes a checkpoint to a replica, durably and atomically. */
-  async commit(epoch: number, writes: readonly DiskWrite[]): Promise<void> {
-    if (writes.length > 0) {
-      await this.#journal.append({ epoch, writes })
-      await this.write(writes)
+  async commit(
+    epoch: number,
+    writes: readonly DiskWrite[],
+    snapshots: readonly SnapshotMark[] = [],
+  ): Promise<void> {
+    if (writes.length > 0) await this.#appendWithRoom({ epoch, writes })
+    let done = 0
+    for (const { name, writeCount } of snapshots) {
+      await this.write(writes.slice(done, (done = writeCount)))
+      // The journal omits snapshots, since a replay finds later writes applied already. A host
+      // without this one is still a valid standby, and a failing disk shows in the next write.
+      await this.volume.takeSnapshot(name).catch(() => {})
     }
+    await this.write(writes.slice(done))
     this.#history?.record(epoch, writes)
     if (this.#journal.bytes > JOURNAL_BYTES_MAX) await this.#shorten()
+  }
+
+  /** Appends to the journal. While the disk is full, it drops snapshots, oldest first. */
+  async #appendWithRoom(entry: JournalEntry): Promise<void> {
+    for (;;) {
+      try {
+        return await this.#journal.append(entry)
+      } catch (error) {
+        const [oldest] = this.volume.snapshots
+        if (oldest === undefined || diskRefusalOf(error)?.kind !== 'full') throw error
+        await this.volume.removeSnapshot(oldest.name)
+      }
+    }
   }
 
   async #shorten(): Promise<void> {
@@ -212,6 +248,12 @@ export class DiskFolder {
     await this.#setState({ kind: 'used', fencing })
     await this.#journal.clear()
     this.#history = undefined
+  }
+
+  /** Like {@link use}, for content without a history. The next resync compares all of it. */
+  async adopt(fencing: FencingEpoch): Promise<void> {
+    await this.markAll()
+    await this.use(fencing)
   }
 
   async #setState(state: DiskState): Promise<void> {

@@ -82,6 +82,8 @@ export class DiskReplica {
           epoch === 0 ? { type: 'fill', writes } : { type: 'epoch', epoch, writes, isMemoryWhole }
         return await this.#step(input)
       }
+      case 'snapshot':
+        return await this.#step(message)
       case 'origin':
       case 'sums':
         throw new DiskError(`unexpected ${message.type} message from the active host`)
@@ -138,7 +140,7 @@ export class DiskReplica {
       case 'write':
         return await folder.write(effect.writes)
       case 'commit':
-        return await folder.commit(effect.epoch, effect.writes)
+        return await folder.commit(effect.epoch, effect.writes, effect.snapshots)
       case 'close':
         return await folder.endFilling(effect.fencing, effect.epoch)
     }

@@ -8,7 +8,7 @@ import {
   REGION_BYTES,
   SUM_BYTES,
 } from '@mycelium/storage/core'
-import { type DiskWrite, groupWrites } from '../core/disk-write.ts'
+import { type DiskWrite, groupWrites, type SnapshotMark } from '../core/disk-write.ts'
 import { DiskError } from '../errors.ts'
 import { ALL_EPOCHS } from './disk-folder.ts'
 import type { ServedDisk } from './served-disk.ts'
@@ -36,6 +36,7 @@ interface Follower {
 export interface DiskEpoch {
   readonly epoch: number
   readonly writes: readonly DiskWrite[]
+  readonly snapshots: readonly SnapshotMark[]
 }
 
 /**
@@ -102,17 +103,20 @@ export class DiskSource {
     const current = this.#histories.at(-1)
     const epoch = (current?.epoch ?? 0) + 1
     current?.complete(epoch)
-    return { epoch, writes: this.#disk.capture() }
+    return { epoch, snapshots: this.#disk.captureSnapshots(), writes: this.#disk.capture() }
   }
 
   /** Sends a checkpoint's writes to all followers. Its memory must be sent after this resolves. */
-  async send({ epoch, writes }: DiskEpoch): Promise<void> {
-    if (writes.length === 0) return
+  async send({ epoch, writes, snapshots }: DiskEpoch): Promise<void> {
+    if (writes.length + snapshots.length === 0) return
     const messages: Uint8Array[] = []
     const { blockBytes } = this.#disk
     const limits = { bytesMax: CHUNK_BYTES_MAX - HEAD_BYTES, blockBytes }
-    for (const group of groupWrites(writes, limits)) {
-      messages.push(encodeDiskMessage({ type: 'writes', epoch, writes: group }))
+    let done = 0
+    for (const { name, writeCount } of [...snapshots, { name: '', writeCount: writes.length }]) {
+      for (const group of groupWrites(writes.slice(done, (done = writeCount)), limits))
+        messages.push(encodeDiskMessage({ type: 'writes', epoch, writes: group }))
+      if (name !== '') messages.push(encodeDiskMessage({ type: 'snapshot', epoch, name }))
     }
     const sent = [...this.#followers.values()].map((follower) =>
       this.#inTurn(follower, async () => {
@@ -147,6 +151,7 @@ export class DiskSource {
     this.#followers.delete(remote)
     if (this.#followers.size > 0) return
     this.#disk.isLogging = false
+    this.#disk.captureSnapshots()
     this.#disk.capture()
   }
 

@@ -1,15 +1,14 @@
 /** Copies the disk of a stopped VM from one of its hosts to another. */
-import { rm } from 'node:fs/promises'
-import { removeFile } from '@mycelium/disk'
-import type { BulkChannel, FencingEpoch, NodeId } from '@mycelium/interface'
+import type { BlockVolume, BulkChannel, FencingEpoch, NodeId } from '@mycelium/interface'
 import { CHUNK_BYTES_MAX } from '@mycelium/ram'
 import { chunksOf, groupChunks } from '@mycelium/storage'
 import { DiskMap, REGION_BYTES } from '@mycelium/storage/core'
+import { VolumeLockedError } from '@mycelium/volume'
 import { holdsAll, type LastLease } from '../core/disk-state.ts'
 import { type DiskWrite, groupWrites } from '../core/disk-write.ts'
 import type { DiskInit } from '../core/qemu-command.ts'
 import { DiskError } from '../errors.ts'
-import { diskPathsIn, readDiskState, statIfThere } from './disk-files.ts'
+import { readDiskState } from './disk-files.ts'
 import { DiskFolder } from './disk-folder.ts'
 import { sparseReader } from './sparse-reader.ts'
 import { decodeDiskMessage, encodeDiskMessage, HEAD_BYTES } from './wire.ts'
@@ -46,7 +45,7 @@ export async function sendDisk(
 
 /**
  * Replaces this host's copy of a disk with what {@link sendDisk} sends. The old copy is kept until
- * the first message arrives. The new one is valid only once all of it is durable.
+ * the first message arrives. The new one is valid only once all of it is durable. Snapshots stay.
  *
  * Rejects with `ERR_ENDOPHYTE_DISK` if the channel ends early, and with the errors of the files and
  * the channel.
@@ -59,18 +58,14 @@ export async function receiveDisk(
   epoch: FencingEpoch,
 ): Promise<void> {
   let folder: DiskFolder | undefined
+  let doneBytes = 0
   try {
     for await (const { bytes } of channel.receive()) {
       const message = decodeDiskMessage(bytes, init.sizeBytes)
       if (message.type !== 'writes') break
-      folder ??= await openEmpty(init)
-      if (message.writes.length > 0) {
-        await folder.write(message.writes)
-        continue
-      }
-      // This copy has no history, so the next resync must compare all of it.
-      await folder.markAll()
-      return await folder.use(epoch)
+      folder ??= await openForFilling(init)
+      doneBytes = await overwrite(folder, message.writes, doneBytes)
+      if (message.writes.length === 0) return await folder.adopt(epoch)
     }
     throw new DiskError(`${channel.remote} did not send all of the disk`)
   } finally {
@@ -78,9 +73,52 @@ export async function receiveDisk(
   }
 }
 
-async function openEmpty(init: DiskInit): Promise<DiskFolder> {
-  const { state, volume } = diskPathsIn(init.folder)
-  if (await statIfThere(state)) await removeFile(state)
-  await rm(volume, { recursive: true, force: true })
-  return await DiskFolder.open(init)
+/** Opens the old copy if it has snapshots, which may be the only ones, and else a blank one. */
+async function openForFilling(init: DiskInit): Promise<DiskFolder> {
+  // The copy may be replaced because it is damaged.
+  const old = await DiskFolder.open(init).catch((error: unknown) => {
+    if (error instanceof VolumeLockedError) throw error
+  })
+  if (old === undefined || old.volume.snapshots.length === 0) {
+    await old?.[Symbol.asyncDispose]()
+    return await DiskFolder.openBlank(init)
+  }
+  await old.beginFilling().catch(async (error: unknown) => {
+    await old[Symbol.asyncDispose]()
+    throw error
+  })
+  return old
+}
+
+/**
+ * Applies the next writes of a transfer, and zeroes the gaps before them or, if there are none, the
+ * rest of the disk. With snapshots, it leaves equal data alone, which they would have to save.
+ *
+ * @returns the offset up to which the disk is done
+ */
+async function overwrite(
+  folder: DiskFolder,
+  writes: readonly DiskWrite[],
+  start: number,
+): Promise<number> {
+  const { volume } = folder
+  let end = start
+  for (const write of writes) {
+    const { offset, length, bytes } = write
+    if (offset > end) await volume.writeZeroes(end, offset - end)
+    end = offset + length
+    if (bytes && volume.snapshots.length > 0 && (await hasAt(volume, offset, bytes))) continue
+    await folder.write([write])
+  }
+  if (writes.length === 0) await volume.writeZeroes(end, volume.sizeBytes - end)
+  return end
+}
+
+/** Returns false also if the range is damaged, so that it is written. */
+async function hasAt(volume: BlockVolume, offset: number, bytes: Uint8Array): Promise<boolean> {
+  const found = Buffer.alloc(bytes.length)
+  return await volume.read(offset, found).then(
+    () => found.equals(bytes),
+    () => false,
+  )
 }

@@ -8,6 +8,7 @@ import { DiskError } from '../errors.ts'
 import { sleep } from '../sleep.ts'
 import { DiskFolder } from './disk-folder.ts'
 import { DiskReplica } from './disk-replica.ts'
+import type { DiskSnapshots } from './disk-snapshots.ts'
 import { DiskSource } from './disk-source.ts'
 import { type DiskUser, ServedDisk } from './served-disk.ts'
 import { writeImage } from './write-image.ts'
@@ -87,6 +88,22 @@ export class GuestDisk {
   /** The volume as the guest sees it. */
   get volume(): BlockVolume {
     return this.#opened(this.#served)
+  }
+
+  /** Its snapshots, once it is open. One that is taken here is taken on the standbys too. */
+  get snapshots(): DiskSnapshots | undefined {
+    const [served, volume] = [this.#served, this.#folder?.volume]
+    if (served === undefined || volume === undefined) return undefined
+    return {
+      snapshots: volume.snapshots,
+      openSnapshot: (name) => volume.openSnapshot(name),
+      changesSince: (...given) => volume.changesSince(...given),
+      removeSnapshot: (name) => volume.removeSnapshot(name),
+      takeSnapshot: async (name) => {
+        if (this.#marking === undefined) throw new DiskError('the guest does not run here')
+        return await served.betweenWrites(name, () => volume.takeSnapshot(name))
+      },
+    }
   }
 
   /** Serves NBD to the QEMU at the other end of the socket. */

@@ -1,5 +1,5 @@
 import type { AbortOptions, BlockVolume, Bytes, FencingEpoch } from '@mycelium/interface'
-import { costOf, type DiskWrite } from '../core/disk-write.ts'
+import { costOf, type DiskWrite, type SnapshotMark } from '../core/disk-write.ts'
 
 /**
  * How much a guest may write in one checkpoint before it must wait for the next, which is then
@@ -47,6 +47,9 @@ export class ServedDisk implements BlockVolume {
   #current: DiskUser | undefined
   readonly #ended = Promise.withResolvers<never>()
   #writes: DiskWrite[] = []
+  #snapshots: SnapshotMark[] = []
+  /** Defined while writes must wait for a snapshot. It never rejects. */
+  #snapshotting: Promise<void> | undefined
   #bytes = 0
   #room = Promise.withResolvers<void>()
   #isStopping = false
@@ -102,6 +105,32 @@ export class ServedDisk implements BlockVolume {
     this.#room.resolve()
     this.#room = Promise.withResolvers()
     return writes
+  }
+
+  /** Returns the places of the snapshots among the writes that {@link capture} returns next. */
+  captureSnapshots(): readonly SnapshotMark[] {
+    return this.#snapshots.splice(0)
+  }
+
+  /** Runs `take` between two writes, and records that place for the next capture. */
+  async betweenWrites<Result>(name: string, take: () => Promise<Result>): Promise<Result> {
+    const user = await this.#user.promise
+    // This shortens the flush for which the guest's writes wait.
+    await this.#attempt(() => this.#volume.flush())
+    while (this.#snapshotting) await this.#snapshotting
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.#snapshotting = promise
+    try {
+      await this.idle()
+      const result = await take()
+      if (!this.isLogging) return result
+      this.#snapshots.push({ name, writeCount: this.#writes.length })
+      user.full()
+      return result
+    } finally {
+      this.#snapshotting = undefined
+      resolve()
+    }
   }
 
   /** Resolves when all writes that are now in flight have finished. */
@@ -212,7 +241,10 @@ export class ServedDisk implements BlockVolume {
     const user = await this.#user.promise
     for (;;) {
       const obstacle =
-        this.#flushing ?? this.#roomFor(user) ?? user.admit(write.offset, write.length)
+        this.#flushing ??
+        this.#snapshotting ??
+        this.#roomFor(user) ??
+        user.admit(write.offset, write.length)
       if (obstacle === undefined) break
       await this.#waitFor(obstacle)
     }

@@ -41,11 +41,13 @@ export type DiskMessage =
   | { readonly type: 'sums'; readonly first: number; readonly sums: Uint8Array }
   /** Active to standby: the writes of a checkpoint, or resync data if `epoch` is 0. */
   | { readonly type: 'writes'; readonly epoch: number; readonly writes: readonly DiskWrite[] }
+  /** Active to standby: a snapshot follows the writes of that checkpoint which were sent so far. */
+  | { readonly type: 'snapshot'; readonly epoch: number; readonly name: string }
 
 export const HEAD_BYTES = 24
 const VERSION = 1
 const MAGIC = 0x4b53444d // 'MDSK'
-const TYPES = ['offer', 'origin', 'compare', 'sums', 'writes'] as const
+const TYPES = ['offer', 'origin', 'compare', 'sums', 'writes', 'snapshot'] as const
 /** The size of a `DiskEnd`: a fencing epoch and a checkpoint number. */
 const END_BYTES = 16
 /** Kinds of a write. */
@@ -85,6 +87,12 @@ export function encodeDiskMessage(message: DiskMessage): Uint8Array {
     }
     case 'writes':
       return encodeWrites(message.epoch, message.writes)
+    case 'snapshot': {
+      const name = Buffer.from(message.name)
+      const bytes = pack(message.type, message.epoch, name.length)
+      bytes.set(name, HEAD_BYTES)
+      return seal(bytes)
+    }
   }
 }
 
@@ -174,6 +182,8 @@ export function decodeDiskMessage(bytes: Uint8Array, sizeBytes: number): DiskMes
       return { type, first: value, sums: payload }
     case 'writes':
       return { type, epoch: value, writes: decodeWrites(payload, sizeBytes) }
+    case 'snapshot':
+      return { type, epoch: value, name: Buffer.from(payload).toString() }
   }
 }
 

@@ -1,7 +1,7 @@
 /** The schemas of snapshots, which volumes and VMs share. */
 import { nodeId } from '@mycelium/component'
 import * as z from 'zod'
-import { SNAPSHOT_REASONS } from '../../core/snapshot-list.ts'
+import { SNAPSHOT_REASONS, type SnapshotEntry } from '../../core/snapshot-list.ts'
 
 export const snapshotName = z.lazy(() =>
   z.string().regex(/^[a-z0-9][\w.-]{0,63}$/i, 'must be 1 to 64 letters, digits, ".", "_" and "-"'),
@@ -9,20 +9,20 @@ export const snapshotName = z.lazy(() =>
 
 export const snapshotId = z.lazy(() => z.string().regex(/^[0-9a-f]{16}$/))
 
+const snapshotEntry: z.ZodType<SnapshotEntry> = z.lazy(() =>
+  z.looseObject({
+    id: snapshotId,
+    name: snapshotName,
+    time: z.int(),
+    reason: z.enum(SNAPSHOT_REASONS),
+    sizeBytes: z.int().optional(),
+    details: z.unknown().optional(),
+  }),
+)
+
 /** Returns the fields of a definition that make it a `SnapshotList`. */
 export const snapshotListFields = () => ({
-  snapshots: z
-    .array(
-      z.looseObject({
-        id: snapshotId,
-        name: snapshotName,
-        time: z.int(),
-        reason: z.enum(SNAPSHOT_REASONS),
-        sizeBytes: z.int().optional(),
-        details: z.unknown().optional(),
-      }),
-    )
-    .optional(),
+  snapshots: z.array(snapshotEntry).optional(),
   rollback: z.object({ to: snapshotId, undo: snapshotId }).optional(),
 })
 

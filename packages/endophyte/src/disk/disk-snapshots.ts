@@ -1,0 +1,59 @@
+/** The snapshots of a host's copy of a VM's disk, and the work on it while no guest uses it. */
+import type { BlockVolume, FencingEpoch, NodeId } from '@mycelium/interface'
+import type { SnapshotVolume } from '@mycelium/volume'
+import { holdsAll, type LastLease } from '../core/disk-state.ts'
+import type { DiskInit } from '../core/qemu-command.ts'
+import { readDiskState } from './disk-files.ts'
+import { DiskFolder } from './disk-folder.ts'
+
+/** The snapshots that one host has of a VM's disk. The methods are those of `SnapshotVolume`. */
+export type DiskSnapshots = Pick<
+  SnapshotVolume,
+  'snapshots' | 'takeSnapshot' | 'openSnapshot' | 'changesSince' | 'removeSnapshot'
+>
+
+/** A host's copy of the disk of a VM that does not run. Nobody else can open it meanwhile. */
+export interface IdleDisk extends AsyncDisposable {
+  /** Its snapshots, and its content. Write only to a blank disk. */
+  readonly volume: DiskSnapshots & BlockVolume
+  /** Returns true if it has everything that the guest wrote. */
+  isComplete(last: LastLease, self: NodeId): boolean
+  /**
+   * Returns it to one of its snapshots, and rejects like `SnapshotVolume.rollBack`. Before the VM
+   * boots, a new lease must name as in sync only the hosts on which this has succeeded.
+   */
+  rollBack(snapshot: string, last: LastLease, self: NodeId): Promise<void>
+  /** Durably makes what was written to a blank disk a complete copy, as of that lease. */
+  finish(epoch: FencingEpoch): Promise<void>
+}
+
+/**
+ * Opens this host's copy of a disk. Rejects with `ERR_VOLUME_LOCKED` while it is open elsewhere.
+ *
+ * @returns undefined if this host has no copy
+ */
+export async function openIdleDisk(init: DiskInit): Promise<IdleDisk | undefined> {
+  // Opening a missing disk would create its files.
+  return (await readDiskState(init)) && idleDiskOf(await DiskFolder.open(init))
+}
+
+/** Replaces this host's copy of a disk, and its snapshots, with a blank one that is incomplete. */
+export async function openBlankDisk(init: DiskInit): Promise<IdleDisk> {
+  return idleDiskOf(await DiskFolder.openBlank(init))
+}
+
+function idleDiskOf(folder: DiskFolder): IdleDisk {
+  return {
+    volume: folder.volume,
+    isComplete: (last, self) => holdsAll(folder.state, last, self),
+    rollBack: async (snapshot, last, self) => {
+      const isComplete = holdsAll(folder.state, last, self)
+      // Both end the journal, whose entries would be applied over the older content.
+      await (isComplete ? folder.adopt(last.epoch) : folder.beginFilling())
+      await folder.volume.rollBack(snapshot)
+      if (!isComplete) await folder.adopt(0n)
+    },
+    finish: (epoch) => folder.adopt(epoch),
+    [Symbol.asyncDispose]: () => folder[Symbol.asyncDispose](),
+  }
+}
