@@ -3,9 +3,12 @@
  *
  * @packageDocumentation
  */
+export { ADDRESSES_PREFIX, VMS_PREFIX } from './constants.ts'
 export { VM_COMMANDS, VM_TTL_MS } from './component/commands.ts'
 export { vmComponents } from './component/component.ts'
 export { HOUSE_COMMANDS, HOUSE_COMMANDS as LAN_COMMANDS } from './component/lan/commands.ts'
 export { type MadeImage, makeImage } from './component/images/made-images.ts'
 export { takesConnections } from './component/reach-vm.ts'
-export type { VmsOfNode } from './component/vms-of-node.ts'
+export type { DiskContent } from './component/snapshots/create-from.ts'
+export { type VmTemplate, vmTemplate } from './component/snapshots/template.ts'
+export type { VmDisks, VmsOfNode } from './component/vms-of-node.ts'

@@ -158,6 +158,8 @@ const vm = z.lazy(() =>
     survive: survival.optional(),
     /** The mode to which it is being changed. */
     convertsTo: survival.optional(),
+    /** True if it is a clone that has no route out of its subnet yet. */
+    isIsolated: z.boolean().optional(),
     /** True if it is stopped for a change, after which its hosts boot it again. */
     startsAgain: z.boolean().optional(),
     /** Its volume, if only its disk survives. */
@@ -373,6 +375,8 @@ export const VM_COMMANDS = {
         survive: survival.optional(),
         /** If true, the system disk is replaced with the newest image of the same name. */
         renewSystem: z.boolean().optional(),
+        /** If true, a clone gets its route out. Any VM takes this change. */
+        connect: z.boolean().optional(),
       }),
     ),
     output: z.lazy(() => z.object({ vm, isRestarted: z.boolean() })),

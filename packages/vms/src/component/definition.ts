@@ -3,7 +3,9 @@ import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import * as z from 'zod'
 import { UsageError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
+import { snapshotListFields } from '@mycelium/storage/component'
 import { applianceFields } from './appliance.ts'
+import { ADDRESSES_PREFIX } from '../constants.ts'
 import { GATEWAYS_MAX } from '../core/plan-vm-network.ts'
 import type { UsedByVms } from '../core/vm-gateways.ts'
 import { guestCpus, guestHardware } from './hardware.ts'
@@ -17,10 +19,6 @@ import {
   vmPorts,
 } from './commands.ts'
 
-/**
- * The key prefix of address reservations. Each value is the name of the VM that has the address.
- */
-const ADDRESSES_PREFIX = 'placement/vm-addresses/'
 /**
  * The most standbys. A lease record could list 16, but the initial copies would take all bandwidth.
  */
@@ -48,8 +46,9 @@ const definition = z.object({
    *   from 3 and 4.
    * - 6: its `survive` is being changed or was changed, so its storage may have other names. It may
    *   have everything from 5.
+   * - 7: it has `rollback`, `isFilling` or `isIsolated`. It may have everything from 6.
    */
-  version: z.literal([1, 2, 3, 4, 5, 6]),
+  version: z.literal([1, 2, 3, 4, 5, 6, 7]),
   name: vmName,
   /** Distinguishes this VM from a later one with the same name. */
   id: storageId,
@@ -106,6 +105,12 @@ const definition = z.object({
       startsAgain: z.boolean(),
     })
     .optional(),
+  /** The snapshots of `disk`. `rollback` is set for a volume too, whose list is its own. */
+  ...snapshotListFields(),
+  /** True until a clone or a restore has written all of its disk. It must not boot before. */
+  isFilling: z.boolean().optional(),
+  /** True if the guest is given no route out of its subnet, as a clone is. */
+  isIsolated: z.boolean().optional(),
   /** If true, the image's disk is read-only, and `disk` or `volume` starts blank. */
   hasSystemDisk: z.boolean().exactOptional(),
   ...applianceFields(),
@@ -167,7 +172,7 @@ export type VmDefinition = z.output<typeof definition>
 const checked = definition.refine(
   ({ version, hardware, survive, volume }) =>
     (version === 1) === (hardware === undefined) &&
-    (version === 6 || (version === 5) === (hardware?.gicVersion !== undefined)) &&
+    (version >= 6 || (version === 5) === (hardware?.gicVersion !== undefined)) &&
     (version >= 4 || (version === 3) === (survive !== undefined)) &&
     (survive !== undefined) === (volume !== undefined),
 )
@@ -185,10 +190,16 @@ export function isAppliance(vm: Partial<VmDefinition>): boolean {
  */
 export function versionOf(vm: Partial<VmDefinition>): VmDefinition['version'] {
   const { conversion, volumeId, folderId, unusedVolumeId, unusedFolderId } = vm
+  if (vm.rollback ?? vm.isFilling ?? vm.isIsolated) return 7
   if (conversion ?? volumeId ?? folderId ?? unusedVolumeId ?? unusedFolderId) return 6
   if (vm.hardware?.gicVersion !== undefined) return 5
   if (isAppliance(vm)) return 4
   return vm.survive === undefined ? 2 : 3
+}
+
+/** Returns the definition with the version that its fields need. Version 1 stays as it is. */
+export function withVersion(vm: VmDefinition): VmDefinition {
+  return vm.hardware ? { ...vm, version: versionOf(vm) } : vm
 }
 
 export function encodeDefinition(value: VmDefinition): Uint8Array {

@@ -108,6 +108,7 @@ function describeAppliance(
   return {
     ...(startsAgain && { startsAgain }),
     ...(conversion && { convertsTo: conversion.to }),
+    ...(vm.isIsolated && { isIsolated: true }),
     ...(isAppliance(vm) && { imageDigest: image.digest }),
     ...(belongsTo && { belongsTo }),
     ...(privatePorts && describeMissingPasst(gateways, offers)),

@@ -69,8 +69,9 @@ function guestSettingsOf({
   hasSystemDisk,
   bootFiles,
   conversion,
+  isIsolated,
 }: VmDefinition): string {
-  const { address, router } = network ?? {}
+  const [address, router] = [network?.address, isIsolated ? undefined : network?.router]
   const files = conversion ? { ...bootFiles, 'gather-volumes': 'yes' } : bootFiles
   return guestSettingArguments({
     name,

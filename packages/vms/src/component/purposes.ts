@@ -20,6 +20,11 @@ export function diskPurpose(vm: string): string {
   return `vm/${vm}/disk/1`
 }
 
+/** The channels from a daemon to its host process, for the snapshots of the VM's disk. */
+export function snapshotsPurpose(vm: string): string {
+  return `vm/${vm}/snapshots/1`
+}
+
 /** Splits a purpose into the VM's name and the kind of channel. */
 export function partsOf(purpose: string): { readonly vm: string; readonly what: string } {
   const [, vm = '', what = ''] = purpose.split('/')

@@ -7,6 +7,7 @@ import { vmMetrics } from '../core/vm-figures.ts'
 import { vmCreate, vmPlan } from './handlers/create.ts'
 import { PrivatePorts } from './gateway/private-ports.ts'
 import { reachVm } from './reach-vm.ts'
+import { createSnapshots } from './snapshots/running.ts'
 import type { VmsShape } from './settings.ts'
 import {
   vmConsole,
@@ -28,21 +29,14 @@ export function createVms(
   context: VmManagerDeps,
   config: ConfigOf<VmsShape>,
 ): RunningComponent<typeof VM_COMMANDS> {
-  const init: VmManagerInit = { ...config, resume: (vm) => resume(converter, vm) }
+  const init: VmManagerInit = {
+    ...config,
+    resume: async (vm) => (vm.rollback ? snapshots.resume(vm) : await resume(converter, vm)),
+  }
   const vms: VmManager = new VmManager(context, init)
   const converter = createConversions(context, vms)
-  const ports = new PrivatePorts({
-    ...context,
-    find: async (name, options) => {
-      await vms.untilKnown(options)
-      const known = vms.definitions.get(name)
-      return known?.isStopped === false ? known : await vms.definitions.find(name, options)
-    },
-    self: context.membership.node,
-    isAuthority: (node) => context.membership.status().network?.authorities.includes(node) === true,
-    gateway: () => vms.gateway,
-    reached: () => context.fabric.peers.map(({ peer }) => peer),
-  })
+  const snapshots = createSnapshots(context, vms)
+  const ports = createPrivatePorts(context, vms)
   const connectVm: VmsOfNode['connectVm'] = (name, port, options) =>
     ports.connect(name, port, options)
   const handler =
@@ -59,6 +53,7 @@ export function createVms(
       await vms.start()
       void ports.serve()
       converter.start()
+      snapshots.start()
     },
     handlers: {
       'vm.create': handler(vmCreate),
@@ -76,7 +71,7 @@ export function createVms(
       'vm.verify': handler(vmVerify),
       'vm.delete': handler(vmDelete),
     },
-    provides: { vms, connectVm },
+    provides: { vms, connectVm, vmDisks: snapshots.vmDisks },
     isBusy: () => vms.hasWork || config.gateway !== '',
     work: () =>
       vms.definitions.all
@@ -88,8 +83,24 @@ export function createVms(
     metrics: () => vmMetrics(vms.hostStates),
     [Symbol.asyncDispose]: async () => {
       ports[Symbol.dispose]()
+      await snapshots[Symbol.asyncDispose]()
       await converter[Symbol.asyncDispose]()
       await vms[Symbol.asyncDispose]()
     },
   }
+}
+
+function createPrivatePorts(context: VmManagerDeps, vms: VmManager): PrivatePorts {
+  return new PrivatePorts({
+    ...context,
+    find: async (name, options) => {
+      await vms.untilKnown(options)
+      const known = vms.definitions.get(name)
+      return known?.isStopped === false ? known : await vms.definitions.find(name, options)
+    },
+    self: context.membership.node,
+    isAuthority: (node) => context.membership.status().network?.authorities.includes(node) === true,
+    gateway: () => vms.gateway,
+    reached: () => context.fabric.peers.map(({ peer }) => peer),
+  })
 }

@@ -99,6 +99,11 @@ export class VmStore implements AsyncDisposable {
     return (await this.#records.read(VMS_PREFIX + name, options))?.value
   }
 
+  /** Reads all current definitions, bypassing the cache. */
+  async list(options: AbortOptions): Promise<VmDefinition[]> {
+    return await this.#records.list(VMS_PREFIX, options)
+  }
+
   /**
    * Creates the VM and reserves its address atomically. Rejects with `ERR_NODE_CONFLICT` if the
    * name or address is taken, and otherwise like `KeyValueState.transact`.

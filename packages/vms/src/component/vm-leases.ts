@@ -98,6 +98,15 @@ export class VmLeases {
     }
     throw new NotReadyError('the node stops')
   }
+
+  /** Records, under a new lease epoch, that only these hosts have the disk of a stopped VM. */
+  async nameComplete(name: string, copies: Pick<VmRecord, 'inSync' | 'mayDiffer'>): Promise<void> {
+    const signal = AbortSignal.any([this.#stopped, AbortSignal.timeout(WRITE_OFF_MS)])
+    const inSync = copies.inSync.toSorted()
+    const record = encodeVmRecord({ ...copies, state: 'stopped', inSync })
+    const init = { ttlMs: WRITE_OFF_TTL_MS, record, wait: true }
+    await (await this.#deps.primary.leases.acquire(name, init, { signal })).release({ signal })
+  }
 }
 
 /** Returns the record that writes a VM off, or undefined if none is needed. */
@@ -108,5 +117,5 @@ function recordOfEnded({ record, active: holder }: VmView, hasDisk: boolean): Vm
   // The holder's disk counted as complete by its lease epoch, which this write ends.
   const inSync = [...new Set([...record.inSync, ...(holder ? [holder] : [])])].sort()
   // A record without members would leave no disk that may boot.
-  return mayResume && inSync.length > 0 ? { state: 'stopped', inSync } : undefined
+  return mayResume && inSync.length > 0 ? { state: 'stopped', inSync, mayDiffer: true } : undefined
 }

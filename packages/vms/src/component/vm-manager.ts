@@ -8,7 +8,7 @@ import {
   NotReadyError,
   ReconcileLoop,
 } from '@mycelium/component'
-import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
@@ -34,7 +34,7 @@ import { VmHealth } from './health/vm-health.ts'
 import { acceptHosts } from './host-channels.ts'
 import { listenForReleases } from './host-folder.ts'
 import { HostSurvey } from './host-survey.ts'
-import { DAEMON, type Surroundings } from './host-wire.ts'
+import { DAEMON, hostSocketName, type Surroundings } from './host-wire.ts'
 import type { HostingOfNode } from './hosting.ts'
 import type { ImageManager } from './images/image-manager.ts'
 import { LocalHosts } from './reconciler/local-hosts.ts'
@@ -42,6 +42,8 @@ import { HostRepair } from './reconciler/repair.ts'
 import { MergedChannels } from './merged-channels.ts'
 import { Placement } from './placement.ts'
 import type { VmsShape } from './settings.ts'
+import { snapshotsPurpose } from './purposes.ts'
+import { IdleDisks } from './snapshots/idle-disks.ts'
 import { VmLeases } from './vm-leases.ts'
 import { serveDisk } from './volume/serve-disk.ts'
 import { VmVolumes } from './volume/vm-volumes.ts'
@@ -76,6 +78,7 @@ export class VmManager implements AsyncDisposable {
   readonly own: OwnGateway
   readonly health: VmHealth
   readonly survey: HostSurvey
+  readonly idleDisks: IdleDisks
   readonly #versions = new NodeVersions()
   readonly #deps: VmManagerDeps
   readonly #init: VmManagerInit
@@ -103,6 +106,7 @@ export class VmManager implements AsyncDisposable {
     const channels = new MergedChannels([this.#near, deps.channels])
     this.own = new OwnGateway({ ...deps, channels, self: this.#self })
     this.images = deps.images
+    this.idleDisks = this.#ends.use(new IdleDisks(clock, diskFolderOf(paths.dataFolder)))
     this.leases = new VmLeases(deps, this.#stopped.signal)
     this.survey = this.#ends.use(
       new HostSurvey({
@@ -329,6 +333,11 @@ export class VmManager implements AsyncDisposable {
     return this.images.ensure(image, [...nodes], this.#stopped)
   }
 
+  /** Opens a channel to the VM's host process, for the snapshots of its disk. */
+  openSnapshotChannel(vm: string, signal: AbortSignal): Promise<BulkChannel> {
+    return this.#near.open(hostSocketName(vm), snapshotsPurpose(vm), { signal })
+  }
+
   #startRepair(definitions: VmStore): void {
     const { clock, logger } = this.#deps
     this.#repair = this.#ends.use(
@@ -362,7 +371,7 @@ export class VmManager implements AsyncDisposable {
     this.health.reconcile(hosted)
     this.#deps.hosting.files = this.health.reports
     for (const definition of all) {
-      if (this.health.isDiskOpen(definition)) continue
+      if (this.idleDisks.isOpen(definition) || this.health.isDiskOpen(definition)) continue
       if (hosted.includes(definition) && !definition.isStopped) {
         hosts.want(definition, this.#surroundingsOf(definition))
       } else if (hosts.isHosting(definition.name)) {

@@ -1,5 +1,40 @@
 import type { Duplex } from 'node:stream'
+import type { BootImage } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
+import type { Snapshots } from '@mycelium/storage/component'
+import type { DiskContent } from './snapshots/create-from.ts'
+import type { VmTemplate } from './snapshots/template.ts'
+
+/** The snapshots of VMs, and what clones and backups need besides. It works on full nodes. */
+export interface VmDisks extends Snapshots {
+  /** Describes all VMs, except those that are still being filled. */
+  templates(options: AbortOptions): Promise<VmTemplate[]>
+  /**
+   * Creates a VM, and boots it unless the template is of a stopped one. It gets another address if
+   * its own is taken. A failed attempt leaves no VM, and what a killed one has left is replaced.
+   *
+   * @param content - undefined for a VM without a disk
+   */
+  createFrom(
+    template: VmTemplate,
+    content: DiskContent | undefined,
+    options: AbortOptions,
+  ): Promise<void>
+  /** Returns an image's local files, after fetching them if necessary. */
+  openImage(
+    image: { readonly name: string; readonly digest: string },
+    options: AbortOptions,
+  ): Promise<BootImage>
+  /**
+   * Adds the image with this digest to this node, unless it is here.
+   * @param write - writes its files to an empty directory
+   */
+  addImage(
+    digest: string,
+    write: (folder: string) => Promise<BootImage>,
+    options: AbortOptions,
+  ): Promise<void>
+}
 
 /** The API of the VM component for other components, which get it with `needs: ['vms']`. */
 export interface VmsOfNode {
@@ -12,4 +47,5 @@ export interface VmsOfNode {
    * shows up later as a connection reset.
    */
   readonly connectVm: (name: string, port: number, options?: AbortOptions) => Promise<Duplex>
+  readonly vmDisks: VmDisks
 }

@@ -39,7 +39,7 @@ const WAIT_SECONDS = 5
 
 export type Vm = CommandResult<'vm.list'>['vms'][number]
 type Here = NonNullable<CommandResult<'vm.show'>['here']>
-type ChangeName = 'vm.start' | 'vm.stop' | 'vm.protect' | 'vm.migrate' | 'vm.failover'
+type ChangeName = 'vm.change' | 'vm.start' | 'vm.stop' | 'vm.protect' | 'vm.migrate' | 'vm.failover'
 
 /** Adds `mycelium vm` with its subcommands. */
 export const addVm: AddCommand = (program, act) => {
@@ -73,6 +73,7 @@ export const addVm: AddCommand = (program, act) => {
     }),
   )
   addChanges(vm, act)
+  addConnect(vm, act)
   addVerify(vm, act)
 }
 
@@ -180,6 +181,19 @@ function addChanges(vm: Command, act: Act): void {
       await execute('vm.delete', { name }, { paths: pathsOf(options), signal })
       context.result('mycelium.vm.delete/1', { name }, () => [`${name} is deleted`])
       return EXIT_OK
+    }),
+  )
+}
+
+function addConnect(vm: Command, act: Act): void {
+  const connect = vm
+    .command('connect')
+    .description('Give a clone a route out of its subnet; a running one reboots')
+    .argument('<name>', 'VM name')
+  addNodeOptions(connect).action(
+    act(async (options: NodeOptions, context) => {
+      const name = checkArgument(connect.args[0] ?? '', vmName)
+      return await change('vm.change', { name, connect: true }, options, context)
     }),
   )
 }

@@ -3,7 +3,6 @@ import { randomBytes } from 'node:crypto'
 import { codeOf, ConflictError, NotReadyError, UsageError, withRemedy } from '@mycelium/component'
 import type { AbortOptions, Logger } from '@mycelium/interface'
 import { within } from '@mycelium/interface/system'
-import type { PrimaryState } from '@mycelium/spores/component'
 import {
   afterStep,
   type Goal,
@@ -17,23 +16,18 @@ import { withLargerDisk } from '../../core/disk-growth.ts'
 import type { CommandInput, CommandResult } from '../commands.ts'
 import { versionOf, type VmDefinition } from '../definition.ts'
 import { checkHosts, prepareGrowth, vmChange } from '../handlers/change.ts'
-import { definitionOf, startAgain, stoppedOn } from '../handlers/lifecycle.ts'
+import { checkBootable, definitionOf, startAgain, stoppedOn } from '../handlers/lifecycle.ts'
+import { type VmLockDeps, withVmLock } from '../vm-lock.ts'
 import { checkSurvival } from '../volume/plan-survival.ts'
 import { needsScratchHost } from './scratch-host.ts'
 import { perform, type StepDeps } from './steps.ts'
 
-/** How long after its daemon has died an attempt is undone. It outlasts an election. */
-const LOCK_TTL_MS = 15_000
-const RELEASE_MS_MAX = 3_000
 /** How long the background loop spends on one VM's leftovers. It continues in its next pass. */
 const RESUME_MS_MAX = 10_000
 const MEBIBYTE = 2 ** 20
 
-export interface ConverterDeps extends StepDeps {
+export interface ConverterDeps extends StepDeps, VmLockDeps {
   readonly logger: Logger
-  readonly leases: Pick<PrimaryState['leases'], 'acquire'>
-  /** Aborts when the daemon stops. */
-  readonly stopped: AbortSignal
 }
 
 /** The other changes that go with a conversion. */
@@ -65,7 +59,7 @@ export async function vmConvertAndChange(
   const change = () => vmChange(vms, input, { ...options, beforeNewSystem })
   if (!before.conversion && (survive ?? survivalOf(before)) === survivalOf(before))
     return await change()
-  await withLock(deps, name, { ...options, wait: true }, async (held) => {
+  await withVmLock(deps, name, { ...options, wait: true }, async (held) => {
     const signal = AbortSignal.any([held, ...(options.signal ? [options.signal] : [])])
     try {
       const vm = await definitionOf(vms, name)
@@ -88,7 +82,7 @@ export async function vmConvertAndChange(
 export async function resume(deps: ConverterDeps, vm: VmDefinition): Promise<void> {
   const { vms, stopped } = deps
   if (!isUnsettled(vm)) return await startAgain(vms, vm.name, { signal: stopped })
-  await withLock(deps, vm.name, { wait: false }, (held) =>
+  await withVmLock(deps, vm.name, { wait: false }, (held) =>
     within(RESUME_MS_MAX, held, (signal) => drive(deps, vm.name, { id: newId() }, signal)),
   ).catch((error: unknown) => {
     if (codeOf(error) !== 'ERR_LEASE_HELD') throw error
@@ -105,6 +99,7 @@ async function prepare(
 ): Promise<Extras> {
   const { vms } = deps
   const { name, hosts, hasSystemDisk: systemDisk } = vm
+  checkBootable(vm)
   const movesVolumes = to === 'restart' || vm.survive === 'restart'
   if (!systemDisk || (movesVolumes && vm.image.name !== 'compose'))
     throw new UsageError(`${name} cannot change to --survive ${to}: make another VM`)
@@ -170,7 +165,9 @@ async function drive(
       if (next === now) return undefined
       const ordered = done === 'begin' ? stoppedOn(next, active) : next
       const whole = goal.extras ? withExtras(ordered, done, goal.to, goal.extras) : ordered
-      return { ...whole, version: versionOf(whole) }
+      // Snapshots stay behind with the storage that has them.
+      const kept = whole.disk ? whole : { ...whole, snapshots: undefined }
+      return { ...kept, version: versionOf(kept) }
     }
     vm = await vms.definitions.change(name, change, { signal })
     logger.log('info', 'conversion of a VM', { vm: name, step, survive: survivalOf(vm) })
@@ -204,23 +201,6 @@ async function undoAfter(
     // The background loop undoes it once the lock is free, and the hosts that it needs are up.
     const vm = deps.vms.definitions.get(name)
     return vm && needsScratchHost(vm) && error instanceof NotReadyError ? error : cause
-  }
-}
-
-/** Runs `work` under a network-wide lease, whose expiry shows that its daemon has died. */
-async function withLock(
-  { leases, stopped }: ConverterDeps,
-  name: string,
-  { wait, signal = stopped }: AbortOptions & { readonly wait: boolean },
-  work: (held: AbortSignal) => Promise<void>,
-): Promise<void> {
-  const init = { ttlMs: LOCK_TTL_MS, record: new Uint8Array(), wait }
-  await using lease = await leases.acquire(`vm-conversion/${name}`, init, { signal })
-  try {
-    await work(AbortSignal.any([stopped, lease.lost]))
-  } finally {
-    // If the release fails, the lease expires.
-    await lease.release({ signal: AbortSignal.timeout(RELEASE_MS_MAX) }).catch(() => {})
   }
 }
 

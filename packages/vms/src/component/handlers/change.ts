@@ -5,12 +5,12 @@ import type { CommandInput, CommandResult } from '../commands.ts'
 import { diskBytesOf, withLargerDisk } from '../../core/disk-growth.ts'
 import { describeLack, hasRoom } from '../../core/plan-vm-hosts.ts'
 import { memoryFor } from '../../core/vm-memory.ts'
-import { checkPrivate, isAppliance, type VmDefinition } from '../definition.ts'
+import { checkPrivate, isAppliance, type VmDefinition, withVersion } from '../definition.ts'
 import { definitionOf, describeNow, startAgain, stoppedOn } from './lifecycle.ts'
 import type { VmManager } from '../vm-manager.ts'
 
 /** The settings that take effect only at boot. */
-type Shape = Pick<VmDefinition, 'memoryMebibytes' | 'cpus' | 'image'>
+type Shape = Pick<VmDefinition, 'memoryMebibytes' | 'cpus' | 'image' | 'isIsolated'>
 
 const MEBIBYTE = 2 ** 20
 
@@ -24,10 +24,11 @@ export async function vmChange(
   input: CommandInput<'vm.change'>,
   { beforeNewSystem, ...options }: ChangeOptions,
 ): Promise<CommandResult<'vm.change'>> {
-  const { name, ports, memoryMebibytes, cpus, diskMebibytes = 0, renewSystem } = input
+  const { name, ports, memoryMebibytes, cpus, diskMebibytes = 0, renewSystem, connect } = input
   const before = await definitionOf(vms, name)
   // Other VMs may be on hosts of an older release, which would ignore the change.
-  if (!isAppliance(before)) throw new UsageError(`${name} cannot be changed: make another VM`)
+  if (!isAppliance(before) && !connect)
+    throw new UsageError(`${name} cannot be changed: make another VM`)
   checkPrivate(before, ports ?? [])
   if ((renewSystem || diskMebibytes) && !before.hasSystemDisk)
     throw new UsageError(`${name} has no system disk`)
@@ -38,6 +39,7 @@ export async function vmChange(
     ...(memoryMebibytes && { memoryMebibytes }),
     ...(cpus && { cpus }),
     ...(system && { image: system.ref }),
+    ...(connect && { isIsolated: undefined }),
   }
   if (isReshaped(before, wish)) await checkHosts(vms, before, { ...before, ...wish })
   if (system && system.ref.digest !== before.image.digest) await beforeNewSystem?.(system.ref)
@@ -51,7 +53,9 @@ export async function vmChange(
     const grown = withLargerDisk(now, diskBytes)
     if (grown === now && !isReshaped(now, wish)) return ports && { ...now, ports }
     const changed = { ...grown, ...wish, ports: ports ?? now.ports, shape: (now.shape ?? 0) + 1 }
-    return now.isStopped ? changed : { ...stoppedOn(changed, active), startsAgain: true }
+    return withVersion(
+      now.isStopped ? changed : { ...stoppedOn(changed, active), startsAgain: true },
+    )
   }
   const { startsAgain = false, shape = 0 } = await vms.definitions.change(name, change, options)
   if (startsAgain) {
@@ -65,7 +69,8 @@ export async function vmChange(
 }
 
 function isReshaped(vm: Shape, wish: Partial<Shape>): boolean {
-  const { memoryMebibytes, cpus, image } = { ...vm, ...wish }
+  const { memoryMebibytes, cpus, image, isIsolated } = { ...vm, ...wish }
+  if (isIsolated !== vm.isIsolated) return true
   return (
     memoryMebibytes !== vm.memoryMebibytes || cpus !== vm.cpus || image.digest !== vm.image.digest
   )

@@ -31,6 +31,26 @@ export async function vmCreate(
   input: CommandInput<'vm.create'>,
   options: AbortOptions,
 ): Promise<CommandResult<'vm.create'>> {
+  const find = () => vms.images[input.systemDisk ? 'findSystem' : 'find'](input.image, options)
+  const { view } = await vms.leases.view(input.name)
+  const definition = await defineVm(vms, input, { ...options, find })
+  if (!definition.volume) return { vm: await describeNow(vms, definition, { view }) }
+  await vms.volumes.prepareNew(definition, options)
+  return await vmStart(vms, definition, options)
+}
+
+interface DefineOptions extends AbortOptions {
+  /** Returns its image. It is called after the quick checks, since it may have to build one. */
+  readonly find: () => Promise<FoundImage>
+  readonly fields?: Pick<Partial<VmDefinition>, 'isFilling' | 'isIsolated' | 'isStopped'>
+}
+
+/** Plans a new VM, and stores its definition. */
+export async function defineVm(
+  vms: VmManager,
+  input: CommandInput<'vm.create'>,
+  { find, fields, ...options }: DefineOptions,
+): Promise<VmDefinition> {
   const { definitions } = vms
   const { name, image: imageName, memoryMebibytes, cpus, backups, unprotected } = input
   const { ttlMs, pacing, sendMbitMax, apartFrom } = input
@@ -39,14 +59,14 @@ export async function vmCreate(
   checkHolding(unprotected, backups)
   if (await definitions.find(name)) throw new ConflictError(`there is a VM ${name} already`)
   if (input.network) await networkFor(vms, input, options)
-  const found = await vms.images[input.systemDisk ? 'findSystem' : 'find'](imageName, options)
+  const found = await find()
   checkMemory(input, found)
   const { ref: image, diskBytes } = found
   const { platform, hosts } = await platformFor(vms, input, options)
   // Choose the address only now, because another VM may take one while the image is built.
   const way = input.network ? await networkFor(vms, input, { ...options, opens: true }) : undefined
   const { view } = await vms.leases.view(name)
-  const kind = { ...planSurvival(input, diskBytes), ...applianceOf(input), ...platform }
+  const kind = { ...planSurvival(input, diskBytes), ...applianceOf(input), ...platform, ...fields }
   const planned: VmDefinition = {
     ...kind,
     version: versionOf(kind),
@@ -76,10 +96,7 @@ export async function vmCreate(
     ...planned,
     ...connectionOf(await networkFor(vms, input, { ...options, opens: true, taken })),
   })
-  const definition = await definitions.create(planned, { ...options, elsewhere })
-  if (!definition.volume) return { vm: await describeNow(vms, definition, { view }) }
-  await vms.volumes.prepareNew(definition, options)
-  return await vmStart(vms, definition, options)
+  return await definitions.create(planned, { ...options, elsewhere })
 }
 
 function connectionOf({

@@ -6,7 +6,7 @@ import type { CommandInput, CommandResult } from '../commands.ts'
 import { undone } from '../../core/conversion.ts'
 import { describeLack, hasRoom, whyNotNew } from '../../core/plan-vm-hosts.ts'
 import { checkScratchHost } from '../conversion/scratch-host.ts'
-import { versionOf, type VmDefinition } from '../definition.ts'
+import { type VmDefinition, withVersion } from '../definition.ts'
 import { standbysIn, describeVm, fixOfLost } from '../describe.ts'
 import { fixOfLostDisk, isDiskLost } from '../health/describe-files.ts'
 import { planBoot } from '../host/plan-boot.ts'
@@ -123,7 +123,8 @@ export async function startAgain(
   options: AbortOptions,
 ): Promise<void> {
   const { active } = await vms.leases.view(name)
-  if (active !== undefined || !(await definitionOf(vms, name)).startsAgain) return
+  const { startsAgain, rollback } = await definitionOf(vms, name)
+  if (active !== undefined || !startsAgain || rollback) return
   await vmStart(vms, { name }, { ...options, isAgain: true })
 }
 
@@ -144,12 +145,24 @@ async function afterShutdown(
   }
 }
 
+/** @throws {NotReadyError} the VM's disk is being filled or rolled back */
+export function checkBootable({ name, isFilling, rollback }: VmDefinition): void {
+  if (rollback) {
+    const fix = 'wait, and start its hosts if they are off. A full node then finishes the rollback'
+    throw new NotReadyError(`${name} is being rolled back`, { fix })
+  }
+  if (!isFilling) return
+  const fix = 'wait for its clone or restore, or repeat that command if it has ended'
+  throw new NotReadyError(`${name} has not got all its data`, { fix })
+}
+
 export async function vmStart(
   vms: VmManager,
   { name }: CommandInput<'vm.start'>,
   { isAgain = false, ...options }: AbortOptions & { readonly isAgain?: boolean },
 ): Promise<CommandResult<'vm.start'>> {
   const { before, now } = await afterShutdown(vms, name, options)
+  checkBootable(before)
   await checkScratchHost(vms, before)
   if (stateOf(before, now) === 'lost' && before.survive === undefined) {
     throw new NotReadyError(`no node runs ${name}, and it was not stopped`, {
@@ -167,14 +180,14 @@ export async function vmStart(
     name,
     (latest) => {
       if (!latest.isStopped || (isAgain && !latest.startsAgain)) return undefined
+      checkBootable(latest)
       if (latest.volume && latest.volume.stage !== 'written') {
         throw new ConflictError(`${name} has no whole disk any more: mycelium vm delete ${name}`)
       }
       const bootEpoch = String(now.view.epoch)
       const isNew = latest.isNew && latest.bootEpoch === bootEpoch
       const started = { ...undone(latest), ...planned, isStopped: false, startsAgain: undefined }
-      const version = started.hardware ? versionOf(started) : started.version
-      return { ...started, version, isNew, bootEpoch }
+      return withVersion({ ...started, isNew, bootEpoch })
     },
     options,
   )

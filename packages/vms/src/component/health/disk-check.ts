@@ -131,7 +131,7 @@ export class DiskCheck {
     const isWhole = isFilled && (!record || holdsAll(state, { epoch: view.epoch, record }, self))
     const isOutdated = hasRun && active === undefined && !isWhole
     this.report = isOutdated || this.#fault.isPresent ? 'lacking' : 'good'
-    if (!isOutdated || !vm.isStopped || vm.startsAgain) {
+    if (!isOutdated || !vm.isStopped || vm.startsAgain || vm.rollback || vm.isFilling) {
       this.#outdatedSince = undefined
       return
     }

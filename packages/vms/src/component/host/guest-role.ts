@@ -15,7 +15,7 @@ export interface HostedGuest {
     EndophyteHost,
     'addEventListener' | 'stop' | 'shutDown' | 'handOver' | 'pressPowerButton'
   > &
-    Partial<Pick<EndophyteHost, 'setPeers' | 'setLeaseRequired'>>
+    Partial<Pick<EndophyteHost, 'setPeers' | 'setLeaseRequired' | 'snapshots'>>
   /** Returns true if another host could take over. */
   readonly hasStandby: () => boolean
   /** Compares its memory with its standbys. Absent if its memory is not replicated. */

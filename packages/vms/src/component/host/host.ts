@@ -27,6 +27,7 @@ import { StateReporter } from './state-reporter.ts'
 import { ReplicaLinks } from './replica-links.ts'
 import { hostWithMemory } from './memory-role.ts'
 import { RelayedTransport } from './relayed-transport.ts'
+import { serveSnapshots } from './serve-snapshots.ts'
 import { LeaseRelease } from './lease-release.ts'
 import { createWatchPeer, PEER_KEEP_ALIVE_MS } from './watch-peer.ts'
 
@@ -125,6 +126,8 @@ class HostProcess implements AsyncDisposable {
   async run(): Promise<void> {
     const { near, clock } = this.#deps
     const { signal } = this.#ended
+    const disk = () => this.#guest?.host.snapshots?.()
+    void serveSnapshots(near, { vm: this.#vm, disk }, signal)
     while (!signal.aborted) {
       try {
         await this.#serveControl(await near.open(DAEMON, controlPurpose(this.#vm), { signal }))

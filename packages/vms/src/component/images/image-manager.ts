@@ -213,7 +213,7 @@ export class ImageManager implements AsyncDisposable {
     if (local) return local
     for (const node of nodes) {
       try {
-        await this.#fetch(store, digest, node, signal)
+        await this.#fetch(digest, node, signal)
         break
       } catch (error) {
         signal.throwIfAborted()
@@ -225,6 +225,29 @@ export class ImageManager implements AsyncDisposable {
     const found = await openByDigest(store, digest)
     if (found === undefined) throw new NotReadyError(`no node has the image ${name}`)
     return found
+  }
+
+  /**
+   * Adds the image with this digest, unless it is here.
+   * @param write - writes its files to an empty directory
+   */
+  async add(
+    digest: string,
+    write: (folder: string) => Promise<BootImage>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const store = await this.#open()
+    if (await openByDigest(store, digest)) return
+    const folder = await mkdtemp(join(await openPrivateFolder(this.#folder), 'fetched-'))
+    try {
+      const name = `network-${digest.slice(0, 32)}`
+      const image = await store.importImage(name, sourceOf(await write(folder)), { signal })
+      if (image.digest === digest) return
+      await store.removeImage(name)
+      throw new NotReadyError('the files that arrived are those of another image')
+    } finally {
+      await rm(folder, { recursive: true, force: true })
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -242,24 +265,9 @@ export class ImageManager implements AsyncDisposable {
     return this.#store
   }
 
-  async #fetch(
-    store: ImageStore,
-    digest: string,
-    node: NodeId,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #fetch(digest: string, node: NodeId, signal: AbortSignal): Promise<void> {
     await using channel = await this.#deps.channels.open(node, `${PREFIX}${digest}`, { signal })
-    const folder = await mkdtemp(join(await openPrivateFolder(this.#folder), 'fetched-'))
-    try {
-      const files = await receiveImage(channel, folder)
-      const name = `network-${digest.slice(0, 32)}`
-      const image = await store.importImage(name, sourceOf(files), { signal })
-      if (image.digest === digest) return
-      await store.removeImage(name)
-      throw new NotReadyError(`${node} sent an image with another digest`)
-    } finally {
-      await rm(folder, { recursive: true, force: true })
-    }
+    await this.add(digest, (folder) => receiveImage(channel, folder), signal)
   }
 
   async #serve(): Promise<void> {

@@ -99,10 +99,12 @@ export class HostRepair implements AsyncDisposable {
       const { name, hosts, isStopped, startsAgain } = definition
       if (hosts.find((node) => !this.#away.has(node)) !== self) continue
       try {
-        if (isPollDue && (startsAgain || isUnsettled(definition)))
+        if (isPollDue && (startsAgain || definition.rollback || isUnsettled(definition)))
           await this.#deps.resume(definition)
         // A stopped VM's disk needs as many copies as a running one's.
-        if (isStopped && isPollDue && definition.disk) await this.#replace(definition, lost, true)
+        const isSteady = !definition.rollback && !definition.isFilling
+        if (isStopped && isPollDue && definition.disk && isSteady)
+          await this.#replace(definition, lost, true)
         // A guest that runs for a conversion needs the scratch disk of its first host.
         if (isStopped || definition.conversion) continue
         await this.#addGateways(definition)

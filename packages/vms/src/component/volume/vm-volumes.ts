@@ -2,7 +2,7 @@ import { setTimeout } from 'node:timers/promises'
 import { codeOf, ConflictError, NotReadyError } from '@mycelium/component'
 import { writeImage } from '@mycelium/endophyte'
 import type { AbortOptions } from '@mycelium/interface'
-import type { Volumes, VolumeView } from '@mycelium/storage/component'
+import type { FillDisk, Volumes, VolumeView } from '@mycelium/storage/component'
 import { diskBytesOf } from '../../core/disk-growth.ts'
 import { type VmDefinition, volumeNameOf } from '../definition.ts'
 import type { VmStore } from '../store.ts'
@@ -67,16 +67,24 @@ export class VmVolumes {
    * boot.
    */
   async prepare(vm: VmDefinition, options: AbortOptions): Promise<void> {
-    const { volumes, imagePath } = this.#deps
     if (vm.volume?.stage !== 'planned') return
+    const path = vm.hasSystemDisk ? undefined : await this.#deps.imagePath(vm)
+    const write: FillDisk = async (disk) => {
+      if (path !== undefined) await writeImage(path, disk, options)
+    }
+    await this.fill(vm, write, options)
+  }
+
+  /** Like {@link prepare}, with other content than the image. */
+  async fill(vm: VmDefinition, write: FillDisk, options: AbortOptions): Promise<void> {
+    const { volumes } = this.#deps
     const name = volumeNameOf(vm)
-    const path = vm.hasSystemDisk ? undefined : await imagePath(vm)
     const found = await this.show(vm, options)
     if (found?.state === 'incomplete') await volumes.remove(name, options)
     if (found === undefined || found.state === 'incomplete') await this.#create(vm, options)
     try {
       await this.protect(vm, options)
-      await this.#write(vm, path, options)
+      await this.#write(vm, write, options)
     } catch (error) {
       // A deletion that came before the volume existed found nothing to remove, and no other node
       // may remove it.
@@ -114,14 +122,14 @@ export class VmVolumes {
     return now?.id === id ? now.volume?.stage : 'removed'
   }
 
-  async #write(vm: VmDefinition, path: string | undefined, options: AbortOptions): Promise<void> {
+  async #write(vm: VmDefinition, write: FillDisk, options: AbortOptions): Promise<void> {
     await using disk = await this.#deps.volumes.attach(volumeNameOf(vm), options)
     // Check again under the lease: another node may have finished, and the guest may have written
     // since.
     const stage = await this.#stageOf(vm, options)
     if (stage === 'removed') throw new ConflictError(`${vm.name} was deleted meanwhile`)
     if (stage !== 'planned') return
-    if (path !== undefined) await writeImage(path, disk.volume, options)
+    await write(disk.volume)
     await disk.volume.flush(options)
     await this.#reach(vm, 'written', options)
   }

@@ -1,0 +1,117 @@
+/** Carries the requests for copies of VM disks between nodes. A channel is for one copy. */
+import {
+  CallClient,
+  type CallMessage,
+  codeOf,
+  NotReadyError,
+  serveCalls,
+} from '@mycelium/component'
+import type { BulkChannel, BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
+import { pause, within } from '@mycelium/interface/system'
+import type { VmDefinition } from '../definition.ts'
+import type { VmManager } from '../vm-manager.ts'
+import { copyNameOf, LocalCopy } from './local-copies.ts'
+import type { CopyRequest } from './requests.ts'
+
+/** The channel purpose, followed by the VM's name and the name of its directory. */
+const PREFIX = 'vm-snapshots/1/'
+const OPEN_MS_MAX = 5_000
+const RETRY_MS = 250
+/** What a host answers while a disk passes between its daemon and a host process. */
+const TRANSIENT = ['ERR_NODE_NOT_READY', 'ERR_VOLUME_LOCKED', 'ERR_VOLUME_CLOSED']
+
+export interface CopyRpcDeps {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly self: NodeId
+  readonly channels: BulkChannelProvider
+  readonly vms: VmManager
+  readonly isAuthority: (node: NodeId) => boolean
+  readonly isReachable: (node: NodeId) => boolean
+}
+
+/** A connection to one host's copy. */
+export interface CopyLink extends Disposable {
+  ask(request: CopyRequest, signal: AbortSignal, bytes?: Uint8Array): Promise<CallMessage>
+}
+
+/** Connects to the copy on a node, which may be this one. */
+export async function connectCopy(
+  { self, vms, channels }: CopyRpcDeps,
+  { vm, node }: { readonly vm: VmDefinition; readonly node: NodeId },
+  signal: AbortSignal,
+): Promise<CopyLink> {
+  const name = copyNameOf(vm)
+  if (node === self) {
+    const copy = new LocalCopy(vms, self, name)
+    return {
+      ask: (value, until, bytes = new Uint8Array()) => copy.perform({ value, bytes }, until),
+      [Symbol.dispose]: () => copy[Symbol.dispose](),
+    }
+  }
+  const channel = await within(OPEN_MS_MAX, signal, (until) =>
+    channels.open(node, `${PREFIX}${name.vm}/${name.folder}`, { signal: until }),
+  ).catch((cause: unknown) => {
+    signal.throwIfAborted()
+    throw new NotReadyError('it does not answer', { cause })
+  })
+  const client = new CallClient(channel)
+  return {
+    ask: (value, until, bytes) =>
+      client.call({ value, ...(bytes && { bytes }) }, { signal: until }),
+    [Symbol.dispose]: () => client[Symbol.dispose](),
+  }
+}
+
+/**
+ * Sends one idempotent request, and returns the value of its response.
+ * @param patienceMs - how long to repeat it while a reachable host is not ready for it
+ */
+export async function askCopy(
+  deps: CopyRpcDeps,
+  copy: { readonly vm: VmDefinition; readonly node: NodeId },
+  request: CopyRequest,
+  { signal, patienceMs }: { readonly signal: AbortSignal; readonly patienceMs: number },
+): Promise<unknown> {
+  const { clock, isReachable } = deps
+  const askOnce = async (): Promise<unknown> => {
+    using link = await connectCopy(deps, copy, signal)
+    return (await link.ask(request, signal)).value
+  }
+  for (const until = clock.now() + patienceMs; ; await pause(RETRY_MS, signal, clock)) {
+    signal.throwIfAborted()
+    if (!isReachable(copy.node)) throw new NotReadyError('it is unreachable')
+    try {
+      return await askOnce()
+    } catch (error) {
+      if (!isTransient(error) || clock.now() >= until) throw error
+    }
+  }
+}
+
+export const isTransient = (error: unknown): boolean => TRANSIENT.includes(codeOf(error))
+
+/** Serves full nodes until `signal` aborts and their requests have ended. Never rejects. */
+export async function serveCopies(deps: CopyRpcDeps, signal: AbortSignal): Promise<void> {
+  const served = new Map<BulkChannel, Promise<void>>()
+  try {
+    for await (const channel of deps.channels.accept(PREFIX, { signal })) {
+      const done = serve(deps, channel).finally(() => served.delete(channel))
+      served.set(channel, done)
+    }
+  } catch (error) {
+    if (!signal.aborted)
+      deps.logger.log('warn', 'snapshots are not served', { error: String(error) })
+  }
+  for (const channel of served.keys()) channel.abort(new Error('the node stops'))
+  await Promise.all(served.values())
+}
+
+async function serve({ self, vms, isAuthority }: CopyRpcDeps, channel: BulkChannel): Promise<void> {
+  const [vm = '', folder = ''] = channel.purpose.slice(PREFIX.length).split('/')
+  using copy = new LocalCopy(vms, self, { vm, folder })
+  await serveCalls(channel, async (request, signal) => {
+    if (isAuthority(channel.remote)) return await copy.perform(request, signal)
+    throw new NotReadyError('only full nodes may use the disks of VMs')
+  })
+}

@@ -1,0 +1,122 @@
+/**
+ * Returns a VM's disk to a snapshot. The definition records the rollback first, which stops the VM
+ * and keeps it from booting. Every later step can be repeated, so any full node can finish it.
+ */
+import { codeOf, ConflictError, NotReadyError, withRemedy } from '@mycelium/component'
+import {
+  type NewSnapshot,
+  newSnapshotId,
+  type Snapshots,
+  type SnapshotView,
+  withNewSnapshot,
+} from '@mycelium/storage/component'
+import { type VmDefinition, volumeNameOf, withVersion } from '../definition.ts'
+import { definitionOf, startAgain, stoppedOn, writeOff } from '../handlers/lifecycle.ts'
+import { type VmLockDeps, withVmLock } from '../vm-lock.ts'
+import { askStopped, completeHostsOf, holdersOf, holdingsOf } from './holdings.ts'
+import type { CopyRpcDeps } from './peer-rpc.ts'
+import { snapshotAway } from './snapshot-reader.ts'
+import { checkUsable, takeListed } from './take.ts'
+
+export interface RollbackDeps extends CopyRpcDeps, VmLockDeps {
+  readonly volumeSnapshots: Snapshots
+}
+
+type Details = Pick<NewSnapshot, 'details'>
+
+/** Rolls back, and boots the VM if it ran. Returns the id of the snapshot that undoes that. */
+export async function rollBack(
+  deps: RollbackDeps,
+  before: VmDefinition,
+  target: SnapshotView,
+  { details, signal }: Details & { readonly signal: AbortSignal },
+): Promise<string> {
+  const { vms, clock } = deps
+  const { name } = before
+  if (target.nodes.length === 0) throw snapshotAway(before, target.name)
+  return await withVmLock(deps, name, { wait: true, signal }, async (held) => {
+    signal.throwIfAborted()
+    const { active } = await vms.leases.view(name)
+    const undo = newSnapshotId()
+    const begin = (now: VmDefinition): VmDefinition | undefined => {
+      if (now.rollback?.undo === undo) return undefined
+      if (now.id !== before.id) throw new ConflictError(`${name} has just been replaced`)
+      checkUsable(now)
+      const startsAgain = !now.isStopped || now.startsAgain
+      const next = { ...stoppedOn(now, active), startsAgain, rollback: { to: target.id, undo } }
+      const wish = { id: undo, reason: 'rollback', details } as const
+      const snapshots = now.disk ? withNewSnapshot(next, wish, clock.unixMs()) : now.snapshots
+      return withVersion({ ...next, snapshots })
+    }
+    const vm = await vms.definitions.change(name, begin, { signal: held })
+    // From here on it is finished even if its caller has gone.
+    if (vm.disk) return await finishOnHosts(deps, vm, held).then(() => undo)
+    try {
+      await vms.leases.until(name, (now) => now.active === undefined, { signal: held })
+      const options = { details, signal: held }
+      return (await deps.volumeSnapshots.rollBack(volumeNameOf(vm), target.name, options)).id
+    } finally {
+      await end(deps, vm, held)
+    }
+  })
+}
+
+/** Finishes a rollback whose daemon has died. It does nothing while that daemon is at work. */
+export async function resumeRollback(deps: RollbackDeps, { name }: VmDefinition): Promise<void> {
+  await withVmLock(deps, name, { wait: false }, async (held) => {
+    const vm = await definitionOf(deps.vms, name)
+    if (vm.rollback === undefined) return
+    // A volume finishes its own rollback before it is attached.
+    await (vm.disk ? finishOnHosts(deps, vm, held) : end(deps, vm, held))
+    deps.logger.log('info', 'interrupted rollback of a VM finished', { vm: name })
+  }).catch((error: unknown) => {
+    if (codeOf(error) !== 'ERR_LEASE_HELD') throw error
+  })
+}
+
+/** If it rejects, the VM either keeps its data and is free to boot, or the rollback is pending. */
+async function finishOnHosts(
+  deps: RollbackDeps,
+  vm: VmDefinition,
+  signal: AbortSignal,
+): Promise<void> {
+  const { vms } = deps
+  const { name, snapshots = [], rollback: { to: id = '', undo = '' } = {} } = vm
+  await vms.leases.until(name, ({ active }) => active === undefined, { signal })
+  if (snapshots.find((one) => one.id === undo)?.sizeBytes === undefined) {
+    try {
+      await writeOff(vms, vm)
+      await takeListed(deps, vm, undo, signal)
+    } catch (cause) {
+      // No host has been asked to change its copy yet.
+      await end(deps, vm, signal)
+      throw notRolledBack(vm, withRemedy(cause))
+    }
+  }
+  const nodes = holdersOf(await holdingsOf(deps, vm, signal), id)
+  const { values, failures } = await askStopped(
+    deps,
+    { vm, nodes },
+    { type: 'roll-back', id },
+    signal,
+  )
+  const isDone = values.size > 0
+  // The new lease shuts out every other copy, also one whose host may have rolled back unseen.
+  const inSync = isDone ? [...values.keys()] : await completeHostsOf(deps, vm, signal)
+  await vms.leases.nameComplete(name, { inSync, ...(!isDone && { mayDiffer: true }) })
+  await end(deps, vm, signal)
+  if (!isDone) throw notRolledBack(vm, failures.join('; ') || 'no reachable host has the snapshot')
+}
+
+async function end({ vms }: RollbackDeps, vm: VmDefinition, signal: AbortSignal): Promise<void> {
+  const ended = (now: VmDefinition): VmDefinition | undefined =>
+    now.rollback?.undo === vm.rollback?.undo
+      ? withVersion({ ...now, rollback: undefined })
+      : undefined
+  await vms.definitions.change(vm.name, ended, { signal })
+  await startAgain(vms, vm.name, { signal })
+}
+
+function notRolledBack({ name }: VmDefinition, why: string): NotReadyError {
+  return new NotReadyError(`${name} keeps its data, because the rollback failed: ${why}`)
+}
