@@ -26,6 +26,12 @@ export {
 } from './cli/node-options.ts'
 export { confirm, prompt } from './cli/prompt.ts'
 export { RenamedOption } from './cli/renamed-option.ts'
-export { readPassword, readToken, type SecretInit, withPassphrase } from './cli/secret-source.ts'
+export {
+  readLogin,
+  readPassword,
+  readToken,
+  type SecretInit,
+  withPassphrase,
+} from './cli/secret-source.ts'
 export { inOneLine, renderDuration, renderTable } from './cli/table.ts'
 export { printsVerbatim, printVerbatim } from './cli/verbatim.ts'

@@ -32,6 +32,18 @@ export async function readPassword(init: SecretInit, options: AbortOptions): Pro
   return new Secret(decodeText(await readSecret(init, options)).trim())
 }
 
+/** Reads the credentials of S3 or WebDAV from `--login-file`, or asks for them. */
+export async function readLogin(
+  file: string | undefined,
+  signal: AbortSignal,
+): Promise<{ readonly user: string; readonly password: string }> {
+  const init = { what: 'login (USER:PASSWORD)', flag: '--login-file', file }
+  const text = (await readPassword(init, { signal })).reveal()
+  const [, user, password] = /^(.+?)(?::|\r?\n)(.+)$/.exec(text) ?? []
+  if (user !== undefined && password !== undefined) return { user, password }
+  throw new UsageError('the credentials must be USER:PASSWORD, or each on its own line')
+}
+
 /**
  * Calls `use` with the passphrase, including any quotes. If that is wrong, it retries without the
  * quotes, and then with the raw bytes read as UTF-8, because earlier versions encrypted with those

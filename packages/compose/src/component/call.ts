@@ -25,7 +25,7 @@ export interface Call {
 
 /** Wraps a conversation in a {@link Call}. */
 export function callOf(
-  conversation: Conversation,
+  conversation: Pick<Conversation, 'send' | 'receive'>,
   signal: AbortSignal,
   clock: Clock,
 ): Call & Disposable {

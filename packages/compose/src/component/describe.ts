@@ -15,7 +15,7 @@ import type { ProjectView } from './commands.ts'
 import type { Context, Lan, Vm } from './context.ts'
 import { outOfMemoryNotes } from './describe-usage.ts'
 import { withEngine } from './engine-access.ts'
-import { findGuest, halfRemoved } from './guest.ts'
+import { findGuest, halfRemoved, isolatedNote } from './guest.ts'
 import { offeredHealth, offeredRestarts } from './health-offers.ts'
 import type { ProjectRecord } from './store.ts'
 
@@ -211,6 +211,7 @@ function notesOf(
 ): string[] {
   const { name, stage } = record
   if (stage === 'removing') return [halfRemoved(record)]
+  if (record.isFilling) return ['It is being cloned or restored. If that has ended, repeat it.']
   if (vm?.convertsTo) {
     const when = vm.survive === 'restart' ? `, once ${vm.hosts[0]} with its volumes is up` : ''
     return [`If its deploy was interrupted, it soon boots as it was before${when}.`]
@@ -224,6 +225,7 @@ function notesOf(
     notes.push(`To start it: mycelium start ${name}`)
   else if (vm.state === 'running' && conditions === undefined)
     notes.push(`Its engine does not answer yet. If this persists: mycelium vm console ${name}`)
+  if (vm?.isIsolated) notes.push(isolatedNote(record))
   return notes
 }
 

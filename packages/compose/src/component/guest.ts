@@ -40,7 +40,7 @@ export async function findVm(
   }
 }
 
-export function isGuestOf(record: ProjectRecord, vm: Vm | undefined): boolean {
+export function isGuestOf(record: ProjectRecord, vm: Pick<Vm, 'belongsTo'> | undefined): boolean {
   return vm?.belongsTo === ownerOf(record)
 }
 
@@ -76,6 +76,11 @@ export function halfRemoved({ name }: ProjectRecord): string {
   return `${name} is being removed. To finish that: mycelium rm ${name} --volumes`
 }
 
+/** Returns the message for a clone that has no route out yet. */
+export function isolatedNote({ name }: Pick<ProjectRecord, 'name'>): string {
+  return `${name} is a copy without a route out, until a deploy or mycelium vm connect ${name}`
+}
+
 function ownerOf({ name, id }: ProjectRecord): string {
   return `project ${name} ${id}`
 }
@@ -90,7 +95,8 @@ export function explainingFailure(
     if (error instanceof Error && codeOf(error) === 'ERR_COMPOSE_FAILED') {
       // The gateways of a new guest open while it boots, so read its current state.
       const vm = await findGuest(context, record, options).catch(() => undefined)
-      if (vm?.noWayOut !== undefined) error.message += `; ${vm.noWayOut}`
+      if (vm?.isIsolated) error.message += `; ${isolatedNote(record)}`
+      else if (vm?.noWayOut !== undefined) error.message += `; ${vm.noWayOut}`
     }
     throw error
   }

@@ -13,6 +13,7 @@ import { exec, logs } from './handlers/inspect.ts'
 import { remove, restart, start, stop, update } from './handlers/lifecycle.ts'
 import { list } from './handlers/list.ts'
 import { plan } from './handlers/plan.ts'
+import { createProjectDisks, type ProjectsOfNode } from './snapshots/project-disks.ts'
 import { ProjectStore } from './store.ts'
 import { Reconciler } from './reconciler.ts'
 
@@ -66,6 +67,9 @@ export function createProjects(deps: ProjectsDeps): RunningComponent<Commands> {
       'project.failover': changing(failover),
       'project.remove': changing(remove),
     },
+    provides: {
+      projectDisks: createProjectDisks(context, stopped.signal),
+    } satisfies ProjectsOfNode,
     offers: () => reconciler.offers,
     refresh: async () => {
       summary = await summarize(context, stopped.signal)

@@ -1,9 +1,8 @@
 import { nodeId, UsageError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import type { SignedRecordStoreDeps } from '@mycelium/spores/component'
+import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { PROJECTS_PREFIX } from './commands.ts'
-import { NamedStore } from './named-store.ts'
 
 /** The schema is loose, so that an update preserves the fields of later versions. */
 const schema = z.looseObject({
@@ -28,6 +27,10 @@ const schema = z.looseObject({
   shares: z.array(z.string()).optional(),
   /** The share that stands for each host path of its Compose file. */
   sharePaths: z.record(z.string(), z.string()).optional(),
+  /** The `Deployment` that the last deploy or update has replaced, for `rollback --keep-data`. */
+  previous: z.unknown().optional(),
+  /** True until a clone or a restore has written all of its disk. */
+  isFilling: z.boolean().optional(),
 })
 
 /** A project's record in the shared state. Its VM has its settings, and its guest all the rest. */

@@ -3,7 +3,9 @@
  * one.
  */
 import { NotReadyError } from '@mycelium/component'
+import type { SnapshotView } from '@mycelium/storage/component'
 import { isConverted, isGrown } from '../../core/disk-changes.ts'
+import { rollsBackOnFailure } from '../../core/failure-action.ts'
 import type { OpenContent } from '../../core/project-source.ts'
 import { type Call, SHARED_STATE } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
@@ -15,6 +17,8 @@ import { LOCAL_HOST, sourceOf, type Survey, survey } from './plan.ts'
 import { shapeOf } from '../similar-projects.ts'
 import { moveBridge } from './move-bridge.ts'
 import type { SharesSurvey } from './plan-shares.ts'
+import { undoingFailure } from '../snapshots/rollback.ts'
+import { takeBeforeChange } from '../snapshots/take.ts'
 import type { ProjectRecord } from '../store.ts'
 
 export async function deploy(
@@ -31,22 +35,21 @@ export async function deploy(
   const { mounts, servers, spareServers, lacksRoute } = found.shares
   record = await records.change(record, (now) => sharesOf(input, now.shares), call)
   await prepareGuest(context, { ...found, record }, call)
+  const before = await snapshotIfChanged(context, input, found, call)
   // Ports are published after the services change, unless these need an address or a route first.
   const early = { ...found, outgoing: [...servers, ...spareServers] }
   if (found.host !== undefined && lacksRoute) await publish(context, record, early, call)
   const host = found.host ?? (await publish(context, record, early, call))
   const source = { ...sourceOf(input, host, await context.call('house.list', {}, call)), mounts }
   const bridge = await moveBridge(context, record, source, call)
-  const { changes, conflicts } = await withEngineRetries(
-    context,
-    record,
-    call,
-    async (engine, { onProgress }) => {
+  const apply = () =>
+    withEngineRetries(context, record, call, async (engine, { onProgress }) => {
       record = await records.change(record, () => ({ stage: 'deploying' }), call)
       call.waitFor(`the engine of ${record.name} to apply the project`)
       return await engine.apply(source, { open, onProgress, signal })
-    },
-  ).catch(explainingFailure(context, record, call))
+    }).catch(explainingFailure(context, record, call))
+  const watched = { record, before: rollsBackOnFailure(source.model) ? before : undefined }
+  const { changes, conflicts } = await undoingFailure(context, watched, call, apply)
   if ((found.host !== undefined && !found.isPublished) || spareServers.length > 0)
     await publish(context, record, { ...found, outgoing: servers }, call)
   call.waitFor(SHARED_STATE)
@@ -59,6 +62,24 @@ export async function deploy(
     project: { ...project, notes: [...conflicts, ...bridge.conflicts, ...project.notes] },
     changes: [...found.changes, ...bridge.changes, ...changes],
   }
+}
+
+/** Takes a snapshot, unless the project is new or its engine would change nothing. */
+async function snapshotIfChanged(
+  context: Context,
+  input: Input<'project.deploy'>,
+  { record, vm, host = '', lan, isPublished }: Survey,
+  call: Call,
+): Promise<SnapshotView | undefined> {
+  if (vm === undefined || record.stage === 'new') return undefined
+  const isChanged = await withEngineRetries(context, record, call, (engine) =>
+    engine.preview(sourceOf(input, host, lan), call).then(
+      ({ changes }) => changes.length > 0 || !isPublished,
+      // The deploy itself reports what is wrong.
+      () => true,
+    ),
+  )
+  return isChanged ? await takeBeforeChange(context, record, 'deploy', call) : undefined
 }
 
 /**
@@ -89,7 +110,7 @@ async function prepareGuest(
   call.waitFor(`the hosts of ${name} to change or start its guest`)
   // A standby that is given up must not block the change.
   if (backups < vm.backups) await context.call('vm.protect', { name, backups }, call)
-  const change = { name, memoryMebibytes, cpus, diskMebibytes, survive }
+  const change = { name, memoryMebibytes, cpus, diskMebibytes, survive, connect: vm.isIsolated }
   if (isConverted(vm, settings) || vm.convertsTo) {
     call.onProgress(`stopping the guest of ${name}, to boot it with --survive ${survive}`)
     call.waitFor(`the hosts of ${name} to copy its data`)
@@ -97,6 +118,9 @@ async function prepareGuest(
   } else if (memoryMebibytes !== vm.memoryMebibytes || cpus !== vm.cpus || isGrown(vm, settings)) {
     call.onProgress(`restarting the guest of ${name} in its new size`)
     await context.call('vm.change', change, call)
+  } else if (vm.isIsolated) {
+    call.onProgress(`restarting the guest of ${name} with a route out`)
+    await context.call('vm.change', { name, connect: true }, call)
   }
   if (backups > vm.backups) await context.call('vm.protect', { name, backups }, call)
   if (vm.state === 'stopped') await context.call('vm.start', { name }, call)

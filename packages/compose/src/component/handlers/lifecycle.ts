@@ -1,11 +1,14 @@
 /** Handles the commands that change a project between deploys. */
 import { codeOf, ConflictError } from '@mycelium/component'
+import type { ProjectEngine } from '../../engine/project-engine.ts'
 import { type Call, SHARED_STATE } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { describeSettled } from '../describe.ts'
 import { withEngineRetries, withEngine } from '../engine-access.ts'
 import { checkStarted, explainingFailure, findGuest, guestOf } from '../guest.ts'
+import { undoingFailure } from '../snapshots/rollback.ts'
+import { takeBeforeChange } from '../snapshots/take.ts'
 import type { ProjectRecord } from '../store.ts'
 
 type Chosen = Input<'project.start'>
@@ -93,10 +96,17 @@ export async function update(
       })
     if (isRestarted) changes.push('the guest has a newer system')
   }
-  await withEngineRetries(context, record, call, async (engine) => {
-    call.waitFor(`the engine of ${name} to update the images`)
-    if (only !== 'system') changes.push(...(await engine.update(call)).changes)
-  }).catch(explainingFailure(context, record, call))
+  const inEngine = <Answer>(work: (engine: ProjectEngine) => Promise<Answer>): Promise<Answer> =>
+    withEngineRetries(context, record, call, (engine) => {
+      call.waitFor(`the engine of ${name} to update the images`)
+      return work(engine)
+    }).catch(explainingFailure(context, record, call))
+  const isChanged = await inEngine(async (engine) => only !== 'system' && engine.wouldUpdate(call))
+  if (isChanged) {
+    const before = await takeBeforeChange(context, record, 'update', call)
+    const replace = () => inEngine((engine) => engine.update(call))
+    changes.push(...(await undoingFailure(context, { record, before }, call, replace)).changes)
+  }
   return { project: await describeSettled(context, record, call), changes }
 }
 

@@ -104,6 +104,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
       }
     : await context.call('vm.plan', newVmOf(record, settings), call)
   if (named !== vm) lacks.push(`there is a VM ${name} already: give the project another --name`)
+  if (record.isFilling) lacks.push(`the clone or restore of ${name} has not finished`)
   if (record.stage === 'removing') lacks.push(halfRemoved(record))
   const shares = await surveyShares(context, input, { lan, isShared: settings.isShared }, call)
   lacks.push(...shares.lacks)
@@ -165,6 +166,7 @@ function changesOf(
     vm.convertsTo
       ? 'undo the unfinished change of --survive'
       : vm.state === 'stopped' && 'start its guest',
+    vm.isIsolated === true && `give this copy a route out, ${restarts}`,
     memoryMebibytes !== vm.memoryMebibytes && `memory: ${memoryMebibytes} MiB, ${restarts}`,
     cpus !== vm.cpus && `CPUs: ${cpus}, ${restarts}`,
     ...diskChanges(vm, settings),

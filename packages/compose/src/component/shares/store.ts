@@ -1,7 +1,6 @@
 import { nodeId } from '@mycelium/component'
-import type { SignedRecordStoreDeps } from '@mycelium/spores/component'
+import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/spores/component'
 import * as z from 'zod'
-import { NamedStore } from '../named-store.ts'
 import { SHARES_PREFIX } from './commands.ts'
 
 /** The schema is loose, so that an update preserves the fields of later versions. */

@@ -10,10 +10,10 @@ import {
   type NodeOptions,
   pathsOf,
   renderDuration,
+  readLogin,
   renderTable,
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
-import { readLogin } from '../witness/cli.ts'
 import { type FoundService, type OwnInstance, runCommand, SERVICE_COMMANDS } from './commands.ts'
 
 interface InstanceOptions extends NodeOptions {

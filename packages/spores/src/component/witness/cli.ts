@@ -5,7 +5,6 @@ import {
   NODE_COMMANDS,
   type NodeStatus,
   type ResultOf,
-  UsageError,
 } from '@mycelium/component'
 import {
   type AddCommand,
@@ -14,10 +13,9 @@ import {
   type CommandContext,
   type NodeOptions,
   pathsOf,
-  readPassword,
+  readLogin,
   renderTable,
 } from '@mycelium/component/cli'
-import type { PlaceLogin } from '@mycelium/places'
 import { Option } from 'commander'
 import { adviceOf } from '../advice.ts'
 import type { StateStatus } from '../commands.ts'
@@ -111,18 +109,6 @@ async function describeOutlook(
     }
     await setTimeout(POLL_INTERVAL_MS, undefined, { signal })
   }
-}
-
-/** Reads credentials from a file, or asks for them. */
-export async function readLogin(
-  file: string | undefined,
-  signal: AbortSignal,
-): Promise<PlaceLogin> {
-  const init = { what: 'login (USER:PASSWORD)', flag: '--login-file', file }
-  const text = (await readPassword(init, { signal })).reveal()
-  const [, user, password] = /^(.+?)(?::|\r?\n)(.+)$/.exec(text) ?? []
-  if (user !== undefined && password !== undefined) return { user, password }
-  throw new UsageError('the credentials must be USER:PASSWORD, or each on its own line')
 }
 
 function describeAdded(added: ResultOf<(typeof PLACE_COMMANDS)['place.add']>): readonly string[] {

@@ -1,10 +1,6 @@
 import type { AbortOptions } from '@mycelium/interface'
-import {
-  jsonCodec,
-  SignedRecordStore,
-  type SignedRecordStoreDeps,
-} from '@mycelium/spores/component'
 import type { ZodType } from 'zod'
+import { jsonCodec, SignedRecordStore, type SignedRecordStoreDeps } from './record-store.ts'
 
 /** Stores JSON records by name under one key prefix of the shared state, signed by full nodes. */
 export class NamedStore<Value> {

@@ -1,0 +1,59 @@
+/** Creates a project whose disk is filled from a snapshot or a backup. */
+import { ConflictError } from '@mycelium/component'
+import type { DiskContent, VmTemplate } from '@mycelium/vms'
+import type { Call } from '../call.ts'
+import type { Context } from '../context.ts'
+import { findVm, newVmOf } from '../guest.ts'
+import { remove } from '../handlers/lifecycle.ts'
+import { createRecord } from '../project-ca.ts'
+import { fieldsOf, parseDeployment } from './deployment.ts'
+
+const CLEANUP_MS_MAX = 60_000
+
+/** What a clone or a restore needs to know of a project. Backups store it. */
+export interface ProjectTemplate {
+  /** Its guest, whose name is that of the project. */
+  readonly vm: VmTemplate
+  /** What its last deploy has set outside its disk, as in the details of its snapshots. */
+  readonly deployment?: unknown
+}
+
+/** Creates the project without published ports. What a killed attempt has left is replaced. */
+export async function createFrom(
+  context: Context,
+  { vm, deployment: given }: ProjectTemplate,
+  content: DiskContent,
+  call: Call,
+): Promise<void> {
+  const { records, vmDisks } = context
+  const { name } = vm.settings
+  if ((await records.find(name, call))?.isFilling)
+    await remove(context, { name, volumes: true }, call)
+  if (await findVm(context, name, call))
+    throw new ConflictError(`there is a project or VM ${name} already`)
+  const fresh = { ...createRecord(context, name), isFilling: true }
+  const record = await records.create(fresh, call)
+  if (record.id !== fresh.id) throw new ConflictError(`there is a project ${name} already`)
+  const { belongsTo = '', bootFiles = {} } = newVmOf(record, {})
+  try {
+    call.waitFor(undefined)
+    await vmDisks.createFrom(
+      { ...vm, settings: { ...vm.settings, belongsTo, bootFiles } },
+      content,
+      call,
+    )
+  } catch (error) {
+    // If this fails too, the project is listed as unfinished.
+    const cleanup = { ...call, signal: AbortSignal.timeout(CLEANUP_MS_MAX) }
+    await remove(context, { name, volumes: true }, cleanup).catch(() => {})
+    throw error
+  }
+  const deployment = parseDeployment(given) ?? { stage: 'deployed', ports: [] }
+  // A clone must not make its original look like a renamed copy.
+  const own = vm.isIsolated && { shape: undefined }
+  await records.change(
+    record,
+    () => ({ ...fieldsOf(deployment), ...own, isFilling: undefined }),
+    call,
+  )
+}

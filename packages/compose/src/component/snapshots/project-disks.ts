@@ -1,0 +1,127 @@
+/** The snapshots of projects, as other components get them. */
+import type { AbortOptions } from '@mycelium/interface'
+import type { NewSnapshot, Snapshots, SnapshotView } from '@mycelium/storage/component'
+import type { DiskContent } from '@mycelium/vms'
+import { type Call, callOf } from '../call.ts'
+import type { ProjectView } from '../commands.ts'
+import type { Context } from '../context.ts'
+import { describeSettled } from '../describe.ts'
+import { withReadyEngine } from '../engine-access.ts'
+import { guestOf, isGuestOf } from '../guest.ts'
+import { remove } from '../handlers/lifecycle.ts'
+import { checkFullNode } from '../project-ca.ts'
+import { withProjectLock } from '../project-lock.ts'
+import type { ProjectRecord } from '../store.ts'
+import { createFrom, type ProjectTemplate } from './create-from.ts'
+import { deploymentOf } from './deployment.ts'
+import { revert, rollBack } from './rollback.ts'
+import { takeSnapshot } from './take.ts'
+
+export interface ProjectWorkOptions extends AbortOptions {
+  readonly onProgress?: (line: string) => void
+}
+
+/** A snapshot of a project has its Compose file, images and data. It works on full nodes. */
+export interface ProjectDisks extends Snapshots {
+  take(name: string, snapshot: NewSnapshot, options: ProjectWorkOptions): Promise<SnapshotView>
+  /** It also publishes the ports that the project had then. */
+  rollBack(name: string, snapshot: string, options: ProjectWorkOptions): Promise<SnapshotView>
+  /** Returns all except the data to before the last deploy or update, and describes the changes. */
+  revert(name: string, options: ProjectWorkOptions): Promise<string[]>
+  /** Describes what {@link revert} would do. */
+  previewRevert(name: string, options: ProjectWorkOptions): Promise<string[]>
+  /** Describes all projects that have data. */
+  templates(options: AbortOptions): Promise<ProjectTemplate[]>
+  /** Creates a project without published ports. What a killed attempt has left is replaced. */
+  createFrom(
+    template: ProjectTemplate,
+    content: DiskContent,
+    options: ProjectWorkOptions,
+  ): Promise<void>
+  /** Waits for a project's engine, and for its services to start, and describes it. */
+  settle(name: string, options: ProjectWorkOptions): Promise<ProjectView>
+  /** Removes a project with its data, if it exists. */
+  erase(name: string, options: ProjectWorkOptions): Promise<void>
+}
+
+/** What a component gets with `needs: ['projects']`. */
+export interface ProjectsOfNode {
+  readonly projectDisks: ProjectDisks
+}
+
+type Work<Result> = (record: ProjectRecord, call: Call) => Promise<Result>
+
+export function createProjectDisks(context: Context, stopped: AbortSignal): ProjectDisks {
+  const { vmDisks, records, clock } = context
+  const calling = async <Result>(
+    { signal = stopped, onProgress }: ProjectWorkOptions,
+    work: (call: Call) => Promise<Result>,
+  ): Promise<Result> => {
+    checkFullNode(context)
+    const send = async (message: object): Promise<void> => {
+      if ('line' in message) onProgress?.(String(message.line))
+    }
+    using call = callOf(
+      { send, receive: async () => undefined },
+      AbortSignal.any([signal, stopped]),
+      clock,
+    )
+    return await work(call)
+  }
+  const reading = <Result>(name: string, options: ProjectWorkOptions, work: Work<Result>) =>
+    calling(options, async (call) => await work(await records.get(name, call), call))
+  const locked = <Result>(
+    name: string,
+    options: ProjectWorkOptions,
+    work: (call: Call) => Promise<Result>,
+  ) => calling(options, (call) => withProjectLock(context, name, call, work))
+  const changing = <Result>(name: string, options: ProjectWorkOptions, work: Work<Result>) =>
+    locked(name, options, async (call) => await work(await records.get(name, call), call))
+  return {
+    list: (...given) => vmDisks.list(...given),
+    remove: (...given) => vmDisks.remove(...given),
+    open: (...given) => vmDisks.open(...given),
+    // The lock keeps a snapshot out of the middle of a deploy.
+    take: (name, wish, options) =>
+      changing(name, options, (record, call) => takeSnapshot(context, record, wish, call)),
+    rollBack: (name, snapshot, options) =>
+      changing(name, options, (record, call) => rollBack(context, record, snapshot, call)),
+    revert: (name, options) =>
+      changing(name, options, (record, call) => revert(context, record, call)),
+    previewRevert: (name, options) =>
+      reading(name, options, (record, call) =>
+        withReadyEngine(
+          context,
+          record,
+          call,
+          async (engine) => (await engine.previewRevert(call)).changes,
+        ),
+      ),
+    templates: (options) => templatesOf(context, options),
+    createFrom: (template, content, options) =>
+      locked(template.vm.settings.name, options, (call) =>
+        createFrom(context, template, content, call),
+      ),
+    settle: (name, options) =>
+      reading(name, options, async (record, call) => {
+        if ((await guestOf(context, record, call)).state !== 'stopped')
+          await withReadyEngine(context, record, call, async () => {})
+        return await describeSettled(context, record, call)
+      }),
+    erase: (name, options) =>
+      locked(name, options, async (call) => {
+        if (await records.find(name, call)) await remove(context, { name, volumes: true }, call)
+      }),
+  }
+}
+
+async function templatesOf(context: Context, options: AbortOptions): Promise<ProjectTemplate[]> {
+  const guests = await context.vmDisks.templates(options)
+  const templates: ProjectTemplate[] = []
+  for (const record of await context.records.list(options)) {
+    const vm = guests.find(({ settings }) => isGuestOf(record, settings))
+    if (vm === undefined || record.stage === 'new' || record.stage === 'removing') continue
+    templates.push({ vm, deployment: await deploymentOf(context, record, options) })
+  }
+  return templates
+}
