@@ -3,7 +3,7 @@ const layers = [
   ['interface'],
   ['disk', 'grpc', 'simulator'],
   ['identity', 'raft', 'lease', 'images', 'places', 'volume'],
-  ['fabric', 'backup'],
+  ['fabric'],
   ['component'],
   ['rhizomorph', 'consensus'],
   ['ram', 'spores', 'tasks', 'endpoints', 'gateway', 'nbd'],
@@ -12,6 +12,7 @@ const layers = [
   ['endophyte'],
   ['vms'],
   ['compose', 'kubernetes'],
+  ['backup'],
   ['drills'],
   ['node'],
 ]

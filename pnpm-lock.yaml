@@ -42,15 +42,39 @@ importers:
         specifier: ^2.0.0
         version: 2.5.0
     devDependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../component
+      '@mycelium/compose':
+        specifier: workspace:^
+        version: link:../compose
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../identity
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../spores
+      '@mycelium/storage':
+        specifier: workspace:^
+        version: link:../storage
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../vms
       '@mycelium/volume':
         specifier: workspace:^
         version: link:../volume
+      commander:
+        specifier: 15.1.0
+        version: 15.1.0
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
   packages/cni:
     dependencies:
@@ -126,6 +150,9 @@ importers:
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
+      '@mycelium/storage':
+        specifier: workspace:^
+        version: link:../storage
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
@@ -629,6 +656,9 @@ importers:
       '@multiformats/multiaddr':
         specifier: 13.0.3
         version: 13.0.3
+      '@mycelium/backup':
+        specifier: workspace:^
+        version: link:../backup
       '@mycelium/cni':
         specifier: workspace:^
         version: link:../cni

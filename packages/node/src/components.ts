@@ -1,3 +1,4 @@
+import { backupComponents } from '@mycelium/backup/component'
 import { cniComponent } from '@mycelium/cni/component'
 import type { Component } from '@mycelium/component'
 import { projectsComponent, sharesComponent } from '@mycelium/compose/component'
@@ -43,6 +44,7 @@ export const COMPONENTS: readonly Component[] = [
   ...vmComponents,
   sharesComponent,
   projectsComponent,
+  ...backupComponents,
   kubernetesComponent,
   drillsComponent,
 ]

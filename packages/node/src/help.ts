@@ -18,6 +18,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     'update',
     'rm',
   ],
+  'Snapshots and backups:': ['snapshot', 'clone', 'rollback', 'backup', 'restore', 'recover'],
   'Resources:': [
     'vm',
     'image',

@@ -1,0 +1,18 @@
+import type { NodeContext, RunningComponent, SharedState } from '@mycelium/component'
+import { BACKUPS_PREFIX, NO_TARGET_FIX } from './constants.ts'
+
+/** Creates the component that says in `status` that projects have no backup at all. */
+export function createBackupAdvice({ state }: NodeContext & SharedState): RunningComponent {
+  let hasTarget = true
+  return {
+    handlers: {},
+    refresh: async () => {
+      hasTarget = (await state.range({ prefix: BACKUPS_PREFIX }, { limit: 1 })).items.length > 0
+    },
+    status: () => ({
+      fields: hasTarget
+        ? {}
+        : { backupAdvice: `none: no project is backed up. To do: ${NO_TARGET_FIX}` },
+    }),
+  }
+}

@@ -1,0 +1,167 @@
+import { EXIT_FAILED, EXIT_OK } from '@mycelium/component'
+import {
+  type CommandContext,
+  inOneLine,
+  renderDuration,
+  renderTable,
+} from '@mycelium/component/cli'
+import { parseSize, renderSize } from '@mycelium/storage/component'
+import { renderMoment } from '../../core/moment.ts'
+import type { BackupOverview } from '../commands.ts'
+import { NETWORK_KEY, NO_TARGET_FIX } from '../constants.ts'
+import { type Action, agrees, call, loginOf, passphraseOf, sourceOf, targetOf } from './client.ts'
+
+const to: Action = async ([text = ''], options, context) => {
+  const { at, timeZone, keepDays: days, keepWeeks: weeks, keepMonths: months, limit } = options
+  const { url } = targetOf(text)
+  const bytesPerSecondMax = limit === undefined ? undefined : limit === '0' ? 0 : parseSize(limit)
+  const { target } = await call('backup.show', {}, options, context)
+  // The daemon keeps the credentials of its present target.
+  const isKnown = target?.url === url && options.loginFile === undefined
+  const login = isKnown ? undefined : await loginOf(text, options, context)
+  const passphrase =
+    options.passphraseFile === undefined ? undefined : await passphraseOf(options, context)
+  const wishes = {
+    at: at?.replace(/^\d:/, '0$&'),
+    timeZone,
+    keep: { days, weeks, months },
+    bytesPerSecondMax,
+  }
+  const result = await call('backup.to', { url, login, passphrase, ...wishes }, options, context)
+  const { overview, passphrase: generated } = result
+  const isFirst =
+    overview.items.every(({ saved }) => saved === undefined) && !overview.target?.isPaused
+  context.result('mycelium.backup.to/1', result, () => [
+    ...(generated
+      ? [
+          'Write this passphrase down, away from these machines. Nothing else opens the backups:',
+          '',
+          `  ${generated}`,
+          '',
+        ]
+      : []),
+    scheduleLine(overview),
+    ...result.notes.map((note) => `warning: ${note}`),
+    ...(isFirst
+      ? [context.typed('The first backup begins now. To see its progress: mycelium backup')]
+      : []),
+  ])
+  return EXIT_OK
+}
+
+const show: Action = async (_, options, context) =>
+  report('show', await call('backup.show', {}, options, context), context)
+const run: Action = async (names, options, context) =>
+  report('run', await call('backup.run', { names: [...names] }, options, context), context, [
+    'backup-failed',
+  ])
+const test: Action = async (names, options, context) =>
+  report('test', await call('backup.test', { names: [...names] }, options, context), context, [
+    'backup-test-failed',
+    'backup-untested',
+  ])
+const check: Action = async (_, options, context) =>
+  report(
+    'check',
+    await call('backup.check', { repair: options.repair }, options, context),
+    context,
+    ['backup-damaged'],
+  )
+const pauseWith =
+  (isPaused: boolean): Action =>
+  async (_, options, context) =>
+    report('pause', await call('backup.pause', { isPaused }, options, context), context, [])
+
+const backups: Action = async ([name], options, context) => {
+  const result = await call(
+    'backup.list',
+    { name, from: await sourceOf(options, context) },
+    options,
+    context,
+  )
+  const rows = result.backups.map((one) => [one.name, renderMoment(one.time), one.id.slice(0, 8)])
+  context.result('mycelium.backup.list/1', result, () => [
+    ...(rows.length === 0
+      ? ['There are no backups yet.']
+      : renderTable(['NAME', 'TIME', 'ID'], rows)),
+    ...result.damaged.map((id) => `warning: the backup ${id.slice(0, 8)} cannot be read`),
+  ])
+  return EXIT_OK
+}
+
+const removeBackups: Action = async ([name = ''], options, context) => {
+  const { length } = (await call('backup.list', { name }, options, context)).backups
+  if (
+    !(await agrees([`This deletes all backups of ${name} (${length}) for good.`], options, context))
+  )
+    return EXIT_FAILED
+  const result = await call('backup.remove', { name }, options, context)
+  context.result('mycelium.backup.remove/1', result, () => [`The backups of ${name} are deleted.`])
+  return EXIT_OK
+}
+
+const passphrase: Action = async (_, options, context) => {
+  const result = await call('backup.passphrase', {}, options, context)
+  context.result('mycelium.backup.passphrase/1', result, () => [result.passphrase])
+  return EXIT_OK
+}
+
+const off: Action = async (_, options, context) => {
+  const lines = [
+    'Nothing is backed up any more, and the network forgets the passphrase.',
+    'To see it first: mycelium backup passphrase',
+  ]
+  if (!(await agrees(lines, options, context))) return EXIT_FAILED
+  await call('backup.off', {}, options, context)
+  context.result('mycelium.backup.off/1', {}, () => [
+    'Backups are off. Those that exist stay where they are.',
+  ])
+  return EXIT_OK
+}
+
+/**
+ * Prints the overview, and returns the exit code.
+ * @param failures - the problems for which the command fails. By default, all do.
+ */
+function report(
+  command: string,
+  overview: BackupOverview,
+  context: CommandContext,
+  failures?: readonly string[],
+): number {
+  context.result(`mycelium.backup.${command}/1`, overview, () =>
+    overviewLines(overview).map((line) => context.typed(line)),
+  )
+  return overview.problems.some(({ name }) => failures?.includes(name) ?? true)
+    ? EXIT_FAILED
+    : EXIT_OK
+}
+
+function overviewLines(overview: BackupOverview): string[] {
+  const { target, items, activity, problems } = overview
+  if (target === undefined) return [`Nothing is backed up. To do: ${NO_TARGET_FIX}`]
+  const ago = (time: number): string => `${renderDuration(Math.max(0, Date.now() - time))} ago`
+  const rows = items.map(({ name, saved, tested }) => [
+    name === NETWORK_KEY ? '(the network)' : name,
+    saved ? `${ago(saved.time)}, ${renderSize(saved.sentBytes)} new` : 'not yet',
+    tested ? `${ago(tested.time)}: ${tested.summary}` : 'not yet',
+  ])
+  return [
+    scheduleLine(overview),
+    ...renderTable(['NAME', 'SAVED', 'TESTED'], rows),
+    ...(activity === undefined ? [] : [`Now on ${activity}`]),
+    ...problems.flatMap(({ message, fix }) => [`warning: ${inOneLine(message)}`, `  -> ${fix}`]),
+  ]
+}
+
+function scheduleLine({ target }: BackupOverview): string {
+  const { url, at, timeZone, keep, bytesPerSecondMax } = target!
+  const limit = bytesPerSecondMax > 0 ? `, at up to ${renderSize(bytesPerSecondMax)} a second` : ''
+  const kept = `${keep.days} days, ${keep.weeks} weeks and ${keep.months} months`
+  return `Everything is saved to ${url} at ${at} (${timeZone})${limit}, and kept for ${kept}.`
+}
+
+export const BACKUP_ACTIONS = {
+  ...{ to, show, run, test, check, backups, removeBackups, passphrase, off },
+  ...{ pause: pauseWith(true), resume: pauseWith(false) },
+} as const

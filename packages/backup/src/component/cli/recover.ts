@@ -1,0 +1,144 @@
+/** `mycelium recover` gives an empty data directory the identity and state of a lost network. */
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+import {
+  AlreadyRunningError,
+  clientOf,
+  ConflictError,
+  EXIT_OK,
+  isAnswering,
+  NODE_COMMANDS,
+  UsageError,
+  writeStateFile,
+} from '@mycelium/component'
+import { type CommandContext, pathsOf } from '@mycelium/component/cli'
+import { STATE_COMMANDS } from '@mycelium/spores/component'
+import { renderMoment } from '../../core/moment.ts'
+import { openRepository } from '../../repository.ts'
+import type { BackupInfo, StoredBackup } from '../../types.ts'
+import { NETWORK_KEY, RECOVERY_FILE } from '../constants.ts'
+import { hasDisk, keyOf, type Manifest, parseManifest } from '../manifest.ts'
+import type { Handover } from '../recovery.ts'
+import { type Action, choiceOf, loginOf, passphraseOf, targetOf } from './client.ts'
+
+const CONNECT_MS_MAX = 2_000
+/** The settings that a machine has by itself, or that name its own hardware. */
+const OWN_SETTINGS = ['listen', 'announce', 'nodeName']
+
+export const recover: Action = async ([text = ''], options, context) => {
+  const { signal, offline } = context
+  const paths = pathsOf(options)
+  const { until = Infinity, id } = choiceOf(options)
+  if (id !== undefined) throw new UsageError('--at of recover must be a date or a time')
+  if (await isAnswering(paths.socket)) throw new AlreadyRunningError(paths.socket)
+  const access = {
+    url: targetOf(text).url,
+    login: await loginOf(text, options, context),
+    passphrase: await passphraseOf(options, context),
+  }
+  await using repository = await openRepository(access.url, { ...access, signal })
+  const backups = (await repository.list({ signal })).backups.filter(({ time }) => time <= until)
+  const last = backups.findLast(({ name }) => name === NETWORK_KEY)
+  if (last === undefined)
+    throw new UsageError(
+      `${access.url} has no backup of a network${until < Infinity ? ' up to that time' : ''}`,
+    )
+  const stored = await repository.open(last.id, { signal })
+  const manifest = parseManifest('network', stored.manifest)
+  if (!options.force) await checkSilent(manifest, signal)
+  const backup = await readState(stored, manifest, context)
+  const { pending, lost } = contentsOf(manifest, backups)
+  const path = join(paths.dataFolder, 'components', 'backups', RECOVERY_FILE)
+  const init = { paths, signal, offline }
+  // With that file, an earlier attempt has restored the identity already.
+  if (!existsSync(path)) await clientOf(NODE_COMMANDS)('identity.restore', manifest.identity, init)
+  await writeStateFile(
+    path,
+    JSON.stringify({ access, networkId: last.id, pending } satisfies Handover),
+  )
+  await clientOf(STATE_COMMANDS)('kv.restore', { backup }, init)
+  const { network, config } = manifest
+  const result = { network, time: last.time, restored: pending.map(({ key }) => key), lost, config }
+  context.result('mycelium.recover/1', result, () =>
+    linesOf(result).map((line) => context.typed(line)),
+  )
+  return EXIT_OK
+}
+
+/** Refuses while a former full node answers, because its state is newer than the backup. */
+async function checkSilent({ fullNodes }: Manifest<'network'>, signal: AbortSignal): Promise<void> {
+  const probes = fullNodes.flatMap(({ node, name = node, addresses }) =>
+    addresses.map(async (address) => {
+      const [, host, port] =
+        /^\/(?:ip[46]|dns[46]?)\/([^/]+)\/tcp\/(\d+)(?!.*p2p-circuit)/.exec(address) ?? []
+      if (host === undefined) return []
+      const socket = connect({ host, port: Number(port) })
+      const until = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_MS_MAX)])
+      const isOpen = await once(socket, 'connect', { signal: until }).then(
+        () => true,
+        () => false,
+      )
+      socket.on('error', () => {}).destroy()
+      return isOpen ? [`${name} at ${host} port ${port}`] : []
+    }),
+  )
+  const [answering] = (await Promise.all(probes)).flat()
+  signal.throwIfAborted()
+  if (answering === undefined) return
+  throw new ConflictError(
+    `a former full node still answers (${answering}), and a recovery would give up its ` +
+      'newer data. To do: join new machines to it, or give --force if that is another machine',
+  )
+}
+
+async function readState(
+  stored: StoredBackup,
+  { stateBytes }: Manifest<'network'>,
+  { signal }: CommandContext,
+): Promise<string> {
+  const bytes = Buffer.alloc(stored.sizeBytes)
+  await stored.asVolume().read(0, bytes, { signal })
+  return bytes.toString('base64', 0, stateBytes)
+}
+
+function contentsOf({ subjects }: Manifest<'network'>, backups: readonly BackupInfo[]) {
+  const all = subjects.map((one) => {
+    const key = keyOf(one)
+    return {
+      key,
+      hasDisk: hasDisk(one),
+      id: hasDisk(one) ? backups.findLast(({ name }) => name === key)?.id : undefined,
+    }
+  })
+  const isLost = (one: (typeof all)[number]): boolean => one.hasDisk && one.id === undefined
+  return {
+    pending: all.filter((one) => !isLost(one)).map(({ key, id }) => ({ key, id })),
+    lost: all.filter(isLost).map(({ key }) => key),
+  }
+}
+
+function linesOf(result: {
+  readonly network: { readonly name: string }
+  readonly time: number
+  readonly restored: readonly string[]
+  readonly lost: readonly string[]
+  readonly config: Readonly<Record<string, unknown>>
+}): string[] {
+  const { network, time, restored, lost, config } = result
+  const settings = Object.entries(config).filter(([key]) => !OWN_SETTINGS.includes(key))
+  return [
+    `This machine has the identity and the state of ${network.name}, as of ${renderMoment(time)}.`,
+    ...(lost.length > 0 ? [`warning: these had no backup, and are lost: ${lost.join(', ')}`] : []),
+    ...(settings.length > 0
+      ? ['The former node had these settings. Put those that you still need into config.yaml:']
+      : []),
+    ...settings.map(([key, value]) => `  ${key}: ${JSON.stringify(value)}`),
+    'Next:',
+    `  1. Start the node, which restores ${restored.join(', ') || 'no disks'}: mycelium up`,
+    '  2. Follow its progress: mycelium backup',
+    '  3. Join the other machines as new ones: mycelium code',
+    '  4. When all is well, turn backups on again: mycelium backup resume',
+  ]
+}

@@ -1,0 +1,111 @@
+import { EXIT_FAILED, EXIT_OK } from '@mycelium/component'
+import { type CommandContext, renderDuration, renderTable } from '@mycelium/component/cli'
+import { renderMoment } from '../../core/moment.ts'
+import type { Result } from '../commands.ts'
+import { type Action, agrees, call } from './client.ts'
+
+const snapshots: Action = async ([name], options, context) => {
+  const result = await call('snapshot.list', { name }, options, context)
+  const rows = result.disks.flatMap((disk) =>
+    disk.snapshots.map((one) => [
+      ...[disk.name, one.name, renderMoment(one.time), renderDuration(Date.now() - one.time)],
+      one.nodes.join(', ') || 'no reachable machine',
+    ]),
+  )
+  context.result('mycelium.snapshot.list/1', result, () =>
+    rows.length === 0
+      ? [context.typed(`There are no snapshots. To take one: mycelium snapshot ${name ?? 'NAME'}`)]
+      : renderTable(['NAME', 'SNAPSHOT', 'TAKEN', 'AGE', 'ON'], rows),
+  )
+  return EXIT_OK
+}
+
+const take: Action = async ([name, snapshot], options, context) => {
+  if (name === undefined) return await snapshots([], options, context)
+  const result = await call('snapshot.take', { name, snapshot }, options, context)
+  const { name: label, nodes } = result.snapshot
+  context.result('mycelium.snapshot.take/1', result, () => [
+    `The snapshot ${label} of ${name} is on ${nodes.join(', ')}.`,
+    ...result.notes,
+    context.typed(`To return to it: mycelium rollback ${name} --to ${label}`),
+  ])
+  return EXIT_OK
+}
+
+const removeSnapshot: Action = async ([name = '', snapshot = ''], options, context) => {
+  await call('snapshot.remove', { name, snapshot }, options, context)
+  context.result('mycelium.snapshot.remove/1', { name, snapshot }, () => [
+    `The snapshot ${snapshot} of ${name} is removed.`,
+  ])
+  return EXIT_OK
+}
+
+const clone: Action = async ([name = '', as = ''], options, context) => {
+  const result = await call(
+    'snapshot.clone',
+    { name, as, snapshot: options.from },
+    options,
+    context,
+  )
+  context.result('mycelium.snapshot.clone/1', result, () =>
+    createdLines(`${result.name} is a copy of ${name}.`, result, context),
+  )
+  return EXIT_OK
+}
+
+const rollback: Action = async ([name = ''], options, context) => {
+  const { to: snapshot, keepData = false } = options
+  const plan = await call(
+    'snapshot.rollback',
+    { name, snapshot, keepData, isPlan: true },
+    options,
+    context,
+  )
+  const lines = keepData
+    ? [
+        `${name} returns to its previous version, and keeps its data:`,
+        ...plan.changes.map((one) => `  ${one}`),
+      ]
+    : plan.changes
+  if (options.plan) {
+    context.result('mycelium.snapshot.rollback/1', plan, () => lines)
+    return EXIT_OK
+  }
+  if (!(await agrees(lines, options, context))) return EXIT_FAILED
+  // Naming the snapshot keeps a deploy in between from changing what was agreed to.
+  const result = await call(
+    'snapshot.rollback',
+    { name, snapshot: plan.to?.name, keepData },
+    options,
+    context,
+  )
+  const undo = result.undo ? `--to ${result.undo.name}` : '--keep-data'
+  context.result('mycelium.snapshot.rollback/1', result, () =>
+    [
+      `${name} is rolled back. To undo that: mycelium rollback ${name} ${undo}`,
+      ...(result.isHealthy === false ? [`Not all of its services run: mycelium ps ${name}`] : []),
+    ].map((line) => context.typed(line)),
+  )
+  return result.isHealthy === false ? EXIT_FAILED : EXIT_OK
+}
+
+/** Describes a clone or a restore, and how to go on with it. */
+export function createdLines(
+  first: string,
+  { kind, name, isIsolated, notes }: Result<'snapshot.clone'>,
+  { typed }: CommandContext,
+): string[] {
+  const connect =
+    kind === 'project' ? `mycelium deploy --name ${name}` : `mycelium vm connect ${name}`
+  const isolated = `It has no published ports and no route out, until: ${connect}`
+  const show = {
+    project: `mycelium ps ${name}`,
+    vm: `mycelium vm show ${name}`,
+    volume: `mycelium volume show ${name}`,
+  }
+  return [first, ...notes, ...(isIsolated ? [isolated] : []), `To see it: ${show[kind]}`].map(
+    (line) => typed(line),
+  )
+}
+
+export const SNAPSHOT_ACTIONS = { take, snapshots, removeSnapshot, clone, rollback } as const

@@ -1,0 +1,65 @@
+/** Declares the components for snapshots and backups. Their implementations are loaded lazily. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import {
+  codeOf,
+  type Component,
+  defineComponent,
+  EXIT_CONFLICT,
+  EXIT_NOT_READY,
+  EXIT_USAGE,
+} from '@mycelium/component'
+import { PROJECTS_PREFIX } from '@mycelium/compose/component'
+import * as z from 'zod'
+import { addBackupCommands } from './cli/commands.ts'
+import { BACKUP_COMMANDS } from './commands.ts'
+import { BACKUPS_PREFIX, RECOVERY_FILE } from './constants.ts'
+
+const REMEDIES: Readonly<Record<string, string>> = {
+  ERR_BACKUP_DAMAGED: 'choose an older backup with --at, and run mycelium backup check',
+  ERR_BACKUP_NOT_FOUND: 'check the URL, and that its disk is mounted',
+}
+
+const backups = defineComponent({
+  name: 'backups',
+  needs: ['state', 'volumes', 'vms', 'projects'],
+  records: BACKUPS_PREFIX,
+  isWantedAtStart: async (_, { dataFolder }) =>
+    existsSync(join(dataFolder, 'components', 'backups', RECOVERY_FILE)),
+  commands: BACKUP_COMMANDS,
+  cli: addBackupCommands,
+  status: {
+    fields: { backups: z.string().optional() },
+    lines: ({ backups: text }: { readonly backups?: string }) =>
+      text === undefined ? [] : [['backups', text]],
+  },
+  words: {
+    exitCodes: {
+      ERR_BACKUP_EXISTS: EXIT_CONFLICT,
+      ERR_BACKUP_LOCKED: EXIT_CONFLICT,
+      ERR_BACKUP_NO_PATH: EXIT_USAGE,
+      ERR_BACKUP_NO_RESTIC: EXIT_NOT_READY,
+      ERR_BACKUP_NOT_FOUND: EXIT_USAGE,
+      ERR_BACKUP_PASSPHRASE: EXIT_USAGE,
+      ERR_BACKUP_TARGET: EXIT_NOT_READY,
+    },
+    remedyOf: (error) => REMEDIES[codeOf(error)],
+  },
+  load: async () => (await import('./running.ts')).createBackups,
+})
+
+/** Runs while the network has a project, so that `status` can say that none is backed up. */
+const advice = defineComponent({
+  name: 'backup-advice',
+  needs: ['state'],
+  records: PROJECTS_PREFIX,
+  status: {
+    fields: { backupAdvice: z.string().optional() },
+    lines: ({ backupAdvice: text }: { readonly backupAdvice?: string }) =>
+      text === undefined ? [] : [['backups', text]],
+  },
+  load: async () => (await import('./advice.ts')).createBackupAdvice,
+})
+
+/** The components that give a node snapshots and backups. List them after `projects`. */
+export const backupComponents: readonly Component[] = [backups, advice]

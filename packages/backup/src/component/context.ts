@@ -1,0 +1,51 @@
+import {
+  NEEDS_FULL_NODE,
+  type NodeContext,
+  NotReadyError,
+  type OptionsOf,
+  type ResultOf,
+  type NodeCommands,
+} from '@mycelium/component'
+import type { ProjectsOfNode } from '@mycelium/compose/component'
+import type { AbortOptions } from '@mycelium/interface'
+import type { PrimaryState, STATE_COMMANDS } from '@mycelium/spores/component'
+import type { VOLUME_COMMANDS, VolumesOfNode } from '@mycelium/storage/component'
+import type { LAN_COMMANDS, VM_COMMANDS, VmsOfNode } from '@mycelium/vms'
+import type { BackupStore } from './store.ts'
+
+type Below = NodeCommands &
+  typeof STATE_COMMANDS &
+  typeof VOLUME_COMMANDS &
+  typeof VM_COMMANDS &
+  typeof LAN_COMMANDS
+
+export type BackupDeps = NodeContext & PrimaryState & VolumesOfNode & VmsOfNode & ProjectsOfNode
+
+/** The dependencies that all parts of the component share. */
+export interface Context extends Omit<BackupDeps, 'call'> {
+  readonly store: BackupStore
+  /** Aborts when the component stops. An aborted command cleans up until then. */
+  readonly stopped: AbortSignal
+  /** The boot images that each backup needs, for those that have been opened. */
+  readonly imagesOfBackups: Map<string, readonly string[]>
+  readonly call: <Name extends keyof Below>(
+    name: Name,
+    input: OptionsOf<Below[Name]>,
+    options: AbortOptions,
+  ) => Promise<ResultOf<Below[Name]>>
+}
+
+/** A running command, or a run of the schedule. */
+export interface Job {
+  readonly signal: AbortSignal
+  readonly onProgress: (line: string) => void
+}
+
+export const isFullNode = ({ membership }: Pick<Context, 'membership'>): boolean =>
+  membership.status().network?.isAuthority === true
+
+/** @throws {NotReadyError} if this is not a full node */
+export function checkFullNode(context: Pick<Context, 'membership'>): void {
+  if (isFullNode(context)) return
+  throw new NotReadyError('only full nodes manage snapshots and backups', { fix: NEEDS_FULL_NODE })
+}

@@ -1,0 +1,76 @@
+/** Creates a project, a VM or a volume with the content of a snapshot or a backup. */
+import { UsageError, withRemedy } from '@mycelium/component'
+import { type DiskContent, VM_COMMANDS, type VmTemplate } from '@mycelium/vms'
+import type { Result } from './commands.ts'
+import { VOLUME_KEY_PREFIX } from './constants.ts'
+import type { Context, Job } from './context.ts'
+import type { Guest, Subject } from './manifest.ts'
+
+/**
+ * - `original` replaces what was lost, with its address and its ports.
+ * - `copy` lives beside its original, and so has no ports and no route out.
+ * - `test` is a copy without standbys, which always boots.
+ */
+export type Role = 'original' | 'copy' | 'test'
+
+export interface Creation {
+  readonly subject: Subject
+  readonly name: string
+  readonly role: Role
+  /** Undefined for a VM without a disk. */
+  readonly content: DiskContent | undefined
+}
+
+export async function create(
+  context: Context,
+  { subject, role, content, ...given }: Creation,
+  job: Job,
+): Promise<Result<'snapshot.clone'>> {
+  const { kind } = subject
+  if (kind === 'volume') {
+    const name = given.name.replace(VOLUME_KEY_PREFIX, '')
+    const { sizeBytes, fill } = content!
+    await context.createVolumeFrom({ ...subject.volume, name, sizeBytes }, fill, job)
+    return { kind, name, isIsolated: false, notes: [] }
+  }
+  const { name } = given
+  const complaint = VM_COMMANDS['vm.show'].input.safeParse({ name }).error?.issues[0]
+  if (complaint) throw new UsageError(`the name ${name} ${complaint.message}`)
+  const vm = templateFor(subject.vm, name, role)
+  if (kind === 'vm') await context.vmDisks.createFrom(vm, content, job)
+  else await context.projectDisks.createFrom({ vm, deployment: subject.deployment }, content!, job)
+  const notes = role === 'original' ? await publish(context, name, subject, job) : []
+  return { kind, name, isIsolated: vm.isIsolated, notes: [...notes, ...scratchNotes(subject)] }
+}
+
+/** Warns that the volumes of a project with `--survive restart` are in no snapshot or backup. */
+export function scratchNotes(subject: Subject): string[] {
+  if (subject.kind === 'volume' || subject.vm.settings.survive !== 'restart') return []
+  return ['With --survive restart, volumes are on a scratch disk, which is not included.']
+}
+
+function templateFor(vm: VmTemplate, name: string, role: Role): VmTemplate {
+  if (role === 'original') return vm
+  const { address: _, belongsTo: __, ...settings } = vm.settings
+  const copy = { ...settings, name, ports: [], apartFrom: [] }
+  if (role === 'copy') return { ...vm, settings: copy, isIsolated: settings.network }
+  const alone = { ...copy, backups: 0, unprotected: 'continue' } as const
+  return { ...vm, settings: alone, isIsolated: settings.network, isStopped: false }
+}
+
+/** Publishes the ports again, at their former address if that is free. Returns what went wrong. */
+async function publish({ call }: Context, vm: string, { lan }: Guest, job: Job): Promise<string[]> {
+  if (lan === undefined) return []
+  const { address, ...wish } = lan
+  // A port has the form `[ADDRESS:]OWN:GUEST/PROTOCOL`.
+  const atAddress = wish.ports.map((port) => (/:.*:/.test(port) ? port : `${address}:${port}`))
+  try {
+    if (address !== undefined && !wish.isShared)
+      await call('house.publish', { ...wish, vm, ports: atAddress }, job).catch(() => {})
+    await call('house.publish', { ...wish, vm }, job)
+    return []
+  } catch (error) {
+    job.signal.throwIfAborted()
+    return [`The ports of ${vm} (${wish.ports.join(', ')}) are not published: ${withRemedy(error)}`]
+  }
+}

@@ -1,0 +1,147 @@
+/** Describes the state of the backups, for `mycelium backup`, `status` and the metrics. */
+import type { Metric } from '@mycelium/component'
+import type { AbortOptions, UnixMs } from '@mycelium/interface'
+import { type Problem, problemsOf } from '../core/schedule.ts'
+import type { BackupOverview } from './commands.ts'
+import { NETWORK_KEY } from './constants.ts'
+import type { Context } from './context.ts'
+import { hasDisk, keyOf } from './manifest.ts'
+import { ACTIVITY_INTERVAL_MS } from './run/run.ts'
+import type { Item, Target } from './store.ts'
+import { listSubjects } from './subjects.ts'
+
+type Problems = BackupOverview['problems']
+
+export const DAMAGED = 'backup-damaged'
+
+const FIXES: Readonly<Record<Problem['name'], string>> = {
+  'backup-failed': 'mycelium backup run',
+  'backup-none': 'mycelium backup run',
+  'backup-late': 'mycelium backup run',
+  'backup-test-failed': 'mycelium backup test',
+  'backup-untested': 'mycelium backup test',
+}
+
+/** Returns the keys of all that has a disk. */
+export async function listKeys(context: Context, options: AbortOptions): Promise<string[]> {
+  return (await listSubjects(context, options)).filter(hasDisk).map(keyOf)
+}
+
+export async function readOverview(
+  context: Context,
+  options: AbortOptions,
+): Promise<BackupOverview> {
+  const { store, clock } = context
+  const [target, keys] = await Promise.all([store.findTarget(options), listKeys(context, options)])
+  const items = target ? await store.items(target, options) : []
+  return overviewOf({ target, items, keys }, clock.unixMs())
+}
+
+export function overviewOf(
+  {
+    target,
+    items,
+    keys,
+  }: {
+    readonly target: Target | undefined
+    readonly items: readonly Item[]
+    readonly keys: readonly string[]
+  },
+  now: UnixMs,
+): BackupOverview {
+  if (target === undefined) return { items: keys.map((name) => ({ name })), problems: [] }
+  const all = [...keys, NETWORK_KEY].map((key): Partial<Item> & Pick<Item, 'key'> => ({
+    ...items.find((one) => one.key === key),
+    key,
+  }))
+  const network = all.at(-1)!
+  const { activity } = network
+  const isActive = activity !== undefined && now < activity.time + 3 * ACTIVITY_INTERVAL_MS
+  const own = all.flatMap((item) =>
+    problemsOf(item, target, now)
+      // The run that is under way, or the failure of the whole run, explains these.
+      .filter(({ name }) => name !== 'backup-none' || !(isActive || network.saveFailure))
+      .map(({ name, message }) => ({
+        name,
+        message: `${item.key === NETWORK_KEY ? 'the network' : item.key} ${message}`,
+        fix: item.key === NETWORK_KEY ? FIXES[name] : `${FIXES[name]} ${item.key}`,
+      })),
+  )
+  const { url, node, isPaused, at, timeZone, keep, bytesPerSecondMax } = target
+  return {
+    target: { url, node, isPaused, at, timeZone, keep, bytesPerSecondMax },
+    items: all.map(({ key: name, saved, tested }) => ({
+      name,
+      ...(saved && { saved: { id: saved.id, time: saved.time, sentBytes: saved.sentBytes } }),
+      ...(tested && { tested }),
+    })),
+    ...(isActive && { activity: `${activity.node}: ${activity.line}` }),
+    problems: [...repositoryProblems(network), ...(isPaused ? pauseProblems(target) : own)],
+  }
+}
+
+function repositoryProblems({ damage, maintenanceFailure }: Partial<Item>): Problems {
+  const problems: Problems = []
+  if (damage)
+    problems.push({
+      name: DAMAGED,
+      message: `the backups are damaged: ${damage.lines[0]}`,
+      fix: 'mycelium backup check --repair',
+    })
+  if (maintenanceFailure) {
+    const message = `old backups were not checked and deleted: ${maintenanceFailure.message}`
+    problems.push({
+      name: 'backup-maintenance',
+      message,
+      fix: 'remove the cause; the next nightly run tries again',
+    })
+  }
+  return problems
+}
+
+function pauseProblems({ recovery }: Target): Problems {
+  if (recovery === undefined)
+    return [
+      {
+        name: 'backup-paused',
+        message: 'nothing is backed up, because backups are paused',
+        fix: 'mycelium backup resume',
+      },
+    ]
+  return recovery.pending.map(({ key, problem }) => ({
+    name: 'backup-recovering',
+    message: `${key} is not recovered yet${problem === undefined ? '' : `: ${problem}`}`,
+    fix:
+      problem === undefined
+        ? 'wait; mycelium backup shows the progress'
+        : 'remove the cause, and it is tried again; to give up: mycelium backup resume',
+  }))
+}
+
+export function backupMetrics({ items, problems }: BackupOverview): Metric[] {
+  const times = (field: 'saved' | 'tested') =>
+    items.map((one) => ({
+      labels: { name: one.name },
+      value: Math.floor((one[field]?.time ?? 0) / 1_000),
+    }))
+  return [
+    {
+      name: 'mycelium_backup_saved_timestamp_seconds',
+      type: 'gauge',
+      help: 'The moment that the newest backup shows, or 0',
+      values: times('saved'),
+    },
+    {
+      name: 'mycelium_backup_tested_timestamp_seconds',
+      type: 'gauge',
+      help: 'When a backup last passed its restore test, or 0',
+      values: times('tested'),
+    },
+    {
+      name: 'mycelium_backup_problems',
+      type: 'gauge',
+      help: 'Backups and tests that failed, were skipped or are late',
+      values: [{ value: problems.length }],
+    },
+  ]
+}

@@ -1,0 +1,73 @@
+/** Handles the commands that only read a repository, and so need no lock. */
+import { ConflictError, type Conversation, serveCalls } from '@mycelium/component'
+import { diskRequest } from '@mycelium/storage/component'
+import { openAccess } from '../access.ts'
+import { addressOf } from '../address.ts'
+import type { Input, Result } from '../commands.ts'
+import { VOLUME_KEY_PREFIX } from '../constants.ts'
+import type { Context, Job } from '../context.ts'
+import { keyOf, parseManifest } from '../manifest.ts'
+import { pipeOver } from '../pipes.ts'
+import { backupsNamed, chooseBackup, isOfSubject, restoreBackup } from '../restore.ts'
+import { listSubjects } from '../subjects.ts'
+import { RepositoryWorker } from '../worker/client.ts'
+
+export async function listBackups(
+  context: Context,
+  { name, from }: Input<'backup.list'>,
+  job: Job,
+): Promise<Result<'backup.list'>> {
+  await using worker = await open(context, from, job)
+  const { backups, damaged } = await worker.ask('list', {})
+  return {
+    backups: name === undefined ? backups.filter(isOfSubject) : backupsNamed(backups, name),
+    damaged: [...damaged],
+  }
+}
+
+export async function restore(
+  context: Context,
+  input: Input<'backup.restore'>,
+  job: Job,
+): Promise<Result<'backup.restore'>> {
+  await using worker = await open(context, input.from, job)
+  const backup = await chooseBackup(worker, input)
+  const as = input.as?.replace(VOLUME_KEY_PREFIX, '')
+  const key = as === undefined ? backup.name : backup.name.replace(/[^.]+$/, as)
+  if ((await listSubjects(context, job)).some((one) => keyOf(one) === key)) {
+    throw new ConflictError(
+      `${as ?? input.name} exists, and a restore overwrites nothing. ` +
+        'To do: choose a new name with --as, or remove it first',
+    )
+  }
+  return { ...(await restoreBackup({ context, worker }, backup, { ...job, as })), backup }
+}
+
+/** Serves the disk of a backup, until the caller sends a message that is not a request. */
+export async function readDisk(
+  context: Context,
+  input: Input<'backup.read'>,
+  { conversation, ...job }: Job & { readonly conversation: Conversation },
+): Promise<Result<'backup.read'>> {
+  await using worker = await open(context, input.from, job)
+  const backup = await chooseBackup(worker, input)
+  const { sizeBytes, manifest } = await worker.ask('describe', backup)
+  const { kind } = parseManifest('subject', manifest)
+  await conversation.send({ type: 'opened', backup, sizeBytes, kind })
+  await serveCalls(
+    pipeOver(conversation, () => {}),
+    ({ value }) => worker.read(backup.id, diskRequest.parse(value)),
+  )
+  return {}
+}
+
+async function open(
+  context: Context,
+  from: Input<'backup.list'>['from'],
+  job: Job,
+): Promise<RepositoryWorker> {
+  const opened = from
+    ? { ...from, url: addressOf(from.url).url }
+    : openAccess(context, await context.store.target(job))
+  return await RepositoryWorker.open(context, opened, job.signal)
+}

@@ -1,0 +1,100 @@
+/** Handles the commands that do now what the schedule does at night. */
+import { ConflictError, UsageError } from '@mycelium/component'
+import type { Input, Result } from '../commands.ts'
+import { NETWORK_KEY } from '../constants.ts'
+import type { Context, Job } from '../context.ts'
+import { readOverview } from '../describe.ts'
+import { hasDisk, keyOf } from '../manifest.ts'
+import { backupsNamed } from '../restore.ts'
+import { check, expire } from '../run/maintain.ts'
+import { testAll } from '../run/restore-test.ts'
+import { type Run, withRepository, withRunLock } from '../run/run.ts'
+import { saveAll } from '../run/save.ts'
+import { chooseSubject, listSubjects } from '../subjects.ts'
+
+export async function runNow(
+  context: Context,
+  { names }: Input<'backup.run'>,
+  job: Job,
+): Promise<Result<'backup.run'>> {
+  const isChosen = await choose(context, names, job)
+  await inRun(context, job, (run) => saveAll(run, isChosen))
+  return await readOverview(context, job)
+}
+
+export async function testNow(
+  context: Context,
+  { names }: Input<'backup.test'>,
+  job: Job,
+): Promise<Result<'backup.test'>> {
+  const isChosen = await choose(context, names, job)
+  await inRun(context, job, async (run) => {
+    await testAll(
+      run,
+      (await context.store.items(run.target, run)).filter(({ key }) => isChosen(key)),
+    )
+  })
+  return await readOverview(context, job)
+}
+
+export async function checkNow(
+  context: Context,
+  { repair }: Input<'backup.check'>,
+  job: Job,
+): Promise<Result<'backup.check'>> {
+  await inRun(context, job, async (run) => {
+    const packs = await check(run)
+    if (!repair || !(await context.store.item(run.target, NETWORK_KEY, run)).damage) return
+    run.onProgress('repairing the repository')
+    await run.worker.ask('repair', { packs })
+    // This sends again whatever the disks still have of the lost data.
+    await saveAll(run, () => true)
+    await check(run)
+  })
+  return await readOverview(context, job)
+}
+
+export async function removeBackups(
+  context: Context,
+  { name }: Input<'backup.remove'>,
+  job: Job,
+): Promise<Result<'backup.remove'>> {
+  return await inRun(context, job, async (run) => {
+    const { worker } = run
+    const named = backupsNamed((await worker.ask('list', {})).backups, name)
+    if ((await listSubjects(context, run)).some((one) => keyOf(one) === named[0]?.name))
+      throw new ConflictError(`${name} still exists, so its backups stay`)
+    for (const { id } of named) await worker.ask('remove', { id })
+    await expire(run)
+    run.onProgress('freeing their space')
+    await worker.ask('prune', {})
+    return { count: named.length }
+  })
+}
+
+function inRun<Answer>(
+  context: Context,
+  job: Job,
+  work: (run: Run) => Promise<Answer>,
+): Promise<Answer> {
+  return withRunLock(context, job, (target, held) => {
+    if (target.recovery) throw new ConflictError('a recovery is under way: see mycelium backup')
+    return withRepository(context, target, held, work)
+  })
+}
+
+/** Returns the test for the keys of these names. No name means all. */
+async function choose(
+  context: Context,
+  names: readonly string[],
+  job: Job,
+): Promise<(key: string) => boolean> {
+  if (names.length === 0) return () => true
+  const all = await listSubjects(context, job)
+  const keys = names.map((name) => {
+    const subject = chooseSubject(all, name)
+    if (hasDisk(subject)) return keyOf(subject)
+    throw new UsageError(`${name} has no disk, and a backup does not include memory`)
+  })
+  return (key) => keys.includes(key)
+}

@@ -1,0 +1,183 @@
+/** Handles the commands that set up, pause and end backups. */
+import { randomBytes, randomInt } from 'node:crypto'
+import { stat } from 'node:fs/promises'
+import { codeOf, ConflictError, UsageError } from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import type { PlaceAddress } from '@mycelium/places'
+import { type Access, openAccess, sealAccess } from '../access.ts'
+import { addressOf } from '../address.ts'
+import type { Input, Result } from '../commands.ts'
+import { NETWORK_KEY } from '../constants.ts'
+import type { Context, Job } from '../context.ts'
+import { readOverview } from '../describe.ts'
+import { hasDisk, parseManifest } from '../manifest.ts'
+import { withRunLock } from '../run/run.ts'
+import { removeBackupSnapshots } from '../run/save.ts'
+import type { Target } from '../store.ts'
+import { listSubjects } from '../subjects.ts'
+import { RepositoryWorker } from '../worker/client.ts'
+
+const DEFAULTS = { at: '03:00', keep: { days: 7, weeks: 4, months: 6 }, bytesPerSecondMax: 0 }
+/** 32 characters that cannot be mistaken for one another. 24 of them hold 120 bits. */
+const PASSPHRASE_CHARACTERS = 'abcdefghijkmnpqrstuvwxyz23456789'
+
+export async function setTarget(
+  context: Context,
+  { url: text, login, passphrase: given, ...wishes }: Input<'backup.to'>,
+  job: Job,
+): Promise<Result<'backup.to'>> {
+  const { store } = context
+  const address = addressOf(text)
+  const { url } = address
+  if (wishes.timeZone !== undefined) checkTimeZone(wishes.timeZone)
+  const before = await store.findTarget(job)
+  const known = before?.url === url ? openAccess(context, before) : undefined
+  const passphrase = given ?? known?.passphrase ?? newPassphrase()
+  const isGenerated = given === undefined && known === undefined
+  const opened = { url, passphrase, login: login ?? known?.login }
+  job.onProgress(`opening ${url}`)
+  // An empty directory at the known URL is more likely a missing mount than a wish to start anew.
+  const isNew = await openOrCreate(context, opened, {
+    ...job,
+    isGenerated,
+    mayCreate: !known || !!given,
+  })
+  await store.replaceTarget((now) => {
+    const fresh = newTarget(context, opened, now)
+    const kept = now?.url === url && !isNew ? now : fresh
+    const {
+      at = kept.at,
+      timeZone = kept.timeZone,
+      bytesPerSecondMax = kept.bytesPerSecondMax,
+    } = wishes
+    const {
+      days = kept.keep.days,
+      weeks = kept.keep.weeks,
+      months = kept.keep.months,
+    } = wishes.keep ?? {}
+    const keys = sealAccess(context, { ...kept, keys: {} }, opened)
+    return {
+      ...kept,
+      keys,
+      node: fresh.node,
+      at,
+      timeZone,
+      bytesPerSecondMax,
+      keep: { days, weeks, months },
+    }
+  }, job)
+  const notes = await warningsOf(context, address, opened)
+  return { overview: await readOverview(context, job), notes, ...(isGenerated && { passphrase }) }
+}
+
+/** Returns the record for another repository, with the schedule of the one before. */
+export function newTarget(context: Context, opened: Access, before: Target | undefined): Target {
+  const { clock, membership } = context
+  const { at, keep, bytesPerSecondMax } = before ?? DEFAULTS
+  const timeZone = before?.timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC'
+  const revision = randomBytes(8).toString('hex')
+  return {
+    ...{ version: 1, url: opened.url, revision, at, timeZone, keep, bytesPerSecondMax },
+    ...{ since: Math.floor(clock.unixMs()), node: membership.node, isPaused: false },
+    keys: sealAccess(context, { revision, keys: {} }, opened),
+  }
+}
+
+export async function pause(
+  context: Context,
+  { isPaused }: Input<'backup.pause'>,
+  options: AbortOptions,
+): Promise<Result<'backup.pause'>> {
+  await context.store.changeTarget(
+    () => (isPaused ? { isPaused } : { isPaused, recovery: undefined }),
+    options,
+  )
+  return await readOverview(context, options)
+}
+
+export async function turnOff(context: Context, job: Job): Promise<Result<'backup.off'>> {
+  const { store } = context
+  await store.changeTarget(() => ({ isPaused: true }), job)
+  await withRunLock(context, job, async (_, held) => {
+    for (const subject of (await listSubjects(context, held)).filter(hasDisk))
+      await removeBackupSnapshots(context, subject)
+    await store.removeItemsExcept([], held)
+    await store.replaceTarget(() => undefined, held)
+  })
+  return {}
+}
+
+/** Returns true if it has created the repository. */
+async function openOrCreate(
+  context: Context,
+  opened: Access,
+  {
+    signal,
+    isGenerated,
+    mayCreate,
+  }: Job & { readonly isGenerated: boolean; readonly mayCreate: boolean },
+): Promise<boolean> {
+  try {
+    await using worker = await RepositoryWorker.open(context, opened, signal)
+    await checkOwner(context, worker, opened.url)
+    return false
+  } catch (error) {
+    if (codeOf(error) === 'ERR_BACKUP_PASSPHRASE' && isGenerated)
+      throw new UsageError(
+        `${opened.url} has backups already. ` +
+          'To do: give their passphrase with --passphrase-file, or an empty directory',
+      )
+    if (codeOf(error) !== 'ERR_BACKUP_NOT_FOUND' || !mayCreate) throw error
+  }
+  await (
+    await RepositoryWorker.open(context, { ...opened, create: true }, signal)
+  )[Symbol.asyncDispose]()
+  return true
+}
+
+/** Refuses the repository of another network, since each would expire the other's backups. */
+async function checkOwner(
+  { network }: Context,
+  worker: RepositoryWorker,
+  url: string,
+): Promise<void> {
+  const last = (await worker.ask('list', {})).backups.findLast(({ name }) => name === NETWORK_KEY)
+  const owner =
+    last && parseManifest('network', (await worker.ask('describe', last)).manifest).network
+  if (owner === undefined || owner.id === network) return
+  throw new ConflictError(
+    `${url} has the backups of another network, ${owner.name}. To do: choose another directory. ` +
+      'To restore from this one: mycelium restore NAME --from URL',
+  )
+}
+
+async function warningsOf(
+  { paths }: Context,
+  address: PlaceAddress,
+  { login }: Access,
+): Promise<string[]> {
+  if (address.kind !== 'folder')
+    return login && address.url.startsWith('dav:')
+      ? ['With dav://, the login crosses the network unencrypted. Use davs://.']
+      : []
+  const [own, other] = await Promise.all([stat(paths.dataFolder), stat(address.folder)])
+  return own.dev === other.dev
+    ? ['That directory is on the same disk as the data of this node, and would be lost with it.']
+    : []
+}
+
+function checkTimeZone(timeZone: string): void {
+  try {
+    Intl.DateTimeFormat('en', { timeZone })
+  } catch (cause) {
+    throw new UsageError(`there is no time zone ${timeZone}: give one such as Europe/Berlin`, {
+      cause,
+    })
+  }
+}
+
+function newPassphrase(): string {
+  const character = (): string =>
+    PASSPHRASE_CHARACTERS.charAt(randomInt(PASSPHRASE_CHARACTERS.length))
+  return Array.from({ length: 6 }, () => Array.from({ length: 4 }, character).join('')).join('-')
+}

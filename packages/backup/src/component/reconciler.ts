@@ -1,0 +1,120 @@
+/** The background work: the nightly run, a recovery, and sealing the secrets for new full nodes. */
+import { ReconcileLoop } from '@mycelium/component'
+import { isSaveDue, isSince, isTestDue, lastDueAt, mayStandIn } from '../core/schedule.ts'
+import { holdersOf, openAccess, sealAccess } from './access.ts'
+import { NETWORK_KEY } from './constants.ts'
+import { type Context, isFullNode, type Job } from './context.ts'
+import { beginRecovery, continueRecovery } from './recovery.ts'
+import { maintain } from './run/maintain.ts'
+import { testAll } from './run/restore-test.ts'
+import { failureOf, type Run, withRepository, withRunLock } from './run/run.ts'
+import { saveAll } from './run/save.ts'
+import type { Item, Target } from './store.ts'
+
+/** The interval between looks at the cached records, which cost no request. */
+const POLL_INTERVAL_MS = 2_000
+/** The time between attempts at a recovery, which may be waiting for more machines. */
+const RECOVERY_RETRY_MS = 15_000
+/** How long a node leaves the schedule alone after it could not open the repository. */
+const OPEN_RETRY_MS = 15 * 60_000
+
+/** Runs until the component stops. Never rejects. */
+export async function reconcile(context: Context): Promise<void> {
+  const { stopped: signal, store, clock, membership, logger } = context
+  const job: Job = { signal, onProgress: (line) => logger.log('debug', 'backup', { line }) }
+  const init = { signal, intervalMs: POLL_INTERVAL_MS }
+  let idle = { until: 0, keys: '' }
+  const work = new ReconcileLoop(context, {
+    ...init,
+    name: 'backups',
+    retryMs: RECOVERY_RETRY_MS,
+  }).run(async () => {
+    if (!isFullNode(context)) return
+    await beginRecovery(context, job)
+    const { target, items } = store.cached
+    const keys = target?.keys[membership.node]
+    if (
+      target === undefined ||
+      keys === undefined ||
+      (keys === idle.keys && clock.now() < idle.until)
+    )
+      return
+    if (target.recovery && target.node === membership.node) {
+      await continueRecovery(context, job)
+      idle = { until: clock.now() + RECOVERY_RETRY_MS, keys }
+    } else if (isDue(context, target, items) && !(await runNightly(context, job))) {
+      idle = { until: clock.now() + OPEN_RETRY_MS, keys }
+    }
+  })
+  const sealing = new ReconcileLoop(context, { ...init, name: 'keys of backups' }).run(() =>
+    reseal(context),
+  )
+  await Promise.all([work, sealing])
+}
+
+function isDue({ clock, membership }: Context, target: Target, items: readonly Item[]): boolean {
+  const now = clock.unixMs()
+  if (target.isPaused || (target.node !== membership.node && !mayStandIn(target, now))) return false
+  const network: Partial<Item> = items.find(({ key }) => key === NETWORK_KEY) ?? {}
+  if (network.saveFailure) return isSaveDue(network, target, now)
+  if (!isSince(network.maintainedAt, lastDueAt(target, now), now)) return true
+  return items.some(
+    (one) => (one.saveFailure && isSaveDue(one, target, now)) || isTestDue(one, target, now),
+  )
+}
+
+/** Returns false if this node cannot open the repository. */
+async function runNightly(context: Context, job: Job): Promise<boolean> {
+  const { store, membership } = context
+  return await withRunLock(context, job, async (target, held) => {
+    // Another node may have done it meanwhile.
+    if (!isDue(context, target, await store.items(target, held))) return true
+    let isOpen = false
+    try {
+      await withRepository(context, target, held, (run) => ((isOpen = true), doNightly(run)))
+    } catch (error) {
+      if (isOpen || held.signal.aborted) throw error
+      // A directory need not be mounted on the nodes that stand in.
+      if (target.node === membership.node || !target.url.startsWith('file:'))
+        await store.changeItem(
+          target,
+          NETWORK_KEY,
+          { saveFailure: failureOf(context, error) },
+          held,
+        )
+    }
+    return isOpen
+  })
+}
+
+async function doNightly(run: Run): Promise<void> {
+  const { context, target } = run
+  const { store, clock } = context
+  const before = await store.items(target, run)
+  const itemOf = (key: string): Partial<Item> => before.find((one) => one.key === key) ?? {}
+  const [now, dueAt] = [clock.unixMs(), lastDueAt(target, clock.unixMs())]
+  const isMaintained = isSince(itemOf(NETWORK_KEY).maintainedAt, dueAt, now)
+  // A later attempt in the same night repeats only what has failed.
+  await saveAll(
+    run,
+    (key) => (!isMaintained || !!itemOf(key).saveFailure) && isSaveDue(itemOf(key), target, now),
+  )
+  if (!isMaintained) await maintain(run)
+  const items = await store.items(target, run)
+  await testAll(
+    run,
+    items.filter((one) => isTestDue(one, target, clock.unixMs())),
+  )
+}
+
+async function reseal(context: Context): Promise<void> {
+  const { store, membership, stopped: signal } = context
+  const isStale = (one: Target): boolean =>
+    membership.node in one.keys && holdersOf(context, one).join() !== Object.keys(one.keys).join()
+  const { target } = store.cached
+  if (target === undefined || !isFullNode(context) || !isStale(target)) return
+  await store.changeTarget(
+    (now) => ({ keys: sealAccess(context, now, openAccess(context, now)) }),
+    { signal },
+  )
+}

@@ -1,0 +1,72 @@
+/** Chooses a backup, and creates a project, a VM or a volume from it. */
+import { UsageError } from '@mycelium/component'
+import type { DiskContent } from '@mycelium/vms'
+import type { BackupInfo } from '../types.ts'
+import type { Input, Result } from './commands.ts'
+import { IMAGE_KEY_PREFIX, NETWORK_KEY } from './constants.ts'
+import type { Context, Job } from './context.ts'
+import { create } from './create.ts'
+import { chooseKey, nameOf, parseManifest } from './manifest.ts'
+import { reportProgress } from './progress.ts'
+import { restoreImage } from './run/images.ts'
+import type { RepositoryWorker } from './worker/client.ts'
+
+export interface Source {
+  readonly context: Context
+  readonly worker: RepositoryWorker
+}
+
+/** Returns true for the backup of a project, a VM or a volume. */
+export const isOfSubject = ({ name }: BackupInfo): boolean =>
+  name !== NETWORK_KEY && !name.startsWith(IMAGE_KEY_PREFIX)
+
+/** @throws {UsageError} the repository has no backup of that name */
+export function backupsNamed(all: readonly BackupInfo[], name: string): BackupInfo[] {
+  const keys = [...new Set(all.filter(isOfSubject).map((one) => one.name))]
+  const key = chooseKey(keys, name)
+  if (key !== undefined) return all.filter((one) => one.name === key)
+  const known = keys.length === 0 ? '' : `; there are backups of ${keys.slice(0, 20).join(', ')}`
+  throw new UsageError(`there is no backup of ${name}${known}`)
+}
+
+/** Returns the newest backup that matches. Rejects with `ERR_NODE_USAGE` if there is none. */
+export async function chooseBackup(
+  worker: RepositoryWorker,
+  { name, id = '', until = Infinity }: Input<'backup.read'>,
+): Promise<BackupInfo> {
+  const named = backupsNamed((await worker.ask('list', {})).backups, name)
+  const found = named.findLast((one) => one.id.startsWith(id) && one.time <= until)
+  if (found) return found
+  const what = id === '' ? 'from that time or before' : `with the id ${id}`
+  throw new UsageError(`${name} has no backup ${what}: see mycelium backup list ${name}`)
+}
+
+export function contentOf(
+  { context, worker }: Source,
+  { id, name, sizeBytes }: Pick<BackupInfo, 'id' | 'name'> & { readonly sizeBytes: number },
+  job: Job,
+): DiskContent {
+  return {
+    sizeBytes,
+    fill: async (disk) => {
+      const onProgress = reportProgress(context, job, `restoring ${name}`)
+      await worker.transfer('restore', { id, sizeBytes: disk.sizeBytes }, { disk, onProgress })
+    },
+  }
+}
+
+/** Restores a backup under its own name, or as a copy under another. */
+export async function restoreBackup(
+  source: Source,
+  backup: Pick<BackupInfo, 'id' | 'name'>,
+  { as, ...job }: Job & { readonly as?: string | undefined },
+): Promise<Result<'snapshot.clone'>> {
+  const { sizeBytes, manifest } = await source.worker.ask('describe', backup)
+  const subject = parseManifest('subject', manifest)
+  if (subject.kind !== 'volume')
+    await restoreImage(source, subject.vm, { ...job, isVerified: false })
+  const name = as ?? nameOf(subject)
+  const role = name === nameOf(subject) ? 'original' : 'copy'
+  const content = contentOf(source, { ...backup, sizeBytes }, job)
+  return await create(source.context, { subject, name, role, content }, job)
+}

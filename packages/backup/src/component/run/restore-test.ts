@@ -1,0 +1,117 @@
+/** Tests backups by using them: a project must get healthy, a VM must boot, a volume must read. */
+import { hash } from 'node:crypto'
+import { codeOf, NotReadyError } from '@mycelium/component'
+import { pause } from '@mycelium/interface/system'
+import { NETWORK_KEY, TEST_COPY } from '../constants.ts'
+import type { Context, Job } from '../context.ts'
+import { create } from '../create.ts'
+import { type Guest, parseManifest } from '../manifest.ts'
+import { reportProgress } from '../progress.ts'
+import { contentOf } from '../restore.ts'
+import type { Item } from '../store.ts'
+import { restoreImage } from './images.ts'
+import { failureOf, type Run } from './run.ts'
+
+/** How long a VM may take to boot, and how long it must then keep running. */
+const BOOT_MS_MAX = 600_000
+const QUIET_MS = 10_000
+const POLL_INTERVAL_MS = 500
+/** The conditions of a service that pass. `waiting` is for a share, which a copy cannot reach. */
+const PASSING = ['running', 'healthy', 'stopped', 'done', 'waiting']
+
+/** The test could not begin, as when no machine has room for the copy. */
+class SkippedError extends NotReadyError {}
+
+/** Tests the newest backup of each of these, and records the outcomes. */
+export async function testAll(run: Run, items: readonly Item[]): Promise<void> {
+  const { context, target } = run
+  const { store, clock, logger } = context
+  await removeTestCopies(context, run)
+  for (const { key, saved } of items) {
+    if (saved === undefined) continue
+    const fields = await test(run, key, saved.id).then(
+      (summary) => ({
+        tested: { id: saved.id, time: Math.floor(clock.unixMs()), summary },
+        testFailure: undefined,
+      }),
+      (error: unknown) => ({
+        testFailure: { ...failureOf(context, error), isSkipped: error instanceof SkippedError },
+      }),
+    )
+    await removeTestCopies(context, { ...run, signal: context.stopped })
+    run.signal.throwIfAborted()
+    await store.changeItem(target, key, fields, run)
+    if (fields.testFailure)
+      logger.log('error', 'restore test failed', { name: key, error: fields.testFailure.message })
+  }
+}
+
+/** Removes the copies that tests have made, also those of a daemon that died. It needs the lock. */
+export async function removeTestCopies(
+  { call, projectDisks }: Context,
+  { signal }: Job,
+): Promise<void> {
+  for (const { name, belongsTo } of (await call('vm.list', {}, { signal })).vms) {
+    if (!TEST_COPY.test(name)) continue
+    if (belongsTo === undefined) {
+      await call('vm.stop', { name, force: true }, { signal })
+      await call('vm.delete', { name }, { signal })
+    } else await projectDisks.erase(name, { signal })
+  }
+}
+
+/** Returns a summary of a test that has passed. */
+async function test(run: Run, key: string, id: string): Promise<string> {
+  const { context, worker } = run
+  const { sizeBytes, manifest } = await worker.ask('describe', { id })
+  const subject = key === NETWORK_KEY ? undefined : parseManifest('subject', manifest)
+  if (subject === undefined || subject.kind === 'volume') {
+    await worker.transfer(
+      'verify',
+      { id },
+      { onProgress: reportProgress(context, run, `reading ${key}`) },
+    )
+    return 'all data matches its hashes'
+  }
+  await restoreImage(run, subject.vm, { ...run, isVerified: true })
+  const name = `backup-test-${hash('sha256', key).slice(0, 8)}`
+  const content = contentOf(run, { id, name: key, sizeBytes }, run)
+  await create(context, { subject, name, role: 'test', content }, run).catch((cause: unknown) => {
+    const isOfBackup = codeOf(cause).startsWith('ERR_BACKUP_')
+    throw isOfBackup ? cause : new SkippedError(failureOf(context, cause).message, { cause })
+  })
+  run.onProgress(`booting the copy of ${key}`)
+  return await (subject.kind === 'project' ? testProject(run, name) : testVm(run, name, subject))
+}
+
+async function testProject({ context, signal }: Run, name: string): Promise<string> {
+  const { state, services } = await context.projectDisks.settle(name, { signal })
+  const failing = services.filter(({ condition }) => !PASSING.includes(condition))
+  if (failing.length > 0)
+    throw new NotReadyError(failing.map((one) => `${one.name} is ${one.condition}`).join(', '))
+  if (services.length === 0) throw new NotReadyError(`its copy has no services, and is ${state}`)
+  const byCondition = Map.groupBy(services, ({ condition }) => condition)
+  return [...byCondition].map(([condition, { length }]) => `${length} ${condition}`).join(', ')
+}
+
+async function testVm(
+  { context, signal }: Run,
+  name: string,
+  { vm: template }: Guest,
+): Promise<string> {
+  const { call, clock } = context
+  let runsSince: number | undefined
+  for (const until = clock.now() + BOOT_MS_MAX; ; await pause(POLL_INTERVAL_MS, signal, clock)) {
+    signal.throwIfAborted()
+    const { state, message } = (await call('vm.show', { name }, { signal })).vm
+    const { lines } =
+      state === 'running' ? await call('vm.console', { name }, { signal }) : { lines: [] }
+    const panic = lines.find((line) => line.includes('Kernel panic'))
+    if (panic) throw new NotReadyError(`its copy has crashed: ${panic.trim()}`)
+    runsSince = lines.length > 0 ? (runsSince ?? clock.now()) : undefined
+    if (runsSince !== undefined && clock.now() >= runsSince + QUIET_MS) return 'it boots'
+    if (state === 'stopped' && template.isStopped) return 'it boots and ends'
+    if (state === 'stopped' || clock.now() >= until)
+      throw new NotReadyError(`its copy does not run: ${message}`)
+  }
+}

@@ -1,0 +1,84 @@
+/** Work on the network's own repository, which only one node does at a time. */
+import { codeOf, withRemedy } from '@mycelium/component'
+import { pause } from '@mycelium/interface/system'
+import type { Failure } from '../../core/schedule.ts'
+import { openAccess } from '../access.ts'
+import { NETWORK_KEY } from '../constants.ts'
+import type { Context, Job } from '../context.ts'
+import type { Target } from '../store.ts'
+import { RepositoryWorker } from '../worker/client.ts'
+
+/** How long the next run waits if this daemon dies. It outlasts an election on a busy machine. */
+const TTL_MS = 30_000
+const RELEASE_MS_MAX = 3_000
+/** The interval at which other nodes are told what a run is doing. */
+export const ACTIVITY_INTERVAL_MS = 10_000
+const MESSAGE_CHARS_MAX = 500
+
+export interface Run extends Job {
+  readonly context: Context
+  readonly target: Target
+  readonly worker: RepositoryWorker
+}
+
+/** Runs `work` under a network-wide lease, with the target's record as it is by then. */
+export async function withRunLock<Result>(
+  context: Context,
+  job: Job,
+  work: (target: Target, job: Job) => Promise<Result>,
+): Promise<Result> {
+  const { leases, store } = context
+  const init = { ttlMs: TTL_MS, record: new Uint8Array() }
+  await using lease = await leases
+    .acquire('backup/run', { ...init, wait: false }, job)
+    .catch((error: unknown) => {
+      if (codeOf(error) !== 'ERR_LEASE_HELD') throw error
+      job.onProgress('waiting for the backup run that is under way')
+      return leases.acquire('backup/run', init, job)
+    })
+  try {
+    const signal = AbortSignal.any([job.signal, lease.lost])
+    return await work(await store.target({ signal }), { ...job, signal })
+  } finally {
+    // If the release fails, the lease expires.
+    await lease.release({ signal: AbortSignal.timeout(RELEASE_MS_MAX) }).catch(() => {})
+  }
+}
+
+/** Opens the repository for `work`, and shows its progress on all nodes. It needs the lock. */
+export async function withRepository<Result>(
+  context: Context,
+  target: Target,
+  job: Job,
+  work: (run: Run) => Promise<Result>,
+): Promise<Result> {
+  const { store, clock, membership } = context
+  await using worker = await RepositoryWorker.open(context, openAccess(context, target), job.signal)
+  const over = new AbortController()
+  let line = 'opening the repository'
+  const announce = async (): Promise<void> => {
+    const write = (activity?: { node: string; time: number; line: string }) =>
+      // What is not written only leaves `mycelium backup` without this line.
+      store
+        .changeItem(target, NETWORK_KEY, { activity }, { signal: context.stopped })
+        .catch(() => {})
+    for (; !over.signal.aborted; await pause(ACTIVITY_INTERVAL_MS, over.signal, clock))
+      await write({ node: membership.node, time: Math.floor(clock.unixMs()), line })
+    await write()
+  }
+  const announcing = announce()
+  try {
+    const onProgress = (said: string): void => job.onProgress((line = said))
+    return await work({ signal: job.signal, onProgress, context, target, worker })
+  } finally {
+    over.abort()
+    await announcing
+  }
+}
+
+export function failureOf({ clock }: Context, error: unknown): Failure {
+  return {
+    time: Math.floor(clock.unixMs()),
+    message: withRemedy(error).slice(0, MESSAGE_CHARS_MAX),
+  }
+}

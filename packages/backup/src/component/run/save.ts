@@ -1,0 +1,129 @@
+/** Backs up projects, VMs and volumes, and then the network's own state. */
+import { randomBytes } from 'node:crypto'
+import type { BlockVolume } from '@mycelium/interface'
+import { renderSize } from '@mycelium/storage/component'
+import { bytesAsVolume } from '../../read-only-volume.ts'
+import { NETWORK_KEY } from '../constants.ts'
+import type { Context } from '../context.ts'
+import { hasDisk, keyOf, type Manifest, nameOf, type Subject } from '../manifest.ts'
+import { reportProgress } from '../progress.ts'
+import type { Item } from '../store.ts'
+import { listSubjects, snapshotsOf, withLanPorts } from '../subjects.ts'
+import type { WorkerRequests } from '../worker/requests.ts'
+import { saveImage } from './images.ts'
+import { failureOf, type Run } from './run.ts'
+
+type Saved = NonNullable<Item['saved']>
+
+/** Backs up the chosen subjects and the network's state. It records each failure, and goes on. */
+export async function saveAll(run: Run, isChosen: (key: string) => boolean): Promise<void> {
+  const { context } = run
+  const subjects = await withLanPorts(context, await listSubjects(context, run), run)
+  for (const subject of subjects.filter((one) => hasDisk(one) && isChosen(keyOf(one)))) {
+    const saved = await recording(run, keyOf(subject), () => saveSubject(run, subject))
+    if (saved) await removeBackupSnapshots(context, subject, saved.snapshot)
+  }
+  await recording(run, NETWORK_KEY, () => saveNetwork(run, subjects))
+  await context.store.removeItemsExcept([NETWORK_KEY, ...subjects.map(keyOf)], run)
+}
+
+/** Removes the snapshots that backups took, except one. What stays is removed the next time. */
+export async function removeBackupSnapshots(
+  context: Context,
+  subject: Subject,
+  kept?: string,
+): Promise<void> {
+  const [snapshots, name, options] = [
+    snapshotsOf(context, subject),
+    nameOf(subject),
+    { signal: context.stopped },
+  ]
+  try {
+    for (const one of await snapshots.list(name, options))
+      if (one.reason === 'backup' && one.id !== kept)
+        await snapshots.remove(name, one.name, options)
+  } catch (error) {
+    context.logger.log('info', 'snapshot of a backup not removed', { name, error: String(error) })
+  }
+}
+
+async function recording(
+  run: Run,
+  key: string,
+  save: () => Promise<Saved>,
+): Promise<Saved | undefined> {
+  const { context, target } = run
+  const { store, logger } = context
+  try {
+    const saved = await save()
+    await store.changeItem(target, key, { saved, saveFailure: undefined }, run)
+    run.onProgress(`${key} is saved, with ${renderSize(saved.sentBytes)} of new data`)
+    logger.log('info', 'backup saved', { name: key, sentBytes: saved.sentBytes })
+    return saved
+  } catch (error) {
+    run.signal.throwIfAborted()
+    const saveFailure = failureOf(context, error)
+    await store.changeItem(target, key, { saveFailure }, run)
+    logger.log('error', 'backup failed', { name: key, error: saveFailure.message })
+    return undefined
+  }
+}
+
+async function saveSubject(run: Run, subject: Subject): Promise<Saved> {
+  const { context, target } = run
+  const [snapshots, name, key] = [snapshotsOf(context, subject), nameOf(subject), keyOf(subject)]
+  const { saved: last } = await context.store.item(target, key, run)
+  await removeBackupSnapshots(context, subject, last?.snapshot)
+  if (subject.kind !== 'volume') await saveImage(run, subject.vm)
+  const {
+    id: snapshot,
+    name: label,
+    time,
+    details,
+  } = await snapshots.take(name, { reason: 'backup' }, run)
+  try {
+    await using disk = await snapshots.open(name, label, run)
+    const ranges =
+      last?.snapshot === undefined ? undefined : await disk.changesSince(last.snapshot, run)
+    const manifest = subject.kind === 'project' ? { ...subject, deployment: details } : subject
+    const changed = last && ranges && { since: last.id, ranges }
+    return { ...(await saveDisk(run, disk, { name: key, manifest, time, changed })), snapshot }
+  } catch (error) {
+    await removeBackupSnapshots(context, subject, last?.snapshot)
+    throw error
+  }
+}
+
+async function saveNetwork(run: Run, subjects: Subject[]): Promise<Saved> {
+  const { context } = run
+  const { call, membership, clock } = context
+  for (const one of subjects)
+    if (one.kind !== 'volume' && !hasDisk(one)) await saveImage(run, one.vm)
+  const state = Buffer.from((await call('kv.backup', {}, run)).backup, 'base64')
+  const passphrase = randomBytes(32).toString('base64')
+  const { backup } = await call('identity.backup', { passphrase }, run)
+  const { values } = await call('config.show', {}, run)
+  const { id, name } = membership.status().network!
+  const manifest: Manifest<'network'> = {
+    ...{ version: 1, kind: 'network', network: { id, name }, stateBytes: state.length, subjects },
+    identity: { backup, passphrase },
+    config: Object.fromEntries(
+      values.filter(({ source }) => source !== 'default').map((one) => [one.key, one.value]),
+    ),
+    fullNodes: context.members().filter((one) => one.isAuthority),
+  }
+  const time = Math.floor(clock.unixMs())
+  return await saveDisk(run, bytesAsVolume(state), { name: NETWORK_KEY, manifest, time })
+}
+
+async function saveDisk(
+  run: Run,
+  disk: BlockVolume,
+  what: Pick<WorkerRequests['save'][0], 'name' | 'manifest' | 'time' | 'changed'>,
+): Promise<Saved> {
+  const { context, target, worker } = run
+  const onProgress = reportProgress(context, run, `saving ${what.name}`)
+  const input = { ...what, sizeBytes: disk.sizeBytes, bytesPerSecondMax: target.bytesPerSecondMax }
+  const { id, time, sentBytes } = await worker.transfer('save', input, { disk, onProgress })
+  return { id, time, sentBytes }
+}

@@ -1,0 +1,116 @@
+import {
+  type HandlerOptions,
+  isReachable,
+  NotReadyError,
+  type RunningComponent,
+} from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import { AsyncDisposableStack } from '@mycelium/interface/disposal'
+import { openAccess } from './access.ts'
+import type { BackupOverview, Commands } from './commands.ts'
+import { NETWORK_KEY } from './constants.ts'
+import { type BackupDeps, checkFullNode, type Context, type Job } from './context.ts'
+import { backupMetrics, DAMAGED, listKeys, overviewOf, readOverview } from './describe.ts'
+import { listBackups, readDisk, restore } from './handlers/restores.ts'
+import { checkNow, removeBackups, runNow, testNow } from './handlers/runs.ts'
+import { clone, list, remove, rollBack, take } from './handlers/snapshots.ts'
+import { pause, setTarget, turnOff } from './handlers/target.ts'
+import { reconcile } from './reconciler.ts'
+import { BackupStore } from './store.ts'
+
+/** Creates the running component, with its command handlers and its schedule. */
+export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
+  const stopping = new AbortController()
+  const store = new BackupStore(deps)
+  // SAFETY: a command's result follows its specification.
+  const call = deps.call as Context['call']
+  const context: Context = {
+    ...deps,
+    store,
+    call,
+    stopped: stopping.signal,
+    imagesOfBackups: new Map(),
+  }
+  const ends = new AsyncDisposableStack()
+  /** What `status` has last found to back up. Until then, the records stand in. */
+  let keys: readonly string[] | undefined
+  const overview = (): BackupOverview => {
+    const { target, items } = store.cached
+    const recorded = items.map(({ key }) => key).filter((key) => key !== NETWORK_KEY)
+    return overviewOf({ target, items, keys: keys ?? recorded }, deps.clock.unixMs())
+  }
+  return {
+    start: () => {
+      for (const following of store.follow()) ends.use(following)
+      const reconciling = reconcile(context)
+      ends.defer(() => reconciling)
+    },
+    handlers: handlersOf(context),
+    refresh: async () => {
+      if (store.cached.target) keys = await listKeys(context, stopping)
+    },
+    status: () => {
+      const { target, items, problems } = overview()
+      if (target === undefined) return { fields: {} }
+      const saved = items.filter((one) => one.saved && one.name !== NETWORK_KEY).length
+      const backups = `${saved} of ${items.length - 1} saved to ${target.url}`
+      return { fields: { backups }, warnings: problems.filter(({ name }) => name !== DAMAGED) }
+    },
+    // Every member shows the faults of all, so only one reports this.
+    faults: () =>
+      isFirstFullNode(context) ? overview().problems.filter(({ name }) => name === DAMAGED) : [],
+    metrics: () => (store.cached.target ? backupMetrics(overview()) : []),
+    [Symbol.asyncDispose]: async () => {
+      stopping.abort(new NotReadyError('the node is stopping'))
+      await ends.disposeAsync()
+    },
+  }
+}
+
+function handlersOf(context: Context): RunningComponent<Commands>['handlers'] {
+  const { store, stopped, askState } = context
+  const handler =
+    <Input, Result>(work: (context: Context, input: Input, job: Job) => Promise<Result>) =>
+    (input: Input, { signal = stopped, conversation }: HandlerOptions): Promise<Result> => {
+      checkFullNode(context)
+      // The signal already reports a caller that has gone.
+      const onProgress = (line: string): void =>
+        void conversation?.send({ type: 'progress', line }).catch(() => {})
+      return askState(() =>
+        work(context, input, { signal: AbortSignal.any([signal, stopped]), onProgress }),
+      )
+    }
+  const passphrase = async (options: AbortOptions) => ({
+    passphrase: openAccess(context, await store.target(options)).passphrase,
+  })
+  return {
+    'snapshot.list': handler(list),
+    'snapshot.take': handler(take),
+    'snapshot.remove': handler(remove),
+    'snapshot.clone': handler(clone),
+    'snapshot.rollback': handler(rollBack),
+    'backup.show': (_, options) => askState(() => readOverview(context, options)),
+    'backup.to': handler(setTarget),
+    'backup.pause': handler(pause),
+    'backup.off': handler((_, __, job) => turnOff(context, job)),
+    'backup.passphrase': handler((_, __, job) => passphrase(job)),
+    'backup.run': handler(runNow),
+    'backup.test': handler(testNow),
+    'backup.check': handler(checkNow),
+    'backup.list': handler(listBackups),
+    'backup.remove': handler(removeBackups),
+    'backup.restore': handler(restore),
+    'backup.read': (input, options) =>
+      handler((_, __, job) =>
+        readDisk(context, input, { ...job, conversation: options.conversation }),
+      )(input, options),
+  }
+}
+
+function isFirstFullNode(context: Context): boolean {
+  const { node: self, network } = context.membership.status()
+  return (
+    network?.authorities.toSorted().find((node) => node === self || isReachable(context, node)) ===
+    self
+  )
+}

@@ -1,0 +1,138 @@
+/** The records about backups in the shared state. Their schemas are loose, for later versions. */
+import { nodeId, NotReadyError } from '@mycelium/component'
+import type { AbortOptions } from '@mycelium/interface'
+import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/spores/component'
+import * as z from 'zod'
+import { settings } from './commands.ts'
+import { BACKUPS_PREFIX, NO_TARGET_FIX } from './constants.ts'
+
+const TARGET = 'current'
+
+const target = z.looseObject({
+  version: z.literal(1),
+  url: z.string(),
+  /** A random id that changes with the repository. */
+  revision: z.string(),
+  /** The passphrase and the login as JSON, sealed for each full node, in base64. */
+  keys: z.record(nodeId, z.string()),
+  ...settings.unwrap().shape,
+  since: z.int(),
+  /** The full node that runs the backups, unless it fails to. */
+  node: nodeId,
+  isPaused: z.boolean(),
+  /** What `recover` has not brought back. `id` is that of the backup, if there is one. */
+  recovery: z
+    .object({
+      networkId: z.string(),
+      pending: z.array(
+        z.object({ key: z.string(), id: z.string().optional(), problem: z.string().optional() }),
+      ),
+    })
+    .optional(),
+})
+
+/** Where and when the network is backed up. */
+export type Target = z.output<typeof target>
+
+const failure = z.object({ time: z.int(), message: z.string(), isSkipped: z.boolean().optional() })
+
+const item = z.looseObject({
+  version: z.literal(1),
+  /** The name of its backups in the repository. */
+  key: z.string(),
+  /** That of the target. The record says nothing about any other. */
+  revision: z.string(),
+  /** `snapshot` is the id of the snapshot that was saved, from which the next backup continues. */
+  saved: z
+    .object({ id: z.string(), time: z.int(), sentBytes: z.int(), snapshot: z.string().optional() })
+    .optional(),
+  saveFailure: failure.optional(),
+  tested: z.object({ id: z.string(), time: z.int(), summary: z.string() }).optional(),
+  testFailure: failure.optional(),
+  /** The other fields are about the whole repository, and are in the item of the network. */
+  maintainedAt: z.int().optional(),
+  maintenanceFailure: failure.optional(),
+  damage: z.object({ lines: z.array(z.string()), packs: z.array(z.string()) }).optional(),
+  activity: z.object({ node: nodeId, time: z.int(), line: z.string() }).optional(),
+})
+
+/** The latest outcomes for one project, VM or volume, or for the network's own state. */
+export type Item = z.output<typeof item>
+
+export class BackupStore {
+  readonly #targets: NamedStore<Target>
+  readonly #items: NamedStore<Item>
+
+  constructor(deps: SignedRecordStoreDeps) {
+    this.#targets = new NamedStore(deps, `${BACKUPS_PREFIX}target/`, target)
+    this.#items = new NamedStore(deps, `${BACKUPS_PREFIX}items/`, item)
+  }
+
+  /** Keeps {@link cached} up to date until the results are disposed of. */
+  follow(): readonly AsyncDisposable[] {
+    return [this.#targets.follow(), this.#items.follow()]
+  }
+
+  /** The locally cached records, which may be stale. */
+  get cached(): { readonly target: Target | undefined; readonly items: readonly Item[] } {
+    const [found] = this.#targets.all
+    return {
+      target: found,
+      items: this.#items.all.filter((one) => one.revision === found?.revision),
+    }
+  }
+
+  findTarget(options: AbortOptions): Promise<Target | undefined> {
+    return this.#targets.find(TARGET, options)
+  }
+
+  /** Rejects with `ERR_NODE_NOT_READY` if there is none. */
+  async target(options: AbortOptions): Promise<Target> {
+    return (await this.findTarget(options)) ?? refuseWithoutTarget()
+  }
+
+  replaceTarget<After extends Target | undefined>(
+    by: (now: Target | undefined) => After,
+    options: AbortOptions,
+  ): Promise<After> {
+    return this.#targets.replace(TARGET, by, options)
+  }
+
+  changeTarget(change: (now: Target) => Partial<Target>, options: AbortOptions): Promise<Target> {
+    return this.replaceTarget(
+      (now = refuseWithoutTarget()) => ({ ...now, ...change(now) }),
+      options,
+    )
+  }
+
+  async items({ revision }: Target, options: AbortOptions): Promise<Item[]> {
+    return (await this.#items.list(options)).filter((one) => one.revision === revision)
+  }
+
+  async item({ revision }: Target, key: string, options: AbortOptions): Promise<Item> {
+    const found = await this.#items.find(key, options)
+    return found?.revision === revision ? found : { version: 1, key, revision }
+  }
+
+  async changeItem(
+    { revision }: Target,
+    key: string,
+    fields: Partial<Item>,
+    options: AbortOptions,
+  ): Promise<void> {
+    const changed = (now: Item | undefined): Item => ({
+      ...(now?.revision === revision ? now : { version: 1, key, revision }),
+      ...fields,
+    })
+    await this.#items.replace(key, changed, options)
+  }
+
+  async removeItemsExcept(keys: readonly string[], options: AbortOptions): Promise<void> {
+    for (const { key } of await this.#items.list(options))
+      if (!keys.includes(key)) await this.#items.replace(key, () => undefined, options)
+  }
+}
+
+function refuseWithoutTarget(): never {
+  throw new NotReadyError('this network has no backup target', { fix: NO_TARGET_FIX })
+}

@@ -1,0 +1,78 @@
+/** Finds the projects, VMs and volumes of the network. */
+import { UsageError } from '@mycelium/component'
+import type { ProjectDisks } from '@mycelium/compose/component'
+import type { AbortOptions } from '@mycelium/interface'
+import type { Snapshots } from '@mycelium/storage/component'
+import type { VmTemplate } from '@mycelium/vms'
+import { TEST_COPY } from './constants.ts'
+import type { Context } from './context.ts'
+import { chooseKey, type Guest, keyOf, nameOf, type Subject } from './manifest.ts'
+
+/** Lists all that can be backed up. A project's guest and a VM's volume count as their owner. */
+export async function listSubjects(context: Context, options: AbortOptions): Promise<Subject[]> {
+  const { projectDisks, vmDisks, call } = context
+  const [projects, vms, { volumes }] = await Promise.all([
+    projectDisks.templates(options),
+    vmDisks.templates(options),
+    call('volume.list', {}, options),
+  ])
+  const isOwn = ({ settings }: VmTemplate): boolean => !settings.belongsTo?.startsWith('project ')
+  const all: Subject[] = [
+    ...projects.map((one) => ({ version: 1, kind: 'project', ...one }) as const),
+    ...vms.filter(isOwn).map((vm) => ({ version: 1, kind: 'vm', vm }) as const),
+    ...volumes
+      .filter(({ belongsTo, state }) => belongsTo === undefined && state !== 'incomplete')
+      .map(
+        ({ name, sizeBytes, copiesWanted: copies, copiesMin, dataClass, isEncrypted: encrypt }) => {
+          const volume = { name, sizeBytes, copies, copiesMin, dataClass, encrypt }
+          return { version: 1, kind: 'volume', volume } as const
+        },
+      ),
+  ]
+  return all.filter((one) => !TEST_COPY.test(nameOf(one)))
+}
+
+/** @throws {UsageError} there is nothing of that name */
+export function chooseSubject(all: readonly Subject[], name: string): Subject {
+  const key = chooseKey(all.map(keyOf), name)
+  const found = all.find((one) => keyOf(one) === key)
+  if (found) return found
+  const known = all.length === 0 ? '' : `; there are ${all.map(keyOf).slice(0, 20).join(', ')}`
+  throw new UsageError(`there is no project, VM or volume ${name}${known}`)
+}
+
+export async function findSubject(
+  context: Context,
+  name: string,
+  options: AbortOptions,
+): Promise<Subject> {
+  return chooseSubject(await listSubjects(context, options), name)
+}
+
+/** Returns the snapshots of a subject's kind. Those of projects also report progress. */
+export function snapshotsOf(
+  context: Context,
+  { kind }: Subject,
+): Pick<ProjectDisks, keyof Snapshots> {
+  return { project: context.projectDisks, vm: context.vmDisks, volume: context.volumeSnapshots }[
+    kind
+  ]
+}
+
+/** Adds the ports that each guest has on the LAN. */
+export async function withLanPorts(
+  { call }: Context,
+  subjects: readonly Subject[],
+  options: AbortOptions,
+): Promise<Subject[]> {
+  if (subjects.every(({ kind }) => kind === 'volume')) return [...subjects]
+  const { vms: published } = await call('house.list', {}, options)
+  return subjects.map((one): Subject => {
+    const own = published.find(({ vm }) => vm === nameOf(one))
+    if (one.kind === 'volume' || own === undefined) return one
+    const { ports, outgoing, address } = own
+    const isShared =
+      address !== undefined && published.some((other) => other !== own && other.address === address)
+    return { ...one, lan: { ports, outgoing, address, isShared } } satisfies Guest
+  })
+}
