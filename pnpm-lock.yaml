@@ -227,6 +227,9 @@ importers:
 
   packages/drills:
     dependencies:
+      '@mycelium/backup':
+        specifier: workspace:^
+        version: link:../backup
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component

@@ -1,4 +1,5 @@
 /** A typed client for the commands that drills send to the nodes under test. */
+import { BACKUP_COMMANDS } from '@mycelium/backup/component'
 import {
   type Client,
   clientOf,
@@ -26,7 +27,8 @@ type Commands = Omit<NodeCommands, 'status'> & { readonly status: Status } & typ
   typeof VOLUME_COMMANDS &
   typeof VM_COMMANDS &
   typeof HOUSE_COMMANDS &
-  Pick<typeof PROJECT_COMMANDS, 'project.list'>
+  Pick<typeof PROJECT_COMMANDS, 'project.list'> &
+  Pick<typeof BACKUP_COMMANDS, 'backup.show'>
 
 const COMMANDS: Commands = {
   ...NODE_COMMANDS,
@@ -39,6 +41,7 @@ const COMMANDS: Commands = {
   ...VM_COMMANDS,
   ...HOUSE_COMMANDS,
   'project.list': PROJECT_COMMANDS['project.list'],
+  'backup.show': BACKUP_COMMANDS['backup.show'],
 }
 
 export type CommandName = keyof Commands

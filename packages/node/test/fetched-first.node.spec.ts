@@ -25,6 +25,7 @@ const COMMANDS: Readonly<Record<string, boolean>> = {
   'drill volume': false,
   'drill project': true,
   'drill health': true,
+  'drill backup': false,
 }
 
 let folder: string

@@ -47,6 +47,7 @@ import { describeReboots } from '../drill/reboot-report.ts'
 import { renderNetworkReport, renderPrimaryReport } from '../drill/report.ts'
 import { describeService } from '../drill/service-report.ts'
 import { VOLUME_DEATHS } from '../drill/volume-options.ts'
+import { describeBackup } from '../drill/backup/report.ts'
 import { describeVolume } from '../drill/volume-report.ts'
 import { addMemoryDrill } from './drill-memory.ts'
 
@@ -89,6 +90,16 @@ export const addDrill: AddCommand = (program, act) => {
   addVolume(drill, act)
   addProject(drill, act)
   addHealth(drill, act)
+  addBackup(drill, act)
+}
+
+function addBackup(drill: Command, act: Act): void {
+  drill
+    .command('backup')
+    .description('Back a network up, lose all its machines, recover it and compare')
+    .option('--project', 'lose a Compose project too, besides an encrypted volume')
+    .addOption(slack())
+    .action(act(contained('backup', describeBackup)))
 }
 
 function addHealth(drill: Command, act: Act): void {

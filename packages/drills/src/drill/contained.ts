@@ -5,6 +5,8 @@ import { probeQemu } from '@mycelium/endophyte'
 import { makeImage } from '@mycelium/vms'
 import { Child, ownProgram } from '../demo/child.ts'
 import { createDemoFolder, sweepDemoFolders } from '../demo/folder.ts'
+import type { BackupDrillInit } from './backup/drill.ts'
+import type { BackupReport } from './backup/report.ts'
 import type { FailoverInit } from './failover-options.ts'
 import type { FailoverReport } from './failover-report.ts'
 import type { FailoverDeps } from './failover.ts'
@@ -28,6 +30,7 @@ import type { VolumeReport } from './volume-report.ts'
 
 /** The options and the report of each drill. */
 export interface ContainedDrills {
+  readonly backup: { readonly init: BackupDrillInit; readonly report: BackupReport }
   readonly failover: { readonly init: FailoverInit; readonly report: FailoverReport }
   readonly health: { readonly init: HealthDrillInit; readonly report: HealthReport }
   readonly majority: { readonly init: MajorityInit; readonly report: MajorityReport }
@@ -73,6 +76,11 @@ function container(): readonly string[] {
   return process.geteuid?.() === 0 ? CONTAINER : CONTAINER_OF_USER
 }
 
+function needsImage(command: ContainedCommand): boolean {
+  if (command.drill === 'backup') return command.init.project === true
+  return command.drill !== 'health' || needsVm(command.init)
+}
+
 /** Explains why no test network can be created here. Returns '' if one can. */
 export function whyNotContained(): string {
   const [program = '', ...args] = container()
@@ -97,7 +105,7 @@ export async function drillContained<Drill extends Name>(
   await sweepDemoFolders()
   await using folder = await createDemoFolder()
   const command = { drill, folder: folder.path, init } as ContainedCommand
-  const image = command.drill === 'health' && !needsVm(command.init) ? undefined : VM_IMAGES[drill]
+  const image = needsImage(command) ? VM_IMAGES[drill] : undefined
   if (image !== undefined) await probeQemu({ signal })
   const why = whyNotContained()
   if (why !== '') {

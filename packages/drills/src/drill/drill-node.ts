@@ -174,6 +174,12 @@ export class DrillNode implements AsyncDisposable {
     await rm(primaryFolder(this.#dataFolder), { recursive: true })
   }
 
+  /** Kills the machine and removes its data directory, as after a fire. */
+  async loseEverything(): Promise<void> {
+    await this.failMachine()
+    await rm(this.#dataFolder, { recursive: true, maxRetries: 10 })
+  }
+
   /** Removes its volume replicas, as if their disk had been replaced. */
   async loseCopies(): Promise<void> {
     await rm(join(this.#dataFolder, 'components', 'volumes', 'copies'), { recursive: true })

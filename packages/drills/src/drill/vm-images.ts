@@ -5,6 +5,7 @@ import type { MadeImage } from '@mycelium/vms'
  * before the network is created.
  */
 export const VM_IMAGES = {
+  backup: 'compose',
   failover: 'redis',
   health: 'postgres',
   majority: 'postgres',

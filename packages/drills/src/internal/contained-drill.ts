@@ -1,5 +1,6 @@
 import { codeOf } from '@mycelium/component'
 import { createBoottimeClock } from '@mycelium/ram'
+import { drillBackup } from '../drill/backup/drill.ts'
 import type { ContainedCommand, ContainedEvent } from '../drill/contained.ts'
 import { drillFailover, type FailoverDeps } from '../drill/failover.ts'
 import { drillHealth } from '../drill/health/drill.ts'
@@ -40,6 +41,8 @@ async function run(
   deps: FailoverDeps,
 ): Promise<Extract<ContainedEvent, { readonly type: 'report' }>['report']> {
   switch (command.drill) {
+    case 'backup':
+      return await drillBackup(command.init, deps)
     case 'failover':
       return await drillFailover(command.init, deps)
     case 'health':

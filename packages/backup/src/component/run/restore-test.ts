@@ -26,7 +26,7 @@ class SkippedError extends NotReadyError {}
 export async function testAll(run: Run, items: readonly Item[]): Promise<void> {
   const { context, target } = run
   const { store, clock, logger } = context
-  await removeTestCopies(context, run)
+  if (items.length > 0) await removeTestCopies(context, run)
   for (const { key, saved } of items) {
     if (saved === undefined) continue
     const fields = await test(run, key, saved.id).then(

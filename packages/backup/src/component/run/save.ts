@@ -18,6 +18,8 @@ type Saved = NonNullable<Item['saved']>
 /** Backs up the chosen subjects and the network's state. It records each failure, and goes on. */
 export async function saveAll(run: Run, isChosen: (key: string) => boolean): Promise<void> {
   const { context } = run
+  // The lock of a prune that was killed would keep backups out. A save reports a broken target.
+  await run.worker.ask('unlock', {}).catch(() => run.signal.throwIfAborted())
   const subjects = await withLanPorts(context, await listSubjects(context, run), run)
   for (const subject of subjects.filter((one) => hasDisk(one) && isChosen(keyOf(one)))) {
     const saved = await recording(run, keyOf(subject), () => saveSubject(run, subject))

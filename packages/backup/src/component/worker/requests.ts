@@ -38,6 +38,7 @@ export interface WorkerRequests {
   verify: [Transfer & { readonly id: string }, void]
   remove: [{ readonly id: string }, void]
   check: [{ readonly part: number; readonly parts: number }, CheckResult]
+  unlock: [object, void]
   prune: [object, void]
   repair: [{ readonly packs: readonly string[] }, void]
 }

@@ -83,6 +83,7 @@ class Worker implements AsyncDisposable {
       ).verify({ signal, onProgress: this.#progressOf(transfer) }),
     remove: ({ id }, signal) => this.#repository.remove(id, { signal }),
     check: (parts, signal) => this.#repository.check({ ...parts, signal }),
+    unlock: (_, signal) => this.#repository.removeStaleLocks({ signal }),
     prune: (_, signal) => this.#runRestic((init) => pruneRepository(init.url, { ...init, signal })),
     repair: ({ packs }, signal) =>
       this.#runRestic((init) => repairRepository(init.url, { ...init, packs, signal })),

@@ -18,9 +18,10 @@ export async function takeSnapshot(
   context: Context,
   record: ProjectRecord,
   wish: NewSnapshot,
-  options: Pick<Call, 'signal'>,
+  options: Call,
 ): Promise<SnapshotView> {
   const { state } = await guestOf(context, record, options)
+  options.waitFor(`a snapshot of ${record.name}`)
   if (state === 'running') {
     // A project whose engine is broken needs its snapshot most, and gets it without the caches.
     await within(SYNC_MS_MAX, options.signal, (signal) =>
@@ -42,7 +43,6 @@ export async function takeBeforeChange(
   call: Call,
 ): Promise<SnapshotView | undefined> {
   const { name, stage } = record
-  call.waitFor(`a snapshot of ${name}`)
   if (stage === 'deployed') {
     const previous = await deploymentOf(context, record, call)
     await context.records.change(record, () => ({ previous }), call)

@@ -13,6 +13,12 @@ import {
 import { snapshotName } from './schemas.ts'
 import type { NewSnapshot } from './types.ts'
 
+const STEMS: Partial<Record<SnapshotEntry['reason'], string>> = {
+  user: 'snapshot',
+  backup: 'backup',
+  clone: 'clone',
+}
+
 type Named = SnapshotList & { readonly name: string }
 
 export const newSnapshotId = (): string => randomBytes(8).toString('hex')
@@ -42,7 +48,7 @@ export function withNewSnapshot(
     )
   }
   const stamp = new Date(now).toISOString().slice(0, 19).replace(/[-:]/g, '').replace('T', '-')
-  const stem = `${reason === 'user' ? 'snapshot' : `before-${reason}`}-${stamp}`
+  const stem = `${STEMS[reason] ?? `before-${reason}`}-${stamp}`
   const time = Math.floor(now)
   return [...others, { id, name: name ?? freeSnapshotName(others, stem), time, reason, details }]
 }
