@@ -1,11 +1,18 @@
 import { crc32 } from 'node:zlib'
 import { expect, test } from 'vitest'
-import { LOAN_MIN, PIECE_BYTES, VOLUME_BYTES_MAX, ZEROES_BYTES } from '../src/constants.ts'
-import type { Reply, Request } from '../src/core/messages.ts'
+import {
+  CHANGES_BYTES,
+  LOAN_MIN,
+  PIECE_BYTES,
+  VOLUME_BYTES_MAX,
+  ZEROES_BYTES,
+} from '../src/constants.ts'
+import type { Reply, Request, SnapshotRequest } from '../src/core/messages.ts'
 import { StorageFormatError } from '../src/errors.ts'
 import { decodeReply, decodeRequest, encodeFrame } from '../src/wire.ts'
 
-const encode = (message: Request | Reply): Uint8Array => encodeFrame({ id: 7, message }, crc32)
+const encode = (message: Request | SnapshotRequest | Reply): Uint8Array =>
+  encodeFrame({ id: 7, message }, crc32)
 const hello: Request = {
   type: 'hello',
   epoch: 2n ** 63n + 1n,
@@ -15,18 +22,22 @@ const hello: Request = {
 }
 
 test('messages at their limits round-trip', () => {
-  const requests: Request[] = [
+  const requests: (Request | SnapshotRequest)[] = [
     hello,
     { type: 'zero', offset: 2 ** 41, length: ZEROES_BYTES, mayUnmap: false },
     { type: 'read', offset: 0, length: PIECE_BYTES },
     { type: 'grow', sizeBytes: VOLUME_BYTES_MAX },
     { type: 'unmark', keep: [] },
     { type: 'lend', loan: 2 * LOAN_MIN - 1 },
+    { type: 'snapshot', snapshot: 'x'.repeat(36) },
+    { type: 'snapshot-read', snapshot: 'a', offset: 4096, length: PIECE_BYTES },
+    { type: 'snapshot-changes', snapshot: 'a', since: 'b', offset: 0, length: CHANGES_BYTES },
   ]
   const replies: Reply[] = [
     { type: 'marked', regions: [0, 9, 2 ** 20 - 1] },
     { type: 'hashed', hashes: [''] },
     { type: 'layout', extents: [{ length: VOLUME_BYTES_MAX, kind: 'hole' }] },
+    { type: 'listed', snapshots: [] },
     { type: 'fault', fault: 'broken' },
   ]
   for (const message of requests)
@@ -41,6 +52,13 @@ test('the version 1 encoding is stable', () => {
   )
 })
 
+test('a welcome without the flag, as older releases send it, promises no snapshots', () => {
+  const welcome = { type: 'welcome', disk: 'd', boot: 'b', keepsSnapshots: false } as const
+  const frame = encode(welcome)
+  expect(Buffer.from(frame).toString('hex', 4, 8)).toBe('01810000')
+  expect(decodeReply(frame, crc32).message).toEqual(welcome)
+})
+
 test('out-of-range, truncated or corrupted frames are rejected', () => {
   const length = PIECE_BYTES + 4096
   const whole = encode(hello)
@@ -53,6 +71,15 @@ test('out-of-range, truncated or corrupted frames are rejected', () => {
     encode({ type: 'unmark', keep: [2 ** 20] }),
     encode({ ...hello, disk: 'x'.repeat(37) }),
     ...[LOAN_MIN - 1, 2 * LOAN_MIN].map((loan) => encode({ type: 'lend', loan })),
+    encode({ type: 'snapshot', snapshot: '../x' }),
+    encode({ type: 'snapshot-read', snapshot: 'a', offset: 0, length }),
+    encode({
+      type: 'snapshot-changes',
+      snapshot: 'a',
+      since: 'b',
+      offset: 0,
+      length: CHANGES_BYTES + 4096,
+    }),
     encode({ type: 'done' }),
     ...[...whole].flatMap((byte, at) => [whole.subarray(0, at), whole.with(at, byte ^ 1)]),
   ]
