@@ -32,6 +32,9 @@ export const QUIET_MS = 10_000
 /** The most regions that one `extents` call examines: 4 GiB, about 10 ms if none is cached. */
 export const EXTENT_REGIONS_MAX = 1_024
 
+/** The most regions whose checksums `extents` reads at once: 1 MiB of them for 1 GiB of disk. */
+export const PEEKED_REGIONS_MAX = 256
+
 /** The shortest run worth punching a hole for, which costs as much as writing 1 MiB of zeroes. */
 export const HOLE_BYTES_MIN: number = 2 ** 20
 

@@ -16,6 +16,7 @@ import {
   BLOCK_BYTES,
   EXTENT_REGIONS_MAX,
   HOLE_BYTES_MIN,
+  PEEKED_REGIONS_MAX,
   QUIET_MS,
   REGION_BLOCKS,
   SPAN_REGIONS_MAX,
@@ -25,7 +26,7 @@ import { RangeQueue } from './range-queue.ts'
 import { SharedSync } from './shared-sync.ts'
 import { regionOf, Span } from './span.ts'
 import type { StoredFile } from './stored-file.ts'
-import { SumStore } from './sum-store.ts'
+import { EMPTY_PAGE, SumStore } from './sum-store.ts'
 import { volumeErrorOf } from './volume-error.ts'
 
 /** The authority to write: a {@link FencingLease}, or any object with an epoch. */
@@ -183,11 +184,14 @@ export class FileVolume implements BlockVolume {
         else entries.push({ length: blocks * BLOCK_BYTES, kind })
       }
       for (let at = start; at < last && entries.length <= VOLUME_EXTENTS_MAX;) {
-        const page = await this.#store.peek(regionOf(at))
-        const next = Math.min(last, (regionOf(at) + 1) * REGION_BLOCKS)
-        if (page === undefined) add(next - at, 'data')
-        else for (; at < next; at++) add(1, kindOf(page[1 + (at % REGION_BLOCKS)]))
-        at = next
+        const count = Math.min(PEEKED_REGIONS_MAX, regionOf(last - 1) - regionOf(at) + 1)
+        for (const page of await this.#store.peek(regionOf(at), count)) {
+          const next = Math.min(last, (regionOf(at) + 1) * REGION_BLOCKS)
+          if (page === undefined || page === EMPTY_PAGE) add(next - at, page ? 'hole' : 'data')
+          else for (; at < next; at++) add(1, kindOf(page[1 + (at % REGION_BLOCKS)]))
+          at = next
+          if (entries.length > VOLUME_EXTENTS_MAX) break
+        }
       }
       return entries.slice(0, VOLUME_EXTENTS_MAX)
     })

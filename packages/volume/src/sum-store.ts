@@ -38,6 +38,9 @@ const DIRTY_SEAL = new Uint8Array(Uint32Array.of(DIRTY).buffer)
 /** The share of a full cache that is evicted at once, so that not every load has to scan. */
 const ROOM_SHARE = 1 / 8
 
+/** What `peek` returns for a region that was never written. Nobody may change it. */
+export const EMPTY_PAGE: SumPage = new Uint32Array(REGION_BLOCKS + 1)
+
 const bytesOf = (page: SumPage): Uint8Array => new Uint8Array(page.buffer)
 
 /**
@@ -145,15 +148,23 @@ export class SumStore {
   }
 
   /**
-   * Returns a region's checksums without caching them.
+   * Returns the checksums of consecutive regions without caching them. It reads the file once.
    *
-   * @returns `undefined` if they could only be found by reading all its blocks
+   * @returns `undefined` for a region whose checksums could only be found by reading its blocks
    */
-  async peek(index: number): Promise<SumPage | undefined> {
-    const region = this.#regions.get(index)
-    if (region !== undefined) return region.page
-    const page = await this.#readPage(index)
-    return this.#isStale(index, page) || !isSealed(page) ? undefined : page
+  async peek(first: number, count: number): Promise<(SumPage | undefined)[]> {
+    const indexes = Array.from({ length: count }, (_, at) => first + at)
+    const cached = indexes.map((index) => this.#regions.get(index)?.page)
+    if (!cached.includes(undefined)) return cached
+    const bytes = new Uint8Array(count * PAGE_BYTES)
+    await this.#init.sums.read(bytes, first * PAGE_BYTES)
+    return indexes.map((index, at) => {
+      const page = new Uint32Array(bytes.buffer, at * PAGE_BYTES, EMPTY_PAGE.length)
+      if (cached[at] || this.#isStale(index, page)) return cached[at]
+      const stored = bytes.subarray(at * PAGE_BYTES, (at + 1) * PAGE_BYTES)
+      if (Buffer.compare(stored, bytesOf(EMPTY_PAGE)) === 0) return EMPTY_PAGE
+      return isSealed(page) ? page : undefined
+    })
   }
 
   async #readPage(index: number): Promise<SumPage> {

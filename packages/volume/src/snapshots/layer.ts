@@ -12,6 +12,8 @@ export const ZEROES = 1
 const DAMAGED = 2
 
 const ENTRY_BYTES = 4
+/** The number of table pages that are read at once, so that a scan of 1 TiB takes 1,024 reads. */
+const LOADED_PAGES = 16
 const UNSAVED_PAGE = new Uint32Array(TABLE_PAGE_CHUNKS)
 const ZERO_CHUNK = Buffer.alloc(CHUNK_BYTES)
 
@@ -75,14 +77,21 @@ export class Layer {
 
   /** Returns a page of the table, which the caller must not change or keep. */
   async page(index: number): Promise<Uint32Array> {
-    if (!this.#pages.has(index)) {
-      const page = new Uint32Array(TABLE_PAGE_CHUNKS)
-      await this.#table.read(new Uint8Array(page.buffer), index * page.byteLength)
-      const isEmpty = page.every((entry) => entry === UNSAVED)
-      // A save that began meanwhile has loaded the page too, and its version is the durable one.
-      if (!this.#pages.has(index)) this.#pages.set(index, isEmpty ? UNSAVED_PAGE : page)
-    }
+    if (!this.#pages.has(index)) await this.#load(index - (index % LOADED_PAGES))
     return this.#pages.get(index) ?? UNSAVED_PAGE
+  }
+
+  async #load(first: number): Promise<void> {
+    const entries = new Uint32Array(LOADED_PAGES * TABLE_PAGE_CHUNKS)
+    await this.#table.read(new Uint8Array(entries.buffer), first * UNSAVED_PAGE.byteLength)
+    for (let at = 0; at < LOADED_PAGES; at++) {
+      // A save that began meanwhile has loaded the page too, and its version is the durable one.
+      if (this.#pages.has(first + at)) continue
+      const page = entries.subarray(at * TABLE_PAGE_CHUNKS, (at + 1) * TABLE_PAGE_CHUNKS)
+      const bytes = new Uint8Array(page.buffer, page.byteOffset, page.byteLength)
+      const isEmpty = ZERO_CHUNK.subarray(0, bytes.length).equals(bytes)
+      this.#pages.set(first + at, isEmpty ? UNSAVED_PAGE : page.slice())
+    }
   }
 
   async entry(chunk: number): Promise<number> {

@@ -1,5 +1,5 @@
 /** Reads a snapshot from its layers, oldest first, and from the live volume behind them. */
-import { type BlockVolume, VolumeCorruptError } from '@mycelium/interface'
+import { type BlockVolume, VOLUME_EXTENTS_MAX, VolumeCorruptError } from '@mycelium/interface'
 import { CHUNK_BYTES, TABLE_PAGE_BYTES, TABLE_PAGE_CHUNKS } from '../constants.ts'
 import { type Layer, UNSAVED, ZEROES } from './layer.ts'
 
@@ -55,33 +55,44 @@ export async function readLayers(
   }
 }
 
-/** Returns extents from `offset` on, at most to the end of its table page. */
+/** Returns extents from `offset` on. They may end before `length`, or exceed the usual count. */
 export async function extentsOfLayers(
   live: BlockVolume,
   layers: readonly Layer[],
   offset: number,
   length: number,
 ): Promise<readonly Extent[]> {
-  const page = Math.floor(offset / TABLE_PAGE_BYTES)
-  const now = await live.extents(offset, Math.min(length, (page + 1) * TABLE_PAGE_BYTES - offset))
-  // As in a read, the layers are asked last.
+  const extents: { length: number; readonly kind: Extent['kind'] }[] = []
+  let [at, pageEnd, kinds] = [offset, 0, new Map<number, Extent['kind']>()]
+  for (const extent of await live.extents(offset, length)) {
+    for (const end = at + extent.length; at < end;) {
+      if (at >= pageEnd) {
+        if (extents.length >= VOLUME_EXTENTS_MAX) return extents
+        const page = Math.floor(at / TABLE_PAGE_BYTES)
+        // As in a read, the layers are asked last.
+        kinds = await savedKinds(layers, page)
+        pageEnd = (page + 1) * TABLE_PAGE_BYTES
+      }
+      const [last, kind] = [extents.at(-1), kinds.get(chunkOf(at)) ?? extent.kind]
+      const next = Math.min(end, kinds.size === 0 ? pageEnd : (chunkOf(at) + 1) * CHUNK_BYTES)
+      if (last?.kind === kind) last.length += next - at
+      else extents.push({ length: next - at, kind })
+      at = next
+    }
+  }
+  return extents
+}
+
+async function savedKinds(
+  layers: readonly Layer[],
+  page: number,
+): Promise<Map<number, Extent['kind']>> {
   const kinds = new Map<number, Extent['kind']>()
   for (const chunk of await savedChunks(layers, page)) {
     const entry = await (await holderOf(layers, chunk))?.entry(chunk)
     kinds.set(chunk, entry === ZEROES ? 'hole' : 'data')
   }
-  const extents: { length: number; readonly kind: Extent['kind'] }[] = []
-  let at = offset
-  for (const extent of now) {
-    for (const end = at + extent.length; at < end;) {
-      const [last, kind] = [extents.at(-1), kinds.get(chunkOf(at)) ?? extent.kind]
-      const length = Math.min(end, (chunkOf(at) + 1) * CHUNK_BYTES) - at
-      if (last?.kind === kind) last.length += length
-      else extents.push({ length, kind })
-      at += length
-    }
-  }
-  return extents
+  return kinds
 }
 
 /** Joins ascending chunks to ranges that end within `sizeBytes`. */
