@@ -56,16 +56,14 @@ describe.skipIf(lack)(`what a project uses${lack}`, { timeout: 300_000 }, () => 
     const filters = JSON.stringify({ label: ['mycelium-usage'] })
     const [probe] = await api.json<{ Id: string }[]>('GET /containers/json', { query: { filters } })
     await api.call(`POST /containers/${probe!.Id}/stop`)
+    // An exec writes to /tmp, which a guest has in memory.
+    await native.run('mount', '-t', 'tmpfs', 'tmpfs', '/tmp')
     await resize(disk.usedBytes + 4 * MIB)
     await native.run('sh', '-c', 'cat /dev/zero > /srv/filler; :')
-    const flushes = await api.stream('GET /events', {
-      query: { filters: JSON.stringify({ event: ['exec_die'] }) },
-    })
+    const since = `${Date.now() / 1000}`
     await engine.sync()
-    for await (const chunk of flushes) {
-      expect(Buffer.from(chunk).toString()).toContain('"exitCode":"0"')
-      break
-    }
+    const exits = { since, until: `${Date.now() / 1000 + 1}`, filters: '{"event":["exec_die"]}' }
+    expect(String(await api.call('GET /events', { query: exits }))).toContain('"exitCode":"0"')
     await native.run('sh', '-c', 'cat /dev/zero >> /srv/filler; killall -9 sleep; :')
     await vi.waitFor(async () => expect((await engine.services())[0]?.state).toBe('exited'), {
       timeout: 100_000,
