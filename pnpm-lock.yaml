@@ -734,6 +734,9 @@ importers:
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms
+      '@mycelium/volume':
+        specifier: workspace:^
+        version: link:../volume
       commander:
         specifier: 15.1.0
         version: 15.1.0

@@ -28,10 +28,13 @@ export async function checkRepository(
 
   // A running backup writes packs, then index files, then its snapshot. This reads in reverse.
   const faults: string[] = []
+  const damagedBackups: string[] = []
   const snapshots = new Map<string, Snapshot>()
   for await (const { id, value } of readDocuments<Snapshot>(repository, 'snapshots', options)) {
-    if (value === undefined) faults.push(`${pathOf('snapshots', id)} has changed`)
-    else if (value.tags?.includes(FORMAT_TAG)) snapshots.set(id, value)
+    if (value?.tags?.includes(FORMAT_TAG)) snapshots.set(id, value)
+    if (value !== undefined) continue
+    faults.push(`${pathOf('snapshots', id)} has changed`)
+    damagedBackups.push(id)
   }
   const sizes = new Map<string, number>()
   const index = await loadIndex(repository, options, (pack) => sizes.set(pack.id, sizeOf(pack)))
@@ -52,13 +55,20 @@ export async function checkRepository(
   }
   for (const [id, snapshot] of snapshots) {
     const fault = await examineBackup(repository, index, snapshot, options)
-    if (fault) faults.push(`backup ${id} of ${snapshot.hostname} ${fault.why}`)
-    if (fault?.pack && !damagedPacks.includes(fault.pack)) damagedPacks.push(fault.pack)
+    if (fault === undefined) continue
+    faults.push(`backup ${id} of ${snapshot.hostname} ${fault.why}`)
+    damagedBackups.push(id)
+    if (fault.pack && !damagedPacks.includes(fault.pack)) damagedPacks.push(fault.pack)
   }
   // If the lock was removed, the faults may be the work of a prune.
   if (faults.length > 0) await lock.renew(options)
   const more = faults.length > FAULTS_MAX ? [`and ${faults.length - FAULTS_MAX} more`] : []
-  return { readBytes, damaged: [...faults.slice(0, FAULTS_MAX), ...more], damagedPacks }
+  return {
+    readBytes,
+    damaged: [...faults.slice(0, FAULTS_MAX), ...more],
+    damagedPacks,
+    damagedBackups,
+  }
 }
 
 function sizeOf({ blobs }: IndexedPack): number {

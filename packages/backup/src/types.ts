@@ -44,6 +44,8 @@ export interface CheckResult {
   readonly damaged: readonly string[]
   /** The ids of all packs that were found missing or changed, for `repairRepository`. */
   readonly damagedPacks: readonly string[]
+  /** The ids of backups that lack data or cannot be read. After a repair, that is all of them. */
+  readonly damagedBackups: readonly string[]
 }
 
 /** An open repository. Calls may run concurrently, also from several machines. */

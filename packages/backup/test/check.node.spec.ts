@@ -33,7 +33,7 @@ it('finds a longer, shorter or missing pack and a lost index without reading pac
   const { id } = await repository.save('web', await sampleDisk(1))
   const [pack = ''] = files('data/*/*')
   const check = () => repository.check({ parts: 2 ** 32 })
-  expect(await check()).toEqual({ readBytes: 0, damaged: [], damagedPacks: [] })
+  expect(await check()).toEqual({ readBytes: 0, damaged: [], damagedPacks: [], damagedBackups: [] })
   for (const harm of [
     () => appendFileSync(pack, 'x'),
     () => truncateSync(pack),

@@ -35,7 +35,11 @@ export async function runDrill<Report>(
   const line = ['drill', ...args, '-o', 'json', '--slack', '3']
   const child = spawn(process.execPath, [...(bug === undefined ? [BUNDLE] : WITH_BUG), ...line], {
     stdio: ['ignore', 'pipe', 'pipe'],
-    env: { ...process.env, ...NO_CACHE, ...(bug && { ...OF_SOURCES, KNOWN_BUG: bug }) },
+    env: {
+      ...process.env,
+      ...(!args.includes('--project') && NO_CACHE),
+      ...(bug && { ...OF_SOURCES, KNOWN_BUG: bug }),
+    },
     signal,
   })
   const [stdout, stderr] = await Promise.all([

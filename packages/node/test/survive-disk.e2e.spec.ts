@@ -1,16 +1,15 @@
 /** Tests the lifecycle of a VM on a volume, on one machine. `demo.e2e.spec.ts` covers failovers. */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, readFileSync } from 'node:fs'
 import { EXIT_CONFLICT, EXIT_USAGE, type ResultOf } from '@mycelium/component'
 import type { VM_COMMANDS } from '@mycelium/vms'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { BUNDLE } from './bundle.ts'
 import { must, mycelium, Place } from './commands-kit.ts'
+import { makeShellDisk, NO_MKFS } from './shell-disk.ts'
 
 const PATIENCE = { timeout: 120_000, interval: 100 }
 const TEST_MS_MAX = 300_000
-const MKFS = '/sbin/mkfs.ext4'
 
 /**
  * An init script that counts boots on its disk. It reboots after the first, and powers off after
@@ -48,28 +47,22 @@ async function down(signal: NodeJS.Signals): Promise<void> {
   if (daemon.kill(signal)) await exited
 }
 
-function makeDisk(): string {
-  const programs = ['sh', 'sync', 'stat', 'sleep'].map((name) => `/bin/${name}`)
-  const libraries = execFileSync('ldd', programs, { encoding: 'utf8' }).match(/\/\S+(?= \()/g) ?? []
-  for (const path of new Set([...programs, ...libraries])) {
-    chmodSync(place.put(`root${path}`, readFileSync(path)), 0o755)
-  }
-  chmodSync(place.put('root/sbin/init', INIT), 0o755)
-  place.put('root/boots', '0\n')
-  execFileSync(MKFS, ['-q', '-b', '4096', '-d', place.path('root'), place.path('disk'), '16M'])
-  return place.path('disk')
-}
-
-const why = spawnSync(MKFS, ['-V']).status === 0 ? '' : ' (not tried: no e2fsprogs)'
-
-describe.skipIf(why !== '')(`a VM whose disk survives${why}`, { timeout: TEST_MS_MAX }, () => {
+describe.skipIf(NO_MKFS)(`a VM whose disk survives${NO_MKFS}`, { timeout: TEST_MS_MAX }, () => {
   const create = 'vm create box --image counter --memory 128 --no-network'
 
   beforeAll(async () => {
     place = new Place()
     await run('init --name garden')
     await up()
-    await must('image', 'import', 'counter', makeDisk(), '--format', 'raw', ...at())
+    await must(
+      'image',
+      'import',
+      'counter',
+      makeShellDisk(place.folder, INIT),
+      '--format',
+      'raw',
+      ...at(),
+    )
   }, TEST_MS_MAX)
 
   afterAll(async () => {

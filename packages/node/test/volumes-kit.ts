@@ -4,6 +4,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { promisify } from 'node:util'
 import { clientOf, type NodeStatus, type OptionsOf, type ResultOf } from '@mycelium/component'
 import { pathsOf } from '@mycelium/component/cli'
+import type { Clock } from '@mycelium/interface'
 import { VOLUME_COMMANDS, type VolumeView } from '@mycelium/storage/component'
 import { expect, vi } from 'vitest'
 import type { Daemon } from '../src/daemon.ts'
@@ -43,13 +44,17 @@ export class Machine {
     await this.start()
   }
 
-  async start(): Promise<void> {
+  async start(clock?: Clock): Promise<void> {
     const settings = { vms: false, volumeReplaceSeconds: 2, volumeSlowMs: 500 }
-    this.#daemon = await this.#place.start(this.#name, {
-      ...settings,
-      nodeName: this.#name,
-      ...this.settings,
-    })
+    this.#daemon = await this.#place.start(
+      this.#name,
+      {
+        ...settings,
+        nodeName: this.#name,
+        ...this.settings,
+      },
+      clock && { clock },
+    )
     const status = await must('status', '--wait', '--timeout', '90', '-o', 'json', ...this.at)
     this.node = (JSON.parse(status) as NodeStatus).node
     await untilNamed(this.#daemon)

@@ -30,7 +30,10 @@ export async function create(
   if (kind === 'volume') {
     const name = given.name.replace(VOLUME_KEY_PREFIX, '')
     const { sizeBytes, fill } = content!
-    await context.createVolumeFrom({ ...subject.volume, name, sizeBytes }, fill, job)
+    // A new volume needs a machine for each replica. A change adds them as machines appear.
+    const { copies, ...settings } = subject.volume
+    await context.createVolumeFrom({ ...settings, name, sizeBytes }, fill, job)
+    await context.volumes.change(name, { copies }, job)
     return { kind, name, isIsolated: false, notes: [] }
   }
   const { name } = given

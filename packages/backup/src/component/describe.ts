@@ -58,7 +58,7 @@ export function overviewOf(
   const { activity } = network
   const isActive = activity !== undefined && now < activity.time + 3 * ACTIVITY_INTERVAL_MS
   const own = all.flatMap((item) =>
-    problemsOf(item, target, now)
+    problemsOf(item, now)
       // The run that is under way, or the failure of the whole run, explains these.
       .filter(({ name }) => name !== 'backup-none' || !(isActive || network.saveFailure))
       .map(({ name, message }) => ({
@@ -85,7 +85,7 @@ function repositoryProblems({ damage, maintenanceFailure }: Partial<Item>): Prob
   if (damage)
     problems.push({
       name: DAMAGED,
-      message: `the backups are damaged: ${damage.lines[0]}`,
+      message: `the backups are damaged: ${damage}`,
       fix: 'mycelium backup check --repair',
     })
   if (maintenanceFailure) {

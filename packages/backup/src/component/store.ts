@@ -52,7 +52,8 @@ const item = z.looseObject({
   /** The other fields are about the whole repository, and are in the item of the network. */
   maintainedAt: z.int().optional(),
   maintenanceFailure: failure.optional(),
-  damage: z.object({ lines: z.array(z.string()), packs: z.array(z.string()) }).optional(),
+  /** The first fault that a check has found. */
+  damage: z.string().optional(),
   activity: z.object({ node: nodeId, time: z.int(), line: z.string() }).optional(),
 })
 

@@ -92,7 +92,6 @@ export interface Problem {
 /** Returns what is wrong with one thing's backups, worst first. */
 export function problemsOf(
   { saved, saveFailure, tested, testFailure }: Outcomes,
-  { since }: Pick<Schedule, 'since'>,
   now: UnixMs,
 ): Problem[] {
   const problems: Problem[] = []
@@ -119,7 +118,5 @@ export function problemsOf(
       name: 'backup-untested',
       message: `was last restored for a test ${days(tested.time)} days ago`,
     })
-  else if (!tested && saved && now > Math.max(since, saved.time) + LATE_TEST_MS)
-    problems.push({ name: 'backup-untested', message: 'was never restored for a test' })
   return problems
 }

@@ -60,13 +60,16 @@ const test: Action = async (names, options, context) =>
     'backup-test-failed',
     'backup-untested',
   ])
-const check: Action = async (_, options, context) =>
-  report(
-    'check',
-    await call('backup.check', { repair: options.repair }, options, context),
-    context,
-    ['backup-damaged'],
-  )
+const check: Action = async (_, options, context) => {
+  const { repair = false } = options
+  const lines = [
+    'A repair deletes the backups that it cannot complete. Restore what you need of them first.',
+  ]
+  if (repair && !(await agrees(lines, options, context))) return EXIT_FAILED
+  return report('check', await call('backup.check', { repair }, options, context), context, [
+    'backup-damaged',
+  ])
+}
 const pauseWith =
   (isPaused: boolean): Action =>
   async (_, options, context) =>

@@ -85,10 +85,9 @@ function addBackup(program: Command, define: Define): void {
     .option('--limit <size>', 'upload at most this much a second, such as 2m; 0 for no limit')
   define(backup.command('run'), 'run', summaryOf('backup.run')).argument(...NAMES)
   define(backup.command('test'), 'test', summaryOf('backup.test')).argument(...NAMES)
-  define(backup.command('check'), 'check', summaryOf('backup.check')).option(
-    '--repair',
-    'drop damaged data, and back up again',
-  )
+  define(backup.command('check'), 'check', summaryOf('backup.check'))
+    .option('--repair', 'drop damaged data, and back up again')
+    .option(...YES)
   withSource(
     define(backup.command('list').alias('ls'), 'backups', summaryOf('backup.list')),
   ).argument('[name]', NAME[1])

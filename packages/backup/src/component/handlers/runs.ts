@@ -1,12 +1,11 @@
 /** Handles the commands that do now what the schedule does at night. */
 import { ConflictError, UsageError } from '@mycelium/component'
 import type { Input, Result } from '../commands.ts'
-import { NETWORK_KEY } from '../constants.ts'
 import type { Context, Job } from '../context.ts'
 import { readOverview } from '../describe.ts'
 import { hasDisk, keyOf } from '../manifest.ts'
 import { backupsNamed } from '../restore.ts'
-import { check, expire } from '../run/maintain.ts'
+import { check, expire, repair } from '../run/maintain.ts'
 import { testAll } from '../run/restore-test.ts'
 import { type Run, withRepository, withRunLock } from '../run/run.ts'
 import { saveAll } from '../run/save.ts'
@@ -39,17 +38,12 @@ export async function testNow(
 
 export async function checkNow(
   context: Context,
-  { repair }: Input<'backup.check'>,
+  input: Input<'backup.check'>,
   job: Job,
 ): Promise<Result<'backup.check'>> {
   await inRun(context, job, async (run) => {
-    const packs = await check(run)
-    if (!repair || !(await context.store.item(run.target, NETWORK_KEY, run)).damage) return
-    run.onProgress('repairing the repository')
-    await run.worker.ask('repair', { packs })
-    // This sends again whatever the disks still have of the lost data.
-    await saveAll(run, () => true)
-    await check(run)
+    const { damaged, damagedPacks } = await check(run)
+    if (input.repair && damaged.length > 0) await repair(run, damagedPacks)
   })
   return await readOverview(context, job)
 }

@@ -1,17 +1,17 @@
 /** Expires old backups, frees their space, and looks for damage. */
+import { renderMoment } from '../../core/moment.ts'
 import { DAY_MS } from '../../core/schedule.ts'
 import { selectExpired } from '../../core/retention.ts'
-import type { BackupInfo } from '../../types.ts'
+import type { BackupInfo, CheckResult } from '../../types.ts'
 import { IMAGE_KEY_PREFIX, NETWORK_KEY, VOLUME_KEY_PREFIX } from '../constants.ts'
 import { hasDisk, parseManifest, type Subject } from '../manifest.ts'
 import { listSubjects } from '../subjects.ts'
 import { imageKeyOf } from './images.ts'
 import { failureOf, type Run } from './run.ts'
+import { saveAll } from './save.ts'
 
 /** Each night reads one of this many parts of the repository. */
 const CHECK_PARTS = 30
-/** The most lines about damage, and the most damaged packs, that the record keeps. */
-const DAMAGE_MAX = { lines: 5, packs: 200 } as const
 
 /** Does the nightly maintenance, and records its outcome. */
 export async function maintain(run: Run): Promise<void> {
@@ -38,25 +38,40 @@ export async function maintain(run: Run): Promise<void> {
 }
 
 /** Checks a part of the repository, and records damage. Only a check of all of it clears that. */
-export async function check(run: Run, parts = { part: 0, parts: 1 }): Promise<readonly string[]> {
+export async function check(run: Run, parts = { part: 0, parts: 1 }): Promise<CheckResult> {
   const { context, target, worker } = run
   run.onProgress('checking the repository')
-  const { damaged, damagedPacks } = await worker.ask('check', parts)
-  if (damaged.length === 0 && parts.parts > 1) return []
-  const found = {
-    lines: damaged.slice(0, DAMAGE_MAX.lines),
-    packs: damagedPacks.slice(0, DAMAGE_MAX.packs),
-  }
-  if (damaged.length > 0)
-    context.logger.log('error', 'the backups are damaged', { first: damaged[0] })
-  await context.store.changeItem(
-    target,
-    NETWORK_KEY,
-    { damage: damaged.length > 0 ? found : undefined },
-    run,
-  )
-  return damagedPacks
+  const result = await worker.ask('check', parts)
+  const damage = result.damaged[0]
+  if (damage !== undefined) context.logger.log('error', 'the backups are damaged', { damage })
+  if (damage !== undefined || parts.parts === 1)
+    await context.store.changeItem(target, NETWORK_KEY, { damage }, run)
+  return result
 }
+
+/** Drops damaged data, sends what the disks still have of it, and removes broken backups. */
+export async function repair(run: Run, packs: readonly string[]): Promise<void> {
+  const { worker } = run
+  run.onProgress('repairing the repository')
+  await worker.ask('repair', { packs })
+  await saveAll(run, () => true)
+  const { backups } = await worker.ask('list', {})
+  const { damagedBackups } = await worker.ask('check', { part: 0, parts: CHECK_PARTS })
+  // restic frees no space while a backup lacks data.
+  for (const id of damagedBackups) {
+    const { name = 'unknown content', time } = backups.find((one) => one.id === id) ?? {}
+    await worker.ask('remove', { id })
+    run.onProgress(
+      `removed the incomplete backup of ${name}${time ? ` from ${renderMoment(time)}` : ''}`,
+    )
+  }
+  // An image is saved only while the repository has no backup of it.
+  if (backups.some((one) => isImage(one) && damagedBackups.includes(one.id)))
+    await saveAll(run, () => true)
+  await check(run)
+}
+
+const isImage = ({ name }: BackupInfo): boolean => name.startsWith(IMAGE_KEY_PREFIX)
 
 /** Removes the backups that retention does not keep, and the images that none needs any more. */
 export async function expire(run: Run): Promise<number> {
@@ -64,7 +79,6 @@ export async function expire(run: Run): Promise<number> {
   const items = await context.store.items(target, run)
   const keep = items.flatMap(({ saved, tested }) => [saved?.id ?? [], tested?.id ?? []].flat())
   const { backups, damaged } = await worker.ask('list', {})
-  const isImage = ({ name }: BackupInfo): boolean => name.startsWith(IMAGE_KEY_PREFIX)
   const others = backups.filter((one) => !isImage(one))
   const expired = selectExpired(others, { ...target.keep, keep })
   for (const { id } of expired) await worker.ask('remove', { id })

@@ -57,6 +57,7 @@ export async function drillBackup(init: BackupDrillInit, deps: Deps): Promise<Ba
     for (const [at, { what }] of contents.entries())
       if (after[at] !== before[at])
         throw new DrillFailedError(`${what} had ${before[at]}, and has ${after[at]}`)
+    for (const node of house.nodes) await node.stopDaemon()
     return { ok: true, sentBytes, recoveryMs }
   } catch (error) {
     if (!(error instanceof DrillFailedError)) throw error
