@@ -7,6 +7,7 @@ import {
   createByteAccess,
   openSnapshotVolume,
   type SnapshotVolume,
+  VolumeLockedError,
 } from '@mycelium/volume'
 import { RegionMarks } from '@mycelium/storage'
 import {
@@ -30,7 +31,7 @@ import {
   readStateFile,
   statIfThere,
 } from './disk-files.ts'
-import { Journal, type JournalEntry } from './journal.ts'
+import { Journal } from './journal.ts'
 
 /**
  * The journal size at which the disk is flushed and the journal is cleared. A larger journal takes
@@ -94,9 +95,12 @@ export class DiskFolder {
     const before = await readStateFile(paths)
     if (before && !(await hasContent(init, before))) await removeFile(paths.state)
     const hasMarks = (await statIfThere(paths.marks)) !== undefined
+    const hasImage = (await statIfThere(paths.image)) !== undefined
     await using stack = new AsyncDisposableStack()
     const volume = await openSnapshotVolume(paths.volume, { sizeBytes, writer: WRITER })
     stack.use(volume)
+    // A snapshot reads its unchanged data from the image, and would now read zeroes.
+    if (!hasImage) for (const { name } of volume.snapshots) await volume.removeSnapshot(name)
     // The added part is empty on every host, so the copies stay in sync.
     if (init.earlierSizes?.includes(volume.sizeBytes)) await volume.resize(sizeBytes)
     if (volume.sizeBytes !== sizeBytes) {
@@ -115,8 +119,18 @@ export class DiskFolder {
     return opened
   }
 
+  /** Like {@link open}, but returns undefined for any failure other than `ERR_VOLUME_LOCKED`. */
+  static async openUnlessDamaged(init: DiskInit): Promise<DiskFolder | undefined> {
+    return await DiskFolder.open(init).catch((error: unknown) => {
+      if (error instanceof VolumeLockedError) throw error
+      return undefined
+    })
+  }
+
   /** Like {@link open}, but first deletes the disk's content and its snapshots. */
   static async openBlank(init: DiskInit): Promise<DiskFolder> {
+    // The files of a disk that is in use must stay.
+    await (await DiskFolder.openUnlessDamaged(init))?.[Symbol.asyncDispose]()
     const { state, volume } = diskPathsIn(init.folder)
     if (await statIfThere(state)) await removeFile(state)
     await rm(volume, { recursive: true, force: true })
@@ -193,28 +207,41 @@ export class DiskFolder {
     writes: readonly DiskWrite[],
     snapshots: readonly SnapshotMark[] = [],
   ): Promise<void> {
-    if (writes.length > 0) await this.#appendWithRoom({ epoch, writes })
+    if (writes.length > 0) await this.#withRoom(() => this.#journal.append({ epoch, writes }))
     let done = 0
     for (const { name, writeCount } of snapshots) {
       await this.write(writes.slice(done, (done = writeCount)))
       // The journal omits snapshots, since a replay finds later writes applied already. A host
       // without this one is still a valid standby, and a failing disk shows in the next write.
-      await this.volume.takeSnapshot(name).catch(() => {})
+      await this.#takeSnapshot(name).catch(() => {})
     }
     await this.write(writes.slice(done))
     this.#history?.record(epoch, writes)
     if (this.#journal.bytes > JOURNAL_BYTES_MAX) await this.#shorten()
   }
 
-  /** Appends to the journal. While the disk is full, it drops snapshots, oldest first. */
-  async #appendWithRoom(entry: JournalEntry): Promise<void> {
+  /** Replaces an older snapshot of that name, which the active host no longer has. */
+  async #takeSnapshot(name: string): Promise<void> {
+    if (this.#hasSnapshot(name)) await this.volume.removeSnapshot(name)
+    await this.volume.takeSnapshot(name)
+  }
+
+  #hasSnapshot(name: string): boolean {
+    return this.volume.snapshots.some((one) => one.name === name)
+  }
+
+  /** Writes a file beside the volume. While the disk is full, it drops snapshots, oldest first. */
+  async #withRoom(write: () => Promise<void>): Promise<void> {
     for (;;) {
       try {
-        return await this.#journal.append(entry)
+        return await write()
       } catch (error) {
         const [oldest] = this.volume.snapshots
         if (oldest === undefined || diskRefusalOf(error)?.kind !== 'full') throw error
-        await this.volume.removeSnapshot(oldest.name)
+        await this.volume.removeSnapshot(oldest.name).catch((failure: unknown) => {
+          // Another caller may have removed it, or only the merge that follows has failed.
+          if (this.#hasSnapshot(oldest.name)) throw failure
+        })
       }
     }
   }
@@ -258,7 +285,8 @@ export class DiskFolder {
 
   async #setState(state: DiskState): Promise<void> {
     // If the files were replaced, the state file would describe the wrong ones.
-    if (!(await this.isMissing())) await replaceFile(this.#paths.state, encodeDiskState(state))
+    if (!(await this.isMissing()))
+      await this.#withRoom(() => replaceFile(this.#paths.state, encodeDiskState(state)))
     this.#hasStateFile = true
     this.#state = state
   }

@@ -37,7 +37,10 @@ export async function openIdleDisk(init: DiskInit): Promise<IdleDisk | undefined
   return (await readDiskState(init)) && idleDiskOf(await DiskFolder.open(init))
 }
 
-/** Replaces this host's copy of a disk, and its snapshots, with a blank one that is incomplete. */
+/**
+ * Replaces this host's copy of a disk, and its snapshots, with a blank one that is incomplete.
+ * Rejects with `ERR_VOLUME_LOCKED` while it is open elsewhere.
+ */
 export async function openBlankDisk(init: DiskInit): Promise<IdleDisk> {
   return idleDiskOf(await DiskFolder.openBlank(init))
 }
@@ -47,6 +50,8 @@ function idleDiskOf(folder: DiskFolder): IdleDisk {
     volume: folder.volume,
     isComplete: (last, self) => holdsAll(folder.state, last, self),
     rollBack: async (snapshot, last, self) => {
+      // This throws for an unknown snapshot, for which the state must not change.
+      folder.volume.openSnapshot(snapshot)
       const isComplete = holdsAll(folder.state, last, self)
       // Both end the journal, whose entries would be applied over the older content.
       await (isComplete ? folder.adopt(last.epoch) : folder.beginFilling())

@@ -3,7 +3,6 @@ import type { BlockVolume, BulkChannel, FencingEpoch, NodeId } from '@mycelium/i
 import { CHUNK_BYTES_MAX } from '@mycelium/ram'
 import { chunksOf, groupChunks } from '@mycelium/storage'
 import { DiskMap, REGION_BYTES } from '@mycelium/storage/core'
-import { VolumeLockedError } from '@mycelium/volume'
 import { holdsAll, type LastLease } from '../core/disk-state.ts'
 import { type DiskWrite, groupWrites } from '../core/disk-write.ts'
 import type { DiskInit } from '../core/qemu-command.ts'
@@ -76,9 +75,7 @@ export async function receiveDisk(
 /** Opens the old copy if it has snapshots, which may be the only ones, and else a blank one. */
 async function openForFilling(init: DiskInit): Promise<DiskFolder> {
   // The copy may be replaced because it is damaged.
-  const old = await DiskFolder.open(init).catch((error: unknown) => {
-    if (error instanceof VolumeLockedError) throw error
-  })
+  const old = await DiskFolder.openUnlessDamaged(init)
   if (old === undefined || old.volume.snapshots.length === 0) {
     await old?.[Symbol.asyncDispose]()
     return await DiskFolder.openBlank(init)

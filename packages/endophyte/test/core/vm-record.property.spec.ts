@@ -24,6 +24,7 @@ const record: fc.Arbitrary<VmRecord> = fc.record(
     state: fc.constantFrom('running', 'stopped'),
     inSync: fc.uniqueArray(id, { maxLength: IN_SYNC_MAX }),
     isWaiting: fc.constant(true),
+    mayDiffer: fc.constant(true),
     lastLines: fc.array(fc.string()),
     departure: fc.record({ node: id, stoppedAt: fc.nat(), bootId: fc.string() }),
   },

@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { BulkChannel } from '@mycelium/interface'
+import type { BlockVolume, BulkChannel, NodeId } from '@mycelium/interface'
 import { createMemoryChannelPair, type MemoryChannelPair } from '@mycelium/interface/testing'
 import { onTestFinished } from 'vitest'
 import type { DiskReplica } from '../../src/disk/disk-replica.ts'
@@ -30,11 +30,18 @@ export const COMMIT: DiskCommit = { isHeld: true, releasedEpoch: Infinity, waitF
 
 export const block = (tag: number): Uint8Array => new Uint8Array(BLOCK).fill(tag)
 
-export async function tagAt({ volume }: GuestDisk, offset: number): Promise<number | undefined> {
+export async function tagAt(
+  { volume }: { readonly volume: BlockVolume },
+  offset: number,
+): Promise<number | undefined> {
   const found = new Uint8Array(BLOCK)
   await volume.read(offset, found)
   return found.every((byte) => byte === found[0]) ? found[0] : undefined
 }
+
+/** Returns the byte that fills each of these blocks. */
+export const tagsOf = (volume: BlockVolume, ...offsets: readonly number[]) =>
+  Promise.all(offsets.map((offset) => tagAt({ volume }, offset)))
 
 /** Connects a disk replica to its source, and reports complete memory checkpoints by number. */
 export class Link {
@@ -44,9 +51,14 @@ export class Link {
   readonly joined: Promise<BulkChannel>
   #applied = Promise.withResolvers<void>()
 
-  constructor(source: DiskSource, replica: DiskReplica) {
+  /** @param node - the standby's id, by which a source tells its links apart */
+  constructor(source: DiskSource, replica: DiskReplica, node = 'acceptor') {
     const bufferBytesMax = 32 * 2 ** 20
-    this.channels = createMemoryChannelPair({ bufferBytesMax, messageBytesMax: 2 ** 20 })
+    this.channels = createMemoryChannelPair({
+      bufferBytesMax,
+      messageBytesMax: 2 ** 20,
+      acceptor: node as NodeId,
+    })
     this.replica = replica
     const memory = replica.attach(this.channels.acceptor)
     this.joined = source.join(this.channels.opener)

@@ -46,6 +46,7 @@ const message: fc.Arbitrary<DiskMessage> = fc.oneof(
     sums: fc.uint8Array({ maxLength: 4 }).map((tags) => Buffer.alloc(tags.length * 16, tags[0])),
   }),
   fc.record({ type: fc.constant('writes' as const), epoch, writes: fc.array(write) }),
+  fc.record({ type: fc.constant('snapshot' as const), epoch, name: fc.string({ minLength: 1 }) }),
 )
 
 /** Serializes a value for comparison, with maps as lists of their parts. */
