@@ -4,6 +4,19 @@ import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/spores/compone
 import * as z from 'zod'
 import { PROJECTS_PREFIX } from './commands.ts'
 
+const pendingSchema = z.looseObject({
+  /** The name of the snapshot from before it. */
+  snapshot: z.string().optional(),
+  /** These are of the engine's fingerprint from before it. */
+  containers: z.string().optional(),
+  revertTarget: z.string().optional(),
+  /** The `Deployment` that it replaces. */
+  deployment: z.unknown().optional(),
+})
+
+/** A deploy or an update that has begun, and has neither succeeded nor been undone. */
+export type PendingChange = z.output<typeof pendingSchema>
+
 /** The schema is loose, so that an update preserves the fields of later versions. */
 const schema = z.looseObject({
   version: z.literal(1),
@@ -29,6 +42,7 @@ const schema = z.looseObject({
   sharePaths: z.record(z.string(), z.string()).optional(),
   /** The `Deployment` that the last deploy or update has replaced, for `rollback --keep-data`. */
   previous: z.unknown().optional(),
+  pending: pendingSchema.optional(),
   /** True until a clone or a restore has written all of its disk. */
   isFilling: z.boolean().optional(),
 })

@@ -9,6 +9,7 @@ import { copyIn, type CopyInRequest, copyOut, type CopyOutRequest } from './copy
 import { type FileListing, listFiles, removeFiles } from './data-files.ts'
 import { type ConnectEngine, EngineApi, EngineConnections } from './engine-api.ts'
 import { exec, type ExecRequest, type Execution } from './exec.ts'
+import { fingerprintOf, type ProjectFingerprint } from './fingerprint.ts'
 import { switchServices } from './lifecycle.ts'
 import { type LogLine, logs, type LogsRequest } from './logs.ts'
 import { type BridgeChange, prepareBridge } from './networks.ts'
@@ -100,9 +101,11 @@ export interface ProjectEngine {
   update(options?: ProgressOptions): Promise<{ changes: string[] }>
   /**
    * Downloads what `update` would pull, and resolves with true if that would change a service. Tags
-   * and containers stay as they are.
+   * and containers stay as they are. With `policy`, only images with that pull policy are pulled.
    */
-  wouldUpdate(options?: ProgressOptions): Promise<boolean>
+  wouldUpdate(options?: ProgressOptions & { readonly policy?: 'always' }): Promise<boolean>
+  /** Returns digests whose comparison with earlier ones shows how far a change has got. */
+  fingerprint(options?: EngineOptions): Promise<ProjectFingerprint>
   /**
    * Waits until each service with `failure_action: rollback` is healthy or has failed, and resolves
    * with a line for each that has failed. One without a health check must run for `monitor`.
@@ -154,7 +157,8 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
     stop: (services, options) => switchServices(api(options), 'stop', services),
     start: (services, options) => switchServices(api(options), 'start', services),
     update: (options) => update(api(options), progress(options)),
-    wouldUpdate: (options) => wouldUpdate(api(options), progress(options)),
+    wouldUpdate: (options) => wouldUpdate(api(options), progress(options), options?.policy),
+    fingerprint: (options) => fingerprintOf(api(options)),
     awaitHealthy: (options) => awaitHealthy(api(options), progress(options)),
     previewRevert: (options) => previewRevert(api(options)),
     revert: (options) => revert(api(options), progress(options)),

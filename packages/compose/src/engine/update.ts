@@ -45,10 +45,11 @@ const versionsToAdvance = (notes: Notes): Versions | undefined =>
 export async function wouldUpdate(
   api: EngineApi,
   onProgress: (line: string) => void,
+  policy?: WantedImage['policy'],
 ): Promise<boolean> {
   const { notes, images } = await prepare(api, onProgress)
   const imageIds: Record<string, string> = {}
-  for (const image of images)
+  for (const image of images.filter((one) => policy === undefined || one.policy === policy))
     imageIds[image.name] = await pullUntagged(api, image, { logins: notes.logins, onProgress })
   const stale = await findStale(api, notes.definitions, imageIds)
   return stale.length + unstarted(await listServices(api)).length > 0

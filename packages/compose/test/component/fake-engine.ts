@@ -53,6 +53,14 @@ export class StandInEngine {
   readonly terminalSizes: string[] = []
   /** Images that a pull would replace. */
   readonly outdated = new Set<string>()
+  /** Images that neither the guest nor a registry has. */
+  readonly unknown = new Set<string>()
+  /** The health that new containers with a health check have, by image. @default 'starting' */
+  readonly health = new Map<string, 'healthy' | 'unhealthy'>()
+  /** Stands for the contents of the volumes. */
+  data = ''
+  /** How often the guest's disk was flushed through the probe. */
+  syncCount = 0
   /** The past events that the engine still has. */
   readonly events: object[] = []
   /** What the probe of disk and memory prints. */
@@ -107,6 +115,19 @@ export class StandInEngine {
     this.#server.close()
   }
 
+  /** Returns a function that returns everything on the guest's disk to its present state. */
+  saveDisk(): () => void {
+    const maps: Map<string, unknown>[] = [this.files, this.containers, this.#imageVersions]
+    const [saved, { data }] = [structuredClone(maps), this]
+    return () => {
+      this.data = data
+      for (const [index, map] of maps.entries()) {
+        map.clear()
+        for (const [key, value] of structuredClone(saved[index]!)) map.set(key, value)
+      }
+    }
+  }
+
   change(service: string, state: Partial<State>): void {
     Object.assign(this.containers.get(service)!.State, state)
     for (const watcher of this.#watchers) watcher.write('{}\n')
@@ -123,12 +144,15 @@ export class StandInEngine {
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { pathname, searchParams: query } = new URL(request.url ?? '', 'https://engine')
+    const url = (request.url ?? '').replaceAll('#', '%23')
+    const { pathname, searchParams: query } = new URL(url, 'https://engine')
     const [, , kind = '', id = '', verb = ''] = pathname.split('/').map(decodeURIComponent)
     const body = await text(request)
     const end = (answer: unknown, status = 200): void =>
       void response.writeHead(status).end(Buffer.isBuffer(answer) ? answer : JSON.stringify(answer))
     if (this.failure && kind !== '_ping') return end({ message: this.failure }, 500)
+    if (kind === 'distribution' || (kind === 'images' && id !== 'load'))
+      return end(...this.#answerOnImages(`${kind}/${verb || id}`, verb && id, query))
     const all = [...this.containers.values()]
     const container = all.find(({ Id }) => Id === id)
     switch (verb === '' ? `${kind}/${id}` : `${kind}/*/${verb}`) {
@@ -159,15 +183,6 @@ export class StandInEngine {
         return end({ memory_stats: { usage: 4 * 2 ** 20, stats: { inactive_file: 2 ** 20 } } })
       case 'system/df':
         return end({ LayersSize: 7 * 2 ** 20 })
-      case 'images/json':
-        return end([])
-      case 'images/*/json':
-        return end({ Id: this.#imageId(id), RepoDigests: ['pulled'] })
-      case 'images/create': {
-        const image = query.get('fromImage') ?? ''
-        if (this.outdated.delete(image)) this.#imageVersions.set(image, ++this.#count)
-        return end({})
-      }
       case 'images/load':
         this.loaded.push(body)
         return end(Buffer.from('{"stream":"Loaded image: loaded:1"}\n'))
@@ -181,8 +196,32 @@ export class StandInEngine {
     }
   }
 
+  /** An image's id is `NAME#VERSION`, and its digest is that id in hexadecimal. */
+  #answerOnImages(route: string, name: string, query: URLSearchParams): [unknown, number?] {
+    const image = name || (query.get('fromImage') ?? '')
+    if (this.unknown.has(image)) return [{ message: 'manifest unknown' }, 404]
+    if (image === '') return [[]]
+    const [, digest] = image.split('@sha256:')
+    const newest = this.#versionOf(image) + Number(this.outdated.has(image))
+    if (route === 'distribution/json') {
+      const hex = Buffer.from(`${image}#${newest}`).toString('hex')
+      return [{ Descriptor: { digest: `sha256:${hex}` } }]
+    }
+    if (route === 'images/create' && this.outdated.delete(image))
+      this.#imageVersions.set(image, newest)
+    if (route === 'images/tag')
+      this.#imageVersions.set(query.get('repo') ?? '', Number(image.split('#')[1]))
+    if (route !== 'images/json') return [{}]
+    const Id = digest ? Buffer.from(digest, 'hex').toString() : this.#imageId(image)
+    return [{ Id, RepoDigests: ['pulled'] }]
+  }
+
+  #versionOf(name: string): number {
+    return this.#imageVersions.get(name) ?? 0
+  }
+
   #imageId(name: string): string {
-    return `${name}#${this.#imageVersions.get(name) ?? 0}`
+    return name.includes('#') ? name : `${name}#${this.#versionOf(name)}`
   }
 
   async #attach({ url = '' }: IncomingMessage, socket: Duplex): Promise<void> {
@@ -194,6 +233,9 @@ export class StandInEngine {
       // The command of `exec` repeats one line of its input.
       const line = url.includes('/exec/') ? /\w+\n/.exec(input)?.[0] : undefined
       if (line) return void socket.end(Buffer.concat([frame(1, line), frame(2, 'done\n')]))
+      const synced = /^echo ([\w-]+); sync .*\n/.exec(input)?.[1]
+      if (synced) this.syncCount++
+      if (synced) return void socket.end(frame(1, `${synced}\n${synced}\n`))
       const probe = /^echo ([\w-]+); stat .*\n/.exec(input)?.[1]
       if (probe) return void socket.end(frame(1, [probe, ...this.probeLines, probe, ''].join('\n')))
       const [whole, script = '', mark] = JOB_COMMAND.exec(input) ?? []
@@ -235,7 +277,8 @@ export class StandInEngine {
     const { image = '', labels, environment = {}, healthcheck } = service
     const Labels = { ...labels, 'com.docker.compose.service': name }
     const times = { StartedAt: '', FinishedAt: '' }
-    const health = healthcheck === undefined ? {} : { Health: { Status: 'starting' as const } }
+    const Status = this.health.get(image) ?? ('starting' as const)
+    const health = healthcheck === undefined ? {} : { Health: { Status } }
     return {
       ...{ Id: `id-${++this.#count}`, Name: name, Created: new Date(this.#count).toISOString() },
       Image: this.#imageId(image),

@@ -27,9 +27,11 @@ import {
 import type { Lan, ProjectsDeps, Vm } from '../../src/component/context.ts'
 import type { DaemonMessage } from '../../src/component/messages.ts'
 import { createProjects } from '../../src/component/running.ts'
+import type { ProjectsOfNode } from '../../src/component/snapshots/project-disks.ts'
 import type { ProjectSource } from '../../src/core/project-source.ts'
 import { sourceOf } from '../engine/engine-kit.ts'
 import { ManualClock } from '../manual-clock.ts'
+import { FakeVmDisks } from './fake-vm-disks.ts'
 import { StandInEngine } from './fake-engine.ts'
 
 export const OTHER: NodeId = nodeIdOf(createSigner(randomBytes(32)).publicKey)
@@ -93,8 +95,10 @@ export class ProjectsKit {
   readonly messages: (DaemonMessage | string)[] = []
   /** The messages that the caller sends to a command. */
   readonly answers: unknown[] = []
+  readonly vmDisks: FakeVmDisks = new FakeVmDisks(this)
   readonly deps = this.#deps()
   readonly component = createProjects(this.deps)
+  readonly disks = (this.component.provides as ProjectsOfNode).projectDisks
   #lock: FencingLease | undefined
   readonly #ended = new AbortController()
   readonly #commands: Promise<unknown>[] = []
@@ -199,6 +203,7 @@ export class ProjectsKit {
       directory: {
         offersOf: (wanted: string) => this.offers.filter((one) => one.service === wanted),
       },
+      vmDisks: this.vmDisks,
       askState: (ask: () => unknown) => ask(),
       connectVm: () =>
         this.isEngineReached ? this.connect() : Promise.reject(new NotReadyError('no route')),
@@ -223,7 +228,8 @@ export class ProjectsKit {
       return { vm: this.vm }
     }
     this.changes.push(command)
-    if (command === 'vm.create') this.#create(input)
+    if (command === 'vm.create') this.createGuest(input)
+    if (input['connect'] === true) this.changeVm({ isIsolated: undefined })
     if (command === 'vm.delete') this.vm = undefined
     if (command === 'vm.start') this.changeVm({ state: 'running' })
     if (command === 'vm.stop') this.changeVm({ state: 'stopped' })
@@ -239,7 +245,9 @@ export class ProjectsKit {
     return { isRestarted: input['renewSystem'] }
   }
 
-  #create({ bootFiles, ...input }: Record<string, unknown>): void {
+  /** Creates the VM, with an empty engine. */
+  createGuest({ bootFiles, ...input }: Record<string, unknown>): void {
+    ;(this.engine as StandInEngine | undefined)?.close()
     this.engine = new StandInEngine((bootFiles as Record<string, string>)['ca.pem']!)
     this.vm = VM_COMMANDS['vm.create'].output.shape.vm.parse({
       ...input,

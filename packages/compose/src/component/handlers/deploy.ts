@@ -3,22 +3,22 @@
  * one.
  */
 import { NotReadyError } from '@mycelium/component'
-import type { SnapshotView } from '@mycelium/storage/component'
 import { isConverted, isGrown } from '../../core/disk-changes.ts'
 import { rollsBackOnFailure } from '../../core/failure-action.ts'
+import { wantedImages } from '../../core/guest-model.ts'
 import type { OpenContent } from '../../core/project-source.ts'
+import type { ProjectEngine } from '../../engine/project-engine.ts'
 import { type Call, SHARED_STATE } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { describeSettled } from '../describe.ts'
-import { withEngineRetries } from '../engine-access.ts'
+import { isUnreachable, withEngineRetries } from '../engine-access.ts'
 import { explainingFailure, newVmOf } from '../guest.ts'
 import { LOCAL_HOST, sourceOf, type Survey, survey } from './plan.ts'
 import { shapeOf } from '../similar-projects.ts'
 import { moveBridge } from './move-bridge.ts'
 import type { SharesSurvey } from './plan-shares.ts'
-import { undoingFailure } from '../snapshots/rollback.ts'
-import { takeBeforeChange } from '../snapshots/take.ts'
+import { beginChange, endOfChange, undoingFailure } from '../snapshots/change.ts'
 import type { ProjectRecord } from '../store.ts'
 
 export async function deploy(
@@ -35,7 +35,8 @@ export async function deploy(
   const { mounts, servers, spareServers, lacksRoute } = found.shares
   record = await records.change(record, (now) => sharesOf(input, now.shares), call)
   await prepareGuest(context, { ...found, record }, call)
-  const before = await snapshotIfChanged(context, input, found, call)
+  if (await wouldChange(context, input, found, call))
+    await beginChange(context, found.record, 'deploy', call)
   // Ports are published after the services change, unless these need an address or a route first.
   const early = { ...found, outgoing: [...servers, ...spareServers] }
   if (found.host !== undefined && lacksRoute) await publish(context, record, early, call)
@@ -48,15 +49,17 @@ export async function deploy(
       call.waitFor(`the engine of ${record.name} to apply the project`)
       return await engine.apply(source, { open, onProgress, signal })
     }).catch(explainingFailure(context, record, call))
-  const watched = { record, before: rollsBackOnFailure(source.model) ? before : undefined }
-  const { changes, conflicts } = await undoingFailure(context, watched, call, apply)
+  const { changes, conflicts } = rollsBackOnFailure(source.model)
+    ? await undoingFailure(context, record, call, apply)
+    : await apply()
   if ((found.host !== undefined && !found.isPublished) || spareServers.length > 0)
     await publish(context, record, { ...found, outgoing: servers }, call)
+  const ended = await endOfChange(context, record, call)
   call.waitFor(SHARED_STATE)
   const { lacksAddress } = found
   const shape = shapeOf(input.source)
   const deployed = { stage: 'deployed', lacksAddress, shape, ...sharesOf(input) } as const
-  record = await records.change(record, () => deployed, call)
+  record = await records.change(record, () => ({ ...ended, ...deployed }), call)
   const project = await describeSettled(context, record, call)
   return {
     project: { ...project, notes: [...conflicts, ...bridge.conflicts, ...project.notes] },
@@ -64,22 +67,28 @@ export async function deploy(
   }
 }
 
-/** Takes a snapshot, unless the project is new or its engine would change nothing. */
-async function snapshotIfChanged(
+/** Returns false if the project is new, or if its ports and its engine would stay as they are. */
+async function wouldChange(
   context: Context,
   input: Input<'project.deploy'>,
   { record, vm, host = '', lan, isPublished }: Survey,
   call: Call,
-): Promise<SnapshotView | undefined> {
-  if (vm === undefined || record.stage === 'new') return undefined
-  const isChanged = await withEngineRetries(context, record, call, (engine) =>
-    engine.preview(sourceOf(input, host, lan), call).then(
-      ({ changes }) => changes.length > 0 || !isPublished,
+): Promise<boolean> {
+  if (vm === undefined || record.stage === 'new') return false
+  if (!isPublished) return true
+  const source = sourceOf(input, host, lan)
+  const ask = async (engine: ProjectEngine): Promise<boolean> =>
+    (await engine.preview(source, call)).changes.length > 0 ||
+    // A preview does not pull.
+    (wantedImages(source).some(({ policy }) => policy === 'always') &&
+      (await engine.wouldUpdate({ ...call, policy: 'always' })))
+  return await withEngineRetries(context, record, call, (engine) =>
+    ask(engine).catch((error: unknown) => {
+      if (isUnreachable(error)) throw error
       // The deploy itself reports what is wrong.
-      () => true,
-    ),
+      return true
+    }),
   )
-  return isChanged ? await takeBeforeChange(context, record, 'deploy', call) : undefined
 }
 
 /**

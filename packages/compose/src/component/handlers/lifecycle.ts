@@ -7,8 +7,7 @@ import type { Context } from '../context.ts'
 import { describeSettled } from '../describe.ts'
 import { withEngineRetries, withEngine } from '../engine-access.ts'
 import { checkStarted, explainingFailure, findGuest, guestOf } from '../guest.ts'
-import { undoingFailure } from '../snapshots/rollback.ts'
-import { takeBeforeChange } from '../snapshots/take.ts'
+import { beginChange, endOfChange, undoingFailure } from '../snapshots/change.ts'
 import type { ProjectRecord } from '../store.ts'
 
 type Chosen = Input<'project.start'>
@@ -103,9 +102,12 @@ export async function update(
     }).catch(explainingFailure(context, record, call))
   const isChanged = await inEngine(async (engine) => only !== 'system' && engine.wouldUpdate(call))
   if (isChanged) {
-    const before = await takeBeforeChange(context, record, 'update', call)
+    await beginChange(context, record, 'update', call)
     const replace = () => inEngine((engine) => engine.update(call))
-    changes.push(...(await undoingFailure(context, { record, before }, call, replace)).changes)
+    changes.push(...(await undoingFailure(context, record, call, replace)).changes)
+    // An update does not complete a deploy that has failed.
+    const ended = record.stage === 'deployed' ? await endOfChange(context, record, call) : {}
+    await context.records.change(record, () => ended, call)
   }
   return { project: await describeSettled(context, record, call), changes }
 }

@@ -2,6 +2,7 @@
 import type { AbortOptions } from '@mycelium/interface'
 import { LAN_COMMANDS } from '@mycelium/vms'
 import * as z from 'zod'
+import type { ProjectFingerprint } from '../../engine/fingerprint.ts'
 import type { Context } from '../context.ts'
 import type { ProjectRecord } from '../store.ts'
 
@@ -15,11 +16,37 @@ const schema = z.object({
   ...LAN_COMMANDS['house.publish'].input.unwrap().pick({ ports: true, outgoing: true }).shape,
 })
 
+/** The disk has the earlier version too, so a snapshot also stores what belongs to that. */
+const detailsSchema = schema.extend({ previous: z.unknown().optional() })
+
 export type Deployment = z.output<typeof schema>
+/** The details of a project's snapshot. */
+export type Details = z.output<typeof detailsSchema>
 
 /** Returns undefined for anything else, such as the details of a snapshot of another origin. */
 export const parseDeployment = (value: unknown): Deployment | undefined =>
   schema.safeParse(value).data
+
+/** Like {@link parseDeployment}. */
+export const parseDetails = (value: unknown): Details | undefined =>
+  detailsSchema.safeParse(value).data
+
+export async function detailsOf(
+  context: Context,
+  record: ProjectRecord,
+  options: AbortOptions,
+): Promise<Details> {
+  return { ...(await deploymentOf(context, record, options)), previous: record.previous }
+}
+
+/** Returns the deployment that belongs to the version to which the engine would revert now. */
+export function revertedDeployment(
+  { pending, previous }: ProjectRecord,
+  now: ProjectFingerprint | undefined,
+): Deployment | undefined {
+  const isNewer = pending !== undefined && pending.revertTarget !== now?.revertTarget
+  return parseDeployment(isNewer ? pending.deployment : previous)
+}
 
 export async function deploymentOf(
   { call }: Context,
@@ -41,17 +68,20 @@ export function fieldsOf(deployment: Deployment): Partial<ProjectRecord> {
 export async function returnTo(
   context: Context,
   record: ProjectRecord,
-  deployment: Deployment,
+  details: Details,
   options: AbortOptions,
 ): Promise<void> {
-  const now = await deploymentOf(context, record, options)
-  await context.records.change(record, () => fieldsOf(deployment), options)
-  const [wanted, present] = [deployment, now].map(publicationOf)
-  if (wanted === undefined || JSON.stringify(wanted) === JSON.stringify(present)) return
   const { name: vm } = record
-  if (wanted.ports.length + wanted.outgoing.length === 0)
-    await context.call('house.unpublish', { vm }, options)
-  else await context.call('house.publish', { vm, ...wanted }, options)
+  const wanted = publicationOf(details)
+  const present = publicationOf(await deploymentOf(context, record, options))
+  if (JSON.stringify(wanted) !== JSON.stringify(present)) {
+    if (wanted.ports.length + wanted.outgoing.length === 0)
+      await context.call('house.unpublish', { vm }, options)
+    else await context.call('house.publish', { vm, ...wanted }, options)
+  }
+  // The record comes last, because its `isShared` tells a repeated call what is published.
+  const fields = { ...fieldsOf(details), previous: details.previous, pending: undefined }
+  await context.records.change(record, () => fields, options)
 }
 
 function publicationOf({ ports, outgoing = [], isShared = false }: Deployment) {

@@ -1,0 +1,126 @@
+/** Surrounds a deploy or an update with a snapshot, and undoes it if `failure_action` asks so. */
+import { codeOf, NotReadyError, withRemedy } from '@mycelium/component'
+import type { ProjectFingerprint } from '../../engine/fingerprint.ts'
+import type { Call } from '../call.ts'
+import type { Context } from '../context.ts'
+import { withEngineRetries } from '../engine-access.ts'
+import type { PendingChange, ProjectRecord } from '../store.ts'
+import { deploymentOf, revertedDeployment } from './deployment.ts'
+import { rollBack } from './rollback.ts'
+import { takeSnapshot } from './take.ts'
+
+/** For how long a repeated change keeps the snapshot from before its failed attempt. */
+const RETRY_MS_MAX = 3_600_000
+
+/** Returns undefined if the engine fails, which the change itself reports. */
+async function fingerprintOf(
+  context: Context,
+  record: ProjectRecord,
+  call: Call,
+): Promise<ProjectFingerprint | undefined> {
+  return await withEngineRetries(context, record, call, (engine) =>
+    engine.fingerprint(call).catch((error: unknown) => {
+      if (codeOf(error) !== 'ERR_COMPOSE_ENGINE_REFUSED') throw error
+      return undefined
+    }),
+  )
+}
+
+/**
+ * Takes the snapshot to which `rollback` returns, and records the change as pending. A failed
+ * snapshot is reported, and does not stop the change, which may be the repair.
+ */
+export async function beginChange(
+  context: Context,
+  record: ProjectRecord,
+  reason: 'deploy' | 'update',
+  call: Call,
+): Promise<void> {
+  const { name, pending: earlier } = record
+  const now = await fingerprintOf(context, record, call)
+  // After an attempt that touched no service, the old version has gone on writing data.
+  const isRepeated = earlier !== undefined && earlier.containers !== now?.containers
+  if (isRepeated && (await hasRecentSnapshot(context, name, earlier, call))) return
+  const snapshot = await takeSnapshot(context, record, { reason }, call).catch((error: unknown) => {
+    call.signal.throwIfAborted()
+    call.onProgress(`warning: no snapshot can undo this ${reason}: ${withRemedy(error)}`)
+  })
+  if (snapshot)
+    call.onProgress(`took a snapshot; to undo this ${reason}: mycelium rollback ${name}`)
+  const pending: PendingChange = {
+    snapshot: snapshot?.name,
+    containers: now?.containers,
+    revertTarget: earlier?.revertTarget ?? now?.revertTarget,
+    deployment: earlier?.deployment ?? (await deploymentOf(context, record, call)),
+  }
+  await context.records.change(record, () => ({ pending }), call)
+}
+
+async function hasRecentSnapshot(
+  { vmDisks, clock }: Context,
+  name: string,
+  { snapshot }: PendingChange,
+  call: Call,
+): Promise<boolean> {
+  // A snapshot that cannot be listed cannot be used either.
+  const all = await vmDisks.list(name, call).catch(() => [])
+  return all.some((one) => one.name === snapshot && clock.unixMs() < one.time + RETRY_MS_MAX)
+}
+
+/** Returns the fields that end the pending change of a record, for a change that has succeeded. */
+export async function endOfChange(
+  context: Context,
+  { name }: ProjectRecord,
+  call: Call,
+): Promise<Partial<ProjectRecord>> {
+  const record = await context.records.get(name, call)
+  if (record.pending === undefined) return {}
+  const now = await fingerprintOf(context, record, call)
+  return { pending: undefined, previous: revertedDeployment(record, now) }
+}
+
+/**
+ * Runs the pending change, and undoes it if a service with `failure_action: rollback` fails
+ * afterwards. Nothing is undone without a recent snapshot, or if no container has changed.
+ */
+export async function undoingFailure<Result>(
+  context: Context,
+  { name }: ProjectRecord,
+  call: Call,
+  change: () => Promise<Result>,
+): Promise<Result> {
+  const record = await context.records.get(name, call)
+  const { snapshot, containers } = record.pending ?? {}
+  if (snapshot === undefined || containers === undefined) return await change()
+  // A deploy that changes nothing may find the pending change of an attempt long ago.
+  if (!(await hasRecentSnapshot(context, name, { snapshot }, call))) return await change()
+  const [outcome] = await Promise.allSettled([change()])
+  // Compose itself fails if a service waits for one that does not become healthy.
+  if (outcome.status === 'rejected' && codeOf(outcome.reason) !== 'ERR_COMPOSE_FAILED')
+    throw outcome.reason
+  const failures = await withEngineRetries(context, record, call, async (engine) => {
+    if ((await engine.fingerprint(call)).containers === containers) return []
+    call.waitFor(`the health checks of ${name}`)
+    return await engine.awaitHealthy(call)
+  }).catch((error: unknown) => {
+    throw outcome.status === 'rejected' ? outcome.reason : error
+  })
+  if (failures.length > 0) await undo(context, record, { snapshot, failures }, call)
+  if (outcome.status === 'rejected') throw outcome.reason
+  return outcome.value
+}
+
+async function undo(
+  context: Context,
+  { name }: ProjectRecord,
+  { snapshot, failures }: { readonly snapshot: string; readonly failures: readonly string[] },
+  call: Call,
+): Promise<never> {
+  const why = failures.join('; ')
+  call.onProgress(`rolling back, as failure_action asks: ${why}`)
+  const failed = await rollBack(context, await context.records.get(name, call), snapshot, call)
+  throw new NotReadyError(
+    `the new version of ${name} has failed, and its file, images and data were rolled back: ${why}`,
+    { fix: `correct it. To look at it: mycelium clone ${name} NEW --from ${failed.name}` },
+  )
+}

@@ -1,0 +1,23 @@
+/** Lets a caller find out how far a change got, also one that failed or was interrupted. */
+import { listContainers } from './containers.ts'
+import { digest } from './digest.ts'
+import type { EngineApi } from './engine-api.ts'
+import { readNotes } from './notes.ts'
+import { versionsOf } from './versions.ts'
+
+/** Digests of a project's state in its guest, which are only good for comparing. */
+export interface ProjectFingerprint {
+  /** It changes when a container of a service is created or removed, but not when one restarts. */
+  readonly containers: string
+  /** It changes with the version to which a revert would return. */
+  readonly revertTarget: string
+}
+
+export async function fingerprintOf(api: EngineApi): Promise<ProjectFingerprint> {
+  const versions = versionsOf(await readNotes(api))
+  const target = versions?.unfinished === 'change' ? versions.current : versions?.previous
+  return {
+    containers: digest((await listContainers(api)).map(({ Id }) => Id)),
+    revertTarget: digest([target]),
+  }
+}
