@@ -7,6 +7,7 @@ import {
   lastDueAt,
   mayStandIn,
   problemsOf,
+  withoutFuture,
 } from '../src/core/schedule.ts'
 
 const HOUR_MS = 3_600_000
@@ -64,6 +65,7 @@ describe('the nightly run', () => {
 
 it.each([
   [{}, ['backup-none']],
+  [{ saved: { time: due }, since: due - 10 * DAY_MS }, ['backup-untested']],
   [{ saved: { time: due }, tested: { time: due } }, []],
   [{ saved: { time: due - 2 * DAY_MS }, tested: { time: due } }, ['backup-late']],
   [
@@ -77,6 +79,14 @@ it.each([
   [{ saved: { time: due }, tested: { time: due - 10 * DAY_MS } }, ['backup-untested']],
 ])('the problems of %j are %j', (outcomes, names) => {
   expect(problemsOf(outcomes, due).map(({ name }) => name)).toEqual(names)
+})
+
+it('a backup from the future is chosen only if there is no other', () => {
+  const [past, future] = [{ time: due }, { time: due + 2 * DAY_MS }]
+  expect([withoutFuture([past, future], due), withoutFuture([future], due)]).toEqual([
+    [past],
+    [future],
+  ])
 })
 
 it('a typed time means the end of its day, minute or second, in the local time zone', () => {

@@ -186,6 +186,26 @@ describe('backups', { timeout: TEST_MS_MAX }, () => {
     await run('backup test')
   })
 
+  it.skipIf(NO_RESTIC)(
+    `keep the last one of a volume whose name is used again${NO_RESTIC}`,
+    async () => {
+      for (const pattern of [7, 8]) {
+        await run('volume create again --size 4m')
+        expect(await problems()).toContain('backup-none')
+        await a.use('again', `write -P ${pattern} 0 4k`)
+        await run('backup run again')
+        if (pattern === 7) await run('volume delete again')
+      }
+      await run('backup run again')
+      const [former, older] = await backups('again')
+      // This also applies retention, which would keep only one backup of a day.
+      await run(`backup rm again --id ${older?.id} --yes`)
+      expect((await backups('again')).map(({ id }) => id)).toEqual([former?.id, expect.any(String)])
+      await run('volume delete again')
+      await run('backup run')
+    },
+  )
+
   it('can be read by another network, which cannot take them over', async () => {
     const b = new Machine(place, 'b')
     await b.found()

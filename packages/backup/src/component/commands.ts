@@ -65,6 +65,8 @@ const overview = z.lazy(() =>
     items: z.array(
       z.object({
         name: z.string(),
+        /** What its backups do not include. */
+        note: z.string().optional(),
         saved: z.object({ id: z.string(), time: z.int(), sentBytes: z.int() }).optional(),
         tested: z.object({ id: z.string(), time: z.int(), summary: z.string() }).optional(),
       }),
@@ -218,8 +220,8 @@ export const BACKUP_COMMANDS = {
   },
   'backup.remove': {
     ...ADMINISTRATION,
-    summary: 'Delete all backups of something that no longer exists',
-    input: z.lazy(() => z.object({ name })),
+    summary: 'Delete one backup, or all backups of something that no longer exists',
+    input: z.lazy(() => chosen.unwrap().pick({ name: true, id: true })),
     output: z.lazy(() => z.object({ count: z.int() })),
   },
   'backup.restore': {

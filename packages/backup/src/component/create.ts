@@ -30,10 +30,13 @@ export async function create(
   if (kind === 'volume') {
     const name = given.name.replace(VOLUME_KEY_PREFIX, '')
     const { sizeBytes, fill } = content!
-    // A new volume needs a machine for each replica. A change adds them as machines appear.
-    const { copies, ...settings } = subject.volume
-    await context.createVolumeFrom({ ...settings, name, sizeBytes }, fill, job)
-    await context.volumes.change(name, { copies }, job)
+    // A new volume needs a machine for each replica, so `complete` sets their number.
+    await context.createVolumeFrom(
+      { ...subject.volume, copies: undefined, name, sizeBytes },
+      fill,
+      job,
+    )
+    await complete(context, name, subject, job)
     return { kind, name, isIsolated: false, notes: [] }
   }
   const { name } = given
@@ -42,8 +45,20 @@ export async function create(
   const vm = templateFor(subject.vm, name, role)
   if (kind === 'vm') await context.vmDisks.createFrom(vm, content, job)
   else await context.projectDisks.createFrom({ vm, deployment: subject.deployment }, content!, job)
-  const notes = role === 'original' ? await publish(context, name, subject, job) : []
+  const notes = role === 'original' ? await complete(context, name, subject, job) : []
   return { kind, name, isIsolated: vm.isIsolated, notes: [...notes, ...scratchNotes(subject)] }
+}
+
+/** Gives a volume its replicas, or an original its ports. Returns what went wrong. Idempotent. */
+export async function complete(
+  context: Context,
+  name: string,
+  subject: Subject,
+  job: Job,
+): Promise<string[]> {
+  if (subject.kind !== 'volume') return await publish(context, name, subject, job)
+  await context.volumes.change(name, { copies: subject.volume.copies }, job)
+  return []
 }
 
 /** Warns that the volumes of a project with `--survive restart` are in no snapshot or backup. */

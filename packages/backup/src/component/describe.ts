@@ -5,7 +5,8 @@ import { type Problem, problemsOf } from '../core/schedule.ts'
 import type { BackupOverview } from './commands.ts'
 import { NETWORK_KEY } from './constants.ts'
 import type { Context } from './context.ts'
-import { hasDisk, keyOf } from './manifest.ts'
+import { scratchNotes } from './create.ts'
+import { hasDisk, idOf, keyOf } from './manifest.ts'
 import { ACTIVITY_INTERVAL_MS } from './run/run.ts'
 import type { Item, Target } from './store.ts'
 import { listSubjects } from './subjects.ts'
@@ -22,9 +23,16 @@ const FIXES: Readonly<Record<Problem['name'], string>> = {
   'backup-untested': 'mycelium backup test',
 }
 
-/** Returns the keys of all that has a disk. */
-export async function listKeys(context: Context, options: AbortOptions): Promise<string[]> {
-  return (await listSubjects(context, options)).filter(hasDisk).map(keyOf)
+/** Something that has a disk. Without `id`, any record of its key is taken to be about it. */
+export interface Listed {
+  readonly key: string
+  readonly id?: string
+  readonly note?: string | undefined
+}
+
+export async function listDisks(context: Context, options: AbortOptions): Promise<Listed[]> {
+  const disks = (await listSubjects(context, options)).filter(hasDisk)
+  return disks.map((one) => ({ key: keyOf(one), id: idOf(one), note: scratchNotes(one)[0] }))
 }
 
 export async function readOverview(
@@ -32,28 +40,31 @@ export async function readOverview(
   options: AbortOptions,
 ): Promise<BackupOverview> {
   const { store, clock } = context
-  const [target, keys] = await Promise.all([store.findTarget(options), listKeys(context, options)])
+  const [target, disks] = await Promise.all([
+    store.findTarget(options),
+    listDisks(context, options),
+  ])
   const items = target ? await store.items(target, options) : []
-  return overviewOf({ target, items, keys }, clock.unixMs())
+  return overviewOf({ target, items, disks }, clock.unixMs())
 }
 
 export function overviewOf(
   {
     target,
     items,
-    keys,
+    disks,
   }: {
     readonly target: Target | undefined
     readonly items: readonly Item[]
-    readonly keys: readonly string[]
+    readonly disks: readonly Listed[]
   },
   now: UnixMs,
 ): BackupOverview {
-  if (target === undefined) return { items: keys.map((name) => ({ name })), problems: [] }
-  const all = [...keys, NETWORK_KEY].map((key): Partial<Item> & Pick<Item, 'key'> => ({
-    ...items.find((one) => one.key === key),
-    key,
-  }))
+  if (target === undefined) return { items: disks.map(({ key: name }) => ({ name })), problems: [] }
+  const all = [...disks, { key: NETWORK_KEY }].map(({ key, id, note }: Listed) => {
+    const item = items.find((one) => one.key === key && (id ?? one.subjectId) === one.subjectId)
+    return { ...(item as Partial<Item>), key, note }
+  })
   const network = all.at(-1)!
   const { activity } = network
   const isActive = activity !== undefined && now < activity.time + 3 * ACTIVITY_INTERVAL_MS
@@ -70,8 +81,9 @@ export function overviewOf(
   const { url, node, isPaused, at, timeZone, keep, bytesPerSecondMax } = target
   return {
     target: { url, node, isPaused, at, timeZone, keep, bytesPerSecondMax },
-    items: all.map(({ key: name, saved, tested }) => ({
+    items: all.map(({ key: name, saved, tested, note }) => ({
       name,
+      ...(note !== undefined && { note }),
       ...(saved && { saved: { id: saved.id, time: saved.time, sentBytes: saved.sentBytes } }),
       ...(tested && { tested }),
     })),
@@ -114,7 +126,7 @@ function pauseProblems({ recovery }: Target): Problems {
     fix:
       problem === undefined
         ? 'wait; mycelium backup shows the progress'
-        : 'remove the cause, and it is tried again; to give up: mycelium backup resume',
+        : 'remove the cause, or restore it yourself and run mycelium backup resume',
   }))
 }
 

@@ -24,6 +24,7 @@ const guest = z.object({
 const volume = z.object({
   version,
   kind: z.literal('volume'),
+  id: z.string(),
   volume: VOLUME_COMMANDS['volume.create'].input,
 })
 
@@ -53,8 +54,8 @@ const MANIFESTS = {
     identity: z.object({ backup: z.string(), passphrase: z.string() }),
     /** That node's settings which are not defaults. */
     config: z.record(z.string(), z.unknown()),
-    /** The full nodes, with their multiaddrs. */
-    fullNodes: z.array(
+    /** All members, with their multiaddrs. */
+    members: z.array(
       z.object({ node: z.string(), name: z.string().optional(), addresses: z.array(z.string()) }),
     ),
     /** Everything that the network had, including VMs without a disk. */
@@ -83,6 +84,9 @@ export const nameOf = (one: Subject): string =>
 /** Returns the name of a subject's backups, which is unique among all kinds. */
 export const keyOf = (one: Subject): string =>
   (one.kind === 'volume' ? VOLUME_KEY_PREFIX : '') + nameOf(one)
+
+/** Returns what distinguishes a subject from others that have had its name. */
+export const idOf = (one: Subject): string => (one.kind === 'volume' ? one.id : one.vm.id)
 
 export const hasDisk = (one: Subject): boolean => one.kind === 'volume' || one.vm.hasDisk
 

@@ -6,10 +6,10 @@ import { NETWORK_KEY } from './constants.ts'
 import { type Context, isFullNode, type Job } from './context.ts'
 import { beginRecovery, continueRecovery } from './recovery.ts'
 import { maintain } from './run/maintain.ts'
-import { testAll } from './run/restore-test.ts'
+import { removeTestCopies, testAll } from './run/restore-test.ts'
 import { failureOf, type Run, withRepository, withRunLock } from './run/run.ts'
 import { saveAll } from './run/save.ts'
-import type { Item, Target } from './store.ts'
+import type { Item, Pending, Target } from './store.ts'
 
 /** The interval between looks at the cached records, which cost no request. */
 const POLL_INTERVAL_MS = 2_000
@@ -40,7 +40,8 @@ export async function reconcile(context: Context): Promise<void> {
     )
       return
     if (target.recovery && target.node === membership.node) {
-      await continueRecovery(context, job)
+      const isReady = ({ retryAt = 0 }: Pending): boolean => clock.unixMs() >= retryAt
+      if (target.recovery.pending.some(isReady)) await continueRecovery(context, isReady, job)
       idle = { until: clock.now() + RECOVERY_RETRY_MS, keys }
     } else if (isDue(context, target, items) && !(await runNightly(context, job))) {
       idle = { until: clock.now() + OPEN_RETRY_MS, keys }
@@ -99,6 +100,8 @@ async function doNightly(run: Run): Promise<void> {
     run,
     (key) => (!isMaintained || !!itemOf(key).saveFailure) && isSaveDue(itemOf(key), target, now),
   )
+  // A daemon that died during a test has left its copy. A test reports what fails here.
+  await removeTestCopies(context, run.signal).catch(() => {})
   if (!isMaintained) await maintain(run)
   const items = await store.items(target, run)
   await testAll(

@@ -1,29 +1,34 @@
 /** The daemon's part of `recover`: it drops what was on the lost machines, and restores it. */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readStateFile } from '@mycelium/component'
+import { codeOf, ConflictError, readStateFile } from '@mycelium/component'
 import { PROJECTS_PREFIX } from '@mycelium/compose/component'
+import { publicKeyOf } from '@mycelium/identity'
 import { VOLUMES_PREFIX } from '@mycelium/storage/component'
 import { ADDRESSES_PREFIX, VMS_PREFIX } from '@mycelium/vms'
 import * as z from 'zod'
 import { access } from './access.ts'
 import { RECOVERY_FILE } from './constants.ts'
 import type { Context, Job } from './context.ts'
-import { create } from './create.ts'
+import { complete, create } from './create.ts'
 import { newTarget } from './handlers/target.ts'
-import { hasDisk, keyOf, nameOf, parseManifest } from './manifest.ts'
+import { keyOf, nameOf, parseManifest, type Subject } from './manifest.ts'
 import { restoreBackup } from './restore.ts'
 import { restoreImage } from './run/images.ts'
 import { failureOf, type Run, withRepository, withRunLock } from './run/run.ts'
-import type { Target } from './store.ts'
-import { listSubjects } from './subjects.ts'
+import { type Pending, pending, type Target } from './store.ts'
+import { chooseSubject, listSubjects } from './subjects.ts'
+
+/** The pause after a failed attempt, as a multiple of the time that it took. */
+const RETRY_FACTOR = 10
 
 const handover = z.object({
   access,
   /** The id of the backup of the network's state. */
   networkId: z.string(),
-  /** What the network had, each with the id of its newest backup if there is one. */
-  pending: z.array(z.object({ key: z.string(), id: z.string().optional() })),
+  /** The members at the time of that backup. */
+  members: z.array(z.string()),
+  pending: z.array(pending),
 })
 
 /** What `recover` leaves for the daemon, in {@link RECOVERY_FILE}. */
@@ -31,17 +36,25 @@ export type Handover = z.output<typeof handover>
 
 /** Takes up the file that `recover` has left, if there is one. Every step can be repeated. */
 export async function beginRecovery(context: Context, job: Job): Promise<void> {
-  const { folder, store, primary, call, logger } = context
+  const { folder, store, primary, call, logger, membership } = context
   const path = join(folder, RECOVERY_FILE)
   const bytes = await readStateFile(path)
   if (bytes === undefined) return
-  const { access: opened, ...recovery } = handover.parse(JSON.parse(Buffer.from(bytes).toString()))
+  const {
+    access: opened,
+    members,
+    ...recovery
+  } = handover.parse(JSON.parse(Buffer.from(bytes).toString()))
   // These records name copies on the lost machines, and would pass for data that exists.
   const prefixes = [PROJECTS_PREFIX, VMS_PREFIX, ADDRESSES_PREFIX, VOLUMES_PREFIX]
   const mutations = prefixes.map((prefix) => ({ type: 'delete', range: { prefix } }) as const)
   await primary.state.transact({ compare: [], success: mutations }, job)
-  for (const { node, isSelf } of context.members())
-    if (!isSelf) await call('revoke', { node, reason: 'removed' }, job)
+  // A machine that has survived must not join in, since it would delete what is no longer listed.
+  const { node: self, network } = membership.status()
+  for (const node of new Set([...members, ...(network?.authorities ?? [])])) {
+    const isRevoked = membership.state?.isNodeRevoked(publicKeyOf(node)) === true
+    if (node !== self && !isRevoked) await call('revoke', { node, reason: 'removed' }, job)
+  }
   const paused = (now?: Target): Target => ({
     ...newTarget(context, opened, now),
     isPaused: true,
@@ -52,48 +65,78 @@ export async function beginRecovery(context: Context, job: Job): Promise<void> {
   logger.log('warn', 'recovery from backups has begun', { count: recovery.pending.length })
 }
 
-/** Tries once to restore each thing that is still missing, and records why it cannot. */
-export async function continueRecovery(context: Context, job: Job): Promise<void> {
-  const { store, logger } = context
+/** Tries once to restore each chosen thing that is still missing, and records why it cannot. */
+export async function continueRecovery(
+  context: Context,
+  isChosen: (one: Pending) => boolean,
+  job: Job,
+): Promise<void> {
   await withRunLock(context, job, (target, held) =>
     withRepository(context, target, held, async (run) => {
-      for (const { key, id } of target.recovery?.pending ?? []) {
-        const problem = await recover(run, { key, id }).then(
-          () => undefined,
-          (error: unknown) => failureOf(context, error).message,
-        )
-        run.signal.throwIfAborted()
-        logger.log(problem ? 'warn' : 'info', problem ? 'not recovered yet' : 'recovered', {
-          name: key,
-          problem,
-        })
-        await store.changeTarget(({ recovery }) => {
-          const pending = (recovery?.pending ?? []).flatMap((one) => {
-            return one.key !== key ? one : problem === undefined ? [] : { ...one, problem }
-          })
-          return { recovery: recovery && pending.length > 0 ? { ...recovery, pending } : undefined }
-        }, run)
-      }
+      for (const one of (target.recovery?.pending ?? []).filter(isChosen)) await attempt(run, one)
     }),
   )
 }
 
-async function recover(run: Run, { key, id }: Handover['pending'][number]): Promise<void> {
-  const { context, target, worker } = run
-  if ((await listSubjects(context, run)).some((one) => keyOf(one) === key)) return
-  if (id !== undefined) {
-    const { notes } = await restoreBackup(run, { id, name: key }, run)
-    for (const note of notes)
-      context.logger.log('warn', 'recovered with a note', { name: key, note })
-    return
+async function attempt(run: Run, one: Pending): Promise<void> {
+  const { context } = run
+  const { logger, clock } = context
+  const startedAt = clock.now()
+  let rest: Pending | undefined
+  try {
+    const [problem] = await recover(run, one)
+    if (problem !== undefined) rest = { ...one, isBegun: true, problem, retryAt: undefined }
+  } catch (error) {
+    run.signal.throwIfAborted()
+    // An attempt that downloaded for an hour must not be repeated at once.
+    const retryAt = Math.floor(clock.unixMs() + RETRY_FACTOR * (clock.now() - startedAt))
+    const { message } = failureOf(context, error)
+    const hint = codeOf(error) === 'ERR_BACKUP_DAMAGED' ? '; an older backup may be intact' : ''
+    rest = { ...one, problem: message + hint, retryAt }
   }
-  const { manifest } = await worker.ask('describe', { id: target.recovery!.networkId })
-  const subject = parseManifest('network', manifest).subjects.find((one) => keyOf(one) === key)
-  if (subject === undefined || subject.kind === 'volume' || hasDisk(subject)) return
-  await restoreImage(run, subject.vm, { ...run, isVerified: false })
-  await create(
-    context,
-    { subject, name: nameOf(subject), role: 'original', content: undefined },
-    run,
-  )
+  await record(run, one.key, rest)
+  if (rest === undefined) logger.log('info', 'recovered', { name: one.key })
+  else if (rest.problem !== one.problem)
+    logger.log('warn', 'not recovered yet', { name: one.key, why: rest.problem })
 }
+
+/** Replaces a pending entry, or removes it. The recovery ends with its last entry. */
+async function record(run: Run, key: string, entry: Pending | undefined): Promise<void> {
+  await run.context.store.changeTarget(({ recovery }) => {
+    const rest = (recovery?.pending ?? []).flatMap((one) => (one.key === key ? (entry ?? []) : one))
+    return { recovery: recovery && rest.length > 0 ? { ...recovery, pending: rest } : undefined }
+  }, run)
+}
+
+/** Restores one thing, and returns what is still wrong with it. */
+async function recover(run: Run, one: Pending): Promise<string[]> {
+  const { context } = run
+  const { key, id } = one
+  const subject = await subjectOf(run, one)
+  const name = nameOf(subject)
+  const present = (await listSubjects(context, run)).find((other) => keyOf(other) === key)
+  if (present && !one.isBegun) {
+    // Kubernetes creates the VM of an object that has none. That one is blank.
+    if (ownerOf(present) === undefined || ownerOf(present) !== ownerOf(subject))
+      throw new ConflictError('something new has its name, and a recovery overwrites nothing')
+    await context.vmDisks.erase(name, run)
+  }
+  if (!present || !one.isBegun) {
+    await record(run, key, { ...one, isBegun: true })
+    if (id !== undefined) await restoreBackup(run, { id, name: key }, { ...run, isForeign: false })
+    else if (subject.kind !== 'volume') {
+      await restoreImage(run, subject.vm, { ...run, isVerified: false })
+      await create(context, { subject, name, role: 'original', content: undefined }, run)
+    }
+  }
+  return await complete(context, name, subject, run)
+}
+
+async function subjectOf({ target, worker }: Run, { key, id }: Pending): Promise<Subject> {
+  const { manifest } = await worker.ask('describe', { id: id ?? target.recovery!.networkId })
+  if (id !== undefined) return parseManifest('subject', manifest)
+  return chooseSubject(parseManifest('network', manifest).subjects, key)
+}
+
+const ownerOf = (one: Subject): string | undefined =>
+  one.kind === 'vm' ? one.vm.settings.belongsTo : undefined

@@ -1,6 +1,7 @@
 /** Chooses a backup, and creates a project, a VM or a volume from it. */
 import { UsageError } from '@mycelium/component'
 import type { DiskContent } from '@mycelium/vms'
+import { withoutFuture } from '../core/schedule.ts'
 import type { BackupInfo } from '../types.ts'
 import type { Input, Result } from './commands.ts'
 import { IMAGE_KEY_PREFIX, NETWORK_KEY } from './constants.ts'
@@ -31,11 +32,13 @@ export function backupsNamed(all: readonly BackupInfo[], name: string): BackupIn
 
 /** Returns the newest backup that matches. Rejects with `ERR_NODE_USAGE` if there is none. */
 export async function chooseBackup(
-  worker: RepositoryWorker,
-  { name, id = '', until = Infinity }: Input<'backup.read'>,
+  { context, worker }: Source,
+  { name, id = '', until }: Input<'backup.read'>,
 ): Promise<BackupInfo> {
   const named = backupsNamed((await worker.ask('list', {})).backups, name)
-  const found = named.findLast((one) => one.id.startsWith(id) && one.time <= until)
+  const eligible =
+    id === '' && until === undefined ? withoutFuture(named, context.clock.unixMs()) : named
+  const found = eligible.findLast((one) => one.id.startsWith(id) && one.time <= (until ?? Infinity))
   if (found) return found
   const what = id === '' ? 'from that time or before' : `with the id ${id}`
   throw new UsageError(`${name} has no backup ${what}: see mycelium backup list ${name}`)
@@ -55,18 +58,22 @@ export function contentOf(
   }
 }
 
-/** Restores a backup under its own name, or as a copy under another. */
+/** Restores a backup. It is a copy if it gets another name, or comes from another network. */
 export async function restoreBackup(
   source: Source,
   backup: Pick<BackupInfo, 'id' | 'name'>,
-  { as, ...job }: Job & { readonly as?: string | undefined },
+  {
+    as,
+    isForeign,
+    ...job
+  }: Job & { readonly as?: string | undefined; readonly isForeign: boolean },
 ): Promise<Result<'snapshot.clone'>> {
   const { sizeBytes, manifest } = await source.worker.ask('describe', backup)
   const subject = parseManifest('subject', manifest)
   if (subject.kind !== 'volume')
     await restoreImage(source, subject.vm, { ...job, isVerified: false })
   const name = as ?? nameOf(subject)
-  const role = name === nameOf(subject) ? 'original' : 'copy'
+  const role = name === nameOf(subject) && !isForeign ? 'original' : 'copy'
   const content = contentOf(source, { ...backup, sizeBytes }, job)
   return await create(source.context, { subject, name, role, content }, job)
 }

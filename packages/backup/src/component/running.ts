@@ -10,13 +10,22 @@ import { openAccess } from './access.ts'
 import type { BackupOverview, Commands } from './commands.ts'
 import { NETWORK_KEY } from './constants.ts'
 import { type BackupDeps, checkFullNode, type Context, type Job } from './context.ts'
-import { backupMetrics, DAMAGED, listKeys, overviewOf, readOverview } from './describe.ts'
+import {
+  backupMetrics,
+  DAMAGED,
+  listDisks,
+  type Listed,
+  overviewOf,
+  readOverview,
+} from './describe.ts'
 import { listBackups, readDisk, restore } from './handlers/restores.ts'
 import { checkNow, removeBackups, runNow, testNow } from './handlers/runs.ts'
 import { clone, list, remove, rollBack, take } from './handlers/snapshots.ts'
 import { pause, setTarget, turnOff } from './handlers/target.ts'
 import { reconcile } from './reconciler.ts'
 import { BackupStore } from './store.ts'
+
+const FRESH_MS = 10_000
 
 /** Creates the running component, with its command handlers and its schedule. */
 export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
@@ -32,12 +41,13 @@ export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
     imagesOfBackups: new Map(),
   }
   const ends = new AsyncDisposableStack()
-  /** What `status` has last found to back up. Until then, the records stand in. */
-  let keys: readonly string[] | undefined
+  /** What `status` has just found to back up. At other times, the records stand in. */
+  let fresh: { readonly disks: readonly Listed[]; readonly until: number } | undefined
   const overview = (): BackupOverview => {
     const { target, items } = store.cached
-    const recorded = items.map(({ key }) => key).filter((key) => key !== NETWORK_KEY)
-    return overviewOf({ target, items, keys: keys ?? recorded }, deps.clock.unixMs())
+    const recorded = items.flatMap(({ key }) => (key === NETWORK_KEY ? [] : { key }))
+    const disks = fresh && deps.clock.now() < fresh.until ? fresh.disks : recorded
+    return overviewOf({ target, items, disks }, deps.clock.unixMs())
   }
   return {
     start: () => {
@@ -47,7 +57,8 @@ export function createBackups(deps: BackupDeps): RunningComponent<Commands> {
     },
     handlers: handlersOf(context),
     refresh: async () => {
-      if (store.cached.target) keys = await listKeys(context, stopping)
+      if (store.cached.target === undefined) return
+      fresh = { disks: await listDisks(context, stopping), until: deps.clock.now() + FRESH_MS }
     },
     status: () => {
       const { target, items, problems } = overview()

@@ -8,6 +8,19 @@ import { BACKUPS_PREFIX, NO_TARGET_FIX } from './constants.ts'
 
 const TARGET = 'current'
 
+/** Something that `recover` has not brought back yet. */
+export const pending = z.object({
+  key: z.string(),
+  /** The id of its backup, unless it has no disk. */
+  id: z.string().optional(),
+  /** True if whatever has its name was created by this recovery. */
+  isBegun: z.boolean().optional(),
+  problem: z.string().optional(),
+  retryAt: z.int().optional(),
+})
+
+export type Pending = z.output<typeof pending>
+
 const target = z.looseObject({
   version: z.literal(1),
   url: z.string(),
@@ -20,15 +33,10 @@ const target = z.looseObject({
   /** The full node that runs the backups, unless it fails to. */
   node: nodeId,
   isPaused: z.boolean(),
-  /** What `recover` has not brought back. `id` is that of the backup, if there is one. */
-  recovery: z
-    .object({
-      networkId: z.string(),
-      pending: z.array(
-        z.object({ key: z.string(), id: z.string().optional(), problem: z.string().optional() }),
-      ),
-    })
-    .optional(),
+  /** The last backups of things whose name another has taken. Retention leaves them alone. */
+  keptIds: z.array(z.string()).optional(),
+  /** `networkId` is the id of the backup of the network's state from which `recover` began. */
+  recovery: z.object({ networkId: z.string(), pending: z.array(pending) }).optional(),
 })
 
 /** Where and when the network is backed up. */
@@ -42,6 +50,9 @@ const item = z.looseObject({
   key: z.string(),
   /** That of the target. The record says nothing about any other. */
   revision: z.string(),
+  /** The id of what was saved under that name, and when that was first saved. */
+  subjectId: z.string().optional(),
+  since: z.int().optional(),
   /** `snapshot` is the id of the snapshot that was saved, from which the next backup continues. */
   saved: z
     .object({ id: z.string(), time: z.int(), sentBytes: z.int(), snapshot: z.string().optional() })

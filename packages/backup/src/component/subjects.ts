@@ -23,9 +23,17 @@ export async function listSubjects(context: Context, options: AbortOptions): Pro
     ...volumes
       .filter(({ belongsTo, state }) => belongsTo === undefined && state !== 'incomplete')
       .map(
-        ({ name, sizeBytes, copiesWanted: copies, copiesMin, dataClass, isEncrypted: encrypt }) => {
+        ({
+          id,
+          name,
+          sizeBytes,
+          copiesWanted: copies,
+          copiesMin,
+          dataClass,
+          isEncrypted: encrypt,
+        }) => {
           const volume = { name, sizeBytes, copies, copiesMin, dataClass, encrypt }
-          return { version: 1, kind: 'volume', volume } as const
+          return { version: 1, kind: 'volume', id, volume } as const
         },
       ),
   ]

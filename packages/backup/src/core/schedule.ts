@@ -31,6 +31,8 @@ export interface Failure {
 /** The latest outcomes for one thing that is backed up. A success clears the failure before it. */
 export interface Outcomes {
   readonly saved?: { readonly time: UnixMs } | undefined
+  /** When it was first saved. */
+  readonly since?: UnixMs | undefined
   readonly saveFailure?: Failure | undefined
   readonly tested?: { readonly time: UnixMs } | undefined
   readonly testFailure?: Failure | undefined
@@ -91,7 +93,7 @@ export interface Problem {
 
 /** Returns what is wrong with one thing's backups, worst first. */
 export function problemsOf(
-  { saved, saveFailure, tested, testFailure }: Outcomes,
+  { saved, since, saveFailure, tested, testFailure }: Outcomes,
   now: UnixMs,
 ): Problem[] {
   const problems: Problem[] = []
@@ -118,5 +120,21 @@ export function problemsOf(
       name: 'backup-untested',
       message: `was last restored for a test ${days(tested.time)} days ago`,
     })
+  else if (!tested && now > (since ?? now) + LATE_TEST_MS)
+    problems.push({ name: 'backup-untested', message: 'was never restored for a test' })
   return problems
+}
+
+/** Leaves out the backups that a wrong clock has dated ahead, unless those are all of them. */
+export function withoutFuture<Backup extends { readonly time: UnixMs }>(
+  backups: readonly Backup[],
+  now: UnixMs,
+): readonly Backup[] {
+  const past = backups.filter(({ time }) => isSince(time, 0, now))
+  return past.length > 0 ? past : backups
+}
+
+/** Returns which thirtieth of the repository, and of each disk, the night of this time reads. */
+export function nightlyPart(now: UnixMs): { readonly part: number; readonly parts: number } {
+  return { part: Math.floor(now / DAY_MS) % 30, parts: 30 }
 }

@@ -61,6 +61,7 @@ function conversionLines(from: Survival = 'memory', to: Survival = 'memory'): st
   ].join(', and ')
   return [
     `--survive: from ${from} to ${to}; all services are down while the hosts copy its ${copied}`,
+    ...([from, to].includes('memory') ? ['its snapshots are dropped'] : []),
     ...(lost === '' ? [] : [`from then on, a host failure loses ${lost}`]),
   ]
 }

@@ -145,16 +145,14 @@ const STEPS: Readonly<Record<string, () => Promise<void>>> = {
   async kill() {
     await run('vm stop box')
     await run('vm start box')
-    const before = await protectedBoots()
+    await protectedBoots()
     const rolling = run('rollback box --to first --yes').catch(() => {})
     await until('the rollback to begin', async () => (await show('box')).startsAgain === true)
     await one.killDaemon()
     await rolling
     one.up()
     await until('the rollback to end', async () => (await show('box')).state === 'running')
-    // A volume that had not begun its own rollback keeps its data.
-    const hasBegun = mode === 'memory' || (await snapshots()).length > 1
-    assert.equal(await protectedBoots(), hasBegun ? 2 : before + 1)
+    assert.equal(await protectedBoots(), 2)
   },
 }
 

@@ -31,7 +31,7 @@ export function createVms(
 ): RunningComponent<typeof VM_COMMANDS> {
   const init: VmManagerInit = {
     ...config,
-    resume: async (vm) => (vm.rollback ? snapshots.resume(vm) : await resume(converter, vm)),
+    resume: (vm) => resume(converter, vm),
   }
   const vms: VmManager = new VmManager(context, init)
   const converter = createConversions(context, vms)

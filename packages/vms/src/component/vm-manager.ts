@@ -150,6 +150,11 @@ export class VmManager implements AsyncDisposable {
     return this.#definitions.all.length > 0 || this.hostStates.length > 0 || this.#hasDisks
   }
 
+  /** True once the VM definitions have been read. */
+  get areKnown(): boolean {
+    return this.#definitions?.isWhole === true
+  }
+
   get hostStates(): LocalHosts['states'] {
     return this.#hosts?.states ?? []
   }

@@ -20,6 +20,8 @@ export interface VmDisks extends Snapshots {
     content: DiskContent | undefined,
     options: AbortOptions,
   ): Promise<void>
+  /** Deletes a VM that may be running, and frees its disk at once instead of a day later. */
+  erase(name: string, options: AbortOptions): Promise<void>
   /** Returns an image's local files, after fetching them if necessary. */
   openImage(
     image: { readonly name: string; readonly digest: string },

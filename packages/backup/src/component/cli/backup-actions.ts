@@ -39,7 +39,9 @@ const to: Action = async ([text = ''], options, context) => {
           `  ${generated}`,
           '',
         ]
-      : []),
+      : [
+          context.typed('Keep the passphrase away from these machines: mycelium backup passphrase'),
+        ]),
     scheduleLine(overview),
     ...result.notes.map((note) => `warning: ${note}`),
     ...(isFirst
@@ -93,13 +95,11 @@ const backups: Action = async ([name], options, context) => {
 }
 
 const removeBackups: Action = async ([name = ''], options, context) => {
-  const { length } = (await call('backup.list', { name }, options, context)).backups
-  if (
-    !(await agrees([`This deletes all backups of ${name} (${length}) for good.`], options, context))
-  )
-    return EXIT_FAILED
-  const result = await call('backup.remove', { name }, options, context)
-  context.result('mycelium.backup.remove/1', result, () => [`The backups of ${name} are deleted.`])
+  const { id } = options
+  const what = id === undefined ? `all backups of ${name}` : `the backup ${id} of ${name}`
+  if (!(await agrees([`This deletes ${what} for good.`], options, context))) return EXIT_FAILED
+  const result = await call('backup.remove', { name, id }, options, context)
+  context.result('mycelium.backup.remove/1', result, () => [`Deleted ${what}.`])
   return EXIT_OK
 }
 
@@ -152,6 +152,7 @@ function overviewLines(overview: BackupOverview): string[] {
   return [
     scheduleLine(overview),
     ...renderTable(['NAME', 'SAVED', 'TESTED'], rows),
+    ...items.flatMap(({ name, note }) => (note === undefined ? [] : `${name}: ${note}`)),
     ...(activity === undefined ? [] : [`Now on ${activity}`]),
     ...problems.flatMap(({ message, fix }) => [`warning: ${inOneLine(message)}`, `  -> ${fix}`]),
   ]

@@ -22,6 +22,7 @@ export interface Options extends NodeOptions {
   readonly to?: string
   readonly as?: string
   readonly at?: string
+  readonly id?: string
   readonly file?: string
   readonly timeZone?: string
   readonly limit?: string

@@ -96,6 +96,7 @@ function addBackup(program: Command, define: Define): void {
     .argument('[path]', 'VOLUME/PATH, or ./PATH in the project directory')
   define(backup.command('remove').alias('rm'), 'removeBackups', summaryOf('backup.remove'))
     .argument(...NAME)
+    .option('--id <id>', 'delete only the backup with this id')
     .option(...YES)
   define(backup.command('pause'), 'pause', 'Stop the nightly backups')
   define(backup.command('resume'), 'resume', 'Resume the nightly backups')
@@ -129,7 +130,7 @@ function addRestore(program: Command, define: Define): void {
   )
     .argument(...URL)
     .option('--at <time>', 'use the backups up to this date or time (default: the newest)')
-    .option('--force', 'go on although a machine answers at the address of a former full node')
+    .option('--force', 'go on although a machine answers at the address of a former node')
 }
 
 function withSecrets(command: Command, passphrase: string): Command {

@@ -16,6 +16,7 @@ import {
 import { type CommandContext, pathsOf } from '@mycelium/component/cli'
 import { STATE_COMMANDS } from '@mycelium/spores/component'
 import { renderMoment } from '../../core/moment.ts'
+import { withoutFuture } from '../../core/schedule.ts'
 import { openRepository } from '../../repository.ts'
 import type { BackupInfo, StoredBackup } from '../../types.ts'
 import { NETWORK_KEY, RECOVERY_FILE } from '../constants.ts'
@@ -30,7 +31,7 @@ const OWN_SETTINGS = ['listen', 'announce', 'nodeName']
 export const recover: Action = async ([text = ''], options, context) => {
   const { signal, offline } = context
   const paths = pathsOf(options)
-  const { until = Infinity, id } = choiceOf(options)
+  const { until, id } = choiceOf(options)
   if (id !== undefined) throw new UsageError('--at of recover must be a date or a time')
   if (await isAnswering(paths.socket)) throw new AlreadyRunningError(paths.socket)
   const access = {
@@ -39,24 +40,29 @@ export const recover: Action = async ([text = ''], options, context) => {
     passphrase: await passphraseOf(options, context),
   }
   await using repository = await openRepository(access.url, { ...access, signal })
-  const backups = (await repository.list({ signal })).backups.filter(({ time }) => time <= until)
+  const { backups: all } = await repository.list({ signal })
+  const backups =
+    until === undefined ? withoutFuture(all, Date.now()) : all.filter(({ time }) => time <= until)
+  if (until === undefined && backups.length < all.length)
+    context.note('warning: backups dated in the future are ignored. Check the clock, or give --at.')
   const last = backups.findLast(({ name }) => name === NETWORK_KEY)
   if (last === undefined)
     throw new UsageError(
-      `${access.url} has no backup of a network${until < Infinity ? ' up to that time' : ''}`,
+      `${access.url} has no backup of a network${until !== undefined ? ' up to that time' : ''}`,
     )
   const stored = await repository.open(last.id, { signal })
   const manifest = parseManifest('network', stored.manifest)
   if (!options.force) await checkSilent(manifest, signal)
   const backup = await readState(stored, manifest, context)
   const { pending, lost } = contentsOf(manifest, backups)
+  const members = manifest.members.map(({ node }) => node)
   const path = join(paths.dataFolder, 'components', 'backups', RECOVERY_FILE)
   const init = { paths, signal, offline }
   // With that file, an earlier attempt has restored the identity already.
   if (!existsSync(path)) await clientOf(NODE_COMMANDS)('identity.restore', manifest.identity, init)
   await writeStateFile(
     path,
-    JSON.stringify({ access, networkId: last.id, pending } satisfies Handover),
+    JSON.stringify({ access, networkId: last.id, pending, members } satisfies Handover),
   )
   await clientOf(STATE_COMMANDS)('kv.restore', { backup }, init)
   const { network, config } = manifest
@@ -67,9 +73,9 @@ export const recover: Action = async ([text = ''], options, context) => {
   return EXIT_OK
 }
 
-/** Refuses while a former full node answers, because its state is newer than the backup. */
-async function checkSilent({ fullNodes }: Manifest<'network'>, signal: AbortSignal): Promise<void> {
-  const probes = fullNodes.flatMap(({ node, name = node, addresses }) =>
+/** Refuses while a former node answers, because its data is newer than the backup. */
+async function checkSilent({ members }: Manifest<'network'>, signal: AbortSignal): Promise<void> {
+  const probes = members.flatMap(({ node, name = node, addresses }) =>
     addresses.map(async (address) => {
       const [, host, port] =
         /^\/(?:ip[46]|dns[46]?)\/([^/]+)\/tcp\/(\d+)(?!.*p2p-circuit)/.exec(address) ?? []
@@ -88,7 +94,7 @@ async function checkSilent({ fullNodes }: Manifest<'network'>, signal: AbortSign
   signal.throwIfAborted()
   if (answering === undefined) return
   throw new ConflictError(
-    `a former full node still answers (${answering}), and a recovery would give up its ` +
+    `a former node still answers (${answering}), and a recovery would give up its ` +
       'newer data. To do: join new machines to it, or give --force if that is another machine',
   )
 }

@@ -31,7 +31,7 @@ export async function restore(
   job: Job,
 ): Promise<Result<'backup.restore'>> {
   await using worker = await open(context, input.from, job)
-  const backup = await chooseBackup(worker, input)
+  const backup = await chooseBackup({ context, worker }, input)
   const as = input.as?.replace(VOLUME_KEY_PREFIX, '')
   const key = as === undefined ? backup.name : backup.name.replace(/[^.]+$/, as)
   if ((await listSubjects(context, job)).some((one) => keyOf(one) === key)) {
@@ -40,7 +40,14 @@ export async function restore(
         'To do: choose a new name with --as, or remove it first',
     )
   }
-  return { ...(await restoreBackup({ context, worker }, backup, { ...job, as })), backup }
+  return {
+    ...(await restoreBackup({ context, worker }, backup, {
+      ...job,
+      as,
+      isForeign: input.from !== undefined,
+    })),
+    backup,
+  }
 }
 
 /** Serves the disk of a backup, until the caller sends a message that is not a request. */
@@ -50,7 +57,7 @@ export async function readDisk(
   { conversation, ...job }: Job & { readonly conversation: Conversation },
 ): Promise<Result<'backup.read'>> {
   await using worker = await open(context, input.from, job)
-  const backup = await chooseBackup(worker, input)
+  const backup = await chooseBackup({ context, worker }, input)
   const { sizeBytes, manifest } = await worker.ask('describe', backup)
   const { kind } = parseManifest('subject', manifest)
   await conversation.send({ type: 'opened', backup, sizeBytes, kind })

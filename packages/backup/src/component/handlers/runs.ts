@@ -50,15 +50,21 @@ export async function checkNow(
 
 export async function removeBackups(
   context: Context,
-  { name }: Input<'backup.remove'>,
+  { name, id = '' }: Input<'backup.remove'>,
   job: Job,
 ): Promise<Result<'backup.remove'>> {
   return await inRun(context, job, async (run) => {
     const { worker } = run
-    const named = backupsNamed((await worker.ask('list', {})).backups, name)
-    if ((await listSubjects(context, run)).some((one) => keyOf(one) === named[0]?.name))
-      throw new ConflictError(`${name} still exists, so its backups stay`)
-    for (const { id } of named) await worker.ask('remove', { id })
+    const all = backupsNamed((await worker.ask('list', {})).backups, name)
+    const named = all.filter((one) => one.id.startsWith(id))
+    if (named.length === 0) throw new UsageError(`${name} has no backup with the id ${id}`)
+    const exists = (await listSubjects(context, run)).some((one) => keyOf(one) === all[0]?.name)
+    const { saved } = await context.store.item(run.target, all[0]?.name ?? '', run)
+    if (exists && (id === '' || named.some((one) => one.id === saved?.id)))
+      throw new ConflictError(
+        `${name} still exists, so its newest backup stays. To do: name another with --id`,
+      )
+    for (const one of named) await worker.ask('remove', one)
     await expire(run)
     run.onProgress('freeing their space')
     await worker.ask('prune', {})

@@ -79,6 +79,7 @@ export function newTarget(context: Context, opened: Access, before: Target | und
   return {
     ...{ version: 1, url: opened.url, revision, at, timeZone, keep, bytesPerSecondMax },
     ...{ since: Math.floor(clock.unixMs()), node: membership.node, isPaused: false },
+    keptIds: before?.keptIds,
     keys: sealAccess(context, { revision, keys: {} }, opened),
   }
 }

@@ -1,6 +1,6 @@
 /** Expires old backups, frees their space, and looks for damage. */
 import { renderMoment } from '../../core/moment.ts'
-import { DAY_MS } from '../../core/schedule.ts'
+import { nightlyPart } from '../../core/schedule.ts'
 import { selectExpired } from '../../core/retention.ts'
 import type { BackupInfo, CheckResult } from '../../types.ts'
 import { IMAGE_KEY_PREFIX, NETWORK_KEY, VOLUME_KEY_PREFIX } from '../constants.ts'
@@ -10,18 +10,12 @@ import { imageKeyOf } from './images.ts'
 import { failureOf, type Run } from './run.ts'
 import { saveAll } from './save.ts'
 
-/** Each night reads one of this many parts of the repository. */
-const CHECK_PARTS = 30
-
 /** Does the nightly maintenance, and records its outcome. */
 export async function maintain(run: Run): Promise<void> {
   const { context, target, worker } = run
   const { store, clock } = context
   const maintenanceFailure = await (async () => {
-    await check(run, {
-      part: Math.floor(clock.unixMs() / DAY_MS) % CHECK_PARTS,
-      parts: CHECK_PARTS,
-    })
+    await check(run, nightlyPart(clock.unixMs()))
     const { damage, maintenanceFailure: last } = await store.item(target, NETWORK_KEY, run)
     // An old backup may be the last good one.
     if (damage) return
@@ -38,7 +32,10 @@ export async function maintain(run: Run): Promise<void> {
 }
 
 /** Checks a part of the repository, and records damage. Only a check of all of it clears that. */
-export async function check(run: Run, parts = { part: 0, parts: 1 }): Promise<CheckResult> {
+export async function check(
+  run: Run,
+  parts: ReturnType<typeof nightlyPart> = { part: 0, parts: 1 },
+): Promise<CheckResult> {
   const { context, target, worker } = run
   run.onProgress('checking the repository')
   const result = await worker.ask('check', parts)
@@ -56,7 +53,7 @@ export async function repair(run: Run, packs: readonly string[]): Promise<void> 
   await worker.ask('repair', { packs })
   await saveAll(run, () => true)
   const { backups } = await worker.ask('list', {})
-  const { damagedBackups } = await worker.ask('check', { part: 0, parts: CHECK_PARTS })
+  const { damagedBackups } = await worker.ask('check', nightlyPart(run.context.clock.unixMs()))
   // restic frees no space while a backup lacks data.
   for (const id of damagedBackups) {
     const { name = 'unknown content', time } = backups.find((one) => one.id === id) ?? {}
@@ -78,6 +75,7 @@ export async function expire(run: Run): Promise<number> {
   const { context, target, worker } = run
   const items = await context.store.items(target, run)
   const keep = items.flatMap(({ saved, tested }) => [saved?.id ?? [], tested?.id ?? []].flat())
+  keep.push(...((await context.store.target(run)).keptIds ?? []))
   const { backups, damaged } = await worker.ask('list', {})
   const others = backups.filter((one) => !isImage(one))
   const expired = selectExpired(others, { ...target.keep, keep })

@@ -3,9 +3,9 @@ import { hash } from 'node:crypto'
 import { codeOf, NotReadyError } from '@mycelium/component'
 import { pause } from '@mycelium/interface/system'
 import { NETWORK_KEY, TEST_COPY } from '../constants.ts'
-import type { Context, Job } from '../context.ts'
+import type { Context } from '../context.ts'
 import { create } from '../create.ts'
-import { type Guest, parseManifest } from '../manifest.ts'
+import { parseManifest } from '../manifest.ts'
 import { reportProgress } from '../progress.ts'
 import { contentOf } from '../restore.ts'
 import type { Item } from '../store.ts'
@@ -26,7 +26,6 @@ class SkippedError extends NotReadyError {}
 export async function testAll(run: Run, items: readonly Item[]): Promise<void> {
   const { context, target } = run
   const { store, clock, logger } = context
-  if (items.length > 0) await removeTestCopies(context, run)
   for (const { key, saved } of items) {
     if (saved === undefined) continue
     const fields = await test(run, key, saved.id).then(
@@ -38,7 +37,10 @@ export async function testAll(run: Run, items: readonly Item[]): Promise<void> {
         testFailure: { ...failureOf(context, error), isSkipped: error instanceof SkippedError },
       }),
     )
-    await removeTestCopies(context, { ...run, signal: context.stopped })
+    // The next test, or the next run, tries again.
+    await removeTestCopies(context, context.stopped).catch((error: unknown) =>
+      logger.log('warn', 'copy of a restore test not removed', { error: String(error) }),
+    )
     run.signal.throwIfAborted()
     await store.changeItem(target, key, fields, run)
     if (fields.testFailure)
@@ -48,15 +50,13 @@ export async function testAll(run: Run, items: readonly Item[]): Promise<void> {
 
 /** Removes the copies that tests have made, also those of a daemon that died. It needs the lock. */
 export async function removeTestCopies(
-  { call, projectDisks }: Context,
-  { signal }: Job,
+  { call, vmDisks, projectDisks }: Context,
+  signal: AbortSignal,
 ): Promise<void> {
   for (const { name, belongsTo } of (await call('vm.list', {}, { signal })).vms) {
     if (!TEST_COPY.test(name)) continue
-    if (belongsTo === undefined) {
-      await call('vm.stop', { name, force: true }, { signal })
-      await call('vm.delete', { name }, { signal })
-    } else await projectDisks.erase(name, { signal })
+    await vmDisks.erase(name, { signal })
+    if (belongsTo !== undefined) await projectDisks.erase(name, { signal })
   }
 }
 
@@ -76,12 +76,15 @@ async function test(run: Run, key: string, id: string): Promise<string> {
   await restoreImage(run, subject.vm, { ...run, isVerified: true })
   const name = `backup-test-${hash('sha256', key).slice(0, 8)}`
   const content = contentOf(run, { id, name: key, sizeBytes }, run)
-  await create(context, { subject, name, role: 'test', content }, run).catch((cause: unknown) => {
+  try {
+    await removeTestCopies(context, run.signal)
+    await create(context, { subject, name, role: 'test', content }, run)
+  } catch (cause) {
     const isOfBackup = codeOf(cause).startsWith('ERR_BACKUP_')
     throw isOfBackup ? cause : new SkippedError(failureOf(context, cause).message, { cause })
-  })
+  }
   run.onProgress(`booting the copy of ${key}`)
-  return await (subject.kind === 'project' ? testProject(run, name) : testVm(run, name, subject))
+  return await (subject.kind === 'project' ? testProject(run, name) : testVm(run, name))
 }
 
 async function testProject({ context, signal }: Run, name: string): Promise<string> {
@@ -94,11 +97,7 @@ async function testProject({ context, signal }: Run, name: string): Promise<stri
   return [...byCondition].map(([condition, { length }]) => `${length} ${condition}`).join(', ')
 }
 
-async function testVm(
-  { context, signal }: Run,
-  name: string,
-  { vm: template }: Guest,
-): Promise<string> {
+async function testVm({ context, signal }: Run, name: string): Promise<string> {
   const { call, clock } = context
   let runsSince: number | undefined
   for (const until = clock.now() + BOOT_MS_MAX; ; await pause(POLL_INTERVAL_MS, signal, clock)) {
@@ -110,7 +109,6 @@ async function testVm(
     if (panic) throw new NotReadyError(`its copy has crashed: ${panic.trim()}`)
     runsSince = lines.length > 0 ? (runsSince ?? clock.now()) : undefined
     if (runsSince !== undefined && clock.now() >= runsSince + QUIET_MS) return 'it boots'
-    if (state === 'stopped' && template.isStopped) return 'it boots and ends'
     if (state === 'stopped' || clock.now() >= until)
       throw new NotReadyError(`its copy does not run: ${message}`)
   }

@@ -2,12 +2,14 @@
 import { randomBytes } from 'node:crypto'
 import type { BlockVolume } from '@mycelium/interface'
 import { renderSize } from '@mycelium/storage/component'
+import { DAY_MS, nightlyPart, withoutFuture } from '../../core/schedule.ts'
 import { bytesAsVolume } from '../../read-only-volume.ts'
+import type { ByteRange } from '../../types.ts'
 import { NETWORK_KEY } from '../constants.ts'
 import type { Context } from '../context.ts'
-import { hasDisk, keyOf, type Manifest, nameOf, type Subject } from '../manifest.ts'
+import { hasDisk, idOf, keyOf, type Manifest, nameOf, type Subject } from '../manifest.ts'
 import { reportProgress } from '../progress.ts'
-import type { Item } from '../store.ts'
+import type { Item, Target } from '../store.ts'
 import { listSubjects, snapshotsOf, withLanPorts } from '../subjects.ts'
 import type { WorkerRequests } from '../worker/requests.ts'
 import { saveImage } from './images.ts'
@@ -21,12 +23,46 @@ export async function saveAll(run: Run, isChosen: (key: string) => boolean): Pro
   // The lock of a prune that was killed would keep backups out. A save reports a broken target.
   await run.worker.ask('unlock', {}).catch(() => run.signal.throwIfAborted())
   const subjects = await withLanPorts(context, await listSubjects(context, run), run)
-  for (const subject of subjects.filter((one) => hasDisk(one) && isChosen(keyOf(one)))) {
-    const saved = await recording(run, keyOf(subject), () => saveSubject(run, subject))
+  const disks = subjects.filter(hasDisk)
+  const chosen = disks.filter((one) => isChosen(keyOf(one)))
+  const items = await context.store.items(run.target, run)
+  const saveState = () => recording(run, NETWORK_KEY, () => saveNetwork(run, subjects))
+  const isNew = (one: Subject): boolean => !items.some((item) => item.subjectId === idOf(one))
+  // A recovery restores what the network's backup lists, and a first backup may take days.
+  if (chosen.some(isNew)) await saveState()
+  for (const subject of chosen) {
+    const saved = await recording(run, keyOf(subject), async () => {
+      if (isNew(subject)) await takeOverName(run, subject)
+      return await saveSubject(run, subject)
+    })
     if (saved) await removeBackupSnapshots(context, subject, saved.snapshot)
   }
-  await recording(run, NETWORK_KEY, () => saveNetwork(run, subjects))
-  await context.store.removeItemsExcept([NETWORK_KEY, ...subjects.map(keyOf)], run)
+  await saveState()
+  await context.store.removeItemsExcept([NETWORK_KEY, ...disks.map(keyOf)], run)
+}
+
+/** Keeps the last backup of what had a subject's name before, and forgets its outcomes. */
+async function takeOverName(
+  { context, target, worker, signal }: Run,
+  subject: Subject,
+): Promise<void> {
+  const { store, clock } = context
+  const key = keyOf(subject)
+  const { backups } = await worker.ask('list', {})
+  const last = withoutFuture(
+    backups.filter(({ name }) => name === key),
+    clock.unixMs(),
+  ).at(-1)
+  if (last) {
+    const isStored = (id: string): boolean => backups.some((one) => one.id === id)
+    const kept = (now: Target) => ({
+      keptIds: [...new Set([...(now.keptIds ?? []).filter(isStored), last.id])],
+    })
+    await store.changeTarget(kept, { signal })
+  }
+  const cleared = { saved: undefined, tested: undefined, testFailure: undefined }
+  const fields = { ...cleared, subjectId: idOf(subject), since: Math.floor(clock.unixMs()) }
+  await store.changeItem(target, key, fields, { signal })
 }
 
 /** Removes the snapshots that backups took, except one. What stays is removed the next time. */
@@ -88,12 +124,20 @@ async function saveSubject(run: Run, subject: Subject): Promise<Saved> {
     const ranges =
       last?.snapshot === undefined ? undefined : await disk.changesSince(last.snapshot, run)
     const manifest = subject.kind === 'project' ? { ...subject, deployment: details } : subject
-    const changed = last && ranges && { since: last.id, ranges }
+    const recheck = last && time - last.time > DAY_MS / 2 ? [rangeToCompare(disk, time)] : []
+    const changed = last && ranges && { since: last.id, ranges: [...ranges, ...recheck] }
     return { ...(await saveDisk(run, disk, { name: key, manifest, time, changed })), snapshot }
   } catch (error) {
     await removeBackupSnapshots(context, subject, last?.snapshot)
     throw error
   }
+}
+
+/** Returns the part of a disk that this night reads anyway, so that no error lasts for ever. */
+function rangeToCompare({ sizeBytes }: BlockVolume, time: number): ByteRange {
+  const { part, parts } = nightlyPart(time)
+  const [offset = 0, end = 0] = [part, part + 1].map((at) => Math.floor((sizeBytes * at) / parts))
+  return { offset, length: end - offset }
 }
 
 async function saveNetwork(run: Run, subjects: Subject[]): Promise<Saved> {
@@ -112,7 +156,7 @@ async function saveNetwork(run: Run, subjects: Subject[]): Promise<Saved> {
     config: Object.fromEntries(
       values.filter(({ source }) => source !== 'default').map((one) => [one.key, one.value]),
     ),
-    fullNodes: context.members().filter((one) => one.isAuthority),
+    members: context.members().map(({ node, name, addresses }) => ({ node, name, addresses })),
   }
   const time = Math.floor(clock.unixMs())
   return await saveDisk(run, bytesAsVolume(state), { name: NETWORK_KEY, manifest, time })

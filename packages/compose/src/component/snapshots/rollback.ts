@@ -13,6 +13,8 @@ import {
   revertedDeployment,
 } from './deployment.ts'
 
+const RETURN_MS_MAX = 120_000
+
 /** Returns disk, record and ports to a snapshot. Returns the snapshot that undoes that. */
 export async function rollBack(
   context: Context,
@@ -28,7 +30,9 @@ export async function rollBack(
   call.waitFor(`the guest of ${name} to shut down, and its disk to be rolled back`)
   const undo = await vmDisks.rollBack(name, snapshot, { details, signal: call.signal })
   const earlier = parseDetails(target?.details)
-  if (earlier) await returnTo(context, record, earlier, call)
+  // The disk has changed, so the record and the ports follow even if the caller has gone.
+  if (earlier)
+    await returnTo(context, record, earlier, { signal: AbortSignal.timeout(RETURN_MS_MAX) })
   if ((await guestOf(context, record, call)).state !== 'stopped')
     await withReadyEngine(context, record, call, async () => {})
   return undo

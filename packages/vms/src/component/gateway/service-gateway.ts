@@ -152,6 +152,7 @@ export class ServiceGateway implements AsyncDisposable {
     this.#segment = segment
     this.#passt = passt
     const carries = (from: string, to: string): boolean => {
+      if ([from, to].some((vm) => this.#served.get(vm)?.isIsolated)) return false
       const both = [this.#gatewaysOf.get(from) ?? [], this.#gatewaysOf.get(to) ?? []] as const
       return carriesBetween(this.#self, both, this.#reached)
     }

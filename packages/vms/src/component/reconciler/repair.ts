@@ -99,7 +99,7 @@ export class HostRepair implements AsyncDisposable {
       const { name, hosts, isStopped, startsAgain } = definition
       if (hosts.find((node) => !this.#away.has(node)) !== self) continue
       try {
-        if (isPollDue && (startsAgain || definition.rollback || isUnsettled(definition)))
+        if (isPollDue && (startsAgain || isUnsettled(definition)))
           await this.#deps.resume(definition)
         // A stopped VM's disk needs as many copies as a running one's.
         const isSteady = !definition.rollback && !definition.isFilling

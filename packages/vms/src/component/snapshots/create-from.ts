@@ -33,8 +33,7 @@ export async function createVmFrom(
   const { name } = template.settings
   await withVmLock(deps, name, { wait: true, signal: given }, async (held) => {
     const signal = AbortSignal.any([held, given])
-    if ((await vms.definitions.find(name, { signal }))?.isFilling)
-      await vmDelete(vms, { name }, { signal })
+    if ((await vms.definitions.find(name, { signal }))?.isFilling) await eraseVm(deps, name, signal)
     const vm = await define(deps, template, content, signal)
     if (content === undefined) {
       if (template.isStopped) await vmStop(vms, { name }, { signal })
@@ -46,7 +45,7 @@ export async function createVmFrom(
         : fillCopy(deps, vm, content, signal))
     } catch (error) {
       // If this fails too, the VM stays listed and its status says what to do.
-      await vmDelete(vms, { name }, { signal: stopped }).catch(() => {})
+      await eraseVm(deps, name, stopped).catch(() => {})
       throw error
     }
     const startsAgain = !template.isStopped || undefined
@@ -55,6 +54,18 @@ export async function createVmFrom(
     await vms.definitions.change(name, filled, { signal: held })
     await startAgain(vms, name, { signal: held })
   })
+}
+
+/** Deletes a VM that may be running, and frees its disk at once instead of a day later. */
+export async function eraseVm(deps: CopyRpcDeps, name: string, signal: AbortSignal): Promise<void> {
+  const { vms } = deps
+  await vmStop(vms, { name, force: true }, { signal })
+  const vm = await vms.definitions.change(name, (now) => withVersion({ ...now, isFilling: true }), {
+    signal,
+  })
+  // A host that fails to do so now sweeps the disk later.
+  if (vm.disk) await askStopped(deps, { vm, nodes: vm.hosts }, { type: 'erase' }, signal)
+  await vmDelete(vms, { name }, { signal })
 }
 
 async function define(

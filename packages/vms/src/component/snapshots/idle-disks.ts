@@ -1,3 +1,4 @@
+import { statfs } from 'node:fs/promises'
 import { NotReadyError } from '@mycelium/component'
 import { type IdleDisk, openBlankDisk, openIdleDisk } from '@mycelium/endophyte'
 import type { Clock } from '@mycelium/interface'
@@ -6,6 +7,8 @@ import { diskOf } from '../disk-folders.ts'
 
 /** How long a disk stays open after its last request. A backup sends them one after the other. */
 const LINGER_MS = 2_000
+/** What a clone or a restore leaves free for the guests that run: the smaller of the two. */
+const RESERVE = { bytes: 2 * 2 ** 30, share: 0.05 } as const
 
 interface Opened {
   readonly disk: Promise<IdleDisk | undefined>
@@ -60,6 +63,13 @@ export class IdleDisks implements AsyncDisposable {
     } finally {
       if (--opened.userCount === 0) this.#unused(vm, opened, disk ? LINGER_MS : 0)
     }
+  }
+
+  /** Rejects if the disk for VMs is so full that a new copy must not take more of it. */
+  async checkRoom(): Promise<void> {
+    const { bavail, blocks, bsize } = await statfs(this.#diskFolder)
+    if (bavail * bsize >= Math.min(RESERVE.bytes, blocks * bsize * RESERVE.share)) return
+    throw new NotReadyError(`the disk with ${this.#diskFolder} has no room for this copy`)
   }
 
   /** Closes a disk once its present users are done. Never rejects. */

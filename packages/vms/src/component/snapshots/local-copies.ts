@@ -87,6 +87,7 @@ export class LocalCopy implements Disposable {
     const { idleDisks } = this.#vms
     if (request.type === 'fill') {
       if (this.#filled === undefined) throw new ConflictError('that disk was not erased')
+      if (request.request.type === 'write') await idleDisks.checkRoom()
       return await idleDisks.use(this.#filled, (disk) =>
         performDiskRequest(present(disk).volume, request.request, { bytes, signal }),
       )

@@ -2,7 +2,13 @@
  * Returns a VM's disk to a snapshot. The definition records the rollback first, which stops the VM
  * and keeps it from booting. Every later step can be repeated, so any full node can finish it.
  */
-import { codeOf, ConflictError, NotReadyError, withRemedy } from '@mycelium/component'
+import {
+  codeOf,
+  ConflictError,
+  NotReadyError,
+  ReconcileLoop,
+  withRemedy,
+} from '@mycelium/component'
 import {
   type NewSnapshot,
   newSnapshotId,
@@ -13,10 +19,12 @@ import {
 import { type VmDefinition, volumeNameOf, withVersion } from '../definition.ts'
 import { definitionOf, startAgain, stoppedOn, writeOff } from '../handlers/lifecycle.ts'
 import { type VmLockDeps, withVmLock } from '../vm-lock.ts'
-import { askStopped, completeHostsOf, holdersOf, holdingsOf } from './holdings.ts'
+import { askStopped, completeHostsOf, holdersOf, holdingsOf, type Outcomes } from './holdings.ts'
 import type { CopyRpcDeps } from './peer-rpc.ts'
 import { snapshotAway } from './snapshot-reader.ts'
 import { checkUsable, takeListed } from './take.ts'
+
+const RESUME_TIMES = { intervalMs: 2_000, retryMs: 15_000 } as const
 
 export interface RollbackDeps extends CopyRpcDeps, VmLockDeps {
   readonly volumeSnapshots: Snapshots
@@ -51,27 +59,53 @@ export async function rollBack(
     const vm = await vms.definitions.change(name, begin, { signal: held })
     // From here on it is finished even if its caller has gone.
     if (vm.disk) return await finishOnHosts(deps, vm, held).then(() => undo)
-    try {
-      await vms.leases.until(name, (now) => now.active === undefined, { signal: held })
-      const options = { details, signal: held }
-      return (await deps.volumeSnapshots.rollBack(volumeNameOf(vm), target.name, options)).id
-    } finally {
-      await end(deps, vm, held)
-    }
+    return await finishOnVolume(deps, vm, { details, signal: held })
   })
 }
 
-/** Finishes a rollback whose daemon has died. It does nothing while that daemon is at work. */
-export async function resumeRollback(deps: RollbackDeps, { name }: VmDefinition): Promise<void> {
+/** Has a full node finish the rollbacks whose daemon has died, until `signal` aborts. */
+export async function resumeRollbacks(deps: RollbackDeps, signal: AbortSignal): Promise<void> {
+  const { vms, self, isAuthority } = deps
+  const init = { name: 'rollbacks of VMs', signal, ...RESUME_TIMES }
+  await new ReconcileLoop(deps, init).run(async () => {
+    if (!vms.areKnown || !isAuthority(self)) return
+    const pending = vms.definitions.all.filter(({ rollback }) => rollback)
+    const outcomes = await Promise.allSettled(pending.map((vm) => resumeRollback(deps, vm)))
+    for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason
+  })
+}
+
+/** It does nothing while another daemon is at work. */
+async function resumeRollback(deps: RollbackDeps, { name }: VmDefinition): Promise<void> {
   await withVmLock(deps, name, { wait: false }, async (held) => {
     const vm = await definitionOf(deps.vms, name)
     if (vm.rollback === undefined) return
-    // A volume finishes its own rollback before it is attached.
-    await (vm.disk ? finishOnHosts(deps, vm, held) : end(deps, vm, held))
+    if (vm.disk) await finishOnHosts(deps, vm, held)
+    else await finishOnVolume(deps, vm, { signal: held })
     deps.logger.log('info', 'interrupted rollback of a VM finished', { vm: name })
   }).catch((error: unknown) => {
     if (codeOf(error) !== 'ERR_LEASE_HELD') throw error
   })
+}
+
+/** The volume finishes what it has begun before it is attached, so the VM is free in any case. */
+async function finishOnVolume(
+  deps: RollbackDeps,
+  vm: VmDefinition,
+  options: Details & { readonly signal: AbortSignal },
+): Promise<string> {
+  const { vms, volumeSnapshots } = deps
+  const volume = volumeNameOf(vm)
+  try {
+    await vms.leases.until(vm.name, ({ active }) => active === undefined, options)
+    const target = (await volumeSnapshots.list(volume, options)).find(
+      ({ id }) => id === vm.rollback?.to,
+    )
+    if (target === undefined) throw notRolledBack(vm, 'its snapshot has been removed')
+    return (await volumeSnapshots.rollBack(volume, target.name, options)).id
+  } finally {
+    await end(deps, vm, options.signal)
+  }
 }
 
 /** If it rejects, the VM either keeps its data and is free to boot, or the rollback is pending. */
@@ -93,13 +127,13 @@ async function finishOnHosts(
       throw notRolledBack(vm, withRemedy(cause))
     }
   }
-  const nodes = holdersOf(await holdingsOf(deps, vm, signal), id)
-  const { values, failures } = await askStopped(
-    deps,
-    { vm, nodes },
-    { type: 'roll-back', id },
-    signal,
-  )
+  const attempt = async (): Promise<Outcomes> => {
+    const nodes = holdersOf(await holdingsOf(deps, vm, signal), id)
+    return await askStopped(deps, { vm, nodes }, { type: 'roll-back', id }, signal)
+  }
+  // A host that has failed midway finishes when it opens the disk again, and then says so.
+  const first = await attempt()
+  const { values, failures } = first.values.size > 0 ? first : await attempt()
   const isDone = values.size > 0
   // The new lease shuts out every other copy, also one whose host may have rolled back unseen.
   const inSync = isDone ? [...values.keys()] : await completeHostsOf(deps, vm, signal)

@@ -1,19 +1,16 @@
 /** Sets up the snapshots of VMs in a daemon. */
 import { isReachable } from '@mycelium/component'
-import type { VmDefinition } from '../definition.ts'
 import type { VmManager, VmManagerDeps } from '../vm-manager.ts'
 import type { VmDisks } from '../vms-of-node.ts'
 import { serveCopies } from './peer-rpc.ts'
-import { resumeRollback, type RollbackDeps } from './rollback.ts'
+import { resumeRollbacks, type RollbackDeps } from './rollback.ts'
 import { sweepSnapshots } from './sweeper.ts'
 import { NetworkVmDisks } from './vm-disks.ts'
 
 export interface RunningSnapshots extends AsyncDisposable {
   readonly vmDisks: VmDisks
-  /** Starts to serve other nodes, and to delete old snapshots. */
+  /** Starts to serve other nodes, to delete old snapshots and to finish rollbacks. */
   readonly start: () => void
-  /** Finishes an interrupted rollback in the background, since that may take long. */
-  readonly resume: (vm: VmDefinition) => void
 }
 
 export function createSnapshots(context: VmManagerDeps, vms: VmManager): RunningSnapshots {
@@ -27,25 +24,16 @@ export function createSnapshots(context: VmManagerDeps, vms: VmManager): Running
     isReachable: (node) => node === self || isReachable(context, node),
   }
   let running: Promise<unknown> = Promise.resolve()
-  const resuming = new Map<string, Promise<void>>()
   return {
     vmDisks: new NetworkVmDisks(deps),
     start: () => {
-      running = Promise.all([serveCopies, sweepSnapshots].map((run) => run(deps, stopping.signal)))
-    },
-    resume: (vm) => {
-      if (resuming.has(vm.name) || !deps.isAuthority(self)) return
-      const work = resumeRollback(deps, vm).catch((error: unknown) => {
-        logger.log('warn', 'rollback of a VM not finished', { vm: vm.name, error: String(error) })
-      })
-      resuming.set(
-        vm.name,
-        work.finally(() => resuming.delete(vm.name)),
+      running = Promise.all(
+        [serveCopies, sweepSnapshots, resumeRollbacks].map((run) => run(deps, stopping.signal)),
       )
     },
     [Symbol.asyncDispose]: async () => {
       stopping.abort(new Error('the node stops'))
-      await Promise.all([running, ...resuming.values()])
+      await running
     },
   }
 }

@@ -7,6 +7,8 @@ export const vmTemplate = z.lazy(() =>
   z.object({
     /** The input of `vm.create` that would make such a VM. Its disk has the size of its source. */
     settings: VM_COMMANDS['vm.create'].input,
+    /** Distinguishes the VM from others that have had its name. */
+    id: z.string(),
     imageDigest: z.string().regex(/^[0-9a-f]{64}$/),
     isStopped: z.boolean(),
     isIsolated: z.boolean(),
@@ -30,7 +32,12 @@ export function templateOf(vm: VmDefinition): VmTemplate {
     systemDisk: hasSystemDisk,
   })
   return {
-    ...{ settings, imageDigest: image.digest, hasDisk: (vm.disk ?? volume) !== undefined },
+    ...{
+      settings,
+      id: vm.id,
+      imageDigest: image.digest,
+      hasDisk: (vm.disk ?? volume) !== undefined,
+    },
     isStopped: vm.isStopped && vm.startsAgain !== true,
     isIsolated: vm.isIsolated === true,
   }

@@ -13,7 +13,7 @@ import { type VmDefinition, volumeNameOf } from '../definition.ts'
 import { definitionOf } from '../handlers/lifecycle.ts'
 import type { ImageRef } from '../images/image-manager.ts'
 import type { VmDisks } from '../vms-of-node.ts'
-import { createVmFrom, type DiskContent } from './create-from.ts'
+import { createVmFrom, type DiskContent, eraseVm } from './create-from.ts'
 import { holdersOf, holdingsOf } from './holdings.ts'
 import { rollBack, type RollbackDeps } from './rollback.ts'
 import { openSnapshot } from './snapshot-reader.ts'
@@ -69,11 +69,9 @@ export class NetworkVmDisks implements VmDisks {
     const { vm, signal } = await this.#find(name, options)
     this.#checkVersions()
     const target = await this.#view(name, (await this.#entry(vm, snapshot, signal)).id, signal)
-    return await this.#view(
-      name,
-      await rollBack(this.#deps, vm, target, { details, signal }),
-      signal,
-    )
+    const undo = await rollBack(this.#deps, vm, target, { details, signal })
+    // It has happened, so even a caller that has given up must learn of it.
+    return await this.#view(name, undo, this.#deps.stopped)
   }
 
   async templates(options: AbortOptions): Promise<VmTemplate[]> {
@@ -91,6 +89,10 @@ export class NetworkVmDisks implements VmDisks {
     const signal = await this.#begin(options)
     this.#checkVersions()
     await createVmFrom(this.#deps, template, content, signal)
+  }
+
+  async erase(name: string, options: AbortOptions): Promise<void> {
+    await eraseVm(this.#deps, name, await this.#begin(options))
   }
 
   async openImage(image: ImageRef, options: AbortOptions): Promise<BootImage> {
