@@ -16,14 +16,17 @@ export type {
   PersistentVolumeClaim,
   StorageClass,
   StorageObjects,
+  VolumeSnapshot,
+  VolumeSnapshotContent,
 } from './core/objects.ts'
+export type { VolumeSource } from './core/task.ts'
 export type { KubeletInit, NodePlugin, Provisioner } from './driver-types.ts'
 export type { KubernetesApi } from './kubernetes-api.ts'
 export type { VolumeWish } from './core/volume-request.ts'
 export type { MountsInit } from './mounts.ts'
 export type { NodePluginInit } from './node-plugin.ts'
 export type { ProvisionerDeps } from './provisioner.ts'
-export type { VolumeStore } from './volume-store.ts'
+export type { SnapshotStore, StoredSnapshot, VolumeStore } from './volume-store.ts'
 
 /**
  * Creates the CSI node plugin. It must run as root, in the kubelet's mount namespace.

@@ -1,9 +1,9 @@
 import type { AbortOptions } from '@mycelium/interface'
 
 /**
- * The writes that a provisioner makes to persistentvolumes, persistentvolumeclaims/status and
- * events. A path looks like `/api/v1/persistentvolumes`. Each method rejects if the server refuses
- * the request, except where noted.
+ * The writes that a provisioner makes to persistentvolumes, persistentvolumeclaims/status,
+ * volumesnapshotcontents and events. A path looks like `/api/v1/persistentvolumes`. Each method
+ * rejects if the server refuses the request, except where noted.
  */
 export interface KubernetesApi {
   /** Sends a POST to a collection. It also resolves if the name is taken (409). */

@@ -4,14 +4,18 @@ import { Serial } from '@mycelium/interface/serial'
 import { pause } from '@mycelium/interface/system'
 import { DRIVER, RETRY_MS, RETRY_MS_MAX } from './constants.ts'
 import type { StorageObjects } from './core/objects.ts'
-import { planTasks, type Step, type Task } from './core/plan-tasks.ts'
+import { readyStatusOf } from './core/plan-snapshots.ts'
+import { planTasks } from './core/plan-tasks.ts'
+import type { Step, Task } from './core/task.ts'
 import type { Provisioner } from './driver-types.ts'
 import type { KubernetesApi } from './kubernetes-api.ts'
-import type { VolumeStore } from './volume-store.ts'
+import type { SnapshotStore, VolumeStore } from './volume-store.ts'
 
 export interface ProvisionerDeps {
   readonly api: KubernetesApi
   readonly volumes: VolumeStore
+  /** Without it, snapshots and claims with a `dataSource` fail. */
+  readonly snapshots?: SnapshotStore
   readonly clock: Clock
   readonly logger?: Logger
 }
@@ -24,7 +28,8 @@ const MESSAGE_CHARACTERS_MAX = 1_024
 export class TaskProvisioner implements Provisioner {
   readonly #deps: ProvisionerDeps
   readonly #end = new AbortController()
-  readonly #lanes = Array.from({ length: LANES }, () => new Serial())
+  /** The second half is for copies, which take too long to have other volumes wait for them. */
+  readonly #lanes = Array.from({ length: 2 * LANES }, () => new Serial())
   /**
    * The planned tasks, keyed by their JSON. A finished task stays here while it is planned, so it
    * does not run again.
@@ -64,7 +69,8 @@ export class TaskProvisioner implements Provisioner {
    */
   async #runWithRetry(task: Task, unwanted: AbortSignal): Promise<void> {
     const { clock } = this.#deps
-    const lane = this.#lanes[Buffer.from(task.volume).reduce((sum, byte) => sum + byte, 0) % LANES]
+    const index = Buffer.from(task.volume).reduce((sum, byte) => sum + byte, 0) % LANES
+    const lane = this.#lanes[task.steps.some(({ type }) => type === 'copy') ? LANES + index : index]
     let told: string | undefined
     for (let ms = RETRY_MS; !unwanted.aborted; ms = Math.min(2 * ms, RETRY_MS_MAX)) {
       try {
@@ -80,6 +86,11 @@ export class TaskProvisioner implements Provisioner {
     }
   }
 
+  get #snapshots(): SnapshotStore {
+    if (this.#deps.snapshots) return this.#deps.snapshots
+    throw new Error('these volumes have no snapshots, and take no dataSource')
+  }
+
   async #take(step: Step, volume: string): Promise<unknown> {
     const { api, volumes } = this.#deps
     const options = { signal: this.#end.signal }
@@ -89,6 +100,21 @@ export class TaskProvisioner implements Provisioner {
         throw new Error(step.why)
       case 'make':
         return await volumes.make(volume, step.wish, options)
+      case 'copy':
+        return await this.#snapshots.copy(volume, step.wish, step.source, options)
+      case 'take-snapshot':
+      case 'find-snapshot': {
+        const { type, snapshot, path } = step
+        const method = type === 'take-snapshot' ? 'take' : 'find'
+        const stored = await this.#snapshots[method](volume, snapshot, options)
+        return await api.patch(
+          path,
+          { status: readyStatusOf({ volume, snapshot }, stored) },
+          options,
+        )
+      }
+      case 'remove-snapshot':
+        return await this.#snapshots.remove(volume, step.snapshot, options)
       case 'allow':
         return await volumes.allow(volume, step.nodes, options)
       case 'grow':

@@ -1,4 +1,5 @@
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { VolumeSource } from './core/task.ts'
 import type { VolumeWish } from './core/volume-request.ts'
 
 /** The volume operations that a provisioner needs. Every method is idempotent. */
@@ -9,4 +10,21 @@ export interface VolumeStore {
   /** Grows the volume to at least this size. */
   grow(name: string, sizeBytes: number, options: AbortOptions): Promise<void>
   erase(name: string, options: AbortOptions): Promise<void>
+}
+
+export interface StoredSnapshot {
+  /** When it was taken, in milliseconds since 1970. */
+  readonly time: number
+  readonly sizeBytes: number
+}
+
+/** The snapshot operations that a provisioner needs. Every method is idempotent. */
+export interface SnapshotStore {
+  /** Takes a snapshot, unless the volume has one of that name. */
+  take(volume: string, name: string, options: AbortOptions): Promise<StoredSnapshot>
+  /** Rejects if the volume has no snapshot of that name. */
+  find(volume: string, name: string, options: AbortOptions): Promise<StoredSnapshot>
+  remove(volume: string, name: string, options: AbortOptions): Promise<void>
+  /** Makes a volume as a full copy. Rejects if the source is larger than the wish. */
+  copy(name: string, wish: VolumeWish, source: VolumeSource, options: AbortOptions): Promise<void>
 }

@@ -6,6 +6,7 @@ import {
   type PersistentVolume,
   type PersistentVolumeClaim,
   type StorageObjects,
+  type VolumeSnapshotContent,
 } from '../src/index.ts'
 
 export const CLAIM = {
@@ -37,6 +38,20 @@ export const VOLUME = {
   },
   status: { phase: 'Bound' },
 } satisfies PersistentVolume
+
+export const CONTENT = {
+  metadata: {
+    name: 'snapcontent-5',
+    resourceVersion: '3',
+    finalizers: ['snapshot.storage.kubernetes.io/volumesnapshotcontent-bound-protection'],
+  },
+  spec: {
+    driver: DRIVER,
+    deletionPolicy: 'Delete',
+    source: { volumeHandle: 'pvc-1' },
+    volumeSnapshotRef: { uid: '5' },
+  },
+} satisfies VolumeSnapshotContent
 
 export const NONE: StorageObjects = {
   machines: ['bob', 'ann'] as NodeId[],

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { RETRY_MS, RETRY_MS_MAX } from '../src/constants.ts'
 import { createProvisioner } from '../src/index.ts'
-import { CLAIM, NONE } from './objects.ts'
+import { CLAIM, CONTENT, NONE } from './objects.ts'
 
 /** Sets up a provisioner with fake timers, so that time passes only when the test advances it. */
 function setUp(make: () => Promise<void>) {
@@ -55,6 +55,14 @@ it('a volume whose claim is deleted during creation still gets its PersistentVol
   provisioner.update(NONE)
   made.resolve()
   expect(await after(0)).toEqual(['allow', '/api/v1/persistentvolumes'])
+})
+
+it('a provisioner without a store for snapshots says so', async () => {
+  const { provisioner, after } = setUp(async () => {})
+  provisioner.update({ ...NONE, snapshotContents: [CONTENT] })
+  expect(await after(0)).toEqual([
+    expect.stringContaining('events these volumes have no snapshots'),
+  ])
 })
 
 it('nothing is attempted for a deleted claim, or after stopping', async () => {

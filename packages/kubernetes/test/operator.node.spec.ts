@@ -27,6 +27,7 @@ import { admissionConfiguration, serveAdmission } from '../src/operator/admissio
 import { untilDown, untilReady } from '../src/operator/api-watch.ts'
 import { spreadClusterDns } from '../src/operator/cluster-dns.ts'
 import { fenceMachines } from '../src/operator/fencing.ts'
+import { followIfServed } from '../src/operator/follow-if-served.ts'
 import { eventually, startApiServer } from './api-server.ts'
 import { VmTable } from './vm-table.ts'
 
@@ -88,6 +89,23 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
         spec: { selector: { 'mycelium.network/statefulset': 'blockchain-node' } },
       }),
     )
+  })
+
+  it('a kind that is installed later is followed from then on', async () => {
+    const [group, version] = ['later.example.com', 'v1']
+    const init = { group, version, signal: stopped.signal, onChange: () => {} }
+    const things = followIfServed({ client: api.client, logger }, 'things', init)
+    const schema = { openAPIV3Schema: { type: 'object' } }
+    await api.client.create('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+      metadata: { name: `things.${group}` },
+      spec: {
+        ...{ group, scope: 'Cluster', names: { kind: 'Thing', plural: 'things' } },
+        versions: [{ name: version, served: true, storage: true, schema }],
+      },
+    })
+    const thing = { apiVersion: `${group}/${version}`, kind: 'Thing', metadata: { name: 'one' } }
+    await eventually(() => api.client.create(`/apis/${group}/${version}/things`, thing))
+    await eventually(() => expect(things()).toMatchObject([thing]))
   })
 
   it('a workload without the annotation gets no defaults', async () => {

@@ -1,7 +1,10 @@
 import { type NodeContext, type RunningComponent, socketIn } from '@mycelium/component'
+import type { VolumesOfNode } from '@mycelium/storage/component'
 import type { CsiOfNode } from './csi-of-node.ts'
 
-export function createCsi(context: NodeContext): RunningComponent<Record<never, never>> {
+export function createCsi(
+  context: NodeContext & VolumesOfNode,
+): RunningComponent<Record<never, never>> {
   const { folder, paths } = context
   const csi: CsiOfNode['csi'] = {
     async serve(init) {
@@ -16,7 +19,9 @@ export function createCsi(context: NodeContext): RunningComponent<Record<never, 
     async provision(api) {
       const { TaskProvisioner } = await import('../provisioner.ts')
       const { storeOf } = await import('./store-of-node.ts')
-      return new TaskProvisioner({ ...context, api, volumes: storeOf(context) })
+      const { snapshotsOf } = await import('./snapshots-of-node.ts')
+      const stores = { volumes: storeOf(context), snapshots: snapshotsOf(context) }
+      return new TaskProvisioner({ ...context, ...stores, api })
     },
   }
   return { handlers: {}, provides: { csi } satisfies CsiOfNode }

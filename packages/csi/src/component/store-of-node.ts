@@ -1,15 +1,18 @@
 import { codeOf, type NodeContext } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import type { VolumeView } from '@mycelium/storage/component'
+import type { VolumesOfNode, VolumeView } from '@mycelium/storage/component'
 import type { VolumeStore } from '../volume-store.ts'
 
+/** Handles an error, unless it says more than that the volume does not exist. */
+export function unlessGone(error: unknown): undefined {
+  if (codeOf(error) !== 'ERR_STORAGE_NOT_FOUND') throw error
+}
+
 /** Returns a store that calls the node's commands, so the audit log shows what Kubernetes does. */
-export function storeOf({ call, membership, members }: NodeContext): VolumeStore {
+export function storeOf(context: NodeContext & VolumesOfNode): VolumeStore {
+  const { call, membership, members, volumeSnapshots } = context
   const show = (name: string, options: AbortOptions): Promise<VolumeView> =>
     call('volume.show', { name }, options) as Promise<VolumeView>
-  const unlessGone = (error: unknown): undefined => {
-    if (codeOf(error) !== 'ERR_STORAGE_NOT_FOUND') throw error
-  }
   return {
     async make(name, wish, options) {
       const found = await show(name, options).catch(unlessGone)
@@ -31,6 +34,10 @@ export function storeOf({ call, membership, members }: NodeContext): VolumeStore
         await call('volume.resize', { name, sizeBytes }, options)
     },
     async erase(name, options) {
+      // Kubernetes expects a snapshot to outlive its claim, and these go with their volume.
+      const snapshots = await volumeSnapshots.list(name, options).catch(unlessGone)
+      const kept = snapshots?.find(({ reason }) => reason === 'user')
+      if (kept) throw new Error(`the volume stays until its snapshot ${kept.name} is deleted`)
       await call('volume.delete', { name }, options).catch(unlessGone)
     },
   }

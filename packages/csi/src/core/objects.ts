@@ -49,11 +49,32 @@ export interface PersistentVolume {
   readonly status?: { readonly phase?: string }
 }
 
-/** A snapshot of the cluster's storage objects, across all namespaces and drivers. */
+/** A user's request for a snapshot, of `snapshot.storage.k8s.io/v1`. */
+export interface VolumeSnapshot {
+  readonly metadata: Metadata
+  readonly status?: { readonly boundVolumeSnapshotContentName?: string }
+}
+
+/** What the snapshot controller asks of a driver for a {@link VolumeSnapshot}. */
+export interface VolumeSnapshotContent {
+  readonly metadata: Metadata
+  readonly spec?: {
+    readonly driver?: string
+    readonly deletionPolicy?: string
+    readonly source?: { readonly volumeHandle?: string; readonly snapshotHandle?: string }
+    readonly volumeSnapshotRef?: { readonly uid?: string }
+  }
+  readonly status?: { readonly readyToUse?: boolean }
+}
+
+/** The present state of the cluster's storage objects, across all namespaces and drivers. */
 export interface StorageObjects {
   /** The network members that run a kubelet. They are allowed to use the volumes. */
   readonly machines: readonly NodeId[]
   readonly classes: readonly StorageClass[]
   readonly claims: readonly PersistentVolumeClaim[]
   readonly volumes: readonly PersistentVolume[]
+  /** Absent in a cluster without the definitions of these two kinds. */
+  readonly snapshots?: readonly VolumeSnapshot[]
+  readonly snapshotContents?: readonly VolumeSnapshotContent[]
 }

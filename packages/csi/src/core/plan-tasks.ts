@@ -2,14 +2,15 @@
 import type { NodeId } from '@mycelium/interface'
 import { DRIVER, FINALIZER } from '../constants.ts'
 import type {
-  Metadata,
   PersistentVolume,
   PersistentVolumeClaim,
   StorageClass,
   StorageObjects,
 } from './objects.ts'
+import { sourceOf, snapshotTasks } from './plan-snapshots.ts'
 import { parseQuantity } from './quantity.ts'
-import { sizeFor, type VolumeWish, volumeRequestOf } from './volume-request.ts'
+import { handleOf, referenceTo, type Step, type Task } from './task.ts'
+import { sizeFor, volumeRequestOf } from './volume-request.ts'
 
 const VOLUMES = '/api/v1/persistentvolumes'
 /** Kubernetes sets this annotation when no volume fits a claim and one should be provisioned. */
@@ -18,35 +19,9 @@ const WANTED_FROM = 'volume.kubernetes.io/storage-provisioner'
 const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class'
 const MADE_BY = 'pv.kubernetes.io/provisioned-by'
 
-/** One action of a task, on a volume or on a Kubernetes object. */
-export type Step =
-  | { readonly type: 'refuse'; readonly why: string }
-  | { readonly type: 'make'; readonly wish: VolumeWish }
-  | { readonly type: 'allow'; readonly nodes: readonly NodeId[] }
-  | { readonly type: 'grow'; readonly sizeBytes: number }
-  | { readonly type: 'erase' }
-  | { readonly type: 'create' | 'patch'; readonly path: string; readonly body: object }
-  | { readonly type: 'delete'; readonly path: string }
-
-/** An `involvedObject` of an Event. */
-export interface Reference extends Pick<Metadata, 'name' | 'namespace' | 'uid'> {
-  readonly kind: 'PersistentVolume' | 'PersistentVolumeClaim'
-  readonly apiVersion: 'v1'
-}
-
-/** The work that one volume needs. */
-export interface Task {
-  /** The volume's name in the network. */
-  readonly volume: string
-  /** The steps, in execution order. */
-  readonly steps: readonly Step[]
-  /** The object that gets an Event if the task fails. `reason` is that Event's reason. */
-  readonly about: Reference
-  readonly reason: string
-}
-
-/** Returns the tasks that provision, expand, share and delete volumes. */
-export function planTasks({ machines, classes, claims, volumes }: StorageObjects): Task[] {
+/** Returns the tasks that provision, expand, share and delete volumes and their snapshots. */
+export function planTasks(objects: StorageObjects): Task[] {
+  const { machines, classes, claims, volumes, snapshotContents = [] } = objects
   const nodes = [...new Set(machines)].sort()
   const byName = new Map(volumes.map((volume) => [volume.metadata.name, volume]))
   const forClaims = claims.flatMap((claim) => {
@@ -57,32 +32,29 @@ export function planTasks({ machines, classes, claims, volumes }: StorageObjects
     const kind = classes.find(({ metadata }) => metadata.name === className)
     const isOurs = kind?.provisioner === DRIVER && annotations?.[WANTED_FROM] === DRIVER
     const name = `pvc-${uid}`
-    return isOurs && !byName.has(name) ? [provision(name, claim, kind, nodes)] : []
+    return isOurs && !byName.has(name)
+      ? [provision(name, claim, kind, { ...objects, machines: nodes })]
+      : []
   })
-  return [...forClaims, ...volumes.flatMap((volume) => maintenance(volume, nodes))]
+  return [
+    ...forClaims,
+    ...volumes.flatMap((volume) => maintenance(volume, nodes)),
+    ...snapshotContents.flatMap(snapshotTasks),
+  ]
 }
-
-const referenceTo = (kind: Reference['kind'], { name, namespace, uid }: Metadata): Reference => ({
-  apiVersion: 'v1',
-  kind,
-  name,
-  namespace,
-  uid,
-})
-
-const handleOf = (volume: PersistentVolume | undefined): string | undefined =>
-  volume?.spec?.csi?.driver === DRIVER ? volume.spec.csi.volumeHandle : undefined
 
 function provision(
   name: string,
   claim: PersistentVolumeClaim,
   kind: StorageClass,
-  nodes: readonly NodeId[],
+  objects: StorageObjects,
 ): Task {
   const about = referenceTo('PersistentVolumeClaim', claim.metadata)
   const task = { volume: name, about, reason: 'ProvisioningFailed' }
   const wish = volumeRequestOf(claim, kind)
   if (typeof wish === 'string') return { ...task, steps: [{ type: 'refuse', why: wish }] }
+  const source = sourceOf(claim, objects)
+  if (typeof source === 'string') return { ...task, steps: [{ type: 'refuse', why: source }] }
   const body = {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
@@ -98,8 +70,8 @@ function provision(
     },
   }
   const steps: Step[] = [
-    { type: 'make', wish },
-    { type: 'allow', nodes },
+    source ? { type: 'copy', wish, source } : { type: 'make', wish },
+    { type: 'allow', nodes: objects.machines },
     { type: 'create', path: VOLUMES, body },
   ]
   return { ...task, steps }

@@ -30,7 +30,6 @@ export function volumeRequestOf(
   const shared = spec.accessModes?.find((mode) => !ONE_MACHINE.includes(mode))
   if (shared) return `a volume is on one machine at a time, so it cannot be ${shared}`
   if (spec.volumeMode === 'Block') return 'volumeMode must be Filesystem'
-  if (spec.dataSource ?? spec.dataSourceRef) return 'a volume begins empty: it takes no dataSource'
   if (spec.selector) return 'no volume is made for a claim with a selector'
   let wish: VolumeWish = { sizeBytes: sizeFor(spec.resources?.requests?.storage) }
   for (const [key, value] of Object.entries(parameters)) {

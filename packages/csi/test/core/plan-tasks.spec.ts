@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 import { VOLUME_BYTES_MIN } from '../../src/constants.ts'
-import { planTasks, type Step } from '../../src/core/plan-tasks.ts'
+import { planTasks } from '../../src/core/plan-tasks.ts'
+import type { Step } from '../../src/core/task.ts'
 import type { StorageObjects } from '../../src/index.ts'
 import { CLAIM, NONE, VOLUME } from '../objects.ts'
 
@@ -59,7 +60,7 @@ it('no volume is created for another provisioner, too early, too late, or twice'
 it.each([
   [{ accessModes: ['ReadWriteMany'] }, {}, 'cannot be ReadWriteMany'],
   [{ volumeMode: 'Block' }, {}, 'must be Filesystem'],
-  [{ dataSourceRef: {} }, {}, 'no dataSource'],
+  [{ dataSourceRef: {} }, {}, 'a dataSource must be'],
   [{ selector: {} }, {}, 'a selector'],
   [{}, { replicas: '3' }, 'parameter replicas of class safe is not one of'],
   [{}, { copies: 'two' }, 'must be a number, got "two"'],

@@ -152,6 +152,12 @@ async function provision(
   volume: object | undefined,
   count: number,
 ): Promise<Write[]> {
+  const [claims, volumes] = [claim, volume].map((one) => (one ? [one] : []))
+  return await writesFor({ claims, volumes }, count)
+}
+
+/** Gives the provisioner these objects, and waits for `count` writes other than Events. */
+async function writesFor(objects: object, count: number): Promise<Write[]> {
   const classes = [
     {
       metadata: { name: 'safe' },
@@ -159,8 +165,8 @@ async function provision(
       parameters: { copies: '1', encrypt: 'true' },
     },
   ]
-  const [claims, volumes] = [claim, volume].map((one) => (one ? [one] : []))
-  await ask(ann, 'objects', { machines: [ann.id, bob.id], classes, claims, volumes })
+  const none = { claims: [], volumes: [] }
+  await ask(ann, 'objects', { machines: [ann.id, bob.id], classes, ...none, ...objects })
   const writes: Write[] = []
   await until('the provisioner', async () => {
     writes.push(
@@ -188,6 +194,64 @@ const append = (kubelet: Kubelet, text: string): Promise<void> =>
   writeFile(`${kubelet.of('db')}/log`, text, { flag: 'a', flush: true })
 const read = (kubelet: Kubelet, pod = 'db'): Promise<string> =>
   readFile(`${kubelet.of(pod)}/log`, 'utf8')
+
+/** Returns the log in a new volume that is a copy of `dataSource`, and deletes that volume. */
+async function readCopy(
+  uid: string,
+  dataSource: object,
+  objects: { claims: object[]; volumes: object[] },
+): Promise<string> {
+  const annotations = { 'volume.kubernetes.io/storage-provisioner': DRIVER }
+  const claim = {
+    metadata: { name: 'copy', namespace: 'shop', uid, annotations },
+    spec: { storageClassName: 'safe', resources: { requests: { storage: '64Mi' } }, dataSource },
+  }
+  await writesFor({ ...objects, claims: [...objects.claims, claim] }, 1)
+  const kubelet = new Kubelet(join(folder, 'ann/kubelet'), `pvc-${uid}`)
+  await kubelet.register()
+  await kubelet.stage()
+  await kubelet.publish('copy')
+  const log = await read(kubelet, 'copy')
+  await kubelet.unpublish('copy')
+  await kubelet.unstage()
+  await ann.command('volume.delete', { name: `pvc-${uid}` })
+  return log
+}
+
+/** Acts as the snapshot controller, for the volume that is in use at `kubelet`. */
+async function copyVolume(kubelet: Kubelet, volume: PersistentVolume): Promise<void> {
+  const [group, name] = ['snapshot.storage.kubernetes.io', 'snapcontent-5']
+  const metadata = { name, finalizers: [`${group}/volumesnapshotcontent-bound-protection`] }
+  const source = { volumeHandle: 'pvc-1' }
+  const spec = { driver: DRIVER, deletionPolicy: 'Delete', source, volumeSnapshotRef: { uid: '5' } }
+  const [ready] = await writesFor({ snapshotContents: [{ metadata, spec }] }, 1)
+  const imported = { metadata, spec: { ...spec, source: { snapshotHandle: `pvc-1@${name}` } } }
+  assert.deepEqual(await writesFor({ snapshotContents: [imported] }, 1), [ready])
+  await append(kubelet, ' four')
+  const status = { boundVolumeSnapshotContentName: name }
+  const objects = {
+    claims: [claimOf('16Mi', 'pvc-1')],
+    volumes: [volume],
+    snapshots: [{ metadata: { name: 'monday', namespace: 'shop', uid: '5' }, status }],
+    snapshotContents: [{ metadata, spec, ...ready?.body }],
+  }
+  const snapshot = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 'monday' }
+  assert.equal(await readCopy('2', snapshot, objects), 'one two three')
+  const claim = { kind: 'PersistentVolumeClaim', name: 'data' }
+  assert.equal(await readCopy('3', claim, objects), 'one two three four')
+  await ask(ann, 'objects', { machines: [], classes: [], claims: [], volumes: [released(volume)] })
+  await until('the refusal', async () =>
+    assert.match(JSON.stringify(await ask(ann, 'writes')), /stays until its snapshot/),
+  )
+  const annotations = { [`${group}/volumesnapshot-being-deleted`]: 'yes' }
+  const deleted = { ...metadata, annotations, deletionTimestamp: 'now' }
+  await writesFor({ snapshotContents: [{ metadata: deleted, spec }] }, 1)
+}
+
+const released = (volume: PersistentVolume): object => ({
+  ...volume,
+  status: { phase: 'Released' },
+})
 
 async function useVolume(
   atAnn: Kubelet,
@@ -247,6 +311,9 @@ async function useVolume(
   assert.equal(await read(atBob), 'one two three')
   say('the mount that was left behind has written nothing, and is made anew')
 
+  await copyVolume(atBob, volume)
+  say('it has been copied from a snapshot, and cloned')
+
   await atBob.unpublish('db')
   await atBob.unstage()
   const staging = atBob.stage()
@@ -254,7 +321,7 @@ async function useVolume(
   await Promise.all([ask(bob, 'release'), staging.catch(() => {})])
   await assert.rejects(atAnn.stage({ flags: ['no-such-option'] }), /^Error: 14: mount/)
   assert.doesNotMatch(readFileSync('/proc/mounts', 'utf8'), /kubelet|mycelium-mounts/)
-  await provision(undefined, { ...volume, status: { phase: 'Released' } }, 2)
+  await provision(undefined, released(volume), 2)
   assert.deepEqual(await ann.command('volume.list', {}), { volumes: [] })
   say('it is gone with its claim')
 }
@@ -275,8 +342,13 @@ try {
   await useVolume(atAnn, atBob, checkPods)
 } finally {
   // Loop devices are the machine's, and would outlive this namespace.
-  for (const { name } of [ann, bob]) {
-    const words = ['volume', 'unmount', 'pvc-1', '--force', '--data-dir', join(folder, name)]
+  for (const [name, volume] of [
+    [ann.name, 'pvc-1'],
+    [bob.name, 'pvc-1'],
+    [ann.name, 'pvc-2'],
+    [ann.name, 'pvc-3'],
+  ] as const) {
+    const words = ['volume', 'unmount', volume, '--force', '--data-dir', join(folder, name)]
     spawnSync(process.execPath, [bundle, ...words], { timeout: 30_000 })
   }
   await Promise.all(nodes.map((node) => node.stopDaemon()))

@@ -1,12 +1,19 @@
 /** The operator: the cluster-wide controllers, which run on one server at a time. */
 import { ReconcileLoop } from '@mycelium/component'
-import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '@mycelium/csi'
+import type {
+  PersistentVolume,
+  PersistentVolumeClaim,
+  StorageClass,
+  VolumeSnapshot,
+  VolumeSnapshotContent,
+} from '@mycelium/csi'
 import { publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { pause, within } from '@mycelium/interface/system'
 import type { KubernetesClient } from '../../client.ts'
 import type { Resource } from '../../core/objects.ts'
 import { tendEndomycetes } from '../../operator/endomycetes.ts'
+import { followIfServed } from '../../operator/follow-if-served.ts'
 import { untilDown, untilReady } from '../../operator/api-watch.ts'
 import { spreadClusterDns } from '../../operator/cluster-dns.ts'
 import { fenceMachines } from '../../operator/fencing.ts'
@@ -92,6 +99,8 @@ async function provision(
       classes: [...classes.items.values()],
       claims: [...claims.items.values()],
       volumes: [...volumes.items.values()],
+      snapshots: snapshots(),
+      snapshotContents: contents(),
     })
   })
   const follow = <Item extends Resource>(path: string) =>
@@ -99,6 +108,9 @@ async function provision(
   const classes = follow<StorageClass>('/apis/storage.k8s.io/v1/storageclasses')
   const claims = follow<PersistentVolumeClaim>('/api/v1/persistentvolumeclaims')
   const volumes = follow<PersistentVolume>('/api/v1/persistentvolumes')
+  const init = { group: 'snapshot.storage.k8s.io', version: 'v1', signal, onChange: update }
+  const snapshots = followIfServed<VolumeSnapshot>(deps, 'volumesnapshots', init)
+  const contents = followIfServed<VolumeSnapshotContent>(deps, 'volumesnapshotcontents', init)
   for (const { whole } of [classes, claims, volumes]) void whole.then(update)
   roster.changes.addEventListener('change', update, { signal })
   await pause(Infinity, signal)
