@@ -5,7 +5,7 @@ import type { VolumeRecord } from '../core/record.ts'
 import type { OpenOptions } from '../volume-engine.ts'
 import type { VolumeDefinition } from './definition.ts'
 import { describeVolume } from './describe.ts'
-import type { HandlersDeps } from './handlers.ts'
+import type { HandlersDeps } from './deps.ts'
 import type { InUse } from './open-volumes.ts'
 
 /** Returns a signal that also aborts when the component stops. */

@@ -7,12 +7,11 @@ import {
   type ResultOf,
   UsageError,
 } from '@mycelium/component'
-import type { AbortOptions, Clock, FencingLease, Logger, NodeId, Random } from '@mycelium/interface'
+import type { AbortOptions, FencingLease, NodeId } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
 import { chooseFit, COPIES_DEFAULT } from '../core/placement.ts'
 import type { ScrubResult } from '../core/owner-state.ts'
 import { isInSync, type VolumeRecord } from '../core/record.ts'
-import type { EmbeddedEngine } from '../embedded-engine.ts'
 import {
   StorageExistsError,
   StorageNotFoundError,
@@ -21,16 +20,11 @@ import {
 } from '../errors.ts'
 import { asAuthority, findVolume, holdVolume, refuseUnfilled, signalOf } from './access.ts'
 import { findCandidates } from './candidates.ts'
-import type { PeerRpc } from './peer-rpc.ts'
 import { scrubResult, VOLUME_COMMANDS, type VolumeView } from './commands.ts'
-import { type KeyHolder, keyOf, sealedFor, type VolumeDefinition } from './definition.ts'
-import type { VolumeStore } from './store.ts'
+import { keyOf, sealedFor, type VolumeDefinition } from './definition.ts'
+import type { HandlersDeps } from './deps.ts'
 import { describeVolume } from './describe.ts'
-import type { LeaseHolderClient } from './lease-holder-client.ts'
-import type { OpenVolumes } from './open-volumes.ts'
 import { promoteStaleReplica, lostWith } from './losses.ts'
-import type { Members } from './members.ts'
-import type { ReplicaChecks } from './replica-checks.ts'
 import { renderSize } from './sizes.ts'
 import { afterRollback, refuseRollingBack } from './snapshots/rollback.ts'
 import type { FillDisk } from './snapshots/types.ts'
@@ -42,22 +36,6 @@ import type { AttachOptions, NewVolume, UsedVolume, VolumeChange, Volumes } from
  */
 const VOLUMES_MAX = 100
 const KEY_BYTES = 64
-
-export interface HandlersDeps extends KeyHolder {
-  readonly self: NodeId
-  readonly clock: Clock
-  readonly random: Random
-  readonly logger: Logger
-  readonly engine: EmbeddedEngine
-  readonly rpc: PeerRpc
-  readonly definitions: VolumeStore
-  readonly holders: LeaseHolderClient
-  readonly openVolumes: OpenVolumes
-  readonly members: Members
-  readonly replicas: ReplicaChecks
-  /** Aborts when the component stops. */
-  readonly stopped: AbortSignal
-}
 
 /** Implements the volume commands, for users and for other components. */
 export class Handlers implements Volumes {

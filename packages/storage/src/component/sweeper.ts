@@ -2,7 +2,7 @@ import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isLeftBehind } from '../core/plan-volume.ts'
 import { isCopyName } from '../data-path.ts'
-import type { HandlersDeps } from './handlers.ts'
+import type { HandlersDeps } from './deps.ts'
 import { describeCopy } from './local-replicas.ts'
 import { copiesFolderOf, listCopies } from './paths.ts'
 

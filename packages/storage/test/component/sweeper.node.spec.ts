@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import type { NodeId } from '@mycelium/interface'
 import { expect, test } from 'vitest'
-import type { HandlersDeps } from '../../src/component/handlers.ts'
+import type { HandlersDeps } from '../../src/component/deps.ts'
 import { describeCopy } from '../../src/component/local-replicas.ts'
 import { Sweeper } from '../../src/component/sweeper.ts'
 import type { VolumeRecord } from '../../src/core/record.ts'

@@ -1,7 +1,7 @@
 /** Finds the nodes that have a volume's snapshots. */
 import type { NodeId } from '@mycelium/interface'
 import type { VolumeRecord } from '../../core/record.ts'
-import type { HandlersDeps } from '../handlers.ts'
+import type { HandlersDeps } from '../deps.ts'
 import type { RecordedVolume } from '../replica-checks.ts'
 
 /** Returns the nodes of all replicas: this one first, and the unreachable ones last. */

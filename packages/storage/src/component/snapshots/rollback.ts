@@ -15,7 +15,7 @@ import type { ReplicatedVolume } from '../../replicated-volume.ts'
 import type { VolumeSnapshot } from '../../snapshots/types.ts'
 import { findVolume, holdVolume } from '../access.ts'
 import type { VolumeDefinition } from '../definition.ts'
-import type { HandlersDeps } from '../handlers.ts'
+import type { HandlersDeps } from '../deps.ts'
 import { AGAIN_MS, PATIENCE_MS } from '../lease-holder-client.ts'
 import { nodesToRead, snapshotsByNode } from './locations.ts'
 

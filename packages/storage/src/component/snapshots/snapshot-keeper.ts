@@ -1,7 +1,7 @@
 import { keptSnapshots } from '../../core/snapshot-list.ts'
 import type { EmbeddedEngineEvents } from '../../owner-driver.ts'
 import type { VolumeDefinition } from '../definition.ts'
-import type { HandlersDeps } from '../handlers.ts'
+import type { HandlersDeps } from '../deps.ts'
 import { resumeRollback } from './rollback.ts'
 
 /** The delay before work on a volume is tried again, after a failure. */

@@ -1,0 +1,26 @@
+import type { Clock, Logger, NodeId, Random } from '@mycelium/interface'
+import type { EmbeddedEngine } from '../embedded-engine.ts'
+import type { KeyHolder } from './definition.ts'
+import type { LeaseHolderClient } from './lease-holder-client.ts'
+import type { Members } from './members.ts'
+import type { OpenVolumes } from './open-volumes.ts'
+import type { PeerRpc } from './peer-rpc.ts'
+import type { ReplicaChecks } from './replica-checks.ts'
+import type { VolumeStore } from './store.ts'
+
+/** The parts of a node that its commands and background loops for volumes share. */
+export interface HandlersDeps extends KeyHolder {
+  readonly self: NodeId
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+  readonly engine: EmbeddedEngine
+  readonly rpc: PeerRpc
+  readonly definitions: VolumeStore
+  readonly holders: LeaseHolderClient
+  readonly openVolumes: OpenVolumes
+  readonly members: Members
+  readonly replicas: ReplicaChecks
+  /** Aborts when the component stops. */
+  readonly stopped: AbortSignal
+}
