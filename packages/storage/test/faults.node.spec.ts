@@ -18,14 +18,16 @@ describe.skipIf(why !== undefined)(
   { timeout: 400_000 },
   () => {
     test('fio, ext4 and SQLite lose nothing', async () => {
-      const more = shortOrLong([], ['owner-flipped', 'resync-all-rebooted'])
-      const faults = ['copies-rebooted-unflushed', ...more]
+      const more = shortOrLong([], ['owner-flipped', 'resync-all-rebooted', 'snapshot-dropped'])
+      const faults = ['copies-rebooted-unflushed', 'snapshot-all-rebooted', ...more]
       const lines = await tried({ faults, cutsMax: shortOrLong(1, 2) })
       expect(lines.match(/^ok /gm), lines).toHaveLength(faults.length + WORKLOADS.length)
     })
 
     test('nothing is lost on the TypeScript data path either', async () => {
-      expect(await tried({ faults: ['all-rebooted'], dataPath: 'typescript' })).toMatch(/^ok /)
+      expect(await tried({ faults: ['snapshot-all-rebooted'], dataPath: 'typescript' })).toMatch(
+        /^ok /,
+      )
     })
 
     test('a replica that ignores flushes is detected', async () => {

@@ -4,6 +4,7 @@ import { open } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
 import { type Machine, SLOW_MS } from './machine.ts'
 import { BALLAST_BYTES, each, type Rig } from './rig.ts'
+import { checkContent, checkUnchanged, holdSnapshot } from './snapshots.ts'
 import { run, until } from './tools.ts'
 import { fioOn, USED_BYTES } from './users.ts'
 
@@ -22,6 +23,8 @@ interface Fault {
   readonly copiesMin?: number
   readonly ttlMs?: number
   readonly slowMs?: number
+  /** Whether a snapshot is taken before the fault, and must outlast it. */
+  readonly holdsSnapshot?: true
   /** Injects the fault. When it resolves, all machines are running and healthy again. */
   strike(rig: Rig, machines: Rig['machines']): Promise<void>
 }
@@ -148,7 +151,7 @@ const inResync = (strike: Fault['strike'], more?: Omit<Fault, 'strike'>): Fault 
   },
 })
 
-export const FAULTS: Readonly<Record<string, Fault>> = {
+const PLAIN_FAULTS: Readonly<Record<string, Fault>> = {
   'copy-killed': ofCopy(KILLED),
   'copy-frozen': ofCopy(FROZEN),
   'copy-deaf': ofCopy(DEAF),
@@ -267,6 +270,36 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   ),
 }
 
+const UNDER_SNAPSHOT = [
+  'copy-rebooted',
+  'owner-killed',
+  'copies-rebooted',
+  'all-killed',
+  'all-rebooted',
+  'resync-target-rebooted',
+]
+
+export const FAULTS: Readonly<Record<string, Fault>> = {
+  ...PLAIN_FAULTS,
+  ...Object.fromEntries(
+    UNDER_SNAPSHOT.map((name) => [
+      `snapshot-${name}`,
+      { ...PLAIN_FAULTS[name]!, holdsSnapshot: true },
+    ]),
+  ),
+  'snapshot-dropped': {
+    async strike(rig, [a, b, c]) {
+      await holdSnapshot(rig)
+      await rig.onPath()
+      const count = async (): Promise<number> => (await a.order('listSnapshots', rig.id)).length
+      const before = await count()
+      await each([a, b, c], FULL.begin)
+      await until(async () => (await count()) < before)
+      await each([a, b, c], FULL.end)
+    },
+  },
+}
+
 /** Injects a fault on a new volume while its workloads run. */
 export async function tryFault(rig: Rig, fault: Fault): Promise<void> {
   const owner = rig.machines[fault.owner === 'd' ? 3 : 0]
@@ -281,7 +314,14 @@ export async function tryFault(rig: Rig, fault: Fault): Promise<void> {
   await setTimeout(Math.random() * DELAY_MS_MAX)
   await rig.recorded('in-sync')
   await rig.onPath()
+  const held = fault.holdsSnapshot && (await holdSnapshot(rig))
+  if (held) await rig.onPath()
   await fault.strike(rig, rig.machines)
   await rig.conclude()
+  if (held) {
+    await checkUnchanged(rig, rig.owner, held)
+    await checkContent(rig, rig.owner, held)
+  }
+  await rig.owner.order('remove', rig.id)
   if (fault.slowMs) await briefly(KILLED, [owner])
 }

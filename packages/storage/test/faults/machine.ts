@@ -83,7 +83,7 @@ export class Machine {
     name: Name,
     ...args: Parameters<Orders[Name]>
   ): Promise<Awaited<ReturnType<Orders[Name]>>> {
-    if (name !== 'look') this.#note(name)
+    if (name !== 'look' && name !== 'listSnapshots') this.#note(name)
     this.#process!.send([name, ...args])
     const [{ result }] = (await once(this.#process!, 'message')) as [
       { result: Awaited<ReturnType<Orders[Name]>> },

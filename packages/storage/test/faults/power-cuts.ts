@@ -1,7 +1,7 @@
 /**
  * Simulates power cuts. QEMU's `blklogwrites` logs each write and flush below the only replica's
  * file system. The disk is then rebuilt as of each flush, and must hold what had been acknowledged
- * to the users by then.
+ * to the users by then, and each snapshot that had been taken, unchanged.
  */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -18,6 +18,7 @@ import { join } from 'node:path'
 import { createSeededRandom } from '@mycelium/simulator'
 import type { Machine } from './machine.ts'
 import type { Rig } from './rig.ts'
+import { checkUnchanged, type HeldSnapshot, holdSnapshot } from './snapshots.ts'
 import { kill, ROOT, run, until, withMounted } from './tools.ts'
 import type { Durable } from './users.ts'
 
@@ -44,7 +45,9 @@ interface Batch {
   readonly entries: number
 }
 
-interface Told extends Durable {
+interface Told {
+  readonly durable: Durable
+  readonly snapshots: readonly HeldSnapshot[]
   readonly entries: number
 }
 
@@ -54,12 +57,12 @@ export async function* tryPowerCuts(rig: Rig, cutsMax: number): AsyncGenerator<v
   const told = await record(rig, machine)
   const batches = [...batchesIn(readFileSync(LOG))]
   const cuts = batches.flatMap(({ entries }, at) => {
-    const durable = told.findLast((one) => one.entries <= entries)
-    if (durable === undefined) return []
+    const last = told.findLast((one) => one.entries <= entries)
+    if (last === undefined) return []
     // A disk may also have written any of what came after the flush.
     const random = createSeededRandom(at)
     const some = batches[at + 1]?.sectors.filter(() => random.bytes(1)[0]! < 128) ?? []
-    return (some.length > 0 ? [[], some] : [[]]).map((unflushed) => ({ at, durable, unflushed }))
+    return (some.length > 0 ? [[], some] : [[]]).map((unflushed) => ({ ...last, at, unflushed }))
   })
   const stride = Math.ceil(cuts.length / cutsMax)
   const chosen = cuts.filter((_, index) => index % stride === Math.floor(stride / 2))
@@ -67,11 +70,12 @@ export async function* tryPowerCuts(rig: Rig, cutsMax: number): AsyncGenerator<v
   await machine.start()
   for (const [at, { sectors }] of batches.entries()) {
     apply(REPLAYED, sectors)
-    for (const { durable, unflushed } of chosen.filter((cut) => cut.at === at)) {
+    for (const { durable, snapshots, unflushed } of chosen.filter((cut) => cut.at === at)) {
       await copy(REPLAYED, machine.disk)
       apply(machine.disk, unflushed)
       await machine.mount()
       await rig.verify(machine, durable)
+      for (const held of snapshots) await checkUnchanged(rig, machine, held)
       await machine.unmount()
       yield
     }
@@ -105,11 +109,17 @@ async function record(rig: Rig, machine: Machine): Promise<Told[]> {
   await rig.users.progress()
   await machine.order('moveTo', [machine.name])
   const told: Told[] = []
-  rig.users.onDurable = () => told.push({ ...rig.users.durable, entries: flushedEntries() })
-  rig.users.onDurable()
-  await rig.onPath()
-  await rig.users.progress()
-  await rig.users.progress()
+  let snapshots: readonly HeldSnapshot[] = []
+  const tell = (): void =>
+    void told.push({ durable: { ...rig.users.durable }, snapshots, entries: flushedEntries() })
+  rig.users.onDurable = tell
+  tell()
+  for (let count = 0; count < 2; count++) {
+    if (rig.hasSnapshots) snapshots = [...snapshots, await holdSnapshot(rig)]
+    tell()
+    await rig.onPath()
+    await rig.users.progress()
+  }
   await rig.users.crash()
   await machine.order('detach')
   await machine.kill()

@@ -26,6 +26,8 @@ const PORT = 7_000
 export class Rig {
   /** The first three hold replicas. */
   readonly machines: readonly [Machine, Machine, Machine, Machine]
+  /** False if the replicas use a block store without snapshots. */
+  readonly hasSnapshots: boolean
   workloads: readonly Workload[]
   id = ''
   uri = ''
@@ -62,6 +64,7 @@ export class Rig {
       return new Machine({ engine, channels, socketPath, ignoresFlush }, note)
     }) as [Machine, Machine, Machine, Machine]
     this.workloads = workloads
+    this.hasSnapshots = !ignoresFlush
     this.owner = this.machines[0]
     this.#note = note
   }
@@ -152,7 +155,6 @@ export class Rig {
     const [first, ...others] = this.keepers.filter(({ name }) => isInSync(copyOn(record, name)))
     await each(others, (other) => run(['cmp', first!.imageOf(this.id), other.imageOf(this.id)]))
     await this.verify(this.machines[2], this.users.durable)
-    await this.owner.order('remove', this.id)
   }
 
   /** Verifies a volume, which is closed before and after this call. */

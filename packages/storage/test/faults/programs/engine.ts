@@ -1,4 +1,5 @@
 /** A machine's engine, over TLS. It executes the rig's commands and answers each. */
+import { hash } from 'node:crypto'
 import { once } from 'node:events'
 import type { FencingLease, NodeId } from '@mycelium/interface'
 import { createLeaseClient } from '@mycelium/lease'
@@ -9,6 +10,7 @@ import {
   type EmbeddedEngineInit,
   type ReplicatedVolume,
   type VolumeAttachment,
+  type VolumeSnapshot,
   type VolumeSpec,
 } from '../../../src/index.ts'
 
@@ -27,6 +29,11 @@ export interface Orders {
   detach(): Promise<void>
   moveTo(nodes: readonly NodeId[]): Promise<void>
   scrub(): ReturnType<ReplicatedVolume['scrub']>
+  takeSnapshot(snapshot: string): Promise<VolumeSnapshot>
+  /** @returns the hash of the snapshot's content on each node that has it */
+  hashSnapshot(id: string, snapshot: VolumeSnapshot): Promise<Record<string, string>>
+  listSnapshots(id: string): Promise<string[]>
+  rollBack(snapshot: VolumeSnapshot): Promise<void>
   look(): Promise<{ waitsFor: string | undefined; dataPath: string; nativeRequests: number }>
 }
 
@@ -69,6 +76,20 @@ const orders: Orders = {
   },
   moveTo: (nodes) => attachment.volume.moveTo(nodes),
   scrub: () => attachment.volume.scrub(),
+  takeSnapshot: (snapshot) => attachment.volume.takeSnapshot(snapshot),
+  async hashSnapshot(id, snapshot) {
+    const hashes: Record<string, string> = {}
+    for (const [node, ids] of await engine.snapshots.list(id)) {
+      if (!ids.includes(snapshot.id)) continue
+      await using disk = await engine.snapshots.open(id, snapshot, { on: [node] })
+      const content = new Uint8Array(snapshot.sizeBytes)
+      await disk.read(0, content)
+      hashes[node] = hash('sha256', content)
+    }
+    return hashes
+  },
+  rollBack: (snapshot) => attachment.volume.rollBack(snapshot),
+  listSnapshots: async (id) => [...(await engine.snapshots.list(id)).values()].flat(),
   look: () =>
     Promise.resolve({
       waitsFor: reason,
